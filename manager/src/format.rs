@@ -51,7 +51,7 @@ pub(crate) async fn mark(writer: StoreWriter, raft: RaftNode) {
 
 /// The addresses of all managers except the one with this Raft id.
 fn others(view: &View, own: u64) -> BTreeSet<String> {
-    let managers = view.nodes().filter_map(|node| node.manager.as_ref());
+    let managers = view.managers().filter_map(|node| node.manager.as_ref());
     managers.filter(|manager| manager.raft_id != own).map(|manager| manager.address.clone()).collect()
 }
 

@@ -102,7 +102,7 @@ async fn demoted(writer: &StoreWriter, id: NodeId) -> Result<(), WriteError> {
 /// than necessary.
 fn next_step(view: &View, metrics: &Metrics) -> Option<Step> {
     let wanted: BTreeMap<u64, &str> = view
-        .nodes()
+        .managers()
         .filter(|node| node.spec.role == NodeRole::Manager)
         .filter_map(|node| node.manager.as_ref())
         .map(|manager| (manager.raft_id, manager.address.as_str()))
@@ -150,7 +150,7 @@ fn left(view: &View, metrics: &Metrics) -> Option<Step> {
         let manager = node.manager.as_ref().filter(|_| node.spec.role == NodeRole::Worker);
         manager.is_some_and(|manager| !metrics.members.contains_key(&manager.raft_id))
     };
-    view.nodes().find(gone).map(|node| Step::Demoted { node: node.id })
+    view.managers().find(gone).map(|node| Step::Demoted { node: node.id })
 }
 
 #[cfg(test)]

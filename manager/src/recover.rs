@@ -145,7 +145,7 @@ fn transaction(view: &View, survivor: &Survivor, now: Timestamp) -> Transaction 
         }
         node
     });
-    let others = view.nodes().filter(|node| node.id != survivor.node && node.manager.is_some());
+    let others = view.managers().filter(|node| node.id != survivor.node);
     let others = others.map(|node| {
         let mut node = Node::clone(node).into_worker();
         let message = "it was a manager before the swarm was recovered without it".to_owned();

@@ -53,9 +53,8 @@ impl Reconciler for RootRotations {
 fn may_end(view: &View, cluster: &Cluster) -> bool {
     let issuer = &cluster.issuing_root().issuer;
     let renewed = |node: &Node| node.certificate.as_ref().is_some_and(|own| own.is_of(issuer));
-    let managers = || view.nodes().filter(|node| node.manager.is_some());
     view.nodes().filter(|node| node.may_be_there()).all(|node| renewed(node))
-        && managers().filter(|node| renewed(node)).count() * 2 > managers().count()
+        && view.managers().filter(|node| renewed(node)).count() * 2 > view.managers().count()
 }
 
 /// Asks the next nodes that use a certificate from another root. Only a few at a time, because each of them

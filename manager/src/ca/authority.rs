@@ -57,8 +57,7 @@ impl Ca {
             return Vec::new();
         }
         let is_down = |node: &Node| node.status.state == NodeState::Down;
-        let managers: Vec<&Node> =
-            view.nodes().map(|node| &**node).filter(|node| node.manager.is_some()).collect();
+        let managers: Vec<&Node> = view.managers().map(|node| &**node).collect();
         let all_down = managers.iter().all(|node| is_down(node));
         let asked = managers.into_iter().filter(|node| all_down || !is_down(node));
         asked.filter_map(|node| Some(node.manager.as_ref()?.address.clone())).collect()
@@ -192,7 +191,7 @@ impl Ca {
 
 /// The addresses of all managers.
 pub(crate) fn manager_addresses(view: &View) -> Vec<String> {
-    view.nodes().filter_map(|node| Some(node.manager.as_ref()?.address.clone())).collect()
+    view.managers().filter_map(|node| Some(node.manager.as_ref()?.address.clone())).collect()
 }
 
 /// The role that a join token grants. The comparison takes constant time, so that it does not reveal how much

@@ -79,7 +79,7 @@ fn of_leaving(ready: usize, others: usize) -> String {
 }
 
 fn managers(view: &View) -> impl Iterator<Item = &std::sync::Arc<Node>> {
-    view.nodes().filter(|node| node.manager.is_some() && node.spec.role == NodeRole::Manager)
+    view.managers().filter(|node| node.spec.role == NodeRole::Manager)
 }
 
 fn not_ready(node: &Node) -> Option<String> {

@@ -16,6 +16,8 @@ pub(crate) struct Indexes {
     pub(crate) stacks: OrdSet<(String, ObjectKey)>,
     /// Indexes of tasks.
     pub(crate) tasks: TaskIndexes,
+    /// The nodes that are managers.
+    pub(crate) managers: OrdSet<NodeId>,
     /// Attachments by node.
     pub(crate) node_attachments: OrdSet<(NodeId, AttachmentId)>,
     /// Addresses in use, with the number of objects that use them. An old and a new object may share an
@@ -50,6 +52,11 @@ impl Indexes {
             _ => None,
         });
         rekey(&mut self.node_attachments, old_place, new_place);
+        let [was_manager, is_manager] = [before, after].map(|object| match object {
+            Some(Object::Node(node)) => node.manager.as_ref().map(|_| node.id),
+            _ => None,
+        });
+        rekey(&mut self.managers, was_manager, is_manager);
     }
 }
 

@@ -103,7 +103,12 @@ impl View {
 
     /// The manager with this Raft id.
     pub fn member(&self, raft_id: u64) -> Option<&Arc<Node>> {
-        self.nodes().find(|node| node.is_member(raft_id))
+        self.managers().find(|node| node.is_member(raft_id))
+    }
+
+    /// The nodes that are managers, by id.
+    pub fn managers(&self) -> impl Iterator<Item = &Arc<Node>> {
+        self.tables.indexes.managers.iter().filter_map(|id| self.node(*id))
     }
 
     /// All nodes, by id.
