@@ -13,23 +13,31 @@ pub(super) struct News {
     pub(super) tasks: BTreeSet<TaskId>,
     /// Whether all tasks of the node must be looked at.
     pub(super) all_tasks: bool,
-    /// Whether there is more than new tasks, which can wait for a moment.
+    /// Whether the ends of tunnels were changed.
+    pub(super) tunnels: bool,
+    /// Whether there is more than new tasks and tunnels, which can wait for a moment.
     pub(super) urgent: bool,
 }
 
 impl News {
     /// For a session that knows nothing yet.
     pub(super) fn everything() -> Self {
-        Self { tasks: BTreeSet::new(), all_tasks: true, urgent: true }
+        Self { all_tasks: true, urgent: true, ..Self::default() }
     }
 
     pub(super) fn is_empty(&self) -> bool {
+        !self.tunnels && self.is_only_tunnels()
+    }
+
+    /// Whether it says nothing of tasks, services and networks.
+    pub(super) fn is_only_tunnels(&self) -> bool {
         self.tasks.is_empty() && !self.all_tasks && !self.urgent
     }
 
     pub(super) fn add(&mut self, more: &Self) {
         self.tasks.extend(&more.tasks);
         self.all_tasks |= more.all_tasks;
+        self.tunnels |= more.tunnels;
         self.urgent |= more.urgent;
     }
 }
@@ -97,6 +105,11 @@ impl Concerned {
     /// Notes that there is more than changed tasks for all nodes.
     pub(super) fn tell_everybody(&mut self) {
         self.everybody.urgent = true;
+    }
+
+    /// Notes that a node can be reached in another way, or for the first time, or no more.
+    pub(super) fn tell_of_tunnels(&mut self) {
+        self.everybody.tunnels = true;
     }
 
     /// Notes that commits were missed, so that everything must be looked at.

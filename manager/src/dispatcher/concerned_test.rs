@@ -75,5 +75,6 @@ async fn a_node_that_joins_or_changes_concerns_only_itself_until_others_can_reac
     known.number = 7;
     known.status.address = "192.0.2.7".into();
     let reached = world.after(vec![Change::Update(known.into())]).await;
-    assert!(reached.everybody.urgent, "all need the other end of the tunnel");
+    let (tunnels, can_wait) = (reached.everybody.tunnels, !reached.everybody.urgent);
+    assert!(tunnels && can_wait, "all need the other end of the tunnel, soon");
 }

@@ -11,8 +11,9 @@ use tokio::sync::Notify;
 use super::concerned::{Concerned, News};
 use super::endpoints::EndpointIndex;
 
-/// How long a session that has just sent an update waits before it sends more new tasks, for each open session.
-/// With a thousand nodes, a large service would otherwise give each of them an update for every task.
+/// How long a session that has just sent an update waits before it sends more new tasks or nodes, for each open
+/// session. With a thousand nodes, each would otherwise get an update for every task of a large service, and for
+/// every other node.
 const PAUSE_EACH: Duration = Duration::from_millis(1);
 /// Longest such wait.
 const PAUSE_LONGEST: Duration = Duration::from_secs(1);
@@ -25,7 +26,7 @@ struct Open {
     seen: Duration,
     /// The version of the endpoint table that the node reports as applied.
     applied: u64,
-    /// The version of the last table that was sent.
+    /// The version of the last table that the node has to confirm.
     sent: u64,
     /// The store version up to which the last table sent is still correct.
     current: u64,
@@ -93,7 +94,9 @@ impl Sessions {
         let first = state.announced + 1;
         let add = |open: &mut Open, news: &News| {
             open.news.add(news);
-            open.unseen = Some((open.unseen.map_or(first, |unseen| unseen.0), version));
+            if !news.is_only_tunnels() {
+                open.unseen = Some((open.unseen.map_or(first, |unseen| unseen.0), version));
+            }
             open.wake.notify_one();
         };
         if !concerned.everybody.is_empty() {
@@ -115,7 +118,7 @@ impl Sessions {
     }
 
     /// How long a session that has just sent an update may sleep on: not at all if it has ended or has more to
-    /// say than new tasks.
+    /// say than new tasks and nodes.
     pub(super) fn pause(&self, node: NodeId, id: SessionId) -> Duration {
         let state = self.lock();
         let waits = state.open.get(&node).is_some_and(|open| open.id == id && !open.news.urgent);
@@ -172,8 +175,8 @@ impl Sessions {
         self.acknowledged.update(|count| *count += 1);
     }
 
-    /// Records that a table with version `sent` was sent, and that it is correct up to the store version
-    /// `current`.
+    /// Records that the node has to confirm the table with version `sent`, and that the services in it are
+    /// correct up to the store version `current`.
     pub(super) fn table_sent(&self, node: NodeId, sent: u64, current: u64) {
         if let Some(open) = self.lock().open.get_mut(&node) {
             open.sent = sent;

@@ -54,6 +54,11 @@ impl EndpointTable {
         self.merge(next);
     }
 
+    /// Whether it says anything about services. Managers wait until nodes use such a table.
+    pub fn says_services(&self) -> bool {
+        !self.partial || !self.services.is_empty() || !self.services_gone.is_empty()
+    }
+
     /// The service with this id, if the table has it.
     pub fn service(&self, id: ServiceId) -> Option<&EndpointService> {
         let at = self.services.binary_search_by_key(&id, service_id).ok()?;

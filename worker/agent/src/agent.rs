@@ -80,7 +80,7 @@ async fn resume(shared: &Shared, tasks: &mut Tasks) -> Result<(), StorageError> 
     let stored = shared.storage.load().await?;
     if let Some(table) = stored.endpoints {
         match shared.executor.apply_endpoints(&table).await {
-            Ok(()) => shared.outbox.applied(table.version),
+            Ok(()) => shared.outbox.applied(table.version, true),
             Err(error) => tracing::error!(%error, "the last known network configuration cannot be restored"),
         }
     }

@@ -17,7 +17,8 @@ struct Waiting {
     statuses: BTreeMap<TaskId, TaskStatus>,
     /// Version of the endpoint table in use, to be reported to managers.
     endpoints_version: u64,
-    endpoints_told: u64,
+    /// Whether managers wait for this version.
+    endpoints_awaited: bool,
 }
 
 /// The content of one report.
@@ -58,9 +59,13 @@ impl Outbox {
         });
     }
 
-    /// Records that the node now uses this version of the endpoint table.
-    pub(crate) fn applied(&self, version: u64) {
-        self.waiting.update(|waiting| waiting.endpoints_version = version);
+    /// Records that the node now uses this version of the endpoint table. Unless managers `wait` for it, the
+    /// next report or heartbeat tells them.
+    pub(crate) fn applied(&self, version: u64, wait: bool) {
+        self.waiting.update(|waiting| {
+            waiting.endpoints_version = version;
+            waiting.endpoints_awaited |= wait;
+        });
     }
 
     /// The version of the endpoint table in use.
@@ -70,14 +75,12 @@ impl Outbox {
 
     /// Reports the version of the endpoint table again, since a new session does not know it.
     pub(crate) fn new_session(&self) {
-        self.waiting.update(|waiting| waiting.endpoints_told = 0);
+        self.waiting.update(|waiting| waiting.endpoints_awaited = waiting.endpoints_version > 0);
     }
 
     /// Waits until there is something to report.
     pub(crate) async fn next(&self) -> Batch {
-        let worth_saying = |waiting: &Waiting| {
-            !waiting.statuses.is_empty() || waiting.endpoints_version > waiting.endpoints_told
-        };
+        let worth_saying = |waiting: &Waiting| !waiting.statuses.is_empty() || waiting.endpoints_awaited;
         let waiting = self.waiting.wait_for(worth_saying).await;
         let reports = waiting.statuses.into_iter().map(|(task, status)| TaskReport { task, status });
         Batch { reports: reports.collect(), endpoints_version: waiting.endpoints_version }
@@ -86,8 +89,7 @@ impl Outbox {
     /// Waits until there is something that lasts: a task that runs or has ended, or a new endpoint table.
     pub(crate) async fn lasting(&self) {
         let lasts = |waiting: &Waiting| {
-            waiting.endpoints_version > waiting.endpoints_told
-                || waiting.statuses.values().any(|status| !is_passing(status))
+            waiting.endpoints_awaited || waiting.statuses.values().any(|status| !is_passing(status))
         };
         self.waiting.wait_for(lasts).await;
     }
@@ -100,13 +102,15 @@ impl Outbox {
                     waiting.statuses.remove(&report.task);
                 }
             }
-            waiting.endpoints_told = waiting.endpoints_told.max(batch.endpoints_version);
+            waiting.endpoints_awaited &= waiting.endpoints_version > batch.endpoints_version;
         });
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use futures::FutureExt;
+
     use super::*;
 
     fn status(state: TaskState) -> TaskStatus {
@@ -124,6 +128,20 @@ mod tests {
         outbox.put(task, status(TaskState::Running));
         outbox.acknowledged(&batch);
         assert_eq!(outbox.next().await.reports, [TaskReport { task, status: status(TaskState::Running) }]);
+    }
+
+    #[tokio::test]
+    async fn a_table_is_a_report_of_its_own_only_if_managers_wait_for_it() {
+        let outbox = Outbox::new();
+        outbox.applied(3, false);
+        assert!(outbox.next().now_or_never().is_none());
+        outbox.applied(4, true);
+        let batch = outbox.next().await;
+        assert_eq!(batch, Batch { reports: Vec::new(), endpoints_version: 4 });
+        outbox.acknowledged(&batch);
+        assert!(outbox.next().now_or_never().is_none());
+        outbox.new_session();
+        assert_eq!(outbox.next().await.endpoints_version, 4, "a new session does not know it");
     }
 
     #[tokio::test]

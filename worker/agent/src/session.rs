@@ -112,7 +112,7 @@ async fn apply(shared: &Shared, tasks: &mut Tasks, update: SessionUpdate) -> Res
     }
     if let Some(table) = update.endpoints {
         shared.executor.apply_endpoints(&table).await?;
-        shared.outbox.applied(table.version);
+        shared.outbox.applied(table.version, table.says_services());
         shared.tables.keep(table);
     }
     // Secrets and configs must be there before the tasks that need them. They are never written to disk.

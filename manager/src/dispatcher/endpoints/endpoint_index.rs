@@ -144,7 +144,7 @@ impl Pages {
             let peer = view.node(*id).and_then(|node| compute::peer(node));
             if self.peers.set(revision, *id, peer) {
                 changed = true;
-                self.concerned.tell_everybody();
+                self.concerned.tell_of_tunnels();
             }
         }
         for id in &outdated.networks {
@@ -218,7 +218,9 @@ impl Pages {
         if !news {
             return None;
         }
-        told.sent = version;
+        if table.says_services() {
+            told.sent = version;
+        }
         Some(table)
     }
 

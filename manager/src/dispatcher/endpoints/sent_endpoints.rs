@@ -17,12 +17,12 @@ pub(in crate::dispatcher) struct SentEndpoints {
     pub(super) own: Option<Peer>,
     /// The UDP port of the tunnel.
     pub(super) tunnel_port: u16,
-    /// The version of the last table that was sent.
+    /// The version of the last table with services. The others need no answer.
     pub(super) sent: u64,
 }
 
 impl SentEndpoints {
-    /// The version of the last table that was sent; none before the first.
+    /// The version of the last table that the node has to confirm; none before the first.
     pub(in crate::dispatcher) fn sent(&self) -> Option<u64> {
         self.revision.map(|_| self.sent)
     }
