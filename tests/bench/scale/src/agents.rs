@@ -22,55 +22,80 @@ const JOINING_MAX: usize = 16;
 /// How often a node tries to join.
 const JOIN_TRIES: usize = 10;
 
-/// Joins `count` nodes and runs their agents. Then answers `connected` and `started`.
+/// Joins `count` nodes and runs their agents. Then answers `more`, `connected` and `started`.
 pub(crate) async fn run(words: &Words) -> Result<()> {
     skep_runtime::telemetry::start("info", false).map_err(anyhow::Error::msg)?;
     // No threads of their own for heartbeats: a thousand in one process would measure the machine's scheduler.
     let env = Env::new(Arc::new(SystemClock), Random::from_system());
-    let addresses: Vec<String> = words.text("join").split(',').map(str::to_owned).collect();
-    let (started, joining) = (Started::default(), Arc::new(Semaphore::new(JOINING_MAX)));
-    let mut joined = Vec::new();
-    for number in 0..words.number("count")? {
-        let (joining, env, swarm) = (Arc::clone(&joining), env.clone(), Latest::new(None));
-        let (addresses, token, started) =
-            (addresses.clone(), words.text("token").to_owned(), started.clone());
-        joined.push(tokio::spawn(async move {
-            let _turn = joining.acquire().await?;
-            let identity = join(addresses.first().context("no manager")?, token).await?;
-            let agent = Agent::new(AgentOptions {
-                env: env.clone(),
-                executor: Arc::new(Host { fake: FakeExecutor::default(), number, started }),
-                storage: Arc::new(NoDisk),
-                managers: Arc::new(Known {
-                    identity,
-                    addresses,
-                    asked: AtomicUsize::new(0),
-                    leader: Mutex::default(),
-                }),
-                swarm: swarm.clone(),
-            });
-            env.spawn("agent", agent.run(Shutdown::new())).detach();
-            anyhow::Ok(swarm)
-        }));
-    }
-    let mut swarms: Vec<Latest<Option<SwarmView>>> = Vec::new();
-    for one in joined {
-        swarms.push(one.await??);
-    }
+    let addresses = words.text("join").split(',').map(str::to_owned).collect();
+    let swarm = Swarm { env, addresses, token: words.text("token").to_owned(), started: Started::default() };
+    let mut nodes = swarm.join(0, words.number("count")?).await?;
     println!("ok");
     let mut lines = crate::words::lines();
     while let Some(line) = lines.recv().await {
-        match line.as_str() {
-            "connected" => {
-                println!("ok count={}", swarms.iter().filter(|swarm| swarm.get().is_some()).count())
+        match line.split_once(' ').map_or((&*line, ""), |(name, rest)| (name, rest)) {
+            ("more", rest) => {
+                let count = Words::of(rest.split_whitespace()).number("count")?;
+                nodes.extend(swarm.join(nodes.len(), count).await?);
+                println!("ok");
+            }
+            ("connected", _) => {
+                println!("ok count={}", nodes.iter().filter(|node| node.get().is_some()).count())
             }
             _ => {
-                let (all, again) = started.count();
+                let (all, again) = swarm.started.count();
                 println!("ok all={all} again={again}");
             }
         }
     }
     Ok(())
+}
+
+/// What each node is told of its swarm.
+type Told = Latest<Option<SwarmView>>;
+
+/// The swarm that the nodes join.
+struct Swarm {
+    env: Env,
+    addresses: Vec<String>,
+    token: String,
+    started: Started,
+}
+
+impl Swarm {
+    /// Joins nodes with the numbers from `first` on, and runs their agents.
+    async fn join(&self, first: usize, count: usize) -> Result<Vec<Told>> {
+        let joining = Arc::new(Semaphore::new(JOINING_MAX));
+        let mut joined = Vec::new();
+        for number in first..first + count {
+            let (joining, env, swarm) = (Arc::clone(&joining), self.env.clone(), Latest::new(None));
+            let (addresses, token, started) =
+                (self.addresses.clone(), self.token.clone(), self.started.clone());
+            joined.push(tokio::spawn(async move {
+                let _turn = joining.acquire().await?;
+                let identity = join(addresses.first().context("no manager")?, token).await?;
+                let agent = Agent::new(AgentOptions {
+                    env: env.clone(),
+                    executor: Arc::new(Host { fake: FakeExecutor::default(), number, started }),
+                    storage: Arc::new(NoDisk),
+                    managers: Arc::new(Known {
+                        identity,
+                        addresses,
+                        asked: AtomicUsize::new(0),
+                        leader: Mutex::default(),
+                    }),
+                    swarm: swarm.clone(),
+                });
+                env.spawn("agent", agent.run(Shutdown::new())).detach();
+                anyhow::Ok(swarm)
+            }));
+        }
+        let mut nodes = Vec::new();
+        for one in joined {
+            nodes.push(one.await??);
+        }
+        Ok(nodes)
+    }
 }
 
 async fn join(manager: &str, token: String) -> Result<LiveIdentity> {

@@ -45,6 +45,9 @@ pub(crate) struct Deploy {
     /// Number of busy loops that take CPU time from the managers meanwhile.
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub(crate) busy: usize,
+    /// In the end, measure what single tasks and nodes more cost the leader, this many of each.
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    pub(crate) changes: usize,
     /// Give up after this many seconds.
     #[arg(long, value_name = "SECONDS", default_value_t = 170)]
     pub(crate) limit: u64,

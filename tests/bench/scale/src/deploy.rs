@@ -7,6 +7,7 @@ use anyhow::{Context, Result, ensure};
 use tokio::process::{Child, Command};
 
 use crate::arguments::Deploy;
+use crate::change;
 use crate::role::{self, Role};
 use crate::usage::Usage;
 
@@ -16,11 +17,13 @@ pub(crate) async fn run(deploy: &Deploy) -> Result<()> {
     let arguments = ["agents", &format!("join={}", addresses.join(",")), &format!("token={token}")];
     let arguments = arguments.into_iter().map(str::to_owned).chain([format!("count={}", deploy.agents)]);
     let mut agents = Role::start(directory.path(), "agents", &arguments.collect::<Vec<_>>())?;
+    let joined = Instant::now();
     agents.answer().await?;
     // A follower is asked, so that the leader can be killed.
     let observer = managers.len() - 1;
     managers[observer].ask(&format!("ready count={}", deploy.agents)).await?;
-    println!("{} managers and {} agents are ready", deploy.managers, deploy.agents);
+    let took = joined.elapsed().as_secs_f64();
+    println!("{} managers and {} agents are ready after {took:.1} s", deploy.managers, deploy.agents);
 
     let _recording = deploy.perf.as_deref().map(|name| record(name, &managers, &agents)).transpose()?;
     let _busy = (0..deploy.busy).map(|_| busy()).collect::<Result<Vec<_>>>()?;
@@ -56,6 +59,9 @@ pub(crate) async fn run(deploy: &Deploy) -> Result<()> {
     let started = agents.ask("started").await?;
     let (all, again): (usize, usize) = (started.number("all")?, started.number("again")?);
     ensure!(all == deploy.tasks && again == 0, "{all} tasks were started, {again} of them more than once");
+    if deploy.changes > 0 {
+        change::measure(deploy, &mut managers, &mut agents).await?;
+    }
     Ok(())
 }
 

@@ -4,6 +4,7 @@
 //! ```text
 //! arguments.rs   the command line
 //! deploy.rs      many tasks on many nodes, also while the leader is killed
+//! change.rs      single changes while many tasks run
 //! write.rs       small writes, by leader and follower; etcd.rs: the same of etcd
 //! role.rs        starts the processes and talks to them, in lines of words (words.rs)
 //! manager.rs     a manager's process, and work.rs what it is asked to do
@@ -14,6 +15,7 @@
 
 mod agents;
 mod arguments;
+mod change;
 mod deploy;
 mod etcd;
 mod host;

@@ -18,6 +18,10 @@ pub(crate) async fn perform(manager: &Manager, name: &str, words: &Words) -> Res
     match name {
         "ready" => ready(&manager.control(), words.number("count")?).await,
         "create" => create(manager.control(), words)?,
+        "scale" => {
+            manager.control().scale_service(words.text("service"), words.number("replicas")?).await?;
+            println!("ok");
+        }
         "running" => running(&manager.control(), words).await?,
         "leader" => {
             while manager.metrics().leader == Some(words.number("not")?) || manager.metrics().leader.is_none()

@@ -22,6 +22,13 @@ fn all_tasks_run_once_although_the_leader_is_killed() -> Result<()> {
 }
 
 #[test]
+fn single_changes_are_measured() -> Result<()> {
+    let text = measured(&["deploy", "--agents", "3", "--services", "2", "--tasks", "5", "--changes", "2"])?;
+    assert!(text.contains("one task more: ") && text.contains("one node more: "), "{text}");
+    Ok(())
+}
+
+#[test]
 fn clients_of_leader_and_follower_write() -> Result<()> {
     let text = measured(&["write", "--clients", "1,20", "--seconds", "1"])?;
     assert_eq!(text.matches(", 0 failed").count(), 4, "{text}");
