@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use skep_model::{Kind, Timestamp};
+use skep_model::Timestamp;
 use skep_runtime::{Backoff, Env};
 use skep_store::{ProposeError, StoreWriter, WriteError};
 
@@ -72,18 +72,23 @@ impl Driver {
     pub async fn run(self) {
         let mut backoff = Backoff::new(RETRY_FIRST, RETRY_LONGEST);
         let mut room = ROUND_OBJECTS_MAX;
+        let mut settled = Vec::new();
         loop {
             let view = self.writer.view();
-            let round = Round::plan(&self.planners, &view, self.env.now(), room);
+            let round = Round::plan(&self.planners, &view, self.env.now(), room, &settled);
             let (seen, wake_at) = (view.version(), round.wake_at);
             let transaction = round.scratch.into_transaction();
+            // An old view keeps what later commits replace in memory.
+            drop(view);
             if transaction.changes.is_empty() {
+                settled = round.settled;
                 self.wait(seen, wake_at).await;
                 continue;
             }
             let planned = transaction.changes.len();
             match self.writer.write(transaction).await {
                 Ok(_) => {
+                    settled = round.settled;
                     backoff.reset();
                     room = (room * 2).min(ROUND_OBJECTS_MAX);
                 }
@@ -107,8 +112,7 @@ impl Driver {
         let changed = async {
             let mut signal = 0;
             loop {
-                let view = self.writer.view();
-                if self.watched().any(|kind| view.changed_at(kind) > seen) {
+                if self.has_news(seen) {
                     return;
                 }
                 signal = version.changed(signal).await.0;
@@ -120,7 +124,9 @@ impl Driver {
         }
     }
 
-    fn watched(&self) -> impl Iterator<Item = Kind> + '_ {
-        self.planners.iter().flat_map(|planner| planner.watches().iter().copied())
+    /// Whether something that a planner watches has changed after this version.
+    fn has_news(&self, seen: u64) -> bool {
+        let view = self.writer.view();
+        self.planners.iter().flat_map(|planner| planner.watches()).any(|kind| view.changed_at(*kind) > seen)
     }
 }

@@ -33,13 +33,21 @@ impl Reconciler for Enforcer {
     }
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
+        self.plan_since(view, now, 0)
+    }
+
+    fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
         let mut plan = Plan::default();
         let mut allowed = Allowed { view, fits: BTreeMap::new() };
-        // Nodes that last changed longer ago have been checked many times since. After a change of leader,
-        // every node is updated once and therefore checked again.
-        let changed =
-            view.nodes().filter(|node| now.since(node.meta.updated_at) < limits::NODE_ENFORCED_WITHIN);
-        for node in changed.filter(|node| takes_tasks(node)) {
+        let changed: Vec<&Arc<Node>> = match view.nodes_changed_since(settled) {
+            Some(ids) => ids.into_iter().filter_map(|id| view.node(id)).collect(),
+            None => view.nodes().collect(),
+        };
+        // A node that changed longer ago was checked by this leader or an earlier one.
+        let is_new = |node: &Node| {
+            node.meta.version > settled && now.since(node.meta.updated_at) < limits::NODE_ENFORCED_WITHIN
+        };
+        for node in changed.into_iter().filter(|node| is_new(node) && takes_tasks(node)) {
             if may_have_to_go(view, node, &mut allowed) {
                 enforce(view, now, node, &mut allowed, &mut plan);
             }

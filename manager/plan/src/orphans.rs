@@ -24,7 +24,7 @@ impl Reconciler for Orphans {
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
         let mut plan = Plan::default();
-        for id in view.nodes_in_use() {
+        for id in view.emptied_nodes().filter(|id| view.active_on_node(*id) > 0) {
             let Some(why) = lost_because(view, id, now, &mut plan) else { continue };
             let left =
                 |task: &&Arc<Task>| task.is_given() && !task.is_wanted() && !task.status.state.is_ended();

@@ -22,6 +22,12 @@ pub trait Reconciler: Send + Sync {
     /// planned in later rounds from the state at that time. Work on a large service thus costs time only in
     /// proportion to its size, and other services do not have to wait for it.
     fn plan(&self, view: &View, now: Timestamp) -> Plan;
+
+    /// The same plan, for a planner that had nothing to do at the store version `settled`. It may skip what has
+    /// not changed since. 0 means that no such version is known.
+    fn plan_since(&self, view: &View, now: Timestamp, _settled: u64) -> Plan {
+        self.plan(view, now)
+    }
 }
 
 /// The decisions of one planner.

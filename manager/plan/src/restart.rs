@@ -11,7 +11,7 @@ use skep_store::View;
 
 use crate::new_task::{dismiss, goal, replacement};
 use crate::reconciler::{Plan, Reconciler};
-use crate::slots::{emptied_because, keeps_tasks, node_lost};
+use crate::slots::{emptied_because, node_lost};
 use crate::update::holds_spec;
 
 /// Creates replacements (with desired state `Ready`) for tasks that ended or lost their node. Lets them start
@@ -31,7 +31,7 @@ impl Reconciler for Restart {
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
         let mut plan = Plan::default();
-        for node in emptied_nodes(view) {
+        for node in view.emptied_nodes() {
             let left = view.node_wanted(node).filter(|task| !task.status.state.is_ended());
             for task in left.take(plan.room()) {
                 // Tasks of global services cannot move. Their orchestrator shuts them down.
@@ -59,21 +59,12 @@ impl Reconciler for Restart {
 
 /// Replaces a task that has ended, or starts a replacement that was waiting.
 fn settle(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan: &mut Plan) {
-    let emptied = |id: NodeId| !view.node(id).is_some_and(|node| keeps_tasks(node));
+    let emptied = |id: NodeId| !view.node(id).is_some_and(|node| node.keeps_tasks());
     if task.status.state.is_ended() {
         restart(view, now, service, task, plan);
     } else if !task.node.is_some_and(emptied) {
         start(view, now, service, task, plan);
     }
-}
-
-/// The nodes with wanted tasks that cannot keep them, including removed nodes.
-fn emptied_nodes(view: &View) -> impl Iterator<Item = NodeId> + '_ {
-    let mut keeping = view.nodes().filter(|node| keeps_tasks(node)).map(|node| node.id).peekable();
-    view.nodes_wanted().filter(move |&id| {
-        while keeping.next_if(|&first| first < id).is_some() {}
-        keeping.peek() != Some(&id)
-    })
 }
 
 /// Whether an ended task should be replaced. `now` matters only for policies with a window.

@@ -12,15 +12,24 @@ pub(crate) struct Round {
     pub(crate) scratch: Scratch,
     /// When to plan again even if nothing changes.
     pub(crate) wake_at: Option<Timestamp>,
+    /// For each planner, the last store version at which it had nothing to do. Valid once this round is written.
+    pub(crate) settled: Vec<u64>,
 }
 
 impl Round {
     /// Runs all planners. Each sees the view with the decisions of those before it. `room` is the maximum
-    /// number of objects to change.
-    pub(crate) fn plan(planners: &[Box<dyn Reconciler>], view: &View, now: Timestamp, room: usize) -> Self {
-        let mut round = Self { scratch: Scratch::new(view.clone()), wake_at: None };
-        for planner in planners {
-            let plan = planner.plan(&round.scratch.view(), now);
+    /// number of objects to change. `settled` is that of the last written round, or empty.
+    pub(crate) fn plan(
+        planners: &[Box<dyn Reconciler>],
+        view: &View,
+        now: Timestamp,
+        room: usize,
+        settled: &[u64],
+    ) -> Self {
+        let mut round = Self { scratch: Scratch::new(view.clone()), wake_at: None, settled: Vec::new() };
+        for (planner, &since) in planners.iter().zip(settled.iter().chain(std::iter::repeat(&0))) {
+            let plan = planner.plan_since(&round.scratch.view(), now, since);
+            round.settled.push(if plan.groups.is_empty() { view.version() } else { since });
             round.wake_at = [round.wake_at, plan.wake_at].into_iter().flatten().min();
             round.take(plan.groups, room);
         }
@@ -104,7 +113,7 @@ mod tests {
         let planners: Vec<Box<dyn Reconciler>> =
             workers.into_iter().map(|one| Box::new(one) as Box<dyn Reconciler>).collect();
         let view = skep_store::Store::default().view();
-        let round = Round::plan(&planners, &view, Timestamp::NEVER, room);
+        let round = Round::plan(&planners, &view, Timestamp::NEVER, room, &[]);
         let all = round.scratch.view();
         ranges
             .iter()

@@ -58,11 +58,6 @@ pub(crate) fn node_lost(view: &View, task: &Task) -> bool {
     task.node.is_some_and(|id| view.node(id).is_none_or(|node| node.status.state == NodeState::Down))
 }
 
-/// Whether a node keeps its tasks: it is neither down nor drained.
-pub(crate) fn keeps_tasks(node: &Node) -> bool {
-    node.status.state != NodeState::Down && node.spec.availability != Availability::Drain
-}
-
 /// Why a node does not keep its tasks, for users.
 pub(crate) fn emptied_because(view: &View, id: NodeId) -> String {
     match view.node(id) {

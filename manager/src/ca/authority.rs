@@ -84,7 +84,7 @@ impl Ca {
                 let cluster = view.cluster().ok_or(CaError::NotReady)?;
                 let role = role_of_token(cluster, &joiner.token).ok_or(CaError::Token)?;
                 reads(cluster, role, format)?;
-                if let Some(known) = view.nodes().find(|node| node.key_digest == digest) {
+                if let Some(known) = view.node_with_key(&digest) {
                     return Ok((Transaction::default(), Node::clone(known)));
                 }
                 let node = new_node(id, role, raft_id, digest.clone(), &joiner);

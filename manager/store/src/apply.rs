@@ -20,15 +20,16 @@ pub(crate) fn apply(
     transaction: Transaction,
 ) -> Result<Vec<Event>, Refused> {
     check(tables, &transaction)?;
-    let mut next = tables.clone();
-    next.version = index;
-    let mut events = Vec::with_capacity(transaction.changes.len());
-    for change in transaction.changes {
-        events.push(apply_change(&mut next, index, at, change)?);
+    // A name that is taken shows only while the changes are applied. Earlier ones must then be undone.
+    let untouched = (transaction.changes.len() > 1).then(|| tables.clone());
+    let changes = transaction.changes.into_iter();
+    let events: Result<Vec<_>, _> = changes.map(|change| apply_change(tables, index, at, change)).collect();
+    match (&events, untouched) {
+        (Ok(_), _) => tables.resting.forget(at),
+        (Err(_), Some(untouched)) => *tables = untouched,
+        (Err(_), None) => {}
     }
-    next.resting.forget(at);
-    *tables = next;
-    Ok(events)
+    events
 }
 
 /// Whether the transaction fits the current tables. Name conflicts are only found while applying it.
@@ -51,9 +52,9 @@ fn check_version(tables: &Tables, key: ObjectKey, read: u64) -> Result<(), Refus
     }
 }
 
+/// Changes nothing if it fails.
 fn apply_change(tables: &mut Tables, index: u64, at: Timestamp, change: Change) -> Result<Event, Refused> {
     let key = change.key();
-    tables.changed[key.kind() as usize] = index;
     let before = tables.get(key);
     let after = match change {
         Change::Create(object) => {
@@ -76,9 +77,22 @@ fn apply_change(tables: &mut Tables, index: u64, at: Timestamp, change: Change) 
         None => tables.remove(key),
     }
     released_addresses::note(tables, before.as_ref(), after.as_ref(), at);
-    let nodes = [&before, &after].map(|object| node_of(object.as_ref()?));
-    tables.node_changed.extend(nodes.into_iter().flatten().map(|node| (node, index)));
+    tables.changed[key.kind() as usize] = index;
+    [&before, &after].into_iter().flatten().for_each(|object| note_node(tables, object, index));
     Ok(Event { key, before, after })
+}
+
+/// Records which node a changed object concerns.
+fn note_node(tables: &mut Tables, object: &Object, index: u64) {
+    if let Some(node) = node_of(object) {
+        tables.node_changed.insert(node, index);
+    }
+    let changed = match object {
+        Object::Node(node) => Some(node.id),
+        Object::Task(task) => task.node.filter(|_| task.slot == 0),
+        _ => None,
+    };
+    changed.into_iter().for_each(|node| tables.changed_nodes.note(node, index));
 }
 
 /// The node on which the object runs or will run.
@@ -125,7 +139,7 @@ fn with_timeline(object: Object, before: Option<&Object>) -> Object {
 fn check_name(tables: &Tables, object: &Object) -> Result<(), Refused> {
     let Some(name) = name_of(object) else { return Ok(()) };
     let kind = object.key().kind();
-    match tables.indexes.names.get(&(kind, name.to_owned())) {
+    match tables.indexes.names.get(&(kind, name.into())) {
         Some(&owner) if owner != object.key() => Err(Refused::NameTaken { kind, name: name.to_owned() }),
         _ => Ok(()),
     }

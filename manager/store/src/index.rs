@@ -1,28 +1,32 @@
 //! Indexes for finding objects by name, stack, node or address.
 
 use std::net::Ipv4Addr;
+use std::sync::Arc;
 
 use imbl::{OrdMap, OrdSet};
 use skep_model::{AttachmentId, Kind, NetworkId, NodeId, Object, ObjectKey, STACK_LABEL};
 
+use crate::node_index::NodeIndexes;
 use crate::task_index::TaskIndexes;
 
 /// All indexes. They can be rebuilt from the tables.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Indexes {
     /// Objects by name. Names are unique within a kind.
-    pub(crate) names: OrdMap<(Kind, String), ObjectKey>,
+    pub(crate) names: OrdMap<(Kind, Arc<str>), ObjectKey>,
     /// Services, networks, secrets and configs by the stack named in their label.
     pub(crate) stacks: OrdSet<(String, ObjectKey)>,
     /// Indexes of tasks.
     pub(crate) tasks: TaskIndexes,
-    /// The nodes that are managers.
-    pub(crate) managers: OrdSet<NodeId>,
+    /// Indexes of nodes.
+    pub(crate) nodes: NodeIndexes,
     /// Attachments by node.
     pub(crate) node_attachments: OrdSet<(NodeId, AttachmentId)>,
     /// Addresses in use, with the number of objects that use them. An old and a new object may share an
     /// address for a moment.
     pub(crate) addresses: OrdMap<(NetworkId, Ipv4Addr), u32>,
+    /// The sum of these numbers for each network.
+    pub(crate) address_counts: OrdMap<NetworkId, u32>,
 }
 
 impl Indexes {
@@ -31,32 +35,42 @@ impl Indexes {
     pub(crate) fn change(&mut self, before: Option<&Object>, after: Option<&Object>) {
         let names = [before, after].map(|object| Some((object?.key(), name_of(object?)?)));
         if names[0] != names[1] {
-            names[0].map(|(key, name)| self.names.remove(&(key.kind(), name.to_owned())));
-            names[1].map(|(key, name)| self.names.insert((key.kind(), name.to_owned()), key));
+            names[0].map(|(key, name)| self.names.remove(&(key.kind(), name.into())));
+            names[1].map(|(key, name)| self.names.insert((key.kind(), name.into()), key));
         }
         let stacks = [before, after].map(|object| Some((stack_of(object?)?.to_owned(), object?.key())));
         let [old_stack, new_stack] = stacks;
         rekey(&mut self.stacks, old_stack, new_stack);
         let addresses = [before, after].map(|object| object.map(addresses_of).unwrap_or_default());
         if addresses[0] != addresses[1] {
-            addresses[0].iter().for_each(|address| drop_one(&mut self.addresses, *address));
-            addresses[1].iter().for_each(|address| add_one(&mut self.addresses, *address));
+            for address in &addresses[0] {
+                drop_one(&mut self.addresses, *address);
+                drop_one(&mut self.address_counts, address.0);
+            }
+            for address in &addresses[1] {
+                add_one(&mut self.addresses, *address);
+                add_one(&mut self.address_counts, address.0);
+            }
         }
         let tasks = [before, after].map(|object| match object {
             Some(Object::Task(task)) => Some(&**task),
             _ => None,
         });
         self.tasks.change(tasks[0], tasks[1]);
+        let hosts = tasks.map(|task| task?.node);
+        if hosts[0] != hosts[1] {
+            hosts.into_iter().flatten().for_each(|node| self.nodes.check_emptied(node, &self.tasks));
+        }
         let [old_place, new_place] = [before, after].map(|object| match object {
             Some(Object::Attachment(own)) => Some((own.node, own.id)),
             _ => None,
         });
         rekey(&mut self.node_attachments, old_place, new_place);
-        let [was_manager, is_manager] = [before, after].map(|object| match object {
-            Some(Object::Node(node)) => node.manager.as_ref().map(|_| node.id),
+        let nodes = [before, after].map(|object| match object {
+            Some(Object::Node(node)) => Some(&**node),
             _ => None,
         });
-        rekey(&mut self.managers, was_manager, is_manager);
+        self.nodes.change(nodes, &self.tasks);
     }
 }
 
@@ -77,7 +91,10 @@ pub(crate) fn recount<K: Ord + Clone>(counts: &mut OrdMap<K, u32>, before: Optio
 }
 
 fn add_one<K: Ord + Clone>(counts: &mut OrdMap<K, u32>, key: K) {
-    *counts.entry(key).or_insert(0) += 1;
+    match counts.get_mut(&key) {
+        Some(count) => *count += 1,
+        None => drop(counts.insert(key, 1)),
+    }
 }
 
 fn drop_one<K: Ord + Clone>(counts: &mut OrdMap<K, u32>, key: K) {

@@ -8,14 +8,16 @@
 //! ```text
 //! writer.rs              checks a change, has it replicated, tries again after a conflict
 //! apply.rs               applies a replicated transaction to the tables, the same everywhere
-//! tables.rs              all objects; index.rs, task_index.rs, task_counts.rs: how they are found and
-//! counted view*.rs               queries on a snapshot scratch.rs             a view with changes that are
-//! not written yet, for planners watch.rs               all changes, in order released_addresses.rs
-//! addresses that were just released and are not given out again yet
+//! tables.rs              all objects; *index.rs, task_counts.rs: how they are found and counted
+//! view*.rs               queries on a snapshot; visits.rs counts them for tests
+//! scratch.rs             a view with changes that are not written yet, for planners
+//! watch.rs               all changes, in order
+//! released_addresses.rs  addresses that were just released and are not given out again yet
 //! ```
 
 mod apply;
 mod index;
+mod node_index;
 mod proposer;
 mod refused;
 mod released_addresses;
@@ -27,7 +29,9 @@ mod task_index;
 mod user_change;
 mod view;
 mod view_contents;
+mod view_nodes;
 mod view_tasks;
+mod visits;
 mod watch;
 mod writer;
 

@@ -13,29 +13,30 @@ use crate::view::View;
 #[derive(Clone, Debug)]
 pub struct Scratch {
     base: View,
-    tables: Tables,
+    tables: Arc<Tables>,
     touched: BTreeSet<ObjectKey>,
 }
 
 impl Scratch {
     /// Starts from this view, without changes.
     pub fn new(base: View) -> Self {
-        let tables = base.tables().clone();
+        let tables = Arc::clone(base.tables());
         Self { base, tables, touched: BTreeSet::new() }
     }
 
     /// The state including the changes so far. Objects keep the versions that they have in the base view.
     pub fn view(&self) -> View {
-        View::new(Arc::new(self.tables.clone()))
+        View::new(Arc::clone(&self.tables))
     }
 
     /// Applies changes.
     pub fn apply(&mut self, changes: impl IntoIterator<Item = Change>) {
+        let tables = Arc::make_mut(&mut self.tables);
         for change in changes {
             self.touched.insert(change.key());
             match change {
-                Change::Create(object) | Change::Update(object) => self.tables.put(object),
-                Change::Remove { key, .. } => self.tables.remove(key),
+                Change::Create(object) | Change::Update(object) => tables.put(object),
+                Change::Remove { key, .. } => tables.remove(key),
             }
         }
     }

@@ -7,6 +7,7 @@ use skep_model::{Object, Subnet, Timestamp, Transaction};
 use skep_runtime::Latest;
 
 use crate::apply;
+use crate::proposer::Command;
 use crate::refused::Refused;
 use crate::tables::Tables;
 use crate::view::View;
@@ -50,17 +51,26 @@ impl Store {
     /// # Errors
     /// If it does not fit the state. Then only the version advances.
     pub fn apply(&self, index: u64, at: Timestamp, transaction: Transaction) -> Result<(), Refused> {
+        self.apply_all([(index, Command { at, transaction })]).into_iter().collect()
+    }
+
+    /// Applies commands in order, each with its position in the log, and returns their results. Readers see all
+    /// of them at once, so the tables are copied once and not for each.
+    pub fn apply_all(&self, commands: impl IntoIterator<Item = (u64, Command)>) -> Vec<Result<(), Refused>> {
         let _writing = self.writer.lock().unwrap_or_else(PoisonError::into_inner);
         let mut tables = Tables::clone(&self.tables.load());
-        let result = apply::apply(&mut tables, index, at, transaction);
-        tables.version = index;
+        let applied = commands.into_iter().map(|(version, command)| {
+            let result = apply::apply(&mut tables, version, command.at, command.transaction);
+            tables.version = version;
+            match result {
+                Ok(events) => (Commit { version, events }, Ok(())),
+                Err(refused) => (Commit { version, events: Vec::new() }, Err(refused)),
+            }
+        });
+        let (commits, results) = applied.unzip();
         self.tables.store(Arc::new(tables));
-        let (events, result) = match result {
-            Ok(events) => (events, Ok(())),
-            Err(refused) => (Vec::new(), Err(refused)),
-        };
-        self.hub.publish(Commit { version: index, events });
-        result
+        self.hub.publish(commits);
+        results
     }
 
     /// Replaces the whole state with a snapshot: its objects, and the recently released addresses

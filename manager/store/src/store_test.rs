@@ -48,6 +48,28 @@ fn a_transaction_happens_as_a_whole_or_not_at_all() {
 }
 
 #[test]
+fn commands_that_are_applied_together_succeed_and_fail_one_by_one() {
+    let all = [
+        vec![create(service(1, "a"))],
+        vec![create(service(2, "a"))],
+        vec![create(service(3, "b")), create(service(4, "a"))],
+        vec![create(service(5, "b"))],
+    ];
+    let (single, together) = (Store::default(), Store::default());
+    let mut watches = [single.watch(0), together.watch(0)];
+    let results = all.clone().map(|changes| apply(&single, changes));
+    assert_eq!(results.each_ref().map(Result::is_ok), [true, false, false, true]);
+    let commands = (1..).zip(all).map(|(index, changes)| {
+        (index, Command { at: Timestamp::from_nanos(index), transaction: Transaction { changes } })
+    });
+    assert_eq!(together.apply_all(commands), results);
+    assert!(together.view().objects().eq(single.view().objects()));
+    for _ in results {
+        assert_eq!(watches[0].ready(), watches[1].ready());
+    }
+}
+
+#[test]
 fn a_stale_write_is_refused() {
     let store = Store::default();
     apply(&store, vec![create(service(1, "a"))]).unwrap();

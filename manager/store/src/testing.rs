@@ -7,6 +7,7 @@ use skep_runtime::Env;
 
 use crate::proposer::{Command, ProposeError, Proposer};
 use crate::store::Store;
+pub use crate::visits::visits;
 use crate::writer::StoreWriter;
 
 /// Applies every command immediately, like the log of a single member.

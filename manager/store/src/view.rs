@@ -13,6 +13,7 @@ use crate::apply;
 use crate::refused::Refused;
 use crate::released_addresses;
 use crate::tables::Tables;
+use crate::visits::visit;
 
 /// The state at one point in time. Taking and cloning a view is cheap.
 #[derive(Clone, Debug)]
@@ -53,7 +54,7 @@ impl View {
         Self { tables }
     }
 
-    pub(crate) fn tables(&self) -> &Tables {
+    pub(crate) fn tables(&self) -> &Arc<Tables> {
         &self.tables
     }
 
@@ -94,26 +95,6 @@ impl View {
     /// The swarm, once it is initialised.
     pub fn cluster(&self) -> Option<&Arc<Cluster>> {
         self.tables.clusters.values().next()
-    }
-
-    /// One node.
-    pub fn node(&self, id: NodeId) -> Option<&Arc<Node>> {
-        self.tables.nodes.get(&id)
-    }
-
-    /// The manager with this Raft id.
-    pub fn member(&self, raft_id: u64) -> Option<&Arc<Node>> {
-        self.managers().find(|node| node.is_member(raft_id))
-    }
-
-    /// The nodes that are managers, by id.
-    pub fn managers(&self) -> impl Iterator<Item = &Arc<Node>> {
-        self.tables.indexes.managers.iter().filter_map(|id| self.node(*id))
-    }
-
-    /// All nodes, by id.
-    pub fn nodes(&self) -> impl Iterator<Item = &Arc<Node>> {
-        self.tables.nodes.values()
     }
 
     /// One stack.
@@ -192,12 +173,12 @@ impl View {
 
     /// One task.
     pub fn task(&self, id: TaskId) -> Option<&Arc<Task>> {
-        self.tables.tasks.get(&id)
+        visit(self.tables.tasks.get(&id))
     }
 
     /// All tasks, by id.
     pub fn tasks(&self) -> impl Iterator<Item = &Arc<Task>> {
-        self.tables.tasks.values()
+        self.tables.tasks.values().map(visit)
     }
 
     /// One attachment.
@@ -240,6 +221,11 @@ impl View {
     /// Whether any object uses the address.
     pub fn address_in_use(&self, network: NetworkId, address: Ipv4Addr) -> bool {
         self.tables.indexes.addresses.contains_key(&(network, address))
+    }
+
+    /// Number of addresses that objects use on a network.
+    pub fn address_count(&self, network: NetworkId) -> u32 {
+        self.tables.indexes.address_counts.get(&network).copied().unwrap_or(0)
     }
 
     /// The used addresses of a network in order, starting from `first`.
@@ -379,7 +365,7 @@ impl View {
     }
 
     pub(crate) fn named(&self, kind: Kind, name: &str) -> Option<ObjectKey> {
-        self.tables.indexes.names.get(&(kind, name.to_owned())).copied()
+        self.tables.indexes.names.get(&(kind, name.into())).copied()
     }
 
     fn stack_keys(&self, stack: &str) -> impl Iterator<Item = ObjectKey> + '_ {

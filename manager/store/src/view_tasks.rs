@@ -211,26 +211,6 @@ impl View {
         self.tables().indexes.tasks.node_active.get(&node).copied().unwrap_or(0)
     }
 
-    /// The nodes that are used by tasks, including removed nodes.
-    pub fn nodes_in_use(&self) -> impl Iterator<Item = NodeId> + '_ {
-        self.tables().indexes.tasks.node_active.keys().copied()
-    }
-
-    /// The nodes that have wanted tasks, including removed nodes.
-    pub fn nodes_wanted(&self) -> impl Iterator<Item = NodeId> + '_ {
-        let mut last = None;
-        std::iter::from_fn(move || {
-            let from = match last {
-                Some(node) => (node, TaskId::new(u128::MAX)),
-                None => (NodeId::new(0), TaskId::new(0)),
-            };
-            let mut after = self.tables().indexes.tasks.wanted_by_node.range(from..);
-            last = after.find(|entry| last != Some(entry.0)).map(|entry| entry.0);
-            last
-        })
-        .fuse()
-    }
-
     /// The tasks that use a node's resources, from `Assigned` until they end: service, spec version and
     /// number of tasks.
     pub fn specs_on_node(&self, node: NodeId) -> impl Iterator<Item = (ServiceId, u64, u32)> + '_ {

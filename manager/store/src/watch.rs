@@ -74,11 +74,11 @@ impl Hub {
         &self.version
     }
 
-    pub(crate) fn publish(&self, commit: Commit) {
-        let version = commit.version;
+    pub(crate) fn publish(&self, commits: Vec<Commit>) {
+        let Some(version) = commits.last().map(|commit| commit.version) else { return };
         {
             let mut ring = self.commits.lock().unwrap_or_else(PoisonError::into_inner);
-            ring.commits.push_back(Arc::new(commit));
+            ring.commits.extend(commits.into_iter().map(Arc::new));
             ring.tidy();
         }
         self.version.set(version);

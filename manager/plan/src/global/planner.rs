@@ -1,16 +1,20 @@
 //! The planner that gives each suitable node its task of a global service.
 
-use std::collections::BTreeMap;
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use skep_model::{Change, Kind, Platform, Service, TaskState, Timestamp};
+use skep_model::{Change, Kind, NodeId, Platform, Service, TaskState, Timestamp};
 use skep_store::View;
 
 use super::target::Target;
 use crate::new_task::{dismiss, new_task};
 use crate::node_matcher::NodeMatcher;
 use crate::reconciler::{Plan, Reconciler};
-use crate::slots::{SlotKey, emptied_because, keeps_tasks, takes_tasks};
+use crate::slots::{SlotKey, emptied_because, takes_tasks};
+
+/// Maximum number of changed nodes that are checked one by one. With more, checksums are cheaper ([`Target`]).
+const SINGLE_NODES_MAX: usize = 64;
 
 /// Creates a task on every suitable node without one. Shuts down tasks whose node is no longer suitable, is
 /// down or is drained: tasks of global services cannot move to another node.
@@ -27,10 +31,19 @@ impl Reconciler for Global {
     }
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
-        let mut plan = Plan::default();
+        self.plan_since(view, now, 0)
+    }
+
+    fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
+        let changed = view.nodes_changed_since(settled).filter(|nodes| nodes.len() <= SINGLE_NODES_MAX);
         let mut targets: BTreeMap<(&[String], &[Platform]), Target> = BTreeMap::new();
+        let mut plan = Plan::default();
         let mut uneven: Vec<(u32, &Arc<Service>)> = Vec::new();
         for service in view.services().filter(|service| service.spec.mode.is_global()) {
+            if let Some(nodes) = changed.as_ref().filter(|_| service.meta.version <= settled) {
+                plan_nodes(view, now, service, nodes, &mut plan);
+                continue;
+            }
             let placement = &service.spec.task.placement;
             let key = (&placement.constraints[..], &placement.platforms[..]);
             let target = targets.entry(key).or_insert_with(|| Target::new(view, placement));
@@ -41,38 +54,29 @@ impl Reconciler for Global {
             if plan.is_full() {
                 break;
             }
-            plan_service(view, now, service, &mut plan);
+            let used = view.wanted_places(service.id).map(|place| place.0);
+            let nodes = view.nodes().map(|node| node.id).chain(used).collect();
+            plan_nodes(view, now, service, &nodes, &mut plan);
         }
         plan
     }
 }
 
-/// Compares the nodes with the service's tasks. Both are sorted by node id, so one pass is enough.
-fn plan_service(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
-    let fits = NodeMatcher::new(&service.spec.task.placement);
-    let mut places = view.wanted_places(service.id).peekable();
-    let shut_down = |task, why: &dyn Fn() -> String| {
-        let task = view.task(task).filter(|task| !task.is_done())?;
-        dismiss(task, TaskState::Shutdown, now, &why())
-    };
-    for node in view.nodes() {
-        while let Some((gone, task)) = places.next_if(|place| place.0 < node.id) {
-            plan.group(shut_down(task, &|| emptied_because(view, gone)));
-        }
-        let suits = fits.node(node);
-        let mut has_one = false;
-        while let Some((_, task)) = places.next_if(|place| place.0 == node.id) {
-            has_one = true;
-            if !keeps_tasks(node) {
-                plan.group(shut_down(task, &|| emptied_because(view, node.id)));
-            } else if !suits {
-                plan.group(shut_down(task, &|| fits.unmet_words(node)));
+/// Compares these nodes, which may have been removed, with the service's tasks on them.
+fn plan_nodes(view: &View, now: Timestamp, service: &Service, nodes: &BTreeSet<NodeId>, plan: &mut Plan) {
+    let fits = LazyCell::new(|| NodeMatcher::new(&service.spec.task.placement));
+    for &id in nodes {
+        let mut tasks = view.wanted_on_node(service.id, id).peekable();
+        let node = view.node(id).filter(|node| node.keeps_tasks());
+        match node.filter(|node| fits.node(node)) {
+            Some(node) if tasks.peek().is_none() && takes_tasks(node) => {
+                plan.group([Change::Create(new_task(view, now, service, SlotKey::node(id)).into())]);
             }
-        }
-        if suits && !has_one && takes_tasks(node) {
-            let task = new_task(view, now, service, SlotKey::node(node.id));
-            plan.group([Change::Create(task.into())]);
+            Some(_) => {}
+            None => tasks.filter(|task| !task.is_done()).for_each(|task| {
+                let why = node.map_or_else(|| emptied_because(view, id), |node| fits.unmet_words(node));
+                plan.group(dismiss(task, TaskState::Shutdown, now, &why));
+            }),
         }
     }
-    places.for_each(|(gone, task)| plan.group(shut_down(task, &|| emptied_because(view, gone))));
 }

@@ -4,7 +4,7 @@ use skep_model::{NodeId, Placement, Service};
 use skep_store::{View, place_mark};
 
 use crate::node_matcher::NodeMatcher;
-use crate::slots::{keeps_tasks, takes_tasks};
+use crate::slots::takes_tasks;
 
 /// The nodes on which services with the same placement should run.
 #[derive(Debug, Default)]
@@ -21,7 +21,7 @@ impl Target {
     /// Collects the nodes that meet the placement now.
     pub(super) fn new(view: &View, placement: &Placement) -> Self {
         let (fits, mut target) = (NodeMatcher::new(placement), Self::default());
-        for node in view.nodes().filter(|node| keeps_tasks(node) && fits.node(node)) {
+        for node in view.nodes().filter(|node| node.keeps_tasks() && fits.node(node)) {
             if takes_tasks(node) {
                 target.count += 1;
                 target.marks = target.marks.wrapping_add(place_mark(node.id));

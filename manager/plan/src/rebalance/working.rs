@@ -7,7 +7,6 @@ use skep_store::View;
 
 use super::moves::{may_move, moves};
 use crate::new_task::{dismiss, replacement};
-use crate::slots::keeps_tasks;
 
 /// The next changes for the first task in the service's `rebalance` list; none while its successor is
 /// starting. If the situation has changed since the list was made, the task stays and the next one follows.
@@ -55,7 +54,7 @@ fn host<'v>(view: &'v View, task: &Task) -> &'v str {
 
 /// Whether the task runs and its node may keep it, so that it moves only to balance the service.
 fn stands(view: &View, old: &Task) -> bool {
-    let keeps = old.node.and_then(|node| view.node(node)).is_some_and(|node| keeps_tasks(node));
+    let keeps = old.node.and_then(|node| view.node(node)).is_some_and(|node| node.keeps_tasks());
     old.is_wanted() && old.status.state == TaskState::Running && keeps
 }
 
@@ -63,7 +62,7 @@ fn stands(view: &View, old: &Task) -> bool {
 /// has room for it.
 fn failed(view: &View, next: &Task) -> bool {
     let refused = next.status.state <= TaskState::Pending && !next.status.error.is_empty();
-    let keeps = |id| view.node(id).is_some_and(|node| keeps_tasks(node));
+    let keeps = |id| view.node(id).is_some_and(|node| node.keeps_tasks());
     next.status.state.is_ended() || next.node.is_some_and(|id| !keeps(id)) || refused
 }
 

@@ -244,13 +244,14 @@ pub(crate) fn hostname<'v>(nodes: &NodeSet<'v>, position: usize) -> &'v str {
 }
 
 fn node_loads(nodes: &NodeSet<'_>, service: ServiceId, spec_version: u64, now: Timestamp) -> Vec<NodeLoad> {
-    let mut node_loads = vec![NodeLoad::default(); nodes.all.len()];
     let view: &View = nodes.view;
-    for (node, count) in view.service_on_nodes(service) {
-        if let Some(node_load) = nodes.position(node).and_then(|position| node_loads.get_mut(position)) {
-            node_load.active = count;
-        }
-    }
+    // Both lists are sorted by node.
+    let mut used = view.service_on_nodes(service).peekable();
+    let node_loads = nodes.all.iter().map(|counted| {
+        while used.next_if(|each| each.0 < counted.id).is_some() {}
+        NodeLoad { active: used.next_if(|each| each.0 == counted.id).map_or(0, |each| each.1), failures: 0 }
+    });
+    let mut node_loads: Vec<NodeLoad> = node_loads.collect();
     let window = u64::try_from(limits::NODE_FAILURES_WINDOW.as_nanos()).unwrap_or(u64::MAX);
     let after = Timestamp::from_nanos(now.as_nanos().saturating_sub(window));
     let of_spec = |task: &&Arc<Task>| task.spec_version == spec_version && !task.was_killed_with_host();

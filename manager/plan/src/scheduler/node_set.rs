@@ -12,11 +12,13 @@ use super::requirements::{Requirements, fixed_ports};
 /// plan.
 #[derive(Debug)]
 pub(crate) struct Counted<'v> {
+    /// The node's id, here so that a search does not load each node from memory.
+    pub(crate) id: NodeId,
     pub(crate) node: &'v Arc<Node>,
     /// Number of tasks that use the node, including those placed by this plan.
     pub(crate) tasks: u32,
-    free: Option<Free>,
-    stock: Option<FreeGenericResources>,
+    free: Option<Box<Free>>,
+    stock: Option<Box<FreeGenericResources>>,
 }
 
 /// The free resources of a node.
@@ -37,9 +39,10 @@ pub(crate) struct NodeSet<'v> {
 
 impl<'v> NodeSet<'v> {
     pub(crate) fn new(view: &'v View) -> Self {
-        let all = view.nodes().map(|node| Counted {
+        let all = view.nodes_with_load().map(|(id, node, tasks)| Counted {
+            id,
             node,
-            tasks: view.active_on_node(node.id),
+            tasks,
             free: None,
             stock: None,
         });
@@ -48,17 +51,17 @@ impl<'v> NodeSet<'v> {
 
     /// The node's position in the list.
     pub(crate) fn position(&self, node: NodeId) -> Option<usize> {
-        self.all.binary_search_by_key(&node, |counted| counted.node.id).ok()
+        self.all.binary_search_by_key(&node, |counted| counted.id).ok()
     }
 }
 
 impl Counted<'_> {
     pub(crate) fn free(&mut self, view: &View) -> &Free {
-        self.free.get_or_insert_with(|| Free::of(view, self.node))
+        self.free.get_or_insert_with(|| Free::of(view, self.node).into())
     }
 
     pub(crate) fn stock(&mut self, view: &View) -> &FreeGenericResources {
-        self.stock.get_or_insert_with(|| FreeGenericResources::of(view, self.node))
+        self.stock.get_or_insert_with(|| FreeGenericResources::of(view, self.node).into())
     }
 
     /// Adds a task with these needs, for which there must be room. Returns the generic resources reserved for
@@ -73,7 +76,7 @@ impl Counted<'_> {
         if !requirements.takes() {
             return Box::default();
         }
-        let free = self.free.get_or_insert_with(|| Free::of(view, self.node));
+        let free = self.free.get_or_insert_with(|| Free::of(view, self.node).into());
         free.nano_cpus = free.nano_cpus.saturating_sub(requirements.reserved.nano_cpus);
         free.memory_bytes = free.memory_bytes.saturating_sub(requirements.reserved.memory_bytes);
         free.ports.extend(requirements.ports.iter().map(|port| (*port, service)));
@@ -81,7 +84,7 @@ impl Counted<'_> {
             return Box::default();
         }
         self.stock
-            .get_or_insert_with(|| FreeGenericResources::of(view, self.node))
+            .get_or_insert_with(|| FreeGenericResources::of(view, self.node).into())
             .claim(&requirements.reserved.generic)
     }
 }

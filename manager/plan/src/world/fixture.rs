@@ -19,13 +19,14 @@ pub(super) struct World {
     pub(super) store: Store,
     pub(super) now: Timestamp,
     pub(super) wake_at: Option<Timestamp>,
+    pub(super) settled: Vec<u64>,
 }
 
 impl World {
     /// Creates a cluster with this many ready nodes, each with 4 CPUs and 8 GiB.
     pub(super) fn new(nodes: u128) -> Self {
         let start = Timestamp::from_nanos(1_000_000_000_000);
-        let mut world = Self { store: Store::default(), now: start, wake_at: None };
+        let mut world = Self { store: Store::default(), now: start, wake_at: None, settled: Vec::new() };
         let root_ca =
             RootCa { certificate_pem: String::new(), key_pem: String::new(), issuer: CertIssuer::default() };
         let cluster = Cluster {
@@ -65,11 +66,15 @@ impl World {
     /// Runs all planners until they have nothing to change. Fails if they never finish.
     pub(super) fn settle(&mut self) {
         for _ in 0..50 {
-            let plan = || Round::plan(&planners(), &self.view(), self.now, ROUND_OBJECTS_MAX);
-            let (round, again) = (plan(), plan());
-            self.wake_at = round.wake_at;
+            let plan = |settled| Round::plan(&planners(), &self.view(), self.now, ROUND_OBJECTS_MAX, settled);
+            let (round, again) = (plan(&self.settled), plan(&[]));
+            (self.wake_at, self.settled) = (round.wake_at, round.settled);
             let transaction = round.scratch.into_transaction();
-            assert_eq!(transaction, again.scratch.into_transaction(), "a planner is not pure");
+            assert_eq!(
+                transaction,
+                again.scratch.into_transaction(),
+                "a planner is not pure, or skips too much"
+            );
             if transaction.changes.is_empty() {
                 return;
             }

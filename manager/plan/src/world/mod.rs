@@ -11,3 +11,4 @@ mod rebalance_test;
 mod restart_test;
 mod scale_test;
 mod update_test;
+mod visits_test;

@@ -31,7 +31,7 @@ impl World {
         for planner in planners() {
             planned += planner.plan(&view, self.now).groups.len();
         }
-        let round = Round::plan(&planners(), &view, self.now, ROUND_OBJECTS_MAX);
+        let round = Round::plan(&planners(), &view, self.now, ROUND_OBJECTS_MAX, &[]);
         let transaction = round.scratch.into_transaction();
         let written = transaction.changes.len();
         if written > 0 {

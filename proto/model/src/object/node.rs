@@ -34,6 +34,12 @@ pub struct Node {
 }
 
 impl Node {
+    /// Whether it keeps its tasks: it is neither down nor drained.
+    #[must_use]
+    pub fn keeps_tasks(&self) -> bool {
+        self.status.state != NodeState::Down && self.spec.availability != crate::Availability::Drain
+    }
+
     /// The address at which other nodes reach its end of the tunnel: its data path address, or else the
     /// address that it connects from. None if no address usable by other nodes is known.
     #[must_use]

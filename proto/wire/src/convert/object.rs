@@ -93,34 +93,34 @@ impl Wire for Object {
     fn to_wire(&self) -> v1::Object {
         use v1::object::Object as Form;
         let object = match self {
-            Self::Cluster(object) => Form::Cluster(object.to_wire()),
-            Self::Node(object) => Form::Node(object.to_wire()),
+            Self::Cluster(object) => Form::Cluster(object.to_wire().into()),
+            Self::Node(object) => Form::Node(object.to_wire().into()),
             Self::Stack(object) => Form::Stack(object.to_wire()),
             Self::Network(object) => Form::Network(object.to_wire()),
-            Self::Service(object) => Form::Service(object.to_wire()),
-            Self::ServiceRevision(object) => Form::ServiceRevision(object.to_wire()),
-            Self::Task(object) => Form::Task(object.to_wire()),
+            Self::Service(object) => Form::Service(object.to_wire().into()),
+            Self::ServiceRevision(object) => Form::ServiceRevision(object.to_wire().into()),
+            Self::Task(object) => Form::Task(object.to_wire().into()),
             Self::Attachment(object) => Form::Attachment(object.to_wire()),
             Self::Secret(object) => Form::Secret(object.to_wire()),
             Self::Config(object) => Form::Config(object.to_wire()),
-            Self::TaskRecord(object) => Form::TaskRecord(object.to_wire()),
+            Self::TaskRecord(object) => Form::TaskRecord(object.to_wire().into()),
         };
         v1::Object { object: Some(object) }
     }
     fn from_wire(form: v1::Object) -> Result<Self, WireError> {
         use v1::object::Object as Form;
         Ok(match form.object.ok_or(WireError::Missing { field: "Object.object" })? {
-            Form::Cluster(object) => Self::Cluster(Wire::from_wire(object)?),
-            Form::Node(object) => Self::Node(Wire::from_wire(object)?),
+            Form::Cluster(object) => Self::Cluster(Wire::from_wire(*object)?),
+            Form::Node(object) => Self::Node(Wire::from_wire(*object)?),
             Form::Stack(object) => Self::Stack(Wire::from_wire(object)?),
             Form::Network(object) => Self::Network(Wire::from_wire(object)?),
-            Form::Service(object) => Self::Service(Wire::from_wire(object)?),
-            Form::ServiceRevision(object) => Self::ServiceRevision(Wire::from_wire(object)?),
-            Form::Task(object) => Self::Task(Wire::from_wire(object)?),
+            Form::Service(object) => Self::Service(Wire::from_wire(*object)?),
+            Form::ServiceRevision(object) => Self::ServiceRevision(Wire::from_wire(*object)?),
+            Form::Task(object) => Self::Task(Wire::from_wire(*object)?),
             Form::Attachment(object) => Self::Attachment(Wire::from_wire(object)?),
             Form::Secret(object) => Self::Secret(Wire::from_wire(object)?),
             Form::Config(object) => Self::Config(Wire::from_wire(object)?),
-            Form::TaskRecord(object) => Self::TaskRecord(Wire::from_wire(object)?),
+            Form::TaskRecord(object) => Self::TaskRecord(Wire::from_wire(*object)?),
         })
     }
 }

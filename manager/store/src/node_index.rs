@@ -1,0 +1,68 @@
+//! Indexes of nodes, so that no commit has to walk all of them.
+
+use std::sync::Arc;
+
+use imbl::{OrdMap, OrdSet};
+use skep_model::{Node, NodeId, TaskId};
+
+use crate::index::rekey;
+use crate::task_index::TaskIndexes;
+
+/// Finds nodes by what they are.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct NodeIndexes {
+    /// The managers.
+    pub(crate) managers: OrdSet<NodeId>,
+    /// All nodes by their number in the tunnel. Those without one have 0.
+    pub(crate) numbers: OrdSet<(u16, NodeId)>,
+    /// All nodes by the digest of their key.
+    pub(crate) keys: OrdSet<(Arc<str>, NodeId)>,
+    /// Nodes that are down, drained or removed, and still have tasks in any state.
+    pub(crate) emptied: OrdSet<NodeId>,
+    /// Nodes that keep their tasks.
+    keeping: OrdSet<NodeId>,
+}
+
+impl NodeIndexes {
+    /// Updates the indexes after a change of one node.
+    pub(crate) fn change(&mut self, both: [Option<&Node>; 2], tasks: &TaskIndexes) {
+        let Some(id) = both[0].or(both[1]).map(|node| node.id) else { return };
+        let [old, new] = both.map(|node| node?.manager.as_ref().map(|_| id));
+        rekey(&mut self.managers, old, new);
+        let [old, new] = both.map(|node| Some((node?.number, id)));
+        rekey(&mut self.numbers, old, new);
+        let [old, new] = both.map(|node| Some((node?.key_digest.as_str().into(), id)));
+        rekey(&mut self.keys, old, new);
+        let [old, new] = both.map(|node| node?.keeps_tasks().then_some(id));
+        rekey(&mut self.keeping, old, new);
+        self.check_emptied(id, tasks);
+    }
+
+    /// Updates `emptied` after the node has changed, or has got or lost a task.
+    pub(crate) fn check_emptied(&mut self, id: NodeId, tasks: &TaskIndexes) {
+        let has_tasks = || tasks.by_node.get_next(&(id, TaskId::new(0))).is_some_and(|next| next.0 == id);
+        let was = self.emptied.contains(&id).then_some(id);
+        let is = (!self.keeping.contains(&id) && has_tasks()).then_some(id);
+        rekey(&mut self.emptied, was, is);
+    }
+}
+
+/// Nodes in the order of their last change.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ChangedNodes {
+    versions: OrdMap<NodeId, u64>,
+    order: OrdSet<(u64, NodeId)>,
+}
+
+impl ChangedNodes {
+    /// Records a change of the node at this version.
+    pub(crate) fn note(&mut self, id: NodeId, version: u64) {
+        let before = self.versions.insert(id, version);
+        rekey(&mut self.order, before.map(|before| (before, id)), Some((version, id)));
+    }
+
+    /// The nodes that have changed after this version.
+    pub(crate) fn since(&self, version: u64) -> impl Iterator<Item = NodeId> + '_ {
+        self.order.range((version.saturating_add(1), NodeId::new(0))..).map(|entry| entry.1)
+    }
+}

@@ -1,0 +1,64 @@
+//! Queries for nodes in a view.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use skep_model::{Node, NodeId};
+
+use crate::view::View;
+use crate::visits::visit;
+
+impl View {
+    /// One node.
+    pub fn node(&self, id: NodeId) -> Option<&Arc<Node>> {
+        visit(self.tables().nodes.get(&id))
+    }
+
+    /// All nodes, by id.
+    pub fn nodes(&self) -> impl Iterator<Item = &Arc<Node>> {
+        self.tables().nodes.values().map(visit)
+    }
+
+    /// All nodes by id, each with the number of tasks that use it ([`Self::active_on_node`]).
+    pub fn nodes_with_load(&self) -> impl Iterator<Item = (NodeId, &Arc<Node>, u32)> {
+        let mut loads = self.tables().indexes.tasks.node_active.iter().peekable();
+        self.tables().nodes.iter().map(move |(id, node)| {
+            while loads.next_if(|load| load.0 < id).is_some() {}
+            (*id, visit(node), loads.next_if(|load| load.0 == id).map_or(0, |load| *load.1))
+        })
+    }
+
+    /// The nodes that are managers, by id.
+    pub fn managers(&self) -> impl Iterator<Item = &Arc<Node>> {
+        self.tables().indexes.nodes.managers.iter().filter_map(|id| self.node(*id))
+    }
+
+    /// The manager with this Raft id.
+    pub fn member(&self, raft_id: u64) -> Option<&Arc<Node>> {
+        self.managers().find(|node| node.is_member(raft_id))
+    }
+
+    /// The node whose key has this digest.
+    pub fn node_with_key(&self, digest: &str) -> Option<&Arc<Node>> {
+        let next = self.tables().indexes.nodes.keys.get_next(&(digest.into(), NodeId::new(0)));
+        self.node(next.filter(|next| *next.0 == *digest)?.1)
+    }
+
+    /// The nodes with this number in the tunnel, by id. Those that have none yet have 0.
+    pub fn nodes_numbered(&self, number: u16) -> impl Iterator<Item = &Arc<Node>> {
+        let all = self.tables().indexes.nodes.numbers.range((number, NodeId::new(0))..);
+        all.take_while(move |entry| entry.0 == number).filter_map(|entry| self.node(entry.1))
+    }
+
+    /// The nodes that are down, drained or removed, and still have tasks in any state.
+    pub fn emptied_nodes(&self) -> impl Iterator<Item = NodeId> + '_ {
+        self.tables().indexes.nodes.emptied.iter().copied().map(visit)
+    }
+
+    /// The nodes that were added, changed or removed after this version, and those on which a task of a global
+    /// service was. None if the store does not remember that far back, and for version 0.
+    pub fn nodes_changed_since(&self, version: u64) -> Option<BTreeSet<NodeId>> {
+        let remembered = version > 0 && version >= self.tables().restored;
+        remembered.then(|| self.tables().changed_nodes.since(version).map(visit).collect())
+    }
+}
