@@ -18,8 +18,9 @@ pub(crate) struct Connection {
 
 impl Connection {
     /// Wraps a connection so that it closes on `shutdown`.
-    pub(crate) fn new(inner: TlsConnection, shutdown: Shutdown) -> Self {
-        Self { inner, over: Box::pin(shutdown.cancelled_owned()) }
+    pub(crate) fn new(inner: TlsConnection, shutdown: &Shutdown) -> Self {
+        // A token of its own, because each read takes its lock.
+        Self { inner, over: Box::pin(shutdown.child_token().cancelled_owned()) }
     }
 
     /// Returns an error once the manager is stopping. Until then, the task is woken when that happens.

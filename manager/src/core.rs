@@ -75,10 +75,11 @@ impl Core {
     ) -> Result<Self, OpenError> {
         let store = Arc::new(Store::default());
         let replica = Arc::new(Replica::new(Arc::clone(&store)));
+        let lease = Duration::from_millis(options.timings.election_max_ms);
         let raft = RaftNode::open(options, replica, transport).await?;
         let own = StoreWriter::new(
             Arc::clone(&store),
-            Arc::new(RaftProposer::new(raft.clone(), Arc::clone(&store))),
+            Arc::new(RaftProposer::new(raft.clone(), Arc::clone(&store), lease)),
             env.clone(),
         );
         let quorum = Quorum::new(env.clone(), raft.clone(), Arc::clone(&store), Arc::clone(&calls));

@@ -6,12 +6,11 @@ use std::time::Duration;
 use futures::future::join_all;
 use skep_raft::{ProposeError, Proposed};
 use skep_runtime::Env;
-use skep_wire::v1::raft_client::RaftClient;
 use skep_wire::v1::{ProposeAllRequest, ProposeRequest, ProposeResponse};
 use tokio::sync::oneshot;
-use tonic::transport::Channel;
 use tonic::{Code, Request, Status};
 
+use crate::raft_link::RaftLink;
 use crate::status::propose_error;
 
 /// Maximum number of calls at the same time.
@@ -42,11 +41,11 @@ pub(crate) struct Forwarding {
 }
 
 impl Forwarding {
-    /// Asks the manager behind `client` to replicate a command.
+    /// Asks the manager behind `link` to replicate a command.
     pub(crate) async fn propose(
         &self,
         env: &Env,
-        client: RaftClient<Channel>,
+        link: Arc<RaftLink>,
         command: &[u8],
         limit: Duration,
     ) -> Result<Proposed, ProposeError> {
@@ -60,7 +59,7 @@ impl Forwarding {
         };
         if begins {
             // A task of its own, so that a caller that gives up does not take the others with it.
-            env.spawn("forwarding", self.clone().send(client)).detach();
+            env.spawn("forwarding", self.clone().send(link)).detach();
         }
         match env.timeout(limit, answer).await {
             Ok(Ok(result)) => result,
@@ -69,9 +68,9 @@ impl Forwarding {
     }
 
     /// Sends what waits until nothing is left.
-    async fn send(self, client: RaftClient<Channel>) {
+    async fn send(self, link: Arc<RaftLink>) {
         while let Some(writes) = self.next() {
-            let results = call(&client, &writes).await;
+            let results = call(&link, &writes).await;
             for (write, result) in writes.into_iter().zip(results) {
                 let result = result.map_err(|status| propose_error(&status, write.command.len()));
                 // The caller may have given up.
@@ -105,31 +104,27 @@ impl Forwarding {
 }
 
 /// Sends the writes, and returns a result for each.
-async fn call(client: &RaftClient<Channel>, writes: &[Write]) -> Vec<Result<Proposed, Status>> {
-    if let [write] = writes {
-        return vec![single(client, write).await];
-    }
+async fn call(link: &RaftLink, writes: &[Write]) -> Vec<Result<Proposed, Status>> {
     let commands = writes.iter().map(|write| write.command.clone()).collect();
-    let mut request = Request::new(ProposeAllRequest { commands });
-    request.set_timeout(writes.iter().map(|write| write.limit).max().unwrap_or_default());
-    match client.clone().propose_all(request).await {
+    let limit = writes.iter().map(|write| write.limit).max().unwrap_or_default();
+    match link.propose_all(ProposeAllRequest { commands }, limit).await {
         Ok(answer) => {
-            let mut results: Vec<_> = answer.into_inner().results.into_iter().map(Some).collect();
+            let mut results: Vec<_> = answer.results.into_iter().map(Some).collect();
             results.resize(writes.len(), None);
             results.into_iter().map(result).collect()
         }
         // An older leader.
         Err(status) if status.code() == Code::Unimplemented => {
-            join_all(writes.iter().map(|write| single(client, write))).await
+            join_all(writes.iter().map(|write| single(link, write))).await
         }
         Err(status) => writes.iter().map(|_| Err(status.clone())).collect(),
     }
 }
 
-async fn single(client: &RaftClient<Channel>, write: &Write) -> Result<Proposed, Status> {
+async fn single(link: &RaftLink, write: &Write) -> Result<Proposed, Status> {
     let mut request = Request::new(ProposeRequest { command: write.command.clone() });
     request.set_timeout(write.limit);
-    Ok(proposed(client.clone().propose(request).await?.into_inner()))
+    Ok(proposed(link.client().propose(request).await?.into_inner()))
 }
 
 fn result(result: Option<skep_wire::v1::ProposeResult>) -> Result<Proposed, Status> {
@@ -141,5 +136,5 @@ fn result(result: Option<skep_wire::v1::ProposeResult>) -> Result<Proposed, Stat
 }
 
 fn proposed(answer: ProposeResponse) -> Proposed {
-    Proposed { index: answer.index, response: answer.outcome }
+    Proposed { index: answer.index, term: answer.term, response: answer.outcome }
 }

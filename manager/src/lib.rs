@@ -22,11 +22,13 @@
 //! backup.rs        backups of the whole swarm
 //! status.rs        errors as gRPC statuses, and back
 //! transport.rs, raft_server.rs, leader_calls.rs   managers among themselves
+//!   └─ raft_link.rs, call_stream.rs, forwarding.rs, raft_thread.rs   their connections, and who serves them
 //! ```
 
 mod authorize;
 mod backup;
 pub mod ca;
+mod call_stream;
 mod compaction;
 mod connection;
 mod contacts;
@@ -44,6 +46,7 @@ mod manager;
 mod members;
 mod proposer;
 mod quorum;
+mod raft_link;
 mod raft_server;
 mod raft_thread;
 mod recover;

@@ -11,7 +11,6 @@ use skep_model::{ClusterId, Transaction, limits};
 use skep_raft::{Metrics, OpenError, Options};
 use skep_runtime::{Env, Shutdown, Task};
 use thiserror::Error;
-use tokio::net::TcpListener;
 
 use crate::ca::{Ca, CaServer};
 use crate::controlapi::ControlApi;
@@ -110,15 +109,16 @@ impl Manager {
     pub async fn start(options: ManagerOptions) -> Result<Self, ManagerError> {
         let ManagerOptions { env, cluster, raft_id, identity, directory, keys, epoch, begun, listen } =
             options;
-        let listener = TcpListener::bind(listen)
-            .await
-            .map_err(|source| ManagerError::Listen { address: listen, source })?;
+        let listener =
+            server::listen(listen).map_err(|source| ManagerError::Listen { address: listen, source })?;
         let disk = skep_log::RealDisk::open(&directory)
             .map_err(|source| ManagerError::Directory { directory: directory.clone(), source })?;
         let mut options = Options::new(raft_id, Arc::new(disk), keys, cluster.value());
         (options.epoch, options.begun) = (epoch, begun);
         options.timings.max_command_bytes = limits::TRANSACTION_BYTES_MAX;
+        options.timings.snapshot_entries = crate::compaction::ENTRIES_MAX;
         options.spawner = Arc::new(RaftThread::start().map_err(ManagerError::Thread)?);
+        let raft_runtime = options.spawner.runtime().unwrap_or_else(tokio::runtime::Handle::current);
         // A connection is served by the thread that opened it. Raft's messages must not wait for others.
         let transport = || Arc::new(GrpcTransport::new(env.clone(), identity.clone()));
         let core = Core::open(env.clone(), options, transport(), transport()).await?;
@@ -127,6 +127,7 @@ impl Manager {
         let services = Services {
             dispatcher: DispatcherServer::new(core.slot().clone(), authorizer.clone(), core.quorum()),
             raft: RaftServer::new(core.raft().clone(), authorizer.clone()),
+            raft_runtime,
             ca: CaServer::new(Ca::new(env.clone(), core.writer().clone(), core.quorum()), authorizer.clone()),
             relay: RelayServer::new(env.clone(), core.slot().clone(), authorizer.clone()),
             images: ImageDirectoryServer::new(core.slot().clone(), authorizer.clone()),

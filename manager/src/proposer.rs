@@ -27,11 +27,13 @@ const RETRY_WAIT: Duration = Duration::from_millis(50);
 pub(crate) struct RaftProposer {
     raft: RaftNode,
     store: Arc<Store>,
+    /// How long the leader may go without an answer from a majority.
+    lease: Duration,
 }
 
 impl RaftProposer {
-    pub(crate) fn new(raft: RaftNode, store: Arc<Store>) -> Self {
-        Self { raft, store }
+    pub(crate) fn new(raft: RaftNode, store: Arc<Store>, lease: Duration) -> Self {
+        Self { raft, store, lease }
     }
 }
 
@@ -54,6 +56,10 @@ impl Proposer for RaftProposer {
 
     async fn confirm(&self) -> Result<(), ProposeError> {
         self.raft.linearizable(deadlines::WRITE).await.map_err(read_error)
+    }
+
+    fn is_strained(&self) -> bool {
+        self.raft.unconfirmed_for() > self.lease / 2
     }
 }
 
@@ -80,7 +86,12 @@ impl ForwardingProposer {
     }
 
     async fn attempt(&self, command: &[u8], limit: Duration) -> Result<Proposed, skep_raft::ProposeError> {
-        let own = self.raft.propose(command, limit).await;
+        let own = match self.raft.followed() {
+            Some(leader) => {
+                Err(skep_raft::ProposeError::NotLeader { leader: Some((leader.id, leader.address)) })
+            }
+            None => self.raft.propose(command, limit).await,
+        };
         let Err(skep_raft::ProposeError::NotLeader { leader: Some((id, address)) }) = &own else {
             return own;
         };
@@ -91,7 +102,9 @@ impl ForwardingProposer {
         let proposed = self.calls.propose(address, command, limit).await?;
         // Later reads on this manager must see the change. The write has succeeded even if this takes too
         // long.
-        if let Err(error) = self.raft.applied(proposed.index, limit).await {
+        self.raft.note_committed(&proposed);
+        let applied = self.store.version().wait_for(|version| *version >= proposed.index);
+        if let Err(error) = self.env.timeout(limit, applied).await {
             tracing::warn!(%error, index = proposed.index, "this manager lags behind the leader");
         }
         Ok(proposed)

@@ -2,19 +2,20 @@
 
 use futures::future::join_all;
 use skep_model::{NodeRole, deadlines};
-use skep_raft::{RaftMessage, RaftNode};
+use skep_raft::{Proposed, RaftMessage, RaftNode};
 use skep_wire::v1::raft_server::Raft;
 use skep_wire::v1::{
-    PingRequest, PingResponse, ProposeAllRequest, ProposeAllResponse, ProposeRequest, ProposeResponse,
-    ProposeResult, RaftCall, RaftReply, ReadIndexRequest, ReadIndexResponse,
+    NumberedCall, PingRequest, PingResponse, ProposeAllRequest, ProposeAllResponse, ProposeRequest,
+    ProposeResponse, ProposeResult, RaftCall, RaftReply, ReadIndexRequest, ReadIndexResponse,
 };
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response, Status, Streaming};
 
 use crate::authorize::Authorizer;
+use crate::call_stream::{Replies, answer_calls};
 use crate::status::{of_propose, of_read};
 
 /// Serves the gRPC calls of other managers.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct RaftServer {
     raft: RaftNode,
     authorizer: Authorizer,
@@ -40,6 +41,13 @@ impl RaftServer {
 
 #[tonic::async_trait]
 impl Raft for RaftServer {
+    type CallsStream = Replies;
+
+    async fn calls(&self, request: Request<Streaming<NumberedCall>>) -> Result<Response<Replies>, Status> {
+        self.only_managers(&request)?;
+        Ok(Response::new(answer_calls(self.clone(), request)))
+    }
+
     async fn call(&self, request: Request<RaftCall>) -> Result<Response<RaftReply>, Status> {
         self.only_managers(&request)?;
         let message = RaftMessage::decode(&request.into_inner().message)
@@ -51,7 +59,7 @@ impl Raft for RaftServer {
         self.only_managers(&request)?;
         let proposed = self.raft.propose(&request.into_inner().command, deadlines::FORWARDED_WRITE).await;
         let proposed = proposed.map_err(|error| of_propose(&error))?;
-        Ok(Response::new(ProposeResponse { index: proposed.index, outcome: proposed.response }))
+        Ok(Response::new(response(proposed)))
     }
 
     async fn propose_all(
@@ -63,7 +71,7 @@ impl Raft for RaftServer {
         let all = commands.iter().map(|command| self.raft.propose(command, deadlines::FORWARDED_WRITE));
         let results = join_all(all).await.into_iter().map(|proposed| match proposed {
             Ok(proposed) => {
-                let proposed = ProposeResponse { index: proposed.index, outcome: proposed.response };
+                let proposed = response(proposed);
                 ProposeResult { proposed: Some(proposed), ..ProposeResult::default() }
             }
             Err(error) => {
@@ -90,4 +98,8 @@ impl Raft for RaftServer {
         self.only_managers(&request)?;
         Ok(Response::new(PingResponse { format: skep_wire::FORMAT }))
     }
+}
+
+fn response(proposed: Proposed) -> ProposeResponse {
+    ProposeResponse { index: proposed.index, term: proposed.term, outcome: proposed.response }
 }

@@ -1,12 +1,12 @@
 //! A thread on which only Raft runs, so that neither planners nor the agents' sessions delay heartbeats and
-//! votes. When the CPU is short, the kernel also schedules it before all others. (The log writes to the disk on
-//! another one.)
+//! votes. When the CPU is short, the kernel also schedules it before all others. The log has a thread with the same
+//! priority. Snapshots have the usual one.
 
 use std::io;
 use std::pin::Pin;
 
 use skep_raft::{Spawner, Threads};
-use skep_runtime::raise_priority;
+use skep_runtime::{raise_priority, reset_priority};
 use tokio::runtime::{Builder, Handle, Runtime};
 
 /// With a second one, the steps of a write would wait for each other's threads to wake up.
@@ -36,11 +36,19 @@ impl Drop for RaftThread {
 
 impl Spawner for RaftThread {
     fn dedicated(&self, name: &str, work: Pin<Box<dyn Future<Output = ()> + Send>>) -> io::Result<()> {
-        Threads.dedicated(name, work)
+        let urgent = async move {
+            raise_priority();
+            work.await;
+        };
+        Threads.dedicated(name, Box::pin(urgent))
     }
 
     fn blocking(&self, name: &str, work: Box<dyn FnOnce() + Send>) -> io::Result<()> {
-        Threads.blocking(name, work)
+        let usual = move || {
+            reset_priority();
+            work();
+        };
+        Threads.blocking(name, Box::new(usual))
     }
 
     fn runtime(&self) -> Option<Handle> {

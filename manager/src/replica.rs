@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use prost::Message;
 use skep_model::{Kind, Object, ObjectKey, Timestamp, Transaction};
-use skep_raft::{SnapshotWriter, StateMachine};
+use skep_raft::{Committed, SnapshotWriter, StateMachine};
 use skep_store::{Command, Refused, Store, View};
 use skep_wire::{FORMAT, Wire, WireError, needed, v1};
 
@@ -28,6 +28,12 @@ impl StateMachine for Replica {
     fn apply(&self, index: u64, _term: u64, command: &[u8]) -> io::Result<Vec<u8>> {
         let command = decode_command(command).map_err(damaged)?;
         Ok(encode_outcome(&self.store.apply(index, command.at, command.transaction)))
+    }
+
+    fn apply_all(&self, all: &[Committed<'_>]) -> io::Result<Vec<Vec<u8>>> {
+        let commands = all.iter().map(|one| Ok((one.index, decode_command(one.command).map_err(damaged)?)));
+        let commands: Vec<_> = commands.collect::<io::Result<_>>()?;
+        Ok(self.store.apply_all(commands).iter().map(encode_outcome).collect())
     }
 
     fn snapshot(&self) -> SnapshotWriter {

@@ -1,5 +1,6 @@
 //! Serves the manager's port for members: gRPC over TLS.
 
+use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -10,11 +11,12 @@ use skep_wire::v1::dispatcher_server::{Dispatcher, DispatcherServer as Dispatche
 use skep_wire::v1::image_directory_server::ImageDirectoryServer as ImageDirectoryService;
 use skep_wire::v1::raft_server::{Raft, RaftServer as RaftService};
 use skep_wire::v1::relay_server::RelayServer as RelayService;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
+use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 use tokio_rustls::TlsAcceptor;
-use tokio_stream::StreamExt;
 use tokio_stream::wrappers::ReceiverStream;
+use tokio_stream::{Stream, StreamExt};
 use tonic::Request;
 use tonic::service::interceptor::InterceptedService;
 use tonic::service::{Interceptor, Routes};
@@ -38,14 +40,34 @@ const CONNECTIONS_QUEUED: usize = 16;
 const JOINER_BYTES_MAX: usize = 256 << 10;
 /// Delay after a failed accept, for example because the process has too many open files.
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
+/// Maximum number of connections that wait to be accepted. All agents come at once to a new leader, and one that
+/// is dropped tries again only after a second.
+const BACKLOG: u32 = 4096;
 
 /// The services on the port.
 pub(crate) struct Services {
     pub(crate) dispatcher: DispatcherServer,
     pub(crate) raft: RaftServer,
+    /// Serves the connections of other managers, so that their messages do not wait behind those of agents.
+    pub(crate) raft_runtime: Handle,
     pub(crate) ca: CaServer,
     pub(crate) relay: RelayServer,
     pub(crate) images: ImageDirectoryServer,
+}
+
+/// Where connections go after their handshake.
+#[derive(Clone)]
+struct Ready {
+    usual: mpsc::Sender<TlsConnection>,
+    raft: mpsc::Sender<TlsConnection>,
+}
+
+/// Opens the port.
+pub(crate) fn listen(address: SocketAddr) -> io::Result<TcpListener> {
+    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    socket.listen(BACKLOG)
 }
 
 /// Serves the port until `shutdown`, which also closes the connections.
@@ -57,8 +79,9 @@ pub(crate) async fn serve(
     authorizer: Authorizer,
     shutdown: Shutdown,
 ) -> Result<(), tonic::transport::Error> {
-    let (ready, connections) = mpsc::channel(CONNECTIONS_QUEUED);
-    let _accepting = env.spawn("accept", accept(env.clone(), listener, identity, ready));
+    let (usual, connections) = mpsc::channel(CONNECTIONS_QUEUED);
+    let (raft, raft_connections) = mpsc::channel(CONNECTIONS_QUEUED);
+    let _accepting = env.spawn("accept", accept(env.clone(), listener, identity, Ready { usual, raft }));
     // Check the caller before reading a message, because messages on these services may be large.
     let members = move |request: Request<()>| authorizer.certified(&request).map(|_| request);
     let relay = InterceptedService::new(RelayService::new(services.relay), members.clone());
@@ -68,9 +91,22 @@ pub(crate) async fn serve(
         .add_service(CaService::new(services.ca).max_decoding_message_size(JOINER_BYTES_MAX))
         .add_service(relay)
         .add_service(images);
-    let ending = shutdown.clone();
-    let connections = ReceiverStream::new(connections)
-        .map(move |connection| Ok::<_, std::io::Error>(Connection::new(connection, ending.clone())));
+    let raft = {
+        let _there = services.raft_runtime.enter();
+        let moved = ReceiverStream::new(raft_connections).map(TlsConnection::served_here);
+        env.spawn("other managers", serve_all(routes.clone(), moved, shutdown.clone()))
+    };
+    serve_all(routes, ReceiverStream::new(connections), shutdown).await?;
+    raft.join().await.unwrap_or(Ok(()))
+}
+
+async fn serve_all(
+    routes: Routes,
+    connections: impl Stream<Item = TlsConnection>,
+    shutdown: Shutdown,
+) -> Result<(), tonic::transport::Error> {
+    let connections =
+        connections.map(|connection| Ok::<_, io::Error>(Connection::new(connection, &shutdown)));
     let server = Server::builder().tcp_nodelay(true).add_routes(routes);
     tokio::select! {
         biased;
@@ -94,7 +130,7 @@ pub(crate) fn routes(
 }
 
 /// Accepts connections. Each handshake runs in a task of its own, so that a slow peer delays nobody.
-async fn accept(env: Env, listener: TcpListener, identity: LiveIdentity, ready: mpsc::Sender<TlsConnection>) {
+async fn accept(env: Env, listener: TcpListener, identity: LiveIdentity, ready: Ready) {
     loop {
         match listener.accept().await {
             Ok((stream, address)) => {
@@ -112,21 +148,19 @@ async fn accept(env: Env, listener: TcpListener, identity: LiveIdentity, ready: 
     }
 }
 
-async fn greet(
-    env: &Env,
-    stream: TcpStream,
-    address: SocketAddr,
-    acceptor: TlsAcceptor,
-    ready: mpsc::Sender<TlsConnection>,
-) {
+async fn greet(env: &Env, stream: TcpStream, address: SocketAddr, acceptor: TlsAcceptor, ready: Ready) {
     if let Err(error) = stream.set_nodelay(true) {
         tracing::debug!(%address, %error, "nodelay");
     }
     match env.timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await {
-        // An error here means that the server has stopped.
-        Ok(Ok(stream)) => drop(ready.send(TlsConnection::new(stream)).await),
+        Ok(Ok(stream)) => {
+            let connection = TlsConnection::new(stream);
+            let queue = if connection.is_for_raft() { ready.raft } else { ready.usual };
+            // An error here means that the server has stopped.
+            drop(queue.send(connection).await);
+        }
         // The peer only checked whether the port is open.
-        Ok(Err(error)) if error.kind() == std::io::ErrorKind::UnexpectedEof => {
+        Ok(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => {
             tracing::debug!(%address, "a peer went away");
         }
         Ok(Err(error)) => tracing::info!(%address, %error, "a peer was refused"),

@@ -1,20 +1,20 @@
 //! Sends messages to other managers over gRPC.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use skep_identity::{LiveIdentity, client_channel};
+use skep_identity::{LiveIdentity, raft_channel};
 use skep_raft::{ProposeError, Proposed, RaftMessage, ReadError, Transport, TransportError};
 use skep_runtime::Env;
-use skep_wire::v1::raft_client::RaftClient;
 use skep_wire::v1::{PingRequest, RaftCall, ReadIndexRequest};
 use tonic::transport::Channel;
 use tonic::{Code, Request};
 
 use crate::forwarding::Forwarding;
 use crate::leader_calls::LeaderCalls;
+use crate::raft_link::RaftLink;
 
 /// Maximum message size in bytes. It has to hold a part of a snapshot or a batch of log entries.
 pub(crate) const MESSAGE_BYTES_MAX: usize = 64 << 20;
@@ -25,7 +25,7 @@ pub(crate) struct GrpcTransport {
     connect: Box<dyn Fn(&str) -> Channel + Send + Sync>,
     version: Box<dyn Fn() -> u64 + Send + Sync>,
     /// Connections by address, each with the certificate version that it was made with.
-    channels: Mutex<BTreeMap<String, (u64, Channel)>>,
+    links: Mutex<BTreeMap<String, (u64, Arc<RaftLink>)>>,
     /// Users' writes by the leader's address.
     forwarding: Mutex<BTreeMap<String, Forwarding>>,
 }
@@ -40,7 +40,7 @@ impl GrpcTransport {
     /// Connects with the node's certificate. A renewed certificate takes effect with the next message.
     pub(crate) fn new(env: Env, identity: LiveIdentity) -> Self {
         let shown = identity.clone();
-        let connect = move |address: &str| client_channel(&shown, address.to_owned());
+        let connect = move |address: &str| raft_channel(&shown, address.to_owned());
         Self::over(env, connect, move || identity.version())
     }
 
@@ -54,24 +54,20 @@ impl GrpcTransport {
             env,
             connect: Box::new(connect),
             version: Box::new(version),
-            channels: Mutex::default(),
+            links: Mutex::default(),
             forwarding: Mutex::default(),
         }
     }
 
-    fn client(&self, address: &str) -> RaftClient<Channel> {
+    fn link(&self, address: &str) -> Arc<RaftLink> {
         let version = (self.version)();
-        let mut channels = self.channels.lock().unwrap_or_else(PoisonError::into_inner);
-        let fresh =
-            channels.get(address).filter(|(made, _)| *made == version).map(|(_, channel)| channel.clone());
-        let channel = fresh.unwrap_or_else(|| {
-            let channel = (self.connect)(address);
-            channels.insert(address.to_owned(), (version, channel.clone()));
-            channel
-        });
-        RaftClient::new(channel)
-            .max_decoding_message_size(MESSAGE_BYTES_MAX)
-            .max_encoding_message_size(MESSAGE_BYTES_MAX)
+        let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
+        let fresh = links.get(address).filter(|(made, _)| *made == version).map(|(_, link)| Arc::clone(link));
+        fresh.unwrap_or_else(|| {
+            let link = Arc::new(RaftLink::new(self.env.clone(), (self.connect)(address)));
+            links.insert(address.to_owned(), (version, Arc::clone(&link)));
+            link
+        })
     }
 }
 
@@ -84,14 +80,14 @@ impl Transport for GrpcTransport {
         message: RaftMessage,
     ) -> Result<Vec<u8>, TransportError> {
         let call = RaftCall { message: message.encode() };
-        let answer = self.client(address).call(call).await.map_err(|status| {
+        let answer = self.link(address).call(call).await.map_err(|status| {
             let text = status.message().to_owned();
             match status.code() {
                 Code::Unavailable | Code::PermissionDenied => TransportError::Unreachable(text),
                 _ => TransportError::Failed(text),
             }
         })?;
-        Ok(answer.into_inner().message)
+        Ok(answer.message)
     }
 }
 
@@ -107,13 +103,13 @@ impl LeaderCalls for GrpcTransport {
             let mut all = self.forwarding.lock().unwrap_or_else(PoisonError::into_inner);
             all.entry(address.to_owned()).or_default().clone()
         };
-        forwarding.propose(&self.env, self.client(address), command, limit).await
+        forwarding.propose(&self.env, self.link(address), command, limit).await
     }
 
     async fn read_index(&self, address: &str, limit: Duration) -> Result<u64, ReadError> {
         let mut request = Request::new(ReadIndexRequest {});
         request.set_timeout(limit);
-        let answer = self.client(address).read_index(request).await;
+        let answer = self.link(address).client().read_index(request).await;
         // Whatever went wrong, the next leader may answer.
         Ok(answer.map_err(|_| ReadError::NotLeader { leader: None })?.into_inner().index)
     }
@@ -121,7 +117,7 @@ impl LeaderCalls for GrpcTransport {
     async fn format(&self, address: &str, limit: Duration) -> Option<u32> {
         let mut request = Request::new(PingRequest {});
         request.set_timeout(limit);
-        let answer = self.client(address).ping(request).await.ok()?;
+        let answer = self.link(address).client().ping(request).await.ok()?;
         Some(skep_wire::received_format(answer.into_inner().format))
     }
 }

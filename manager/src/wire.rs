@@ -9,6 +9,7 @@ use skep_wire::v1::raft_server::Raft;
 use tonic::service::Routes;
 use tonic::transport::Channel;
 
+pub use crate::call_stream::{Replies, answer_calls};
 use crate::dispatcher::DispatcherServer;
 use crate::raft_server::RaftServer;
 use crate::transport::GrpcTransport;

@@ -74,6 +74,7 @@ impl Driver {
         let mut room = ROUND_OBJECTS_MAX;
         let mut settled = Vec::new();
         loop {
+            self.writer.until_calm().await;
             let view = self.writer.view();
             let round = Round::plan(&self.planners, &view, self.env.now(), room, &settled);
             let (seen, wake_at) = (view.version(), round.wake_at);

@@ -12,6 +12,9 @@
 //! emptied or restored to an older state is detected before it votes (`witness.rs`, [`RaftNode::disk_lost`]).
 
 mod change;
+mod commit_news;
+mod contact;
+mod directory;
 mod error;
 mod fence;
 mod idle;
@@ -55,6 +58,6 @@ pub use node::{Proposed, RaftNode};
 pub use options::{Options, Timings};
 pub use recover::{become_only_member, begin_with};
 pub use spawner::{Spawner, Threads};
-pub use state_machine::{SnapshotWriter, StateMachine};
+pub use state_machine::{Committed, SnapshotWriter, StateMachine};
 pub use transport::{Transport, TransportError};
 pub use types::Member;

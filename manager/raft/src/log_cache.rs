@@ -69,7 +69,7 @@ impl LogCache {
 }
 
 /// The approximate size of an entry in a message, in bytes.
-fn size(entry: &Entry) -> usize {
+pub(crate) fn size(entry: &Entry) -> usize {
     32 + match &entry.payload {
         EntryPayload::Normal(command) => command.bytes().len(),
         EntryPayload::Blank | EntryPayload::Membership(_) => 0,

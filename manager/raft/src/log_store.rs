@@ -77,7 +77,12 @@ impl LogStore {
 
     /// The index of the last entry in the log, or of the last purged entry when the log is empty.
     pub(crate) fn last(&self) -> Option<u64> {
-        self.lock().last.map(|last| last.index())
+        self.last_id().map(|last| last.index())
+    }
+
+    /// The id of that entry.
+    pub(crate) fn last_id(&self) -> Option<LogId> {
+        self.lock().last
     }
 
     /// The index of the last synced entry.

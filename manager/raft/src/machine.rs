@@ -7,12 +7,16 @@ use futures::{Stream, TryStreamExt};
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, Snapshot};
 
+use crate::log_cache::size;
 use crate::snapshots::{SnapshotData, Snapshots};
 use crate::spawner::{Spawner, run_blocking};
-use crate::state_machine::{SnapshotWriter, StateMachine};
-use crate::types::{LogId, Response, SnapshotMeta, StoredMembership, TypeConfig};
+use crate::state_machine::{Committed, SnapshotWriter, StateMachine};
+use crate::types::{Entry, LogId, Response, SnapshotMeta, StoredMembership, TypeConfig};
 
 type SnapshotOf = openraft::alias::SnapshotOf<TypeConfig, SnapshotData>;
+
+/// Entries are applied together until they have this many bytes.
+const BATCH_BYTES: usize = 128 << 10;
 
 /// Passes commands to the owner, and remembers the last applied entry and the current members.
 pub(crate) struct Machine {
@@ -39,6 +43,34 @@ impl Machine {
     pub(crate) fn applied(&self) -> Option<LogId> {
         self.applied
     }
+
+    /// Applies entries together, and then answers those who proposed them.
+    fn apply_batch(&mut self, batch: Vec<EntryResponder<TypeConfig>>) -> io::Result<()> {
+        let commands: Vec<_> = batch.iter().filter_map(|(entry, _)| committed(entry)).collect();
+        let mut responses = self.owner.apply_all(&commands)?.into_iter();
+        for (entry, responder) in batch {
+            let response = match entry.payload {
+                EntryPayload::Blank => Vec::new(),
+                EntryPayload::Normal(_) => responses.next().unwrap_or_default(),
+                EntryPayload::Membership(membership) => {
+                    self.membership = StoredMembership::new(Some(entry.log_id), membership);
+                    Vec::new()
+                }
+            };
+            self.applied = Some(entry.log_id);
+            if let Some(responder) = responder {
+                responder.send(Response(response));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The command of an entry, if it has one.
+fn committed(entry: &Entry) -> Option<Committed<'_>> {
+    let EntryPayload::Normal(command) = &entry.payload else { return None };
+    let (index, term) = (entry.log_id.index(), entry.log_id.committed_leader_id().term);
+    Some(Committed { index, term, command: command.bytes() })
 }
 
 impl RaftStateMachine<TypeConfig> for Machine {
@@ -53,24 +85,18 @@ impl RaftStateMachine<TypeConfig> for Machine {
     where
         Strm: Stream<Item = Result<EntryResponder<TypeConfig>, io::Error>> + Unpin + OptionalSend,
     {
-        while let Some((entry, responder)) = entries.try_next().await? {
-            let log_id = entry.log_id;
-            let response = match entry.payload {
-                EntryPayload::Blank => Vec::new(),
-                EntryPayload::Normal(command) => {
-                    self.owner.apply(log_id.index(), log_id.committed_leader_id().term, command.bytes())?
-                }
-                EntryPayload::Membership(membership) => {
-                    self.membership = StoredMembership::new(Some(log_id), membership);
-                    Vec::new()
-                }
-            };
-            self.applied = Some(log_id);
-            if let Some(responder) = responder {
-                responder.send(Response(response));
+        let (mut batch, mut bytes) = (Vec::new(), 0);
+        while let Some(entry) = entries.try_next().await? {
+            bytes += size(&entry.0);
+            batch.push(entry);
+            if bytes >= BATCH_BYTES {
+                self.apply_batch(std::mem::take(&mut batch))?;
+                bytes = 0;
+                // Heartbeats and votes share this thread.
+                tokio::task::yield_now().await;
             }
         }
-        Ok(())
+        self.apply_batch(batch)
     }
 
     async fn get_snapshot_builder(&mut self) -> Self::SnapshotBuilder {

@@ -2,8 +2,8 @@
 
 use openraft::Snapshot;
 use openraft::errors::Fatal;
-use openraft::raft::TransferLeaderRequest;
-use tokio::sync::Mutex;
+use openraft::raft::{AppendEntriesResponse, TransferLeaderRequest};
+use tokio::sync::{Mutex, Notify};
 
 use crate::fence::Fence;
 use crate::message::{self, MessageKind, Piece, PieceTaken, RaftMessage, Refusal};
@@ -13,15 +13,21 @@ use crate::types::{Raft, TypeConfig};
 use crate::witness::Witness;
 
 pub(crate) struct MessageReceiver {
-    pub(crate) id: u64,
-    pub(crate) cluster: u128,
-    pub(crate) fence: Fence,
-    pub(crate) witness: Witness,
-    pub(crate) snapshots: Snapshots,
-    pub(crate) incoming: Mutex<SnapshotReceiver>,
+    id: u64,
+    cluster: u128,
+    fence: Fence,
+    witness: Witness,
+    snapshots: Snapshots,
+    incoming: Mutex<SnapshotReceiver>,
+    /// Notified when entries or a heartbeat were accepted.
+    pub(crate) heard: Notify,
 }
 
 impl MessageReceiver {
+    pub(crate) fn new(id: u64, cluster: u128, fence: Fence, witness: Witness, snapshots: Snapshots) -> Self {
+        Self { id, cluster, fence, witness, snapshots, incoming: Mutex::default(), heard: Notify::new() }
+    }
+
     pub(crate) async fn receive(&self, raft: &Raft, message: &RaftMessage) -> Vec<u8> {
         let body = &message.body;
         if let Err(refusal) = self.fence(message) {
@@ -29,10 +35,7 @@ impl MessageReceiver {
             return message::answer::<()>(&Err(refusal));
         }
         match message.kind {
-            MessageKind::Append => message::answer(&match message::decode(body) {
-                Ok(request) => raft.append_entries(request).await.map_err(stopped),
-                Err(refusal) => Err(refusal),
-            }),
+            MessageKind::Append => message::answer(&self.append(raft, body).await),
             MessageKind::Vote => message::answer(&match message::decode(body) {
                 Ok(request) => raft.vote(request).await.map_err(stopped),
                 Err(refusal) => Err(refusal),
@@ -49,6 +52,14 @@ impl MessageReceiver {
                 })
             }
         }
+    }
+
+    async fn append(&self, raft: &Raft, body: &[u8]) -> Result<AppendEntriesResponse<TypeConfig>, Refusal> {
+        let answer = raft.append_entries(message::decode(body)?).await.map_err(stopped)?;
+        if answer.is_success() {
+            self.heard.notify_waiters();
+        }
+        Ok(answer)
     }
 
     fn fence(&self, message: &RaftMessage) -> Result<(), Refusal> {

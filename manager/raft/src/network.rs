@@ -6,10 +6,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use futures::Stream;
+use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable};
-use openraft::network::RPCOption;
+use openraft::network::{RPCOption, stream_append_sequential};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::type_config::TypeConfigExt;
@@ -17,6 +19,7 @@ use openraft::{OptionalSend, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use crate::commit_news::thinned;
 use crate::fence::Fence;
 use crate::message::{MessageKind, Piece, PieceTaken, RaftMessage, Refusal};
 use crate::snapshots::SnapshotData;
@@ -27,12 +30,17 @@ use crate::witness::Witness;
 /// How many unencrypted bytes of a snapshot are sent per message.
 const PIECE_BYTES: usize = 1 << 20;
 
+type Answer<T> = Result<T, RPCError<TypeConfig>>;
+
 /// What the connections to all other members share.
 pub(crate) struct Network {
     pub(crate) transport: Arc<dyn Transport>,
     pub(crate) id: u64,
     pub(crate) cluster: u128,
     pub(crate) epoch: u64,
+    /// How long a follower may take to store entries. openraft would allow one heartbeat interval, and send a
+    /// busy follower the same entries again and again.
+    pub(crate) append_limit: Duration,
     pub(crate) sendings: AtomicU64,
     pub(crate) fence: Fence,
     pub(crate) witness: Witness,
@@ -112,16 +120,27 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     async fn append_entries(
         &mut self,
         rpc: AppendEntriesRequest<TypeConfig>,
-        option: RPCOption,
+        _option: RPCOption,
     ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
         let (term, witness) = (rpc.vote.leader_id().term, &self.network.witness);
         witness.leads(term, rpc.leader_commit.map(|committed| committed.index()));
         let answer: AppendEntriesResponse<TypeConfig> =
-            self.call(MessageKind::Append, RPCTypes::AppendEntries, &rpc, option.hard_ttl()).await?;
+            self.call(MessageKind::Append, RPCTypes::AppendEntries, &rpc, self.network.append_limit).await?;
         if let Some(index) = acknowledged(&rpc, &answer) {
             witness.acknowledged(term, self.target, index);
         }
         Ok(answer)
+    }
+
+    fn stream_append<'s, S>(
+        &'s mut self,
+        input: S,
+        option: RPCOption,
+    ) -> BoxFuture<'s, Answer<BoxStream<'s, Answer<StreamAppendResult<TypeConfig>>>>>
+    where
+        S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
+    {
+        stream_append_sequential(self, Box::pin(thinned(input)), option)
     }
 
     async fn vote(

@@ -10,8 +10,11 @@ use openraft::errors::{ClientWriteError, Fatal, ForwardToLeader, LinearizableRea
 use openraft::metrics::WaitError;
 use openraft::type_config::TypeConfigExt;
 use skep_log::{Disk, Key, SegmentedLog};
+use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 
 use crate::change::{ChangeError, Changes};
+use crate::commit_news;
+use crate::directory::{check_coverage, check_owner};
 use crate::error::{OpenError, ProposeError, ReadError, RekeyError, Stopped};
 use crate::fence::Fence;
 use crate::idle;
@@ -24,21 +27,20 @@ use crate::metrics::{self, Metrics};
 use crate::network::{Network, Peers};
 use crate::options::Options;
 use crate::rekey::Rekeying;
-use crate::snapshots::{self, Snapshots};
-use crate::spawner::{run_blocking, started};
+use crate::snapshots::Snapshots;
+use crate::spawner::{run_blocking, spawn_on, started};
 use crate::state_machine::StateMachine;
 use crate::transport::Transport;
 use crate::types::{Command, Member, Raft, TypeConfig};
 use crate::witness::{self, Witness};
-
-/// The named value that says which member the directory belongs to.
-const OWNER: &str = "raft.owner";
 
 /// A command that was applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proposed {
     /// Its index in the log.
     pub index: u64,
+    /// The term in which it was proposed; 0 if an older leader has not said it.
+    pub term: u64,
     /// The answer of the state machine.
     pub response: Vec<u8>,
 }
@@ -46,13 +48,14 @@ pub struct Proposed {
 /// A running member. Clones share it; it runs until [`RaftNode::shutdown`] or until all clones are dropped.
 #[derive(Clone)]
 pub struct RaftNode {
-    inner: Arc<Inner>,
+    pub(crate) inner: Arc<Inner>,
 }
 
 pub(crate) struct Inner {
     id: u64,
     raft: Raft,
-    message_receiver: MessageReceiver,
+    commit_news: UnboundedSender<(u64, u64)>,
+    pub(crate) message_receiver: MessageReceiver,
     fence: Fence,
     changes: Changes,
     max_command_bytes: usize,
@@ -128,27 +131,23 @@ impl RaftNode {
             id,
             cluster,
             epoch,
+            append_limit: Duration::from_millis(timings.election_max_ms),
             sendings: AtomicU64::new(0),
             fence: fence.clone(),
             witness: witness.clone(),
         });
-        let raft = started(runtime, Box::pin(Raft::new(id, config, Peers(network), log, machine))).await?;
-        let message_receiver = MessageReceiver {
-            id,
-            cluster,
-            fence: fence.clone(),
-            witness: witness.clone(),
-            snapshots,
-            incoming: tokio::sync::Mutex::default(),
-        };
-        let max_command_bytes = timings.max_command_bytes;
+        let raft =
+            started(runtime.clone(), Box::pin(Raft::new(id, config, Peers(network), log, machine))).await?;
+        let message_receiver = MessageReceiver::new(id, cluster, fence.clone(), witness.clone(), snapshots);
+        let (commit_news, news) = unbounded_channel();
         let inner = Inner {
             id,
             raft,
             message_receiver,
             fence,
             changes: Changes::default(),
-            max_command_bytes,
+            commit_news,
+            max_command_bytes: timings.max_command_bytes,
             disk: own_disk,
             rekeying,
             log: held_log,
@@ -159,6 +158,7 @@ impl RaftNode {
         let inner = Arc::new(inner);
         idle::watch(Arc::downgrade(&inner));
         witness::keep(Arc::downgrade(&inner));
+        spawn_on(runtime, commit_news::follow(Arc::downgrade(&inner), news));
         let node = Self { inner };
         node.lead_if_alone().await;
         Ok(node)
@@ -206,11 +206,22 @@ impl RaftNode {
         let write = self.inner.raft.client_write(Command::new(command));
         match TypeConfig::timeout(limit, write).await {
             Err(_) => Err(self.inner.disk.trouble().map_or(ProposeError::Unknown, ProposeError::Storage)),
-            Ok(Ok(written)) => Ok(Proposed { index: written.log_id.index(), response: written.data.0 }),
+            Ok(Ok(written)) => Ok(Proposed {
+                index: written.log_id.index(),
+                term: written.log_id.committed_leader_id().term,
+                response: written.data.0,
+            }),
             Ok(Err(RaftError::Fatal(error))) => Err(fatal(&error)),
             Ok(Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward)))) => Err(refused(forward)),
             Ok(Err(RaftError::APIError(_))) => Err(ProposeError::Unknown),
         }
+    }
+
+    /// Takes the leader's answer to a forwarded command, so that this member applies the command without
+    /// waiting for the leader's next message.
+    pub fn note_committed(&self, proposed: &Proposed) {
+        // An error means that Raft has stopped.
+        let _ = self.inner.commit_news.send((proposed.term, proposed.index));
     }
 
     /// Waits until this member's state holds everything that any member had acknowledged before the call.
@@ -435,40 +446,6 @@ impl RaftNode {
         if let Err(error) = self.inner.raft.shutdown().await {
             tracing::warn!(%error, "Raft did not stop cleanly");
         }
-    }
-}
-
-/// Checks that the directory belongs to this member. A directory belongs to one member of one cluster
-/// forever; the owner is the first thing that is stored in it.
-pub(crate) fn check_owner(
-    log: &mut SegmentedLog,
-    disk: &dyn Disk,
-    (id, cluster): (u64, u128),
-    begun: bool,
-) -> Result<(), OpenError> {
-    let expected = format!("member {id} of cluster {cluster:032x}");
-    match log.read_meta(OWNER) {
-        Some(found) if found == expected.as_bytes() => Ok(()),
-        Some(found) => {
-            Err(OpenError::OtherOwner { found: String::from_utf8_lossy(found).into_owned(), expected })
-        }
-        None if log.next() > log.first() || snapshots::exists(disk)? => {
-            Err(OpenError::ValuesMissing { directory: disk.describe() })
-        }
-        None if begun => Err(OpenError::Emptied { expected }),
-        None => Ok(log.put_meta(OWNER, expected.as_bytes())?),
-    }
-}
-
-/// Checks that the snapshot covers all entries that were purged from the log.
-fn check_coverage(log: &LogStore, machine: &Machine) -> Result<(), OpenError> {
-    let (purged, applied) = (log.purged(), machine.applied());
-    match purged {
-        Some(purged) if applied < Some(purged) => {
-            let snapshot = applied.map_or(0, |applied| applied.index());
-            Err(OpenError::SnapshotMissing { purged: purged.index(), snapshot })
-        }
-        _ => Ok(()),
     }
 }
 

@@ -125,6 +125,8 @@ impl Timings {
                 .snapshot_entries
                 .saturating_mul(2)
                 .saturating_add(self.kept_entries),
+            // The log limits a message by its bytes.
+            max_payload_entries: 4096,
             enable_pre_vote: Some(true),
             // A leader without a majority stops its heartbeats from time to time, so that a better connected
             // member can be elected.

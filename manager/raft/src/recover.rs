@@ -7,10 +7,10 @@ use openraft::vote::RaftVote;
 use openraft::{EntryPayload, Membership};
 use skep_log::{Record, SegmentedLog};
 
+use crate::directory::check_owner;
 use crate::error::OpenError;
 use crate::log_store::{self, ENTRY};
 use crate::log_writer;
-use crate::node::check_owner;
 use crate::options::Options;
 use crate::snapshots::Snapshots;
 use crate::state_machine::SnapshotWriter;

@@ -4,10 +4,11 @@ use std::future::Future;
 use std::io;
 use std::pin::Pin;
 
+use openraft::type_config::TypeConfigExt;
 use tokio::runtime::Handle;
 
 use crate::error::OpenError;
-use crate::types::Raft;
+use crate::types::{Raft, TypeConfig};
 
 /// Runs work that may block on the disk. In the simulator, the work runs as tasks on the simulated clock,
 /// where the disk never blocks.
@@ -53,6 +54,12 @@ pub(crate) async fn run_blocking<T: Send + 'static>(
     };
     spawner.blocking(name, Box::new(work))?;
     receiver.await.map_err(|_| io::Error::other(format!("the {name} thread ended without an answer")))?
+}
+
+/// Starts a task on this runtime, or on that of the caller.
+pub(crate) fn spawn_on(runtime: Option<Handle>, work: impl Future<Output = ()> + Send + 'static) {
+    let _there = runtime.as_ref().map(Handle::enter);
+    drop(TypeConfig::spawn(work));
 }
 
 /// Starts Raft on this runtime, or on that of the caller. Its tasks run where it is started.

@@ -49,8 +49,8 @@ async fn run(env: Env, writer: StoreWriter, mut queue: mpsc::Receiver<Job>) {
     let mut jobs = Vec::new();
     while queue.recv_many(&mut jobs, REPORTS_QUEUED).await > 0 {
         let mut newest: BTreeMap<TaskId, (NodeId, TaskStatus)> = BTreeMap::new();
-        for job in &jobs {
-            newest.extend(job.reports.iter().map(|report| (report.task, (job.node, report.status.clone()))));
+        for job in &mut jobs {
+            newest.extend(job.reports.drain(..).map(|report| (report.task, (job.node, report.status))));
         }
         let result = write_all(&writer, &newest, env.now()).await;
         for job in jobs.drain(..) {
@@ -67,6 +67,7 @@ async fn write_all(
 ) -> Result<(), WriteError> {
     let all: Vec<_> = newest.iter().collect();
     for part in all.chunks(limits::TRANSACTION_CHANGES_MAX / 2) {
+        writer.until_calm().await;
         writer
             .change(|view| {
                 let changes =

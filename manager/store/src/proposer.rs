@@ -24,6 +24,11 @@ pub trait Proposer: Send + Sync {
 
     /// Waits until this store has everything that any manager acknowledged before the call.
     async fn confirm(&self) -> Result<(), ProposeError>;
+
+    /// Whether the managers answer each other so late that the leader may soon be replaced.
+    fn is_strained(&self) -> bool {
+        false
+    }
 }
 
 /// A command was not applied, or it is not known whether it was.

@@ -79,6 +79,12 @@ impl View {
         self.tables.objects()
     }
 
+    /// Number of objects of the kinds of which there can be many.
+    pub fn size(&self) -> usize {
+        let Tables { nodes, services, tasks, secrets, configs, .. } = &*self.tables;
+        nodes.len() + services.len() + tasks.len() + secrets.len() + configs.len()
+    }
+
     /// One object.
     pub fn get(&self, key: ObjectKey) -> Option<Object> {
         self.tables.get(key)

@@ -1,6 +1,7 @@
 //! The only way to change the store: [`StoreWriter`] checks changes and replicates them.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use skep_model::{Transaction, limits};
 use skep_runtime::Env;
@@ -13,6 +14,10 @@ use crate::view::View;
 
 /// Maximum number of attempts of [`StoreWriter::change`] when other writes conflict.
 const ATTEMPTS_MAX: u32 = 10;
+/// Time between two checks in [`StoreWriter::until_calm`].
+const CALM_LOOK: Duration = Duration::from_millis(50);
+/// Maximum number of these checks, so that work goes on slowly if the strain lasts.
+const CALM_LOOKS_MAX: u32 = 20;
 
 /// Writes to the store through the replicated log.
 #[derive(Clone)]
@@ -75,6 +80,14 @@ impl StoreWriter {
     /// The current state.
     pub fn view(&self) -> View {
         self.store.view()
+    }
+
+    /// Waits while replication is strained, at most for a second. Work that can wait calls this first, and so
+    /// leaves the CPU, the disk and the network to Raft's heartbeats.
+    pub async fn until_calm(&self) {
+        for _ in (0..CALM_LOOKS_MAX).take_while(|_| self.proposer.is_strained()) {
+            self.env.sleep(CALM_LOOK).await;
+        }
     }
 
     /// Writes a transaction and returns the version at which it was applied. An empty transaction returns at

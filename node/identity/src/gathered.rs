@@ -29,6 +29,11 @@ impl<S: AsyncWrite + Unpin> Gathered<S> {
         Self { stream, held: Vec::new(), sent: 0, yielded: false }
     }
 
+    /// The wrapped stream.
+    pub(crate) fn get_mut(&mut self) -> &mut S {
+        &mut self.stream
+    }
+
     fn send(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         while self.sent < self.held.len() {
             let written = ready!(Pin::new(&mut self.stream).poll_write(context, &self.held[self.sent..]))?;

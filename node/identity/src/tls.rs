@@ -1,6 +1,7 @@
 //! TLS 1.3 between nodes. Both sides have a certificate of the same root.
 
 use std::net::IpAddr;
+use std::os::fd::AsFd;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -13,6 +14,7 @@ use rustls::server::WebPkiClientVerifier;
 use rustls::version::TLS13;
 use rustls::{ClientConfig, RootCertStore, ServerConfig};
 use rustls_pki_types::ServerName;
+use skep_model::NodeRole;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
@@ -30,6 +32,9 @@ const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(5);
 const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time limit for connecting.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The protocol name (ALPN) by which a manager says that a connection is for Raft. It carries HTTP/2 like all
+/// others. Older managers choose `h2` instead.
+const RAFT_PROTOCOL: &[u8] = b"skep-raft";
 
 /// The server's TLS settings. Clients may come without a certificate, as joining nodes do, but a certificate
 /// of another root is refused.
@@ -52,7 +57,7 @@ pub(crate) fn server_config(identity: &NodeIdentity) -> Result<Arc<ServerConfig>
         .map_err(|error| unusable(&error))?;
     // With session resumption, a client could continue with an old certificate after its renewal.
     config.send_tls13_tickets = 0;
-    config.alpn_protocols = vec![b"h2".to_vec()];
+    config.alpn_protocols = vec![RAFT_PROTOCOL.to_vec(), b"h2".to_vec()];
     Ok(Arc::new(config))
 }
 
@@ -75,6 +80,16 @@ pub(crate) fn client_config(identity: &NodeIdentity) -> Result<Arc<ClientConfig>
 pub fn client_channel(identity: &LiveIdentity, address: String) -> Channel {
     let identity = identity.clone();
     channel(address, move || identity.client())
+}
+
+/// Like [`client_channel`], for calls between managers ([`TlsConnection::is_for_raft`]).
+pub fn raft_channel(identity: &LiveIdentity, address: String) -> Channel {
+    let identity = identity.clone();
+    channel(address, move || {
+        let mut config = identity.client();
+        Arc::make_mut(&mut config).alpn_protocols.insert(0, RAFT_PROTOCOL.to_vec());
+        config
+    })
 }
 
 /// A channel that calls `config` for its TLS settings each time it connects.
@@ -142,6 +157,7 @@ pub struct TlsPeer {
 pub struct TlsConnection {
     stream: Gathered<TlsStream<TcpStream>>,
     peer: TlsPeer,
+    for_raft: bool,
 }
 
 impl TlsConnection {
@@ -150,7 +166,27 @@ impl TlsConnection {
         let certificates = stream.get_ref().1.peer_certificates();
         let peer = certificates.and_then(|chain| chain.first()).and_then(|leaf| Peer::of(leaf).ok());
         let address = stream.get_ref().0.peer_addr().ok().map(|address| address.ip());
-        Self { stream: Gathered::new(stream), peer: TlsPeer { peer, address } }
+        let for_raft = stream.get_ref().1.alpn_protocol() == Some(RAFT_PROTOCOL)
+            && peer.is_some_and(|peer| peer.role == NodeRole::Manager);
+        Self { stream: Gathered::new(stream), peer: TlsPeer { peer, address }, for_raft }
+    }
+
+    /// Whether a manager has opened it with [`raft_channel`].
+    pub fn is_for_raft(&self) -> bool {
+        self.for_raft
+    }
+
+    /// Lets the calling runtime watch the socket instead of the one that accepted it. Without a free file
+    /// descriptor it stays where it is, which works too.
+    #[must_use]
+    pub fn served_here(mut self) -> Self {
+        let socket = self.stream.get_mut().get_mut().0;
+        if let Ok(here) =
+            socket.as_fd().try_clone_to_owned().and_then(|copy| TcpStream::from_std(copy.into()))
+        {
+            *socket = here;
+        }
+        self
     }
 }
 
@@ -194,7 +230,7 @@ impl AsyncWrite for TlsConnection {
 mod tests {
     use super::*;
     use crate::{Authority, join_tokens, new_root};
-    use skep_model::{ClusterId, NodeId, NodeRole, limits};
+    use skep_model::{ClusterId, NodeId, limits};
     use skep_runtime::Env;
 
     #[test]

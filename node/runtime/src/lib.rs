@@ -31,7 +31,7 @@ pub use clock::{Clock, SystemClock};
 pub use duplex::Duplex;
 pub use env::{Env, TimedOut};
 pub use latest::Latest;
-pub use own_thread::raise_priority;
+pub use own_thread::{raise_priority, reset_priority};
 pub use random::Random;
 pub use task::{Lost, Task};
 pub use tokio_util::sync::CancellationToken as Shutdown;

@@ -61,6 +61,16 @@ pub fn raise_priority() {
     }
 }
 
+/// Gives the calling thread the priority of the process. A new thread has that of the one that started it.
+pub fn reset_priority() {
+    let usual = rustix::process::getpriority_process(Some(rustix::process::getpid()));
+    let reset =
+        usual.and_then(|usual| rustix::process::setpriority_process(Some(rustix::thread::gettid()), usual));
+    if let Err(error) = reset {
+        tracing::debug!(%error, "cannot reset the thread's priority");
+    }
+}
+
 /// Runs the future until it is done or nobody waits for its result any more.
 fn run<T>(
     name: &'static str,

@@ -3,13 +3,14 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use skep_manager::wire::{Replies, answer_calls};
 use skep_raft::{MessageKind, RaftMessage};
 use skep_wire::v1::raft_server::Raft;
 use skep_wire::v1::{
-    PingRequest, PingResponse, ProposeAllRequest, ProposeAllResponse, ProposeRequest, ProposeResponse,
+    NumberedCall, PingRequest, PingResponse, ProposeAllRequest, ProposeAllResponse, ProposeRequest, ProposeResponse,
     RaftCall, RaftReply, ReadIndexRequest, ReadIndexResponse,
 };
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response, Status, Streaming};
 
 use super::reception::Reception;
 use crate::faults::{AT_ANSWER, AT_APPEND, AT_VOTE};
@@ -29,6 +30,13 @@ impl<R> RaftCalls<R> {
 
 #[async_trait]
 impl<R: Raft> Raft for RaftCalls<R> {
+    type CallsStream = Replies;
+
+    async fn calls(&self, request: Request<Streaming<NumberedCall>>) -> Result<Response<Replies>, Status> {
+        let same = Self { product: Arc::clone(&self.product), reception: self.reception.clone() };
+        Ok(Response::new(answer_calls(same, request)))
+    }
+
     async fn call(&self, request: Request<RaftCall>) -> Result<Response<RaftReply>, Status> {
         let product = Arc::clone(&self.product);
         let kind = RaftMessage::decode(&request.get_ref().message).map(|message| message.kind);

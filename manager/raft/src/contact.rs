@@ -1,0 +1,35 @@
+//! How closely a leader and its followers are in contact.
+
+use std::time::Duration;
+
+use openraft::Instant;
+use openraft::async_runtime::watch::WatchReceiver;
+
+use crate::leadership::Leader;
+use crate::node::RaftNode;
+
+impl RaftNode {
+    /// Time since this leader sent the last message that a majority has answered. It refuses commands when this
+    /// reaches its lease ([`Timings::election_max_ms`](crate::Timings::election_max_ms)). Zero on other members,
+    /// and on the only voter.
+    #[must_use]
+    pub fn unconfirmed_for(&self) -> Duration {
+        let metrics = self.inner.raft().metrics();
+        let metrics = metrics.borrow_watched();
+        let has_others = metrics.membership_config.membership().voter_ids().nth(1).is_some();
+        let confirmed = metrics.last_quorum_acked.filter(|_| has_others);
+        confirmed.map_or(Duration::ZERO, |at| at.into_inner().elapsed())
+    }
+
+    /// The leader that this member follows. None if it leads, knows no leader, or has stopped.
+    #[must_use]
+    pub fn followed(&self) -> Option<Leader> {
+        let runs = self.inner.raft().metrics().borrow_watched().running_state.is_ok();
+        self.leadership().leader.filter(|leader| runs && leader.id != self.id())
+    }
+
+    /// Waits until this member has accepted the next entries or heartbeat from its leader.
+    pub async fn leader_heard(&self) {
+        self.inner.message_receiver.heard.notified().await;
+    }
+}
