@@ -55,6 +55,11 @@ impl LeaderSlot {
         self.leader.set(leader.map(Arc::new));
     }
 
+    /// Waits until this manager leads.
+    pub(crate) async fn until_leading(&self) {
+        self.leader.until(Option::is_some).await;
+    }
+
     /// The dispatcher, while this manager leads.
     pub(crate) fn dispatcher(&self) -> Option<Arc<Dispatcher>> {
         self.leader.get().map(|leader| Arc::clone(&leader.dispatcher))

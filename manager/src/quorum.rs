@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use skep_model::deadlines;
 use skep_raft::{Leadership, RaftNode, ReadError};
 use skep_runtime::Env;
 use skep_store::{Store, View};
@@ -80,6 +81,12 @@ impl Quorum {
     /// The current leader, as far as this manager knows.
     pub fn leadership(&self) -> Leadership {
         self.raft.leadership()
+    }
+
+    /// Waits for the next sign of life from another manager that leads, at most for as long as an election takes.
+    pub(crate) async fn until_led(&self) {
+        // Without a majority there is none.
+        let _ = self.env.timeout(deadlines::SESSION_HELD, self.raft.leader_heard()).await;
     }
 
     /// The Raft ids of the members with a vote, as far as this manager knows.

@@ -16,7 +16,7 @@ use super::arrival::Arrival;
 use super::error::DispatchError;
 use super::session::Sessions;
 use super::status::StatusWriter;
-use super::{announce, assignments, liveness, named_images};
+use super::{announce, assignments, clock, liveness, named_images};
 use crate::doctor::Checkups;
 use crate::images::ImageCatalogue;
 use crate::relay::Exchange;
@@ -69,13 +69,19 @@ impl Dispatcher {
         node: NodeId,
         arrival: Arrival,
     ) -> Result<BoxStream<'static, SessionUpdate>, DispatchError> {
+        let ahead_ms = clock::greeted_ahead_ms(arrival.clock, self.env.now());
+        self.writer.until_calm().await;
         let id = SessionId::new(self.env.random().id());
         let session = Session { id, heartbeat_period: self.heartbeat_period() };
         // Before the node is looked at: whoever marks it as unknown meanwhile then sees the session.
         let wake = self.sessions.open(node, id, self.env.uptime(), arrival.leaving);
-        if let Err(error) = self.register(node, &arrival).await {
+        if let Err(error) = self.register(node, &arrival, ahead_ms).await {
             self.sessions.close(node);
             return Err(error);
+        }
+        match ahead_ms {
+            Some(ahead_ms) => clock::warn_of(node, ahead_ms),
+            None => self.sessions.doubt_clock(node, self.env.now()),
         }
         tracing::info!(%node, session = %id, address = arrival.address, "agent connected");
         let (sender, receiver) = tokio::sync::mpsc::channel(UPDATES_QUEUED);
@@ -88,7 +94,11 @@ impl Dispatcher {
         );
         let updates = Arc::new(self.env.spawn("assignments", updates));
         self.loops.update(|loops| {
-            loops.retain(|task| !task.is_finished());
+            // Only before the list would grow, so that not every new session walks all others.
+            if loops.len() == loops.capacity() {
+                loops.retain(|task| !task.is_finished());
+                loops.reserve(loops.len());
+            }
             loops.push(updates);
         });
         Ok(ReceiverStream::new(receiver).boxed())
@@ -150,12 +160,13 @@ impl Dispatcher {
 
     /// Marks the node as ready and stores its description, if anything has changed. A node that is about to stop
     /// counts as down already, so that its tasks start elsewhere. Its session goes on until they have ended.
-    async fn register(&self, node: NodeId, arrival: &Arrival) -> Result<(), DispatchError> {
+    async fn register(
+        &self,
+        node: NodeId,
+        arrival: &Arrival,
+        ahead_ms: Option<i64>,
+    ) -> Result<(), DispatchError> {
         let now = self.env.now();
-        let clock_ahead_ms = arrival.clock_ahead_ms(now);
-        if clock_ahead_ms != 0 {
-            tracing::warn!(%node, clock_ahead_ms, "the clock of the node or of this leader is wrong");
-        }
         self.writer
             .change(|view| {
                 let known = view.node(node).ok_or(DispatchError::UnknownNode(node))?;
@@ -163,6 +174,7 @@ impl Dispatcher {
                 next.description = arrival.description.clone();
                 // Managers of the first release do not know it.
                 next.description.disk_full &= view.cluster().is_some_and(|cluster| cluster.format >= 2);
+                let clock_ahead_ms = ahead_ms.unwrap_or(known.status.clock_ahead_ms.min(0));
                 let address = reachable(&arrival.address, known);
                 let (state, message) = match arrival.leaving {
                     true => (NodeState::Down, LEAVING.to_owned()),

@@ -159,7 +159,10 @@ impl SentState {
         let of_node = endpoints.is_some() || swarm.is_some() || checkup.is_some() || !calls.is_empty();
         let anything = complete || of_node || !assign.is_empty() || !forget.is_empty();
         let session = self.session;
-        let (contents, contents_gone) = if anything { self.content_news(view) } else { Default::default() };
+        let has_contents =
+            !self.contents.is_empty() || assign.iter().any(|task| task.spec.contents().next().is_some());
+        let (contents, contents_gone) =
+            if anything && has_contents { self.content_news(view) } else { Default::default() };
         anything.then_some(SessionUpdate {
             session,
             complete,
@@ -194,13 +197,10 @@ impl SentState {
         let needs = |(service, version): &(ServiceId, u64)| {
             view.revision(*service, *version).into_iter().flat_map(|revision| revision.spec.contents())
         };
-        let mut added = specs.iter().filter(|spec| self.specs.binary_search(spec).is_err());
-        let same = specs == self.specs
-            || self.contents.is_empty() && !added.any(|spec| needs(spec).next().is_some());
-        self.specs = specs;
-        if same {
+        if specs == self.specs {
             return Default::default();
         }
+        self.specs = specs;
         let needed: BTreeSet<ContentKey> = self.specs.iter().flat_map(needs).collect();
         let new = needed.difference(&self.contents).filter_map(|key| assigned_content(view, *key)).collect();
         let gone = self.contents.difference(&needed).copied().collect();
@@ -297,7 +297,7 @@ fn assignment(view: &View, task: &Task, node: NodeId) -> Option<TaskAssignment> 
     let spec = Arc::clone(view.task_spec(task)?);
     let networks: Vec<_> = task.networks.iter().map(|place| (place.network, place.address)).collect();
     let open = |id| view.network(id).is_some_and(|network| !network.spec.internal && !network.spec.ingress);
-    // A task that is only on the ingress network uses it just to reach the outside.
+    // A task that names no network reaches the outside.
     let own = spec.task.networks.iter().filter_map(|attachment| attachment.target.id());
     let egress = networks.iter().any(|place| open(place.0)) || own.count() == 0;
     Some(TaskAssignment {

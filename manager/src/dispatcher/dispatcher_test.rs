@@ -88,6 +88,24 @@ async fn a_clock_that_is_not_right_is_noted_until_it_is() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_late_call_is_not_taken_for_a_wrong_clock() {
+    let env = env();
+    let writer = writer(&env).await;
+    let dispatcher = Dispatcher::new(env.clone(), writer.clone());
+    let _first = dispatcher.session(NODE, arrival(&env)).await.unwrap();
+    let (greeting, version) = (arrival(&env), writer.view().version());
+    env.sleep(Duration::from_secs(3)).await;
+    let connect = async |second_time| {
+        let mut updates = dispatcher.session(NODE, greeting.clone()).await.unwrap();
+        dispatcher.clock(NODE, updates.next().await.unwrap().session.id, second_time).await.unwrap();
+    };
+    connect(env.now().plus(Duration::from_secs(2))).await;
+    assert_eq!(writer.view().version(), version, "late both ways, and nothing is written");
+    connect(greeting.clock).await;
+    assert_eq!(writer.view().node(NODE).unwrap().status.clock_ahead_ms, -3000, "this one is behind");
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_session_gets_everything_then_differences() {
     let env = env();
     let writer = writer(&env).await;

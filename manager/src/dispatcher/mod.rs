@@ -8,6 +8,7 @@
 //! assignments.rs   what a node should run: the whole at first, then the differences
 //! endpoints/       what a node's network must know
 //! status.rs        task states that agents report
+//! clock.rs         nodes with a wrong clock
 //! liveness.rs      nodes without heartbeats
 //! attachments/     standalone containers on swarm networks
 //! diagnosis.rs     measurements for `skep doctor`
@@ -22,6 +23,7 @@ mod api;
 mod arrival;
 mod assignments;
 pub mod attachments;
+mod clock;
 mod concerned;
 #[cfg(test)]
 mod concerned_test;
@@ -39,6 +41,7 @@ mod status;
 
 pub use api::Dispatcher;
 pub use arrival::Arrival;
+pub(crate) use clock::ahead_ms;
 pub(crate) use endpoints::is_reached;
 pub use error::DispatchError;
 pub use named_images::named_images;

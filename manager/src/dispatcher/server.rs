@@ -52,8 +52,22 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
         let description = NodeDescription::from_wire(description.unwrap_or_default())?;
         let clock = Timestamp::from_wire(clock)?;
         let arrival = Arrival { address, description, clock, leaving };
+        // During an election, agents wait here. Otherwise they would be sent to the dead leader and come back,
+        // each time with a new handshake, when the managers can least afford it.
+        tokio::select! {
+            biased;
+            () = self.leader.until_leading() => {}
+            () = self.quorum.until_led() => {}
+        }
         let updates = self.dispatcher()?.session(peer.node, arrival).await?;
         Ok(Response::new(updates.map(|update| Ok(update.to_wire())).boxed()))
+    }
+
+    async fn clock(&self, request: Request<v1::ClockRequest>) -> Result<Response<v1::ClockResponse>, Status> {
+        let peer = self.authorizer.member(&request)?;
+        let v1::ClockRequest { session, clock } = request.into_inner();
+        self.dispatcher()?.clock(peer.node, Wire::from_wire(session)?, Wire::from_wire(clock)?).await?;
+        Ok(Response::new(v1::ClockResponse {}))
     }
 
     async fn heartbeat(

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use skep_model::{NodeId, SessionId};
+use skep_model::{NodeId, SessionId, Timestamp};
 use skep_runtime::Latest;
 use tokio::sync::Notify;
 
@@ -16,7 +16,7 @@ use super::endpoints::EndpointIndex;
 /// every other node.
 const PAUSE_EACH: Duration = Duration::from_millis(1);
 /// Longest such wait.
-const PAUSE_LONGEST: Duration = Duration::from_secs(1);
+const PAUSE_LONGEST: Duration = Duration::from_secs(5);
 
 /// The session of one agent.
 #[derive(Debug)]
@@ -32,6 +32,8 @@ struct Open {
     current: u64,
     /// Whether the node is about to stop.
     leaving: bool,
+    /// When the first update was sent, while it is not known whether the node's clock is behind.
+    clock_doubt: Option<Timestamp>,
     /// What the session has not looked at yet.
     news: News,
     /// The store versions of the first and the last commit with such news; none if there is none.
@@ -78,6 +80,7 @@ impl Sessions {
             sent: u64::MAX,
             current: 0,
             leaving,
+            clock_doubt: None,
             news: News::everything(),
             unseen: None,
             wake: Arc::clone(&wake),
@@ -93,11 +96,14 @@ impl Sessions {
         let mut state = self.lock();
         let first = state.announced + 1;
         let add = |open: &mut Open, news: &News| {
+            // A session with news is awake, or wakes at the end of its pause.
+            if open.news.is_empty() || news.urgent {
+                open.wake.notify_one();
+            }
             open.news.add(news);
             if !news.is_only_tunnels() {
                 open.unseen = Some((open.unseen.map_or(first, |unseen| unseen.0), version));
             }
-            open.wake.notify_one();
         };
         if !concerned.everybody.is_empty() {
             state.open.values_mut().for_each(|open| add(open, &concerned.everybody));
@@ -124,6 +130,16 @@ impl Sessions {
         let waits = state.open.get(&node).is_some_and(|open| open.id == id && !open.news.urgent);
         let sessions = u32::try_from(state.open.len()).unwrap_or(u32::MAX);
         if waits { PAUSE_EACH.saturating_mul(sessions).min(PAUSE_LONGEST) } else { Duration::ZERO }
+    }
+
+    /// Notes that the node's clock may be behind, and that its first update is sent at `now`.
+    pub(super) fn doubt_clock(&self, node: NodeId, now: Timestamp) {
+        self.lock().open.get_mut(&node).into_iter().for_each(|open| open.clock_doubt = Some(now));
+    }
+
+    /// Takes the time that [`Self::doubt_clock`] has noted for this session.
+    pub(super) fn take_clock_doubt(&self, node: NodeId, id: SessionId) -> Option<Timestamp> {
+        self.lock().open.get_mut(&node).filter(|open| open.id == id)?.clock_doubt.take()
     }
 
     /// The nodes with an open session.

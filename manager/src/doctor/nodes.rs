@@ -5,7 +5,7 @@ use std::time::Duration;
 use skep_model::{Check, Finding, Node, NodeId, NodeState, TaskState, limits};
 
 use super::{Answer, Evidence};
-use crate::dispatcher::{Arrival, is_reached};
+use crate::dispatcher::{ahead_ms, is_reached};
 
 /// Clock difference from which it is a fault. A certificate issued now may then not be valid yet on another
 /// host.
@@ -79,8 +79,7 @@ pub(super) fn answered(evidence: &Evidence<'_>, id: NodeId, answer: &Answer) -> 
 }
 
 fn clock(answer: &Answer) -> Option<Finding> {
-    let shown = Arrival { clock: answer.report.clock, ..Arrival::default() };
-    let ahead_ms = shown.clock_ahead_ms(answer.at);
+    let ahead_ms = ahead_ms(answer.report.clock, answer.at);
     let apart = Duration::from_millis(ahead_ms.unsigned_abs());
     let side = if ahead_ms < 0 { "behind" } else { "ahead of" };
     let failed = format!("its clock is {:.1} s {side} the leader's", apart.as_secs_f64());

@@ -35,6 +35,11 @@ impl<T: Clone> Latest<T> {
         self.lock().1.clone()
     }
 
+    /// Reads the current value without copying it.
+    pub fn read<R>(&self, read: impl FnOnce(&T) -> R) -> R {
+        read(&self.lock().1)
+    }
+
     /// The current value and its version.
     pub fn get_versioned(&self) -> (u64, T) {
         self.lock().clone()
@@ -58,14 +63,22 @@ impl<T: Clone> Latest<T> {
     /// Waits for a version newer than `seen` and returns the version with its value. With 0 it returns at
     /// once.
     pub async fn changed(&self, seen: u64) -> (u64, T) {
+        self.find(|state| (state.0 > seen).then(|| state.clone())).await
+    }
+
+    /// Waits until `fits` accepts the value, without copying it. `fits` runs while the value is locked.
+    pub async fn until(&self, fits: impl Fn(&T) -> bool) {
+        self.find(|state| fits(&state.1).then_some(())).await;
+    }
+
+    async fn find<R>(&self, look: impl Fn(&(u64, T)) -> Option<R>) -> R {
         loop {
             // Register before reading the value: otherwise a change between the read and the wait would be
             // missed.
             let mut notified = std::pin::pin!(self.inner.changed.notified());
             notified.as_mut().enable();
-            let (version, value) = self.get_versioned();
-            if version > seen {
-                return (version, value);
+            if let Some(found) = look(&self.lock()) {
+                return found;
             }
             notified.await;
         }

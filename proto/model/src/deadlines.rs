@@ -52,6 +52,8 @@ const _: () = assert!(LEAVE_TOLD.as_millis() < CERTIFICATE_CALL.as_millis());
 pub const AGENT_CALL: Duration = Duration::from_secs(5);
 /// How long an agent waits for the first update of a new session.
 pub const SESSION_OPENED: Duration = Duration::from_secs(10);
+/// How long a manager that hears no leader lets an agent wait for one. An election takes about a second.
+pub const SESSION_HELD: Duration = Duration::from_millis(1500);
 /// Longest delay before an agent connects again. Swarm's agent uses 8 s; ours is shorter so that a new leader
 /// soon hears from its nodes.
 pub const RECONNECT_LONGEST: Duration = Duration::from_secs(2);
@@ -71,6 +73,8 @@ const _: () =
 const _: () = assert!(WRITE.as_millis() <= SESSION_OPENED.as_millis());
 // A new leader marks nodes as unknown that have not connected within one heartbeat period.
 const _: () = assert!(RECONNECT_LONGEST.as_millis() <= HEARTBEAT_PERIOD_DEFAULT.as_millis());
+// A manager that is cut off must leave an agent time to find the leader.
+const _: () = assert!(SESSION_HELD.as_millis() + RECONNECT_LONGEST.as_millis() < MANAGERS_SILENT.as_millis());
 // An agent that only waits to connect again has not lost its managers.
 const _: () = assert!(RECONNECT_LONGEST.as_millis() < MANAGERS_SILENT.as_millis());
 // Managers connect to a new leader as all agents do.

@@ -113,6 +113,14 @@ impl Manager for Upstream {
         .boxed())
     }
 
+    async fn clock(&self, session: SessionId, clock: Timestamp) -> Result<(), SessionError> {
+        let agent = self.agent;
+        self.ask(move |world, _, dispatcher| async move {
+            dispatcher.clock(world.agents.node(agent), session, clock).await.map_err(session_error)
+        })
+        .await
+    }
+
     async fn heartbeat(&self, session: SessionId, endpoints_version: u64) -> Result<Duration, SessionError> {
         let agent = self.agent;
         self.ask(move |world, _, dispatcher| async move {

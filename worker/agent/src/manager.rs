@@ -61,6 +61,12 @@ pub trait Manager: Send + Sync {
         None
     }
 
+    /// Says what the node's clock showed when the first update arrived. With it, the manager can tell a clock
+    /// that is behind from a greeting that was late.
+    async fn clock(&self, _session: SessionId, _clock: Timestamp) -> Result<(), SessionError> {
+        Ok(())
+    }
+
     /// Keeps the session alive. Returns the time until the next heartbeat.
     async fn heartbeat(&self, session: SessionId, endpoints_version: u64) -> Result<Duration, SessionError>;
 

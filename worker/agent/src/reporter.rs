@@ -1,9 +1,13 @@
 //! Holds the latest status of each task until managers have received it.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use skep_model::{TaskId, TaskReport, TaskState, TaskStatus};
-use skep_runtime::Latest;
+use skep_runtime::{Env, Latest};
+
+/// How long a report waits for tasks that are on their way to `Running`.
+const PASSING: Duration = Duration::from_millis(20);
 
 /// Statuses that managers do not have yet. Only the latest one per task is kept, so a slow manager gets fewer
 /// reports, not outdated ones.
@@ -26,13 +30,6 @@ struct Waiting {
 pub(crate) struct Batch {
     pub(crate) reports: Vec<TaskReport>,
     pub(crate) endpoints_version: u64,
-}
-
-impl Batch {
-    /// Whether all that it says may have changed again in a moment.
-    pub(crate) fn is_passing(&self) -> bool {
-        !self.reports.is_empty() && self.reports.iter().all(|report| is_passing(&report.status))
-    }
 }
 
 /// Whether the task is on its way to run.
@@ -70,7 +67,7 @@ impl Outbox {
 
     /// The version of the endpoint table in use.
     pub(crate) fn endpoints_version(&self) -> u64 {
-        self.waiting.get().endpoints_version
+        self.waiting.read(|waiting| waiting.endpoints_version)
     }
 
     /// Reports the version of the endpoint table again, since a new session does not know it.
@@ -78,20 +75,17 @@ impl Outbox {
         self.waiting.update(|waiting| waiting.endpoints_awaited = waiting.endpoints_version > 0);
     }
 
-    /// Waits until there is something to report.
-    pub(crate) async fn next(&self) -> Batch {
-        let worth_saying = |waiting: &Waiting| !waiting.statuses.is_empty() || waiting.endpoints_awaited;
-        let waiting = self.waiting.wait_for(worth_saying).await;
+    /// Waits until there is something to report. While tasks are on their way to run, it waits a moment for
+    /// them, so that tasks that start together are reported together, and once.
+    pub(crate) async fn next(&self, env: &Env) -> Batch {
+        self.waiting.until(|waiting| !waiting.statuses.is_empty() || waiting.endpoints_awaited).await;
+        let lasts =
+            |waiting: &Waiting| waiting.endpoints_awaited || !waiting.statuses.values().any(is_passing);
+        // After that time, the states so far are reported.
+        let _ = env.timeout(PASSING, self.waiting.until(lasts)).await;
+        let waiting = self.waiting.get();
         let reports = waiting.statuses.into_iter().map(|(task, status)| TaskReport { task, status });
         Batch { reports: reports.collect(), endpoints_version: waiting.endpoints_version }
-    }
-
-    /// Waits until there is something that lasts: a task that runs or has ended, or a new endpoint table.
-    pub(crate) async fn lasting(&self) {
-        let lasts = |waiting: &Waiting| {
-            waiting.endpoints_awaited || waiting.statuses.values().any(|status| !is_passing(status))
-        };
-        self.waiting.wait_for(lasts).await;
     }
 
     /// Removes what managers have received. Statuses that have changed since then stay.
@@ -123,34 +117,43 @@ mod tests {
         let task = TaskId::new(1);
         outbox.put(task, status(TaskState::Preparing));
         outbox.put(task, status(TaskState::Ready));
-        let batch = outbox.next().await;
+        let batch = outbox.next(&Env::real()).await;
         assert_eq!(batch.reports, [TaskReport { task, status: status(TaskState::Ready) }]);
         outbox.put(task, status(TaskState::Running));
         outbox.acknowledged(&batch);
-        assert_eq!(outbox.next().await.reports, [TaskReport { task, status: status(TaskState::Running) }]);
+        assert_eq!(
+            outbox.next(&Env::real()).await.reports,
+            [TaskReport { task, status: status(TaskState::Running) }]
+        );
     }
 
     #[tokio::test]
     async fn a_table_is_a_report_of_its_own_only_if_managers_wait_for_it() {
         let outbox = Outbox::new();
         outbox.applied(3, false);
-        assert!(outbox.next().now_or_never().is_none());
+        assert!(outbox.next(&Env::real()).now_or_never().is_none());
         outbox.applied(4, true);
-        let batch = outbox.next().await;
+        let batch = outbox.next(&Env::real()).await;
         assert_eq!(batch, Batch { reports: Vec::new(), endpoints_version: 4 });
         outbox.acknowledged(&batch);
-        assert!(outbox.next().now_or_never().is_none());
+        assert!(outbox.next(&Env::real()).now_or_never().is_none());
         outbox.new_session();
-        assert_eq!(outbox.next().await.endpoints_version, 4, "a new session does not know it");
+        assert_eq!(outbox.next(&Env::real()).await.endpoints_version, 4, "a new session does not know it");
     }
 
-    #[tokio::test]
-    async fn only_a_state_on_the_way_to_running_is_passing() {
-        let outbox = Outbox::new();
-        outbox.put(TaskId::new(1), status(TaskState::Preparing));
-        assert!(outbox.next().await.is_passing());
+    #[tokio::test(start_paused = true)]
+    async fn tasks_that_start_together_are_reported_together() {
+        let (outbox, env) = (Outbox::new(), Env::real());
+        let now = || outbox.next(&env).now_or_never().map(|batch| batch.reports.len());
+        outbox.put(TaskId::new(1), status(TaskState::Running));
+        assert_eq!(now(), Some(1));
+        outbox.put(TaskId::new(2), status(TaskState::Starting));
+        assert_eq!(now(), None);
         outbox.put(TaskId::new(2), status(TaskState::Failed));
-        assert!(!outbox.next().await.is_passing());
-        outbox.lasting().await;
+        assert_eq!(now(), Some(2));
+        outbox.put(TaskId::new(3), status(TaskState::Preparing));
+        assert_eq!(outbox.next(&env).await.reports.len(), 3, "a slow task does not hold up the others");
+        outbox.applied(1, true);
+        assert_eq!(now(), Some(3), "managers wait for the table");
     }
 }

@@ -1,11 +1,12 @@
 //! One session with a manager: receives assignments, sends heartbeats and reports.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::StreamExt;
 use skep_executor::ControllerError;
-use skep_model::{SessionId, TaskAssignment, TaskId, TaskState, TaskStatus, deadlines};
+use skep_model::{SessionId, TaskAssignment, TaskId, TaskState, TaskStatus, Timestamp, deadlines};
 use skep_runtime::Env;
 use skep_wire::SessionUpdate;
 
@@ -19,9 +20,6 @@ use crate::tasks::Tasks;
 
 /// Time between attempts to write to a disk that refused a write.
 const DISK_RETRY: Duration = Duration::from_secs(3);
-
-/// How long a task must be in a state on its way to `Running` before that is worth a report of its own.
-const PASSING: Duration = Duration::from_millis(20);
 
 /// Runs a session until it ends, and returns the reason.
 pub(crate) async fn run(shared: &Shared, manager: Arc<dyn Manager>, tasks: &mut Tasks) -> SessionError {
@@ -39,6 +37,7 @@ pub(crate) async fn run(shared: &Shared, manager: Arc<dyn Manager>, tasks: &mut 
                 biased;
                 error = follow(shared, &manager, tasks, first, updates) => error,
                 error = report(&shared.env, &*manager, session.id, &shared.outbox) => error,
+                error = tell_clock(&*manager, session.id, shared.env.now()) => error,
                 error = diagnose(shared, &*manager, session.id, asked) => error,
                 () = shared.executor.description_changed() => SessionError::News,
                 error = heartbeats.join() => error.unwrap_or_else(|lost| SessionError::Unreachable(lost.to_string())),
@@ -58,6 +57,14 @@ async fn open(shared: &Shared, manager: &dyn Manager) -> Result<(SessionUpdate, 
         Ok((first, updates))
     };
     shared.env.timeout(deadlines::SESSION_OPENED, first).await.map_err(|late| unreachable(&late))?
+}
+
+/// Tells the manager when the first update arrived. Never ends: the session does not depend on it.
+async fn tell_clock(manager: &dyn Manager, session: SessionId, clock: Timestamp) -> SessionError {
+    if let Err(error) = manager.clock(session, clock).await {
+        tracing::debug!(%error, "the manager did not take this node's time");
+    }
+    std::future::pending().await
 }
 
 async fn follow(
@@ -121,8 +128,8 @@ async fn apply(shared: &Shared, tasks: &mut Tasks, update: SessionUpdate) -> Res
     }
     let mut forgotten = update.forget;
     if update.complete {
-        let known = |id: &TaskId| update.assign.iter().any(|assignment| assignment.id == *id);
-        forgotten.extend(tasks.ids().into_iter().filter(|id| !known(id)));
+        let known: BTreeSet<TaskId> = update.assign.iter().map(|assignment| assignment.id).collect();
+        forgotten.extend(tasks.ids().difference(&known));
     }
     let stored = tasks.records.keep(&update.assign, &forgotten).await;
     if let Err(error) = &stored {
@@ -155,10 +162,7 @@ fn refusal(shared: &Shared, assignment: &TaskAssignment, error: &StorageError) -
 
 async fn report(env: &Env, manager: &dyn Manager, session: SessionId, outbox: &Outbox) -> SessionError {
     loop {
-        let mut batch = outbox.next().await;
-        if batch.is_passing() && env.timeout(PASSING, outbox.lasting()).await.is_ok() {
-            batch = outbox.next().await;
-        }
+        let batch = outbox.next(env).await;
         match manager.report(session, batch.endpoints_version, &batch.reports).await {
             Ok(()) => outbox.acknowledged(&batch),
             Err(error) => return error,

@@ -42,7 +42,7 @@ impl TableWriter {
     /// Writes queued tables, forever.
     pub(crate) async fn write(self, env: Env, storage: Arc<dyn TaskStorage>) {
         loop {
-            self.waiting.wait_for(|waiting| waiting.table.is_some()).await;
+            self.waiting.until(|waiting| waiting.table.is_some()).await;
             let mut taken = None;
             self.waiting.update(|waiting| {
                 taken = waiting.table.take();

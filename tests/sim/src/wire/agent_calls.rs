@@ -10,7 +10,7 @@ use skep_model::SessionId;
 use skep_wire::Wire;
 use skep_wire::v1::dispatcher_server::Dispatcher;
 use skep_wire::v1::{
-    AttachRequest, AttachResponse, DiagnoseRequest, DiagnoseResponse, DoctorRequest, DoctorResponse,
+    AttachRequest, AttachResponse, ClockRequest, ClockResponse, DiagnoseRequest, DiagnoseResponse, DoctorRequest, DoctorResponse,
     HeartbeatRequest, HeartbeatResponse, KeepAttachmentsRequest, KeepAttachmentsResponse, NamedImagesRequest,
     NamedImagesResponse, ReportRequest, ReportResponse, SessionMessage, SessionRequest,
 };
@@ -70,6 +70,11 @@ impl<D: Dispatcher> Dispatcher for AgentCalls<D> {
             }))
         };
         self.reception.perform(0, work).await
+    }
+
+    async fn clock(&self, request: Request<ClockRequest>) -> Result<Response<ClockResponse>, Status> {
+        let product = Arc::clone(&self.product);
+        self.reception.perform(0, async move { product.clock(request).await }).await
     }
 
     async fn heartbeat(
