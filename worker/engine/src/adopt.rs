@@ -40,11 +40,14 @@ impl Engine {
                 self.note_end(&container, end);
             }
             let pid = container.state.get().pid.and_then(|pid| i32::try_from(pid).ok());
+            // The container of a task keeps its address until it is removed.
+            if pid.is_some() || container.info.standalone.is_none() {
+                self.local_networks.hold(&container.info.networks);
+            }
             let Some(pid) = pid else {
                 rest.push(container);
                 continue;
             };
-            self.local_networks.hold(&container.info.networks);
             if container.state.get().phase == Phase::Running {
                 self.watch_health(&container, true);
                 self.forward_log(&container);

@@ -8,7 +8,7 @@ use skep_executor::{Controller, ControllerError};
 use skep_image::Image;
 use skep_keeper::FailureKind;
 use skep_keeper::config::Mount as KeeperMount;
-use skep_model::{ContainerSpec, ContainerStatus, LogFiles, TaskAssignment};
+use skep_model::{ContainerSpec, ContainerStatus, LogFiles, NamedNetwork, TaskAssignment, limits};
 use skep_network::{NetworkError, namespace_of};
 use skep_runtime::Latest;
 
@@ -108,11 +108,17 @@ impl ContainerController {
                 info.image
             )));
         }
+        // Managers give no address to a task that only reaches the outside, if theirs are scarce.
+        if info.egress && info.networks.is_empty() {
+            let bridge = NamedNetwork { network: limits::LOCAL_NAME.into(), ..NamedNetwork::default() };
+            info.networks.extend(self.engine.local_networks.connect(&bridge).map_err(rejected)?);
+        }
         let container = self.engine.registry.insert(info, ContainerState::default());
         let pid = match self.create(&container, &spec, image, files).await {
             Ok(pid) => pid,
             Err(error) => {
                 self.engine.registry.remove(&self.id);
+                self.engine.local_networks.release(&container.info.networks);
                 self.engine.leave_volumes(&container.info, true).await.map_err(temporary)?;
                 return Err(rejected(error));
             }

@@ -16,7 +16,7 @@ pub(crate) struct Addresses<'a> {
     view: &'a View,
     now: Timestamp,
     networks: BTreeMap<NetworkId, Network>,
-    given: BTreeSet<(NetworkId, Ipv4Addr)>,
+    given: BTreeMap<NetworkId, BTreeSet<Ipv4Addr>>,
     /// Addresses that were released recently, with the time of release, oldest first. Filled only for
     /// networks that have no other free addresses.
     rested: BTreeMap<NetworkId, VecDeque<(Timestamp, Ipv4Addr)>>,
@@ -28,12 +28,21 @@ pub(crate) struct Addresses<'a> {
 impl<'a> Addresses<'a> {
     pub(crate) fn new(view: &'a View, now: Timestamp) -> Self {
         let networks = view.networks().map(|network| (network.id, Network::clone(network))).collect();
-        Self { view, now, networks, given: BTreeSet::new(), rested: BTreeMap::new(), short: BTreeMap::new() }
+        Self { view, now, networks, given: BTreeMap::new(), rested: BTreeMap::new(), short: BTreeMap::new() }
     }
 
     /// A network's name for use in messages.
     pub(crate) fn name(&self, id: NetworkId) -> String {
         self.networks.get(&id).map_or_else(|| id.to_string(), |network| network.spec.name.clone())
+    }
+
+    /// Whether three quarters of a network's addresses are in use.
+    pub(crate) fn is_scarce(&self, id: NetworkId) -> bool {
+        let Some(all) = self.networks.get(&id).and_then(Network::assignable) else { return false };
+        let size = u64::from(all.end().to_bits().saturating_sub(all.start().to_bits())) + 1;
+        let used =
+            u64::from(self.view.address_count(id)) + self.given.get(&id).map_or(0, BTreeSet::len) as u64;
+        used * 4 >= size * 3
     }
 
     pub(super) fn networks(&self) -> impl Iterator<Item = &Network> {
@@ -61,7 +70,7 @@ impl<'a> Addresses<'a> {
         }
         match self.search(id) {
             Ok((address, part)) => {
-                self.given.insert((id, address));
+                self.given.entry(id).or_default().insert(address);
                 if let Some(network) = self.networks.get_mut(&id) {
                     network.address_cursor = part;
                 }
@@ -92,7 +101,7 @@ impl<'a> Addresses<'a> {
     }
 
     fn give_back(&mut self, (id, address, cursor): (NetworkId, Ipv4Addr, u32)) {
-        self.given.remove(&(id, address));
+        self.given.entry(id).or_default().remove(&address);
         if let Some(network) = self.networks.get_mut(&id) {
             network.address_cursor = cursor;
         }
@@ -123,7 +132,7 @@ impl<'a> Addresses<'a> {
             while used.next_if(|&held| held < address).is_some() {}
             used.peek() != Some(&address)
                 && Some(address) != network.gateway()
-                && !self.given.contains(&(network.id, address))
+                && !self.given.get(&network.id).is_some_and(|given| given.contains(&address))
                 && self.view.address_rests_until(address, self.now).is_none()
         })
     }
@@ -146,7 +155,9 @@ impl<'a> Addresses<'a> {
             let end = at.plus(limits::ADDRESS_REST_MIN);
             // An earlier planner in this round may have allocated the address. The view then has it both as
             // used and as recently released.
-            if self.given.contains(&(id, address)) || self.view.address_in_use(id, address) {
+            if self.given.get(&id).is_some_and(|given| given.contains(&address))
+                || self.view.address_in_use(id, address)
+            {
                 resting.pop_front();
             } else if end <= self.now {
                 return Ok(address);

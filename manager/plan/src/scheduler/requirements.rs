@@ -26,6 +26,8 @@ pub(crate) struct Requirements {
     pub(crate) spread: Vec<Subject>,
     /// The named volumes whose data exists only on one node.
     pub(crate) volumes: Vec<String>,
+    /// Whether others connect to its tasks, over a network or a published port.
+    pub(crate) is_reached: bool,
 }
 
 impl Requirements {
@@ -41,6 +43,7 @@ impl Requirements {
             replicas_max: placement.max_replicas_per_node,
             spread: labels.take(SPREAD_LEVELS_MAX).collect(),
             volumes: own_volumes(spec),
+            is_reached: !spec.task.networks.is_empty() || !spec.endpoint.ports.is_empty(),
         }
     }
 

@@ -10,7 +10,7 @@ use skep_store::View;
 
 use super::dependencies;
 use super::group::{Group, Text, home_of};
-use super::node_set::NodeSet;
+use super::node_set::{Counted, NodeSet};
 use crate::allocator::Addresses;
 use crate::reconciler::Plan;
 use crate::reconciler::ROUND_OBJECTS_MAX;
@@ -96,11 +96,21 @@ impl<'v> Round<'v> {
         let position = self.position(group, task)?;
         // Older managers allocated addresses before there was a node. Such a task keeps its addresses.
         let places = match task.networks.is_empty() {
+            true if self.stays_local(group, networks, position) => Box::default(),
             true => self.places(group, networks)?,
             false => task.networks.clone(),
         };
         let (node, generic) = group.take(&mut self.nodes, position).ok_or_else(Text::default)?;
         Ok(assigned(task, node, generic, places, self.now))
+    }
+
+    /// Whether the task goes without an address on the ingress network, whose last addresses are kept for
+    /// published ports. Its node then gives it one of its own. Nodes of the first release cannot do that.
+    fn stays_local(&self, group: &Group, networks: &[NetworkId], position: usize) -> bool {
+        let is_able = |counted: &Counted<'_>| !counted.node.description.engine_version.starts_with("0.1.");
+        !group.requirements.is_reached
+            && networks.iter().all(|network| self.addresses.is_scarce(*network))
+            && self.nodes.all.get(position).is_some_and(is_able)
     }
 
     fn position(&mut self, group: &mut Group, task: &Task) -> Result<usize, Text> {
@@ -157,8 +167,8 @@ fn networks_of(view: &View, spec: &ServiceSpec) -> Vec<NetworkId> {
     let attachments = spec.task.networks.iter();
     let mut wanted: Vec<NetworkId> = attachments.filter_map(|attachment| attachment.target.id()).collect();
     // Traffic for published ports reaches a task at its address on the ingress network. A task without any
-    // network also gets an address there, otherwise it could not reach anything. With network mode host or
-    // none, no address is needed.
+    // network also gets an address there while there are plenty, to reach the outside. With network mode
+    // host or none, no address is needed.
     if let Some(ingress) = view.ingress()
         && spec.task.network_mode == NetworkMode::Swarm
         && (wanted.is_empty() || !spec.endpoint.ports.is_empty())

@@ -1,6 +1,8 @@
 //! Tests of large services: how much work they cause, and that other services do not have to wait.
 
-use skep_model::{Change, NetworkId, ObjectKey, Placement, Service, ServiceId, ServiceSpec, TaskState};
+use skep_model::{
+    Change, Network, NetworkId, ObjectKey, Placement, PortConfig, Service, ServiceId, ServiceSpec, TaskState,
+};
 
 use std::sync::Arc;
 
@@ -111,4 +113,23 @@ fn a_service_that_fits_nowhere_takes_no_address() {
     assert_eq!(held(&world), 2, "an address comes with the node");
     world.change_node(1, |node| drop(node.spec.labels.insert("missing".into(), "yes".into())));
     assert_eq!(world.count(|task| task.status.state == TaskState::Assigned), 3_002);
+}
+
+#[test]
+fn tasks_that_publish_nothing_leave_the_last_ingress_addresses_to_those_that_do() {
+    let mut world = World::new(1);
+    let mut ingress = Network::clone(world.view().ingress().unwrap());
+    ingress.subnet = "10.255.0.0/26".parse().ok();
+    world.write(vec![Change::Update(ingress.into())]);
+    let mut deploy = |id: u128, replicas, ports, version: &str| {
+        world.change_node(1, |node| node.description.engine_version = version.into());
+        let mut spec = ServiceSpec { name: format!("s{id}"), ..spec(replicas) };
+        (spec.task.networks, spec.endpoint.ports) = (Vec::new(), ports);
+        let id = world.deploy_as(id, spec);
+        assert_eq!(world.count(|task| !task.is_given()), 0);
+        world.count(|task| task.service == id && !task.networks.is_empty())
+    };
+    assert!((45..=47).contains(&deploy(1, 500, Vec::new(), "0.2.0")));
+    assert_eq!(deploy(2, 10, vec![PortConfig { target: 80, ..PortConfig::default() }], "0.2.0"), 10);
+    assert_eq!(deploy(3, 2, Vec::new(), "0.1.0"), 2, "such a node has no addresses of its own for tasks");
 }

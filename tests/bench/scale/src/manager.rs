@@ -13,9 +13,6 @@ use skep_runtime::Env;
 use crate::words::Words;
 use crate::work;
 
-/// Size of the swarm's networks, with room for 260,000 tasks on each.
-const SUBNET_BITS: u8 = 14;
-
 /// Starts a manager, of a new swarm or of the one at `join`. Then does what it is asked ([`work`]).
 pub(crate) async fn run(words: &Words) -> Result<()> {
     skep_runtime::telemetry::start("info", false).map_err(anyhow::Error::msg)?;
@@ -35,9 +32,7 @@ async fn first(words: &Words) -> Result<Manager> {
     let listen = free_address()?;
     let spec = NodeSpec { availability: Availability::Drain, ..NodeSpec::default() };
     let first = FirstNode { description: description(), spec, address: listen.to_string() };
-    // The usual ingress network ends at 65,533 tasks.
-    let cluster = ClusterSpec { subnet_prefix_bits: SUBNET_BITS, ..ClusterSpec::default() };
-    let swarm = new_swarm(&Env::real(), first, cluster)?;
+    let swarm = new_swarm(&Env::real(), first, ClusterSpec::default())?;
     let identity = LiveIdentity::new(swarm.identity.clone())?;
     let manager = Manager::start(options(words, (swarm.cluster, swarm.raft_id), identity, listen)).await?;
     manager.bootstrap(&listen.to_string(), swarm.transaction.clone()).await?;
