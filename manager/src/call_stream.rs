@@ -1,5 +1,6 @@
 //! Carries many small calls between two managers in one gRPC stream. A request of its own for each, with its
 //! headers and tasks, would cost more than a small write does.
+#![cfg_attr(not(feature = "testing"), expect(unreachable_pub, reason = "public for the simulator"))]
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -14,7 +14,6 @@ pub mod v1 {
     #![expect(
         clippy::allow_attributes,
         clippy::allow_attributes_without_reason,
-        clippy::large_enum_variant,
         clippy::too_many_lines,
         reason = "generated code"
     )]

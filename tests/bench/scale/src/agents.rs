@@ -7,10 +7,10 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use async_trait::async_trait;
 use skep_agent::{Agent, AgentOptions, Greeting, GrpcManager, Manager, Managers, SessionError, Updates};
-use skep_executor::fake::FakeExecutor;
+use skep_executor::fake::{FakeContainer, FakeExecutor};
 use skep_identity::{LiveIdentity, NodeIdentity, client_channel};
 use skep_manager::ca::{Joiner, client};
-use skep_model::{Availability, NodeDescription, NodeReport, SessionId, SwarmView, TaskReport};
+use skep_model::{Availability, NodeDescription, NodeReport, SessionId, SwarmView, TaskReport, Timestamp};
 use skep_runtime::{Env, Latest, Random, Shutdown, SystemClock};
 use tokio::sync::Semaphore;
 
@@ -22,7 +22,7 @@ const JOINING_MAX: usize = 16;
 /// How often a node tries to join.
 const JOIN_TRIES: usize = 10;
 
-/// Joins `count` nodes and runs their agents. Then answers `more`, `connected` and `started`.
+/// Joins `count` nodes and runs their agents. Then answers `more`, `end`, `connected` and `started`.
 pub(crate) async fn run(words: &Words) -> Result<()> {
     skep_runtime::telemetry::start("info", false).map_err(anyhow::Error::msg)?;
     // No threads of their own for heartbeats: a thousand in one process would measure the machine's scheduler.
@@ -39,8 +39,13 @@ pub(crate) async fn run(words: &Words) -> Result<()> {
                 nodes.extend(swarm.join(nodes.len(), count).await?);
                 println!("ok");
             }
+            ("end", _) => {
+                nodes.rotate_left(1);
+                nodes.iter().find_map(Node::end_one).context("no task runs")?;
+                println!("ok");
+            }
             ("connected", _) => {
-                println!("ok count={}", nodes.iter().filter(|node| node.get().is_some()).count())
+                println!("ok count={}", nodes.iter().filter(|node| node.told.read(Option::is_some)).count())
             }
             _ => {
                 let (all, again) = swarm.started.count();
@@ -51,8 +56,20 @@ pub(crate) async fn run(words: &Words) -> Result<()> {
     Ok(())
 }
 
-/// What each node is told of its swarm.
-type Told = Latest<Option<SwarmView>>;
+/// A node whose agent runs.
+struct Node {
+    /// What it is told of its swarm.
+    told: Latest<Option<SwarmView>>,
+    fake: FakeExecutor,
+}
+
+impl Node {
+    /// Ends a running container, if there is one.
+    fn end_one(&self) -> Option<()> {
+        let running = self.fake.containers().into_iter().find(|one| one.1 == FakeContainer::Running);
+        running.map(|(task, _)| self.fake.end(task, 0))
+    }
+}
 
 /// The swarm that the nodes join.
 struct Swarm {
@@ -64,7 +81,7 @@ struct Swarm {
 
 impl Swarm {
     /// Joins nodes with the numbers from `first` on, and runs their agents.
-    async fn join(&self, first: usize, count: usize) -> Result<Vec<Told>> {
+    async fn join(&self, first: usize, count: usize) -> Result<Vec<Node>> {
         let joining = Arc::new(Semaphore::new(JOINING_MAX));
         let mut joined = Vec::new();
         for number in first..first + count {
@@ -74,9 +91,10 @@ impl Swarm {
             joined.push(tokio::spawn(async move {
                 let _turn = joining.acquire().await?;
                 let identity = join(addresses.first().context("no manager")?, token).await?;
+                let fake = FakeExecutor::default();
                 let agent = Agent::new(AgentOptions {
                     env: env.clone(),
-                    executor: Arc::new(Host { fake: FakeExecutor::default(), number, started }),
+                    executor: Arc::new(Host { fake: fake.clone(), number, started }),
                     storage: Arc::new(NoDisk),
                     managers: Arc::new(Known {
                         identity,
@@ -87,7 +105,7 @@ impl Swarm {
                     swarm: swarm.clone(),
                 });
                 env.spawn("agent", agent.run(Shutdown::new())).detach();
-                anyhow::Ok(swarm)
+                anyhow::Ok(Node { told: swarm, fake })
             }));
         }
         let mut nodes = Vec::new();
@@ -152,6 +170,10 @@ struct OneConnection(GrpcManager);
 impl Manager for OneConnection {
     async fn session(&self, greeting: Greeting) -> Result<Updates, SessionError> {
         self.0.session(greeting).await
+    }
+
+    async fn clock(&self, session: SessionId, clock: Timestamp) -> Result<(), SessionError> {
+        self.0.clock(session, clock).await
     }
 
     async fn heartbeat(&self, session: SessionId, endpoints_version: u64) -> Result<Duration, SessionError> {

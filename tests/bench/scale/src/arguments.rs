@@ -39,13 +39,16 @@ pub(crate) struct Deploy {
     /// Number of tasks of all services together.
     #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = at_least_one())]
     pub(crate) tasks: usize,
+    /// Give each service a network of its own, so that its nodes are told of all its tasks.
+    #[arg(long)]
+    pub(crate) networks: bool,
     /// Kill the leader when this many tasks run.
     #[arg(long, value_name = "TASKS")]
     pub(crate) kill_leader_at: Option<usize>,
     /// Number of busy loops that take CPU time from the managers meanwhile.
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub(crate) busy: usize,
-    /// In the end, measure what single tasks and nodes more cost the leader, this many of each.
+    /// In the end, measure what single changes cost the leader, this many of each kind.
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub(crate) changes: usize,
     /// Give up after this many seconds.
@@ -67,9 +70,9 @@ pub(crate) struct Write {
     /// How long each measurement takes.
     #[arg(long, value_name = "SECONDS", default_value_t = 8)]
     pub(crate) seconds: u64,
-    /// Measure the etcd servers at these addresses instead, such as 127.0.0.1:2379.
-    #[arg(long, value_name = "ADDRESS", value_delimiter = ',')]
-    pub(crate) etcd: Vec<String>,
+    /// Also measure etcd (Debian's etcd-server), in turns, and compare.
+    #[arg(long)]
+    pub(crate) etcd: bool,
 }
 
 fn at_least_one() -> RangedU64ValueParser<usize> {

@@ -1,8 +1,8 @@
-//! Measures what one task or node more costs the leader while many run.
+//! Measures what single changes cost the leader while many tasks run.
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 
 use crate::arguments::Deploy;
 use crate::role::Role;
@@ -11,9 +11,9 @@ use crate::usage::Usage;
 /// How long the leader is watched without any change, to know what heartbeats cost.
 const IDLE: Duration = Duration::from_secs(10);
 
-/// Adds tasks and then nodes, one after the other, and prints the leader's CPU time for one of each.
+/// Makes changes of four kinds, one after the other, and prints the leader's CPU time for one of each.
 pub(crate) async fn measure(deploy: &Deploy, managers: &mut [Role], agents: &mut Role) -> Result<()> {
-    let [leader, .., observer] = managers else { return Ok(()) };
+    let [leader, .., observer] = managers else { bail!("--changes needs at least 2 managers") };
     tokio::time::sleep(IDLE / 2).await;
     let began = Meter::start(leader.pid);
     tokio::time::sleep(IDLE).await;
@@ -24,9 +24,22 @@ pub(crate) async fn measure(deploy: &Deploy, managers: &mut [Role], agents: &mut
     let began = Meter::start(leader.pid);
     for more in 1..=deploy.changes {
         observer.ask(&format!("scale service=s0 replicas={}", own + more)).await?;
-        observer.ask(&format!("running tasks={} limit={}", deploy.tasks + more, deploy.limit)).await?;
+        observer.ask(&format!("exactly tasks={}", deploy.tasks + more)).await?;
     }
     println!("one task more: {:.2} ms of the leader's CPU time", began.each(idle, deploy.changes)?);
+
+    let began = Meter::start(leader.pid);
+    for left in (0..deploy.changes).rev() {
+        agents.ask("end").await?;
+        observer.ask(&format!("exactly tasks={}", deploy.tasks + left)).await?;
+    }
+    println!("one task changed: {:.2} ms of the leader's CPU time", began.each(idle, deploy.changes)?);
+
+    let began = Meter::start(leader.pid);
+    for number in 0..deploy.changes {
+        observer.ask(&format!("label node=host{}", number % deploy.agents)).await?;
+    }
+    println!("one node changed: {:.2} ms of the leader's CPU time", began.each(idle, deploy.changes)?);
 
     let began = Meter::start(leader.pid);
     for more in 1..=deploy.changes {

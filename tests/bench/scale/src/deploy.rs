@@ -30,7 +30,12 @@ pub(crate) async fn run(deploy: &Deploy) -> Result<()> {
     let before: Vec<Usage> = managers.iter().chain([&agents]).map(|role| Usage::of(role.pid)).collect();
     let first = managers[observer].ask("state").await?;
     let began = Instant::now();
-    managers[observer].ask(&format!("create services={} tasks={}", deploy.services, deploy.tasks)).await?;
+    managers[observer]
+        .ask(&format!(
+            "create services={} tasks={} networks={}",
+            deploy.services, deploy.tasks, deploy.networks
+        ))
+        .await?;
     if let Some(tasks) = deploy.kill_leader_at {
         managers[observer].ask(&format!("running tasks={tasks} limit={}", deploy.limit)).await?;
         kill_leader(&mut managers, &mut agents, deploy.agents).await?;
@@ -48,8 +53,8 @@ pub(crate) async fn run(deploy: &Deploy) -> Result<()> {
         }
         let cpu = after.cpu_seconds - before.cpu_seconds;
         println!(
-            "{}: {cpu:.1} s of CPU time, {} MiB (before: {} MiB)",
-            role.name, after.resident_mib, before.resident_mib
+            "{}: {cpu:.1} s of CPU time, {} MiB (before: {} MiB, at most: {} MiB)",
+            role.name, after.resident_mib, before.resident_mib, after.peak_mib
         );
     }
     let last = managers[observer].ask("state").await?;

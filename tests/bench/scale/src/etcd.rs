@@ -1,45 +1,74 @@
-//! The same writes to etcd, by the same clients.
+//! An etcd cluster to compare with, at its default settings and without TLS.
 
+use std::path::Path;
+use std::process::Stdio;
 use std::time::Duration;
 
-use anyhow::Result;
-use tonic::client::Grpc;
-use tonic::codegen::http::uri::PathAndQuery;
+use anyhow::{Context, Result};
+use tokio::process::{Child, Command};
 use tonic::transport::Channel;
 
-use crate::measured::writes;
+use crate::manager::free_address;
+use crate::put::call;
 
-/// As many connections as etcd's own benchmark would be given.
-const CONNECTIONS: usize = 16;
+/// How long the members may take to elect a leader.
+const ELECTED: Duration = Duration::from_secs(30);
 
-/// The parts of etcd's `PutRequest` that are needed.
+/// The parts of etcd's `StatusResponse` that are needed.
 #[derive(Clone, PartialEq, prost::Message)]
-struct Put {
-    #[prost(bytes = "vec", tag = "1")]
-    key: Vec<u8>,
-    #[prost(bytes = "vec", tag = "2")]
-    value: Vec<u8>,
+struct Status {
+    #[prost(message, optional, tag = "1")]
+    header: Option<Header>,
+    #[prost(uint64, tag = "4")]
+    leader: u64,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
-struct Done {}
+struct Header {
+    #[prost(uint64, tag = "2")]
+    member_id: u64,
+}
 
-pub(crate) async fn measure(address: &str, clients: usize, limit: Duration) -> Result<String> {
-    let mut channels = Vec::new();
-    for _ in 0..CONNECTIONS {
-        channels.push(Channel::from_shared(format!("http://{address}"))?.connect().await?);
+/// A running member. Dropping it kills it.
+pub(crate) struct Member {
+    url: String,
+    _process: Child,
+}
+
+impl Member {
+    pub(crate) fn connect(&self) -> Result<Channel> {
+        Ok(Channel::from_shared(self.url.clone())?.connect_lazy())
     }
-    let put = move |client: usize, number: usize| {
-        let mut grpc = Grpc::new(channels[client % CONNECTIONS].clone());
-        async move {
-            let put = Put { key: format!("c-{client}-{number}").into(), value: vec![7; 100] };
-            if grpc.ready().await.is_err() {
-                return false;
+
+    /// Whether it leads, once it knows a leader.
+    async fn leads(&self) -> Result<bool> {
+        loop {
+            match call(self.connect()?, "/etcdserverpb.Maintenance/Status", ()).await {
+                Ok(Status { header: Some(own), leader }) if leader != 0 => return Ok(own.member_id == leader),
+                _ => tokio::time::sleep(Duration::from_millis(100)).await,
             }
-            let codec = tonic_prost::ProstCodec::<Put, Done>::default();
-            let path = PathAndQuery::from_static("/etcdserverpb.KV/Put");
-            grpc.unary(tonic::Request::new(put), path, codec).await.is_ok()
         }
-    };
-    writes(clients, limit, put).await
+    }
+}
+
+/// Starts a cluster with its data in `directory`. The leader comes first.
+pub(crate) async fn start(directory: &Path, count: usize) -> Result<Vec<Member>> {
+    let url = || anyhow::Ok(format!("http://{}", free_address()?));
+    let peers = (0..count).map(|number| Ok((format!("etcd{number}"), url()?))).collect::<Result<Vec<_>>>()?;
+    let all = peers.iter().map(|(name, peer)| format!("{name}={peer}")).collect::<Vec<_>>().join(",");
+    let mut members = Vec::new();
+    for (name, peer) in &peers {
+        let (mut etcd, url) = (Command::new("etcd"), url()?);
+        etcd.args(["--name", name, "--initial-cluster", &all, "--data-dir"]).arg(directory.join(name));
+        etcd.args(["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer]);
+        etcd.args(["--listen-client-urls", &url, "--advertise-client-urls", &url]);
+        let process = etcd.stdout(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true).spawn();
+        members.push(Member { url, _process: process.context("etcd: install Debian's etcd-server")? });
+    }
+    for at in 0..count {
+        if tokio::time::timeout(ELECTED, members[at].leads()).await.context("etcd has no leader")?? {
+            members.swap(0, at);
+        }
+    }
+    Ok(members)
 }

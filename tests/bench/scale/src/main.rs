@@ -5,7 +5,7 @@
 //! arguments.rs   the command line
 //! deploy.rs      many tasks on many nodes, also while the leader is killed
 //! change.rs      single changes while many tasks run
-//! write.rs       small writes, by leader and follower; etcd.rs: the same of etcd
+//! write.rs       small writes, by leader and follower; put.rs: their clients; etcd.rs: to compare with
 //! role.rs        starts the processes and talks to them, in lines of words (words.rs)
 //! manager.rs     a manager's process, and work.rs what it is asked to do
 //! agents.rs      the agents' process; host.rs: a node without containers
@@ -21,6 +21,7 @@ mod etcd;
 mod host;
 mod manager;
 mod measured;
+mod put;
 mod role;
 mod usage;
 mod words;

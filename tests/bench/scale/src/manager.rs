@@ -11,38 +11,42 @@ use skep_model::{Availability, ClusterId, ClusterSpec, NodeDescription, NodeSpec
 use skep_runtime::Env;
 
 use crate::words::Words;
-use crate::work;
+use crate::{put, work};
 
 /// Starts a manager, of a new swarm or of the one at `join`. Then does what it is asked ([`work`]).
 pub(crate) async fn run(words: &Words) -> Result<()> {
     skep_runtime::telemetry::start("info", false).map_err(anyhow::Error::msg)?;
-    let manager = match words.text("join") {
+    let (manager, identity) = match words.text("join") {
         "" => first(words).await?,
         leader => joined(words, leader).await?,
     };
     let mut lines = crate::words::lines();
     while let Some(line) = lines.recv().await {
         let (name, rest) = line.split_once(' ').unwrap_or((&line, ""));
-        work::perform(&manager, name, &Words::of(rest.split_whitespace())).await?;
+        match name {
+            "serve" => println!("ok address={}", put::serve(manager.control(), &identity).await?),
+            _ => work::perform(&manager, name, &Words::of(rest.split_whitespace())).await?,
+        }
     }
     Ok(())
 }
 
-async fn first(words: &Words) -> Result<Manager> {
+async fn first(words: &Words) -> Result<(Manager, LiveIdentity)> {
     let listen = free_address()?;
     let spec = NodeSpec { availability: Availability::Drain, ..NodeSpec::default() };
     let first = FirstNode { description: description(), spec, address: listen.to_string() };
     let swarm = new_swarm(&Env::real(), first, ClusterSpec::default())?;
     let identity = LiveIdentity::new(swarm.identity.clone())?;
-    let manager = Manager::start(options(words, (swarm.cluster, swarm.raft_id), identity, listen)).await?;
+    let manager =
+        Manager::start(options(words, (swarm.cluster, swarm.raft_id), identity.clone(), listen)).await?;
     manager.bootstrap(&listen.to_string(), swarm.transaction.clone()).await?;
     let view = manager.control().view();
     let tokens = &view.cluster().context("the swarm has no settings")?.join_tokens;
     println!("ok address={listen} manager={} worker={}", tokens.manager, tokens.worker);
-    Ok(manager)
+    Ok((manager, identity))
 }
 
-async fn joined(words: &Words, leader: &str) -> Result<Manager> {
+async fn joined(words: &Words, leader: &str) -> Result<(Manager, LiveIdentity)> {
     let (key_pem, request) = NodeIdentity::request()?;
     // The leader checks that the address can be reached.
     let held = TcpListener::bind("127.0.0.1:0")?;
@@ -60,10 +64,10 @@ async fn joined(words: &Words, leader: &str) -> Result<Manager> {
     let identity =
         NodeIdentity { certificate_pem: certified.certificate_pem, key_pem, root_pem: certified.root_pem };
     let identity = LiveIdentity::new(identity)?;
-    let manager = Manager::start(options(words, (cluster, raft_id), identity, listen)).await?;
+    let manager = Manager::start(options(words, (cluster, raft_id), identity.clone(), listen)).await?;
     manager.quorum().until_voting().await;
     println!("ok address={listen}");
-    Ok(manager)
+    Ok((manager, identity))
 }
 
 fn options(
@@ -89,6 +93,6 @@ fn description() -> NodeDescription {
     NodeDescription { hostname: "manager".into(), ..NodeDescription::default() }
 }
 
-fn free_address() -> Result<SocketAddr> {
+pub(crate) fn free_address() -> Result<SocketAddr> {
     Ok(TcpListener::bind("127.0.0.1:0")?.local_addr()?)
 }

@@ -23,8 +23,19 @@ fn all_tasks_run_once_although_the_leader_is_killed() -> Result<()> {
 
 #[test]
 fn single_changes_are_measured() -> Result<()> {
-    let text = measured(&["deploy", "--agents", "3", "--services", "2", "--tasks", "5", "--changes", "2"])?;
-    assert!(text.contains("one task more: ") && text.contains("one node more: "), "{text}");
+    let text = measured(&[
+        "deploy",
+        "--agents",
+        "3",
+        "--services",
+        "2",
+        "--tasks",
+        "5",
+        "--changes",
+        "2",
+        "--networks",
+    ])?;
+    assert_eq!(text.matches("ms of the leader's CPU time").count(), 4, "{text}");
     Ok(())
 }
 
