@@ -1,6 +1,8 @@
 //! The interface of planners, and the plans that they return.
 
-use skep_model::{Change, Kind, Timestamp, limits};
+use std::collections::BTreeSet;
+
+use skep_model::{Change, Kind, ServiceId, Timestamp, limits};
 use skep_store::View;
 
 /// Maximum number of objects that one round changes. The next round follows immediately with the rest.
@@ -23,11 +25,16 @@ pub trait Reconciler: Send + Sync {
     /// proportion to its size, and other services do not have to wait for it.
     fn plan(&self, view: &View, now: Timestamp) -> Plan;
 
-    /// The same plan, for a planner that had nothing to do at the store version `settled`. It may skip what has
-    /// not changed since. 0 means that no such version is known.
+    /// The same plan, for a planner that had nothing to do or to wait for at the store version `settled`. It may
+    /// skip what has not changed since. 0 means that no such version is known.
     fn plan_since(&self, view: &View, now: Timestamp, _settled: u64) -> Plan {
         self.plan(view, now)
     }
+}
+
+/// The services to check for a planner that looks at each service's tasks and their nodes; none means all.
+pub(crate) fn services_to_check(view: &View, settled: u64) -> Option<BTreeSet<ServiceId>> {
+    view.services_changed_since(settled).filter(|_| view.changed_at(Kind::Node) <= settled)
 }
 
 /// The decisions of one planner.

@@ -20,8 +20,16 @@ impl Reconciler for RemovedServices {
     }
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
+        self.plan_since(view, now, 0)
+    }
+
+    fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
         let mut plan = Plan::default();
-        let gone = view.services_with_tasks().filter(|&id| view.service(id).is_none());
+        let changed = view.services_changed_since(settled);
+        let gone = changed
+            .unwrap_or_else(|| view.services_with_tasks().collect())
+            .into_iter()
+            .filter(|&id| view.service(id).is_none());
         let mut gone: Vec<(u32, ServiceId)> = gone.map(|id| (view.task_counts(id).all, id)).collect();
         gone.sort_unstable();
         for (_, id) in gone {

@@ -25,8 +25,12 @@ impl Reconciler for Replicated {
     }
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
+        self.plan_since(view, now, 0)
+    }
+
+    fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
         let mut plan = Plan::default();
-        let uneven = view.services().filter_map(|service| {
+        let uneven = view.services_since(settled).into_iter().filter_map(|service| {
             let ServiceMode::Replicated { replicas } = service.spec.mode else { return None };
             let wanted = usize::try_from(replicas).unwrap_or(usize::MAX);
             let difference = wanted.abs_diff(view.task_counts(service.id).slots as usize);

@@ -10,7 +10,7 @@ use skep_model::{
 use skep_store::View;
 
 use crate::new_task::{dismiss, goal, replacement};
-use crate::reconciler::{Plan, Reconciler};
+use crate::reconciler::{Plan, Reconciler, services_to_check};
 use crate::slots::{emptied_because, node_lost};
 use crate::update::holds_spec;
 
@@ -30,6 +30,10 @@ impl Reconciler for Restart {
     }
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
+        self.plan_since(view, now, 0)
+    }
+
+    fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
         let mut plan = Plan::default();
         for node in view.emptied_nodes() {
             let left = view.node_wanted(node).filter(|task| !task.status.state.is_ended());
@@ -43,6 +47,8 @@ impl Reconciler for Restart {
             }
         }
         let mut services = view.unsettled_services();
+        let changed = services_to_check(view, settled);
+        services.retain(|each| changed.as_ref().is_none_or(|changed| changed.contains(&each.0)));
         services.sort_by_key(|each| each.1);
         for (id, _) in services {
             let Some(service) = view.service(id) else { continue };

@@ -12,7 +12,7 @@ pub(crate) struct Round {
     pub(crate) scratch: Scratch,
     /// When to plan again even if nothing changes.
     pub(crate) wake_at: Option<Timestamp>,
-    /// For each planner, the last store version at which it had nothing to do. Valid once this round is written.
+    /// For each planner, the last store version at which its plan was empty. Valid once this round is written.
     pub(crate) settled: Vec<u64>,
 }
 
@@ -29,7 +29,11 @@ impl Round {
         let mut round = Self { scratch: Scratch::new(view.clone()), wake_at: None, settled: Vec::new() };
         for (planner, &since) in planners.iter().zip(settled.iter().chain(std::iter::repeat(&0))) {
             let plan = planner.plan_since(&round.scratch.view(), now, since);
-            round.settled.push(if plan.groups.is_empty() { view.version() } else { since });
+            round.settled.push(if plan.groups.is_empty() && plan.wake_at.is_none() {
+                view.version()
+            } else {
+                since
+            });
             round.wake_at = [round.wake_at, plan.wake_at].into_iter().flatten().min();
             round.take(plan.groups, room);
         }

@@ -78,21 +78,11 @@ fn apply_change(tables: &mut Tables, index: u64, at: Timestamp, change: Change) 
     }
     released_addresses::note(tables, before.as_ref(), after.as_ref(), at);
     tables.changed[key.kind() as usize] = index;
-    [&before, &after].into_iter().flatten().for_each(|object| note_node(tables, object, index));
-    Ok(Event { key, before, after })
-}
-
-/// Records which node a changed object concerns.
-fn note_node(tables: &mut Tables, object: &Object, index: u64) {
-    if let Some(node) = node_of(object) {
-        tables.node_changed.insert(node, index);
+    for object in [&before, &after].into_iter().flatten() {
+        tables.node_changed.extend(node_of(object).map(|node| (node, index)));
+        tables.recent.note(object, index);
     }
-    let changed = match object {
-        Object::Node(node) => Some(node.id),
-        Object::Task(task) => task.node.filter(|_| task.slot == 0),
-        _ => None,
-    };
-    changed.into_iter().for_each(|node| tables.changed_nodes.note(node, index));
+    Ok(Event { key, before, after })
 }
 
 /// The node on which the object runs or will run.

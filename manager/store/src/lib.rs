@@ -11,6 +11,7 @@
 //! tables.rs              all objects; *index.rs, task_counts.rs: how they are found and counted
 //! view*.rs               queries on a snapshot; visits.rs counts them for tests
 //! scratch.rs             a view with changes that are not written yet, for planners
+//! recent.rs              which nodes and services were changed last
 //! watch.rs               all changes, in order
 //! released_addresses.rs  addresses that were just released and are not given out again yet
 //! ```
@@ -19,6 +20,7 @@ mod apply;
 mod index;
 mod node_index;
 mod proposer;
+mod recent;
 mod refused;
 mod released_addresses;
 mod scratch;

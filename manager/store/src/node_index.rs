@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use imbl::{OrdMap, OrdSet};
+use imbl::OrdSet;
 use skep_model::{Node, NodeId, TaskId};
 
 use crate::index::rekey;
@@ -44,25 +44,5 @@ impl NodeIndexes {
         let was = self.emptied.contains(&id).then_some(id);
         let is = (!self.keeping.contains(&id) && has_tasks()).then_some(id);
         rekey(&mut self.emptied, was, is);
-    }
-}
-
-/// Nodes in the order of their last change.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct ChangedNodes {
-    versions: OrdMap<NodeId, u64>,
-    order: OrdSet<(u64, NodeId)>,
-}
-
-impl ChangedNodes {
-    /// Records a change of the node at this version.
-    pub(crate) fn note(&mut self, id: NodeId, version: u64) {
-        let before = self.versions.insert(id, version);
-        rekey(&mut self.order, before.map(|before| (before, id)), Some((version, id)));
-    }
-
-    /// The nodes that have changed after this version.
-    pub(crate) fn since(&self, version: u64) -> impl Iterator<Item = NodeId> + '_ {
-        self.order.range((version.saturating_add(1), NodeId::new(0))..).map(|entry| entry.1)
     }
 }

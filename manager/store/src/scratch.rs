@@ -32,11 +32,18 @@ impl Scratch {
     /// Applies changes.
     pub fn apply(&mut self, changes: impl IntoIterator<Item = Change>) {
         let tables = Arc::make_mut(&mut self.tables);
+        let version = tables.version + 1;
         for change in changes {
             self.touched.insert(change.key());
             match change {
-                Change::Create(object) | Change::Update(object) => tables.put(object),
-                Change::Remove { key, .. } => tables.remove(key),
+                Change::Create(object) | Change::Update(object) => {
+                    tables.recent.note(&object, version);
+                    tables.put(object);
+                }
+                Change::Remove { key, .. } => {
+                    tables.get(key).into_iter().for_each(|object| tables.recent.note(&object, version));
+                    tables.remove(key);
+                }
             }
         }
     }

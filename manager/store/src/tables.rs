@@ -10,7 +10,7 @@ use skep_model::{
 };
 
 use crate::index::Indexes;
-use crate::node_index::ChangedNodes;
+use crate::recent::Recent;
 use crate::released_addresses::ReleasedAddresses;
 
 /// Number of object kinds, for `Tables::changed`.
@@ -28,8 +28,7 @@ pub(crate) struct Tables {
     /// For each node, the version at which one of its tasks or attachments last changed. Has no entries for
     /// changes before `restored`.
     pub(crate) node_changed: OrdMap<NodeId, u64>,
-    /// See [`crate::View::nodes_changed_since`].
-    pub(crate) changed_nodes: ChangedNodes,
+    pub(crate) recent: Recent,
     pub(crate) clusters: OrdMap<ClusterId, Arc<Cluster>>,
     pub(crate) nodes: OrdMap<NodeId, Arc<Node>>,
     pub(crate) stacks: OrdMap<StackId, Arc<Stack>>,

@@ -172,6 +172,11 @@ impl View {
         self.tables.revisions.values()
     }
 
+    /// Those of one service, even if it was removed.
+    pub fn service_revisions(&self, service: ServiceId) -> impl Iterator<Item = &Arc<ServiceRevision>> {
+        self.tables.revisions.range((service, 0)..=(service, u64::MAX)).map(|entry| entry.1)
+    }
+
     /// The spec that a task runs.
     pub fn task_spec(&self, task: &Task) -> Option<&Arc<ServiceSpec>> {
         self.revision(task.service, task.spec_version).map(|revision| &revision.spec)

@@ -1,6 +1,5 @@
 //! Queries for nodes in a view.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use skep_model::{Node, NodeId};
@@ -53,12 +52,5 @@ impl View {
     /// The nodes that are down, drained or removed, and still have tasks in any state.
     pub fn emptied_nodes(&self) -> impl Iterator<Item = NodeId> + '_ {
         self.tables().indexes.nodes.emptied.iter().copied().map(visit)
-    }
-
-    /// The nodes that were added, changed or removed after this version, and those on which a task of a global
-    /// service was. None if the store does not remember that far back, and for version 0.
-    pub fn nodes_changed_since(&self, version: u64) -> Option<BTreeSet<NodeId>> {
-        let remembered = version > 0 && version >= self.tables().restored;
-        remembered.then(|| self.tables().changed_nodes.since(version).map(visit).collect())
     }
 }

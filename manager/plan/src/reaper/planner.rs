@@ -37,9 +37,13 @@ impl Reconciler for Reaper {
     }
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
+        self.plan_since(view, now, 0)
+    }
+
+    fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
         let mut plan = Plan::default();
         records::forget(view, now, &tasks::done_with(view), &mut plan);
-        reap_revisions(view, &mut plan);
+        reap_revisions(view, settled, &mut plan);
         reap_networks(view, &mut plan);
         let stray = view.attachments().filter(|attachment| view.node(attachment.node).is_none());
         stray.for_each(|attachment| plan.group([attachment_gone(attachment)]));
@@ -47,8 +51,12 @@ impl Reconciler for Reaper {
     }
 }
 
-fn reap_revisions(view: &View, plan: &mut Plan) {
-    for revision in view.revisions() {
+fn reap_revisions(view: &View, settled: u64, plan: &mut Plan) {
+    let revisions: Vec<_> = match view.services_changed_since(settled) {
+        Some(services) => services.into_iter().flat_map(|id| view.service_revisions(id)).collect(),
+        None => view.revisions().collect(),
+    };
+    for revision in revisions {
         let (service, version) = (revision.service, revision.spec_version);
         let current = view.service(service).is_some_and(|service| service.spec_version == version);
         if !current && !view.names_version(service, version) {

@@ -4,7 +4,7 @@ use skep_model::{Kind, Timestamp};
 use skep_store::View;
 
 use super::step::{catch_up, plan_service};
-use crate::reconciler::{Plan, Reconciler};
+use crate::reconciler::{Plan, Reconciler, services_to_check};
 
 /// Replaces tasks that differ from their service's spec. The progress is stored in the service and its tasks,
 /// so a new leader can continue. A slot is done when its new task runs. If too many tasks fail, the update
@@ -22,11 +22,19 @@ impl Reconciler for Updater {
     }
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
+        self.plan_since(view, now, 0)
+    }
+
+    fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
         let mut plan = Plan::default();
+        let changed = services_to_check(view, settled);
         for service in view.services() {
             let state = service.update.as_ref().map(|update| update.state);
+            // An update that has begun may also wait for other services.
+            let is_settled =
+                state.is_none() && changed.as_ref().is_some_and(|ids| !ids.contains(&service.id));
             match state {
-                _ if service.spec.mode.is_job() => {}
+                _ if is_settled || service.spec.mode.is_job() => {}
                 Some(state) if state.is_paused() => {}
                 Some(state) if !state.is_running() => catch_up(view, now, service, &mut plan),
                 _ => plan_service(view, now, service, &mut plan),

@@ -1,7 +1,8 @@
 //! Tests of large services: how much work they cause, and that other services do not have to wait.
 
 use skep_model::{
-    Change, Network, NetworkId, ObjectKey, Placement, PortConfig, PortMode, Protocol, Service, ServiceId, ServiceSpec, TaskState,
+    Change, Network, NetworkId, ObjectKey, Placement, PortConfig, PortMode, Protocol, Service, ServiceId,
+    ServiceSpec, TaskState,
 };
 
 use std::sync::Arc;
@@ -130,7 +131,13 @@ fn tasks_that_publish_nothing_leave_the_last_ingress_addresses_to_those_that_do(
         world.count(|task| task.service == id && !task.networks.is_empty())
     };
     assert!((45..=47).contains(&deploy(1, 500, Vec::new(), "0.2.0")));
-    let port = PortConfig { protocol: Protocol::Tcp, target: 80, published: 0, mode: PortMode::Ingress, address: None };
+    let port = PortConfig {
+        protocol: Protocol::Tcp,
+        target: 80,
+        published: 0,
+        mode: PortMode::Ingress,
+        address: None,
+    };
     assert_eq!(deploy(2, 10, vec![port], "0.2.0"), 10);
     assert_eq!(deploy(3, 2, Vec::new(), "0.1.0"), 2, "such a node has no addresses of its own for tasks");
 }

@@ -20,10 +20,12 @@ pub(crate) async fn measure(deploy: &Deploy, managers: &mut [Role], agents: &mut
     let idle = began.cpu_seconds() / IDLE.as_secs_f64();
     println!("without changes, the leader uses {:.1} % of a core", idle * 100.0);
 
-    let own = deploy.tasks.div_ceil(deploy.services);
     let began = Meter::start(leader.pid);
     for more in 1..=deploy.changes {
-        observer.ask(&format!("scale service=s0 replicas={}", own + more)).await?;
+        // The tasks are dealt out to the services in turn.
+        let task = deploy.tasks + more - 1;
+        let (service, replicas) = (task % deploy.services, task / deploy.services + 1);
+        observer.ask(&format!("scale service=s{service} replicas={replicas}")).await?;
         observer.ask(&format!("exactly tasks={}", deploy.tasks + more)).await?;
     }
     println!("one task more: {:.2} ms of the leader's CPU time", began.each(idle, deploy.changes)?);
