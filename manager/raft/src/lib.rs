@@ -29,6 +29,7 @@ mod metrics;
 mod network;
 mod node;
 mod options;
+mod proposals;
 mod recover;
 mod rekey;
 mod snapshot_receiver;

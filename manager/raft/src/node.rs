@@ -6,11 +6,12 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use openraft::ReadPolicy;
-use openraft::errors::{ClientWriteError, Fatal, ForwardToLeader, LinearizableReadError, RaftError};
+use openraft::errors::{Fatal, ForwardToLeader, LinearizableReadError, RaftError};
 use openraft::metrics::WaitError;
 use openraft::type_config::TypeConfigExt;
 use skep_log::{Disk, Key, SegmentedLog};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
+use tokio::sync::oneshot;
 
 use crate::change::{ChangeError, Changes};
 use crate::commit_news;
@@ -26,6 +27,7 @@ use crate::message_receiver::MessageReceiver;
 use crate::metrics::{self, Metrics};
 use crate::network::{Network, Peers};
 use crate::options::Options;
+use crate::proposals::{self, Proposal};
 use crate::rekey::Rekeying;
 use crate::snapshots::Snapshots;
 use crate::spawner::{run_blocking, spawn_on, started};
@@ -54,6 +56,7 @@ pub struct RaftNode {
 pub(crate) struct Inner {
     id: u64,
     raft: Raft,
+    proposals: UnboundedSender<Proposal>,
     commit_news: UnboundedSender<(u64, u64)>,
     pub(crate) message_receiver: MessageReceiver,
     fence: Fence,
@@ -139,13 +142,14 @@ impl RaftNode {
         let raft =
             started(runtime.clone(), Box::pin(Raft::new(id, config, Peers(network), log, machine))).await?;
         let message_receiver = MessageReceiver::new(id, cluster, fence.clone(), witness.clone(), snapshots);
-        let (commit_news, news) = unbounded_channel();
+        let ((commit_news, news), (proposals, proposed)) = (unbounded_channel(), unbounded_channel());
         let inner = Inner {
             id,
             raft,
             message_receiver,
             fence,
             changes: Changes::default(),
+            proposals,
             commit_news,
             max_command_bytes: timings.max_command_bytes,
             disk: own_disk,
@@ -158,6 +162,7 @@ impl RaftNode {
         let inner = Arc::new(inner);
         idle::watch(Arc::downgrade(&inner));
         witness::keep(Arc::downgrade(&inner));
+        spawn_on(runtime.clone(), proposals::run(Arc::downgrade(&inner), proposed));
         spawn_on(runtime, commit_news::follow(Arc::downgrade(&inner), news));
         let node = Self { inner };
         node.lead_if_alone().await;
@@ -203,17 +208,11 @@ impl RaftNode {
         if bytes > max {
             return Err(ProposeError::TooLarge { bytes, max });
         }
-        let write = self.inner.raft.client_write(Command::new(command));
+        let (done, write) = oneshot::channel();
+        self.inner.proposals.send((Command::new(command), done)).map_err(|_| ProposeError::Stopped)?;
         match TypeConfig::timeout(limit, write).await {
             Err(_) => Err(self.inner.disk.trouble().map_or(ProposeError::Unknown, ProposeError::Storage)),
-            Ok(Ok(written)) => Ok(Proposed {
-                index: written.log_id.index(),
-                term: written.log_id.committed_leader_id().term,
-                response: written.data.0,
-            }),
-            Ok(Err(RaftError::Fatal(error))) => Err(fatal(&error)),
-            Ok(Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward)))) => Err(refused(forward)),
-            Ok(Err(RaftError::APIError(_))) => Err(ProposeError::Unknown),
+            Ok(result) => result.unwrap_or(Err(ProposeError::Unknown)),
         }
     }
 
