@@ -27,8 +27,13 @@ pub trait Disk: Send + Sync + 'static {
 
 /// One open file. Reads may run at the same time as each other, but not during a write.
 pub trait DiskFile: Send + Sync {
-    /// Writes at the end of the file. After an error any prefix of `bytes` may have been written.
-    fn append(&mut self, bytes: &[u8]) -> io::Result<()>;
+    /// Writes from `offset` (bytes), which is at most the file's length. After an error any prefix of `bytes` may
+    /// have been written.
+    fn write_at(&mut self, bytes: &[u8], offset: u64) -> io::Result<()>;
+    /// Writes at the end of the file.
+    fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.write_at(bytes, self.size()?)
+    }
     /// Fills `buffer` from `offset` (bytes); `UnexpectedEof` when the file ends before the buffer is full.
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()>;
     /// The file's length in bytes.

@@ -160,11 +160,11 @@ impl SegmentedLog {
         Ok(())
     }
 
-    /// Starts a new segment. The previous one is synced first, because only the last segment may end in a
+    /// Starts a new segment. The previous one is closed first, because only the last segment may end in a
     /// torn tail.
     fn roll(&mut self, first: u64) -> Result<(), Error> {
         if let Some(segment) = self.segments.last_mut() {
-            segment.sync(&*self.disk)?;
+            segment.close(&*self.disk)?;
             self.synced = first;
         }
         self.segments.push(Segment::create(&*self.disk, &self.keys, first)?);

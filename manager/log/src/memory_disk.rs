@@ -226,13 +226,13 @@ impl MemoryFile {
 }
 
 impl DiskFile for MemoryFile {
-    fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+    fn write_at(&mut self, bytes: &[u8], offset: u64) -> io::Result<()> {
         self.with(|state, content| {
             if let Some(left) = &mut state.budget {
                 *left = left.checked_sub(1).ok_or(io::ErrorKind::StorageFull)?;
             }
-            let at = content.bytes.len();
-            content.bytes.extend_from_slice(bytes);
+            let at = offset as usize;
+            put(&mut content.bytes, at, bytes);
             content.pending.push(Change::Write(at, bytes.to_vec()));
             Ok(())
         })

@@ -1,7 +1,7 @@
 //! [`Disk`] on the real file system.
 
 use std::fs::{File, OpenOptions, TryLockError};
-use std::io;
+use std::io::{self, Seek, SeekFrom};
 use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -70,15 +70,13 @@ impl Disk for RealDisk {
 
     fn create(&self, name: &str) -> io::Result<Box<dyn DiskFile>> {
         let path = self.path.join(name);
-        // The file is opened again in append mode: then there is no position to keep, and a file that was cut
-        // continues at its new end.
         let create = || File::options().create(true).write(true).truncate(true).mode(0o600).open(&path);
         self.space.wait(create)?;
         self.open(name)
     }
 
     fn open(&self, name: &str) -> io::Result<Box<dyn DiskFile>> {
-        let file = OpenOptions::new().read(true).append(true).open(self.path.join(name))?;
+        let file = OpenOptions::new().read(true).write(true).open(self.path.join(name))?;
         Ok(Box::new(RealFile { file, space: Arc::clone(&self.space) }))
     }
 
@@ -110,7 +108,8 @@ struct RealFile {
 }
 
 impl DiskFile for RealFile {
-    fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+    fn write_at(&mut self, bytes: &[u8], offset: u64) -> io::Result<()> {
+        self.file.seek(SeekFrom::Start(offset))?;
         self.space.write_all(&mut self.file, bytes)
     }
 

@@ -68,7 +68,7 @@ pub(crate) fn recover(
         // This is needed even without a torn tail: data that a killed process left in the page cache is
         // treated as durable from here on, so it must be synced.
         segment.cut(disk, segment.next())?;
-        found.cut = torn.map(|broken| told(path(disk, &segment.name), broken));
+        found.cut = torn.filter(|broken| !broken.blank).map(|broken| told(path(disk, &segment.name), broken));
     }
     disk.sync_dir().map_err(Error::io("syncing", disk.describe()))?;
     segments.retain(|segment| {

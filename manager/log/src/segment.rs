@@ -1,4 +1,8 @@
 //! One segment file: a header, then records with consecutive indexes.
+//!
+//! The last segment may end in zeros, which later records overwrite. Their sync then has to store neither a new
+//! length nor new blocks, and so needs one write to the disk instead of several. The zeros are cut off before
+//! the next segment begins, and when the log is opened.
 
 use crate::cipher::{Cipher, TAG};
 use crate::disk::{Disk, DiskFile};
@@ -10,6 +14,10 @@ use crate::sealed::PARTIAL;
 
 /// The suffix of segment file names.
 const SUFFIX: &str = ".log";
+/// A small write that makes the file longer adds as many zeros as the file has bytes, but at most so many.
+const ZEROS_MAX: usize = 256 << 10;
+/// A write of at least this many bytes gets no zeros, and neither does a segment with fewer.
+const SMALL_BYTES: usize = 8 << 10;
 
 pub(crate) struct Segment {
     pub(crate) name: String,
@@ -21,8 +29,10 @@ pub(crate) struct Segment {
     pub(crate) key: u8,
     /// Where each record starts, in bytes; record `first + n` starts at `offsets[n]`.
     offsets: Vec<u32>,
-    /// Length in bytes.
+    /// Length in bytes, without the zeros at its end.
     size: u32,
+    /// Number of these zeros.
+    zeros: usize,
     /// How many bytes of it are known to be on disk.
     synced: u32,
 }
@@ -35,6 +45,8 @@ pub(crate) struct Broken {
     pub(crate) reason: String,
     /// True when the broken bytes had already been synced. A power cut cannot explain that, so it is damage.
     pub(crate) proven: bool,
+    /// True when only zeros follow.
+    pub(crate) blank: bool,
 }
 
 pub(crate) fn name_of(first: u64) -> String {
@@ -62,6 +74,7 @@ impl Segment {
             key,
             offsets: Vec::new(),
             size: HEADER as u32,
+            zeros: 0,
             synced: HEADER as u32,
         })
     }
@@ -93,7 +106,7 @@ impl Segment {
             return Err(Error::Damaged { file: at, offset: 16, reason });
         }
         let (name, offsets) = (name.to_owned(), Vec::new());
-        let mut segment = Self { name, first, file, cipher, key, offsets, size, synced: size };
+        let mut segment = Self { name, first, file, cipher, key, offsets, size, zeros: 0, synced: size };
         let broken = segment.scan(&bytes);
         Ok(Some((segment, broken)))
     }
@@ -118,9 +131,9 @@ impl Segment {
                 ),
                 None => format!("{reason} (record {index} should be here)"),
             };
-            let size = self.size;
+            let (size, blank) = (self.size, bytes[at..].iter().all(|byte| *byte == 0));
             self.size = at as u32;
-            return Some(Broken { offset: at as u32, size, reason, proven: behind.is_some() });
+            return Some(Broken { offset: at as u32, size, reason, proven: behind.is_some(), blank });
         }
         None
     }
@@ -148,8 +161,13 @@ impl Segment {
             offsets.push(self.size + out.len() as u32);
             frame::write(&mut out, &self.cipher, self.first, self.synced, record)?;
         }
-        self.file.append(&out).map_err(Error::io("writing", path(disk, &self.name)))?;
-        self.size += out.len() as u32;
+        let length = out.len();
+        if length > self.zeros && length < SMALL_BYTES && self.size as usize >= SMALL_BYTES {
+            out.resize(length + ZEROS_MAX.min(self.size as usize), 0);
+        }
+        self.file.write_at(&out, self.size.into()).map_err(Error::io("writing", path(disk, &self.name)))?;
+        self.zeros = self.zeros.max(out.len()) - length;
+        self.size += length as u32;
         self.offsets.append(&mut offsets);
         Ok(())
     }
@@ -162,6 +180,11 @@ impl Segment {
         Ok(())
     }
 
+    /// Makes the file end with its last record, durably.
+    pub(crate) fn close(&mut self, disk: &dyn Disk) -> Result<(), Error> {
+        if self.zeros > 0 { self.cut(disk, self.next()) } else { self.sync(disk) }
+    }
+
     /// Removes the records from `next` on, durably.
     pub(crate) fn cut(&mut self, disk: &dyn Disk, next: u64) -> Result<(), Error> {
         let keep = usize::try_from(next.saturating_sub(self.first)).unwrap_or(usize::MAX);
@@ -171,7 +194,7 @@ impl Segment {
         }
         self.file.truncate(u64::from(self.size)).map_err(Error::io("cutting", path(disk, &self.name)))?;
         self.file.sync().map_err(Error::io("syncing", path(disk, &self.name)))?;
-        self.synced = self.size;
+        (self.synced, self.zeros) = (self.size, 0);
         Ok(())
     }
 
@@ -196,7 +219,7 @@ impl Segment {
         disk.sync_dir().map_err(Error::io("syncing", disk.describe()))?;
         let size = (HEADER + out.len()) as u32;
         let (name, first) = (self.name.clone(), self.first);
-        Ok(Self { name, first, file, cipher, key, offsets, size, synced: size })
+        Ok(Self { name, first, file, cipher, key, offsets, size, zeros: 0, synced: size })
     }
 
     /// Where a record starts, in bytes; the end of the segment if the record is not in it.

@@ -101,6 +101,28 @@ mod tests {
         assert_eq!(prefix(&disk), Some(121));
     }
 
+    #[test]
+    fn small_writes_seldom_make_the_file_longer_and_survive_power_cuts() {
+        for seed in 0..60 {
+            let (disk, synced) = (MemoryDisk::default(), 50 + seed * 7);
+            let options = Options { segment_bytes: 40_000, ..small() };
+            let (mut log, _) = SegmentedLog::open(disk.clone(), key(), options).unwrap();
+            let mut lengths = std::collections::BTreeSet::new();
+            for index in 1..=synced {
+                log.append(&[record(index)]).unwrap();
+                log.sync().unwrap();
+                lengths.extend(
+                    disk.content(&segments(&disk)[0]).filter(|_| index >= 50).map(|bytes| bytes.len()),
+                );
+            }
+            assert!(lengths.len() <= 4, "{lengths:?}");
+            let found = SegmentedLog::open(disk.copy(), key(), small()).unwrap().1;
+            assert_eq!((found.cut, found.records), (None, Some((1, synced))), "zeros are no torn write");
+            log.append(&records(synced + 1..synced + 20)).unwrap();
+            assert!(prefix(&disk.crash(seed)) >= Some(synced), "seed {seed}");
+        }
+    }
+
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(300))]
 

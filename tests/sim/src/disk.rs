@@ -106,12 +106,12 @@ struct FaultyFile {
 }
 
 impl DiskFile for FaultyFile {
-    fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+    fn write_at(&mut self, bytes: &[u8], offset: u64) -> io::Result<()> {
         if self.late {
             self.file.sync()?;
         }
         let (disk, file) = (&self.disk, &mut self.file);
-        disk.step(|| file.append(bytes))
+        disk.step(|| file.write_at(bytes, offset))
     }
 
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
