@@ -13,6 +13,7 @@ use skep_wire::{Session, SessionUpdate};
 use tokio_stream::wrappers::ReceiverStream;
 
 use super::arrival::Arrival;
+use super::endpoints::SentEndpoints;
 use super::error::DispatchError;
 use super::session::Sessions;
 use super::status::StatusWriter;
@@ -90,6 +91,7 @@ impl Dispatcher {
             self.writer.clone(),
             (Arc::clone(&self.sessions), Arc::clone(&self.checkups), Arc::clone(&self.calls)),
             (node, session, wake),
+            SentEndpoints::new(arrival.takes_backend_changes),
             sender,
         );
         let updates = Arc::new(self.env.spawn("assignments", updates));

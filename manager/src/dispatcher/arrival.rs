@@ -13,4 +13,6 @@ pub struct Arrival {
     pub clock: Timestamp,
     /// Whether the node is about to stop.
     pub leaving: bool,
+    /// Whether it understands changes to single backends. Older nodes are sent the whole service.
+    pub takes_backend_changes: bool,
 }

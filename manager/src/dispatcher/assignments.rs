@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    AssignedContent, Checkup, Content, ContentKey, EndpointTable, Kind, NodeId, NodeRole, RelayedCall,
-    ServiceId, SessionId, SwarmView, Task, TaskAssignment, TaskId, TaskState, Timestamp,
+    AssignedContent, Checkup, Content, ContentKey, Kind, NodeId, NodeRole, RelayedCall, ServiceId, SessionId,
+    SwarmView, Task, TaskAssignment, TaskId, TaskState, Timestamp,
 };
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View};
@@ -15,7 +15,7 @@ use tokio::sync::Notify;
 use tokio::sync::mpsc::Sender;
 
 use super::concerned::News;
-use super::endpoints;
+use super::endpoints::{EndpointNews, SentEndpoints};
 use super::session::Sessions;
 use crate::ca::manager_addresses;
 use crate::doctor::Checkups;
@@ -29,7 +29,7 @@ struct SentState {
     node: NodeId,
     session: Session,
     tasks: BTreeMap<TaskId, TaskState>,
-    endpoints: endpoints::SentEndpoints,
+    endpoints: SentEndpoints,
     /// The store version up to which the node knows all endpoints, including the next update.
     current: u64,
     swarm: Option<SwarmView>,
@@ -50,13 +50,14 @@ pub(super) async fn run(
     writer: StoreWriter,
     (sessions, checkups, calls): (Arc<Sessions>, Arc<Checkups>, Arc<Exchange>),
     (node, session, wake): (NodeId, Session, Arc<Notify>),
+    endpoints: SentEndpoints,
     updates: Sender<SessionUpdate>,
 ) {
     let mut told = SentState {
         node,
         session,
         tasks: BTreeMap::new(),
-        endpoints: endpoints::SentEndpoints::default(),
+        endpoints,
         current: 0,
         swarm: None,
         draining: BTreeMap::new(),
@@ -105,7 +106,7 @@ pub(super) async fn run(
     }
 }
 
-/// Waits until there is news for the session. New tasks wait for others if it has just sent an update.
+/// Waits until there is news for the session. What is not urgent waits for more if it has just sent an update.
 async fn woken(
     env: &Env,
     sessions: &Sessions,
@@ -140,7 +141,7 @@ impl SentState {
         &mut self,
         view: &View,
         news: &News,
-        (endpoints, checkup, calls): (Option<EndpointTable>, Option<Checkup>, Vec<RelayedCall>),
+        (endpoints, checkup, calls): (Option<EndpointNews>, Option<Checkup>, Vec<RelayedCall>),
         sessions: &Sessions,
         now: Timestamp,
     ) -> Option<SessionUpdate> {
@@ -163,12 +164,14 @@ impl SentState {
             !self.contents.is_empty() || assign.iter().any(|task| task.spec.contents().next().is_some());
         let (contents, contents_gone) =
             if anything && has_contents { self.content_news(view) } else { Default::default() };
+        let (endpoints, backends) = endpoints.map(|news| (news.table, news.backends)).unzip();
         anything.then_some(SessionUpdate {
             session,
             complete,
             assign,
             forget,
             endpoints,
+            backends: backends.unwrap_or_default(),
             swarm,
             checkup,
             contents,

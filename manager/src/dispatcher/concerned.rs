@@ -15,7 +15,9 @@ pub(super) struct News {
     pub(super) all_tasks: bool,
     /// Whether the ends of tunnels were changed.
     pub(super) tunnels: bool,
-    /// Whether there is more than new tasks and tunnels, which can wait for a moment.
+    /// Whether large services have got more backends.
+    pub(super) backends: bool,
+    /// Whether there is more than new tasks, backends and tunnels, which can wait for a moment.
     pub(super) urgent: bool,
 }
 
@@ -31,13 +33,14 @@ impl News {
 
     /// Whether it says nothing of tasks, services and networks.
     pub(super) fn is_only_tunnels(&self) -> bool {
-        self.tasks.is_empty() && !self.all_tasks && !self.urgent
+        self.tasks.is_empty() && !self.all_tasks && !self.backends && !self.urgent
     }
 
     pub(super) fn add(&mut self, more: &Self) {
         self.tasks.extend(&more.tasks);
         self.all_tasks |= more.all_tasks;
         self.tunnels |= more.tunnels;
+        self.backends |= more.backends;
         self.urgent |= more.urgent;
     }
 }

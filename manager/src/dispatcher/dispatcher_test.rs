@@ -71,7 +71,7 @@ pub(super) fn task(id: u128) -> Task {
 
 fn arrival(env: &Env) -> Arrival {
     let description = NodeDescription { hostname: "host1".into(), ..NodeDescription::default() };
-    Arrival { address: "10.0.0.1".into(), description, clock: env.now(), leaving: false }
+    Arrival { address: "10.0.0.1".into(), description, clock: env.now(), ..Arrival::default() }
 }
 
 #[tokio::test(start_paused = true)]

@@ -48,10 +48,10 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
     ) -> Result<Response<Self::SessionStream>, Status> {
         let peer = self.authorizer.member(&request)?;
         let address = caller_address(&request);
-        let v1::SessionRequest { description, clock, leaving } = request.into_inner();
+        let v1::SessionRequest { description, clock, leaving, takes_backend_changes } = request.into_inner();
         let description = NodeDescription::from_wire(description.unwrap_or_default())?;
         let clock = Timestamp::from_wire(clock)?;
-        let arrival = Arrival { address, description, clock, leaving };
+        let arrival = Arrival { address, description, clock, leaving, takes_backend_changes };
         // During an election, agents wait here. Otherwise they would be sent to the dead leader and come back,
         // each time with a new handshake, when the managers can least afford it.
         tokio::select! {

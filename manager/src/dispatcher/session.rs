@@ -11,7 +11,7 @@ use tokio::sync::Notify;
 use super::concerned::{Concerned, News};
 use super::endpoints::EndpointIndex;
 
-/// How long a session that has just sent an update waits before it sends more new tasks or nodes, for each open
+/// How long a session that has just sent an update waits before it sends more of what is not urgent, for each open
 /// session. With a thousand nodes, each would otherwise get an update for every task of a large service, and for
 /// every other node.
 const PAUSE_EACH: Duration = Duration::from_millis(1);
@@ -123,8 +123,8 @@ impl Sessions {
         Some(std::mem::take(&mut open.news))
     }
 
-    /// How long a session that has just sent an update may sleep on: not at all if it has ended or has more to
-    /// say than new tasks and nodes.
+    /// How long a session that has just sent an update may sleep on: not at all if it has ended or has urgent
+    /// news.
     pub(super) fn pause(&self, node: NodeId, id: SessionId) -> Duration {
         let state = self.lock();
         let waits = state.open.get(&node).is_some_and(|open| open.id == id && !open.news.urgent);

@@ -7,6 +7,7 @@
 mod assigned_content;
 mod assignment;
 mod attachment_request;
+mod backend_changes;
 mod change;
 pub mod deadlines;
 mod doctor;
@@ -34,6 +35,7 @@ mod wait_condition;
 pub use assigned_content::{AssignedContent, ContentKey};
 pub use assignment::{NODE_ID_LABEL, SERVICE_ID_LABEL, TASK_ID_LABEL, TaskAssignment, TaskReport};
 pub use attachment_request::AttachmentRequest;
+pub use backend_changes::{BackendChanges, KnownServices};
 pub use change::{Change, Transaction};
 pub use doctor::{
     Check, Checkup, Diagnosis, Finding, Inquiry, ManagerReport, NodeReport, PathReport, Severity,

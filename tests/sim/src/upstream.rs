@@ -98,7 +98,8 @@ impl Manager for Upstream {
         self.ask(move |world, life, dispatcher| async move {
             let node = world.agents.node(agent);
             let Greeting { description, clock, leaving } = greeting;
-            let arrival = Arrival { address: birth::agent_host(agent), description, clock, leaving };
+            let address = birth::agent_host(agent);
+            let arrival = Arrival { address, description, clock, leaving, takes_backend_changes: true };
             let updates = dispatcher.session(node, arrival).await;
             let updates = updates.map_err(session_error)?;
             let number = world.sessions.number();

@@ -123,6 +123,7 @@ impl Bench {
             contents: Vec::new(),
             contents_gone: Vec::new(),
             calls: Vec::new(),
+            backends: Vec::new(),
         };
         self.script.updates.update(|all| all.push(update));
     }
@@ -142,6 +143,7 @@ impl Bench {
             contents: Vec::new(),
             contents_gone: Vec::new(),
             calls: Vec::new(),
+            backends: Vec::new(),
         };
         self.script.updates.update(|all| all.push(update));
     }

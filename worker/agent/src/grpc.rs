@@ -51,7 +51,8 @@ impl Manager for GrpcManager {
     async fn session(&self, greeting: Greeting) -> Result<Updates, SessionError> {
         let Greeting { description, clock, leaving } = greeting;
         let description = Some(description.to_wire());
-        let request = v1::SessionRequest { description, clock: clock.to_wire(), leaving };
+        let request =
+            v1::SessionRequest { description, clock: clock.to_wire(), leaving, takes_backend_changes: true };
         let stream = self.client.clone().session(request).await.map_err(session_error)?.into_inner();
         let updates = stream.map(|message| {
             let message = message.map_err(session_error)?;

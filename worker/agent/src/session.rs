@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use skep_executor::ControllerError;
-use skep_model::{SessionId, TaskAssignment, TaskId, TaskState, TaskStatus, Timestamp, deadlines};
+use skep_model::{
+    KnownServices, SessionId, TaskAssignment, TaskId, TaskState, TaskStatus, Timestamp, deadlines,
+};
 use skep_runtime::Env;
 use skep_wire::SessionUpdate;
 
@@ -74,8 +76,13 @@ async fn follow(
     first: SessionUpdate,
     mut updates: Updates,
 ) -> SessionError {
-    let mut update = first;
+    let (mut update, mut services) = (first, KnownServices::default());
     loop {
+        if let Some(table) = &mut update.endpoints
+            && let Err(id) = services.complete(table, std::mem::take(&mut update.backends))
+        {
+            return SessionError::Unreachable(format!("it sent changes to the unknown service {id}"));
+        }
         update.calls.drain(..).for_each(|call| calls::serve(shared, manager, call));
         if let Err(error) = apply(shared, tasks, update).await {
             return error.into();

@@ -9,22 +9,11 @@ use skep_model::{
 };
 use skep_store::View;
 
-use super::entry::{Audience, Entry};
+use super::audience::Audience;
 
-/// The service with its backends. `reached` tells whether other nodes can reach a node.
-pub(super) fn entry(view: &View, service: &Service, reached: impl Fn(NodeId) -> bool) -> Entry {
-    let backends = view.service_tasks(service.id).filter_map(|task| backend(view, service, task));
-    let (reachable, stranded) = backends.partition(|backend| reached(backend.node));
-    Entry { endpoint: endpoint(service, reachable), stranded }
-}
-
-/// A standalone container as a service with itself as the only backend. This way nodes can find it by name
-/// and reach it. None while it has no addresses.
-pub(super) fn attached_entry(
-    view: &View,
-    attachment: &Attachment,
-    reached: impl Fn(NodeId) -> bool,
-) -> Option<Entry> {
+/// A standalone container as a service, and as its only backend. This way nodes can find it by name and reach
+/// it. None while it has no addresses.
+pub(super) fn attached(view: &View, attachment: &Attachment) -> Option<(EndpointService, Backend)> {
     if !attachment.is_ready() {
         return None;
     }
@@ -42,18 +31,16 @@ pub(super) fn attached_entry(
         address: None,
         aliases: place.aliases.clone(),
     };
-    let (backends, stranded) =
-        if reached(attachment.node) { (vec![backend], Vec::new()) } else { (Vec::new(), vec![backend]) };
     let endpoint = EndpointService {
         id: attached_id(attachment.id),
         name: attachment.name.clone(),
         vips: attachment.places.iter().map(vip).collect(),
         published: Vec::new(),
-        backends,
+        backends: Vec::new(),
         by_source: false,
         prefer_local: false,
     };
-    Some(Entry { endpoint, stranded })
+    Some((endpoint, backend))
 }
 
 /// The id under which a standalone container appears among the services.
@@ -110,7 +97,8 @@ fn ingress_ports(service: &Service) -> impl Iterator<Item = &PortConfig> {
     service.endpoint.ports.iter().filter(|port| port.mode == PortMode::Ingress)
 }
 
-fn endpoint(service: &Service, backends: Vec<Backend>) -> EndpointService {
+/// The service without its backends.
+pub(super) fn endpoint(service: &Service) -> EndpointService {
     // The labels were validated before they were stored.
     let balance = Balance::of(&service.spec.labels).unwrap_or_default();
     let vips = service.spec.task.networks.iter().filter_map(|attachment| {
@@ -129,7 +117,7 @@ fn endpoint(service: &Service, backends: Vec<Backend>) -> EndpointService {
         name: service.spec.name.clone(),
         vips: vips.collect(),
         published: published.collect(),
-        backends,
+        backends: Vec::new(),
         by_source: balance.by_source,
         prefer_local: balance.prefer_local,
     }
@@ -137,7 +125,7 @@ fn endpoint(service: &Service, backends: Vec<Backend>) -> EndpointService {
 
 /// The task as a backend; none if it is not running. It gets new connections if it is wanted and its node is
 /// available. A task that is about to stop remains a backend, so that its open connections continue.
-fn backend(view: &View, service: &Service, task: &Task) -> Option<Backend> {
+pub(super) fn backend(view: &View, service: &Service, task: &Task) -> Option<Backend> {
     if task.status.state != TaskState::Running {
         return None;
     }

@@ -4,17 +4,19 @@ use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 
 use skep_model::{
-    AttachmentId, EndpointNetwork, EndpointTable, Kind, NetworkId, NodeId, Object, Peer, ServiceId, Task,
-    TaskState,
+    AttachmentId, BackendChanges, EndpointNetwork, EndpointService, EndpointTable, Kind, NetworkId, NodeId,
+    Peer, ServiceId, TaskId,
 };
-use skep_store::{Event, Store, View, Watch};
+use skep_store::{Store, View, Watch};
 
+use super::audience::Audience;
+use super::backends::{Backends, Receiver};
 use super::compute::{self, attached_id, networks_of};
-use super::entry::{Audience, Entry};
 use super::listeners::Listeners;
+use super::outdated::Outdated;
 use super::sent_endpoints::SentEndpoints;
 use super::versioned_map::VersionedMap;
-use crate::dispatcher::concerned::Concerned;
+use crate::dispatcher::concerned::{Concerned, News};
 
 /// All endpoints of the swarm. A change in the store is processed once for all sessions and costs only as
 /// much as it affects.
@@ -29,7 +31,9 @@ struct Pages {
     view: View,
     /// Number of changes so far. Each session remembers up to which one it was told.
     revision: u64,
-    services: VersionedMap<ServiceId, Entry>,
+    /// The services without their backends.
+    services: VersionedMap<ServiceId, EndpointService>,
+    backends: Backends,
     audiences: VersionedMap<ServiceId, Audience>,
     networks: VersionedMap<NetworkId, EndpointNetwork>,
     peers: VersionedMap<NodeId, Peer>,
@@ -39,14 +43,12 @@ struct Pages {
     concerned: Concerned,
 }
 
-/// The objects that must be computed again after changes in the store.
-#[derive(Debug, Default)]
-struct Outdated {
-    services: BTreeSet<ServiceId>,
-    networks: BTreeSet<NetworkId>,
-    nodes: BTreeSet<NodeId>,
-    /// Whether the cluster's settings changed, which can turn on encryption for all networks.
-    cluster: bool,
+/// What a node is told.
+#[derive(Debug)]
+pub(in crate::dispatcher) struct EndpointNews {
+    pub(in crate::dispatcher) table: EndpointTable,
+    /// The services of which only backends have changed. They are not in the table.
+    pub(in crate::dispatcher) backends: Vec<BackendChanges>,
 }
 
 impl EndpointIndex {
@@ -57,7 +59,7 @@ impl EndpointIndex {
         store: &Store,
         node: NodeId,
         told: &mut SentEndpoints,
-    ) -> (Option<EndpointTable>, u64) {
+    ) -> (Option<EndpointNews>, u64) {
         let mut pages = self.pages.lock().unwrap_or_else(PoisonError::into_inner);
         let pages = pages.get_or_insert_with(|| Pages::new(store));
         pages.catch_up(store);
@@ -81,6 +83,7 @@ impl Pages {
             view,
             revision: 0,
             services: VersionedMap::default(),
+            backends: Backends::default(),
             audiences: VersionedMap::default(),
             networks: VersionedMap::default(),
             peers: VersionedMap::default(),
@@ -100,10 +103,12 @@ impl Pages {
                 .services()
                 .map(|service| service.id)
                 .chain(view.attachments().map(|attachment| attached_id(attachment.id)))
-                .chain(self.services.keys())
+                .chain(self.audiences.keys())
+                .map(|id| (id, BTreeSet::new()))
                 .collect(),
             networks: view.networks().map(|network| network.id).chain(self.networks.keys()).collect(),
             nodes: view.nodes().map(|node| node.id).chain(self.peers.keys()).collect(),
+            all_tasks: true,
             cluster: true,
         }
     }
@@ -126,14 +131,7 @@ impl Pages {
             outdated = self.all();
             self.concerned.tell_everything();
         }
-        // A change of a node also affects the services of its tasks.
-        for node in &outdated.nodes {
-            outdated.services.extend(self.view.node_tasks(*node).map(|task| task.service));
-            outdated.services.extend(self.view.node_attachments(*node).map(|own| attached_id(own.id)));
-        }
-        if outdated.cluster {
-            outdated.networks.extend(self.view.networks().map(|network| network.id));
-        }
+        outdated.widen(&self.view);
         self.look_at(&outdated);
     }
 
@@ -153,26 +151,15 @@ impl Pages {
                 self.listeners.on(*id).for_each(|node| self.concerned.tell(node));
             }
         }
-        let reached = |node| self.peers.get(node).is_some();
-        for id in &outdated.services {
-            let (entry, audience) = match view.service(*id) {
-                Some(service) => {
-                    let audience = compute::audience(service);
-                    // Nobody asks for the tasks of a service without networks and ports.
-                    let entry = (!audience.is_empty()).then(|| compute::entry(view, service, reached));
-                    (entry, Some(audience))
-                }
-                None => {
-                    let attached = view.attachment(AttachmentId::new(id.value()));
-                    let entry = attached.and_then(|own| compute::attached_entry(view, own, reached));
-                    (entry, attached.map(|own| compute::attached_audience(own)))
-                }
-            };
-            let audiences = [self.audiences.get(*id).cloned(), audience.clone()];
-            if self.services.set(revision, *id, entry) | self.audiences.set(revision, *id, audience) {
+        for (id, tasks) in &outdated.services {
+            let before = self.audiences.get(*id).cloned();
+            let urgent = self.look_at_service(*id);
+            let mut news = self.look_at_backends(*id, Some(tasks).filter(|_| !urgent && !outdated.all_tasks));
+            news.urgent |= urgent;
+            if !news.is_empty() {
                 changed = true;
-                for audience in audiences.iter().flatten() {
-                    audience.tell(&self.listeners, &mut self.concerned);
+                for audience in before.iter().filter(|_| urgent).chain(self.audiences.get(*id)) {
+                    audience.tell(&news, &self.listeners, &mut self.concerned);
                 }
             }
         }
@@ -181,13 +168,61 @@ impl Pages {
         }
     }
 
+    /// Computes a service or standalone container again, without its backends. Returns whether it has changed.
+    fn look_at_service(&mut self, id: ServiceId) -> bool {
+        let (view, revision) = (&self.view, self.revision + 1);
+        let (endpoint, audience) = match view.service(id) {
+            Some(service) => {
+                let audience = compute::audience(service);
+                // Nobody asks for the tasks of a service without networks and ports.
+                ((!audience.is_empty()).then(|| compute::endpoint(service)), Some(audience))
+            }
+            None => {
+                let attached = view.attachment(AttachmentId::new(id.value()));
+                let endpoint = attached.and_then(|own| Some(compute::attached(view, own)?.0));
+                (endpoint, attached.map(|own| compute::attached_audience(own)))
+            }
+        };
+        self.services.set(revision, id, endpoint) | self.audiences.set(revision, id, audience)
+    }
+
+    /// Computes the backends of these tasks again, or of all if none are given.
+    fn look_at_backends(&mut self, id: ServiceId, tasks: Option<&BTreeSet<TaskId>>) -> News {
+        let (view, revision, mut news) = (&self.view, self.revision + 1, News::default());
+        if self.services.get(id).is_none() {
+            self.backends.remove(revision, id);
+            return news;
+        }
+        let backends: Vec<_> = match view.service(id) {
+            Some(service) => {
+                let all =
+                    || view.service_tasks(id).map(|task| task.id).chain(self.backends.tasks(id)).collect();
+                let backend = |task| {
+                    compute::backend(view, service, view.task(task).filter(|task| task.service == id)?)
+                };
+                tasks.cloned().unwrap_or_else(all).into_iter().map(|task| (task, backend(task))).collect()
+            }
+            None => {
+                let own = view
+                    .attachment(AttachmentId::new(id.value()))
+                    .and_then(|own| compute::attached(view, own));
+                own.map(|(_, backend)| (backend.task, Some(backend))).into_iter().collect()
+            }
+        };
+        for (task, backend) in backends {
+            let reached = backend.as_ref().map(|backend| self.peers.get(backend.node).is_some());
+            news.add(&self.backends.set(revision, id, task, backend.zip(reached)));
+        }
+        news
+    }
+
     /// The node itself as a tunnel endpoint. None if there are no other nodes, or if others cannot reach this
     /// one.
     fn own(&self, node: NodeId) -> Option<Peer> {
         self.peers.get(node).copied().filter(|_| self.peers.len() > 1)
     }
 
-    fn news(&mut self, node: NodeId, told: &mut SentEndpoints) -> Option<EndpointTable> {
+    fn news(&mut self, node: NodeId, told: &mut SentEndpoints) -> Option<EndpointNews> {
         let own = self.own(node);
         let changed_at = self.view.node_changed_at(node).max(self.view.changed_at(Kind::Network));
         let unchanged = told.revision.is_some() && changed_at <= told.looked;
@@ -208,26 +243,57 @@ impl Pages {
         }
         let version = self.watch.seen();
         let mut table = EndpointTable { version, own, tunnel_port, ..EndpointTable::default() };
+        let (to, mut backends) = (Receiver { node, alone: own.is_none() }, Vec::new());
         match since {
-            None => self.whole(node, &networks, &mut table),
-            Some(revision) => self.difference(node, revision, (&told.networks, &networks), &mut table),
+            None => self.whole(to, &networks, &mut table),
+            Some(revision) => {
+                self.difference(to, revision, (&told.networks, &networks), &mut table);
+                backends = self.backend_changes(to, (revision, told.takes_changes), &networks, &mut table);
+            }
         }
-        let news = since.is_none() || !same || says_anything(&table);
+        let news = since.is_none() || !same || says_anything(&table) || !backends.is_empty();
         told.revision = Some(self.revision);
         (told.networks, told.own, told.tunnel_port) = (networks, own, tunnel_port);
         if !news {
             return None;
         }
-        if table.says_services() {
+        if table.says_services() || !backends.is_empty() {
             told.sent = version;
         }
-        Some(table)
+        Some(EndpointNews { table, backends })
     }
 
-    fn whole(&self, node: NodeId, networks: &BTreeSet<NetworkId>, table: &mut EndpointTable) {
-        let alone = table.own.is_none();
+    /// A service with the backends that a node can reach.
+    fn service(&self, id: ServiceId, to: Receiver) -> Option<EndpointService> {
+        Some(EndpointService { backends: self.backends.all(id, to), ..self.services.get(id)?.clone() })
+    }
+
+    /// The changed backends of the services that are not in the table. If the node cannot use such changes, the
+    /// service is added to the table instead.
+    fn backend_changes(
+        &self,
+        to: Receiver,
+        (revision, takes_changes): (u64, bool),
+        networks: &BTreeSet<NetworkId>,
+        table: &mut EndpointTable,
+    ) -> Vec<BackendChanges> {
+        let whole: BTreeSet<ServiceId> = table.services.iter().map(|service| service.id).collect();
+        let mut all = Vec::new();
+        for id in
+            self.backends.since(revision).filter(|id| self.is_told(*id, networks) && !whole.contains(id))
+        {
+            match self.backends.changes(id, to, revision).filter(|_| takes_changes) {
+                Some(changes) => all.push(changes),
+                None => table.services.extend(self.service(id, to)),
+            }
+        }
+        all
+    }
+
+    fn whole(&self, to: Receiver, networks: &BTreeSet<NetworkId>, table: &mut EndpointTable) {
+        let Receiver { node, alone } = to;
         let known = self.services.iter().filter(|(id, _)| self.is_told(*id, networks));
-        table.services = known.map(|(_, entry)| entry.seen_by(node, alone)).collect();
+        table.services = known.filter_map(|(id, _)| self.service(id, to)).collect();
         table.networks = networks.iter().filter_map(|id| self.networks.get(*id)).cloned().collect();
         if !alone {
             table.peers = self.peers.iter().filter(|(id, _)| *id != node).map(|(_, peer)| *peer).collect();
@@ -236,13 +302,13 @@ impl Pages {
 
     fn difference(
         &self,
-        node: NodeId,
+        to: Receiver,
         revision: u64,
         (before, now): (&BTreeSet<NetworkId>, &BTreeSet<NetworkId>),
         table: &mut EndpointTable,
     ) {
         table.partial = true;
-        let alone = table.own.is_none();
+        let Receiver { node, alone } = to;
         let audience_changed: BTreeSet<_> = self.audiences.since(revision).map(|(id, _)| id).collect();
         let mut services: BTreeSet<ServiceId> = self.services.since(revision).map(|(id, _)| id).collect();
         services.extend(&audience_changed);
@@ -252,8 +318,7 @@ impl Pages {
             );
         }
         let (told, not_told): (Vec<_>, Vec<_>) = services.into_iter().partition(|id| self.is_told(*id, now));
-        let entries = told.iter().filter_map(|id| self.services.get(*id));
-        table.services = entries.map(|entry| entry.seen_by(node, alone)).collect();
+        table.services = told.into_iter().filter_map(|id| self.service(id, to)).collect();
         let left = |id: &ServiceId| audience_changed.contains(id) || self.is_told(*id, before);
         table.services_gone = not_told.into_iter().filter(left).chain(self.services.gone(revision)).collect();
 
@@ -282,44 +347,4 @@ fn says_anything(table: &EndpointTable) -> bool {
         && table.networks_gone.is_empty()
         && table.peers.is_empty()
         && table.peers_gone.is_empty())
-}
-
-impl Outdated {
-    fn note(&mut self, event: &Event) {
-        let is_backend = |object: &Option<Object>| matches!(object, Some(Object::Task(it)) if is_reached(it));
-        match (&event.before, &event.after) {
-            // This also skips the creation and removal of tasks that do not run. A large service can have
-            // many of them.
-            (Some(Object::Task(_)), _) | (None, Some(Object::Task(_)))
-                if !is_backend(&event.before) && !is_backend(&event.after) => {}
-            (Some(Object::Task(task)), _) | (None, Some(Object::Task(task))) => {
-                self.services.insert(task.service);
-            }
-            (Some(Object::Service(service)), _) | (None, Some(Object::Service(service))) => {
-                self.services.insert(service.id);
-            }
-            (Some(Object::Attachment(own)), _) | (None, Some(Object::Attachment(own))) => {
-                self.services.insert(attached_id(own.id));
-            }
-            (Some(Object::Network(network)), _) | (None, Some(Object::Network(network))) => {
-                self.networks.insert(network.id);
-            }
-            (Some(Object::Node(node)), _) | (None, Some(Object::Node(node))) => {
-                let seen = [&event.before, &event.after].map(|object| match object {
-                    Some(Object::Node(node)) => Some((compute::peer(node), node.may_be_there())),
-                    _ => None,
-                });
-                if seen[0] != seen[1] {
-                    self.nodes.insert(node.id);
-                }
-            }
-            (_, Some(Object::Cluster(_))) => self.cluster = true,
-            _ => {}
-        }
-    }
-}
-
-/// Whether the task can be a backend.
-fn is_reached(task: &Task) -> bool {
-    task.status.state == TaskState::Running
 }

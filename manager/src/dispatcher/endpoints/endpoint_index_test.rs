@@ -3,18 +3,19 @@
 use std::sync::Arc;
 
 use skep_model::{
-    AttachedNetwork, Attachment, AttachmentId, CertIssuer, Change, Cluster, ClusterId, ClusterSpec, Content,
-    EndpointTable, JoinTokens, Meta, Network, NetworkAttachment, NetworkId, NetworkSpec, NetworkTarget, Node,
-    NodeDescription, NodeId, NodeRole, NodeSpec, NodeState, NodeStatus, ObjectKey, PortConfig, PortMode,
-    Protocol, RootCa, Service, ServiceEndpoint, ServiceId, ServiceSpec, Task, TaskId, TaskNetwork, TaskState,
-    TaskStatus, Timestamp, Transaction, TunnelKey, UnlockKey,
+    AttachedNetwork, Attachment, AttachmentId, Backend, CertIssuer, Change, Cluster, ClusterId, ClusterSpec,
+    Content, EndpointService, EndpointTable, JoinTokens, KnownServices, Meta, Network, NetworkAttachment,
+    NetworkId, NetworkSpec, NetworkTarget, Node, NodeDescription, NodeId, NodeRole, NodeSpec, NodeState,
+    NodeStatus, ObjectKey, PortConfig, PortMode, Protocol, RootCa, Service, ServiceEndpoint, ServiceId,
+    ServiceSpec, Task, TaskId, TaskNetwork, TaskState, TaskStatus, Timestamp, Transaction, TunnelKey,
+    UnlockKey,
 };
 use skep_runtime::Random;
 use skep_store::{Store, View};
 
 use super::{EndpointIndex, SentEndpoints, compute};
 
-fn node(id: u16, number: u16, address: &str, state: NodeState) -> Node {
+pub(super) fn node(id: u16, number: u16, address: &str, state: NodeState) -> Node {
     Node {
         id: NodeId::new(id.into()),
         meta: Meta::default(),
@@ -58,7 +59,7 @@ fn cluster() -> Cluster {
 }
 
 /// A service on these networks. It publishes `port` unless that is 0.
-fn service(id: u128, networks: &[u128], port: u16) -> Service {
+pub(super) fn service(id: u128, networks: &[u128], port: u16) -> Service {
     let attach = |network: &u128| NetworkAttachment {
         target: NetworkTarget::Id(NetworkId::new(*network)),
         aliases: Vec::new(),
@@ -87,7 +88,7 @@ fn service(id: u128, networks: &[u128], port: u16) -> Service {
     }
 }
 
-fn task(id: u128, service: u128, node: u128, networks: &[u128]) -> Task {
+pub(super) fn task(id: u128, service: u128, node: u128, networks: &[u128]) -> Task {
     let place = |network: &u128| TaskNetwork {
         network: NetworkId::new(*network),
         address: [10, *network as u8, 1, id as u8].into(),
@@ -127,7 +128,7 @@ fn attachment(id: u128, node: u128, networks: &[u128]) -> Attachment {
     }
 }
 
-fn write(store: &Store, changes: Vec<Change>) {
+pub(super) fn write(store: &Store, changes: Vec<Change>) {
     let index = store.view().version() + 1;
     drop(store.apply(index, Timestamp::from_nanos(1), Transaction { changes }));
 }
@@ -140,8 +141,16 @@ fn whole(view: &View, node: NodeId) -> EndpointTable {
     let reached = |id| id == node || own.is_some() && all.iter().any(|peer| peer.node == id);
     let known = view.services().filter(|service| compute::audience(service).includes(&networks));
     let plain = view.attachments().filter(|own| compute::attached_audience(own).includes(&networks));
-    let plain = plain.filter_map(|own| Some(compute::attached_entry(view, own, reached)?.endpoint));
-    let known = known.map(|service| compute::entry(view, service, reached).endpoint);
+    let with = |service, mut backends: Vec<Backend>| {
+        backends.retain(|backend| reached(backend.node));
+        EndpointService { backends, ..service }
+    };
+    let plain = plain.filter_map(|own| compute::attached(view, own)).map(|own| with(own.0, vec![own.1]));
+    let known = known.map(|service| {
+        let backends =
+            view.service_tasks(service.id).filter_map(|task| compute::backend(view, service, task));
+        with(compute::endpoint(service), backends.collect())
+    });
     EndpointTable {
         version: view.version(),
         services: known.chain(plain).collect(),
@@ -156,6 +165,7 @@ fn whole(view: &View, node: NodeId) -> EndpointTable {
 #[derive(Default)]
 struct Agent {
     told: SentEndpoints,
+    services: KnownServices,
     table: EndpointTable,
 }
 
@@ -163,10 +173,10 @@ impl Agent {
     fn hear(&mut self, endpoint_index: &EndpointIndex, store: &Store, node: NodeId) -> Option<EndpointTable> {
         let (news, current) = endpoint_index.news(store, node, &mut self.told);
         assert_eq!(current, store.view().version());
-        if let Some(news) = &news {
-            self.table.merge(news.clone());
-        }
-        news
+        let mut news = news?;
+        self.services.complete(&mut news.table, news.backends).unwrap();
+        self.table.merge(news.table.clone());
+        Some(news.table)
     }
 }
 
@@ -430,7 +440,8 @@ fn whatever_happens_nodes_know_what_a_look_at_the_whole_would_say() {
     for seed in 0..60 {
         let (store, endpoint_index) = (Store::default(), EndpointIndex::default());
         let mut world = World { random: Random::seeded(seed), next: 0 };
-        let mut agents: Vec<Agent> = (0..4).map(|_| Agent::default()).collect();
+        let agent = |takes_changes| Agent { told: SentEndpoints::new(takes_changes), ..Agent::default() };
+        let mut agents = [true, true, true, false].map(agent);
         let mut woken = [true; 4];
         for _ in 0..150 {
             let changes = world.step(&store.view());

@@ -7,7 +7,7 @@ use skep_model::{NetworkId, Peer};
 /// What the agent of a session has been told about endpoints.
 #[derive(Debug, Default)]
 pub(in crate::dispatcher) struct SentEndpoints {
-    /// The book's revision up to which it was told; none before the first table.
+    /// The index's revision up to which it was told; none before the first table.
     pub(super) revision: Option<u64>,
     /// The networks that the node is on.
     pub(super) networks: BTreeSet<NetworkId>,
@@ -19,9 +19,16 @@ pub(in crate::dispatcher) struct SentEndpoints {
     pub(super) tunnel_port: u16,
     /// The version of the last table with services. The others need no answer.
     pub(super) sent: u64,
+    /// Whether the node understands changes to single backends.
+    pub(super) takes_changes: bool,
 }
 
 impl SentEndpoints {
+    /// For a node that was told nothing yet.
+    pub(in crate::dispatcher) fn new(takes_changes: bool) -> Self {
+        Self { takes_changes, ..Self::default() }
+    }
+
     /// The version of the last table that the node has to confirm; none before the first.
     pub(in crate::dispatcher) fn sent(&self) -> Option<u64> {
         self.revision.map(|_| self.sent)

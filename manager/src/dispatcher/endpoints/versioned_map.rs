@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Number of removals that are remembered. A session that is further behind gets everything again.
+/// Number of removals that are remembered beyond the number of values. A session that is further behind gets all
+/// values again, which are fewer.
 const GONE_KEPT: usize = 10_000;
 
 /// A map that records at which revision each value last changed.
@@ -13,11 +14,25 @@ pub(super) struct VersionedMap<K, V> {
     gone: BTreeSet<(u64, K)>,
     /// Removals up to this revision are no longer remembered.
     forgotten: u64,
+    gone_kept: usize,
 }
 
 impl<K, V> Default for VersionedMap<K, V> {
     fn default() -> Self {
-        Self { values: BTreeMap::new(), changed: BTreeSet::new(), gone: BTreeSet::new(), forgotten: 0 }
+        Self::keeping(GONE_KEPT)
+    }
+}
+
+impl<K, V> VersionedMap<K, V> {
+    /// An empty map with another limit than [`GONE_KEPT`].
+    pub(super) fn keeping(gone_kept: usize) -> Self {
+        Self {
+            values: BTreeMap::new(),
+            changed: BTreeSet::new(),
+            gone: BTreeSet::new(),
+            forgotten: 0,
+            gone_kept,
+        }
     }
 }
 
@@ -39,7 +54,7 @@ impl<K: Copy + Ord, V: PartialEq> VersionedMap<K, V> {
             None => {
                 self.values.remove(&key);
                 self.gone.insert((revision, key));
-                if self.gone.len() > GONE_KEPT {
+                while self.gone.len() > self.gone_kept + self.values.len() {
                     self.forgotten = self.gone.pop_first().map_or(self.forgotten, |(at, _)| at);
                 }
             }

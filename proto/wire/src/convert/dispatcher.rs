@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use skep_model::{
-    AssignedContent, Checkup, ContentKey, EndpointTable, PublishedPort, RelayedCall, SessionId, SwarmView,
-    TaskAssignment, TaskId,
+    AssignedContent, BackendChanges, Checkup, ContentKey, EndpointTable, PublishedPort, RelayedCall,
+    SessionId, SwarmView, TaskAssignment, TaskId,
 };
 
 use super::common::{node_address_from_wire, node_address_to_wire};
@@ -44,6 +44,7 @@ message!(EndpointService { id, name, vips, published, backends, by_source, prefe
 message!(Vip { network, address, aliases });
 message!(RequestedNetwork as PlainPlace { network, aliases });
 message!(Backend { task, name, node, addresses, ready });
+message!(BackendChanges { service, changed, gone });
 
 /// The session that a message belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,6 +68,8 @@ pub struct SessionUpdate {
     pub forget: Vec<TaskId>,
     /// The endpoint table, if it changed.
     pub endpoints: Option<EndpointTable>,
+    /// With a partial table: the services of which only backends have changed.
+    pub backends: Vec<BackendChanges>,
     /// What concerns the node itself, if it changed.
     pub swarm: Option<SwarmView>,
     /// Asks the node to check itself and the paths to all others now.
@@ -116,6 +119,7 @@ impl Wire for SessionUpdate {
             contents: self.contents.to_wire(),
             contents_gone: self.contents_gone.to_wire(),
             calls: self.calls.to_wire(),
+            backends: self.backends.to_wire(),
         }
     }
     fn from_wire(form: v1::SessionMessage) -> Result<Self, WireError> {
@@ -134,6 +138,7 @@ impl Wire for SessionUpdate {
             contents: Wire::from_wire(form.contents)?,
             contents_gone: Wire::from_wire(form.contents_gone)?,
             calls: Wire::from_wire(form.calls)?,
+            backends: Wire::from_wire(form.backends)?,
         })
     }
 }

@@ -1,5 +1,6 @@
 //! Measures how long many tasks need until all run.
 
+use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
@@ -13,10 +14,15 @@ use crate::usage::Usage;
 
 pub(crate) async fn run(deploy: &Deploy) -> Result<()> {
     let directory = role::directory()?;
-    let (mut managers, addresses, token) = role::managers(directory.path(), deploy.managers).await?;
+    let measured = measure(deploy, directory.path()).await;
+    measured.with_context(|| format!("the logs are in {}", directory.keep().display()))
+}
+
+async fn measure(deploy: &Deploy, directory: &Path) -> Result<()> {
+    let (mut managers, addresses, token) = role::managers(directory, deploy.managers).await?;
     let arguments = ["agents", &format!("join={}", addresses.join(",")), &format!("token={token}")];
     let arguments = arguments.into_iter().map(str::to_owned).chain([format!("count={}", deploy.agents)]);
-    let mut agents = Role::start(directory.path(), "agents", &arguments.collect::<Vec<_>>())?;
+    let mut agents = Role::start(directory, "agents", &arguments.collect::<Vec<_>>())?;
     let joined = Instant::now();
     agents.answer().await?;
     // A follower is asked, so that the leader can be killed.

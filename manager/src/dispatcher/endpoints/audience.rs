@@ -1,0 +1,39 @@
+//! Which nodes are told about a service.
+
+use std::collections::BTreeSet;
+
+use skep_model::NetworkId;
+
+use super::listeners::Listeners;
+use crate::dispatcher::concerned::{Concerned, News};
+
+/// The nodes that are told about a service.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Audience {
+    /// Nodes that are on one of these networks.
+    pub(super) networks: Vec<NetworkId>,
+    /// True if all nodes are told.
+    pub(super) everybody: bool,
+}
+
+impl Audience {
+    /// Whether no node is told.
+    pub(super) fn is_empty(&self) -> bool {
+        !self.everybody && self.networks.is_empty()
+    }
+
+    /// Notes that there is news for these nodes.
+    pub(super) fn tell(&self, news: &News, listeners: &Listeners, concerned: &mut Concerned) {
+        if self.everybody {
+            concerned.everybody.add(news);
+        }
+        for network in &self.networks {
+            listeners.on(*network).for_each(|node| concerned.nodes.entry(node).or_default().add(news));
+        }
+    }
+
+    /// Whether a node on these networks is told.
+    pub(super) fn includes(&self, networks: &BTreeSet<NetworkId>) -> bool {
+        self.everybody || self.networks.iter().any(|network| networks.contains(network))
+    }
+}

@@ -1,0 +1,71 @@
+//! What one changed task of a large service costs, and who hears of it when.
+
+use skep_model::{Change, NodeId, NodeState, ObjectKey, TaskId};
+use skep_store::Store;
+use skep_store::testing::visits;
+
+use super::endpoint_index_test::{node, service, task, write};
+use super::{EndpointIndex, SentEndpoints};
+
+const NODE: NodeId = NodeId::new(1);
+
+/// A published service with this many tasks, of which the node was told.
+fn told_of(tasks: u128, takes_changes: bool) -> (Store, EndpointIndex, SentEndpoints) {
+    let (store, index, mut told) =
+        (Store::default(), EndpointIndex::default(), SentEndpoints::new(takes_changes));
+    let first = [node(1, 1, "192.0.2.1", NodeState::Ready).into(), service(1, &[], 80).into()];
+    write(
+        &store,
+        (1..=tasks).map(|id| task(id, 1, 1, &[]).into()).chain(first).map(Change::Create).collect(),
+    );
+    index.concerned(&store);
+    index.news(&store, NODE, &mut told);
+    (store, index, told)
+}
+
+fn add_one(store: &Store) {
+    write(store, vec![Change::Create(task(9_000, 1, 1, &[]).into())]);
+}
+
+fn remove(store: &Store, tasks: u128) {
+    write(
+        store,
+        (1..=tasks).map(|id| Change::Remove { key: ObjectKey::Task(TaskId::new(id)), version: 1 }).collect(),
+    );
+}
+
+#[test]
+fn one_more_task_costs_the_same_in_a_service_of_any_size() {
+    let [small, large] = [3, 900].map(|tasks| {
+        let (store, index, mut told) = told_of(tasks, true);
+        let before = visits();
+        add_one(&store);
+        let news = index.news(&store, NODE, &mut told).0.unwrap();
+        assert_eq!((news.table.services.len(), news.backends[0].changed.len()), (0, 1));
+        assert_eq!(told.sent(), Some(2), "the node has to confirm it");
+        visits() - before
+    });
+    assert_eq!(small, large);
+}
+
+#[test]
+fn an_older_node_and_one_that_is_far_behind_get_the_whole_service() {
+    for (takes_changes, removed, left) in [(false, 1, 899), (true, 890, 10)] {
+        let (store, index, mut told) = told_of(900, takes_changes);
+        remove(&store, removed);
+        let news = index.news(&store, NODE, &mut told).0.unwrap();
+        assert_eq!((news.table.services[0].backends.len(), news.backends.len()), (left, 0));
+    }
+}
+
+#[test]
+fn only_new_backends_of_a_large_service_can_wait() {
+    for (tasks, urgent) in [(3, true), (50, false)] {
+        let (store, index, _) = told_of(tasks, true);
+        add_one(&store);
+        let news = index.concerned(&store).0.everybody;
+        assert_eq!((news.is_empty(), news.urgent), (false, urgent));
+        remove(&store, 1);
+        assert!(index.concerned(&store).0.everybody.urgent);
+    }
+}
