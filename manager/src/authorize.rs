@@ -63,6 +63,12 @@ impl Authorizer {
         }
     }
 
+    /// The caller's Raft id, if it is a manager.
+    pub(crate) fn raft_id<T>(&self, request: &Request<T>) -> Option<u64> {
+        let peer = self.certified(request).ok()?;
+        Some(self.store.view().node(peer.node)?.manager.as_ref()?.raft_id)
+    }
+
     /// The caller, if it may send Raft messages to a manager that is not the leader. Such a manager may lag
     /// behind and not know all managers yet, and it can only learn about them by accepting their messages. It
     /// therefore trusts the role in the certificate, unless it has just heard from a manager that it knows.

@@ -26,6 +26,13 @@ impl RaftServer {
         Self { raft, authorizer }
     }
 
+    /// Checks a call that a follower makes for a user, who then waits for that follower's state.
+    fn for_user<T>(&self, request: &Request<T>) -> Result<(), Status> {
+        self.only_managers(request)?;
+        self.authorizer.raft_id(request).into_iter().for_each(|id| self.raft.awaited_at(id));
+        Ok(())
+    }
+
     fn only_managers<T>(&self, request: &Request<T>) -> Result<(), Status> {
         // The leader knows which managers were removed or demoted.
         let peer = match self.raft.is_leader() {
@@ -56,7 +63,7 @@ impl Raft for RaftServer {
     }
 
     async fn propose(&self, request: Request<ProposeRequest>) -> Result<Response<ProposeResponse>, Status> {
-        self.only_managers(&request)?;
+        self.for_user(&request)?;
         let proposed = self.raft.propose(&request.into_inner().command, deadlines::FORWARDED_WRITE).await;
         let proposed = proposed.map_err(|error| of_propose(&error))?;
         Ok(Response::new(response(proposed)))
@@ -66,7 +73,7 @@ impl Raft for RaftServer {
         &self,
         request: Request<ProposeAllRequest>,
     ) -> Result<Response<ProposeAllResponse>, Status> {
-        self.only_managers(&request)?;
+        self.for_user(&request)?;
         let commands = request.into_inner().commands;
         let all = commands.iter().map(|command| self.raft.propose(command, deadlines::FORWARDED_WRITE));
         let results = join_all(all).await.into_iter().map(|proposed| match proposed {
@@ -87,7 +94,7 @@ impl Raft for RaftServer {
         &self,
         request: Request<ReadIndexRequest>,
     ) -> Result<Response<ReadIndexResponse>, Status> {
-        self.only_managers(&request)?;
+        self.for_user(&request)?;
         self.raft.linearizable(deadlines::LEADER_CONFIRMED).await.map_err(|error| of_read(&error))?;
         // The applied state of this leader now includes everything that was acknowledged before the call.
         let index = self.raft.metrics().applied.unwrap_or_default();

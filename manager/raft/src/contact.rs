@@ -28,6 +28,11 @@ impl RaftNode {
         self.leadership().leader.filter(|leader| runs && leader.id != self.id())
     }
 
+    /// Tells this leader that a user waits at a follower, which then gets new entries without delay.
+    pub fn awaited_at(&self, follower: u64) {
+        self.inner.spare.awaited(follower);
+    }
+
     /// Waits until this member has accepted the next entries or heartbeat from its leader.
     pub async fn leader_heard(&self) {
         self.inner.message_receiver.heard.notified().await;

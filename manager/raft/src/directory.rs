@@ -1,11 +1,16 @@
-//! Checks of a member's directory when it is opened.
+//! Checks and loads a member's directory.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use skep_log::{Disk, SegmentedLog};
 
 use crate::error::OpenError;
-use crate::log_store::LogStore;
+use crate::log_store::{self, LogStore};
 use crate::machine::Machine;
-use crate::snapshots;
+use crate::snapshots::{self, Snapshots};
+use crate::spawner::Spawner;
+use crate::state_machine::StateMachine;
 
 /// The named value that says which member the directory belongs to.
 const OWNER: &str = "raft.owner";
@@ -32,8 +37,22 @@ pub(crate) fn check_owner(
     }
 }
 
+/// Starts the log's writer and restores the state. Also returns what members are known to have acknowledged.
+pub(crate) fn load(
+    log: SegmentedLog,
+    snapshots: Snapshots,
+    state: Arc<dyn StateMachine>,
+    spawner: Arc<dyn Spawner>,
+) -> Result<(LogStore, Machine, BTreeMap<u64, u64>), OpenError> {
+    let known = log_store::read_witness(&log)?;
+    let log = LogStore::start(log, &*spawner)?;
+    let machine = Machine::load(state, spawner, snapshots)?;
+    check_coverage(&log, &machine)?;
+    Ok((log, machine, known))
+}
+
 /// Checks that the snapshot covers all entries that were purged from the log.
-pub(crate) fn check_coverage(log: &LogStore, machine: &Machine) -> Result<(), OpenError> {
+fn check_coverage(log: &LogStore, machine: &Machine) -> Result<(), OpenError> {
     let (purged, applied) = (log.purged(), machine.applied());
     match purged {
         Some(purged) if applied < Some(purged) => {

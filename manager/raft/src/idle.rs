@@ -1,4 +1,5 @@
-//! Stops the timers of a manager that is the only one, so that it can sleep.
+//! Stops the timers of a manager that is the only one, so that it can sleep. Also keeps the list of voters in
+//! [`crate::spare`] up to date.
 
 use std::sync::Weak;
 
@@ -21,10 +22,11 @@ pub(crate) fn watch(node: Weak<Inner>) {
     drop(TypeConfig::spawn(async move {
         loop {
             let alone = is_alone(&metrics.borrow_watched());
-            match node.upgrade() {
-                Some(inner) => inner.raft().runtime_config().tick(!alone),
-                None => return,
-            }
+            let Some(inner) = node.upgrade() else { return };
+            inner.raft().runtime_config().tick(!alone);
+            let members = metrics.borrow_watched().membership_config.clone();
+            inner.spare.set_voters(members.voter_ids().filter(|id| id != inner.raft().node_id()));
+            drop(inner);
             if metrics.changed().await.is_err() {
                 return;
             }

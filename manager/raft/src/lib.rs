@@ -34,6 +34,7 @@ mod recover;
 mod rekey;
 mod snapshot_receiver;
 mod snapshots;
+mod spare;
 mod spawner;
 mod state_machine;
 mod transport;

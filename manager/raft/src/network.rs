@@ -3,10 +3,10 @@
 use std::future::Future;
 use std::io::Read;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use futures::Stream;
+use futures::{Stream, StreamExt, stream};
 use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable};
 use openraft::network::{RPCOption, stream_append_sequential};
@@ -23,6 +23,7 @@ use crate::commit_news::thinned;
 use crate::fence::Fence;
 use crate::message::{MessageKind, Piece, PieceTaken, RaftMessage, Refusal};
 use crate::snapshots::SnapshotData;
+use crate::spare::{REST, Spare};
 use crate::transport::{Transport, TransportError};
 use crate::types::{Blob, Member, TypeConfig, Vote};
 use crate::witness::Witness;
@@ -42,6 +43,7 @@ pub(crate) struct Network {
     /// busy follower the same entries again and again.
     pub(crate) append_limit: Duration,
     pub(crate) sendings: AtomicU64,
+    pub(crate) spare: Arc<Spare>,
     pub(crate) fence: Fence,
     pub(crate) witness: Witness,
 }
@@ -53,7 +55,7 @@ impl RaftNetworkFactory<TypeConfig> for Peers {
     type Network = Peer;
 
     async fn new_client(&mut self, target: u64, node: &Member) -> Peer {
-        Peer { network: self.0.clone(), target, address: node.address.clone() }
+        Peer { network: self.0.clone(), target, address: node.address.clone(), rests: Arc::default() }
     }
 }
 
@@ -62,6 +64,8 @@ pub(crate) struct Peer {
     network: Arc<Network>,
     target: u64,
     address: String,
+    /// Whether the next entries can wait ([`crate::spare`]).
+    rests: Arc<AtomicBool>,
 }
 
 impl Peer {
@@ -128,6 +132,8 @@ impl RaftNetworkV2<TypeConfig> for Peer {
             self.call(MessageKind::Append, RPCTypes::AppendEntries, &rpc, self.network.append_limit).await?;
         if let Some(index) = acknowledged(&rpc, &answer) {
             witness.acknowledged(term, self.target, index);
+            let rests = !rpc.entries.is_empty() && self.network.spare.stored(self.target, (term, index));
+            self.rests.store(rests, Ordering::Relaxed);
         }
         Ok(answer)
     }
@@ -140,7 +146,14 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
-        stream_append_sequential(self, Box::pin(thinned(input)), option)
+        // The rest comes before the next message is made, so that it takes all entries until then.
+        let rested = stream::unfold((input, Arc::clone(&self.rests)), |(mut input, rests)| async move {
+            if rests.swap(false, Ordering::Relaxed) {
+                TypeConfig::sleep(REST).await;
+            }
+            Some((input.next().await?, (input, rests)))
+        });
+        stream_append_sequential(self, Box::pin(thinned(Box::pin(rested))), option)
     }
 
     async fn vote(

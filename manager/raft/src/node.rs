@@ -15,13 +15,12 @@ use tokio::sync::oneshot;
 
 use crate::change::{ChangeError, Changes};
 use crate::commit_news;
-use crate::directory::{check_coverage, check_owner};
+use crate::directory::{check_owner, load};
 use crate::error::{OpenError, ProposeError, ReadError, RekeyError, Stopped};
 use crate::fence::Fence;
 use crate::idle;
 use crate::leadership::{self, Leadership};
-use crate::log_store::{self, LogStore};
-use crate::machine::Machine;
+use crate::log_store::LogStore;
 use crate::message::RaftMessage;
 use crate::message_receiver::MessageReceiver;
 use crate::metrics::{self, Metrics};
@@ -30,6 +29,7 @@ use crate::options::Options;
 use crate::proposals::{self, Proposal};
 use crate::rekey::Rekeying;
 use crate::snapshots::Snapshots;
+use crate::spare::Spare;
 use crate::spawner::{run_blocking, spawn_on, started};
 use crate::state_machine::StateMachine;
 use crate::transport::Transport;
@@ -60,6 +60,7 @@ pub(crate) struct Inner {
     commit_news: UnboundedSender<(u64, u64)>,
     pub(crate) message_receiver: MessageReceiver,
     fence: Fence,
+    pub(crate) spare: Arc<Spare>,
     changes: Changes,
     max_command_bytes: usize,
     disk: Arc<dyn Disk>,
@@ -110,17 +111,12 @@ impl RaftNode {
         let (held, checked, threads) = (snapshots.clone(), disk.clone(), spawner.clone());
         let held_keys = keys.clone();
         let opened = run_blocking(&*spawner, "raft-open", move || {
-            let open = || -> Result<_, OpenError> {
-                let mut log = SegmentedLog::open(disk, held_keys, limits)?.0;
+            let log = SegmentedLog::open(disk, held_keys, limits).map_err(OpenError::from);
+            Ok(log.and_then(|(mut log, _)| {
                 held.tidy()?;
                 check_owner(&mut log, &*checked, (id, cluster), begun)?;
-                let known = log_store::read_witness(&log)?;
-                let log = LogStore::start(log, &*threads)?;
-                let machine = Machine::load(state_machine, threads.clone(), held)?;
-                check_coverage(&log, &machine)?;
-                Ok((log, machine, known))
-            };
-            Ok(open())
+                load(log, held, state_machine, threads)
+            }))
         });
         let (log, machine, known) = opened.await??;
         let witness = Witness::new(id, log.clone(), snapshots.clone(), known);
@@ -129,12 +125,14 @@ impl RaftNode {
         let runtime = spawner.runtime();
         let rekeying = Rekeying { keys, disk: own_disk.clone(), jobs, snapshots: held, spawner };
         let (held_log, held_snapshots, fence) = (log.clone(), snapshots.clone(), Fence::new(epoch));
+        let spare = Arc::default();
         let network = Arc::new(Network {
             transport,
             id,
             cluster,
             epoch,
             append_limit: Duration::from_millis(timings.election_max_ms),
+            spare: Arc::clone(&spare),
             sendings: AtomicU64::new(0),
             fence: fence.clone(),
             witness: witness.clone(),
@@ -148,6 +146,7 @@ impl RaftNode {
             raft,
             message_receiver,
             fence,
+            spare,
             changes: Changes::default(),
             proposals,
             commit_news,
