@@ -15,7 +15,7 @@ pub(super) struct News {
     pub(super) all_tasks: bool,
     /// Whether the ends of tunnels were changed.
     pub(super) tunnels: bool,
-    /// Whether large services have got more backends.
+    /// Whether services that had a backend have got more.
     pub(super) backends: bool,
     /// Whether there is more than new tasks, backends and tunnels, which can wait for a moment.
     pub(super) urgent: bool,

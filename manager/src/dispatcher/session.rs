@@ -96,8 +96,9 @@ impl Sessions {
         let mut state = self.lock();
         let first = state.announced + 1;
         let add = |open: &mut Open, news: &News| {
-            // A session with news is awake, or wakes at the end of its pause.
-            if open.news.is_empty() || news.urgent {
+            // A session with news is awake or in a pause, which only some news make shorter.
+            let first_tasks = open.news.tasks.is_empty() && !news.tasks.is_empty();
+            if open.news.is_empty() || news.urgent || first_tasks {
                 open.wake.notify_one();
             }
             open.news.add(news);
@@ -124,12 +125,18 @@ impl Sessions {
     }
 
     /// How long a session that has just sent an update may sleep on: not at all if it has ended or has urgent
-    /// news.
+    /// news. Further backends wait until the node has applied the last ones, so that a slow node gets fewer
+    /// tables instead of falling behind.
     pub(super) fn pause(&self, node: NodeId, id: SessionId) -> Duration {
         let state = self.lock();
-        let waits = state.open.get(&node).is_some_and(|open| open.id == id && !open.news.urgent);
         let sessions = u32::try_from(state.open.len()).unwrap_or(u32::MAX);
-        if waits { PAUSE_EACH.saturating_mul(sessions).min(PAUSE_LONGEST) } else { Duration::ZERO }
+        match state.open.get(&node).filter(|open| open.id == id && !open.news.urgent) {
+            Some(open) if open.news.backends && open.news.tasks.is_empty() && open.applied < open.sent => {
+                PAUSE_LONGEST
+            }
+            Some(_) => PAUSE_EACH.saturating_mul(sessions).min(PAUSE_LONGEST),
+            None => Duration::ZERO,
+        }
     }
 
     /// Notes that the node's clock may be behind, and that its first update is sent at `now`.
@@ -160,6 +167,9 @@ impl Sessions {
             open.seen = now;
             let news = applied > open.applied;
             open.applied = open.applied.max(applied);
+            if news && open.news.backends {
+                open.wake.notify_one();
+            }
             news
         };
         if news {

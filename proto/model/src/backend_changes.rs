@@ -65,7 +65,13 @@ mod tests {
     fn a_successor_takes_the_place_of_its_task() {
         let backend = |(slot, task): (u32, u128)| {
             let (task, node) = (TaskId::new(task), NodeId::new(1));
-            Backend { task, name: format!("web.{slot}.{task}"), node, addresses: Vec::new(), ready: true }
+            Backend {
+                task,
+                name: format!("web.{slot}.{task}").into(),
+                node,
+                addresses: [].into(),
+                ready: true,
+            }
         };
         let service = ServiceId::new(1);
         let backends = [(1, 7), (2, 6), (10, 5)].map(backend).into();

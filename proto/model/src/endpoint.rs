@@ -6,6 +6,7 @@
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr};
 use std::str::FromStr;
+use std::sync::Arc;
 
 use crate::{Invalid, NetworkId, NodeId, Protocol, ServiceId, Subnet6, TaskId, TunnelKey};
 
@@ -189,18 +190,19 @@ pub struct PublishedPort {
     pub address: Option<IpAddr>,
 }
 
-/// One task of a service, as a target for connections and DNS.
+/// One task of a service, as a target for connections and DNS. Copies share its parts, because a node copies all
+/// backends of a service when one changes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct Backend {
     /// The task.
     pub task: TaskId,
     /// The name shown to users, e.g. `shop_front.2`.
-    pub name: String,
+    pub name: Arc<str>,
     /// The node it runs on.
     pub node: NodeId,
     /// Its address on each network it is on, the ingress network included.
-    pub addresses: Vec<(NetworkId, Ipv4Addr)>,
+    pub addresses: Arc<[(NetworkId, Ipv4Addr)]>,
     /// True if it may receive new connections.
     pub ready: bool,
 }

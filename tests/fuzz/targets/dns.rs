@@ -32,9 +32,9 @@ fuzz_target!(|query: &[u8]| {
 fn table() -> EndpointTable {
     let backend = |number: u8| Backend {
         task: TaskId::new(number.into()),
-        name: format!("shop_web.{number}"),
+        name: format!("shop_web.{number}").into(),
         node: NodeId::new(1),
-        addresses: vec![(NETWORK, Ipv4Addr::new(10, 0, 1, number))],
+        addresses: [(NETWORK, Ipv4Addr::new(10, 0, 1, number))].into(),
         ready: true,
     };
     EndpointTable {

@@ -319,7 +319,7 @@ pub(crate) fn table(version: u64, services: Vec<EndpointService>) -> EndpointTab
 pub(crate) fn service(name: &str, vip: u8, backends: &[&Cell]) -> EndpointService {
     let backend = |(at, cell): (usize, &&Cell)| Backend {
         task: TaskId::new(u128::from(vip) * 1000 + at as u128),
-        name: format!("{name}.{}", at + 1),
+        name: format!("{name}.{}", at + 1).into(),
         node: cell.node,
         addresses: cell.addresses.iter().map(|entry| (entry.network, entry.address)).collect(),
         ready: true,

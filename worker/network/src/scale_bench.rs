@@ -23,7 +23,7 @@ fn one_of_many(number: u32, cell: &Cell, tasks: u32) -> EndpointService {
     one.backends.truncate(tasks as usize);
     for (at, backend) in (2..).zip(&mut one.backends) {
         backend.task = TaskId::new(u128::from(number) * 8 + u128::from(at));
-        backend.addresses = vec![(NetworkId::new(9), address(number * 4 + at))];
+        backend.addresses = [(NetworkId::new(9), address(number * 4 + at))].into();
     }
     one
 }

@@ -138,7 +138,8 @@ fn many_tasks_elsewhere_cost_little() {
                 many.vips[0].address = Some(Ipv4Addr::new(10, 0, 2 + high, low));
                 for (part, backend) in (0..).zip(&mut many.backends) {
                     backend.node = NodeId::new(2 + u128::from(number + part) % 50);
-                    backend.addresses[0].1 = Ipv4Addr::new(10, 0, 4 * (1 + high) + part as u8, low);
+                    std::sync::Arc::make_mut(&mut backend.addresses)[0].1 =
+                        Ipv4Addr::new(10, 0, 4 * (1 + high) + part as u8, low);
                 }
                 many
             })

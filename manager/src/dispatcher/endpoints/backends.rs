@@ -7,8 +7,6 @@ use skep_model::{Backend, BackendChanges, NodeId, ServiceId, TaskId};
 use super::versioned_map::VersionedMap;
 use crate::dispatcher::concerned::News;
 
-/// Nodes hear at once of so many new backends of a service. Further ones can wait for a moment.
-const URGENT_MAX: usize = 8;
 /// Number of removed backends that are remembered for each service, beyond the number that it has.
 const GONE_KEPT: usize = 64;
 
@@ -45,7 +43,8 @@ impl Backends {
         backend: Option<(Backend, bool)>,
     ) -> News {
         let all = self.services.entry(service).or_insert_with(|| VersionedMap::keeping(GONE_KEPT));
-        let can_wait = all.get(task).is_none() && all.len() >= URGENT_MAX;
+        // A new backend can wait for a moment while another one takes the connections.
+        let can_wait = all.get(task).is_none() && all.iter().any(|(_, one)| one.0.ready);
         if !all.set(revision, task, backend) {
             return News::default();
         }

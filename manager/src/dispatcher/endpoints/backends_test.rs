@@ -59,13 +59,13 @@ fn an_older_node_and_one_that_is_far_behind_get_the_whole_service() {
 }
 
 #[test]
-fn only_new_backends_of_a_large_service_can_wait() {
-    for (tasks, urgent) in [(3, true), (50, false)] {
+fn only_further_backends_can_wait() {
+    for (tasks, urgent) in [(0, true), (1, false)] {
         let (store, index, _) = told_of(tasks, true);
         add_one(&store);
         let news = index.concerned(&store).0.everybody;
         assert_eq!((news.is_empty(), news.urgent), (false, urgent));
-        remove(&store, 1);
+        write(&store, vec![Change::Remove { key: ObjectKey::Task(TaskId::new(9_000)), version: 2 }]);
         assert!(index.concerned(&store).0.everybody.urgent);
     }
 }

@@ -20,7 +20,7 @@ pub(super) fn attached(view: &View, attachment: &Attachment) -> Option<(Endpoint
     let addresses = attachment.places.iter().filter_map(|place| Some((place.network, place.address?)));
     let backend = Backend {
         task: TaskId::new(attachment.id.value()),
-        name: attachment.name.clone(),
+        name: attachment.name.as_str().into(),
         node: attachment.node,
         addresses: addresses.collect(),
         ready: view.node(attachment.node).is_some_and(|node| node.may_be_there()),
@@ -131,7 +131,7 @@ pub(super) fn backend(view: &View, service: &Service, task: &Task) -> Option<Bac
     }
     Some(Backend {
         task: task.id,
-        name: format!("{}.{}.{}", service.spec.name, task.slot, task.id),
+        name: format!("{}.{}.{}", service.spec.name, task.slot, task.id).into(),
         node: task.node?,
         addresses: task.networks.iter().map(|place| (place.network, place.address)).collect(),
         ready: task.is_wanted() && view.node(task.node?).is_some_and(|node| node.may_be_there()),

@@ -127,6 +127,26 @@ impl<T: Wire> Wire for Arc<T> {
     }
 }
 
+impl<T: Wire> Wire for Arc<[T]> {
+    type Form = Vec<T::Form>;
+    fn to_wire(&self) -> Self::Form {
+        self.iter().map(T::to_wire).collect()
+    }
+    fn from_wire(form: Self::Form) -> Result<Self, WireError> {
+        Vec::from_wire(form).map(Self::from)
+    }
+}
+
+impl Wire for Arc<str> {
+    type Form = String;
+    fn to_wire(&self) -> String {
+        self.to_string()
+    }
+    fn from_wire(form: String) -> Result<Self, WireError> {
+        Ok(form.into())
+    }
+}
+
 impl Wire for Box<str> {
     type Form = String;
     fn to_wire(&self) -> String {

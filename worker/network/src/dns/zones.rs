@@ -119,7 +119,7 @@ struct Name<'a> {
     name: &'a str,
     address: Ipv4Addr,
     /// The name for a reverse lookup of the address.
-    pointer: Option<&'a String>,
+    pointer: Option<&'a str>,
 }
 
 impl Zone {
@@ -131,7 +131,7 @@ impl Zone {
         }
         if let Some(pointer) = name.pointer {
             let names = self.pointers.entry(name.address).or_default();
-            let entry = (name.service, pointer.clone());
+            let entry = (name.service, pointer.to_owned());
             if !names.contains(&entry) {
                 names.push(entry);
             }

@@ -61,7 +61,7 @@ impl Owners {
 
 /// All addresses of the service's tasks.
 pub(crate) fn addresses(service: &EndpointService) -> impl Iterator<Item = Ipv4Addr> {
-    service.backends.iter().flat_map(|backend| &backend.addresses).map(|(_, address)| *address)
+    service.backends.iter().flat_map(|backend| backend.addresses.iter()).map(|(_, address)| *address)
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ impl Host {
         // A local task that is being drained answers until it is detached.
         let local = self.local();
         let backends = before.services.iter().flat_map(|service| &service.backends);
-        let addresses = backends.flat_map(|backend| &backend.addresses).map(|(_, address)| *address);
+        let addresses = backends.flat_map(|backend| backend.addresses.iter()).map(|(_, address)| *address);
         let gone = addresses.filter(|it| !self.owners.has(*it) && !local.contains(it));
         let address_pairs = self.address_pairs();
         let mut stale = Stale {

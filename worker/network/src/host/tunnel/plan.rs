@@ -308,7 +308,7 @@ impl TunnelPlan {
         backends.sort_by_key(|backend| backend.ready);
         let mut routes = BTreeMap::new();
         for backend in backends {
-            for (network, address) in &backend.addresses {
+            for (network, address) in backend.addresses.iter() {
                 let Some(kind) = self.networks.get(network) else { continue };
                 match self.remote(backend) {
                     Some(number) => {
