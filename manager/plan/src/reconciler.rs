@@ -2,13 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use skep_model::{Change, Kind, ServiceId, Timestamp, limits};
+use skep_model::{Change, Kind, NodeId, ServiceId, Timestamp, limits};
 use skep_store::View;
 
 /// Maximum number of objects that one round changes. The next round follows immediately with the rest.
 pub(crate) const ROUND_OBJECTS_MAX: usize = limits::TRANSACTION_CHANGES_MAX / 2;
 /// Maximum number of groups that one planner plans per round: as many as can be written.
 const PLAN_GROUPS_MAX: usize = ROUND_OBJECTS_MAX * 3 / 4;
+/// Maximum number of changed nodes that a planner checks one by one. With more, a look at the whole is cheaper.
+pub(crate) const SINGLE_NODES_MAX: usize = 64;
 
 /// A planner. It decides but does not act: the same view and time always give the same plan.
 pub trait Reconciler: Send + Sync {
@@ -32,9 +34,15 @@ pub trait Reconciler: Send + Sync {
     }
 }
 
-/// The services to check for a planner that looks at each service's tasks and their nodes; none means all.
+/// The services to check for a planner that looks at each service's tasks and the nodes that they use. None
+/// means all.
 pub(crate) fn services_to_check(view: &View, settled: u64) -> Option<BTreeSet<ServiceId>> {
-    view.services_changed_since(settled).filter(|_| view.changed_at(Kind::Node) <= settled)
+    let mut services = view.services_changed_since(settled)?;
+    let nodes = view.nodes_changed_since(settled).filter(|nodes| nodes.len() <= SINGLE_NODES_MAX)?;
+    let changed = |id: &NodeId| view.node(*id).is_none_or(|node| node.meta.version > settled);
+    services
+        .extend(nodes.into_iter().filter(changed).flat_map(|id| view.specs_on_node(id)).map(|spec| spec.0));
+    Some(services)
 }
 
 /// The decisions of one planner.

@@ -43,6 +43,14 @@ impl Reconciler for RootRotations {
         }
         plan
     }
+
+    fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
+        let same = view.cluster().filter(|own| own.meta.version <= settled && own.root_rotation.is_none());
+        let calm = same.zip(view.nodes_changed_since(settled)).is_some_and(|(cluster, nodes)| {
+            !nodes.into_iter().filter_map(|id| view.node(id)).any(|node| is_behind(node, cluster))
+        });
+        if calm { Plan::default() } else { self.plan(view, now) }
+    }
 }
 
 /// Whether the new root can be trusted alone: every node that may be running uses a certificate from it. A
@@ -60,11 +68,8 @@ fn may_end(view: &View, cluster: &Cluster) -> bool {
 /// Asks the next nodes that use a certificate from another root. Only a few at a time, because each of them
 /// requests a new certificate from a manager.
 fn ask(view: &View, cluster: &Cluster, now: Timestamp, plan: &mut Plan) {
-    let issuer = &cluster.issuing_root().issuer;
-    let behind =
-        |node: &&std::sync::Arc<Node>| node.certificate.as_ref().is_some_and(|own| !own.is_of(issuer));
     let (mut asked, mut waiting) = (Vec::new(), Vec::new());
-    for node in view.nodes().filter(|node| node.may_be_there()).filter(behind) {
+    for node in view.nodes().filter(|node| node.may_be_there() && is_behind(node, cluster)) {
         match node.certificate.as_ref().and_then(|own| own.renewal_asked_at) {
             Some(at) => asked.push(at.plus(limits::RENEWAL_PERIOD)),
             None => waiting.push(node),
@@ -80,6 +85,11 @@ fn ask(view: &View, cluster: &Cluster, now: Timestamp, plan: &mut Plan) {
     for node in waiting.into_iter().take(free) {
         plan.group([Change::Update(asked_node(node, now).into())]);
     }
+}
+
+/// Whether the node uses a certificate from another root.
+fn is_behind(node: &Node, cluster: &Cluster) -> bool {
+    node.certificate.as_ref().is_some_and(|own| !own.is_of(&cluster.issuing_root().issuer))
 }
 
 fn asked_node(node: &Node, now: Timestamp) -> Node {

@@ -10,11 +10,8 @@ use skep_store::View;
 use super::target::Target;
 use crate::new_task::{dismiss, new_task};
 use crate::node_matcher::NodeMatcher;
-use crate::reconciler::{Plan, Reconciler};
+use crate::reconciler::{Plan, Reconciler, SINGLE_NODES_MAX};
 use crate::slots::{SlotKey, emptied_because, takes_tasks};
-
-/// Maximum number of changed nodes that are checked one by one. With more, checksums are cheaper ([`Target`]).
-const SINGLE_NODES_MAX: usize = 64;
 
 /// Creates a task on every suitable node without one. Shuts down tasks whose node is no longer suitable, is
 /// down or is drained: tasks of global services cannot move to another node.

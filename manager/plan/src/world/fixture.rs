@@ -27,8 +27,8 @@ impl World {
     pub(super) fn new(nodes: u128) -> Self {
         let start = Timestamp::from_nanos(1_000_000_000_000);
         let mut world = Self { store: Store::default(), now: start, wake_at: None, settled: Vec::new() };
-        let root_ca =
-            RootCa { certificate_pem: String::new(), key_pem: String::new(), issuer: CertIssuer::default() };
+        let issuer = CertIssuer { public_key: vec![1], ..CertIssuer::default() };
+        let root_ca = RootCa { certificate_pem: String::new(), key_pem: String::new(), issuer };
         let cluster = Cluster {
             id: ClusterId::new(1),
             meta: Meta::default(),

@@ -55,7 +55,7 @@ fn a_changed_task_or_node_costs_the_same_in_any_swarm() {
     ];
     for change in changes {
         let [small, large] = SIZES.map(|nodes| visits_after(swarm(nodes, true), change));
-        assert!(small == large && large < 20, "{small}, {large}");
+        assert!(small == large && large < 30, "{small}, {large}");
     }
 }
 
