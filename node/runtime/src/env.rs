@@ -118,6 +118,6 @@ impl Env {
 }
 
 #[expect(clippy::disallowed_methods, reason = "the facade's own call; the simulator's paused time covers it")]
-fn steady() -> tokio::time::Instant {
+pub(crate) fn steady() -> tokio::time::Instant {
     tokio::time::Instant::now()
 }

@@ -37,7 +37,7 @@ impl Nemesis {
             if self.world.events.elapsed() >= limit {
                 return;
             }
-            match self.chance.below(100) {
+            match self.chance.below(108) {
                 0..=8 => self.crash_manager(),
                 9..=15 => self.crash_leader(),
                 16..=17 => self.crash_all(),
@@ -54,7 +54,8 @@ impl Nemesis {
                 87..=89 => drain::drain(&self.world, self.agent()).await,
                 90..=94 => self.skew(),
                 95 => self.recover().await,
-                _ => self.end_container(),
+                96..=99 => self.end_container(),
+                _ => self.starve(),
             }
         }
     }
@@ -151,6 +152,16 @@ impl Nemesis {
         for other in (0..self.world.managers.count()).map(Site::Manager).filter(|other| *other != site) {
             self.world.network.change(site, other, |link| link.straggling = straggling);
             self.world.network.change(other, site, |link| link.straggling = straggling);
+        }
+    }
+
+    /// One manager, or all, as on a machine that they share.
+    fn starve(&self) {
+        let (one, all) = (self.manager(), self.chance.below(3) == 0);
+        let step = Duration::from_micros(200 << self.chance.below(8));
+        let time = self.chance.millis(500, 10_000);
+        for index in (0..self.world.managers.count()).filter(|index| all || *index == one) {
+            freeze::starve(&self.world, index, step, time);
         }
     }
 

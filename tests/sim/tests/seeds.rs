@@ -64,6 +64,20 @@ mod tests {
         }
     }
 
+    #[test]
+    fn tasks_on_a_starved_cpu_wait_for_each_other() {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
+        runtime.unwrap().block_on(async {
+            let (life, env) = (skep_runtime::sim::Life::new(1), skep_runtime::Env::real());
+            for step_ms in [10, 0] {
+                life.cpu().starve(std::time::Duration::from_millis(step_ms));
+                futures::future::join_all((0..5).map(|_| life.spawn(async {}))).await;
+                assert_eq!(env.uptime().as_millis() / 10, 5);
+            }
+        });
+        assert!((1..=10).any(|seed| log(Tier::Messages, seed).iter().any(|line| line.contains("starve m"))));
+    }
+
     fn is_found(tier: Tier, plant: Plant, seeds: std::ops::RangeInclusive<u64>) {
         let found = seeds.clone().any(|seed| {
             run(&Options { tier, plant: Some(plant), ..Options::new(seed) }).unwrap().violation.is_some()

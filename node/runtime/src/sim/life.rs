@@ -9,8 +9,8 @@ use std::task::{Context, Poll};
 
 use tokio::task::JoinHandle;
 
-use super::Gate;
 use super::owned::{self, Owned};
+use super::{Cpu, Gate};
 use crate::{Latest, Random};
 
 thread_local! {
@@ -30,6 +30,7 @@ struct Inner {
     tasks: Mutex<BTreeMap<u64, Arc<dyn Owned>>>,
     next_task: AtomicU64,
     doomed: AtomicBool,
+    cpu: Cpu,
     gate: Gate,
     over: Latest<bool>,
 }
@@ -42,6 +43,7 @@ impl Life {
             tasks: Mutex::default(),
             next_task: AtomicU64::new(0),
             doomed: AtomicBool::new(false),
+            cpu: Cpu::default(),
             gate: Gate::default(),
             over: Latest::new(false),
         };
@@ -105,6 +107,11 @@ impl Life {
     /// continues. For code that belongs to the node but is not one of its tasks.
     pub fn poll_thawed(&self, context: &Context<'_>) -> Poll<()> {
         self.inner.gate.poll_pass(context)
+    }
+
+    /// The CPU that its tasks share.
+    pub fn cpu(&self) -> &Cpu {
+        &self.inner.cpu
     }
 
     /// Whether the tasks are frozen.

@@ -5,10 +5,12 @@
 //! thread-local variable says to which node the running task belongs. It is set while a task is polled, and
 //! tasks inherit it from the task that starts them. Components do not notice any of this.
 
+mod cpu;
 mod gate;
 mod life;
 mod owned;
 
+pub use cpu::Cpu;
 pub use gate::Gate;
 pub use life::Life;
 pub use owned::{spawn, spawn_outside};

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll};
 
 use tokio::task::{AbortHandle, JoinHandle};
+use tokio::time::{Sleep, sleep_until};
 
 use super::Life;
 
@@ -57,6 +58,8 @@ struct Shell<T: Send + 'static> {
     life: Life,
     slot: Arc<Slot<T>>,
     number: u64,
+    /// The wait for a starved CPU.
+    turn: Option<Pin<Box<Sleep>>>,
 }
 
 /// Starts a future as a task of the current life, or of none if there is no current life.
@@ -80,7 +83,7 @@ pub(super) fn spawn_in<T: Send + 'static>(
     let slot =
         Arc::new(Slot { work: Mutex::new(Some(Box::pin(future) as Work<T>)), abort: Mutex::default() });
     let number = life.register(Arc::clone(&slot) as Arc<dyn Owned>);
-    let handle = start(Shell { life: life.clone(), slot: Arc::clone(&slot), number });
+    let handle = start(Shell { life: life.clone(), slot: Arc::clone(&slot), number, turn: None });
     *slot.abort.lock().unwrap_or_else(PoisonError::into_inner) = Some(handle.abort_handle());
     if life.is_over() {
         life.forget(number);
@@ -97,7 +100,7 @@ fn start<T: Send + 'static>(future: impl Future<Output = T> + Send + 'static) ->
 impl<T: Send> Future for Shell<T> {
     type Output = T;
 
-    fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<T> {
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<T> {
         if self.life.is_doomed() {
             return Poll::Pending;
         }
@@ -106,6 +109,13 @@ impl<T: Send> Future for Shell<T> {
         }
         if self.life.random().number().is_multiple_of(PUT_OFF) {
             context.waker().wake_by_ref();
+            return Poll::Pending;
+        }
+        if let Some(mut turn) =
+            self.turn.take().or_else(|| Some(Box::pin(sleep_until(self.life.cpu().turn()?))))
+            && turn.as_mut().poll(context).is_pending()
+        {
+            self.turn = Some(turn);
             return Poll::Pending;
         }
         let Some(mut work) = self.slot.take() else { return Poll::Pending };
