@@ -87,3 +87,7 @@ impl RaftLink {
 fn wrong_reply() -> Status {
     Status::unknown("the manager's reply does not fit the call")
 }
+
+#[cfg(test)]
+#[path = "raft_link_test.rs"]
+mod tests;

@@ -46,6 +46,19 @@ mod tests {
         assert_eq!((lines.len(), &*lines[1], &*lines[3]), (4, "two", "four"));
     }
 
+    #[tokio::test(flavor = "multi_thread")]
+    async fn members_know_how_closely_they_are_in_contact() {
+        let cluster = Cluster::of(2).await;
+        let leader = cluster.leader().await;
+        let [leading, following] = [leader, 3 - leader].map(|id| &cluster.managers[&id].node);
+        tokio::time::timeout(LIMIT, following.leader_heard()).await.unwrap();
+        assert_eq!((leading.followed(), following.followed().map(|one| one.id)), (None, Some(leader)));
+        let is_late = || leading.unconfirmed_for() > Duration::from_millis(400);
+        until("answer in time", async || (!is_late()).then_some(())).await;
+        cluster.network.set_cut(1, 2, true);
+        until("late answer", async || is_late().then_some(())).await;
+    }
+
     /// Uses the real disk with its lock, and real threads.
     #[tokio::test(flavor = "multi_thread")]
     async fn a_manager_on_a_real_disk_restarts_in_the_same_process() {

@@ -18,7 +18,7 @@ use super::{Arrival, DispatchError, Dispatcher};
 
 const NODE: NodeId = NodeId::new(1);
 
-fn env() -> Env {
+pub(super) fn env() -> Env {
     Env::new(Arc::new(SteeredClock::starting_at(Timestamp::from_nanos(1 << 60))), Random::seeded(1))
 }
 
@@ -42,7 +42,7 @@ pub(super) fn node(id: NodeId) -> Node {
 }
 
 /// A store with one node and one service revision.
-async fn writer(env: &Env) -> StoreWriter {
+pub(super) async fn writer(env: &Env) -> StoreWriter {
     let writer = DirectProposer::writer(env.clone());
     let spec = Arc::new(ServiceSpec { name: "web".into(), ..ServiceSpec::default() });
     let revision =
@@ -69,7 +69,7 @@ pub(super) fn task(id: u128) -> Task {
     }
 }
 
-fn arrival(env: &Env) -> Arrival {
+pub(super) fn arrival(env: &Env) -> Arrival {
     let description = NodeDescription { hostname: "host1".into(), ..NodeDescription::default() };
     Arrival { address: "10.0.0.1".into(), description, clock: env.now(), ..Arrival::default() }
 }

@@ -35,6 +35,8 @@ mod error;
 mod images;
 mod liveness;
 mod named_images;
+#[cfg(test)]
+mod pace_test;
 mod server;
 mod session;
 mod status;

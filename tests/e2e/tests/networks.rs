@@ -128,6 +128,39 @@ mod tests {
         host.skep(&["stack", "rm", "shop"]).ok();
     }
 
+    #[test]
+    fn more_tasks_run_than_the_ingress_network_has_addresses() {
+        let mut host = Host::started();
+        let skep = |host: &Host, line: &str| host.skep(&line.split(' ').collect::<Vec<_>>()).ok();
+        // The ingress network gets 13 addresses.
+        skep(&host, "swarm init --default-addr-pool 10.20.0.0/26 --default-addr-pool-mask-length 28");
+        skep(&host, "service create --name many --replicas 14 skep/whoami");
+        skep(&host, "service create --name front -p 8080:80 skep/whoami");
+        host.kill_daemon();
+        host.start();
+        skep(&host, "service scale many=15");
+        let all = skep(&host, "ps -q --filter name=many").replace('\n', " ");
+        let all: Vec<Value> = serde_json::from_str(&skep(&host, &format!("inspect {}", all.trim()))).unwrap();
+        let on = |network: &str| -> BTreeSet<&str> {
+            all.iter()
+                .filter_map(|one| one["NetworkSettings"]["Networks"][network]["IPAddress"].as_str())
+                .collect()
+        };
+        assert_eq!(on("ingress").len() + on("bridge").len(), 15, "each has an address of its own");
+        // A standalone container is on `bridge` too, and so can ask such a task to call the outside.
+        skep(&host, "run -d -p 8081:80 skep/whoami");
+        let (task, outside) = (on("bridge").pop_first().unwrap(), Namespaces::CLIENT);
+        let path = format!(
+            "/call?url=http%3A%2F%2F{task}%2Fcall%3Furl%3Dhttp%253A%252F%252F{outside}%253A{OUTSIDE}%252F"
+        );
+        serving(&host, || {
+            eventually(|| match (host.get(8081, &path), host.get(8080, "/")) {
+                (Ok(answer), Ok(_)) if answer.body.contains("I am outside") => Ok(()),
+                other => Err(format!("{other:?}")),
+            });
+        });
+    }
+
     /// Runs a server beside the host, outside of all its networks, while `work` runs.
     fn serving(host: &Host, work: impl FnOnce()) {
         let bind = || TcpListener::bind((Namespaces::CLIENT, OUTSIDE)).unwrap();

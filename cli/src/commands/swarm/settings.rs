@@ -25,7 +25,8 @@ pub(super) struct Settings {
     /// Validity of node certificates (2160h in a new swarm).
     #[arg(long, value_name = "DURATION", value_parser = some_time)]
     cert_expiry: Option<Duration>,
-    /// Number of log entries after which a manager takes a snapshot (10000 in a new swarm).
+    /// Number of log entries after which a manager takes a snapshot (10000 in a new swarm, which grows with a very
+    /// large state).
     #[arg(long, value_name = "COUNT")]
     snapshot_interval: Option<u64>,
     /// Only 0 is supported: managers keep one snapshot. Use "skep swarm backup" to save copies.

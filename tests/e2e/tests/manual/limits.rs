@@ -124,7 +124,7 @@ fn nodes() -> Rows {
     vec![
         ("nodes in a swarm", format!("at most {}", number(own::PEER_NUMBER_MAX))),
         (
-            "running tasks in a swarm",
+            "running tasks with published ports",
             format!(
                 "at most {}; {} after `skep swarm init --default-addr-pool-mask-length 14`",
                 number(addresses(16)),

@@ -1,0 +1,86 @@
+//! Tests what waits when the leader or a node cannot keep up.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::{FutureExt, StreamExt};
+use skep_model::{Change, NodeId, SessionId, TaskId, TaskReport, TaskState, TaskStatus, Transaction};
+use skep_plan::{Allocator, Driver};
+use skep_runtime::Latest;
+use skep_store::{Command, ProposeError, Proposer, StoreWriter};
+
+use super::Dispatcher;
+use super::concerned::{Concerned, News};
+use super::dispatcher_test::{arrival, env, task, writer};
+use super::session::Sessions;
+
+const NODE: NodeId = NodeId::new(1);
+
+struct Strained(StoreWriter, Latest<bool>);
+
+#[async_trait::async_trait]
+impl Proposer for Strained {
+    async fn propose(&self, command: Command) -> Result<u64, ProposeError> {
+        Ok(self.0.write(command.transaction).await.unwrap())
+    }
+
+    async fn confirm(&self) -> Result<(), ProposeError> {
+        Ok(())
+    }
+
+    fn is_strained(&self) -> bool {
+        self.1.get()
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_strained_leader_lets_plans_and_reports_wait_but_not_forever() {
+    for (lasts, wait_ms) in [(false, 100), (true, 700)] {
+        let (env, strained) = (env(), Latest::new(false));
+        let direct = writer(&env).await;
+        let proposer = Arc::new(Strained(direct.clone(), strained.clone()));
+        let writer = StoreWriter::new(Arc::clone(direct.store()), proposer, env.clone());
+        writer.write(Transaction { changes: vec![Change::Create(task(1).into())] }).await.unwrap();
+        let dispatcher = Dispatcher::new(env.clone(), writer.clone());
+        let session = dispatcher.session(NODE, arrival(&env)).await.unwrap().next().await.unwrap().session.id;
+        let before = writer.view().version();
+
+        strained.set(true);
+        let _planners =
+            env.spawn("planners", Driver::new(writer.clone(), env.clone(), vec![Box::new(Allocator)]).run());
+        let status = TaskStatus { state: TaskState::Running, ..TaskStatus::default() };
+        let report = dispatcher.report(NODE, session, 0, vec![TaskReport { task: TaskId::new(1), status }]);
+        assert!(env.timeout(Duration::from_millis(500), report).await.is_err());
+        assert_eq!(writer.view().version(), before);
+        dispatcher.heartbeat(NODE, session, 0).unwrap();
+
+        strained.set(lasts);
+        env.sleep(Duration::from_millis(wait_ms)).await;
+        assert_eq!(writer.view().version(), before + 2, "the node's number and the task's state");
+    }
+}
+
+#[test]
+fn further_backends_wait_for_a_slow_node_but_tasks_and_removals_do_not() {
+    let id = SessionId::new(1);
+    let tell = |sessions: &Sessions, everybody| {
+        sessions.announce(&Concerned { everybody, ..Concerned::default() }, 6)
+    };
+    let ends: [&dyn Fn(&Sessions); 3] = [
+        &|sessions| assert!(sessions.touch(NODE, id, Duration::ZERO, 5)),
+        &|sessions| tell(sessions, News { tasks: [TaskId::new(1)].into(), ..News::default() }),
+        &|sessions| tell(sessions, News { urgent: true, ..News::default() }),
+    ];
+    for end in ends {
+        let sessions = Sessions::default();
+        let wake = sessions.open(NODE, id, Duration::ZERO, false);
+        sessions.take_news(NODE, id);
+        sessions.table_sent(NODE, 5, 5);
+        tell(&sessions, News { backends: true, ..News::default() });
+        assert!(wake.notified().now_or_never().is_some());
+        assert_eq!(sessions.pause(NODE, id), Duration::from_secs(5));
+        end(&sessions);
+        assert!(wake.notified().now_or_never().is_some());
+        assert!(sessions.pause(NODE, id) <= Duration::from_millis(1));
+    }
+}
