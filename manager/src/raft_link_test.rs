@@ -2,7 +2,9 @@
 
 use futures::FutureExt;
 use futures::future::join_all;
-use skep_identity::{LiveIdentity, raft_channel};
+use skep_identity::{Authority, LiveIdentity, NodeIdentity, raft_channel};
+use skep_model::{NodeId, NodeRole};
+use skep_raft::{MessageKind, RaftMessage};
 use skep_store::Command;
 use tokio::runtime::Builder;
 use tonic::Code;
@@ -28,7 +30,7 @@ async fn manager(directory: &std::path::Path) -> (Manager, LiveIdentity, String)
         identity: identity.clone(),
         directory: directory.to_owned(),
         keys: LogKey::new(0, [7; 32]).into(),
-        epoch: 0,
+        epoch: 1,
         begun: false,
         listen,
     };
@@ -94,5 +96,27 @@ async fn a_stream_is_replaced_when_a_caller_gives_up() {
     assert!(!first.is_open());
     assert_eq!(write(&link, 1).await.unwrap(), 1, "calls go on without it");
     assert!(!Arc::ptr_eq(&first, &stream(&link).await));
+    manager.stop().await;
+}
+
+#[tokio::test]
+async fn a_former_manager_is_answered_only_that_its_epoch_is_over() {
+    let directory = tempfile::tempdir().unwrap();
+    let (manager, identity, address) = Box::pin(manager(directory.path())).await;
+    let (cluster, env) = (manager.control().view().cluster().cloned().unwrap(), Env::real());
+    let (key_pem, request) = NodeIdentity::request().unwrap();
+    let who = (cluster.id, NodeId::new(9), NodeRole::Manager);
+    let certificate_pem =
+        Authority::of(&cluster).unwrap().sign(&request, who, env.now(), LIMIT * 100).unwrap();
+    let former = LiveIdentity::new(NodeIdentity { certificate_pem, key_pem, ..identity.get() }).unwrap();
+    let link = RaftLink::new(env, raft_channel(&former, address));
+    for (epoch, refused) in [(0, None), (1, Some(Code::PermissionDenied)), (2, Some(Code::PermissionDenied))]
+    {
+        let (kind, cluster, to) = (MessageKind::PreVote, cluster.id.value(), manager.metrics().id);
+        let message =
+            RaftMessage { kind, cluster, epoch, from: 9, to, held: 0, known: [].into(), body: Vec::new() };
+        let answer = link.call(RaftCall { message: message.encode() }).await;
+        assert_eq!(answer.err().map(|status| status.code()), refused, "epoch {epoch}");
+    }
     manager.stop().await;
 }

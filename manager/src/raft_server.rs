@@ -56,9 +56,15 @@ impl Raft for RaftServer {
     }
 
     async fn call(&self, request: Request<RaftCall>) -> Result<Response<RaftReply>, Status> {
+        let is_certified = self.authorizer.certified(&request)?.role == NodeRole::Manager;
+        let message = is_certified.then(|| RaftMessage::decode(&request.get_ref().message)).flatten();
+        // Managers that a recovery left behind are workers now. Unless they hear of it, they elect a leader of
+        // their own.
+        if let Some(message) = message.as_ref().and_then(|message| self.raft.refuse_earlier(message)) {
+            return Ok(Response::new(RaftReply { message }));
+        }
         self.only_managers(&request)?;
-        let message = RaftMessage::decode(&request.into_inner().message)
-            .ok_or_else(|| Status::invalid_argument("not a message of Raft"))?;
+        let message = message.ok_or_else(|| Status::invalid_argument("not a message of Raft"))?;
         Ok(Response::new(RaftReply { message: self.raft.receive(&message).await }))
     }
 

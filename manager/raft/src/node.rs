@@ -21,7 +21,7 @@ use crate::fence::Fence;
 use crate::idle;
 use crate::leadership::{self, Leadership};
 use crate::log_store::LogStore;
-use crate::message::RaftMessage;
+use crate::message::{self, RaftMessage, Refusal};
 use crate::message_receiver::MessageReceiver;
 use crate::metrics::{self, Metrics};
 use crate::network::{Network, Peers};
@@ -261,6 +261,14 @@ impl RaftNode {
     /// epoch are refused, and the answer says so.
     pub async fn receive(&self, message: &RaftMessage) -> Vec<u8> {
         self.inner.message_receiver.receive(&self.inner.raft, message).await
+    }
+
+    /// The refusal for a message from an earlier epoch; none for any other. It changes nothing, so it may be sent
+    /// to a former member, which learns from it that it was left behind.
+    #[must_use]
+    pub fn refuse_earlier(&self, message: &RaftMessage) -> Option<Vec<u8>> {
+        let (ours, theirs) = (self.inner.fence.own(), message.epoch);
+        (theirs < ours).then(|| message::answer::<()>(&Err(Refusal::OtherEpoch { ours, theirs })))
     }
 
     /// This member's id.
