@@ -62,5 +62,8 @@ pub(crate) fn end(world: &World) {
     }
     let managers = (0..world.managers.count()).filter_map(|index| world.managers.life(index));
     let agents = (0..world.agents.count()).filter_map(|index| world.agents.life(index));
-    managers.chain(agents).for_each(|life| { life.thaw(); life.cpu().starve(Duration::ZERO); });
+    managers.chain(agents).for_each(|life| {
+        life.thaw();
+        life.cpu().starve(Duration::ZERO);
+    });
 }

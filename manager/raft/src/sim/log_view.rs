@@ -24,6 +24,13 @@ pub struct LoggedEntry {
 }
 
 impl RaftNode {
+    /// The last index in this member's log or snapshot. Metrics know it only once Raft's task has run, which
+    /// takes a while on a starved CPU.
+    #[must_use]
+    pub fn held(&self) -> u64 {
+        self.inner.witness().held()
+    }
+
     /// The entries from `first` on that were appended in this life and are still in memory, synced or not.
     #[must_use]
     pub fn logged(&self, first: u64) -> Vec<LoggedEntry> {

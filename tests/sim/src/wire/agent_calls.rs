@@ -10,9 +10,10 @@ use skep_model::SessionId;
 use skep_wire::Wire;
 use skep_wire::v1::dispatcher_server::Dispatcher;
 use skep_wire::v1::{
-    AttachRequest, AttachResponse, ClockRequest, ClockResponse, DiagnoseRequest, DiagnoseResponse, DoctorRequest, DoctorResponse,
-    HeartbeatRequest, HeartbeatResponse, KeepAttachmentsRequest, KeepAttachmentsResponse, NamedImagesRequest,
-    NamedImagesResponse, ReportRequest, ReportResponse, SessionMessage, SessionRequest,
+    AttachRequest, AttachResponse, ClockRequest, ClockResponse, DiagnoseRequest, DiagnoseResponse,
+    DoctorRequest, DoctorResponse, HeartbeatRequest, HeartbeatResponse, KeepAttachmentsRequest,
+    KeepAttachmentsResponse, NamedImagesRequest, NamedImagesResponse, ReportRequest, ReportResponse,
+    SessionMessage, SessionRequest,
 };
 use tonic::{Request, Response, Status};
 

@@ -7,8 +7,8 @@ use skep_manager::wire::{Replies, answer_calls};
 use skep_raft::{MessageKind, RaftMessage};
 use skep_wire::v1::raft_server::Raft;
 use skep_wire::v1::{
-    NumberedCall, PingRequest, PingResponse, ProposeAllRequest, ProposeAllResponse, ProposeRequest, ProposeResponse,
-    RaftCall, RaftReply, ReadIndexRequest, ReadIndexResponse,
+    NumberedCall, PingRequest, PingResponse, ProposeAllRequest, ProposeAllResponse, ProposeRequest,
+    ProposeResponse, RaftCall, RaftReply, ReadIndexRequest, ReadIndexResponse,
 };
 use tonic::{Request, Response, Status, Streaming};
 
