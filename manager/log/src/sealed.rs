@@ -17,6 +17,8 @@ use crate::segment::path;
 
 /// Unencrypted bytes per chunk.
 const CHUNK: usize = 64 * 1024;
+/// A file is synced after so many chunks. One large sync at its end would hold up those of the log.
+const CHUNKS_PER_SYNC: u64 = 64;
 /// The bit in the length that marks the last chunk.
 const LAST: u32 = 1 << 31;
 /// The suffix of a file that is still being written.
@@ -85,7 +87,7 @@ impl SealedWriter {
         self.buffer.extend_from_slice(&tag);
         self.file.append(&self.buffer)?;
         self.buffer.clear();
-        Ok(())
+        if self.number.is_multiple_of(CHUNKS_PER_SYNC) { self.file.sync() } else { Ok(()) }
     }
 }
 

@@ -24,6 +24,13 @@ mod tests {
     }
 
     #[test]
+    fn a_large_file_is_synced_in_parts() {
+        let disk = MemoryDisk::default();
+        write(&disk, &vec![1; 9 << 20]);
+        assert_eq!(disk.syncs(), 3);
+    }
+
+    #[test]
     fn files_of_any_length_come_back_after_a_power_cut() {
         for size in [0, 1, 65_535, 65_536, 65_537, 200_000] {
             let disk = MemoryDisk::default();

@@ -1,6 +1,7 @@
 //! The snapshot file: a description of what it covers, then the owner's state, sealed together.
 
 use std::io::{self, Read, Write};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use skep_log::{Disk, Keys, SealedReader, SealedWriter};
@@ -30,17 +31,23 @@ pub(crate) struct Snapshots {
     keys: Keys,
     /// What the current snapshot covers. Locked while the snapshot is replaced.
     current: Arc<Mutex<Option<SnapshotMeta>>>,
+    /// The index after the last one that it covers. Every message needs it, and must not wait for the disk.
+    next: Arc<AtomicU64>,
 }
 
 impl Snapshots {
     pub(crate) fn new(disk: Arc<dyn Disk>, keys: Keys) -> Self {
-        Self { disk, keys, current: Arc::default() }
+        Self { disk, keys, current: Arc::default(), next: Arc::default() }
     }
 
     /// The last index that the current snapshot covers.
     pub(crate) fn covers(&self) -> Option<u64> {
-        let current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
-        current.as_ref()?.last_log_id.map(|last| last.index())
+        self.next.load(Ordering::Acquire).checked_sub(1)
+    }
+
+    fn set_current(&self, current: &mut Option<SnapshotMeta>, meta: &SnapshotMeta) {
+        *current = Some(meta.clone());
+        self.next.store(meta.last_log_id.map_or(0, |last| last.index() + 1), Ordering::Release);
     }
 
     /// The size of the current snapshot on disk, in bytes.
@@ -65,7 +72,7 @@ impl Snapshots {
         restore(&mut reader)?;
         // Reads the rest, so that the end of the file is verified even if the owner does not read all of it.
         io::copy(&mut reader, &mut io::sink())?;
-        *self.current.lock().unwrap_or_else(PoisonError::into_inner) = Some(meta.clone());
+        self.set_current(&mut self.current.lock().unwrap_or_else(PoisonError::into_inner), &meta);
         Ok(Some(meta))
     }
 
@@ -135,7 +142,7 @@ impl Snapshots {
             return Ok(None);
         }
         writer.finish()?;
-        *current = Some(meta.clone());
+        self.set_current(&mut current, meta);
         self.open(CURRENT).map(Some)
     }
 
@@ -189,6 +196,19 @@ mod tests {
             last_log_id: Some(LogId::new(leader.to_committed(), index)),
             ..SnapshotMeta::default()
         }
+    }
+
+    #[test]
+    fn what_is_covered_is_known_while_the_snapshot_is_replaced() {
+        let keys = skep_log::Key::new(1, [5; 32]).into();
+        let snapshots = Snapshots::new(Arc::new(skep_log::MemoryDisk::default()), keys);
+        assert_eq!(snapshots.covers(), None);
+        let last_log_id = Some(crate::types::LogId::new_term_index(1, 7));
+        snapshots
+            .build(&SnapshotMeta { last_log_id, ..SnapshotMeta::default() }, Box::new(|_| Ok(())))
+            .unwrap();
+        let _replacing = snapshots.current.lock().unwrap();
+        assert_eq!(snapshots.covers(), Some(7));
     }
 
     #[test]

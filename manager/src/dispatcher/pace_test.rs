@@ -16,11 +16,16 @@ use super::session::Sessions;
 
 const NODE: NodeId = NodeId::new(1);
 
-struct Strained(StoreWriter, Latest<bool>);
+/// The real writer, whether it is strained, and whether it refuses the next write.
+struct Strained(StoreWriter, Latest<bool>, Latest<bool>);
 
 #[async_trait::async_trait]
 impl Proposer for Strained {
     async fn propose(&self, command: Command) -> Result<u64, ProposeError> {
+        if self.2.get() {
+            self.2.set(false);
+            return Err(ProposeError::NotLeader { leader: None });
+        }
         Ok(self.0.write(command.transaction).await.unwrap())
     }
 
@@ -36,9 +41,9 @@ impl Proposer for Strained {
 #[tokio::test(start_paused = true)]
 async fn a_strained_leader_lets_plans_and_reports_wait_but_not_forever() {
     for (lasts, wait_ms) in [(false, 100), (true, 700)] {
-        let (env, strained) = (env(), Latest::new(false));
+        let (env, strained, refuses) = (env(), Latest::new(false), Latest::new(false));
         let direct = writer(&env).await;
-        let proposer = Arc::new(Strained(direct.clone(), strained.clone()));
+        let proposer = Arc::new(Strained(direct.clone(), strained.clone(), refuses.clone()));
         let writer = StoreWriter::new(Arc::clone(direct.store()), proposer, env.clone());
         writer.write(Transaction { changes: vec![Change::Create(task(1).into())] }).await.unwrap();
         let dispatcher = Dispatcher::new(env.clone(), writer.clone());
@@ -57,6 +62,11 @@ async fn a_strained_leader_lets_plans_and_reports_wait_but_not_forever() {
         strained.set(lasts);
         env.sleep(Duration::from_millis(wait_ms)).await;
         assert_eq!(writer.view().version(), before + 2, "the node's number and the task's state");
+
+        refuses.set(true);
+        let status = TaskStatus { state: TaskState::Complete, ..TaskStatus::default() };
+        let report = dispatcher.report(NODE, session, 0, vec![TaskReport { task: TaskId::new(1), status }]);
+        assert!(report.await.is_ok() && !refuses.get(), "a lease that runs out for a moment ends no session");
     }
 }
 

@@ -8,13 +8,16 @@ use skep_model::{
     Change, NodeId, Object, Task, TaskId, TaskReport, TaskStatus, Timestamp, Transaction, limits,
 };
 use skep_runtime::Env;
-use skep_store::{StoreWriter, View, WriteError};
+use skep_store::{ProposeError, StoreWriter, View, WriteError};
 use tokio::sync::{mpsc, oneshot};
 
 use super::DispatchError;
 
 /// Maximum number of queued reports. Further agents have to wait.
 const REPORTS_QUEUED: usize = 1024;
+/// How often a write is tried that the leader refuses because its lease has run out. It often gets the lease back,
+/// and an error would make all these agents connect again.
+const ATTEMPTS_MAX: usize = 3;
 
 struct Job {
     node: NodeId,
@@ -52,7 +55,13 @@ async fn run(env: Env, writer: StoreWriter, mut queue: mpsc::Receiver<Job>) {
         for job in &mut jobs {
             newest.extend(job.reports.drain(..).map(|report| (report.task, (job.node, report.status))));
         }
-        let result = write_all(&writer, &newest, env.now()).await;
+        let mut result = Ok(());
+        for _ in 0..ATTEMPTS_MAX {
+            result = write_all(&writer, &newest, env.now()).await;
+            if !matches!(result, Err(WriteError::Propose(ProposeError::NotLeader { .. }))) {
+                break;
+            }
+        }
         for job in jobs.drain(..) {
             // If the agent has disconnected, it will report again in its next session.
             drop(job.done.send(result.clone()));
