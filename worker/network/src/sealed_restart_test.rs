@@ -33,9 +33,9 @@ fn daemons_that_come_back_keep_open_sealed_connections() {
         let before = state(&one, &two);
         let wire = Wire::tap(&lab);
         let keys = [&one, &two].map(|node| *node.network.tunnel_key().borrow());
-        // While the daemon is stopped no packets are sent. With its keys on disk it continues without
-        // managers.
-        let one = one.restart(&[&asker]).await;
+        // While the daemon is stopped, its kernel refuses the probes of the other node. With its keys on disk
+        // the daemon continues without managers.
+        let one = one.restart_after(&[&asker], two.network.measure_paths()).await;
         assert_eq!(state(&one, &two), before);
         one.network.apply(&one.sealed_table(1, &[&one, &two], &services)).await.unwrap();
         connected(&[&one, &two]).await;

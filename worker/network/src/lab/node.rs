@@ -165,8 +165,14 @@ impl Node {
 
     /// Replaces the running daemon by a new one that has not heard from managers yet.
     pub(crate) async fn restart(self, cells: &[&Cell]) -> Self {
+        self.restart_after(cells, async {}).await
+    }
+
+    /// The same; the daemon stays away until `meanwhile` is done.
+    pub(crate) async fn restart_after(self, cells: &[&Cell], meanwhile: impl Future) -> Self {
         let Self { network, options, .. } = self;
         drop(network);
+        meanwhile.await;
         let network = open(&self.namespace, options.clone());
         for cell in cells {
             network.readopt(cell.attachment()).await.unwrap();

@@ -55,12 +55,18 @@ impl Wire {
 /// Number of UDP frames to this port, without the nodes' probes on the unencrypted link, which are not
 /// packets of containers.
 pub(crate) fn to_port(frames: &[Vec<u8>], port: u16) -> usize {
-    let probe = [limits::PROBE_PORT.to_be_bytes(); 2].concat();
-    // After the headers of Ethernet, IP, UDP and VXLAN, and the inner ones of Ethernet and IP.
-    let probes = |frame: &&Vec<u8>| frame.get(84..88) == Some(&probe[..]);
     let is =
         |frame: &&Vec<u8>| frame.get(23) == Some(&17) && frame.get(36..38) == Some(&port.to_be_bytes()[..]);
-    frames.iter().filter(is).filter(|frame| !probes(frame)).count()
+    frames.iter().filter(is).filter(|frame| !is_of_probe(frame)).count()
+}
+
+/// Whether a frame carries a probe, or the ICMP error with which a host without a daemon refuses one.
+fn is_of_probe(frame: &[u8]) -> bool {
+    let ports = [limits::PROBE_PORT.to_be_bytes(); 2].concat();
+    // The ports follow the headers of Ethernet, IP, UDP and VXLAN, and the inner ones of Ethernet and IP. An error
+    // adds its own header and the IP header of the refused packet.
+    let at = if frame.get(73) == Some(&1) { 84 + 8 + 20 } else { 84 };
+    frame.get(at..at + 4) == Some(&ports[..])
 }
 
 /// Number of frames that contain the text unencrypted.
