@@ -113,6 +113,10 @@ impl ContainerController {
             let bridge = NamedNetwork { network: limits::LOCAL_NAME.into(), ..NamedNetwork::default() };
             info.networks.extend(self.engine.local_networks.connect(&bridge).map_err(rejected)?);
         }
+        // An earlier attempt may have failed after it had taken an address.
+        if let Some(earlier) = self.engine.registry.get(&self.id) {
+            self.engine.local_networks.release(&earlier.info.networks);
+        }
         let container = self.engine.registry.insert(info, ContainerState::default());
         let pid = match self.create(&container, &spec, image, files).await {
             Ok(pid) => pid,
