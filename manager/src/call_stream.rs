@@ -39,6 +39,8 @@ pub(crate) struct CallStream {
 struct State {
     /// Whether it takes calls.
     open: bool,
+    /// Whether replies are no longer read.
+    ended: bool,
     waiting: BTreeMap<u64, oneshot::Sender<NumberedReply>>,
 }
 
@@ -52,7 +54,7 @@ impl CallStream {
             if let Err(status) = read(client, outgoing, &shared).await {
                 tracing::debug!(%status, "no stream of calls to a manager");
             }
-            *lock(&shared) = State::default();
+            *lock(&shared) = State { ended: true, ..State::default() };
         });
         Self { calls, next: AtomicU64::new(0), state, _reading: reading }
     }
@@ -69,7 +71,10 @@ impl CallStream {
     pub(crate) async fn call(&self, call: Call) -> Result<Reply, Status> {
         let ended = || Status::unknown("the connection to the manager has ended");
         let (number, (done, reply)) = (self.next.fetch_add(1, Ordering::Relaxed), oneshot::channel());
-        lock(&self.state).waiting.insert(number, done);
+        match &mut *lock(&self.state) {
+            State { ended: true, .. } => return Err(ended()),
+            State { waiting, .. } => waiting.insert(number, done),
+        };
         self.calls.send(NumberedCall { number, call: Some(call) }).map_err(|_| ended())?;
         let reply = reply.await.map_err(|_| ended())?;
         reply.reply.ok_or_else(|| Status::new(Code::from_i32(reply.code), reply.message))

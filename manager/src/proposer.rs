@@ -41,10 +41,15 @@ impl RaftProposer {
 fn encoded(store: &Store, command: &Command) -> Result<Vec<u8>, ProposeError> {
     let view = store.view();
     let newer = view.cluster().and_then(|cluster| too_new(&command.transaction, cluster.format));
-    match newer {
-        Some(what) => Err(ProposeError::OlderManagers { what: what.to_owned() }),
-        None => Ok(encode_command(command)),
+    if let Some(what) = newer {
+        return Err(ProposeError::OlderManagers { what: what.to_owned() });
     }
+    let (bytes, bytes_max) = (encode_command(command), skep_model::limits::TRANSACTION_BYTES_MAX);
+    // A follower does not send the leader what it would refuse.
+    if bytes.len() > bytes_max {
+        return Err(ProposeError::TooLarge { bytes: bytes.len(), bytes_max });
+    }
+    Ok(bytes)
 }
 
 #[async_trait]
