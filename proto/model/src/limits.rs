@@ -71,6 +71,8 @@ pub const INGRESS_NAME: &str = "ingress";
 /// Prefix length of the ingress network, if the pool has room (in Swarm it is the same as for any other
 /// network).
 pub const INGRESS_PREFIX_BITS: u8 = 16;
+/// Prefix length up to which the ingress network grows.
+pub const INGRESS_PREFIX_BITS_GROWN: u8 = 12;
 /// Default prefix length of a subnet taken from the pool.
 pub const SUBNET_PREFIX_BITS_DEFAULT: u8 = 24;
 /// Time between two heartbeats of an agent. Swarm uses 5 s. Ours is shorter so that the tasks of a dead node

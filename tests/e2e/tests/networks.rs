@@ -161,6 +161,23 @@ mod tests {
         });
     }
 
+    #[test]
+    fn the_ingress_network_grows_beneath_running_tasks() {
+        let host = Host::started();
+        let skep = |line: &str| host.skep(&line.split(' ').collect::<Vec<_>>()).ok();
+        // The ingress network gets 5 addresses.
+        skep("swarm init --default-addr-pool 10.20.0.0/27 --default-addr-pool-mask-length 29");
+        skep("network create -d overlay other");
+        skep("service create --name front --replicas 2 -p 8080:80 skep/whoami");
+        skep("service scale front=8");
+        assert!(skep("network inspect ingress").contains("10.20.0.0/28"));
+        let mut names = BTreeSet::new();
+        eventually(|| {
+            names.insert(host.get(8080, "/").unwrap().line("Hostname").unwrap().to_owned());
+            if names.len() == 8 { Ok(()) } else { Err(format!("{names:?}")) }
+        });
+    }
+
     /// Runs a server beside the host, outside of all its networks, while `work` runs.
     fn serving(host: &Host, work: impl FnOnce()) {
         let bind = || TcpListener::bind((Namespaces::CLIENT, OUTSIDE)).unwrap();
@@ -199,8 +216,8 @@ mod tests {
         host.skep(&[&["swarm", "init"], &pool[..]].concat()).ok();
         host.skep(&["network", "create", "pooled"]).ok();
         eventually(|| match inspected(&host, &["pooled"])["IPAM"]["Config"][0]["Subnet"].as_str() {
-            Some("10.20.1.0/26") => Ok(()),
-            other => Err(format!("behind the ingress network, a quarter of the pool: {other:?}")),
+            Some("10.20.2.0/26") => Ok(()),
+            other => Err(format!("behind the room of the ingress network, half of the pool: {other:?}")),
         });
         host.skep(&["network", "rm", "pooled"]).ok();
         for (flags, words) in [

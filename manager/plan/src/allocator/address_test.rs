@@ -101,7 +101,7 @@ impl World {
         self.allocate();
     }
 
-    fn subnet(&self, id: u128) -> Option<String> {
+    pub(super) fn subnet(&self, id: u128) -> Option<String> {
         self.view().network(NetworkId::new(id)).unwrap().subnet.map(|subnet| subnet.to_string())
     }
 
@@ -130,7 +130,7 @@ impl World {
         self.write(vec![Change::Create(service.into()), Change::Create(revision.into())]);
     }
 
-    fn task(&mut self, id: u128, service: u128) {
+    pub(super) fn task(&mut self, id: u128, service: u128) {
         let task = Task {
             id: TaskId::new(id),
             meta: Meta::default(),
@@ -161,7 +161,7 @@ impl World {
         }
     }
 
-    fn address(&self, id: u128) -> Option<Ipv4Addr> {
+    pub(super) fn address(&self, id: u128) -> Option<Ipv4Addr> {
         self.view().task(TaskId::new(id)).unwrap().networks.first().map(|place| place.address)
     }
 

@@ -38,20 +38,30 @@ impl<'a> Addresses<'a> {
 
     /// Whether three quarters of a network's addresses are in use.
     pub(crate) fn is_scarce(&self, id: NetworkId) -> bool {
+        self.uses(id, 6, 0)
+    }
+
+    /// Whether seven eighths are in use, counting the gateway's.
+    pub(super) fn is_nearly_full(&self, id: NetworkId) -> bool {
+        self.uses(id, 7, 1)
+    }
+
+    fn uses(&self, id: NetworkId, eighths: u64, reserved: u64) -> bool {
         let Some(all) = self.networks.get(&id).and_then(Network::assignable) else { return false };
         let size = u64::from(all.end().to_bits().saturating_sub(all.start().to_bits())) + 1;
         let used =
             u64::from(self.view.address_count(id)) + self.given.get(&id).map_or(0, BTreeSet::len) as u64;
-        used * 4 >= size * 3
+        (used + reserved) * 8 >= size * eighths
     }
 
     pub(super) fn networks(&self) -> impl Iterator<Item = &Network> {
         self.networks.values()
     }
 
+    /// Sets the IPv4 subnet. [`Self::give_subnets6`] adds the IPv6 subnet that goes with it.
     pub(super) fn set_subnet(&mut self, id: NetworkId, subnet: Subnet) {
         if let Some(network) = self.networks.get_mut(&id) {
-            network.subnet = Some(subnet);
+            (network.subnet, network.subnet6) = (Some(subnet), None);
         }
     }
 

@@ -6,6 +6,9 @@
 mod address_test;
 mod addresses;
 mod attachment;
+mod ingress;
+#[cfg(test)]
+mod ingress_test;
 #[cfg(test)]
 mod ipv6_test;
 mod network;

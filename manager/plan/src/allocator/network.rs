@@ -6,10 +6,12 @@ use skep_model::{ClusterSpec, Subnet, Timestamp};
 use skep_store::View;
 
 use super::addresses::Addresses;
+use super::ingress;
 use crate::reconciler::Plan;
 
 pub(super) fn plan(view: &View, now: Timestamp, addresses: &mut Addresses<'_>, plan: &mut Plan) {
     give_subnets(view, now, addresses, plan);
+    ingress::grow(view, now, addresses, plan);
     // This includes the ingress network of a swarm that was created before IPv6 was supported.
     if let Some(cluster) = view.cluster() {
         addresses.give_subnets6(cluster.id);
@@ -34,7 +36,8 @@ fn give_subnets(view: &View, now: Timestamp, addresses: &mut Addresses<'_>, plan
             addresses.set_subnet(network.id, subnet);
         }
     }
-    let mut search = Search { view, now, taken, wake_at: None };
+    let spared = ingress::room(view, addresses).map(|(_, _, room)| room);
+    let mut search = Search { view, now, taken, spared, wake_at: None };
     for network in open {
         match search.free_subnet(&spec) {
             Some(subnet) => {
@@ -66,6 +69,8 @@ struct Search<'a> {
     view: &'a View,
     now: Timestamp,
     taken: Taken,
+    /// What the ingress network may grow into. It is used last.
+    spared: Option<Subnet>,
     /// When a recently released subnet becomes available, if a search failed because of it.
     wake_at: Option<Timestamp>,
 }
@@ -73,7 +78,9 @@ struct Search<'a> {
 impl Search<'_> {
     /// The first subnet in the pools that overlaps no network and was not released recently.
     fn free_subnet(&mut self, spec: &ClusterSpec) -> Option<Subnet> {
-        let candidates = spec.address_pools.iter().flat_map(|&pool| subnets(pool, spec.subnet_prefix_bits));
+        let all = || spec.address_pools.iter().flat_map(|&pool| subnets(pool, spec.subnet_prefix_bits));
+        let is_spared = |subnet: &Subnet| self.spared.is_some_and(|room| room.overlaps(*subnet));
+        let candidates = all().filter(|subnet| !is_spared(subnet)).chain(all().filter(is_spared));
         let mut first_end: Option<Timestamp> = None;
         let found = candidates.filter(|candidate| !self.taken.overlaps(*candidate)).find(|candidate| {
             // A recently released subnet of another size within this one also blocks it. Single addresses are

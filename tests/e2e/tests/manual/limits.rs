@@ -125,11 +125,7 @@ fn nodes() -> Rows {
         ("nodes in a swarm", format!("at most {}", number(own::PEER_NUMBER_MAX))),
         (
             "running tasks with published ports",
-            format!(
-                "at most {}; {} after `skep swarm init --default-addr-pool-mask-length 14`",
-                number(addresses(16)),
-                number(addresses(14))
-            ),
+            format!("at most {}", number(addresses(own::INGRESS_PREFIX_BITS_GROWN.into()))),
         ),
         ("time between heartbeats of a node", time(own::HEARTBEAT_PERIOD_DEFAULT)),
         ("missed heartbeats after which a node counts as down", own::HEARTBEATS_MISSED_MAX.to_string()),
