@@ -131,15 +131,17 @@ impl ForwardingProposer {
 impl Proposer for ForwardingProposer {
     async fn propose(&self, command: Command) -> Result<u64, ProposeError> {
         let bytes = encoded(&self.store, &command)?;
+        drop(command);
         let until = self.env.now().plus(deadlines::LEADER_WAIT);
+        // The rare cases are boxed, so that each write allocates and moves less.
         loop {
             match self.attempt(&bytes, deadlines::WRITE).await {
                 Ok(proposed) => return outcome(proposed),
                 Err(skep_raft::ProposeError::NotLeader { .. }) if self.env.now() < until => {
-                    self.wait_for_leader(until).await;
+                    Box::pin(self.wait_for_leader(until)).await;
                 }
                 Err(skep_raft::ProposeError::NotLeader { .. }) => {
-                    return Err(ProposeError::NoQuorum { reason: self.quorum.loss().await });
+                    return Err(ProposeError::NoQuorum { reason: Box::pin(self.quorum.loss()).await });
                 }
                 Err(error) => return Err(propose_error(error)),
             }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use skep_model::{Change, Meta, NodeId, Object, ObjectKey, Timestamp, Transaction};
 
 use crate::index::name_of;
+use crate::name_key::NameKey;
 use crate::refused::Refused;
 use crate::released_addresses;
 use crate::tables::Tables;
@@ -129,7 +130,7 @@ fn with_timeline(object: Object, before: Option<&Object>) -> Object {
 fn check_name(tables: &Tables, object: &Object) -> Result<(), Refused> {
     let Some(name) = name_of(object) else { return Ok(()) };
     let kind = object.key().kind();
-    match tables.indexes.names.get(&(kind, name.into())) {
+    match tables.indexes.names.get(&NameKey::new(kind, name)) {
         Some(&owner) if owner != object.key() => Err(Refused::NameTaken { kind, name: name.to_owned() }),
         _ => Ok(()),
     }

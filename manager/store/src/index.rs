@@ -1,11 +1,11 @@
 //! Indexes for finding objects by name, stack, node or address.
 
 use std::net::Ipv4Addr;
-use std::sync::Arc;
 
 use imbl::{OrdMap, OrdSet};
-use skep_model::{AttachmentId, Kind, NetworkId, NodeId, Object, ObjectKey, STACK_LABEL};
+use skep_model::{AttachmentId, NetworkId, NodeId, Object, ObjectKey, STACK_LABEL};
 
+use crate::name_key::NameKey;
 use crate::node_index::NodeIndexes;
 use crate::task_index::TaskIndexes;
 
@@ -13,7 +13,7 @@ use crate::task_index::TaskIndexes;
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Indexes {
     /// Objects by name. Names are unique within a kind.
-    pub(crate) names: OrdMap<(Kind, Arc<str>), ObjectKey>,
+    pub(crate) names: OrdMap<NameKey, ObjectKey>,
     /// Services, networks, secrets and configs by the stack named in their label.
     pub(crate) stacks: OrdSet<(String, ObjectKey)>,
     /// Indexes of tasks.
@@ -35,8 +35,8 @@ impl Indexes {
     pub(crate) fn change(&mut self, before: Option<&Object>, after: Option<&Object>) {
         let names = [before, after].map(|object| Some((object?.key(), name_of(object?)?)));
         if names[0] != names[1] {
-            names[0].map(|(key, name)| self.names.remove(&(key.kind(), name.into())));
-            names[1].map(|(key, name)| self.names.insert((key.kind(), name.into()), key));
+            names[0].map(|(key, name)| self.names.remove(&NameKey::new(key.kind(), name)));
+            names[1].map(|(key, name)| self.names.insert(NameKey::new(key.kind(), name), key));
         }
         let stacks = [before, after].map(|object| Some((stack_of(object?)?.to_owned(), object?.key())));
         let [old_stack, new_stack] = stacks;

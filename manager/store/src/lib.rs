@@ -18,6 +18,7 @@
 
 mod apply;
 mod index;
+mod name_key;
 mod node_index;
 mod proposer;
 mod recent;

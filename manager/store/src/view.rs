@@ -10,6 +10,7 @@ use skep_model::{
 use thiserror::Error;
 
 use crate::apply;
+use crate::name_key::NameKey;
 use crate::refused::Refused;
 use crate::released_addresses;
 use crate::tables::Tables;
@@ -376,7 +377,7 @@ impl View {
     }
 
     pub(crate) fn named(&self, kind: Kind, name: &str) -> Option<ObjectKey> {
-        self.tables.indexes.names.get(&(kind, name.into())).copied()
+        self.tables.indexes.names.get(&NameKey::new(kind, name)).copied()
     }
 
     fn stack_keys(&self, stack: &str) -> impl Iterator<Item = ObjectKey> + '_ {
