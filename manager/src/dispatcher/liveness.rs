@@ -17,6 +17,8 @@ const NEW_LEADER_FACTOR: u32 = 2;
 const JUST_STARTED: Duration = Duration::from_secs(60);
 /// Maximum number of nodes that are marked in one write.
 const MARKED_AT_ONCE: usize = 200;
+/// If so many missing nodes connect within half a heartbeat period, the others may just be waiting for their turn.
+const RUSH: usize = 10;
 
 /// Marks nodes as down when they have missed too many heartbeats. Nodes that have not connected to this
 /// leader yet are marked as unknown. Runs until it is dropped.
@@ -38,12 +40,21 @@ pub(super) async fn watch(env: Env, writer: StoreWriter, sessions: Arc<Sessions>
             sessions.forgive(now);
             absent.clear();
         }
+        // Marking nodes now would add work, and so keep out even more of them.
+        if absent.keys().filter(|node| sessions.last_seen(**node).is_some()).count() >= RUSH {
+            sessions.forgive(now);
+            absent.clear();
+        }
         for node in mistaken(&writer.view(), &sessions, env.now()) {
             tracing::info!(%node, "the node is marked as down but has a session; closing it, so that the node connects again");
             sessions.close(node);
         }
         mark_unknown(&env, &writer, &sessions, &unheard(&writer.view(), &absent, now)).await;
         for (node, silent) in lost_nodes(&writer.view(), &sessions, &mut absent, now) {
+            // It may have come back while the nodes before it were written.
+            if sessions.last_seen(node).is_some_and(|seen| seen >= now) {
+                continue;
+            }
             sessions.close(node);
             if let Err(error) = mark_down(&env, &writer, node, silent).await {
                 tracing::warn!(%node, %error, "the node could not be marked as down");

@@ -4,7 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::{FutureExt, StreamExt};
-use skep_model::{Change, NodeId, SessionId, TaskId, TaskReport, TaskState, TaskStatus, Transaction};
+use skep_model::{
+    Change, Node, NodeId, NodeState, SessionId, TaskId, TaskReport, TaskState, TaskStatus, Transaction,
+};
 use skep_plan::{Allocator, Driver};
 use skep_runtime::Latest;
 use skep_store::{Command, ProposeError, Proposer, StoreWriter};
@@ -68,6 +70,28 @@ async fn a_strained_leader_lets_plans_and_reports_wait_but_not_forever() {
         let report = dispatcher.report(NODE, session, 0, vec![TaskReport { task: TaskId::new(1), status }]);
         assert!(report.await.is_ok() && !refuses.get(), "a lease that runs out for a moment ends no session");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_node_is_down_while_a_crowd_is_still_coming_in() {
+    let env = env();
+    let writer = writer(&env).await;
+    let mut model = Node::clone(writer.view().node(NODE).unwrap());
+    model.status.state = NodeState::Ready;
+    let crowd = || (100..500).map(NodeId::new);
+    let changes = crowd().map(|id| Change::Create(Node { id, ..model.clone() }.into())).collect();
+    writer.write(Transaction { changes }).await.unwrap();
+    let dispatcher = Dispatcher::new(env.clone(), writer.clone());
+    let down =
+        || crowd().filter(|id| writer.view().node(*id).unwrap().status.state == NodeState::Down).count();
+    let mut sessions = Vec::new();
+    for node in crowd().skip(1) {
+        sessions.push(dispatcher.session(node, arrival(&env)).await.unwrap());
+        env.sleep(Duration::from_millis(50)).await;
+    }
+    assert_eq!(down(), 0);
+    env.sleep(Duration::from_secs(15)).await;
+    assert_eq!(down(), 400, "afterwards silence counts again");
 }
 
 #[test]
