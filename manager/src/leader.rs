@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_plan::{Driver, planners};
+use skep_plan::{Delays, Driver, planners};
 use skep_raft::RaftNode;
 use skep_runtime::{Env, Latest, Task};
 use skep_store::StoreWriter;
@@ -15,6 +15,7 @@ use crate::{format, members};
 #[derive(Debug)]
 pub(crate) struct Leader {
     dispatcher: Arc<Dispatcher>,
+    delays: Latest<Delays>,
     _planners: Task<()>,
     _members: Task<()>,
     _format: Task<()>,
@@ -32,6 +33,7 @@ impl Leader {
         let driver = Driver::new(writer.clone(), env.clone(), planners());
         Self {
             dispatcher: Arc::new(Dispatcher::new(env.clone(), writer.clone())),
+            delays: driver.delays(),
             _planners: env.spawn("planners", driver.run()),
             _members: env.spawn("raft members", members::keep(env.clone(), writer.clone(), raft.clone())),
             _format: env.spawn("format", raising),
@@ -63,5 +65,10 @@ impl LeaderSlot {
     /// The dispatcher, while this manager leads.
     pub(crate) fn dispatcher(&self) -> Option<Arc<Dispatcher>> {
         self.leader.get().map(|leader| Arc::clone(&leader.dispatcher))
+    }
+
+    /// How long the planners' rounds take; none if this manager does not lead.
+    pub(crate) fn delays(&self) -> Option<Delays> {
+        self.leader.get().map(|leader| leader.delays.get())
     }
 }

@@ -62,7 +62,7 @@ pub use backup::{BackupError, RestoredSwarm, RestoringNode, restore};
 pub use contacts::{ContactError, Contacts, NoLeader};
 pub use controlapi::{
     ContentKind, ContentRotated, ContentsDeployed, ControlApi, ControlError, GivenRoot, Rotation,
-    ServiceRequest, StackRequest, is_leaving,
+    ServiceRequest, StackDeployed, StackRequest, is_leaving,
 };
 pub use core::{BootstrapError, Core};
 pub use dispatcher::{Arrival, DispatchError, Dispatcher, attachments, named_images};
@@ -72,6 +72,6 @@ pub use manager::{Manager, ManagerError, ManagerOptions, raft_directory};
 pub use quorum::Quorum;
 pub use recover::{RecoverError, Survivor, recover};
 pub use skep_log::{Key as LogKey, Keys as LogKeys};
-pub use skep_plan::{Staleness, Verdict, explain};
-pub use skep_raft::{ReadError, RekeyError};
+pub use skep_plan::{Delays, Staleness, Verdict, explain};
+pub use skep_raft::{Metrics as RaftMetrics, ReadError, RekeyError};
 pub use skep_wire::Certified;

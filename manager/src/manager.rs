@@ -179,6 +179,11 @@ impl Manager {
         self.core.metrics()
     }
 
+    /// How long the planners' rounds have taken since this manager leads; none if it does not.
+    pub fn delays(&self) -> Option<skep_plan::Delays> {
+        self.core.slot().delays()
+    }
+
     /// Whether this manager is known to have lost acknowledged data from its disk.
     pub fn has_lost_disk(&self) -> bool {
         self.core.raft().has_lost_disk()

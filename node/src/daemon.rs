@@ -7,6 +7,8 @@ use nix::unistd::Uid;
 use skep_api::Host;
 use skep_model::deadlines;
 use skep_runtime::{Latest, Shutdown, Task, telemetry};
+use skep_usage::History;
+use tokio::net::TcpListener;
 
 use crate::directories::Directories;
 use crate::error::DaemonError;
@@ -17,7 +19,7 @@ use crate::pidfile::PidFile;
 use crate::restart::Successor;
 use crate::signals::{Signals, Wish};
 use crate::sockets::{self, Sockets};
-use crate::{process, reload, service_manager, tls_ports};
+use crate::{process, reload, service_manager, tls_ports, usage};
 
 /// Number of threads for async tasks. The daemon waits more than it computes.
 const WORKER_THREADS: usize = 2;
@@ -64,6 +66,7 @@ async fn serve(
 
     let env = node.env.clone();
     let _ports = tls_ports::serve(options, &env)?;
+    let _metrics = serve_metrics(options, &node).await?;
     let _memory = env.spawn("memory", process::give_back(env.clone()));
     let _budget = env.spawn("image budget", image_budget::keep(Arc::downgrade(&node)));
     // Until then, connections wait in the socket, so that a command after a restart sees the resumed node.
@@ -71,6 +74,8 @@ async fn serve(
     if env.timeout(deadlines::NODE_RESUMED, resuming.wait_for(|ready| *ready)).await.is_err() {
         tracing::warn!("the node is not ready yet; API calls are answered anyway");
     }
+    let history = History::new(node.directories.usage());
+    let _usage = env.spawn("usage", usage::record(Arc::downgrade(&node), env.clone(), history));
     let shutdown = Shutdown::new();
     let host: Arc<dyn Host> = Arc::clone(&node) as _;
     let serving = env.spawn("api", skep_api::serve(host, env.clone(), listeners, shutdown.clone()));
@@ -105,6 +110,20 @@ async fn serve(
     drop(sockets);
     node.stop().await;
     Ok(node.successor.clone())
+}
+
+/// Opens the port for metrics, if there is to be one.
+async fn serve_metrics(options: &DaemonOptions, node: &Arc<Node>) -> Result<Option<Task<()>>, DaemonError> {
+    let Some(address) = &options.metrics_address else { return Ok(None) };
+    // As with dockerd, a port alone means all addresses.
+    let all = if address.starts_with(':') { "0.0.0.0" } else { "" };
+    let listener = TcpListener::bind(format!("{all}{address}")).await.map_err(|error| {
+        DaemonError::Option(format!(
+            "cannot serve metrics on '{address}': {error}; use ADDRESS:PORT with a free port"
+        ))
+    })?;
+    let serving = skep_api::serve_metrics(Arc::clone(node) as _, node.env.clone(), listener);
+    Ok(Some(node.env.spawn("metrics", serving)))
 }
 
 /// Resumes the node's membership in the background; the value becomes true when that is done.

@@ -19,7 +19,7 @@ const PASSABLE: u32 = 0o711;
 const PARTS: [&str; 5] = ["node", "raft", "images", "containers", "volumes"];
 
 /// More of them, which exist once they are needed.
-const LATER_PARTS: [&str; 2] = ["networks", "builds"];
+const LATER_PARTS: [&str; 3] = ["networks", "builds", "usage"];
 const KEYS: &str = "swarm.keys";
 
 /// The daemon's directories.
@@ -96,6 +96,11 @@ impl Directories {
 
     pub(crate) fn images(&self) -> PathBuf {
         self.data_root.join("images")
+    }
+
+    /// The history of what the node and its containers have used.
+    pub(crate) fn usage(&self) -> PathBuf {
+        self.data_root.join("usage")
     }
 }
 

@@ -53,6 +53,7 @@ mod signals;
 mod sockets;
 mod swarm_images;
 mod tls_ports;
+mod usage;
 
 pub use daemon::run;
 pub use error::DaemonError;

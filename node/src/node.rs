@@ -7,10 +7,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use skep_durable::Database;
 use skep_engine::{ApiListeners, Engine, EngineEvents, EngineOptions, read_host_facts};
 use skep_image::ImageStore;
-use skep_model::{HostFacts, NodeId};
+use skep_model::{CallPiece, HostFacts, NodeId};
 use skep_registry::Registries;
-use skep_runtime::{Env, Latest};
+use skep_runtime::{Duplex, Env, Latest};
 use skep_transfer::Transfers;
+use tokio::sync::mpsc;
 
 use crate::alone::Alone;
 use crate::directories::Directories;
@@ -41,6 +42,8 @@ pub(crate) struct Node {
     pub(crate) alone: Mutex<Option<Alone>>,
     /// The program that replaces the daemon on request.
     pub(crate) successor: Successor,
+    /// The calls of managers for reports, until the API takes them.
+    pub(crate) report_calls: tokio::sync::Mutex<mpsc::UnboundedReceiver<(String, Duplex<CallPiece>)>>,
     /// A reference to this node for background tasks.
     own: Weak<Self>,
     /// Held while the node enters or leaves a swarm, so that only one such change runs at a time.
@@ -81,6 +84,7 @@ impl Node {
         images.on_change(move || changes.update(|count| *count += 1));
         let registries = Registries::new(options.registries.clone())?;
         let transfers = Transfers::new(images.clone(), registries, options.transfers);
+        let (reports, report_calls) = mpsc::unbounded_channel();
         let engine = EngineOptions {
             env: env.clone(),
             transfers: transfers.clone(),
@@ -94,6 +98,7 @@ impl Node {
             cdi_folders: options.cdi_folders.clone(),
             events: EngineEvents::new(),
             api_listeners,
+            reports,
         };
         let id = records.daemon_id(&format!("{:032x}", env.random().id()))?;
         Ok(Arc::new_cyclic(|own| Self {
@@ -109,6 +114,7 @@ impl Node {
             local_state: Mutex::default(),
             alone: Mutex::default(),
             successor,
+            report_calls: report_calls.into(),
             own: Weak::clone(own),
             changing: tokio::sync::Mutex::default(),
         }))

@@ -17,6 +17,8 @@ pub struct DaemonOptions {
     pub hosts: Vec<String>,
     /// Certificates for the ports.
     pub tls: Option<TlsFiles>,
+    /// Where metrics are served, `host:port`.
+    pub metrics_address: Option<String>,
     /// File for the daemon's process id.
     pub pidfile: PathBuf,
     /// The daemon's labels, `key=value`.

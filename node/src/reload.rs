@@ -49,6 +49,7 @@ fn needing_a_restart(started: &DaemonOptions, new: &DaemonOptions) -> Vec<&'stat
         ("data-root", started.data_root != new.data_root),
         ("exec-root", started.exec_root != new.exec_root),
         ("hosts", started.hosts != new.hosts),
+        ("metrics-addr", started.metrics_address != new.metrics_address),
         ("pidfile", started.pidfile != new.pidfile),
         ("node-generic-resources", started.generic != new.generic),
         ("cdi-spec-dirs", started.cdi_folders != new.cdi_folders),

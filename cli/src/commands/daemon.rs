@@ -43,6 +43,9 @@ pub(crate) struct Daemon {
     hosts: Vec<String>,
     #[command(flatten)]
     tls: DaemonTls,
+    /// Serve metrics for Prometheus on this address, e.g. 127.0.0.1:9323.
+    #[arg(long, value_name = "ADDRESS")]
+    metrics_addr: Option<String>,
     /// File for the daemon's process id [default: EXEC_ROOT/skep.pid].
     #[arg(short, long, value_name = "FILE")]
     pidfile: Option<PathBuf>,
@@ -100,6 +103,7 @@ struct ConfigFile {
     tlscacert: Option<PathBuf>,
     tlscert: Option<PathBuf>,
     tlskey: Option<PathBuf>,
+    metrics_addr: Option<String>,
     pidfile: Option<PathBuf>,
     labels: Option<Vec<String>>,
     node_generic_resources: Option<Vec<String>>,
@@ -198,6 +202,7 @@ impl Daemon {
             exec_root,
             hosts,
             tls,
+            metrics_address: self.metrics_addr.or(file.metrics_addr).filter(|address| !address.is_empty()),
             labels,
             generic,
             cdi_folders,
@@ -224,6 +229,7 @@ impl Daemon {
             ("tlscacert", self.tls.ca.is_some() && file.tlscacert.is_some()),
             ("tlscert", self.tls.cert.is_some() && file.tlscert.is_some()),
             ("tlskey", self.tls.key.is_some() && file.tlskey.is_some()),
+            ("metrics-addr", self.metrics_addr.is_some() && file.metrics_addr.is_some()),
             ("pidfile", self.pidfile.is_some() && file.pidfile.is_some()),
             ("labels", !self.labels.is_empty() && file.labels.is_some()),
             ("node-generic-resources", !self.generic.is_empty() && file.node_generic_resources.is_some()),

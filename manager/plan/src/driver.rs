@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use skep_model::Timestamp;
-use skep_runtime::{Backoff, Env};
+use skep_runtime::{Backoff, Env, Latest};
 use skep_store::{ProposeError, StoreWriter, WriteError};
 
 use crate::allocator::Allocator;
+use crate::delays::Delays;
 use crate::enforcer::Enforcer;
 use crate::global::Global;
 use crate::jobs::Jobs;
@@ -54,6 +55,7 @@ pub struct Driver {
     writer: StoreWriter,
     env: Env,
     planners: Vec<Box<dyn Reconciler>>,
+    delays: Latest<Delays>,
 }
 
 impl std::fmt::Debug for Driver {
@@ -65,7 +67,12 @@ impl std::fmt::Debug for Driver {
 impl Driver {
     /// Creates a driver for these planners.
     pub fn new(writer: StoreWriter, env: Env, planners: Vec<Box<dyn Reconciler>>) -> Self {
-        Self { writer, env, planners }
+        Self { writer, env, planners, delays: Latest::new(Delays::default()) }
+    }
+
+    /// How long its rounds take.
+    pub fn delays(&self) -> Latest<Delays> {
+        self.delays.clone()
     }
 
     /// Runs until it is dropped, which happens when leadership is lost.
@@ -74,6 +81,7 @@ impl Driver {
         let mut room = ROUND_OBJECTS_MAX;
         let mut settled = Vec::new();
         loop {
+            let began = self.env.uptime();
             self.writer.until_calm().await;
             let view = self.writer.view();
             let round = Round::plan(&self.planners, &view, self.env.now(), room, &settled);
@@ -89,6 +97,7 @@ impl Driver {
             let planned = transaction.changes.len();
             match self.writer.write(transaction).await {
                 Ok(_) => {
+                    self.delays.update(|delays| delays.add(self.env.uptime().saturating_sub(began)));
                     settled = round.settled;
                     backoff.reset();
                     room = (room * 2).min(ROUND_OBJECTS_MAX);

@@ -26,6 +26,7 @@
 //! ```
 
 mod allocator;
+mod delays;
 mod driver;
 mod enforcer;
 mod global;
@@ -49,6 +50,7 @@ mod update;
 mod world;
 
 pub use allocator::Allocator;
+pub use delays::Delays;
 pub use driver::{Driver, planners};
 pub use enforcer::Enforcer;
 pub use global::Global;

@@ -80,11 +80,32 @@ impl ControlApi {
         request: impl Into<StackRequest>,
         prune: bool,
     ) -> Result<StackDeployed, ControlError> {
-        let mut request = request.into();
+        let (request, ids) = self.prepare_stack(request.into())?;
+        let now = self.env.now();
+        self.writer.change(|view| Deploy::new(view, &request, now).run(&ids, prune)).await
+    }
+
+    /// What [`Self::deploy_stack`] would do to this view, and the view afterwards. Nothing is changed.
+    ///
+    /// # Errors
+    /// If the deployment would be refused.
+    pub fn plan_stack(
+        &self,
+        view: &View,
+        spec: StackSpec,
+        prune: bool,
+    ) -> Result<(StackDeployed, View), ControlError> {
+        let (request, ids) = self.prepare_stack(spec.into())?;
+        let (transaction, done) = Deploy::new(view, &request, self.env.now()).run(&ids, prune)?;
+        let mut after = Scratch::new(view.clone());
+        after.apply(transaction.changes);
+        Ok((done, after.view()))
+    }
+
+    fn prepare_stack(&self, mut request: StackRequest) -> Result<(StackRequest, Ids), ControlError> {
         request.spec = request.spec.normalized();
         let spec = &request.spec;
         validate_stack(spec)?;
-        let now = self.env.now();
         let ids = Ids {
             stack: StackId::new(self.env.random().id()),
             networks: spec.networks.iter().map(|_| NetworkId::new(self.env.random().id())).collect(),
@@ -92,7 +113,7 @@ impl ControlApi {
             secrets: spec.secrets.iter().map(|_| SecretId::new(self.env.random().id())).collect(),
             configs: spec.configs.iter().map(|_| ConfigId::new(self.env.random().id())).collect(),
         };
-        self.writer.change(|view| Deploy::new(view, &request, now).run(&ids, prune)).await
+        Ok((request, ids))
     }
 
     /// Removes a stack's services and networks, and its secrets and configs unless other services use them.

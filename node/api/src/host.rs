@@ -25,6 +25,7 @@ use crate::daemon_calls::DaemonCalls;
 use crate::daemon_facts::DaemonFacts;
 use crate::error::HostError;
 use crate::log_line::{LogLine, LogOptions, LogOrigin};
+use crate::monitoring::Monitoring;
 use crate::networks::NetworkHost;
 use crate::registries::RegistryHost;
 
@@ -42,6 +43,7 @@ pub trait Host:
     + ContainerCalls
     + ContainerFiles
     + DaemonCalls
+    + Monitoring
     + NetworkHost
     + RegistryHost
     + std::fmt::Debug

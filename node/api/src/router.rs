@@ -13,15 +13,16 @@ use crate::resources::content::ContentJson;
 use crate::resources::{
     build, container, container_calls, container_change, container_files, container_stats, content, daemon,
     disk_usage, doctor, exec, image, image_archive, image_transfer, network, node, service, service_change,
-    service_rebalance, stack, swarm, system, task, unsupported, volume, why,
+    service_rebalance, stack, swarm, system, task, unsupported, usage, volume, why,
 };
 use crate::version::negotiate;
-use crate::{events, logs};
+use crate::{events, logs, overview};
 
 /// Routes all calls, with and without an API version in the path.
 pub(crate) fn router(api: Api) -> Router {
     let calls = Router::new()
         .merge(node_calls())
+        .merge(report_calls())
         .merge(swarm_calls())
         .nest("/secrets", content_calls::<SecretId>())
         .nest("/configs", content_calls::<ConfigId>())
@@ -62,7 +63,6 @@ fn node_calls() -> Router<Api> {
         .route("/containers/{id}/export", get(container_files::export))
         .route("/containers/{id}/stats", get(container_stats::stats))
         .route("/containers/{id}/update", post(container_calls::update))
-        .route("/system/df", get(disk_usage::df))
         .route("/system/restart", post(daemon::restart))
         .route("/system/drain", post(daemon::drain))
         .route("/commit", post(container_calls::commit))
@@ -89,6 +89,14 @@ fn node_calls() -> Router<Api> {
         .route("/images/{*path}", get(image::get).post(image::post).delete(image::remove))
 }
 
+/// Calls about this node that managers may also make, through the relay.
+pub(crate) fn report_calls() -> Router<Api> {
+    Router::new()
+        .route("/system/df", get(disk_usage::df))
+        .route("/system/usage", get(usage::now))
+        .route("/system/history", get(usage::history))
+}
+
 /// Calls that concern the swarm.
 fn swarm_calls() -> Router<Api> {
     Router::new()
@@ -105,12 +113,15 @@ fn swarm_calls() -> Router<Api> {
         .route("/nodes", get(node::list))
         .route("/nodes/{id}", get(node::inspect).delete(node::remove))
         .route("/nodes/{id}/update", post(node::update))
+        .route("/nodes/{id}/history", get(usage::of_node))
+        .route("/nodes/{id}/df", get(usage::disk))
         .route("/services", get(service::list))
         .route("/services/create", post(service_change::create))
         .route("/services/{id}", get(service::inspect).delete(service_change::remove))
         .route("/services/{id}/update", post(service_change::update))
         .route("/services/{id}/rebalance", post(service_rebalance::rebalance))
         .route("/services/{id}/logs", get(logs::service))
+        .route("/services/{id}/history", get(usage::of_service))
         .route("/tasks", get(task::list))
         .route("/tasks/{id}", get(task::inspect))
         .route("/tasks/{id}/logs", get(logs::task))
@@ -122,8 +133,10 @@ fn swarm_calls() -> Router<Api> {
         .route("/networks/{id}/connect", post(network::connect))
         .route("/networks/{id}/disconnect", post(network::disconnect))
         .route("/why/{name}", get(why::why))
+        .route("/overview", get(overview::follow))
         .route("/stacks", get(stack::list))
         .route("/stacks/{name}", get(stack::inspect).put(stack::deploy).delete(stack::remove))
+        .route("/stacks/{name}/plan", post(stack::plan))
 }
 
 /// The calls of secrets or of configs.

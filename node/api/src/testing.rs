@@ -1,6 +1,7 @@
 //! A fake node, for tests of the API and of its clients.
 
 mod calls;
+mod monitoring;
 mod swarm;
 
 use std::collections::BTreeMap;

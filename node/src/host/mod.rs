@@ -15,6 +15,7 @@ mod image;
 mod image_archive;
 mod image_view;
 mod log;
+mod monitoring;
 mod network;
 mod node;
 mod standalone;

@@ -1,4 +1,4 @@
-//! Calls to a single node that last as long as the user watches: logs, and commands in containers.
+//! Calls to a single node that last as long as the user watches: logs, commands in containers, and reports.
 
 use crate::{CallId, Hook, TaskId};
 
@@ -10,6 +10,8 @@ pub enum NodeCall {
     Logs(TaskId, LogQuery),
     /// Runs a command in a task's container.
     Exec(TaskId, ExecSpec),
+    /// Reads a report, named by its path in the node's API. The answer is sent like the output of a command.
+    Report(String),
 }
 
 /// A call as it is sent to the node.

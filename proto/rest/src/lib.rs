@@ -27,6 +27,7 @@ mod network;
 mod network_addresses;
 mod network_create;
 mod node;
+mod overview;
 mod rebalance;
 mod registry_auth;
 mod request;
@@ -43,6 +44,7 @@ mod time;
 mod tls;
 mod transfer;
 mod update_status;
+mod usage;
 mod volume;
 mod why;
 
@@ -79,6 +81,7 @@ pub use network_create::{NetworkCreate, NetworkCreated, NetworksPruned};
 pub use node::{
     EngineDescription, ManagerStatus, Node, NodeDescription, NodeSpec, NodeStatus, Platform, Resources,
 };
+pub use overview::{NodeOverview, Overview, ServiceOverview, TaskOverview};
 pub use rebalance::{Rebalanced, TaskMove};
 pub use registry_auth::{AuthConfig, InvalidAuth, LoginAnswer};
 pub use request::{MISSING_FIELDS, MissingFields, RequestError, Whole, read_request, way_around};
@@ -92,7 +95,8 @@ pub use spec::{
     UpdateConfig, VolumeDriver, VolumeOptions,
 };
 pub use stack::{
-    ContentsDeployed, StackDeploy, StackDeployed, StackInspect, StackRemoved, StackRevision, StackSummary,
+    ContentsDeployed, StackDeploy, StackDeployed, StackInspect, StackPlan, StackRemoved, StackRevision,
+    StackSummary,
 };
 pub use swarm::{JoinTokens, Swarm, SwarmInit, SwarmJoin, SwarmSpec, SwarmUnlockKey, Version};
 pub use swarm_settings::{
@@ -109,6 +113,7 @@ pub use transfer::{
     DistributionDescriptor, DistributionInspect, DistributionPlatform, ProgressDetail, TransferLine,
 };
 pub use update_status::{JobStatus, UpdateFailure, UpdateStatus};
+pub use usage::{Load, NodeUsage, UsageHistory};
 pub use volume::{Volume, VolumeCreate, VolumeUsage, Volumes, VolumesPruned};
 pub use why::{Why, WhyLink, WhyNode};
 

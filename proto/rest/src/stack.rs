@@ -64,6 +64,17 @@ pub struct StackDeployed {
     pub configs: ContentsDeployed,
 }
 
+/// The answer to `POST /stacks/{name}/plan`: what a deployment would do.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct StackPlan {
+    /// The same fields as after a deployment.
+    #[serde(flatten)]
+    pub result: StackDeployed,
+    /// For each changed service, its changed fields with their old and new values.
+    pub changes: BTreeMap<String, Vec<String>>,
+}
+
 /// An entry of `GET /stacks`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]

@@ -14,7 +14,8 @@ const TABLE: &[(&str, &[&str])] = &[
     ("skep-runtime", &["skep-model"]),
     ("skep-identity", &["skep-model"]),
     ("skep-durable", &[]),
-    ("skep-api", &["skep-manager", "skep-model", "skep-rest", "skep-runtime", "skep-store"]),
+    ("skep-api", &["skep-manager", "skep-model", "skep-rest", "skep-runtime", "skep-store", "skep-usage"]),
+    ("skep-usage", &["skep-rest"]),
     (
         "skep-node",
         &[
@@ -31,6 +32,7 @@ const TABLE: &[(&str, &[&str])] = &[
             "skep-rest",
             "skep-runtime",
             "skep-transfer",
+            "skep-usage",
             "skep-worker",
         ],
     ),

@@ -1,4 +1,4 @@
-//! Long-running calls from users to this node: logs, and commands in containers.
+//! Long-running calls from users to this node: logs, commands in containers, and reports.
 
 use std::sync::Arc;
 
@@ -10,12 +10,17 @@ use crate::error::EngineError;
 use crate::logs::LogRequest;
 use crate::recipe;
 
+/// Takes the calls for reports, which the node's API answers: the path, and the line to the caller.
+pub type ReportCalls = tokio::sync::mpsc::UnboundedSender<(String, Duplex<CallPiece>)>;
+
 impl Engine {
     /// Serves a call until it is done or the caller has gone.
     pub(crate) async fn serve(self: &Arc<Self>, call: NodeCall, mut line: Duplex<CallPiece>) {
         let done = match call {
             NodeCall::Logs(task, query) => self.serve_logs(task, query, &line).await,
             NodeCall::Exec(task, spec) => self.serve_exec(task, &spec, &mut line).await,
+            // If the API has stopped, the line closes.
+            NodeCall::Report(path) => return drop(self.reports.send((path, line))),
         };
         if let Err(error) = done {
             let missing = matches!(error, EngineError::NoContainer(_));

@@ -14,6 +14,7 @@ use skep_transfer::Transfers;
 use tokio::sync::{RwLock, Semaphore};
 
 use crate::api_socket::ApiListeners;
+use crate::calls::ReportCalls;
 use crate::cdi::CdiStore;
 use crate::container::Container;
 use crate::container_state::{ContainerState, Phase};
@@ -67,6 +68,8 @@ pub struct EngineOptions {
     pub events: EngineEvents,
     /// Receives the sockets on which containers reach the API.
     pub api_listeners: ApiListeners,
+    /// Receives the calls of managers for reports.
+    pub reports: ReportCalls,
 }
 
 /// The containers of this node.
@@ -101,6 +104,7 @@ pub struct Engine {
     pub(crate) events: EngineEvents,
     pub(crate) exec_root: PathBuf,
     pub(crate) api_listeners: ApiListeners,
+    pub(crate) reports: ReportCalls,
     /// Held for reading by each build, and for writing while the folders of cache mounts are removed.
     pub(crate) builds: Arc<RwLock<()>>,
     /// Held while the socket for containers is made.
@@ -113,20 +117,7 @@ impl Engine {
     /// # Errors
     /// When the keeper, the network or the disk cannot be used.
     pub async fn open(options: EngineOptions) -> Result<Arc<Self>, EngineError> {
-        let EngineOptions {
-            env,
-            transfers,
-            data_root,
-            exec_root,
-            binary,
-            instance,
-            labels,
-            database,
-            generic,
-            cdi_folders,
-            events,
-            api_listeners,
-        } = options;
+        let EngineOptions { env, transfers, data_root, exec_root, binary, instance, database, .. } = options;
         std::fs::create_dir_all(&exec_root)
             .map_err(EngineError::file(format!("create {}", exec_root.display())))?;
         let cgroup_parent = format!("skep/{instance}");
@@ -155,9 +146,10 @@ impl Engine {
             attachments: Latest::new(0),
             restarts: RestartQueue::default(),
             leaving: Leaving::default(),
-            events,
+            events: options.events,
             exec_root,
-            api_listeners,
+            api_listeners: options.api_listeners,
+            reports: options.reports,
             builds: Arc::default(),
             opening_socket: Mutex::default(),
             env,
@@ -167,9 +159,9 @@ impl Engine {
             failed_pulls: FailedPulls::default(),
             swarm_images: Latest::new(None),
             cgroup_parent,
-            labels,
-            generic,
-            cdi: CdiStore::new(cdi_folders),
+            labels: options.labels,
+            generic: options.generic,
+            cdi: CdiStore::new(options.cdi_folders),
         });
         engine.adopt(&records).await?;
         let there = engine.registry.all().iter().map(|container| container.info.id.clone()).collect();

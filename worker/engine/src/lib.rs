@@ -87,6 +87,7 @@ mod volumes;
 mod workshop;
 
 pub use api_socket::ApiListeners;
+pub use calls::ReportCalls;
 pub use checkup::{check_host, unreadable_images};
 pub use container::{Container, ContainerInfo};
 pub use container_network::{HostPort, NetworkConnection, StoredDns};

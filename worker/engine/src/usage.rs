@@ -1,4 +1,4 @@
-//! Measures what a container uses. Nothing is measured when nobody asks.
+//! Measures what containers use.
 
 use std::fs;
 use std::sync::Arc;
@@ -44,18 +44,41 @@ impl Engine {
         reference: &str,
     ) -> Result<(Arc<Container>, Option<Usage>), EngineError> {
         let container = self.registry.find(reference)?;
-        let Some(pid) = container.state.get().pid else { return Ok((container, None)) };
-        let (group, on_host) =
-            (format!("{}/{}", self.cgroup_parent, container.info.id), container.info.on_host_network());
+        let engine = Arc::clone(self);
         let measured = tokio::task::spawn_blocking(move || {
-            let interfaces =
-                if on_host { Vec::new() } else { interfaces(&text(&format!("/proc/{pid}/net/dev"))) };
-            let (node_cpu_ns, cpus) = node_cpu(&text("/proc/stat"), nanos_of_tick());
-            let groups = stats(&group).map_err(EngineError::file("read the control groups"))?;
-            Ok::<_, EngineError>(Usage { groups, node_cpu_ns, cpus, interfaces })
+            let usage = engine.measure(&container, node_cpu(&text("/proc/stat"), nanos_of_tick()))?;
+            Ok((container, usage))
         });
-        let usage = measured.await.map_err(|_| EngineError::Stopped)??;
-        Ok((container, Some(usage)))
+        measured.await.map_err(|_| EngineError::Stopped)?
+    }
+
+    /// What each running container uses now. It blocks while it reads.
+    pub fn usages(&self) -> impl Iterator<Item = (Arc<Container>, Usage)> {
+        let node = node_cpu(&text("/proc/stat"), nanos_of_tick());
+        self.containers().into_iter().filter_map(move |container| {
+            let usage = self.measure(&container, node).ok()??;
+            Some((container, usage))
+        })
+    }
+
+    fn measure(
+        &self,
+        container: &Container,
+        (node_cpu_ns, cpus): (u64, u64),
+    ) -> Result<Option<Usage>, EngineError> {
+        let Some(pid) = container.state.get().pid else { return Ok(None) };
+        let interfaces =
+            if container.info.on_host_network() { Vec::new() } else { Interface::of_process(pid) };
+        let groups = stats(&format!("{}/{}", self.cgroup_parent, container.info.id));
+        let groups = groups.map_err(EngineError::file("read the control groups"))?;
+        Ok(Some(Usage { groups, node_cpu_ns, cpus, interfaces }))
+    }
+}
+
+impl Interface {
+    /// The interfaces that a process sees, without `lo`.
+    pub fn of_process(pid: u32) -> Vec<Self> {
+        interfaces(&text(&format!("/proc/{pid}/net/dev")))
     }
 }
 

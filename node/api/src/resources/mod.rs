@@ -28,5 +28,6 @@ pub(crate) mod swarm;
 pub(crate) mod system;
 pub(crate) mod task;
 pub(crate) mod unsupported;
+pub(crate) mod usage;
 pub(crate) mod volume;
 pub(crate) mod why;

@@ -55,7 +55,7 @@ fn shown(view: &View, service: &skep_model::Service) -> Service {
     shown
 }
 
-fn status(view: &View, service: &skep_model::Service) -> ServiceStatus {
+pub(crate) fn status(view: &View, service: &skep_model::Service) -> ServiceStatus {
     let runs = |task: &&Arc<skep_model::Task>| {
         task.status.state == TaskState::Running && lost_node(view, task).is_none()
     };

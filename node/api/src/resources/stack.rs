@@ -1,9 +1,11 @@
-//! Lists, deploys and removes stacks. Docker's API has no such calls.
+//! Lists, plans, deploys and removes stacks. Docker's API has no such calls.
 
 use axum::Json;
 use axum::extract::{Path, State};
 use skep_manager::StackRequest;
-use skep_rest::{ContentsDeployed, StackDeploy, StackDeployed, StackInspect, StackRemoved, StackSummary};
+use skep_rest::{
+    ContentsDeployed, StackDeploy, StackDeployed, StackInspect, StackPlan, StackRemoved, StackSummary,
+};
 use skep_store::View;
 
 use super::port::check_ports;
@@ -12,6 +14,7 @@ use crate::api::Api;
 use crate::body::JsonBody;
 use crate::params::Params;
 use crate::refusal::Refusal;
+use crate::why::differences;
 
 /// `GET /stacks`.
 pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<Vec<StackSummary>>, Refusal> {
@@ -48,7 +51,29 @@ pub(crate) async fn deploy(
     let spec = request.into_spec(&name)?;
     check_ports(&*api.host, &managing.view(), &spec.services)?;
     let done = managing.control.deploy_stack(StackRequest { spec, registry_logins }, prune).await?;
-    Ok(Json(StackDeployed {
+    Ok(Json(deployed(done)))
+}
+
+/// `POST /stacks/{name}/plan`, with the body of a deployment. It has a path of its own, because an older daemon would
+/// ignore a parameter and deploy.
+pub(crate) async fn plan(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+    JsonBody(request): JsonBody<StackDeploy>,
+) -> Result<Json<StackPlan>, Refusal> {
+    let managing = api.reading().await?;
+    let (before, prune) = (managing.view(), request.prune);
+    let spec = request.into_spec(&name)?;
+    check_ports(&*api.host, &before, &spec.services)?;
+    let (done, after) = managing.control.plan_stack(&before, spec, prune)?;
+    let changed = |name: &String| {
+        Some((name.clone(), differences(&before.service_named(name)?.spec, &after.service_named(name)?.spec)))
+    };
+    Ok(Json(StackPlan { changes: done.updated.iter().filter_map(changed).collect(), result: deployed(done) }))
+}
+
+fn deployed(done: skep_manager::StackDeployed) -> StackDeployed {
+    StackDeployed {
         revision: done.revision,
         created: done.created,
         updated: done.updated,
@@ -58,7 +83,7 @@ pub(crate) async fn deploy(
         networks: done.networks,
         secrets: contents(done.secrets),
         configs: contents(done.configs),
-    }))
+    }
 }
 
 fn contents(done: skep_manager::ContentsDeployed) -> ContentsDeployed {

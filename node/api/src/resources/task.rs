@@ -82,7 +82,7 @@ pub(crate) fn task_in_slot<'a>(view: &'a View, reference: &str) -> Option<&'a Ar
 }
 
 /// If the task was alive when contact to its node was lost: that node. The task's real state is unknown then.
-pub(super) fn lost_node<'a>(view: &'a View, task: &skep_model::Task) -> Option<&'a Arc<skep_model::Node>> {
+pub(crate) fn lost_node<'a>(view: &'a View, task: &skep_model::Task) -> Option<&'a Arc<skep_model::Node>> {
     let alive = (TaskState::Assigned..=TaskState::Running).contains(&task.status.state);
     let node = view.node(task.node.filter(|_| alive)?)?;
     (node.status.state != NodeState::Ready).then_some(node)

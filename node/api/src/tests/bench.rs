@@ -27,6 +27,7 @@ pub(super) struct Bench {
     pub(super) control: ControlApi,
     pub(super) shutdown: Shutdown,
     pub(super) env: Env,
+    pub(super) api: Api,
     writer: StoreWriter,
     router: axum::Router,
     _recording: skep_runtime::Task<()>,
@@ -69,7 +70,7 @@ impl Bench {
             events,
             execs: Default::default(),
         };
-        Self { host, control, shutdown, env, writer, router: router(api), _recording: recording }
+        Self { host, control, shutdown, env, writer, router: router(api.clone()), api, _recording: recording }
     }
 
     /// The only manager of a swarm.

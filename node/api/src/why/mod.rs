@@ -9,3 +9,5 @@ mod stack;
 mod task;
 
 pub(crate) use explain::explain;
+pub(crate) use service::state_of;
+pub(crate) use spec_change::{changes, differences};

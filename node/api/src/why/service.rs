@@ -42,6 +42,11 @@ pub(super) fn explain(view: &View, service: &Service, now: Timestamp) -> Why {
     }
 }
 
+/// Only the state and its reason. `counts` are the tasks that run, and those that should.
+pub(crate) fn state_of(view: &View, service: &Service, counts: (u64, u64)) -> (&'static str, String) {
+    judged(service, counts, &problems(view, service))
+}
+
 /// The scheduler's verdict on each node for one more task. Nodes that fit come first, best one first.
 pub(super) fn verdicts(view: &View, service: ServiceId, now: Timestamp) -> Vec<WhyNode> {
     let mut all = skep_manager::explain(view, service, now);

@@ -11,10 +11,16 @@ const VALUE_CHARACTERS_MAX: usize = 60;
 const CHARACTERS_BEFORE: usize = 20;
 
 /// Lists the changed fields, like `ContainerSpec.Image: web:1 -> web:2`.
-pub(super) fn changes(before: &skep_model::ServiceSpec, after: &skep_model::ServiceSpec) -> String {
+pub(crate) fn differences(before: &skep_model::ServiceSpec, after: &skep_model::ServiceSpec) -> Vec<String> {
     let value = |spec| serde_json::to_value(ServiceSpec::from(spec)).unwrap_or_default();
     let mut found = Vec::new();
     compare("", &value(before), &value(after), &mut found);
+    found
+}
+
+/// The first differences in one line.
+pub(crate) fn changes(before: &skep_model::ServiceSpec, after: &skep_model::ServiceSpec) -> String {
+    let mut found = differences(before, after);
     let more = found.len().saturating_sub(NAMED_MAX);
     found.truncate(NAMED_MAX);
     if more > 0 {

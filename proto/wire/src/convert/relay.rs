@@ -1,6 +1,6 @@
 //! Conversions of users' calls to single nodes.
 
-use skep_model::{CallPiece, NodeCall};
+use skep_model::{CallPiece, NodeCall, TaskId};
 
 use super::{Wire, message};
 use crate::{WireError, v1};
@@ -13,14 +13,18 @@ impl Wire for NodeCall {
     type Form = v1::NodeCall;
     fn to_wire(&self) -> v1::NodeCall {
         use v1::node_call::Of;
-        let (task, of) = match self {
-            Self::Logs(task, query) => (task, Of::Logs(query.to_wire())),
-            Self::Exec(task, spec) => (task, Of::Exec(spec.to_wire())),
+        let (task, of, report) = match self {
+            Self::Logs(task, query) => (*task, Of::Logs(query.to_wire()), None),
+            Self::Exec(task, spec) => (*task, Of::Exec(spec.to_wire()), None),
+            Self::Report(path) => (TaskId::new(0), Of::Logs(v1::LogQuery::default()), Some(path.clone())),
         };
-        v1::NodeCall { task: task.to_wire(), of: Some(of) }
+        v1::NodeCall { task: task.to_wire(), of: Some(of), report }
     }
     fn from_wire(form: v1::NodeCall) -> Result<Self, WireError> {
         use v1::node_call::Of;
+        if let Some(path) = form.report {
+            return Ok(Self::Report(path));
+        }
         let task = Wire::from_wire(form.task)?;
         Ok(match form.of.ok_or(WireError::Missing { field: "NodeCall.of" })? {
             Of::Logs(query) => Self::Logs(task, Wire::from_wire(query)?),
@@ -61,5 +65,18 @@ impl Wire for CallPiece {
             Of::Exit(code) => Self::Exit(code),
             Of::Failed(Failed { missing, reason, exit_code }) => Self::Failed { missing, exit_code, reason },
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_model::LogQuery;
+
+    use super::*;
+
+    #[test]
+    fn a_node_that_knows_no_reports_reads_a_valid_call() {
+        let known = v1::NodeCall { report: None, ..NodeCall::Report("/system/df".into()).to_wire() };
+        assert_eq!(NodeCall::from_wire(known).unwrap(), NodeCall::Logs(TaskId::new(0), LogQuery::default()));
     }
 }

@@ -37,6 +37,9 @@ pub struct Statistics {
     pub disk_read_bytes: u64,
     /// Bytes written to disks.
     pub disk_write_bytes: u64,
+    /// Microseconds in which a process waited for a CPU, for memory, and for a disk. Needs cgroup v2, alone or beside v1.
+    #[serde(default)]
+    pub stalled_us: [u64; 3],
 }
 
 /// Reads the statistics of group `path` (`parent/id`). Values stay 0 if the node lacks the controller.
@@ -76,6 +79,7 @@ fn read_v1(hierarchies: &Hierarchies, path: &str) -> Statistics {
         pids_limit: text("pids", "pids.max").trim().parse().ok(),
         disk_read_bytes: moved(" Read "),
         disk_write_bytes: moved(" Write "),
+        stalled_us: hierarchies.unified.as_ref().map_or([0; 3], |root| stalled(&root.join(path))),
     }
 }
 
@@ -101,7 +105,15 @@ fn read_v2(group: &Path) -> Statistics {
         pids_limit: number("pids.max"),
         disk_read_bytes: moved("rbytes="),
         disk_write_bytes: moved("wbytes="),
+        stalled_us: stalled(group),
     }
+}
+
+/// The totals of the lines `some`, which come first.
+fn stalled(group: &Path) -> [u64; 3] {
+    let total =
+        |text: String| text.split_whitespace().find_map(|word| word.strip_prefix("total=")?.parse().ok());
+    ["cpu.pressure", "memory.pressure", "io.pressure"].map(|file| total(text_of(group, file)).unwrap_or(0))
 }
 
 fn text_of(group: &Path, file: &str) -> String {
@@ -134,6 +146,7 @@ mod tests {
             ("memory.stat", "anon 5\ninactive_file 400\n"),
             ("cpu.stat", "usage_usec 7\nuser_usec 3\nsystem_usec 4\nnr_throttled 2\n"),
             ("pids.current", "3\n"),
+            ("io.pressure", "some avg10=0.00 total=8\nfull avg10=0.00 total=5\n"),
             ("pids.max", "9\n"),
             ("io.stat", "8:0 rbytes=10 wbytes=20 rios=1\n8:16 rbytes=1 wbytes=2 rios=1\n"),
         ] {
@@ -153,6 +166,7 @@ mod tests {
             pids_limit: Some(9),
             disk_read_bytes: 11,
             disk_write_bytes: 22,
+            stalled_us: [0, 0, 8],
         };
         assert_eq!(read_v2(dir.path()), expected);
     }

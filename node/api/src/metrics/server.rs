@@ -1,0 +1,56 @@
+//! Answers `GET /metrics`. Whoever reaches the port may ask, so connections are few and short.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::http::{Method, Request, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use futures::StreamExt;
+use hyper::server::conn::http1;
+use hyper_util::rt::TokioIo;
+use skep_runtime::Env;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::Mutex;
+use tokio_stream::wrappers::TcpListenerStream;
+
+use super::sheet::Sheet;
+use super::{node, swarm};
+use crate::host::Host;
+
+const CONNECTIONS_MAX: usize = 32;
+/// Time for a request and its answer. It is also how long Prometheus waits by default.
+const PATIENCE: Duration = Duration::from_secs(10);
+/// Pause after a connection could not be accepted.
+const ACCEPT_PAUSE: Duration = Duration::from_secs(1);
+const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
+
+/// Serves the node's metrics until it is dropped.
+pub async fn serve_metrics(host: Arc<dyn Host>, env: Env, listener: TcpListener) {
+    // One answer is made at a time, so that callers cannot take all threads of the daemon.
+    let host = Mutex::new(host);
+    let serve = |accepted| async {
+        match accepted {
+            Ok(stream) => drop(env.timeout(PATIENCE, connection(&host, stream)).await),
+            Err(_) => env.sleep(ACCEPT_PAUSE).await,
+        }
+    };
+    TcpListenerStream::new(listener).for_each_concurrent(CONNECTIONS_MAX, serve).await;
+}
+
+async fn connection(host: &Mutex<Arc<dyn Host>>, stream: TcpStream) -> hyper::Result<()> {
+    let service = hyper::service::service_fn(|request: Request<_>| async move {
+        match (request.method(), request.uri().path()) {
+            (&Method::GET | &Method::HEAD, "/metrics") => answer(&**host.lock().await).await,
+            _ => Ok((StatusCode::NOT_FOUND, "This port has only /metrics.\n").into_response()),
+        }
+    });
+    http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service).await
+}
+
+async fn answer(host: &dyn Host) -> Result<Response, std::fmt::Error> {
+    let mut sheet = Sheet::default();
+    node::daemon(&mut sheet, host);
+    node::usage(&mut sheet, &host.reading().await);
+    swarm::all(&mut sheet, host);
+    Ok(([(header::CONTENT_TYPE, OPEN_METRICS)], sheet.text()?).into_response())
+}

@@ -1,0 +1,30 @@
+//! The interface to what a node measures.
+
+use async_trait::async_trait;
+use skep_manager::{Delays, RaftMetrics};
+use skep_model::CallPiece;
+use skep_rest::UsageHistory;
+use skep_runtime::Duplex;
+use skep_usage::{Reading, Subject, Window};
+
+use crate::error::HostError;
+
+/// Tells what this node and its containers use, and how its manager is doing.
+#[async_trait]
+pub trait Monitoring {
+    /// Reads all counters now.
+    async fn reading(&self) -> Reading;
+
+    /// What was used in the past.
+    ///
+    /// # Errors
+    /// If the stored history cannot be read.
+    async fn history(&self, subject: Subject, window: Window) -> Result<UsageHistory, HostError>;
+
+    /// The state of Raft, and on the leader the planners' delays. None if this node is no manager.
+    fn manager_figures(&self) -> Option<(RaftMetrics, Option<Delays>)>;
+
+    /// Waits until a manager asks for a report. Returns the report's path and the line to the manager, or none if no
+    /// more calls will come.
+    async fn next_report_call(&self) -> Option<(String, Duplex<CallPiece>)>;
+}

@@ -1,0 +1,60 @@
+//! Sends the overview to one client.
+
+use std::time::Duration;
+
+use axum::extract::State;
+use axum::response::Response;
+use futures::{StreamExt, stream};
+use skep_model::NodeId;
+use skep_rest::Overview;
+
+use super::live_usage::LiveUsage;
+use super::sent::Sent;
+use crate::api::Api;
+use crate::body::{json_line, streamed};
+use crate::params::Params;
+use crate::refusal::Refusal;
+
+/// Changes are collected for this long. A client that reads slowly gets fewer lines, and nothing piles up.
+const ROUND: Duration = Duration::from_millis(250);
+/// In a large and busy swarm, the wait is this many times as long as the last round's work.
+const REST_FACTOR: u32 = 10;
+
+struct Watcher {
+    api: Api,
+    own: NodeId,
+    sent: Sent,
+    usage: Option<LiveUsage>,
+    took: Duration,
+}
+
+/// `GET /overview?usage=`. It shows this manager's copy of the state, so it also works while there is no leader. It ends
+/// when this node is no manager any more.
+pub(crate) async fn follow(State(api): State<Api>, params: Params) -> Result<Response, Refusal> {
+    let (own, stop) = (api.managing()?.node, api.shutdown.clone().cancelled_owned());
+    let usage = params.flag("usage").then(LiveUsage::default);
+    let mut watcher = Watcher { api, own, sent: Sent::default(), usage, took: Duration::ZERO };
+    let lines = stream::iter(watcher.news()).chain(stream::unfold(watcher, Watcher::next));
+    Ok(streamed("application/json", lines.take_until(stop).map(|line| json_line(&line))))
+}
+
+impl Watcher {
+    async fn next(mut self) -> Option<(Overview, Self)> {
+        loop {
+            self.api.env.sleep(ROUND.max(self.took * REST_FACTOR)).await;
+            let news = self.news()?;
+            if news != Overview::default() {
+                return Some((news, self));
+            }
+        }
+    }
+
+    fn news(&mut self) -> Option<Overview> {
+        let managing = self.api.managing().ok().filter(|managing| managing.node == self.own)?;
+        let (view, began) = (managing.view(), self.api.env.uptime());
+        let mut news = self.sent.news(&view, managing.leader, self.api.env.now());
+        news.usage = self.usage.as_mut().map(|usage| usage.news(&self.api, &view)).unwrap_or_default();
+        self.took = self.api.env.uptime().saturating_sub(began);
+        Some(news)
+    }
+}

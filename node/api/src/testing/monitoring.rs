@@ -1,0 +1,32 @@
+//! What the fake node measures: always one byte of memory.
+
+use async_trait::async_trait;
+use skep_manager::{Delays, RaftMetrics};
+use skep_model::CallPiece;
+use skep_rest::{Load, UsageHistory};
+use skep_runtime::Duplex;
+use skep_usage::{Counters, Reading, Subject, Window};
+
+use super::FakeHost;
+use crate::{HostError, Monitoring};
+
+#[async_trait]
+impl Monitoring for FakeHost {
+    async fn reading(&self) -> Reading {
+        Reading { node: Counters { memory_bytes: 1, ..Counters::default() }, ..Reading::default() }
+    }
+
+    async fn history(&self, _subject: Subject, window: Window) -> Result<UsageHistory, HostError> {
+        let mut history = window.empty();
+        history.points.fill(Some(Load { memory: 1.0, ..Load::default() }));
+        Ok(history)
+    }
+
+    fn manager_figures(&self) -> Option<(RaftMetrics, Option<Delays>)> {
+        None
+    }
+
+    async fn next_report_call(&self) -> Option<(String, Duplex<CallPiece>)> {
+        None
+    }
+}

@@ -1,0 +1,35 @@
+//! The API's calls for what this node measures.
+
+use async_trait::async_trait;
+use skep_api::{HostError, HostErrorKind, Monitoring};
+use skep_manager::{Delays, RaftMetrics};
+use skep_model::CallPiece;
+use skep_rest::UsageHistory;
+use skep_runtime::Duplex;
+use skep_usage::{History, Reading, Subject, Window};
+
+use crate::node::Node;
+use crate::usage;
+
+#[async_trait]
+impl Monitoring for Node {
+    async fn reading(&self) -> Reading {
+        usage::read(self).await
+    }
+
+    async fn history(&self, subject: Subject, window: Window) -> Result<UsageHistory, HostError> {
+        let history = History::new(self.directories.usage());
+        let read = self.env.spawn_blocking("history", move || history.read(&subject, window)).await;
+        read.unwrap_or_else(|lost| Err(std::io::Error::other(lost))).map_err(|error| {
+            HostError::new(HostErrorKind::Internal, format!("cannot read what this node has used: {error}"))
+        })
+    }
+
+    fn manager_figures(&self) -> Option<(RaftMetrics, Option<Delays>)> {
+        self.member(|member| member.manager.as_ref().map(|manager| (manager.metrics(), manager.delays())))?
+    }
+
+    async fn next_report_call(&self) -> Option<(String, Duplex<CallPiece>)> {
+        self.report_calls.lock().await.recv().await
+    }
+}
