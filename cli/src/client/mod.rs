@@ -10,6 +10,7 @@ mod connection;
 mod connections;
 mod endpoint;
 mod filters;
+mod lines;
 mod logs;
 mod query;
 mod ssh;
@@ -20,6 +21,7 @@ mod written;
 
 pub(crate) use connection::{Body, Client, Nothing, body_from, body_from_stdin};
 pub(crate) use filters::Filters;
+pub(crate) use lines::TaskLine;
 pub(crate) use logs::{Channel, Frames, LogReader};
 pub(crate) use query::Query;
 pub(crate) use tls_material::{TlsFlags, TlsMaterial};

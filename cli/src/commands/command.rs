@@ -3,8 +3,8 @@
 use clap::Subcommand;
 
 use super::{
-    builder, container, content, daemon, doctor, down, image, inspect, local, network, node, service,
-    shortcuts, stack, swarm, system, up, volume, why,
+    builder, container, content, daemon, dashboard, doctor, down, image, inspect, local, network, node,
+    service, shortcuts, stack, swarm, system, up, volume, why,
 };
 use crate::client::Client;
 use crate::failure::Failure;
@@ -59,6 +59,8 @@ pub(crate) enum Command {
     Inspect(inspect::Inspect),
     #[command(flatten)]
     OfImages(image::Shortcut),
+    /// Show the swarm in a browser.
+    Dashboard(dashboard::Dashboard),
     /// Check the swarm for problems, and show how to fix them.
     Doctor(doctor::Doctor),
     /// Explain the state of a task, service or stack.
@@ -99,6 +101,7 @@ impl Command {
             Self::Logs(logs) => logs.run_anywhere(client).await,
             Self::Inspect(inspect) => inspect.run(client).await,
             Self::OfImages(shortcut) => shortcut.run(client).await,
+            Self::Dashboard(dashboard) => dashboard.run(client).await,
             Self::Doctor(doctor) => doctor.run(client).await,
             Self::Why(why) => why.run(client).await,
             Self::System(command) => command.run(client).await,

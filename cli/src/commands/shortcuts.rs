@@ -47,8 +47,8 @@ pub(crate) enum Shortcut {
     Port(container::port::Port),
     /// Rename a container.
     Rename(container::rename::Rename),
-    /// Display the running processes of a container.
-    Top(container::top::Top),
+    /// Show nodes, services and tasks by what they use, or the processes of a container.
+    Top(super::top::Top),
     /// Unpause all processes within containers.
     Unpause(container::unpause::Unpause),
     /// List containers.

@@ -62,7 +62,7 @@ async fn container(client: &Client, name: &str) -> Result<Option<Value>, Failure
 }
 
 /// The explanation as lines. Parts are indented by `depth`.
-fn lines(why: &Explained, depth: usize) -> Vec<String> {
+pub(super) fn lines(why: &Explained, depth: usize) -> Vec<String> {
     let mut out = Vec::new();
     let id = if why.kind == "task" { format!(" ({})", why.id) } else { String::new() };
     out.push(format!("{} {}{id} is {}: {}", why.kind, why.name, why.state, why.reason));

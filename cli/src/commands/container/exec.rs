@@ -15,6 +15,8 @@ use crate::failure::Failure;
 
 /// An exit code is one byte.
 const CODES: i32 = 256;
+/// The command for a shell: bash if the container has it.
+pub(crate) const SHELL: [&str; 3] = ["sh", "-c", "command -v bash >/dev/null && exec bash; exec sh"];
 
 /// Flags for running a command in a container.
 #[derive(Debug, Args)]

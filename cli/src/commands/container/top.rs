@@ -1,4 +1,4 @@
-//! `skep top`.
+//! `skep container top`.
 
 use clap::Args;
 use serde::Deserialize;
@@ -11,7 +11,7 @@ use crate::output;
 #[derive(Debug, Args)]
 pub(crate) struct Top {
     /// Its name or id.
-    container: String,
+    pub(crate) container: String,
 }
 
 #[derive(Debug, Deserialize)]

@@ -15,7 +15,7 @@ pub(super) async fn resolve(client: &Client, name: &str) -> Result<String, Failu
 }
 
 /// Applies a change to a node's current spec.
-pub(super) async fn change(
+pub(crate) async fn change(
     client: &Client,
     name: &str,
     change: impl FnOnce(&mut NodeSpec),

@@ -9,5 +9,6 @@ mod rm;
 mod role;
 mod update;
 
-use change::{change, resolve};
+pub(super) use change::change;
+use change::resolve;
 pub(crate) use command::Command;

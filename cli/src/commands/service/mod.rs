@@ -21,3 +21,4 @@ mod update;
 pub(crate) use command::Command;
 pub(super) use inspect::one;
 pub(super) use ls::list;
+pub(super) use scale::set_replicas;

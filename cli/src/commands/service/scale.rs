@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use clap::Args;
-use skep_rest::ServiceUpdated;
+use skep_rest::{ServiceSpec, ServiceUpdated};
 
 use super::one;
 use crate::client::{Client, Query};
@@ -42,6 +42,15 @@ async fn scale(client: &Client, name: &str, replicas: u64, timeout: Duration) ->
     let service = one(client, name).await?;
     let goal = Goal::service(client, &service.id, timeout, false).await?;
     let mut spec = service.spec;
+    set_replicas(&mut spec, replicas)?;
+    let path = Query::new(format!("/services/{}/update", service.id));
+    let path = path.with("version", service.version.index.to_string());
+    let _: ServiceUpdated = client.post(path.as_str(), &spec).await?;
+    Ok(goal)
+}
+
+/// Sets the number of tasks of a service, or of completions of a job.
+pub(crate) fn set_replicas(spec: &mut ServiceSpec, replicas: u64) -> Result<(), Failure> {
     let mode = spec.mode.get_or_insert_default();
     if let Some(replicated) = &mut mode.replicated {
         replicated.replicas = Some(replicas);
@@ -49,12 +58,9 @@ async fn scale(client: &Client, name: &str, replicas: u64, timeout: Duration) ->
         job.total_completions = Some(replicas);
     } else {
         let text = "scale can only be used with replicated or replicated-job mode";
-        return Err(Failure::Invalid(format!("{name}: {text}")));
+        return Err(Failure::Invalid(format!("{}: {text}", spec.name)));
     }
-    let path = Query::new(format!("/services/{}/update", service.id));
-    let path = path.with("version", service.version.index.to_string());
-    let _: ServiceUpdated = client.post(path.as_str(), &spec).await?;
-    Ok(goal)
+    Ok(())
 }
 
 fn read(word: &str) -> Result<(&str, u64), Failure> {

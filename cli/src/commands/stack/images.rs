@@ -18,7 +18,7 @@ const IMAGE_LABEL: &str = "com.docker.stack.image";
 ///
 /// # Errors
 /// If the stack's current services or the user's login cannot be read.
-pub(super) async fn pin(client: &Client, stack: &mut StackSpec, when: ResolveImage) -> Result<(), Failure> {
+pub(crate) async fn pin(client: &Client, stack: &mut StackSpec, when: ResolveImage) -> Result<(), Failure> {
     if when == ResolveImage::Never {
         return Ok(());
     }

@@ -15,4 +15,5 @@ mod services;
 pub(crate) use command::Command;
 pub(super) use deploy::{Deployment, ResolveImage, deploy};
 pub(super) use file::ComposeFile;
+pub(super) use images::pin;
 pub(super) use rm::remove;

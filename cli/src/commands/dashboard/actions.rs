@@ -1,0 +1,61 @@
+//! Changes services and nodes, as the commands do with `--detach`.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use http::Uri;
+use serde::Deserialize;
+use skep_rest::{ServiceSpec, ServiceUpdated};
+
+use super::answer::Refusal;
+use crate::client::{Client, Nothing, Query};
+use crate::commands::{Pins, node, service};
+use crate::failure::Failure;
+
+#[derive(Deserialize)]
+pub(super) enum ServiceAction {
+    Scale(u64),
+    Restart,
+    Image(String),
+    RollBack,
+}
+
+pub(super) async fn service(
+    State(client): State<Client>,
+    Path(id): Path<String>,
+    Json(action): Json<ServiceAction>,
+) -> Result<Json<ServiceUpdated>, Refusal> {
+    let service = service::one(&client, &id).await?;
+    let mut path = Query::new(format!("/services/{}/update", service.id))
+        .with("version", service.version.index.to_string());
+    let mut spec = service.spec;
+    match action {
+        ServiceAction::Scale(replicas) => service::set_replicas(&mut spec, replicas)?,
+        ServiceAction::Restart => spec.task_template.force_update += 1,
+        ServiceAction::Image(image) => spec = Box::pin(with_image(&client, spec, image)).await?,
+        ServiceAction::RollBack => path = path.with("rollback", "previous"),
+    }
+    Ok(Json(client.post(path.as_str(), &spec).await?))
+}
+
+async fn with_image(client: &Client, spec: ServiceSpec, image: String) -> Result<ServiceSpec, Failure> {
+    let mut spec =
+        skep_model::ServiceSpec::try_from(spec).map_err(|error| Failure::Invalid(error.to_string()))?;
+    spec.task.container.image = image;
+    let mut spec = spec.with_familiar_image();
+    Pins::new(client).pin(&mut spec).await?;
+    Ok(ServiceSpec::from(&spec))
+}
+
+/// Sets a node's availability.
+pub(super) async fn node(
+    State(client): State<Client>,
+    Path(id): Path<String>,
+    Json(availability): Json<String>,
+) -> Result<Json<()>, Refusal> {
+    Ok(Json(node::change(&client, &id, |spec| spec.availability = availability).await?))
+}
+
+/// Removes the service, stack or node that has the same path in the daemon's API.
+pub(super) async fn remove(State(client): State<Client>, uri: Uri) -> Result<Json<Nothing>, Refusal> {
+    Ok(Json(client.delete(uri.path()).await?))
+}

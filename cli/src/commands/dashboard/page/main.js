@@ -1,0 +1,92 @@
+// Lets the browser in, chooses the view for the address, and draws the page.
+//
+// A view is a function of an id and a life (see api.js). It is called once, and returns the function that describes it.
+
+import { enter, session } from './api.js';
+import { h, patch, redraw } from './dom.js';
+import { empty, gone, heading, problem } from './parts.js';
+import { nodes, version, watch } from './swarm.js';
+import deploy from './views/deploy.js';
+import events from './views/events.js';
+import hosts from './views/hosts.js';
+import node from './views/node.js';
+import { service, serviceLogs } from './views/service.js';
+import services from './views/services.js';
+import shell from './views/shell.js';
+import storage from './views/storage.js';
+import task from './views/task.js';
+
+// Each address, the entry of the menu that it belongs to, and its view.
+const ROUTES = [
+  ['', 'Nodes', hosts],
+  ['services', 'Services', services],
+  ['events', 'Events', events],
+  ['storage', 'Storage', storage],
+  ['deploy', 'Deploy', deploy],
+  ['nodes/*', 'Nodes', node],
+  ['services/*', 'Services', service],
+  ['services/*/logs', 'Services', serviceLogs],
+  ['tasks/*', 'Services', task],
+  ['tasks/*/shell', 'Services', shell],
+];
+
+const main = document.querySelector('main');
+let [view, section, viewLife, watchLife, connection] = [];
+
+async function navigate(event) {
+  const code = location.hash.match(/^#code=(.*)/)?.[1];
+  if (code) {
+    history.replaceState(null, '', '#/');
+    watchLife?.abort();
+    await enter(code);
+  }
+  if (code || !connection) {
+    watchLife = new AbortController();
+    connection = watch(watchLife.signal);
+  }
+  const match = ([pattern]) => location.hash.slice(2).match(`^${pattern.replace('*', '(\\w+)')}$`);
+  const route = ROUTES.find(match);
+  viewLife?.abort();
+  viewLife = new AbortController();
+  [section, view] = route ? [route[1], route[2](match(route)[1], viewLife.signal)] : ['', () => gone('page')];
+  document.querySelector('dialog').close();
+  main.replaceChildren();
+  draw();
+  scrollTo(0, 0);
+  if (event) main.focus({ preventScroll: true });
+}
+
+function draw() {
+  if (!view) return;
+  patch(document.querySelector('header'), header());
+  patch(main, session.refused ? outside() : [problem(trouble()), version ? view() : !connection.error && empty('Loading…')]);
+  const title = [main.querySelector('h1')?.textContent, 'Skep'].filter(Boolean).join(' · ');
+  if (document.title !== title) document.title = title;
+}
+
+function header() {
+  const entries = ROUTES.filter(([path]) => !path.includes('*') && !(session.ReadOnly && path === 'deploy'));
+  const entry = ([path, name]) => h('a', { href: `#/${path}`, 'aria-current': name === section && 'page' }, name);
+  const state = connection.error ? h('span.badge.bad', 'not live') : version > 0 && h('span.badge.good', 'live');
+  return [
+    h('a.brand', { href: '#/' }, h('img', { src: 'icon.svg', alt: '' }), 'Skep'),
+    !session.refused && [h('nav', { 'aria-label': 'Main' }, entries.map(entry)), h('div.tools', session.ReadOnly && h('span.tag', 'read-only'), state)],
+  ];
+}
+
+function trouble() {
+  if (connection.error) return `What you see may be out of date. ${connection.error}`;
+  const hasLeader = !version || [...nodes.values()].some(({ Role }) => Role === 'leader');
+  return !hasLeader && 'The swarm has no leader. Tasks keep running, but nothing can be changed, and what you see may be out of date.';
+}
+
+function outside() {
+  const advice = ['Open the newest address that ', h('code', 'skep dashboard'), ' has printed in its terminal.'];
+  return [heading('Not let in'), h('div.card', empty(session.refused, h('br'), advice))];
+}
+
+addEventListener('draw', draw);
+addEventListener('hashchange', navigate);
+// Ages and plots change with time alone.
+setInterval(redraw, 5000);
+navigate();

@@ -1,0 +1,82 @@
+// Parts that several views have.
+
+import { changing, h } from './dom.js';
+import { memory, percent, sentence, size } from './format.js';
+import { tasksOf, usage } from './swarm.js';
+
+const TONES = {
+  bad: ['failing', 'failed', 'rejected', 'restarting', 'paused', 'down', 'disconnected', 'orphaned'],
+  warn: ['waiting', 'pending', 'unknown', 'rolled back'],
+  idle: ['drain', 'pause', 'stopping', 'shutdown', 'remove', 'complete'],
+  good: ['ok', 'running'],
+};
+const URGENCY = ['bad', 'warn', 'busy', 'good', 'idle'];
+
+// The class that gives a state its colour and its sign.
+export const tone = (state) => Object.keys(TONES).find((name) => TONES[name].includes(state)) ?? 'busy';
+export const worstFirst = (one, other) => URGENCY.indexOf(tone(one.State)) - URGENCY.indexOf(tone(other.State));
+export const badge = (state) => h(`span.badge.${tone(state)}`, state);
+// A node that is ready is well, but a task that is ready has not started yet.
+export const nodeBadge = (state) => (state === 'ready' ? h('span.badge.good', state) : badge(state));
+
+export const link = (kind, { id, Name }) => h('a', { href: `#/${kind}/${id}` }, Name);
+export const empty = (...text) => h('p.empty', text);
+export const problem = (text) => text && h('p.notice.bad', { role: 'alert' }, sentence(text));
+export const heading = (title, beside, ...tools) => h('div.heading', h('div.title', h('h1', title), beside), h('div.tools', tools));
+export const card = (title, tools, ...body) => h('section.card', h('div.top', h('h2', title), tools), body);
+export const gone = (kind) => [heading(`No such ${kind}`), h('div.card', empty(`This ${kind} is not in the swarm any more.`))];
+
+export function facts(pairs) {
+  return h('dl.card.facts', Object.entries(pairs).map(([name, value]) => value && h('div', h('dt', name), h('dd', value))));
+}
+
+export function bar(share, kind) {
+  const width = `${Math.min(share || 0, 1) * 100}%`;
+  return h(`span.bar.${kind ?? (share >= 0.9 ? 'bad' : 'idle')}`, h('span', { style: { width } }));
+}
+
+export function progress({ UpToDate, Desired }) {
+  return h('span.progress', bar(UpToDate / Desired, 'busy'), `${UpToDate} of ${Desired} tasks replaced`);
+}
+
+// Why a service is not as it should be. Of an update: how far it is, and what holds it up.
+export function reason(service) {
+  if (service.State !== 'updating') return sentence(service.Reason);
+  return [progress(service), sentence(tasksOf(service.id).find((task) => task.Error)?.Error ?? '')];
+}
+
+export function meters(node) {
+  const used = usage.get(node.id);
+  if (node.State !== 'ready') return null;
+  if (used?.Error) return h('p.muted', `No figures: ${used.Error}.`);
+  const meter = (name, amount, all, text) =>
+    h('div', { title: used && `${text(amount)} of ${text(all)}` }, h('dt', name), h('dd', percent(amount / all), bar(amount / all)));
+  const { Cpu, Memory, Disk } = used?.Node ?? {};
+  return h('dl.meters', meter('CPU', Cpu, node.Cpus, percent), meter('Memory', Memory, node.Memory, memory), meter('Disk', Disk, used?.DiskSize, size));
+}
+
+// A column is `[title, classes, cell of a row]`.
+export function table(columns, rows) {
+  return h('table',
+    h('thead', h('tr', columns.map(([title, classes]) => h(`th${classes}`, { scope: 'col' }, title)))),
+    h('tbody', rows.map((row) => h('tr', { key: row.id }, columns.map(([, classes, cell]) => h(`td${classes}`, cell(row)))))));
+}
+
+// Returns a function that shows the beginning of a list, and a button for more.
+export function paging(step) {
+  let limit = step;
+  return (all, show) => [
+    show(all.slice(0, limit)),
+    all.length > limit && h('p.more', h('button', { onclick: changing(() => (limit += step)) }, `Show more (${all.length - limit} left)`)),
+  ];
+}
+
+// A search field, and whether one of some texts fits what was typed.
+export function filter(label) {
+  let wanted = '';
+  const oninput = changing((event) => (wanted = event.target.value.trim().toLowerCase()));
+  return {
+    field: h('input', { type: 'search', placeholder: label, 'aria-label': label, oninput }),
+    fits: (...texts) => texts.some((text) => text.toLowerCase().includes(wanted)),
+  };
+}

@@ -1,0 +1,33 @@
+// The table of a node's or a service's tasks.
+
+import { session } from './api.js';
+import { h } from './dom.js';
+import { age, memory, percent } from './format.js';
+import { badge, card, empty, link, paging, table, worstFirst } from './parts.js';
+import { nodes, taskLoad, taskName, tasksOf } from './swarm.js';
+
+export function shellLink(task, classes = '') {
+  const attributes = { href: `#/tasks/${task.id}/shell`, 'aria-label': `Shell in ${taskName(task.id)}` };
+  return !session.ReadOnly && task.State === 'running' && h(`a${classes}`, attributes, 'Shell');
+}
+
+function name({ id, Error, Outdated }) {
+  return [link('tasks', { id, Name: taskName(id) }), Outdated && h('span.tag', 'old version'), Error && h('p.muted', Error)];
+}
+
+export function taskTable(owner) {
+  const page = paging(25);
+  const columns = () => [
+    ['Task', '', name],
+    ['State', '.state', (task) => badge(task.State)],
+    !nodes.has(owner) && ['Node', '.wide', (task) => (nodes.has(task.Node) ? link('nodes', nodes.get(task.Node)) : '–')],
+    ['Changed', '.wide.time', (task) => age(task.Since)],
+    ['CPU', '.wide.number', (task) => percent(taskLoad(task)?.Cpu)],
+    ['Memory', '.wide.number', (task) => memory(taskLoad(task)?.Memory)],
+    !session.ReadOnly && [h('span.unseen', 'Actions'), '.number', shellLink],
+  ].filter(Boolean);
+  return () => {
+    const all = tasksOf(owner).toSorted(worstFirst);
+    return card('Tasks', null, all.length ? page(all, (rows) => table(columns(), rows)) : empty('No tasks.'));
+  };
+}

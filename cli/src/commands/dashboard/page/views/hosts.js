@@ -1,0 +1,70 @@
+// The first page: what needs attention, and the nodes with their tasks.
+
+import { h } from '../dom.js';
+import { count, memory, sentence } from '../format.js';
+import { badge, card, empty, filter, heading, link, meters, nodeBadge, paging, reason, tone, worstFirst } from '../parts.js';
+import { nodes, nodeState, services, sorted, taskName, tasks, tasksOf } from '../swarm.js';
+
+const CHIPS_MAX = 40;
+const SIGNS = { good: 'running', 'good.outdated': 'old version', busy: 'starting', warn: 'waiting or unknown', bad: 'failing', idle: 'stopping or done' };
+const LEGEND = h('ul.chips.muted', { 'aria-hidden': 'true' }, Object.entries(SIGNS).map(([classes, words]) => h(`li.signed.${classes}`, words)));
+// A task that has not changed keeps its description, so that drawing skips it.
+const described = new WeakMap();
+
+export default function hosts() {
+  const [search, page, troubles] = [filter('Find a node or task'), paging(60), paging(6)];
+  const fitting = (id) => tasksOf(id).filter((task) => search.fits(taskName(task.id), nodes.get(id)?.Name ?? ''));
+  return () => {
+    const shown = sorted(nodes).filter((node) => search.fits(node.Name) || fitting(node.id).length);
+    const waiting = fitting('');
+    const unplaced = waiting.length > 0 && h('section.card.host.unplaced', h('h2', 'Waiting for a node'), chips(waiting, '#/services'));
+    return [
+      heading('Nodes', h('span.muted', summary()), search.field),
+      attention(troubles),
+      shown.length || unplaced
+        ? page(shown, (part) => h('div.hosts', part.map((node) => host(node, fitting(node.id))), unplaced))
+        : h('div.card', empty('No node or task has this name.')),
+      tasks.size > 0 && LEGEND,
+    ];
+  };
+}
+
+function summary() {
+  const having = (all, state) => [...all.values()].filter(({ State }) => State === state).length;
+  return `${having(nodes, 'ready')} of ${nodes.size} ready · ${count(services.size, 'service')} · ${count(having(tasks, 'running'), 'task')} running`;
+}
+
+function attention(page) {
+  const row = (kind, one, state, text) => h('li', { key: one.id }, state, link(kind, one), h('span.reason', text));
+  const rows = [
+    ...sorted(nodes).filter((node) => node.Problem).map((node) => row('nodes', node, nodeBadge(node.State), sentence(node.Problem))),
+    ...sorted(services).filter(({ State }) => State !== 'ok').sort(worstFirst).map((one) => row('services', one, badge(one.State), reason(one))),
+  ];
+  return rows.length > 0 && card('Needs attention', null, page(rows, (part) => h('ul.attention', part)));
+}
+
+function host(node, own) {
+  const about = [sentence(node.Role), node.Address, count(node.Cpus, 'CPU'), memory(node.Memory)];
+  return h('section.card.host', { key: node.id },
+    h('div', h('div.between', h('h2', { title: node.Name }, link('nodes', node)), nodeBadge(nodeState(node))), h('p.muted.small', about.filter(Boolean).join(' · '))),
+    meters(node),
+    own.length ? chips(own, `#/nodes/${node.id}`) : h('p.muted', 'No tasks.'));
+}
+
+function chips(all, href) {
+  const more = all.length - CHIPS_MAX;
+  const shown = more > 0 ? all.toSorted(worstFirst).slice(0, CHIPS_MAX) : all;
+  return [h('ul.chips', shown.map(chip)), more > 0 && h('a.small', { href }, `and ${more} more`)];
+}
+
+function chip(task) {
+  if (!described.has(task)) {
+    const name = taskName(task.id);
+    const title = `${name}: ${task.State}${task.Outdated ? ', old version' : ''}`;
+    // A long name loses its middle, not its slot.
+    const text = [h('span.cut', services.get(task.Service).Name), task.Slot > 0 && `.${task.Slot}`];
+    const classes = `${tone(task.State)}${task.Outdated ? '.outdated' : ''}`;
+    described.set(task, h('li', { key: task.id }, h(`a.signed.${classes}`, { href: `#/tasks/${task.id}`, title, 'aria-label': title }, text)));
+  }
+  return described.get(task);
+}

@@ -1,0 +1,114 @@
+//! Plans and deploys a pasted stack file. It can use neither the files nor the environment of this computer.
+
+use std::io;
+
+use axum::Json;
+use axum::extract::{Path, State};
+use http::Uri;
+use serde::{Deserialize, Serialize};
+use skep_compose::{Caller, Loaded, Problem, Source};
+use skep_model::{MountKind, StackSpec};
+use skep_rest::{StackDeploy, StackDeployed, StackPlan};
+
+use super::answer::Refusal;
+use crate::client::Client;
+use crate::commands::stack::{self, ResolveImage};
+use crate::failure::Failure;
+
+/// Stands for the folder that a pasted file does not have.
+const FOLDER: &str = "/(pasted)";
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct Pasted {
+    text: String,
+    prune: bool,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "PascalCase")]
+pub(super) struct Planned {
+    plan: StackPlan,
+    warnings: Vec<String>,
+    /// What the page sends back to deploy, so that the images are the planned ones. It is a text, because a browser
+    /// would round large numbers.
+    request: String,
+}
+
+pub(super) async fn plan(
+    State(client): State<Client>,
+    Path(name): Path<String>,
+    uri: Uri,
+    Json(pasted): Json<Pasted>,
+) -> Result<Json<Planned>, Refusal> {
+    let Loaded { mut spec, warnings } = load(&name, &pasted.text)?;
+    stack::pin(&client, &mut spec, ResolveImage::Always).await?;
+    let request = StackDeploy::new(&spec, pasted.prune);
+    Ok(Json(Planned {
+        plan: client.post(uri.path(), &request).await?,
+        warnings: warnings.iter().map(ToString::to_string).collect(),
+        request: serde_json::to_string(&request).map_err(|error| Failure::Invalid(error.to_string()))?,
+    }))
+}
+
+pub(super) async fn deploy(
+    State(client): State<Client>,
+    uri: Uri,
+    Json(request): Json<String>,
+) -> Result<Json<StackDeployed>, Refusal> {
+    let request: StackDeploy =
+        serde_json::from_str(&request).map_err(|error| Failure::Invalid(error.to_string()))?;
+    Ok(Json(client.put(uri.path(), &request).await?))
+}
+
+fn load(name: &str, text: &str) -> Result<Loaded<StackSpec>, Failure> {
+    let loaded = load_in(FOLDER, name, text)?;
+    // A path that depends on the folder differs in another one, even if it begins with `..`.
+    let elsewhere = load_in(&FOLDER.repeat(64), name, text)?;
+    for (service, other) in loaded.spec.services.iter().zip(&elsewhere.spec.services) {
+        let mut mounts = service.task.container.mounts.iter().zip(&other.task.container.mounts);
+        if let Some((mount, _)) =
+            mounts.find(|(one, other)| matches!(one.kind, MountKind::Bind { .. }) && one != other)
+        {
+            return Err(Failure::Invalid(format!(
+                "service {}: a pasted file has no folder, so write the whole path of what is mounted at {}",
+                service.name, mount.target
+            )));
+        }
+    }
+    Ok(loaded)
+}
+
+fn load_in(folder: &str, name: &str, text: &str) -> Result<Loaded<StackSpec>, Failure> {
+    let read = |_: &std::path::Path, _| Err(io::Error::other("a pasted file cannot use other files"));
+    let caller = Caller { project: name, base_dir: folder.as_ref(), variable: &|_| None, read: &read };
+    let sources = [Source { shown: "file", text }];
+    let wrong = |all: Vec<Problem>| Failure::Invalid(all.iter().map(|one| format!("{one}\n")).collect());
+    if skep_compose::builds(&sources, caller).map_err(wrong)?.iter().any(|build| !build.is_named) {
+        return Err(Failure::Invalid("a pasted file cannot build images: give each service an image".into()));
+    }
+    skep_compose::load(&sources, caller).map_err(wrong)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nothing_of_this_computer_gets_into_the_stack() {
+        let web = |keys: &str| load("app", &format!("services: {{web: {{{keys}}}}}"));
+        for (keys, words) in [
+            ("image: a, env_file: /etc/hostname", "cannot use other files"),
+            ("image: a, volumes: ['./data:/data']", "mounted at /data"),
+            ("image: a, volumes: ['../../etc:/data']", "mounted at /data"),
+            ("build: .", "cannot build"),
+            ("imag: a", "file:1:"),
+        ] {
+            let refused = web(keys).unwrap_err().to_string();
+            assert!(refused.contains(words), "{keys}: {refused}");
+        }
+        let loaded = web("image: a, user: 'x$PATH', volumes: ['/srv:/data']").unwrap();
+        assert_eq!(loaded.spec.services[0].task.container.user, "x");
+        assert!(loaded.warnings.iter().any(|warning| warning.to_string().contains("PATH")));
+    }
+}

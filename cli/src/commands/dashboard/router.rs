@@ -1,0 +1,40 @@
+//! Maps paths to all that the page can ask.
+
+use std::sync::Arc;
+
+use axum::extract::DefaultBodyLimit;
+use axum::routing::{get, post, put};
+use axum::{Extension, Router, middleware};
+use skep_model::limits;
+
+use super::guard::{self, Guard};
+use super::shell::{self, Shells};
+use super::{actions, assets, pasted, reads};
+use crate::client::Client;
+
+/// Paths below `/api` need the token. `GET` must change nothing, because `--read-only` allows it.
+pub(super) fn router(client: Client, guard: Arc<Guard>) -> Router {
+    let api = Router::new()
+        .route("/overview", get(reads::pass))
+        .route("/events", get(reads::pass))
+        .route("/why/{name}", get(reads::pass))
+        .route("/nodes/{id}/history", get(reads::pass))
+        .route("/nodes/{id}/df", get(reads::pass))
+        .route("/services/{id}/history", get(reads::pass))
+        .route("/services/{id}/logs", get(reads::logs))
+        .route("/tasks/{id}/logs", get(reads::logs))
+        .route("/services/{id}", post(actions::service).delete(actions::remove))
+        .route("/nodes/{id}", post(actions::node).delete(actions::remove))
+        .route("/stacks/{name}", put(pasted::deploy).delete(actions::remove))
+        .route("/stacks/{name}/plan", post(pasted::plan))
+        .route("/tasks/{id}/shell", post(shell::open))
+        .route("/shells/{id}", post(shell::send))
+        .layer(DefaultBodyLimit::max(limits::REQUEST_BYTES_MAX))
+        .layer(Extension(Shells::default()))
+        .with_state(client);
+    Router::new()
+        .route("/enter", post(guard::enter).with_state(Arc::clone(&guard)))
+        .nest("/api", api)
+        .fallback(get(assets::file))
+        .layer(middleware::from_fn_with_state(guard, guard::admit))
+}

@@ -1,0 +1,169 @@
+//! Runs the live view: reads keys and the daemon's news, and draws after each.
+
+use std::io;
+use std::process::Stdio;
+use std::time::Duration;
+
+use futures::stream::{self, BoxStream, LocalBoxStream};
+use futures::{FutureExt, StreamExt};
+use ratatui::DefaultTerminal;
+use ratatui::crossterm::event::{self, Event, KeyCode, KeyEvent, KeyModifiers};
+use skep_rest::{Overview, Why};
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::task::JoinHandle;
+
+use super::draw::draw;
+use super::overview;
+use super::swarm::Swarm;
+use super::view::{View, Wish};
+use crate::client::{Client, TaskLine};
+use crate::commands::container::exec::SHELL;
+use crate::commands::why;
+use crate::failure::Failure;
+
+/// Time before the daemon is asked again.
+const RETRY: Duration = Duration::from_secs(1);
+/// Longest wait for a key. The program cannot end during it.
+const KEY_WAIT: Duration = Duration::from_millis(500);
+/// Earlier lines of each task that a log begins with.
+const TAIL: usize = 200;
+
+type News = BoxStream<'static, Result<Overview, Failure>>;
+
+struct Session<'a> {
+    client: &'a Client,
+    terminal: DefaultTerminal,
+    swarm: Swarm,
+    view: View,
+    news: News,
+    /// Whether the connection was lost. The next news then replace all that is known.
+    lost: bool,
+    /// The coming lines of the text that is open.
+    lines: LocalBoxStream<'a, Vec<TaskLine>>,
+}
+
+pub(super) async fn run(client: &Client) -> Result<(), Failure> {
+    let failed = |error| Failure::operation("cannot use the terminal", error);
+    let (news, lines) = (overview(client, true).await?, stream::pending().boxed_local());
+    let terminal = ratatui::try_init().map_err(failed)?;
+    let session = Session {
+        client,
+        terminal,
+        swarm: Swarm::default(),
+        view: View::default(),
+        news,
+        lost: false,
+        lines,
+    };
+    session.run().await.and(ratatui::try_restore()).map_err(failed)
+}
+
+impl Session<'_> {
+    async fn run(mut self) -> io::Result<()> {
+        let (mut ended, mut key) = (signal(SignalKind::terminate())?, next_key());
+        loop {
+            self.terminal.draw(|frame| draw(frame, &self.swarm, &mut self.view))?;
+            tokio::select! {
+                biased;
+                _ = ended.recv() => return Ok(()),
+                pressed = &mut key => {
+                    if let Some(pressed) = pressed?? && !self.press(pressed).await? {
+                        return Ok(());
+                    }
+                    // Only now, so that a shell gets all keys.
+                    key = next_key();
+                }
+                news = self.news.next() => self.hear(news),
+                Some(lines) = self.lines.next() => self.add(lines),
+            }
+        }
+    }
+
+    /// Returns whether the view goes on.
+    async fn press(&mut self, key: KeyEvent) -> io::Result<bool> {
+        if key.modifiers.contains(KeyModifiers::CONTROL) {
+            return Ok(key.code != KeyCode::Char('c'));
+        }
+        match self.view.press(key.code, &self.swarm) {
+            Some(Wish::Quit) => return Ok(false),
+            Some(Wish::Shell(task)) => self.shell(&task).await?,
+            Some(Wish::Why(id)) => self.lines = explain(self.client, id).into_stream().boxed_local(),
+            Some(Wish::Logs(path)) => {
+                self.lines = logs(self.client, path).flatten_stream().fuse().boxed_local()
+            }
+            None if self.view.text.is_none() => self.lines = stream::pending().boxed_local(),
+            None => {}
+        }
+        Ok(true)
+    }
+
+    fn hear(&mut self, news: Option<Result<Overview, Failure>>) {
+        let reason = match news {
+            Some(Ok(news)) => {
+                if std::mem::take(&mut self.lost) {
+                    (self.swarm, self.view.notice) = Default::default();
+                }
+                return self.swarm.apply(news);
+            }
+            Some(Err(failure)) => failure.to_string(),
+            None => "the daemon has closed the connection".to_owned(),
+        };
+        (self.lost, self.view.notice) = (true, format!("Not live, trying again: {reason}"));
+        let client = self.client.clone().without_questions();
+        let again = async move {
+            tokio::time::sleep(RETRY).await;
+            overview(&client, true).await
+        };
+        self.news = futures::TryFutureExt::try_flatten_stream(again).boxed();
+    }
+
+    fn add(&mut self, lines: Vec<TaskLine>) {
+        let Some(shown) = &mut self.view.text else { return };
+        for TaskLine { task, text, .. } in lines {
+            shown.push(if task.is_empty() {
+                text
+            } else {
+                format!("{} | {text}", self.swarm.task_name(&task))
+            });
+        }
+    }
+
+    /// Runs `skep exec` with the same global flags. In this process, its reader of keys could not be stopped again.
+    async fn shell(&mut self, task: &str) -> io::Result<()> {
+        let mut flags: Vec<_> = std::env::args_os().skip(1).collect();
+        flags.truncate(flags.iter().rposition(|word| word == "top").unwrap_or(0));
+        self.terminal.show_cursor()?;
+        ratatui::try_restore()?;
+        let mut exec = tokio::process::Command::new("/proc/self/exe");
+        exec.args(flags).args(["exec", "-it", task]).args(SHELL).stderr(Stdio::piped());
+        let ended = exec.spawn()?.wait_with_output().await?;
+        self.view.notice = String::from_utf8_lossy(&ended.stderr).trim().to_owned();
+        self.terminal = ratatui::try_init()?;
+        Ok(())
+    }
+}
+
+fn next_key() -> JoinHandle<io::Result<Option<KeyEvent>>> {
+    tokio::task::spawn_blocking(|| {
+        let event = event::poll(KEY_WAIT)?.then(event::read).transpose()?;
+        Ok(event.as_ref().and_then(Event::as_key_press_event))
+    })
+}
+
+async fn explain(client: &Client, id: String) -> Vec<TaskLine> {
+    match client.get::<Why>(&format!("/why/{id}")).await {
+        Ok(explained) => why::lines(&explained, 0).into_iter().map(own_line).collect(),
+        Err(failure) => vec![own_line(failure.to_string())],
+    }
+}
+
+async fn logs(client: &Client, path: String) -> BoxStream<'static, Vec<TaskLine>> {
+    match client.task_lines(&path, TAIL).await {
+        Ok(lines) => lines.ready_chunks(1000).boxed(),
+        Err(failure) => stream::iter([vec![own_line(failure.to_string())]]).boxed(),
+    }
+}
+
+fn own_line(text: String) -> TaskLine {
+    TaskLine { text, ..TaskLine::default() }
+}
