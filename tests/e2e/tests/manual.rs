@@ -64,6 +64,8 @@ mod tests {
         backups: "backups",
         images: "images",
         command_line: "command-line",
+        dashboard: "dashboard",
+        metrics: "metrics",
         security: "security",
         upgrade: "upgrade",
         from_docker_swarm: "from-docker-swarm",

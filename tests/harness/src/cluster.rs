@@ -63,7 +63,8 @@ impl Cluster {
         Self::with(managers, workers, |host| host.install(binary))
     }
 
-    fn with(managers: u8, workers: u8, prepare: impl Fn(&mut Host)) -> Self {
+    /// The same, with hosts that are prepared before their daemons start.
+    pub fn with(managers: u8, workers: u8, prepare: impl Fn(&mut Host)) -> Self {
         let mut own = Self { hosts: Vec::new(), switch: Switch::new() };
         for _ in 0..managers + workers {
             own.add_prepared_host(&prepare);

@@ -1,0 +1,37 @@
+//! Uses `skep dashboard` with a real browser. The steps are in tests/browser.
+
+#[cfg(test)]
+mod tests {
+    use std::path::PathBuf;
+    use std::process::Command;
+
+    use skep_harness::{Cluster, Host, skep_binary, workspace};
+
+    /// Runs a script on the host, so that the browser reaches nothing but the test's own network.
+    fn browse(host: &Host, script: &str, arguments: &[PathBuf]) {
+        let folder = tempfile::tempdir().unwrap();
+        let mut node = Command::new("node");
+        node.current_dir(workspace().join("tests/browser")).arg(script).args(arguments).arg(folder.path());
+        node.env("NODE_PATH", workspace().join("target/clients/browser/node_modules"));
+        node.env("SKEP", skep_binary()).env("SKEP_HOST", format!("unix://{}", host.socket().display()));
+        node.env("XDG_CONFIG_HOME", folder.path()).env("XDG_CACHE_HOME", folder.path());
+        host.enter(&mut node);
+        let output = node.output().expect("tests/run installs Node.js and the browser");
+        let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        println!("{text}");
+        assert!(output.status.success() && text.contains("all passed"));
+    }
+
+    #[test]
+    fn every_view_and_action_works_in_a_swarm_of_three() {
+        let cluster = Cluster::new(1, 2);
+        assert!(cluster.host(1).skep(&["dashboard"]).failed().contains("on a manager"));
+        cluster.host(0).import_busybox("busybox");
+        browse(cluster.host(0), "swarm.js", &[cluster.host(2).socket()]);
+    }
+
+    #[test]
+    fn a_thousand_tasks_are_shown_and_change_one_by_one() {
+        browse(&Host::new(), "large.js", &[]);
+    }
+}
