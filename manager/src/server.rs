@@ -34,7 +34,8 @@ use crate::transport::MESSAGE_BYTES_MAX;
 /// Time limit for a TLS handshake.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum number of connections that have completed their handshake and wait to be served.
-const CONNECTIONS_QUEUED: usize = 16;
+/// Further ones are closed: their peers would have given up before it was their turn.
+const CONNECTIONS_QUEUED: usize = 1024;
 /// Maximum size of a message from anyone, in bytes. It has to hold a certificate request and a node's
 /// description. Members may send more.
 const JOINER_BYTES_MAX: usize = 256 << 10;
@@ -156,8 +157,8 @@ async fn greet(env: &Env, stream: TcpStream, address: SocketAddr, acceptor: TlsA
         Ok(Ok(stream)) => {
             let connection = TlsConnection::new(stream);
             let queue = if connection.is_for_raft() { ready.raft } else { ready.usual };
-            // An error here means that the server has stopped.
-            drop(queue.send(connection).await);
+            // An error here means that the server has stopped, or is far behind.
+            drop(queue.try_send(connection));
         }
         // The peer only checked whether the port is open.
         Ok(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => {
