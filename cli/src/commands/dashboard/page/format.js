@@ -1,6 +1,7 @@
 // Numbers, times and names as people read them.
 
 const NONE = '–';
+const grouped = new Intl.NumberFormat('en');
 const round = (number) => (number >= 100 ? Math.round(number) : Number(number.toFixed(1)));
 
 function scaled(amount, base, units) {
@@ -14,7 +15,7 @@ export const memory = (bytes) => scaled(bytes, 1024, ['B', 'KiB', 'MiB', 'GiB', 
 export const size = (bytes) => scaled(bytes, 1000, ['B', 'kB', 'MB', 'GB', 'TB']);
 export const rate = (bytes) => (bytes == null ? NONE : `${size(bytes)}/s`);
 export const percent = (share) => (Number.isFinite(share) ? `${round(share * 100)}%` : NONE);
-export const count = (number, noun) => `${number.toLocaleString('en')} ${noun}${number === 1 ? '' : 's'}`;
+export const count = (number, noun) => `${grouped.format(number)} ${noun}${number === 1 ? '' : 's'}`;
 export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 export const shortId = (id) => id.replace('sha256:', '').slice(0, 12);
 export const imageName = (image) => image.replace(/(:[^/@]+)@.*/, '$1');

@@ -50,7 +50,7 @@ export function meters(node) {
   if (node.State !== 'ready') return null;
   if (used?.Error) return h('p.muted', `No figures: ${used.Error}.`);
   const meter = (name, amount, all, text) =>
-    h('div', { title: used && `${text(amount)} of ${text(all)}` }, h('dt', name), h('dd', percent(amount / all), bar(amount / all)));
+    h('div', { title: used && `${text(amount)} of ${text(all)}` }, h('dt', name), h('dd', percent(Math.min(amount / all, 1)), bar(amount / all)));
   const { Cpu, Memory, Disk } = used?.Node ?? {};
   return h('dl.meters', meter('CPU', Cpu, node.Cpus, percent), meter('Memory', Memory, node.Memory, memory), meter('Disk', Disk, used?.DiskSize, size));
 }

@@ -12,12 +12,13 @@ const PARTS = { Nodes: nodes, Services: services, Tasks: tasks, Usage: usage };
 
 // Grows with each change of a node, service or task; 0 before the first news.
 export let version = 0;
-let byOwner = null;
+// The tasks of each node and service: `all` by id, and `sorted` until one of them changes.
+const groups = new Map();
 
 export function watch(life) {
   let first;
   const each = (news) => {
-    if (first) Object.values(PARTS).forEach((known) => known.clear());
+    if (first) [...Object.values(PARTS), groups].forEach((known) => known.clear());
     first = false;
     apply(news);
   };
@@ -27,10 +28,23 @@ export function watch(life) {
 function apply(news) {
   for (const [part, known] of Object.entries(PARTS)) {
     for (const [id, value] of Object.entries(news[part])) {
-      if (value) known.set(id, { ...value, id });
+      const [before, after] = [known.get(id), value && { ...value, id }];
+      if (after) known.set(id, after);
       else known.delete(id);
-      if (known !== usage) [version, byOwner] = [version + 1, null];
+      if (known === tasks) regroup(id, before, after);
+      if (known !== usage) version++;
     }
+  }
+}
+
+function regroup(id, before, after) {
+  const owners = (task) => (task ? [task.Node, task.Service] : []);
+  for (const owner of new Set([...owners(before), ...owners(after)])) {
+    const all = groups.get(owner)?.all ?? new Map();
+    if (owners(after).includes(owner)) all.set(id, after);
+    else all.delete(id);
+    if (all.size) groups.set(owner, { all });
+    else groups.delete(owner);
   }
 }
 
@@ -38,21 +52,10 @@ export const sorted = (map) => [...map.values()].sort((one, other) => natural(on
 
 // The tasks of a node or service, by name. The empty id gives those without a node.
 export function tasksOf(id) {
-  byOwner ??= grouped();
-  const group = byOwner.get(id) ?? { all: [] };
-  group.sorted ??= group.all.sort((one, other) => natural(taskName(one.id), taskName(other.id)));
+  const group = groups.get(id);
+  if (!group) return [];
+  group.sorted ??= [...group.all.values()].sort((one, other) => natural(taskName(one.id), taskName(other.id)));
   return group.sorted;
-}
-
-function grouped() {
-  const groups = new Map();
-  for (const task of tasks.values()) {
-    for (const owner of [task.Node, task.Service]) {
-      if (!groups.has(owner)) groups.set(owner, { all: [] });
-      groups.get(owner).all.push(task);
-    }
-  }
-  return groups;
 }
 
 export function taskName(id) {

@@ -8,12 +8,12 @@ import { nodes, nodeState, services, sorted, taskName, tasks, tasksOf } from '..
 const CHIPS_MAX = 40;
 const SIGNS = { good: 'running', 'good.outdated': 'old version', busy: 'starting', warn: 'waiting or unknown', bad: 'failing', idle: 'stopping or done' };
 const LEGEND = h('ul.chips.muted', { 'aria-hidden': 'true' }, Object.entries(SIGNS).map(([classes, words]) => h(`li.signed.${classes}`, words)));
-// A task that has not changed keeps its description, so that drawing skips it.
+// A task or list of tasks that has not changed keeps its description, so that drawing skips it.
 const described = new WeakMap();
 
 export default function hosts() {
   const [search, page, troubles] = [filter('Find a node or task'), paging(60), paging(6)];
-  const fitting = (id) => tasksOf(id).filter((task) => search.fits(taskName(task.id), nodes.get(id)?.Name ?? ''));
+  const fitting = (id) => (search.fits(nodes.get(id)?.Name ?? '') ? tasksOf(id) : tasksOf(id).filter((task) => search.fits(taskName(task.id))));
   return () => {
     const shown = sorted(nodes).filter((node) => search.fits(node.Name) || fitting(node.id).length);
     const waiting = fitting('');
@@ -53,8 +53,8 @@ function host(node, own) {
 
 function chips(all, href) {
   const more = all.length - CHIPS_MAX;
-  const shown = more > 0 ? all.toSorted(worstFirst).slice(0, CHIPS_MAX) : all;
-  return [h('ul.chips', shown.map(chip)), more > 0 && h('a.small', { href }, `and ${more} more`)];
+  if (!described.has(all)) described.set(all, h('ul.chips', (more > 0 ? all.toSorted(worstFirst).slice(0, CHIPS_MAX) : all).map(chip)));
+  return [described.get(all), more > 0 && h('a.small', { href }, `and ${more} more`)];
 }
 
 function chip(task) {
