@@ -21,6 +21,7 @@ mod host;
 mod incoming;
 mod log_line;
 mod logs;
+mod majority;
 mod metrics;
 mod monitoring;
 mod networks;

@@ -2,8 +2,12 @@
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
     use std::fs;
+    use std::io::{BufRead, BufReader, Write};
+    use std::os::unix::net::UnixStream;
     use std::process::{Child, Command, Stdio};
+    use std::time::Duration;
 
     use serde_json::Value;
     use skep_harness::{Cluster, Host, encoded, eventually, until, workspace};
@@ -52,6 +56,35 @@ mod tests {
         for rule in file("alerts.yml").lines().filter_map(|line| line.trim().strip_prefix("expr: ")) {
             // Without the comparison at its end.
             holds(host, rule.rsplitn(3, ' ').last().unwrap());
+        }
+    }
+
+    #[test]
+    fn a_manager_that_is_left_alone_reports_no_leader() {
+        let mut cluster = Cluster::with(2, 0, |host| host.flag("--metrics-addr=:9323"));
+        cluster.until_whole(2);
+        let reports = |host: &Host, line: &str| {
+            until(line, || host.get(9323, "/metrics").ok().filter(|all| all.body.contains(line)))
+        };
+        let (leader, mut roles) = (cluster.leader(), BTreeMap::<String, Value>::new());
+        reports(cluster.host(1 - leader), "\nskep_raft_has_leader 1");
+        cluster.host_mut(leader).kill_daemon();
+        reports(cluster.host(1 - leader), "\nskep_raft_has_leader 0");
+
+        let mut overview = UnixStream::connect(cluster.host(1 - leader).socket()).unwrap();
+        overview.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+        overview.write_all(b"GET /overview HTTP/1.0\r\n\r\n").unwrap();
+        let mut lines =
+            BufReader::new(overview).lines().map(Result::unwrap).filter(|line| line.starts_with('{'));
+        while roles.values().filter(|role| *role == "manager").count() < 2 {
+            let news: Value = serde_json::from_str(&lines.next().unwrap()).unwrap();
+            roles.extend(
+                news["Nodes"]
+                    .as_object()
+                    .unwrap()
+                    .iter()
+                    .map(|(id, node)| (id.clone(), node["Role"].clone())),
+            );
         }
     }
 

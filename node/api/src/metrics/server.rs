@@ -16,6 +16,7 @@ use tokio_stream::wrappers::TcpListenerStream;
 use super::sheet::Sheet;
 use super::{node, swarm};
 use crate::host::Host;
+use crate::majority::is_led;
 
 const CONNECTIONS_MAX: usize = 32;
 /// Time for a request and its answer. It is also how long Prometheus waits by default.
@@ -27,30 +28,34 @@ const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset
 /// Serves the node's metrics until it is dropped.
 pub async fn serve_metrics(host: Arc<dyn Host>, env: Env, listener: TcpListener) {
     // One answer is made at a time, so that callers cannot take all threads of the daemon.
-    let host = Mutex::new(host);
+    let turn = Mutex::new(());
     let serve = |accepted| async {
         match accepted {
-            Ok(stream) => drop(env.timeout(PATIENCE, connection(&host, stream)).await),
+            Ok(stream) => drop(env.timeout(PATIENCE, connection(&*host, &env, &turn, stream)).await),
             Err(_) => env.sleep(ACCEPT_PAUSE).await,
         }
     };
     TcpListenerStream::new(listener).for_each_concurrent(CONNECTIONS_MAX, serve).await;
 }
 
-async fn connection(host: &Mutex<Arc<dyn Host>>, stream: TcpStream) -> hyper::Result<()> {
+async fn connection(host: &dyn Host, env: &Env, turn: &Mutex<()>, stream: TcpStream) -> hyper::Result<()> {
     let service = hyper::service::service_fn(|request: Request<_>| async move {
         match (request.method(), request.uri().path()) {
-            (&Method::GET | &Method::HEAD, "/metrics") => answer(&**host.lock().await).await,
+            (&Method::GET | &Method::HEAD, "/metrics") => {
+                let led = is_led(host, env).await;
+                let _turn = turn.lock().await;
+                answer(host, led).await
+            }
             _ => Ok((StatusCode::NOT_FOUND, "This port has only /metrics.\n").into_response()),
         }
     });
     http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service).await
 }
 
-async fn answer(host: &dyn Host) -> Result<Response, std::fmt::Error> {
+async fn answer(host: &dyn Host, led: bool) -> Result<Response, std::fmt::Error> {
     let mut sheet = Sheet::default();
     node::daemon(&mut sheet, host);
     node::usage(&mut sheet, &host.reading().await);
-    swarm::all(&mut sheet, host);
+    swarm::all(&mut sheet, host, led);
     Ok(([(header::CONTENT_TYPE, OPEN_METRICS)], sheet.text()?).into_response())
 }

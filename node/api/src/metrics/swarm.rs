@@ -8,13 +8,15 @@ use super::sheet::{Sheet, Values, labels};
 use crate::host::{Host, SwarmState};
 use crate::overview::counts;
 
-pub(super) fn all(sheet: &mut Sheet, host: &dyn Host) {
+/// `led` says whether a leader with a majority answers.
+pub(super) fn all(sheet: &mut Sheet, host: &dyn Host, led: bool) {
     let member = if let SwarmState::Member(member) = host.swarm() { Some(member) } else { None };
     let view = member.as_ref().and_then(|member| Some(member.control.as_ref()?.view()));
-    let leads = member.is_some_and(|member| member.leader == Some(member.node));
+    let leads = led && member.is_some_and(|member| member.leader == Some(member.node));
     sheet.gauge("swarm_node_manager", "1 on a manager.", view.is_some().into());
     sheet.gauge("swarm_manager_leader", "1 on the leader.", leads.into());
     let Some(view) = view else { return };
+    sheet.gauge("skep_raft_has_leader", "1 if this manager reaches a leader with a majority.", led.into());
     objects(sheet, &view);
     services(sheet, &view);
     let Some((state, delays)) = host.manager_figures() else { return };
@@ -81,7 +83,6 @@ fn services(sheet: &mut Sheet, view: &View) {
 
 fn raft(sheet: &mut Sheet, view: &View, raft: &RaftMetrics) {
     let voters = raft.members.values().filter(|member| member.voter).count();
-    sheet.gauge("skep_raft_has_leader", "1 if this manager knows a leader.", raft.leader.is_some().into());
     sheet.gauge("skep_raft_term", "Grows with each election.", raft.term);
     sheet.gauge("skep_raft_voters", "Managers that can vote.", voters as u64);
     sheet.gauge("skep_raft_committed_index", "The last committed entry.", raft.committed.unwrap_or(0));

@@ -7,11 +7,13 @@ use axum::response::Response;
 use futures::{StreamExt, stream};
 use skep_model::NodeId;
 use skep_rest::Overview;
+use skep_runtime::{Latest, Task};
 
 use super::live_usage::LiveUsage;
 use super::sent::Sent;
 use crate::api::Api;
 use crate::body::{json_line, streamed};
+use crate::majority::is_led;
 use crate::params::Params;
 use crate::refusal::Refusal;
 
@@ -19,6 +21,8 @@ use crate::refusal::Refusal;
 const ROUND: Duration = Duration::from_millis(250);
 /// In a large and busy swarm, the wait is this many times as long as the last round's work.
 const REST_FACTOR: u32 = 10;
+/// Time between two checks of the leader.
+const LEADER_LOOK: Duration = Duration::from_secs(2);
 
 struct Watcher {
     api: Api,
@@ -26,6 +30,8 @@ struct Watcher {
     sent: Sent,
     usage: Option<LiveUsage>,
     took: Duration,
+    led: Latest<bool>,
+    _checking: Task<()>,
 }
 
 /// `GET /overview?usage=`. It shows this manager's copy of the state, so it also works while there is no leader. It ends
@@ -33,9 +39,19 @@ struct Watcher {
 pub(crate) async fn follow(State(api): State<Api>, params: Params) -> Result<Response, Refusal> {
     let (own, stop) = (api.managing()?.node, api.shutdown.clone().cancelled_owned());
     let usage = params.flag("usage").then(LiveUsage::default);
-    let mut watcher = Watcher { api, own, sent: Sent::default(), usage, took: Duration::ZERO };
+    let led = Latest::new(true);
+    let _checking = api.env.spawn("leader check", check_leader(api.clone(), led.clone()));
+    let mut watcher =
+        Watcher { api, own, sent: Sent::default(), usage, took: Duration::ZERO, led, _checking };
     let lines = stream::iter(watcher.news()).chain(stream::unfold(watcher, Watcher::next));
     Ok(streamed("application/json", lines.take_until(stop).map(|line| json_line(&line))))
+}
+
+async fn check_leader(api: Api, led: Latest<bool>) {
+    loop {
+        led.set(is_led(&*api.host, &api.env).await);
+        api.env.sleep(LEADER_LOOK).await;
+    }
 }
 
 impl Watcher {
@@ -52,7 +68,7 @@ impl Watcher {
     fn news(&mut self) -> Option<Overview> {
         let managing = self.api.managing().ok().filter(|managing| managing.node == self.own)?;
         let (view, began) = (managing.view(), self.api.env.uptime());
-        let mut news = self.sent.news(&view, managing.leader, self.api.env.now());
+        let mut news = self.sent.news(&view, managing.leader.filter(|_| self.led.get()), self.api.env.now());
         news.usage = self.usage.as_mut().map(|usage| usage.news(&self.api, &view)).unwrap_or_default();
         self.took = self.api.env.uptime().saturating_sub(began);
         Some(news)
