@@ -86,7 +86,7 @@ mod tests {
             // from every host.
             let seen = all_answer(&client, entry(&cluster, number), "/call?url=http://back/", 3);
             assert!(
-                seen.iter().all(|address| address.starts_with("10.1.")),
+                seen.iter().all(|address| address.starts_with("10.16.")),
                 "back sees the tasks of web by their own addresses: {seen:?}"
             );
         }

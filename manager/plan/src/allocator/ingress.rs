@@ -18,9 +18,8 @@ pub(super) fn grow(view: &View, now: Timestamp, addresses: &mut Addresses<'_>, p
     if subnet.prefix_bits <= room.prefix_bits || !addresses.is_nearly_full(id) {
         return;
     }
-    let added = Subnet { address: Ipv4Addr::from_bits(subnet.last().to_bits() + 1), ..subnet };
-    let is_there = |network: &Network| network.subnet.is_some_and(|other| other.overlaps(added));
-    if addresses.networks().any(is_there) || has_node(view, added) {
+    let added = next_to(subnet);
+    if has_node(view, added) {
         return;
     }
     match view.resting_within(added, now).map(|(_, end)| end).max() {
@@ -30,14 +29,21 @@ pub(super) fn grow(view: &View, now: Timestamp, addresses: &mut Addresses<'_>, p
 }
 
 /// The ingress network, its subnet, and the largest one that it may get: at most half of its pool. None if a user
-/// has chosen its addresses.
+/// has chosen its addresses, or another network is in its way.
 pub(super) fn room<'a>(view: &View, addresses: &'a Addresses<'_>) -> Option<(&'a Network, Subnet, Subnet)> {
     let ingress = addresses.networks().find(|network| network.spec.ingress)?;
     let subnet =
         ingress.subnet.filter(|_| ingress.spec.subnet.is_none() && ingress.spec.subnet6.is_none())?;
     let pool = view.cluster()?.spec.address_pools.iter().find(|pool| pool.address == subnet.address)?;
     let prefix_bits = limits::INGRESS_PREFIX_BITS_GROWN.max(pool.prefix_bits + 1);
-    Some((ingress, subnet, Subnet { prefix_bits, ..subnet }))
+    let is_blocked =
+        addresses.networks().filter_map(|other| other.subnet).any(|other| other.overlaps(next_to(subnet)));
+    (!is_blocked).then_some((ingress, subnet, Subnet { prefix_bits, ..subnet }))
+}
+
+/// The addresses that a subnet gains when it doubles.
+fn next_to(subnet: Subnet) -> Subnet {
+    Subnet { address: Ipv4Addr::from_bits(subnet.last().to_bits().wrapping_add(1)), ..subnet }
 }
 
 /// Whether a host has its own address in the range. Containers could no longer reach it.

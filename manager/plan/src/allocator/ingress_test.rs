@@ -49,3 +49,11 @@ fn it_does_not_grow_over_a_host() {
     fill(&mut world);
     assert_eq!(world.subnet(1).unwrap(), "10.20.0.0/28");
 }
+
+#[test]
+fn where_it_cannot_grow_no_room_is_left_for_it() {
+    let mut world = world();
+    world.network(2, asked("10.20.0.8/29", "", ""));
+    world.network(3, asked("", "", ""));
+    assert_eq!(world.subnet(3).unwrap(), "10.20.0.16/29");
+}
