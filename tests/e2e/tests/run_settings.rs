@@ -28,7 +28,7 @@ mod tests {
         assert_eq!(run("--security-opt no-new-privileges", &field("NoNewPrivs")), "NoNewPrivs: 1\n");
         assert_eq!(run("--privileged", "test -e /dev/loop-control && echo all devices"), "all devices\n");
         let script =
-            "echo x 2>&1 >/x; echo y >/run/y && cat /run/y; busybox grep db /etc/hosts; ulimit -n; id -G";
+            "echo x 2>&1 >/x; echo y >/run/y && cat /run/y; busybox grep -w db /etc/hosts; ulimit -n; id -G";
         let shown = run(
             "--read-only --tmpfs /run:size=1m --add-host db:10.0.0.9 --ulimit nofile=55 --group-add 7",
             script,
