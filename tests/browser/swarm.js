@@ -224,7 +224,10 @@ async function onlyReadsBySsh(open) {
 
 async function outlivesARestartAndRemovesTheStack() {
   await go('Services');
-  await page.reload();
+  // A page that misses one of its files loads again by itself.
+  let asked = 0;
+  await page.route('**/plots.js', (route) => (asked++ ? route.continue() : route.abort()));
+  await page.reload({ waitUntil: 'commit' });
   await see('shop_web');
   skep('system restart');
   skep('service create -d --name later --replicas 0 skep/whoami');

@@ -7,7 +7,8 @@ mod tests {
 
     use skep_harness::{Cluster, Host, skep_binary, workspace};
 
-    /// Runs a script on the host, so that the browser reaches nothing but the test's own network.
+    /// Runs a script with the host's socket. The browser gets a test host of its own, like a user's computer:
+    /// Chromium drops requests whenever a container starts beside it.
     fn browse(host: &Host, script: &str, arguments: &[PathBuf]) {
         let folder = tempfile::tempdir().unwrap();
         let mut node = Command::new("node");
@@ -15,7 +16,8 @@ mod tests {
         node.env("NODE_PATH", workspace().join("target/clients/browser/node_modules"));
         node.env("SKEP", skep_binary()).env("SKEP_HOST", format!("unix://{}", host.socket().display()));
         node.env("XDG_CONFIG_HOME", folder.path()).env("XDG_CACHE_HOME", folder.path());
-        host.enter(&mut node);
+        let laptop = Host::new();
+        laptop.enter(&mut node);
         let output = node.output().expect("tests/run installs Node.js and the browser");
         let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
         println!("{text}");

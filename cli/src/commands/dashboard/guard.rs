@@ -23,7 +23,8 @@ use crate::output;
 const HEADERS: [(&str, &str); 6] = [
     (
         "content-security-policy",
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
+        "default-src 'none'; style-src 'self'; img-src 'self'; connect-src 'self'; \
+         script-src 'self' 'sha256-LghIUM3uY2Fp5u4gDAagYcTM5wYp8099H91XSsQ2Aaw='; \
          base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
     ),
     ("cross-origin-opener-policy", "same-origin"),

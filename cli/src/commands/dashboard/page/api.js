@@ -3,6 +3,7 @@
 import { redraw } from './dom.js';
 
 const RETRY_MS = 2000;
+const NO_ANSWER = 'The command “skep dashboard” does not answer. Is it still running?';
 
 // `Token` and `ReadOnly`; and `refused`, the reason why this browser is not let in.
 export const session = JSON.parse(localStorage.getItem('skep') ?? '{}');
@@ -22,7 +23,7 @@ export async function enter(code) {
 async function send(method, path, body, signal) {
   const headers = { 'content-type': 'application/json', 'x-skep-token': session.Token ?? '' };
   const answer = await fetch(path, { method, headers, body: JSON.stringify(body), signal }).catch(() => {
-    throw new Error('The command “skep dashboard” does not answer. Is it still running?');
+    throw new Error(NO_ANSWER);
   });
   if (answer.ok) return answer;
   const { message } = await answer.json().catch(() => ({ message: answer.statusText }));
@@ -74,6 +75,7 @@ export function resource(life) {
     Object.assign(own, await answer.then((value) => ({ value, error: '' }), (error) => ({ error: error.message })));
     redraw();
     await pause(1000, life);
+    if (own.error === NO_ANSWER) own.stamp = null;
     own.busy = false;
     redraw();
   };

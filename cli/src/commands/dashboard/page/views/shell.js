@@ -11,20 +11,21 @@ const NUMBERED = { Home: 1, Insert: 2, Delete: 3, End: 4, PageUp: 5, PageDown: 6
 const OTHERS = { Enter: '\r', Backspace: '\x7f', Tab: '\t', Escape: '\x1b', F1: '\x1bOP', F2: '\x1bOQ', F3: '\x1bOR', F4: '\x1bOS' };
 
 export default function shell(id, life) {
-  let [screen, error, running, name, send] = [null, '', false];
+  let [screen, error, running, name, send, broken] = [null, '', false];
   const field = () => document.querySelector('.terminal textarea');
   const resize = () => running && screen && send({ Size: room() });
   const each = (next) => {
     if (!screen) {
-      send = sender(next.Shell);
+      send = sender(next.Shell, broken);
       // The terminal is in the document once it has been drawn.
       addEventListener('draw', () => [resize(), field()?.focus()], { once: true, signal: life });
     }
     screen = next;
   };
   const start = changing(async () => {
-    [screen, error, running] = [null, '', true];
-    error = await stream('POST', `/tasks/${id}/shell`, life, { each }).catch((failure) => failure.message);
+    [screen, error, running, broken] = [null, '', true, new AbortController()];
+    const both = AbortSignal.any([life, broken.signal]);
+    error = await stream('POST', `/tasks/${id}/shell`, both, { each }).catch((failure) => (broken.signal.reason ?? failure).message);
     running = false;
     redraw();
   });
@@ -61,14 +62,17 @@ function room() {
   return [box.clientHeight / parseFloat(style.lineHeight), box.clientWidth / ruler.measureText('0').width].map(Math.floor);
 }
 
-// One request at a time, so that keys arrive in their order. A shell that has ended shows that by itself.
-function sender(shellId) {
+// One request at a time, so that keys arrive in their order. If one fails the shell ends: a command with missing keys could
+// do harm.
+function sender(shellId, broken) {
   let [waiting, busy] = [[], false];
   return async (input) => {
     waiting.push(input);
     if (busy) return;
     busy = true;
-    while (waiting.length) await call('POST', `/shells/${shellId}`, waiting.splice(0)).catch(() => {});
+    while (waiting.length && !broken.signal.aborted) {
+      await call('POST', `/shells/${shellId}`, waiting.splice(0)).catch(() => broken.abort(new Error('Some keys did not arrive.')));
+    }
     busy = false;
   };
 }
