@@ -60,8 +60,9 @@ impl Exchange {
     pub(crate) fn news(&self, node: NodeId, after: u64) -> (u64, Vec<RelayedCall>) {
         let newest = self.asked.get();
         let waiting = self.lock();
-        let mut new: Vec<_> =
-            waiting.iter().filter(|(_, each)| each.node == node && each.number > after).collect();
+        // A call that came in between is told the next time. Told twice, a command would run twice.
+        let told = |each: &Waiting| each.node == node && (after + 1..=newest).contains(&each.number);
+        let mut new: Vec<_> = waiting.iter().filter(|(_, each)| told(each)).collect();
         new.sort_unstable_by_key(|(_, each)| each.number);
         let calls = new.into_iter().map(|(id, each)| RelayedCall { id: *id, call: each.call.clone() });
         (newest, calls.collect())
