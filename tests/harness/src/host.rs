@@ -19,7 +19,7 @@ use crate::leftovers;
 use crate::namespace::Namespaces;
 use crate::small_disk::SmallDisk;
 use crate::switch::Switch;
-use crate::wait::{eventually, until};
+use crate::wait::{eventually, output_in_time, until};
 
 /// A host with its own network namespace, directories and daemon. Everything is removed when this is dropped.
 #[derive(Debug)]
@@ -209,21 +209,20 @@ impl Host {
     /// Runs `skep` on this host.
     ///
     /// # Panics
-    /// If it cannot be started.
+    /// If it cannot be started, or hangs.
     pub fn skep(&self, arguments: &[&str]) -> Ran {
-        ran(&self.command().args(arguments).stdin(Stdio::null()).output().expect("skep runs"))
+        ran(&output_in_time(self.command().args(arguments).stdin(Stdio::null())))
     }
 
     /// Runs `skep` on this host with this text as standard input.
     ///
     /// # Panics
-    /// If it cannot be started.
+    /// If it cannot be started, or hangs.
     pub fn skep_with_input(&self, arguments: &[&str], input: &str) -> Ran {
         let file = self.path("input");
         std::fs::write(&file, input).expect("a file");
         let file = File::open(file).expect("the file");
-        let output = self.command().args(arguments).stdin(file).output().expect("skep runs");
-        ran(&output)
+        ran(&output_in_time(self.command().args(arguments).stdin(file)))
     }
 
     /// A `skep` command for this host that the caller starts. It uses this host's directories.

@@ -1,9 +1,16 @@
-//! Waits until conditions become true.
+//! Waits until conditions become true, and commands end.
 
+use std::process::{Command, Output, Stdio};
+use std::sync::mpsc;
 use std::time::{Duration, Instant};
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
 
 /// A long timeout, because the machine may be busy. Only a failing test waits this long.
 const PATIENCE: Duration = Duration::from_secs(60);
+/// A command that takes longer counts as hanging. Builds take the longest.
+const COMMAND_LONGEST: Duration = Duration::from_secs(300);
 const PAUSE: Duration = Duration::from_millis(30);
 
 /// Waits until `probe` returns a value.
@@ -31,4 +38,17 @@ pub fn eventually(mut probe: impl FnMut() -> Result<(), String>) {
         assert!(Instant::now() < end, "still wrong after a minute: {wrong}");
         std::thread::sleep(PAUSE);
     }
+}
+
+/// Runs a command. If it hangs, the test fails and names it, instead of holding up all others.
+pub(crate) fn output_in_time(command: &mut Command) -> Output {
+    let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("the command starts");
+    let pid = Pid::from_raw(child.id().cast_signed());
+    let (ended, end) = mpsc::channel();
+    std::thread::spawn(move || ended.send(child.wait_with_output()));
+    let output = end.recv_timeout(COMMAND_LONGEST).map_err(|_| {
+        let killed = kill(pid, Signal::SIGKILL);
+        format!("{command:?}, killed: {killed:?}, {:?}", end.recv_timeout(PATIENCE))
+    });
+    output.expect("the command ends").expect("its output can be read")
 }
