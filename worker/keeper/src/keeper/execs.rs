@@ -1,5 +1,6 @@
 //! Additional processes in containers (exec).
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::os::fd::OwnedFd;
 
@@ -30,8 +31,9 @@ pub(super) struct Exec {
     waiting: Option<u64>,
     /// Connections that wait for the end.
     end_waiting: Vec<u64>,
-    /// Its exit code, if it ended before its start was reported.
-    exit_code: Option<i32>,
+    /// The exit codes of the children that ended during its start, by process id. Its own may be among them: a
+    /// short command can end before its id is reported.
+    early_exits: BTreeMap<i32, i32>,
 }
 
 impl Keeper {
@@ -70,7 +72,7 @@ impl Keeper {
             failure: None,
             waiting,
             end_waiting: Vec::new(),
-            exit_code: None,
+            early_exits: BTreeMap::new(),
         };
         self.execs.insert(exec, started);
         Ok(())
@@ -115,7 +117,8 @@ impl Keeper {
             }
         };
         let refused = matches!(answer, Answer::Refused(_));
-        let exit_code = exec.exit_code;
+        let early_exits = std::mem::take(&mut exec.early_exits);
+        let exit_code = exec.pid.and_then(|pid| early_exits.get(&pid).copied());
         if refused {
             self.execs.remove(&number);
         }
@@ -130,32 +133,22 @@ impl Keeper {
     /// Handles the end of a child that is not a container's first process: an exec, or the intermediate
     /// process that started it.
     pub(super) fn on_exec_exit(&mut self, pid: i32, code: i32) {
-        let by_pid = |keeper: &Self| keeper.execs.iter().find(|(_, e)| e.pid == Some(pid)).map(|(n, _)| *n);
-        let mut found = by_pid(self);
-        if found.is_none() {
-            let starting: Vec<u64> =
-                self.execs.iter().filter(|(_, e)| e.channel.is_some()).map(|(n, _)| *n).collect();
-            starting.into_iter().for_each(|number| self.on_exec_reports(number));
-            found = by_pid(self);
+        let running = self.execs.iter().find(|(_, exec)| exec.channel.is_none() && exec.pid == Some(pid));
+        if let Some((&number, _)) = running {
+            return self.exec_ended(number, code);
         }
-        let Some(number) = found else { return };
-        self.on_exec_reports(number);
-        let Some(exec) = self.execs.get_mut(&number) else { return };
-        if exec.channel.is_some() {
-            exec.exit_code = Some(code);
-            return;
+        for starting in self.execs.values_mut().filter(|exec| exec.channel.is_some()) {
+            starting.early_exits.insert(pid, code);
         }
-        self.exec_ended(number, code);
     }
 
     fn exec_ended(&mut self, number: u64, exit_code: i32) {
         let Some(exec) = self.execs.remove(&number) else { return };
         let exit = ExecExit { id: exec.id, exec: number, exit_code };
-        if exec.end_waiting.is_empty() {
-            self.ended_execs.push_back(exit.clone());
-            if self.ended_execs.len() > ENDED_MAX {
-                self.ended_execs.pop_front();
-            }
+        // Also if a client waits: it may have given up just now, and will ask again.
+        self.ended_execs.push_back(exit.clone());
+        if self.ended_execs.len() > ENDED_MAX {
+            self.ended_execs.pop_front();
         }
         for connection in exec.end_waiting {
             self.answer(connection, &Answer::ExecExited(exit.clone()), Vec::new());
@@ -165,13 +158,14 @@ impl Keeper {
 
     /// Answers `connection` when the exec has ended.
     pub(super) fn wait_exec(&mut self, connection: u64, number: u64) -> Result<(), Failure> {
-        if let Some(at) = self.ended_execs.iter().position(|exit| exit.exec == number) {
-            if let Some(exit) = self.ended_execs.remove(at) {
-                self.answer(connection, &Answer::ExecExited(exit), Vec::new());
-            }
+        if let Some(exit) = self.ended_execs.iter().rfind(|exit| exit.exec == number) {
+            self.answer(connection, &Answer::ExecExited(exit.clone()), Vec::new());
             return Ok(());
         }
-        self.running_exec(number)?.end_waiting.push(connection);
+        let mut waiting = std::mem::take(&mut self.running_exec(number)?.end_waiting);
+        waiting.retain(|earlier| self.connections.contains_key(earlier));
+        waiting.push(connection);
+        self.running_exec(number)?.end_waiting = waiting;
         Ok(())
     }
 
@@ -218,7 +212,7 @@ pub(super) fn inherited(id: String, pid: i32) -> Exec {
         failure: None,
         waiting: None,
         end_waiting: Vec::new(),
-        exit_code: None,
+        early_exits: BTreeMap::new(),
     }
 }
 

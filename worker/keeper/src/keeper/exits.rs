@@ -1,7 +1,7 @@
 //! Handles processes that have ended.
 
-use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
-use nix::unistd::Pid;
+use rustix::io::Errno;
+use rustix::process::{WaitOptions, wait};
 
 use super::server::Keeper;
 use crate::log::Stream;
@@ -15,25 +15,17 @@ use super::connection::Mode;
 impl Keeper {
     /// Reaps every child that has ended.
     pub(super) fn reap(&mut self) {
-        let flags = WaitPidFlag::WNOHANG | WaitPidFlag::__WALL;
+        let options = WaitOptions::NOHANG | WaitOptions::from_bits_retain(libc::__WALL.cast_unsigned());
         loop {
-            let (pid, code, signal) = match waitpid(Pid::from_raw(-1), Some(flags)) {
-                Ok(WaitStatus::Exited(pid, code)) => (pid.as_raw(), code, None),
-                Ok(WaitStatus::Signaled(pid, signal, _)) => {
-                    (pid.as_raw(), 128 + signal as i32, Some(signal as i32))
-                }
-                Ok(WaitStatus::StillAlive) => return,
-                Err(nix::errno::Errno::EINTR) => continue,
-                // nix has no name for a real-time signal as the cause, and returns EINVAL after the child is
-                // reaped.
-                Err(nix::errno::Errno::EINVAL) => {
-                    self.find_lost();
-                    continue;
-                }
-                Ok(_) => continue,
-                Err(_) => return,
+            let (pid, status) = match wait(options) {
+                Ok(Some(child)) => child,
+                Err(Errno::INTR) => continue,
+                Ok(None) | Err(_) => return,
             };
-            self.on_exit(pid, code, signal);
+            let signal = status.terminating_signal();
+            if let Some(code) = status.exit_status().or(signal.map(|signal| 128 + signal)) {
+                self.on_exit(pid.as_raw_pid(), code, signal);
+            }
         }
     }
 
@@ -44,16 +36,6 @@ impl Keeper {
             Some(id) => self.on_container_exit(&id, code, signal),
             None => self.on_exec_exit(pid, code),
         }
-    }
-
-    /// Finds the child that nix could not report: the one that no longer exists.
-    fn find_lost(&mut self) {
-        let gone = |pid: i32| nix::sys::signal::kill(Pid::from_raw(pid), None).is_err();
-        let containers = self.containers.values().filter(|c| c.pidfd.is_some()).map(|c| c.record.pid);
-        let execs = self.execs.values().filter_map(|exec| exec.pid);
-        let lost: Vec<i32> = containers.chain(execs).filter(|pid| gone(*pid)).collect();
-        // It is not known which real-time signal it was; the first one is reported.
-        lost.into_iter().for_each(|pid| self.on_exit(pid, 128 + libc::SIGRTMIN(), Some(libc::SIGRTMIN())));
     }
 
     fn on_container_exit(&mut self, id: &str, code: i32, signal: Option<i32>) {

@@ -50,7 +50,7 @@ pub enum Request {
         /// What to run.
         process: Box<ProcessConfig>,
     },
-    /// Waits for the end of an exec. Answer: `ExecExited`. Each end is reported only once.
+    /// Waits for the end of an exec. Answer: `ExecExited`. Recent ends can be asked for again.
     WaitExec {
         /// Number from `ExecStarted`.
         exec: u64,

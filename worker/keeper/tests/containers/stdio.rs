@@ -80,7 +80,7 @@ mod tests {
         let started = world.client.exec(&config.id, &ProcessConfig::new(["sleep", "1000"]), None).unwrap();
         world.client.kill_exec(started.exec, libc::SIGTERM).unwrap();
         assert_eq!(world.client.wait_exec(started.exec, PATIENCE).unwrap(), 143);
-        assert!(world.client.wait_exec(started.exec, PATIENCE).is_err());
+        assert!(world.client.wait_exec(u64::MAX, PATIENCE).is_err());
     }
 
     #[test]
