@@ -48,7 +48,8 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
     ) -> Result<Response<Self::SessionStream>, Status> {
         let peer = self.authorizer.member(&request)?;
         let address = caller_address(&request);
-        let v1::SessionRequest { description, clock, leaving, takes_backend_changes } = request.into_inner();
+        let v1::SessionRequest { description, clock, leaving, takes_backend_changes, takes_packed_peers } =
+            request.into_inner();
         let description = NodeDescription::from_wire(description.unwrap_or_default())?;
         let clock = Timestamp::from_wire(clock)?;
         let arrival = Arrival { address, description, clock, leaving, takes_backend_changes };
@@ -60,7 +61,11 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
             () = self.quorum.until_led() => {}
         }
         let updates = self.dispatcher()?.session(peer.node, arrival).await?;
-        Ok(Response::new(updates.map(|update| Ok(update.to_wire())).boxed()))
+        let messages =
+            updates.map(
+                move |update| if takes_packed_peers { update.into_packed() } else { vec![update.to_wire()] },
+            );
+        Ok(Response::new(messages.flat_map(futures::stream::iter).map(Ok).boxed()))
     }
 
     async fn clock(&self, request: Request<v1::ClockRequest>) -> Result<Response<v1::ClockResponse>, Status> {

@@ -7,6 +7,7 @@
 mod convert;
 mod error;
 mod format;
+mod packed_peers;
 mod status;
 
 /// The generated messages and services of `proto/skep/v1`.
@@ -23,4 +24,5 @@ pub mod v1 {
 pub use convert::{Certified, Session, SessionUpdate, Wire, decode, encode};
 pub use error::WireError;
 pub use format::{FORMAT, needed, received_format, too_new};
+pub use packed_peers::UpdateReader;
 pub use status::{Reason, leader_of, with_leader};

@@ -11,7 +11,7 @@ use skep_runtime::Duplex;
 use skep_wire::v1::call_message::Of;
 use skep_wire::v1::dispatcher_client::DispatcherClient;
 use skep_wire::v1::relay_client::RelayClient;
-use skep_wire::{SessionUpdate, Wire, WireError, v1};
+use skep_wire::{UpdateReader, Wire, WireError, v1};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
 use tonic::{Code, Status};
@@ -51,12 +51,19 @@ impl Manager for GrpcManager {
     async fn session(&self, greeting: Greeting) -> Result<Updates, SessionError> {
         let Greeting { description, clock, leaving } = greeting;
         let description = Some(description.to_wire());
-        let request =
-            v1::SessionRequest { description, clock: clock.to_wire(), leaving, takes_backend_changes: true };
+        let request = v1::SessionRequest {
+            description,
+            clock: clock.to_wire(),
+            leaving,
+            takes_backend_changes: true,
+            takes_packed_peers: true,
+        };
         let stream = self.client.clone().session(request).await.map_err(session_error)?.into_inner();
-        let updates = stream.map(|message| {
-            let message = message.map_err(session_error)?;
-            SessionUpdate::from_wire(message).map_err(malformed)
+        let mut reader = UpdateReader::default();
+        let updates = stream.filter_map(move |message| {
+            let update =
+                message.map_err(session_error).and_then(|message| reader.read(message).map_err(malformed));
+            std::future::ready(update.transpose())
         });
         Ok(Box::pin(updates))
     }

@@ -120,6 +120,7 @@ impl Wire for SessionUpdate {
             contents_gone: self.contents_gone.to_wire(),
             calls: self.calls.to_wire(),
             backends: self.backends.to_wire(),
+            packed_peers: Vec::new(),
         }
     }
     fn from_wire(form: v1::SessionMessage) -> Result<Self, WireError> {
