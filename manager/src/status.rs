@@ -46,6 +46,7 @@ impl From<DispatchError> for Status {
         match error {
             DispatchError::UnknownNode(_) => unknown_node(message),
             DispatchError::NoSession(_) => Self::not_found(message),
+            DispatchError::Busy => Reason::Busy.on(Self::unavailable(message)),
             DispatchError::Write(_) | DispatchError::Stopped => Self::unavailable(message),
         }
     }

@@ -12,6 +12,7 @@ use skep_store::StoreWriter;
 use skep_wire::{Session, SessionUpdate};
 use tokio_stream::wrappers::ReceiverStream;
 
+use super::admission::{Admission, Turn};
 use super::arrival::Arrival;
 use super::endpoints::SentEndpoints;
 use super::error::DispatchError;
@@ -33,6 +34,7 @@ pub struct Dispatcher {
     pub(super) env: Env,
     pub(super) writer: StoreWriter,
     pub(super) sessions: Arc<Sessions>,
+    admission: Admission,
     status: StatusWriter,
     pub(super) checkups: Arc<Checkups>,
     calls: Arc<Exchange>,
@@ -53,6 +55,7 @@ impl Dispatcher {
             env,
             writer,
             sessions,
+            admission: Admission::default(),
             status,
             checkups,
             calls,
@@ -64,13 +67,14 @@ impl Dispatcher {
     /// Opens a session for a node. An earlier session of the same node ends.
     ///
     /// # Errors
-    /// If the node is not part of the swarm, or the store cannot be written.
+    /// If the node is not part of the swarm, too many others wait, or the store cannot be written.
     pub async fn session(
         &self,
         node: NodeId,
         arrival: Arrival,
     ) -> Result<BoxStream<'static, SessionUpdate>, DispatchError> {
         let ahead_ms = clock::greeted_ahead_ms(arrival.clock, self.env.now());
+        let turn = self.turn(node, &arrival).await?;
         self.writer.until_calm().await;
         let id = SessionId::new(self.env.random().id());
         let session = Session { id, heartbeat_period: self.heartbeat_period() };
@@ -79,6 +83,9 @@ impl Dispatcher {
         if let Err(error) = self.register(node, &arrival, ahead_ms).await {
             self.sessions.close(node);
             return Err(error);
+        }
+        if let Some(turn) = turn {
+            self.sessions.await_answer(node, turn.until_answered(&self.env));
         }
         match ahead_ms {
             Some(ahead_ms) => clock::warn_of(node, ahead_ms),
@@ -104,6 +111,16 @@ impl Dispatcher {
             loops.push(updates);
         });
         Ok(ReceiverStream::new(receiver).boxed())
+    }
+
+    /// Waits until it is the node's turn. Managers and nodes that are about to stop need none.
+    async fn turn(&self, node: NodeId, arrival: &Arrival) -> Result<Option<Turn>, DispatchError> {
+        let is_manager = self.writer.view().node(node).is_some_and(|known| known.manager.is_some());
+        if is_manager || arrival.leaving {
+            return Ok(None);
+        }
+        self.sessions.greeted(node, self.env.uptime());
+        self.admission.turn(&self.env).await.map(Some)
     }
 
     /// The users' calls to single nodes.

@@ -13,6 +13,9 @@ pub enum DispatchError {
     /// The session is not the node's current one.
     #[error("session {0} is not open")]
     NoSession(SessionId),
+    /// Too many other nodes wait for a session. The agent should ask again.
+    #[error("the leader is busy with other nodes that connect")]
+    Busy,
     /// The store could not be written.
     #[error(transparent)]
     Write(#[from] WriteError),

@@ -2,6 +2,7 @@
 //! states, and detects dead nodes. It exists only while this manager leads.
 //!
 //! ```text
+//! admission.rs     agents take turns to open a session
 //! session.rs       the open sessions
 //! concerned.rs     which sessions a commit concerns
 //! announce.rs      wakes them
@@ -18,6 +19,7 @@
 //! A running task is told to stop only when all other nodes have applied an endpoint table without it, or
 //! after two seconds. Until then they may still send it new connections.
 
+mod admission;
 mod announce;
 mod api;
 mod arrival;

@@ -11,10 +11,11 @@ use skep_plan::{Allocator, Driver};
 use skep_runtime::Latest;
 use skep_store::{Command, ProposeError, Proposer, StoreWriter};
 
-use super::Dispatcher;
+use super::admission::OPENING_MAX;
 use super::concerned::{Concerned, News};
-use super::dispatcher_test::{arrival, env, task, writer};
+use super::dispatcher_test::{arrival, env, node, task, writer};
 use super::session::Sessions;
+use super::{Arrival, DispatchError, Dispatcher};
 
 const NODE: NodeId = NodeId::new(1);
 
@@ -92,6 +93,44 @@ async fn no_node_is_down_while_a_crowd_is_still_coming_in() {
     assert_eq!(down(), 0);
     env.sleep(Duration::from_secs(15)).await;
     assert_eq!(down(), 400, "afterwards silence counts again");
+}
+
+/// A dispatcher and the ids of so many nodes, none of which has a session.
+async fn crowded(count: usize) -> (Dispatcher, Vec<NodeId>) {
+    let env = env();
+    let writer = writer(&env).await;
+    let crowd: Vec<_> = (100..).map(NodeId::new).take(count).collect();
+    let changes = crowd.iter().map(|id| Change::Create(node(*id).into())).collect();
+    writer.write(Transaction { changes }).await.unwrap();
+    (Dispatcher::new(env, writer), crowd)
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_next_agent_gets_its_turn_when_one_has_answered() {
+    let (dispatcher, crowd) = crowded(OPENING_MAX).await;
+    let env = &dispatcher.env;
+    let mut opening = Vec::new();
+    for node in &crowd {
+        opening.push(dispatcher.session(*node, arrival(env)).await.unwrap());
+    }
+    let gets_in = async |arrival| {
+        env.timeout(Duration::from_millis(100), dispatcher.session(NODE, arrival))
+            .await
+            .is_ok_and(|opened| opened.is_ok())
+    };
+    assert!(!gets_in(arrival(env)).await);
+    assert!(gets_in(Arrival { leaving: true, ..arrival(env) }).await, "a node that stops cannot wait");
+    dispatcher.heartbeat(crowd[0], opening[0].next().await.unwrap().session.id, 0).unwrap();
+    assert!(gets_in(arrival(env)).await);
+}
+
+#[tokio::test(start_paused = true)]
+async fn silent_agents_lose_their_turn_and_the_last_are_told_to_ask_again() {
+    let (dispatcher, crowd) = crowded(2 * OPENING_MAX + 5).await;
+    let open = |node| dispatcher.session(node, arrival(&dispatcher.env));
+    let opened = futures::future::join_all(crowd.into_iter().map(open)).await;
+    assert_eq!(opened.iter().filter(|one| one.is_ok()).count(), 2 * OPENING_MAX);
+    assert_eq!(opened.iter().filter(|one| matches!(one, Err(DispatchError::Busy))).count(), 5);
 }
 
 #[test]

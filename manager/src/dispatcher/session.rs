@@ -8,6 +8,7 @@ use skep_model::{NodeId, SessionId, Timestamp};
 use skep_runtime::Latest;
 use tokio::sync::Notify;
 
+use super::admission::Unanswered;
 use super::concerned::{Concerned, News};
 use super::endpoints::EndpointIndex;
 
@@ -34,6 +35,8 @@ struct Open {
     leaving: bool,
     /// When the first update was sent, while it is not known whether the node's clock is behind.
     clock_doubt: Option<Timestamp>,
+    /// Holds the node's turn until its first heartbeat or report.
+    unanswered: Option<Unanswered>,
     /// What the session has not looked at yet.
     news: News,
     /// The store versions of the first and the last commit with such news; none if there is none.
@@ -81,6 +84,7 @@ impl Sessions {
             current: 0,
             leaving,
             clock_doubt: None,
+            unanswered: None,
             news: News::everything(),
             unseen: None,
             wake: Arc::clone(&wake),
@@ -139,6 +143,18 @@ impl Sessions {
         }
     }
 
+    /// Counts the request for a new session as a sign of life in the node's old one.
+    pub(super) fn greeted(&self, node: NodeId, now: Duration) {
+        self.lock().open.get_mut(&node).into_iter().for_each(|open| open.seen = now);
+    }
+
+    /// Keeps `unanswered` until the node gives a sign of life in its session.
+    pub(super) fn await_answer(&self, node: NodeId, unanswered: Unanswered) {
+        if let Some(open) = self.lock().open.get_mut(&node) {
+            open.unanswered = Some(unanswered);
+        }
+    }
+
     /// Notes that the node's clock may be behind, and that its first update is sent at `now`.
     pub(super) fn doubt_clock(&self, node: NodeId, now: Timestamp) {
         self.lock().open.get_mut(&node).into_iter().for_each(|open| open.clock_doubt = Some(now));
@@ -165,6 +181,7 @@ impl Sessions {
             let mut state = self.lock();
             let Some(open) = state.open.get_mut(&node).filter(|open| open.id == id) else { return false };
             open.seen = now;
+            open.unanswered = None;
             let news = applied > open.applied;
             open.applied = open.applied.max(applied);
             if news && open.news.backends {

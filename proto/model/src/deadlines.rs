@@ -54,6 +54,8 @@ pub const AGENT_CALL: Duration = Duration::from_secs(5);
 pub const SESSION_OPENED: Duration = Duration::from_secs(10);
 /// How long a manager that hears no leader lets an agent wait for one. An election takes about a second.
 pub const SESSION_HELD: Duration = Duration::from_millis(1500);
+/// How long the leader lets an agent wait for its turn before it tells it to ask again.
+pub const SESSION_QUEUED: Duration = Duration::from_secs(3);
 /// Longest delay before an agent connects again. Swarm's agent uses 8 s; ours is shorter so that a new leader
 /// soon hears from its nodes.
 pub const RECONNECT_LONGEST: Duration = Duration::from_secs(2);
@@ -75,6 +77,12 @@ const _: () = assert!(WRITE.as_millis() <= SESSION_OPENED.as_millis());
 const _: () = assert!(RECONNECT_LONGEST.as_millis() <= HEARTBEAT_PERIOD_DEFAULT.as_millis());
 // A manager that is cut off must leave an agent time to find the leader.
 const _: () = assert!(SESSION_HELD.as_millis() + RECONNECT_LONGEST.as_millis() < MANAGERS_SILENT.as_millis());
+// An agent that waits for its turn has not lost its managers.
+const _: () = assert!(SESSION_HELD.as_millis() + SESSION_QUEUED.as_millis() < MANAGERS_SILENT.as_millis());
+// It asks again before it counts as down.
+const _: () = assert!(
+    SESSION_QUEUED.as_millis() < HEARTBEAT_PERIOD_DEFAULT.as_millis() * HEARTBEATS_MISSED_MAX as u128
+);
 // An agent that only waits to connect again has not lost its managers.
 const _: () = assert!(RECONNECT_LONGEST.as_millis() < MANAGERS_SILENT.as_millis());
 // Managers connect to a new leader as all agents do.

@@ -16,6 +16,8 @@ const LEADER_KEY: &str = "skep-leader";
 pub enum Reason {
     /// The swarm does not know the calling node (any more).
     UnknownNode,
+    /// Too many nodes wait for a session with the leader.
+    Busy,
 }
 
 impl Reason {
@@ -29,12 +31,13 @@ impl Reason {
     /// The reason that a status gives; none if it gives none or one that this version does not know.
     pub fn of(status: &Status) -> Option<Self> {
         let said = status.metadata().get(KEY)?;
-        [Self::UnknownNode].into_iter().find(|reason| said == reason.word())
+        [Self::UnknownNode, Self::Busy].into_iter().find(|reason| said == reason.word())
     }
 
     fn word(self) -> &'static str {
         match self {
             Self::UnknownNode => "unknown-node",
+            Self::Busy => "busy",
         }
     }
 }
@@ -72,6 +75,7 @@ mod tests {
         let read = Status::from_header_map(&headers).unwrap();
         assert_eq!((read.code(), read.message()), (tonic::Code::PermissionDenied, "who?"));
         assert_eq!(Reason::of(&read), Some(Reason::UnknownNode));
+        assert_eq!(Reason::of(&Reason::Busy.on(Status::unavailable(""))), Some(Reason::Busy));
         assert_eq!(Reason::of(&Status::permission_denied("no")), None);
     }
 }

@@ -203,6 +203,7 @@ fn session_error(error: DispatchError) -> SessionError {
     match error {
         DispatchError::UnknownNode(_) => SessionError::Refused(text),
         DispatchError::NoSession(_) => SessionError::NoSession(text),
+        DispatchError::Busy => SessionError::Busy,
         DispatchError::Write(_) | DispatchError::Stopped => SessionError::Unreachable(text),
     }
 }

@@ -102,6 +102,7 @@ async fn keep_session(shared: &Shared, managers: &dyn Managers, tasks: &mut Task
             SessionError::Refused(_) => tracing::error!(%error, "no session with a manager"),
             SessionError::Unreachable(_)
             | SessionError::Elsewhere(_)
+            | SessionError::Busy
             | SessionError::NoSession(_)
             | SessionError::Executor(_)
             | SessionError::News => tracing::info!(%error, "session ended"),

@@ -27,12 +27,19 @@ struct Script {
     keys: Latest<Vec<Option<TunnelKey>>>,
     /// Number of reports to refuse before one is accepted.
     failing_reports: Mutex<u32>,
+    /// Number of greetings that find the leader busy.
+    busy: Latest<usize>,
+    /// Number of connections.
+    picked: Latest<usize>,
 }
 
 #[async_trait]
 impl Manager for Script {
     async fn session(&self, greeting: Greeting) -> Result<Updates, SessionError> {
         self.keys.update(|keys| keys.push(greeting.description.tunnel_key));
+        if self.keys.get().len() <= self.busy.get() {
+            return Err(SessionError::Busy);
+        }
         let updates = self.updates.clone();
         let stream = futures::stream::unfold(0, move |sent| {
             let updates = updates.clone();
@@ -70,6 +77,7 @@ impl Manager for Script {
 #[async_trait]
 impl Managers for Arc<Script> {
     async fn pick(&self) -> Result<Arc<dyn Manager>, SessionError> {
+        self.picked.update(|count| *count += 1);
         Ok(Arc::clone(self) as Arc<dyn Manager>)
     }
 }
@@ -89,6 +97,8 @@ impl Bench {
             diagnoses: Latest::new(Vec::new()),
             keys: Latest::new(Vec::new()),
             failing_reports: Mutex::default(),
+            busy: Latest::new(0),
+            picked: Latest::new(0),
         };
         Self {
             script: Arc::new(script),
@@ -171,6 +181,16 @@ fn assignment(id: u128, desired: TaskState) -> TaskAssignment {
         generic: Vec::new(),
         registry_login: Content::default(),
     }
+}
+
+#[tokio::test]
+async fn a_busy_leader_is_asked_again_over_the_same_connection() {
+    let bench = Bench::new();
+    bench.script.busy.set(3);
+    let _agent = bench.start();
+    bench.send(true, vec![assignment(7, TaskState::Running)], vec![]);
+    bench.reported(TaskId::new(7), TaskState::Running).await;
+    assert_eq!((bench.script.keys.get().len(), bench.script.picked.get()), (4, 1));
 }
 
 #[tokio::test]

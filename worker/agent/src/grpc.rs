@@ -11,7 +11,7 @@ use skep_runtime::Duplex;
 use skep_wire::v1::call_message::Of;
 use skep_wire::v1::dispatcher_client::DispatcherClient;
 use skep_wire::v1::relay_client::RelayClient;
-use skep_wire::{UpdateReader, Wire, WireError, v1};
+use skep_wire::{Reason, UpdateReader, Wire, WireError, v1};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
 use tonic::{Code, Status};
@@ -139,6 +139,9 @@ fn call_message(piece: CallPiece) -> v1::CallMessage {
 fn session_error(status: Status) -> SessionError {
     if let Some(leader) = skep_wire::leader_of(&status) {
         return SessionError::Elsewhere(leader);
+    }
+    if Reason::of(&status) == Some(Reason::Busy) {
+        return SessionError::Busy;
     }
     let message = status.message().to_owned();
     match status.code() {

@@ -24,6 +24,9 @@ pub enum SessionError {
     /// Another manager leads the swarm, at this address (`host:port`).
     #[error("another manager leads the swarm: {0}")]
     Elsewhere(String),
+    /// Too many other nodes wait for a session. Ask again over the same connection.
+    #[error("the leader is busy with other nodes that connect")]
+    Busy,
     /// The manager does not know the session, or no longer. Open a new one.
     #[error("the manager does not know this session: {0}")]
     NoSession(String),

@@ -26,7 +26,7 @@ const DISK_RETRY: Duration = Duration::from_secs(3);
 /// Runs a session until it ends, and returns the reason.
 pub(crate) async fn run(shared: &Shared, manager: Arc<dyn Manager>, tasks: &mut Tasks) -> SessionError {
     let asked = shared.checkup.get_versioned().0;
-    match open(shared, &*manager).await {
+    match open_in_turn(shared, &*manager).await {
         Err(error) => error,
         Ok((first, updates)) => {
             let session = first.session;
@@ -44,6 +44,20 @@ pub(crate) async fn run(shared: &Shared, manager: Arc<dyn Manager>, tasks: &mut 
                 () = shared.executor.description_changed() => SessionError::News,
                 error = heartbeats.join() => error.unwrap_or_else(|lost| SessionError::Unreachable(lost.to_string())),
             }
+        }
+    }
+}
+
+/// Asks until it is this node's turn. The leader lets each request wait before it says that it is busy.
+async fn open_in_turn(
+    shared: &Shared,
+    manager: &dyn Manager,
+) -> Result<(SessionUpdate, Updates), SessionError> {
+    loop {
+        match open(shared, manager).await {
+            // Readers learn that managers are not silent, and so do not call them to ask why.
+            Err(SessionError::Busy) => shared.swarm.set(None),
+            opened => return opened,
         }
     }
 }

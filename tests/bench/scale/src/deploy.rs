@@ -44,7 +44,7 @@ async fn measure(deploy: &Deploy, directory: &Path) -> Result<()> {
         .await?;
     if let Some(tasks) = deploy.kill_leader_at {
         managers[observer].ask(&format!("running tasks={tasks} limit={}", deploy.limit)).await?;
-        kill_leader(&mut managers, &mut agents, deploy.agents).await?;
+        kill_leader(&mut managers, &mut agents, deploy).await?;
     }
     managers[observer].ask(&format!("running tasks={} limit={}", deploy.tasks, deploy.limit)).await?;
     let took = began.elapsed();
@@ -77,7 +77,7 @@ async fn measure(deploy: &Deploy, directory: &Path) -> Result<()> {
 }
 
 /// Kills the leader, and waits until another one leads and all agents are connected again.
-async fn kill_leader(managers: &mut [Role], agents: &mut Role, count: usize) -> Result<()> {
+async fn kill_leader(managers: &mut [Role], agents: &mut Role, deploy: &Deploy) -> Result<()> {
     let observer = managers.len() - 1;
     ensure!(observer > 1, "without the leader, two of three managers must be left");
     let leader = managers[observer].ask("state").await?.number::<u64>("leader")?;
@@ -85,7 +85,12 @@ async fn kill_leader(managers: &mut [Role], agents: &mut Role, count: usize) -> 
     managers[0].kill().await?;
     managers[observer].ask(&format!("leader not={leader}")).await?;
     println!("a new leader {:.2} s after the old one was killed", killed.elapsed().as_secs_f64());
-    while agents.ask("connected").await?.number::<usize>("count")? < count {
+    loop {
+        let count = agents.ask("connected").await?.number::<usize>("count")?;
+        if count == deploy.agents {
+            break;
+        }
+        ensure!(killed.elapsed().as_secs() < deploy.limit, "only {count} agents are connected again");
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
     println!("all agents are connected again after {:.2} s", killed.elapsed().as_secs_f64());

@@ -1,0 +1,56 @@
+//! Limits how many sessions are opened at once.
+//!
+//! All agents come to a new leader together. Served all at once, they would all time out and come again. So they
+//! take turns, and those that are in stay in.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use skep_model::deadlines;
+use skep_runtime::Env;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
+
+use super::DispatchError;
+
+/// Maximum number of sessions whose first update is on its way.
+pub(super) const OPENING_MAX: usize = 128;
+/// How long an agent that does not answer its first update keeps its turn.
+const ANSWER_WAIT: Duration = Duration::from_secs(2);
+
+/// The queue of agents that want a session.
+#[derive(Debug)]
+pub(super) struct Admission(Arc<Semaphore>);
+
+/// An agent's turn to open a session. It ends when this is dropped.
+#[derive(Debug)]
+pub(super) struct Turn(OwnedSemaphorePermit);
+
+/// Drop this when the agent has answered its first update.
+pub(super) type Unanswered = oneshot::Sender<()>;
+
+impl Default for Admission {
+    fn default() -> Self {
+        Self(Arc::new(Semaphore::new(OPENING_MAX)))
+    }
+}
+
+impl Admission {
+    /// Waits for a turn. Gives up well before the agent would, so that no turn goes to one that is about to leave.
+    pub(super) async fn turn(&self, env: &Env) -> Result<Turn, DispatchError> {
+        let waited = env.timeout(deadlines::SESSION_QUEUED, Arc::clone(&self.0).acquire_owned()).await;
+        waited.ok().and_then(Result::ok).map(Turn).ok_or(DispatchError::Busy)
+    }
+}
+
+impl Turn {
+    /// Keeps the turn until the agent has answered, or has had time for it.
+    pub(super) fn until_answered(self, env: &Env) -> Unanswered {
+        let ((unanswered, answered), clock) = (oneshot::channel(), env.clone());
+        let waiting = async move {
+            let _ = clock.timeout(ANSWER_WAIT, answered).await;
+            drop(self.0);
+        };
+        env.spawn("turn", waiting).detach();
+        unanswered
+    }
+}
