@@ -6,8 +6,11 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::BoxStream;
-use skep_model::{Change, NodeId, NodeState, NodeStatus, SessionId, TaskReport, Transaction, limits};
-use skep_runtime::{Env, Latest, Task};
+use skep_model::{
+    CallId, CallPiece, Change, NodeCall, NodeId, NodeState, NodeStatus, SessionId, TaskReport, Transaction,
+    limits,
+};
+use skep_runtime::{Duplex, Env, Latest, Task};
 use skep_store::StoreWriter;
 use skep_wire::{Session, SessionUpdate};
 use tokio_stream::wrappers::ReceiverStream;
@@ -123,8 +126,18 @@ impl Dispatcher {
         self.admission.turn(&self.env).await.map(Some)
     }
 
+    /// Tells a node of a user's call, and returns the caller's end of the line.
+    pub(crate) fn call(&self, node: NodeId, call: NodeCall) -> Duplex<CallPiece> {
+        let (id, calls, env) =
+            (CallId::new(self.env.random().id()), Arc::clone(&self.calls), self.env.clone());
+        let line = calls.open(id, node, call);
+        self.sessions.wake(node);
+        self.env.spawn("relay deadline", async move { calls.give_up(&env, node, id).await }).detach();
+        line
+    }
+
     /// The users' calls to single nodes.
-    pub(crate) fn calls(&self) -> &Arc<Exchange> {
+    pub(crate) fn calls(&self) -> &Exchange {
         &self.calls
     }
 

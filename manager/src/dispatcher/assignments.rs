@@ -70,14 +70,13 @@ pub(super) async fn run(
     let mut sent_at = None;
     // Ignore checkups that were requested before this session.
     let mut asked = checkups.asked().get_versioned().0;
-    let (mut called, mut calls_told) = (0, 0);
+    let mut calls_told = 0;
     // Read what has changed before the state, so that a change in between ends the wait below.
     while let Some(news) = sessions.take_news(node, session.id) {
         acknowledged = sessions.acknowledged().get_versioned().0.max(acknowledged);
         let (now_asked, checkup) = checkups.asked().get_versioned();
         let checkup = checkup.filter(|_| now_asked > asked);
         asked = now_asked;
-        called = calls.asked().get_versioned().0.max(called);
         let (newest, asked_calls) = calls.news(node, calls_told);
         calls_told = newest;
         let (endpoints, current) = sessions.endpoint_index().news(writer.store(), node, &mut told.endpoints);
@@ -99,7 +98,6 @@ pub(super) async fn run(
             () = updates.closed() => return,
             () = woken(&env, &sessions, (node, session.id, &wake), sent_at) => {}
             _ = checkups.asked().changed(asked) => {}
-            _ = calls.asked().changed(called) => {}
             _ = sessions.acknowledged().changed(acknowledged), if deadline.is_some() => {}
             () = until(&env, deadline) => {}
         }

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use futures::{FutureExt, StreamExt};
 use skep_model::{
-    Change, Node, NodeId, NodeState, SessionId, TaskId, TaskReport, TaskState, TaskStatus, Transaction,
+    Change, Node, NodeCall, NodeId, NodeState, SessionId, TaskId, TaskReport, TaskState, TaskStatus,
+    Transaction,
 };
 use skep_plan::{Allocator, Driver};
 use skep_runtime::Latest;
@@ -131,6 +132,25 @@ async fn silent_agents_lose_their_turn_and_the_last_are_told_to_ask_again() {
     let opened = futures::future::join_all(crowd.into_iter().map(open)).await;
     assert_eq!(opened.iter().filter(|one| one.is_ok()).count(), 2 * OPENING_MAX);
     assert_eq!(opened.iter().filter(|one| matches!(one, Err(DispatchError::Busy))).count(), 5);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_call_ends_the_pause_of_its_own_session_only() {
+    let (dispatcher, crowd) = crowded(100).await;
+    let (env, mut all) = (&dispatcher.env, Vec::new());
+    env.sleep(Duration::from_millis(1)).await;
+    for node in &crowd {
+        let mut updates = dispatcher.session(*node, arrival(env)).await.unwrap();
+        updates.next().await.unwrap();
+        all.push(updates);
+    }
+    let waiting = skep_model::Task { node: Some(crowd[1]), ..task(1) };
+    dispatcher.writer.write(Transaction { changes: vec![Change::Create(waiting.into())] }).await.unwrap();
+    let _line = dispatcher.call(crowd[0], NodeCall::Report("/".into()));
+    let soon = Duration::from_millis(10);
+    assert_eq!(env.timeout(soon, all[0].next()).await.unwrap().unwrap().calls.len(), 1);
+    assert!(env.timeout(soon, all[1].next()).await.is_err());
+    assert_eq!(all[1].next().await.unwrap().assign.len(), 1);
 }
 
 #[test]

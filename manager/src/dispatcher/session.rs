@@ -121,6 +121,14 @@ impl Sessions {
         self.acknowledged.update(|count| *count += 1);
     }
 
+    /// Lets the node's session look for news at once.
+    pub(super) fn wake(&self, node: NodeId) {
+        if let Some(open) = self.lock().open.get_mut(&node) {
+            open.news.urgent = true;
+            open.wake.notify_one();
+        }
+    }
+
     /// What the session has not looked at yet; none if it has ended.
     pub(super) fn take_news(&self, node: NodeId, id: SessionId) -> Option<News> {
         let mut state = self.lock();

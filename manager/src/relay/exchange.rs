@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use skep_model::{CallId, CallPiece, NodeCall, NodeId, RelayedCall, deadlines};
-use skep_runtime::{Duplex, Env, Latest};
+use skep_runtime::{Duplex, Env};
 
 /// Maximum number of messages queued in each direction.
 const PIECES_QUEUED: usize = 16;
@@ -12,7 +12,6 @@ const PIECES_QUEUED: usize = 16;
 /// A call that its node has not joined yet.
 #[derive(Debug)]
 struct Waiting {
-    node: NodeId,
     call: NodeCall,
     /// Number of the call. Sessions use it to announce each call only once.
     number: u64,
@@ -20,63 +19,53 @@ struct Waiting {
 }
 
 /// The calls that are waiting for their nodes.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Exchange {
-    waiting: Mutex<BTreeMap<CallId, Waiting>>,
-    /// The number of the latest call.
-    asked: Latest<u64>,
+    state: Mutex<State>,
 }
 
-impl Default for Exchange {
-    fn default() -> Self {
-        Self { waiting: Mutex::default(), asked: Latest::new(0) }
-    }
+#[derive(Debug, Default)]
+struct State {
+    waiting: BTreeMap<(NodeId, CallId), Waiting>,
+    /// The number of the latest call.
+    newest: u64,
 }
 
 impl Exchange {
-    /// The number of the latest call. It changes with each new call.
-    pub(crate) fn asked(&self) -> &Latest<u64> {
-        &self.asked
-    }
-
-    /// Announces a call to a node and returns the caller's end of the line. If the node does not join in
-    /// time, the call is dropped and the line closes without an answer.
+    /// Adds a call to a node and returns the caller's end of the line. If the node does not join in time, the call
+    /// is dropped and the line closes without an answer.
     pub(crate) fn open(&self, id: CallId, node: NodeId, call: NodeCall) -> Duplex<CallPiece> {
         let (own, line) = Duplex::new(PIECES_QUEUED);
-        self.asked.update(|number| {
-            *number += 1;
-            self.lock().insert(id, Waiting { node, call, number: *number, line });
-        });
+        let mut state = self.lock();
+        state.newest += 1;
+        let number = state.newest;
+        state.waiting.insert((node, id), Waiting { call, number, line });
         own
     }
 
     /// Drops a call if its node has not joined it in time.
-    pub(crate) async fn give_up(&self, env: &Env, id: CallId) {
+    pub(crate) async fn give_up(&self, env: &Env, node: NodeId, id: CallId) {
         env.sleep(deadlines::RELAY_JOINED).await;
-        self.lock().remove(&id);
+        self.lock().waiting.remove(&(node, id));
     }
 
-    /// The calls to a node after the one with this number, and the number of the latest call to any node.
+    /// The number of the latest call to any node, and the calls to a node after the one with this number.
     pub(crate) fn news(&self, node: NodeId, after: u64) -> (u64, Vec<RelayedCall>) {
-        let newest = self.asked.get();
-        let waiting = self.lock();
-        // A call that came in between is told the next time. Told twice, a command would run twice.
-        let told = |each: &Waiting| each.node == node && (after + 1..=newest).contains(&each.number);
-        let mut new: Vec<_> = waiting.iter().filter(|(_, each)| told(each)).collect();
+        let state = self.lock();
+        let own = state.waiting.range((node, CallId::new(0))..=(node, CallId::new(u128::MAX)));
+        let mut new: Vec<_> = own.filter(|(_, each)| each.number > after).collect();
         new.sort_unstable_by_key(|(_, each)| each.number);
-        let calls = new.into_iter().map(|(id, each)| RelayedCall { id: *id, call: each.call.clone() });
-        (newest, calls.collect())
+        let calls = new.into_iter().map(|((_, id), each)| RelayedCall { id: *id, call: each.call.clone() });
+        (state.newest, calls.collect())
     }
 
     /// The node's end of a call. None if the call is for another node or was dropped.
     pub(crate) fn join(&self, node: NodeId, id: CallId) -> Option<Duplex<CallPiece>> {
-        let mut waiting = self.lock();
-        let own = waiting.get(&id).is_some_and(|each| each.node == node);
-        own.then(|| waiting.remove(&id)).flatten().map(|each| each.line)
+        self.lock().waiting.remove(&(node, id)).map(|each| each.line)
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<CallId, Waiting>> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -115,7 +104,7 @@ mod tests {
         let id = CallId::new(7);
         let mut caller =
             exchange.open(id, NodeId::new(1), NodeCall::Logs(TaskId::new(1), LogQuery::default()));
-        exchange.give_up(&Env::real(), id).await;
+        exchange.give_up(&Env::real(), NodeId::new(1), id).await;
         assert_eq!(caller.incoming.recv().await, None);
     }
 }

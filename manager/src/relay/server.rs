@@ -12,8 +12,8 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::Exchange;
 use crate::authorize::Authorizer;
+use crate::dispatcher::Dispatcher;
 use crate::leader::LeaderSlot;
 use crate::status::not_leading;
 
@@ -30,9 +30,8 @@ impl RelayServer {
         Self { env, leader, authorizer }
     }
 
-    fn exchange(&self) -> Result<Arc<Exchange>, Status> {
-        let dispatcher = self.leader.dispatcher().ok_or_else(not_leading)?;
-        Ok(Arc::clone(dispatcher.calls()))
+    fn dispatcher(&self) -> Result<Arc<Dispatcher>, Status> {
+        self.leader.dispatcher().ok_or_else(not_leading)
     }
 
     /// Forwards messages between this connection and the other end of the call.
@@ -57,7 +56,6 @@ impl v1::relay_server::Relay for RelayServer {
                 "only a manager may call a node: run this command on a manager",
             ));
         }
-        let exchange = self.exchange()?;
         let mut messages = request.into_inner();
         let Some(Of::Start(start)) = messages.message().await?.and_then(|message| message.of) else {
             return Err(Status::invalid_argument(
@@ -67,22 +65,18 @@ impl v1::relay_server::Relay for RelayServer {
         let node = NodeId::from_wire(start.node)?;
         let call = start.call.ok_or_else(|| Status::invalid_argument("the call has no request"))?;
         let call = NodeCall::from_wire(call)?;
-        let id = CallId::new(self.env.random().id());
-        let line = exchange.open(id, node, call);
-        let env = self.env.clone();
-        self.env.spawn("relay deadline", async move { exchange.give_up(&env, id).await }).detach();
+        let line = self.dispatcher()?.call(node, call);
         Ok(Response::new(self.joined(messages, line)))
     }
 
     async fn answer(&self, request: Request<Streaming<v1::CallMessage>>) -> Result<Response<Pieces>, Status> {
         let peer = self.authorizer.member(&request)?;
-        let exchange = self.exchange()?;
         let mut messages = request.into_inner();
         let Some(Of::Join(id)) = messages.message().await?.and_then(|message| message.of) else {
             return Err(Status::invalid_argument("the first message of an answer must name its call"));
         };
         let id = CallId::from_wire(id)?;
-        let line = exchange.join(peer.node, id);
+        let line = self.dispatcher()?.calls().join(peer.node, id);
         let line = line.ok_or_else(|| Status::not_found("nobody waits for this answer any more"))?;
         Ok(Response::new(self.joined(messages, line)))
     }
