@@ -18,7 +18,7 @@ pub(super) const OPENING_MAX: usize = 128;
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
 
 /// The queue of agents that want a session.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Admission(Arc<Semaphore>);
 
 /// An agent's turn to open a session. It ends when this is dropped.
@@ -35,6 +35,11 @@ impl Default for Admission {
 }
 
 impl Admission {
+    /// Whether agents have to wait for their turn.
+    pub(super) fn is_full(&self) -> bool {
+        self.0.available_permits() == 0
+    }
+
     /// Waits for a turn. Gives up well before the agent would, so that no turn goes to one that is about to leave.
     pub(super) async fn turn(&self, env: &Env) -> Result<Turn, DispatchError> {
         let waited = env.timeout(deadlines::SESSION_QUEUED, Arc::clone(&self.0).acquire_owned()).await;

@@ -8,7 +8,6 @@ use futures::StreamExt;
 use futures::stream::BoxStream;
 use skep_model::{
     CallId, CallPiece, Change, NodeCall, NodeId, NodeState, NodeStatus, SessionId, TaskReport, Transaction,
-    limits,
 };
 use skep_runtime::{Duplex, Env, Latest, Task};
 use skep_store::StoreWriter;
@@ -50,7 +49,8 @@ impl Dispatcher {
     pub(crate) fn new(env: Env, writer: StoreWriter) -> Self {
         let sessions = Arc::new(Sessions::default());
         let status = StatusWriter::start(&env, writer.clone());
-        let watch = liveness::watch(env.clone(), writer.clone(), Arc::clone(&sessions));
+        let admission = Admission::default();
+        let watch = liveness::watch(env.clone(), writer.clone(), Arc::clone(&sessions), admission.clone());
         let announcements = announce::run(writer.clone(), Arc::clone(&sessions));
         let loops = [env.spawn("liveness", watch), env.spawn("announcements", announcements)];
         let (checkups, calls, images) = Default::default();
@@ -58,7 +58,7 @@ impl Dispatcher {
             env,
             writer,
             sessions,
-            admission: Admission::default(),
+            admission,
             status,
             checkups,
             calls,
@@ -184,10 +184,7 @@ impl Dispatcher {
     }
 
     fn heartbeat_period(&self) -> Duration {
-        self.writer
-            .view()
-            .cluster()
-            .map_or(limits::HEARTBEAT_PERIOD_DEFAULT, |cluster| cluster.spec.heartbeat_period)
+        liveness::heartbeat_period(&self.writer.view())
     }
 
     /// Marks the node as ready and stores its description, if anything has changed. A node that is about to stop

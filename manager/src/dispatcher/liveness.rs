@@ -8,6 +8,7 @@ use skep_model::{Change, Node, NodeId, NodeState, NodeStatus, Timestamp, Transac
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View, WriteError};
 
+use super::admission::Admission;
 use super::session::Sessions;
 
 /// How much longer than usual a new leader waits for agents to connect.
@@ -22,7 +23,7 @@ const RUSH: usize = 10;
 
 /// Marks nodes as down when they have missed too many heartbeats. Nodes that have not connected to this
 /// leader yet are marked as unknown. Runs until it is dropped.
-pub(super) async fn watch(env: Env, writer: StoreWriter, sessions: Arc<Sessions>) {
+pub(super) async fn watch(env: Env, writer: StoreWriter, sessions: Arc<Sessions>, admission: Admission) {
     let mut absent = BTreeMap::new();
     if env.uptime() < JUST_STARTED {
         let all: Vec<NodeId> = writer.view().nodes().map(|node| node.id).collect();
@@ -41,7 +42,8 @@ pub(super) async fn watch(env: Env, writer: StoreWriter, sessions: Arc<Sessions>
             absent.clear();
         }
         // Marking nodes now would add work, and so keep out even more of them.
-        if absent.keys().filter(|node| sessions.last_seen(**node).is_some()).count() >= RUSH {
+        let arrived = absent.keys().filter(|node| sessions.last_seen(**node).is_some()).count();
+        if arrived >= RUSH || admission.is_full() {
             sessions.forgive(now);
             absent.clear();
         }
@@ -51,8 +53,8 @@ pub(super) async fn watch(env: Env, writer: StoreWriter, sessions: Arc<Sessions>
         }
         mark_unknown(&env, &writer, &sessions, &unheard(&writer.view(), &absent, now)).await;
         for (node, silent) in lost_nodes(&writer.view(), &sessions, &mut absent, now) {
-            // It may have come back while the nodes before it were written.
-            if sessions.last_seen(node).is_some_and(|seen| seen >= now) {
+            // It may have come back while the nodes before it were written, or wait for its turn.
+            if admission.is_full() || sessions.last_seen(node).is_some_and(|seen| seen >= now) {
                 continue;
             }
             sessions.close(node);
@@ -63,8 +65,11 @@ pub(super) async fn watch(env: Env, writer: StoreWriter, sessions: Arc<Sessions>
     }
 }
 
-fn heartbeat_period(view: &View) -> Duration {
-    view.cluster().map_or(limits::HEARTBEAT_PERIOD_DEFAULT, |cluster| cluster.spec.heartbeat_period)
+/// The time between two heartbeats of a node.
+pub(super) fn heartbeat_period(view: &View) -> Duration {
+    let wanted =
+        view.cluster().map_or(limits::HEARTBEAT_PERIOD_DEFAULT, |cluster| cluster.spec.heartbeat_period);
+    wanted.max(Duration::from_secs(view.node_count() as u64) / limits::HEARTBEATS_A_SECOND_MAX)
 }
 
 /// The nodes that have been silent for too long but still count as available, with the time of silence.

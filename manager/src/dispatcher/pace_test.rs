@@ -153,6 +153,40 @@ async fn a_call_ends_the_pause_of_its_own_session_only() {
     assert_eq!(all[1].next().await.unwrap().assign.len(), 1);
 }
 
+#[tokio::test(start_paused = true)]
+async fn no_node_is_down_while_agents_wait_for_their_turn() {
+    let (dispatcher, crowd) = crowded(2 * OPENING_MAX).await;
+    let env = &dispatcher.env;
+    let state = || dispatcher.writer.view().node(NODE).unwrap().status.state;
+    let _silent = dispatcher.session(NODE, arrival(env)).await.unwrap();
+    let again_and_again = async |node| {
+        for _ in 0..10 {
+            drop(dispatcher.session(node, arrival(env)).await);
+            env.sleep(Duration::from_millis(2100)).await;
+        }
+    };
+    let crowd = futures::future::join_all(crowd.into_iter().map(again_and_again));
+    assert!(env.timeout(Duration::from_secs(20), crowd).await.is_err());
+    assert_eq!(state(), NodeState::Ready);
+    env.sleep(Duration::from_secs(12)).await;
+    assert_eq!(state(), NodeState::Down);
+}
+
+#[tokio::test(start_paused = true)]
+async fn heartbeats_get_rarer_beyond_a_thousand_nodes() {
+    for (others, seconds) in [(999, 2), (1999, 4)] {
+        let (dispatcher, _) = crowded(others).await;
+        let (env, period) = (&dispatcher.env, Duration::from_secs(seconds));
+        let state = || dispatcher.writer.view().node(NODE).unwrap().status.state;
+        let mut updates = dispatcher.session(NODE, arrival(env)).await.unwrap();
+        assert_eq!(updates.next().await.unwrap().session.heartbeat_period, period);
+        env.sleep(3 * period).await;
+        assert_eq!(state(), NodeState::Ready);
+        env.sleep(period).await;
+        assert_eq!(state(), NodeState::Down);
+    }
+}
+
 #[test]
 fn further_backends_wait_for_a_slow_node_but_tasks_and_removals_do_not() {
     let id = SessionId::new(1);

@@ -18,6 +18,11 @@ impl View {
         self.tables().nodes.values().map(visit)
     }
 
+    /// Number of nodes.
+    pub fn node_count(&self) -> usize {
+        self.tables().nodes.len()
+    }
+
     /// All nodes by id, each with the number of tasks that use it ([`Self::active_on_node`]).
     pub fn nodes_with_load(&self) -> impl Iterator<Item = (NodeId, &Arc<Node>, u32)> {
         let mut loads = self.tables().indexes.tasks.node_active.iter().peekable();

@@ -48,8 +48,11 @@ const _: () = assert!(LEAVE_TOLD.as_millis() < CERTIFICATE_CALL.as_millis());
 
 // Agents and their sessions.
 
-/// How long an agent waits for the answer to a heartbeat or a report.
+/// How long an agent waits for the answer to a heartbeat or a diagnosis.
 pub const AGENT_CALL: Duration = Duration::from_secs(5);
+/// How long it waits until its report is stored. A busy leader lets reports wait, and a new session would cost it
+/// more. Heartbeats notice a dead leader.
+pub const REPORT_STORED: Duration = Duration::from_secs(60);
 /// How long an agent waits for the first update of a new session.
 pub const SESSION_OPENED: Duration = Duration::from_secs(10);
 /// How long a manager that hears no leader lets an agent wait for one. An election takes about a second.
@@ -71,6 +74,8 @@ pub const AGENT_STOPPED: Duration = Duration::from_secs(8);
 // A lost heartbeat must end before the node counts as down, so that the agent can connect again.
 const _: () =
     assert!(AGENT_CALL.as_millis() < HEARTBEAT_PERIOD_DEFAULT.as_millis() * HEARTBEATS_MISSED_MAX as u128);
+// A report waits for the write before it, and then for its own.
+const _: () = assert!(2 * WRITE.as_millis() < REPORT_STORED.as_millis());
 // The leader writes that the node is ready before it sends the first update.
 const _: () = assert!(WRITE.as_millis() <= SESSION_OPENED.as_millis());
 // A new leader marks nodes as unknown that have not connected within one heartbeat period.

@@ -82,6 +82,8 @@ pub const HEARTBEAT_PERIOD_DEFAULT: Duration = Duration::from_secs(2);
 pub const HEARTBEAT_PERIOD_MIN: Duration = Duration::from_millis(100);
 /// Longest accepted time between two heartbeats. With a longer one, a dead node would go unnoticed for hours.
 pub const HEARTBEAT_PERIOD_MAX: Duration = Duration::from_secs(3600);
+/// Heartbeats of all nodes together in a second. In a larger swarm, the leader asks for fewer than are configured.
+pub const HEARTBEATS_A_SECOND_MAX: u32 = 500;
 /// Missed heartbeats after which a node counts as down.
 pub const HEARTBEATS_MISSED_MAX: u32 = 3;
 /// How long a node's certificate is valid (90 days).

@@ -95,7 +95,7 @@ impl Manager for GrpcManager {
         let reports = reports.iter().map(Wire::to_wire).collect();
         let mut request =
             tonic::Request::new(v1::ReportRequest { session: session.to_wire(), reports, endpoints_version });
-        request.set_timeout(deadlines::AGENT_CALL);
+        request.set_timeout(deadlines::REPORT_STORED);
         self.client.clone().report(request).await.map_err(session_error)?;
         Ok(())
     }

@@ -91,7 +91,7 @@ async fn kill_leader(managers: &mut [Role], agents: &mut Role, deploy: &Deploy) 
             break;
         }
         ensure!(killed.elapsed().as_secs() < deploy.limit, "only {count} agents are connected again");
-        tokio::time::sleep(Duration::from_millis(10)).await;
+        tokio::time::sleep(Duration::from_millis(50)).await;
     }
     println!("all agents are connected again after {:.2} s", killed.elapsed().as_secs_f64());
     Ok(())

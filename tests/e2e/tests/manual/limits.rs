@@ -128,6 +128,10 @@ fn nodes() -> Rows {
             format!("at most {}", number(addresses(own::INGRESS_PREFIX_BITS_GROWN.into()))),
         ),
         ("time between heartbeats of a node", time(own::HEARTBEAT_PERIOD_DEFAULT)),
+        (
+            "heartbeats a second of all nodes; beyond it, the time between them grows",
+            own::HEARTBEATS_A_SECOND_MAX.to_string(),
+        ),
         ("missed heartbeats after which a node counts as down", own::HEARTBEATS_MISSED_MAX.to_string()),
         ("time after which a node that is down is given up", time(own::NODE_DOWN_FOR_GOOD)),
         (
