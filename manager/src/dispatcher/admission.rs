@@ -12,8 +12,9 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 
 use super::DispatchError;
 
-/// Maximum number of sessions whose first update is on its way.
-pub(super) const OPENING_MAX: usize = 128;
+/// Maximum number of peers in all first updates that are on their way. Each names all nodes. So up to a thousand nodes
+/// never wait, and 5,000 come 200 at a time.
+const PEERS_UNDER_WAY_MAX: u32 = 1_000_000;
 /// How long an agent that does not answer its first update keeps its turn.
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
 
@@ -30,19 +31,23 @@ pub(super) type Unanswered = oneshot::Sender<()>;
 
 impl Default for Admission {
     fn default() -> Self {
-        Self(Arc::new(Semaphore::new(OPENING_MAX)))
+        Self(Arc::new(Semaphore::new(PEERS_UNDER_WAY_MAX as usize)))
     }
 }
 
 impl Admission {
-    /// Whether agents have to wait for their turn.
+    /// Whether agents have to wait for their turn. The first in the queue takes all permits that are left.
     pub(super) fn is_full(&self) -> bool {
         self.0.available_permits() == 0
     }
 
-    /// Waits for a turn. Gives up well before the agent would, so that no turn goes to one that is about to leave.
-    pub(super) async fn turn(&self, env: &Env) -> Result<Turn, DispatchError> {
-        let waited = env.timeout(deadlines::SESSION_QUEUED, Arc::clone(&self.0).acquire_owned()).await;
+    /// Waits for a turn in a swarm of so many nodes. Gives up well before the agent would, so that no turn goes to
+    /// one that is about to leave.
+    pub(super) async fn turn(&self, env: &Env, nodes: usize) -> Result<Turn, DispatchError> {
+        let peers = u16::try_from(nodes).unwrap_or(u16::MAX);
+        let waited = env
+            .timeout(deadlines::SESSION_QUEUED, Arc::clone(&self.0).acquire_many_owned(peers.into()))
+            .await;
         waited.ok().and_then(Result::ok).map(Turn).ok_or(DispatchError::Busy)
     }
 }

@@ -123,7 +123,8 @@ impl Dispatcher {
             return Ok(None);
         }
         self.sessions.greeted(node, self.env.uptime());
-        self.admission.turn(&self.env).await.map(Some)
+        let nodes = self.writer.view().node_count();
+        self.admission.turn(&self.env, nodes).await.map(Some)
     }
 
     /// Tells a node of a user's call, and returns the caller's end of the line.

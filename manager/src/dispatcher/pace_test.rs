@@ -12,13 +12,15 @@ use skep_plan::{Allocator, Driver};
 use skep_runtime::Latest;
 use skep_store::{Command, ProposeError, Proposer, StoreWriter};
 
-use super::admission::OPENING_MAX;
 use super::concerned::{Concerned, News};
 use super::dispatcher_test::{arrival, env, node, task, writer};
 use super::session::Sessions;
 use super::{Arrival, DispatchError, Dispatcher};
 
 const NODE: NodeId = NodeId::new(1);
+/// With so many more nodes, so many sessions are opened at once.
+const CROWD: usize = 1499;
+const AT_ONCE: usize = 666;
 
 /// The real writer, whether it is strained, and whether it refuses the next write.
 struct Strained(StoreWriter, Latest<bool>, Latest<bool>);
@@ -108,10 +110,10 @@ async fn crowded(count: usize) -> (Dispatcher, Vec<NodeId>) {
 
 #[tokio::test(start_paused = true)]
 async fn the_next_agent_gets_its_turn_when_one_has_answered() {
-    let (dispatcher, crowd) = crowded(OPENING_MAX).await;
+    let (dispatcher, crowd) = crowded(CROWD).await;
     let env = &dispatcher.env;
     let mut opening = Vec::new();
-    for node in &crowd {
+    for node in &crowd[..AT_ONCE] {
         opening.push(dispatcher.session(*node, arrival(env)).await.unwrap());
     }
     let gets_in = async |arrival| {
@@ -127,11 +129,14 @@ async fn the_next_agent_gets_its_turn_when_one_has_answered() {
 
 #[tokio::test(start_paused = true)]
 async fn silent_agents_lose_their_turn_and_the_last_are_told_to_ask_again() {
-    let (dispatcher, crowd) = crowded(2 * OPENING_MAX + 5).await;
+    let (dispatcher, crowd) = crowded(CROWD).await;
     let open = |node| dispatcher.session(node, arrival(&dispatcher.env));
     let opened = futures::future::join_all(crowd.into_iter().map(open)).await;
-    assert_eq!(opened.iter().filter(|one| one.is_ok()).count(), 2 * OPENING_MAX);
-    assert_eq!(opened.iter().filter(|one| matches!(one, Err(DispatchError::Busy))).count(), 5);
+    assert_eq!(opened.iter().filter(|one| one.is_ok()).count(), 2 * AT_ONCE);
+    assert_eq!(
+        opened.iter().filter(|one| matches!(one, Err(DispatchError::Busy))).count(),
+        CROWD - 2 * AT_ONCE
+    );
 }
 
 #[tokio::test(start_paused = true)]
@@ -155,7 +160,7 @@ async fn a_call_ends_the_pause_of_its_own_session_only() {
 
 #[tokio::test(start_paused = true)]
 async fn no_node_is_down_while_agents_wait_for_their_turn() {
-    let (dispatcher, crowd) = crowded(2 * OPENING_MAX).await;
+    let (dispatcher, crowd) = crowded(CROWD).await;
     let env = &dispatcher.env;
     let state = || dispatcher.writer.view().node(NODE).unwrap().status.state;
     let _silent = dispatcher.session(NODE, arrival(env)).await.unwrap();
@@ -168,7 +173,7 @@ async fn no_node_is_down_while_agents_wait_for_their_turn() {
     let crowd = futures::future::join_all(crowd.into_iter().map(again_and_again));
     assert!(env.timeout(Duration::from_secs(20), crowd).await.is_err());
     assert_eq!(state(), NodeState::Ready);
-    env.sleep(Duration::from_secs(12)).await;
+    env.sleep(Duration::from_secs(15)).await;
     assert_eq!(state(), NodeState::Down);
 }
 
