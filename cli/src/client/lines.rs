@@ -25,16 +25,23 @@ pub(crate) struct TaskLine {
 }
 
 impl Client {
+    /// Follows a call that answers line by line.
+    pub(crate) async fn lines(
+        &self,
+        path: &str,
+    ) -> Result<impl Stream<Item = Result<String, Failure>> + use<>, Failure> {
+        let bytes = TryStreamExt::map_err(self.stream(path).await?.into_data_stream(), std::io::Error::other);
+        let lines = FramedRead::new(StreamReader::new(bytes), LinesCodec::new());
+        Ok(lines.map_err(|error| Failure::operation("the daemon's answer was interrupted", error)))
+    }
+
     /// Follows a call that answers with one value in each line.
     pub(crate) async fn values<T: DeserializeOwned>(
         &self,
         path: &str,
     ) -> Result<impl Stream<Item = Result<T, Failure>> + use<T>, Failure> {
-        let bytes = TryStreamExt::map_err(self.stream(path).await?.into_data_stream(), std::io::Error::other);
-        Ok(FramedRead::new(StreamReader::new(bytes), LinesCodec::new()).map(|line| {
-            let line =
-                line.map_err(|error| Failure::operation("the daemon's answer was interrupted", error))?;
-            serde_json::from_str(&line)
+        Ok(self.lines(path).await?.map(|line| {
+            serde_json::from_str(&line?)
                 .map_err(|error| Failure::operation("the daemon's answer cannot be read", error))
         }))
     }

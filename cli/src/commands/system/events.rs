@@ -1,7 +1,7 @@
 //! `skep events`.
 
 use clap::Args;
-use http_body_util::BodyExt;
+use futures::TryStreamExt;
 use serde_json::Value;
 use skep_model::Timestamp;
 use skep_rest::{Event, rfc3339};
@@ -39,31 +39,22 @@ impl Events {
             .with_some("since", self.since.as_deref())
             .with_some("until", self.until.as_deref())
             .with_some("filters", filters.json().as_deref());
-        let mut body = client.stream(query.as_str()).await?;
-        let mut text = Vec::new();
-        while let Some(frame) = body.frame().await {
-            let frame =
-                frame.map_err(|error| Failure::operation("the event stream was interrupted", error))?;
-            text.extend_from_slice(&frame.into_data().unwrap_or_default());
-            while let Some(end) = text.iter().position(|&byte| byte == b'\n') {
-                let line: Vec<u8> = text.drain(..=end).collect();
-                self.show(&line, template.as_ref())?;
-            }
+        let mut lines = client.lines(query.as_str()).await?;
+        while let Some(line) = lines.try_next().await? {
+            self.show(&line, template.as_ref())?;
         }
         Ok(())
     }
 
-    fn show(&self, line: &[u8], template: Option<&Template>) -> Result<(), Failure> {
+    fn show(&self, line: &str, template: Option<&Template>) -> Result<(), Failure> {
         let unreadable = |error| Failure::operation("an event cannot be read", error);
         if let Some(template) = template {
-            return output::line(
-                template.render(&serde_json::from_slice::<Value>(line).map_err(unreadable)?)?,
-            );
+            return output::line(template.render(&serde_json::from_str::<Value>(line).map_err(unreadable)?)?);
         }
         if self.format.is_some() {
-            return output::line(String::from_utf8_lossy(line).trim_end());
+            return output::line(line);
         }
-        output::line(output::one_line(&plain(&serde_json::from_slice(line).map_err(unreadable)?)))
+        output::line(output::one_line(&plain(&serde_json::from_str(line).map_err(unreadable)?)))
     }
 }
 
