@@ -7,6 +7,8 @@ use thiserror::Error;
 
 use crate::access;
 
+/// Exit code if an argument is missing, as the parser of arguments gives it.
+const EXIT_USAGE: u8 = 2;
 /// Exit code if the tasks of a service keep failing.
 pub(crate) const EXIT_NOT_CONVERGED: u8 = 3;
 /// Exit code if `--timeout` ran out.
@@ -62,6 +64,9 @@ pub(crate) enum Failure {
     /// The user's input is wrong or cannot be carried out.
     #[error("{0}")]
     Invalid(String),
+    /// An argument is missing that only some uses need.
+    #[error("{0}")]
+    Usage(&'static str),
     /// The tasks of a service keep failing.
     #[error("{0}")]
     NotConverged(String),
@@ -96,6 +101,7 @@ impl Failure {
     /// The exit code of this process.
     pub(crate) fn exit_code(&self) -> ExitCode {
         match self {
+            Self::Usage(_) => ExitCode::from(EXIT_USAGE),
             Self::NotConverged(_) => ExitCode::from(EXIT_NOT_CONVERGED),
             Self::TimedOut(_) => ExitCode::from(EXIT_TIMED_OUT),
             Self::RolledBack(_) => ExitCode::from(EXIT_ROLLED_BACK),

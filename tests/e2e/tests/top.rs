@@ -49,7 +49,8 @@ mod tests {
             "echo awake; sleep 1d",
         ])
         .ok();
-        assert!(host.skep(&["top"]).failed().contains("needs a terminal"));
+        let scripted = host.skep(&["top"]);
+        assert!(scripted.code == 2 && scripted.err.contains("needs a terminal"), "{scripted:?}");
         let terminal = Terminal(&host);
         let top = format!(
             "{} -H unix://{} top; echo ended with $?; cat",

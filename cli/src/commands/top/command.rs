@@ -26,9 +26,9 @@ impl Top {
             None if std::io::stdin().is_terminal() && std::io::stdout().is_terminal() => {
                 Box::pin(session::run(client)).await
             }
-            None => Err(Failure::Invalid(
-                "skep top needs a terminal or the name of a container; with ssh, use -t".into(),
-            )),
+            None => {
+                Err(Failure::Usage("skep top needs a terminal or the name of a container; with ssh, use -t"))
+            }
         }
     }
 }
