@@ -63,14 +63,22 @@ impl Concerned {
             _ => None,
         });
         self.note_task(tasks);
+        // Every node is on the ingress network while there is one. It is also written for each address that it gives.
+        let [was, is] = both.map(|object| match object {
+            Some(Object::Network(network)) if network.spec.ingress => {
+                Some((network.subnet, network.removing))
+            }
+            _ => None,
+        });
+        if was != is {
+            self.tell_everybody();
+        }
         for object in both.into_iter().flatten() {
             match object {
                 Object::Attachment(own) => self.tell(own.node),
                 // Every node is told the addresses of all managers.
                 Object::Node(node) if node.manager.is_some() => self.tell_everybody(),
                 Object::Node(node) => self.tell(node.id),
-                // Every node is on the ingress network.
-                Object::Network(network) if network.spec.ingress => self.tell_everybody(),
                 Object::Cluster(_) => self.tell_everybody(),
                 _ => {}
             }

@@ -1,6 +1,6 @@
 //! Tests that a commit wakes only the sessions that it concerns, however many nodes and tasks there are.
 
-use skep_model::{Change, Node, NodeId, Task, TaskId, TaskState};
+use skep_model::{Change, Meta, Network, NetworkId, NetworkSpec, Node, NodeId, Task, TaskId, TaskState};
 use skep_runtime::Env;
 use skep_store::StoreWriter;
 use skep_store::testing::DirectProposer;
@@ -77,4 +77,21 @@ async fn a_node_that_joins_or_changes_concerns_only_itself_until_others_can_reac
     let reached = world.after(vec![Change::Update(known.into())]).await;
     let (tunnels, can_wait) = (reached.everybody.tunnels, !reached.everybody.urgent);
     assert!(tunnels && can_wait, "all need the other end of the tunnel, soon");
+}
+
+#[tokio::test]
+async fn a_new_ingress_network_concerns_everybody_but_its_next_address_nobody() {
+    let world = World::new().await;
+    let ingress = Network {
+        id: NetworkId::new(1),
+        meta: Meta::default(),
+        spec: NetworkSpec { name: "ingress".into(), ingress: true, ..NetworkSpec::default() },
+        subnet: "10.0.0.0/16".parse().ok(),
+        subnet6: None,
+        address_cursor: 0,
+        removing: false,
+    };
+    assert!(world.after(vec![Change::Create(ingress.into())]).await.everybody.urgent);
+    let used = Network { address_cursor: 1, ..Network::clone(world.writer.view().ingress().unwrap()) };
+    assert_eq!(woken(&world.after(vec![Change::Update(used.into())]).await), []);
 }
