@@ -31,10 +31,16 @@ impl Leader {
     ) -> Self {
         let raising = format::raise(env.clone(), writer.clone(), raft.id(), Arc::clone(calls));
         let driver = Driver::new(writer.clone(), env.clone(), planners());
+        let dispatcher = Arc::new(Dispatcher::new(env.clone(), writer.clone()));
+        let (back, delays) = (dispatcher.until_most_are_back(), driver.delays());
+        let planning = async move {
+            back.await;
+            driver.run().await;
+        };
         Self {
-            dispatcher: Arc::new(Dispatcher::new(env.clone(), writer.clone())),
-            delays: driver.delays(),
-            _planners: env.spawn("planners", driver.run()),
+            dispatcher,
+            delays,
+            _planners: env.spawn("planners", planning),
             _members: env.spawn("raft members", members::keep(env.clone(), writer.clone(), raft.clone())),
             _format: env.spawn("format", raising),
         }

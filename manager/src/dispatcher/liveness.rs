@@ -8,6 +8,7 @@ use skep_model::{Change, Node, NodeId, NodeState, NodeStatus, Timestamp, Transac
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View, WriteError};
 
+use super::Dispatcher;
 use super::admission::Admission;
 use super::session::Sessions;
 
@@ -20,6 +21,27 @@ const JUST_STARTED: Duration = Duration::from_secs(60);
 const MARKED_AT_ONCE: usize = 200;
 /// If so many missing nodes connect within half a heartbeat period, the others may just be waiting for their turn.
 const RUSH: usize = 10;
+/// A new leader plans at once if no more nodes than this are missing.
+const MISSING_FEW: usize = 100;
+/// Otherwise it waits at most this long for each node of the swarm.
+const RETURN_EACH: Duration = Duration::from_millis(3);
+/// Time between two counts of the missing nodes.
+const RETURN_LOOK: Duration = Duration::from_millis(50);
+
+impl Dispatcher {
+    /// Waits while many nodes have yet to connect to this new leader. Plans would take the CPU from them, and give
+    /// all tasks to those that came first.
+    pub(crate) fn until_most_are_back(&self) -> impl Future<Output = ()> + use<> {
+        let (env, sessions) = (self.env.clone(), Arc::clone(&self.sessions));
+        let expected = self.writer.view().nodes().filter(|node| node.may_be_there()).count();
+        let end = env.uptime() + RETURN_EACH.saturating_mul(u32::try_from(expected).unwrap_or(u32::MAX));
+        async move {
+            while sessions.begun() + MISSING_FEW < expected && env.uptime() < end {
+                env.sleep(RETURN_LOOK).await;
+            }
+        }
+    }
+}
 
 /// Marks nodes as down when they have missed too many heartbeats. Nodes that have not connected to this
 /// leader yet are marked as unknown. Runs until it is dropped.
@@ -47,7 +69,7 @@ pub(super) async fn watch(env: Env, writer: StoreWriter, sessions: Arc<Sessions>
             sessions.forgive(now);
             absent.clear();
         }
-        for node in mistaken(&writer.view(), &sessions, env.now()) {
+        for node in mistaken(&writer.view(), &sessions, env.now(), now) {
             tracing::info!(%node, "the node is marked as down but has a session; closing it, so that the node connects again");
             sessions.close(node);
         }
@@ -107,12 +129,13 @@ fn unheard(view: &View, absent: &BTreeMap<NodeId, Duration>, now: Duration) -> V
 /// session just before its node is marked: the agent finds the node ready and writes nothing, so the node
 /// would stay down. When the agent connects again, the node becomes ready. Recent marks are skipped, so that
 /// the session of a node that has just left has time to end.
-fn mistaken(view: &View, sessions: &Sessions, now: Timestamp) -> Vec<NodeId> {
+fn mistaken(view: &View, sessions: &Sessions, now: Timestamp, uptime: Duration) -> Vec<NodeId> {
     let settled = heartbeat_period(view);
     let down = view.nodes().filter(|node| matches!(node.status.state, NodeState::Down | NodeState::Unknown));
     let mistaken = down
         .filter(|node| node.status.since.wait_end(settled, now).is_none())
         .filter(|node| sessions.last_seen(node.id).is_some() && !sessions.is_leaving(node.id))
+        .filter(|node| !sessions.is_opening(node.id, uptime))
         .map(|node| node.id);
     mistaken.collect()
 }
@@ -190,4 +213,23 @@ async fn mark_connected(
         return Ok(());
     }
     writer.change(|view| Ok((Transaction { changes: connected(view) }, ()))).await
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_model::{SessionId, deadlines};
+
+    use super::*;
+    use crate::dispatcher::dispatcher_test::{env, writer};
+
+    #[tokio::test]
+    async fn a_session_is_not_closed_while_its_node_is_written_as_ready() {
+        let (env, sessions, node) = (env(), Sessions::default(), NodeId::new(1));
+        let view = writer(&env).await.view();
+        sessions.open(node, SessionId::new(1), Duration::ZERO, false);
+        assert_eq!(mistaken(&view, &sessions, env.now(), Duration::ZERO), []);
+        assert_eq!(mistaken(&view, &sessions, env.now(), deadlines::SESSION_OPENED), [node]);
+        sessions.table_sent(node, 1, 1);
+        assert_eq!(mistaken(&view, &sessions, env.now(), Duration::ZERO), [node]);
+    }
 }

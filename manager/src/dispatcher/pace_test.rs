@@ -192,6 +192,22 @@ async fn heartbeats_get_rarer_beyond_a_thousand_nodes() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn plans_wait_until_most_nodes_are_back_but_not_forever() {
+    let (dispatcher, crowd) = crowded(150).await;
+    let (env, writer) = (&dispatcher.env, &dispatcher.writer);
+    for node in &crowd {
+        drop(dispatcher.session(*node, arrival(env)).await.unwrap());
+    }
+    let next = Dispatcher::new(env.clone(), writer.clone());
+    let ends_in = async |ms| env.timeout(Duration::from_millis(ms), next.until_most_are_back()).await.is_ok();
+    assert!(!ends_in(400).await && ends_in(600).await);
+    for node in &crowd[..60] {
+        next.session(*node, arrival(env)).await.unwrap().next().await.unwrap();
+    }
+    assert!(next.until_most_are_back().now_or_never().is_some());
+}
+
 #[test]
 fn further_backends_wait_for_a_slow_node_but_tasks_and_removals_do_not() {
     let id = SessionId::new(1);

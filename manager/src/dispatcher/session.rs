@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use skep_model::{NodeId, SessionId, Timestamp};
+use skep_model::{NodeId, SessionId, Timestamp, deadlines};
 use skep_runtime::Latest;
 use tokio::sync::Notify;
 
@@ -18,6 +18,8 @@ use super::endpoints::EndpointIndex;
 const PAUSE_EACH: Duration = Duration::from_millis(1);
 /// Longest such wait.
 const PAUSE_LONGEST: Duration = Duration::from_secs(5);
+/// Stands for the version of the last table before there was any.
+const NOTHING_SENT: u64 = u64::MAX;
 
 /// The session of one agent.
 #[derive(Debug)]
@@ -80,7 +82,7 @@ impl Sessions {
             id,
             seen: now,
             applied: 0,
-            sent: u64::MAX,
+            sent: NOTHING_SENT,
             current: 0,
             leaving,
             clock_doubt: None,
@@ -176,6 +178,17 @@ impl Sessions {
     /// The nodes with an open session.
     pub(super) fn nodes(&self) -> BTreeSet<NodeId> {
         self.lock().open.keys().copied().collect()
+    }
+
+    /// Number of sessions that were sent their first update.
+    pub(super) fn begun(&self) -> usize {
+        self.lock().open.values().filter(|open| open.sent != NOTHING_SENT).count()
+    }
+
+    /// Whether the node's agent still waits for its first update at this uptime.
+    pub(super) fn is_opening(&self, node: NodeId, now: Duration) -> bool {
+        let waits = |open: &Open| open.sent == NOTHING_SENT && now < open.seen + deadlines::SESSION_OPENED;
+        self.lock().open.get(&node).is_some_and(waits)
     }
 
     /// Whether this is the node's current session.
