@@ -19,7 +19,8 @@ const NEW_LEADER_FACTOR: u32 = 2;
 const JUST_STARTED: Duration = Duration::from_secs(60);
 /// Maximum number of nodes that are marked in one write.
 const MARKED_AT_ONCE: usize = 200;
-/// If so many missing nodes connect within half a heartbeat period, the others may just be waiting for their turn.
+/// If so many nodes connect, or first answer, within half a heartbeat period, the others may just be waiting for
+/// their turn.
 const RUSH: usize = 10;
 /// A new leader plans at once if no more nodes than this are missing.
 const MISSING_FEW: usize = 100;
@@ -46,7 +47,7 @@ impl Dispatcher {
 /// Marks nodes as down when they have missed too many heartbeats. Nodes that have not connected to this
 /// leader yet are marked as unknown. Runs until it is dropped.
 pub(super) async fn watch(env: Env, writer: StoreWriter, sessions: Arc<Sessions>, admission: Admission) {
-    let mut absent = BTreeMap::new();
+    let (mut absent, mut unanswered) = (BTreeMap::new(), 0_usize);
     if env.uptime() < JUST_STARTED {
         let all: Vec<NodeId> = writer.view().nodes().map(|node| node.id).collect();
         mark_unknown(&env, &writer, &sessions, &all).await;
@@ -65,7 +66,8 @@ pub(super) async fn watch(env: Env, writer: StoreWriter, sessions: Arc<Sessions>
         }
         // Marking nodes now would add work, and so keep out even more of them.
         let arrived = absent.keys().filter(|node| sessions.last_seen(**node).is_some()).count();
-        if arrived >= RUSH || admission.is_full() {
+        let answered = unanswered.saturating_sub(sessions.unanswered());
+        if arrived.max(answered) >= RUSH || admission.is_full() {
             sessions.forgive(now);
             absent.clear();
         }
@@ -84,6 +86,8 @@ pub(super) async fn watch(env: Env, writer: StoreWriter, sessions: Arc<Sessions>
                 tracing::warn!(%node, %error, "the node could not be marked as down");
             }
         }
+        // Counted last, so that the sessions closed above do not pass for answered.
+        unanswered = sessions.unanswered();
     }
 }
 

@@ -208,6 +208,20 @@ async fn plans_wait_until_most_nodes_are_back_but_not_forever() {
     assert!(next.until_most_are_back().now_or_never().is_some());
 }
 
+#[tokio::test(start_paused = true)]
+async fn no_node_is_down_while_a_crowd_still_answers_its_first_updates() {
+    let (dispatcher, crowd) = crowded(300).await;
+    let (env, mut sessions) = (&dispatcher.env, Vec::new());
+    for node in crowd {
+        let mut updates = dispatcher.session(node, arrival(env)).await.unwrap();
+        sessions.push((node, updates.next().await.unwrap().session.id));
+    }
+    for (node, session) in sessions {
+        env.sleep(Duration::from_millis(50)).await;
+        assert!(dispatcher.heartbeat(node, session, 0).is_ok(), "{node}");
+    }
+}
+
 #[test]
 fn further_backends_wait_for_a_slow_node_but_tasks_and_removals_do_not() {
     let id = SessionId::new(1);

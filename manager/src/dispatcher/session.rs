@@ -180,6 +180,11 @@ impl Sessions {
         self.lock().open.keys().copied().collect()
     }
 
+    /// Number of sessions whose agents have not answered their first update yet.
+    pub(super) fn unanswered(&self) -> usize {
+        self.lock().open.values().filter(|open| open.unanswered.is_some()).count()
+    }
+
     /// Number of sessions that were sent their first update.
     pub(super) fn begun(&self) -> usize {
         self.lock().open.values().filter(|open| open.sent != NOTHING_SENT).count()
