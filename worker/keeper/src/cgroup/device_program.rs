@@ -35,6 +35,10 @@ const fn instruction(code: u8, destination: u8, source: u8, offset: i16, constan
 /// `bpf_cgroup_dev_ctx`: a word with the access in the upper half and the kind in the lower half, then major,
 /// then minor.
 pub(super) fn build(rules: &[DeviceRule]) -> Vec<Instruction> {
+    // The kernel refuses a program with unreachable instructions, so nothing may follow a rule that always holds.
+    if rules.iter().any(|rule| rule.kind == DeviceKind::All) {
+        return verdict(true).into();
+    }
     let mut program = vec![
         instruction(code::LOAD_WORD, 2, 1, 0, 0),
         instruction(code::MOVE_REGISTER, 3, 2, 0, 0),
@@ -46,9 +50,12 @@ pub(super) fn build(rules: &[DeviceRule]) -> Vec<Instruction> {
     for rule in rules {
         rule_block(rule, &mut program);
     }
-    program.push(instruction(code::MOVE_CONSTANT, 0, 0, 0, 0));
-    program.push(instruction(code::EXIT, 0, 0, 0, 0));
+    program.extend(verdict(false));
     program
+}
+
+fn verdict(allowed: bool) -> [Instruction; 2] {
+    [instruction(code::MOVE_CONSTANT, 0, 0, 0, allowed.into()), instruction(code::EXIT, 0, 0, 0, 0)]
 }
 
 fn rule_block(rule: &DeviceRule, program: &mut Vec<Instruction>) {
@@ -62,17 +69,10 @@ fn rule_block(rule: &DeviceRule, program: &mut Vec<Instruction>) {
             }
         })
     };
-    let access = if rule.kind == DeviceKind::All { 7 } else { bits(&rule.access) };
-    let mut tests = Vec::new();
-    match rule.kind {
-        DeviceKind::Block => tests.push((2, 1)),
-        DeviceKind::Char => tests.push((2, 2)),
-        DeviceKind::All => {}
-    }
-    if rule.kind != DeviceKind::All {
-        tests.extend(rule.major.map(|n| (4, n.cast_signed())));
-        tests.extend(rule.minor.map(|n| (5, n.cast_signed())));
-    }
+    let access = bits(&rule.access);
+    let mut tests = vec![(2, if rule.kind == DeviceKind::Block { 1 } else { 2 })];
+    tests.extend(rule.major.map(|n| (4, n.cast_signed())));
+    tests.extend(rule.minor.map(|n| (5, n.cast_signed())));
     let check_access = access != 7;
     let mut left = i16::try_from(tests.len()).unwrap_or_default() + if check_access { 3 } else { 0 } + 2;
     if check_access {
@@ -85,8 +85,7 @@ fn rule_block(rule: &DeviceRule, program: &mut Vec<Instruction>) {
         left -= 1;
         program.push(instruction(code::JUMP_IF_NOT_EQUAL, register, 0, left, value));
     }
-    program.push(instruction(code::MOVE_CONSTANT, 0, 0, 0, 1));
-    program.push(instruction(code::EXIT, 0, 0, 0, 0));
+    program.extend(verdict(true));
 }
 
 /// The arguments of BPF_PROG_LOAD that are used here (linux/bpf.h, `union bpf_attr`).

@@ -59,13 +59,25 @@ fn partial_access_and_everything() {
 }
 
 #[test]
-fn the_kernel_takes_the_program() {
+fn the_kernel_takes_the_program_for_every_kind_of_rule() {
     let found = crate::cgroup::Hierarchies::detect().unwrap();
     let root = found.unified.expect("this test needs a mounted cgroup2 tree (mount -t cgroup2)");
     let path = root.join(format!("skep-device-test-{}", std::process::id()));
     std::fs::create_dir(&path).expect("making a control group needs root");
     let group = std::fs::File::open(&path).unwrap();
-    let outcome = attach(&build(&default_rules()), group.as_fd());
+    let with = |kind, major, access: &str| {
+        let rule = DeviceRule { kind, major, minor: None, access: access.into() };
+        [default_rules(), vec![rule], default_rules()].concat()
+    };
+    let lists = [
+        Vec::new(),
+        default_rules(),
+        with(DeviceKind::All, None, "rwm"),
+        with(DeviceKind::Char, None, "rwm"),
+        with(DeviceKind::Block, Some(8), "r"),
+        with(DeviceKind::Block, None, ""),
+    ];
+    let outcome = lists.iter().try_for_each(|rules| attach(&build(rules), group.as_fd()));
     std::fs::remove_dir(&path).unwrap();
     outcome.unwrap();
 }
