@@ -2,7 +2,7 @@
 
 use std::fs::{self, File};
 use std::io::{self, Write};
-use std::os::fd::AsFd;
+use std::os::fd::{AsFd, AsRawFd, BorrowedFd};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -96,6 +96,17 @@ impl<'a> Group<'a> {
     /// Opens the group of the version 2 tree for clone3, if there is one.
     pub(crate) fn open_unified(&self) -> Option<File> {
         File::open(self.unified()?).ok()
+    }
+
+    /// Opens the version 2 group of the process with this pidfd, if it is this group or one below it.
+    pub(crate) fn open_unified_of(&self, process: BorrowedFd<'_>) -> Option<File> {
+        let facts = fs::read_to_string(format!("/proc/self/fdinfo/{}", process.as_raw_fd())).ok()?;
+        let pid = facts.lines().find_map(|line| line.strip_prefix("Pid:"))?.trim();
+        let has_it = |group: &PathBuf| {
+            fs::read_to_string(group.join("cgroup.procs"))
+                .is_ok_and(|text| text.lines().any(|line| line == pid))
+        };
+        File::open(tree::depth_first(&self.unified()?).into_iter().find(has_it)?).ok()
     }
 
     /// Replaces the present limits.

@@ -74,9 +74,12 @@ fn swap_only(memory: Option<i64>, together: Option<i64>) -> Option<i64> {
     }
 }
 
-/// Converts shares (2..262144) to weights (1..10000), as the OCI runtime specification does.
+/// Converts shares (2..262144) to weights (1..10000), so that the default of 1024 becomes the default of 100. On
+/// logarithmic scales, the curve is the parabola through these three points, as in runc and crun.
 fn weight_of_shares(shares: u64) -> u64 {
-    1 + (shares.clamp(2, 262_144) - 2) * 9999 / 262_142
+    let doublings = (shares.clamp(2, 262_144) as f64).log2();
+    let digits = (doublings - 1.0) * (doublings + 126.0) / 612.0;
+    (10_f64.powf(digits).ceil() as u64).clamp(1, 10_000)
 }
 
 #[cfg(test)]
@@ -102,7 +105,7 @@ mod tests {
             "memory.max=64",
             "memory.swap.max=32",
             "memory.low=32",
-            "cpu.weight=39",
+            "cpu.weight=100",
             "cpu.max=50000 100000",
             "cpuset.cpus=0-1",
             "pids.max=10",
@@ -132,5 +135,11 @@ mod tests {
         };
         let text: Vec<String> = settings(&wanted).into_iter().map(|s| s.value).collect();
         assert_eq!(text, ["max", "max", "max 100000", "max"]);
+    }
+
+    #[test]
+    fn shares_keep_their_default_and_their_range() {
+        let weights = [1, 2, 512, 1024, 2048, 262_144, u64::MAX].map(weight_of_shares);
+        assert_eq!(weights, [1, 1, 59, 100, 174, 10_000, 10_000]);
     }
 }

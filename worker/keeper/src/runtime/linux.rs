@@ -1,6 +1,7 @@
 //! The container runtime, built on Linux namespaces and control groups.
 
 use std::collections::BTreeMap;
+use std::fs::File;
 use std::io;
 use std::os::fd::{AsFd, AsRawFd, OwnedFd};
 use std::os::linux::fs::MetadataExt;
@@ -158,9 +159,18 @@ impl Runtime for LinuxRuntime {
             open_files: self.open_files,
         };
         let group = Group::new(&self.hierarchies, &handle.cgroup);
-        let directory = group.open_unified();
-        let directory = directory.as_ref().map(AsFd::as_fd);
-        spawn::spawn(0, directory, &stdio, Some(init.as_fd()), |channel| exec::run(group, &command, channel))
+        let start = |directory: Option<File>| {
+            let directory = directory.as_ref().map(AsFd::as_fd);
+            spawn::spawn(0, directory, &stdio, Some(init.as_fd()), |channel| {
+                exec::run(group, &command, channel)
+            })
+        };
+        // A version 2 group that passes controllers to groups below it takes no process. Containers with systemd
+        // make theirs such a group.
+        start(group.open_unified()).or_else(|failure| match group.open_unified_of(init.as_fd()) {
+            Some(inner) => start(Some(inner)),
+            None => Err(failure),
+        })
     }
 
     fn kill(

@@ -35,19 +35,20 @@ pub(super) fn mount(rootfs: &RootFs) -> Result<Root, Failure> {
         return attached(tree, &rootfs.upper).step(kind, || "root file system");
     }
     let release = rustix::system::uname();
-    let tree = if adds_layers_one_by_one(&release.release().to_string_lossy()) {
-        overlay(rootfs).and_then(|tree| attached(tree, &rootfs.upper))
-    } else {
-        overlay_in_one_call(rootfs)
+    let one_by_one = adds_layers_one_by_one(&release.release().to_string_lossy());
+    // Whatever a kernel has against the new way, the old one either works or gives the error.
+    let tree = match one_by_one.then(|| overlay(rootfs)) {
+        Some(Ok(tree)) => attached(tree, &rootfs.upper),
+        Some(Err(_)) | None => overlay_in_one_call(rootfs),
     };
     tree.step(kind, || format!("root file system: overlay of {} layers", rootfs.lower.len()))
 }
 
-/// Whether a kernel can add an overlay's layers one by one, as from Linux 6.5 on. An older one writes a line to its
-/// log when it is asked to, so it is not tried out.
+/// Whether a kernel can add an overlay's layers one by one, as from Linux 6.8 on (`lowerdir+` in the kernel's
+/// overlayfs.rst). An older one writes a line to its log when it is asked to, so it is not tried.
 fn adds_layers_one_by_one(release: &str) -> bool {
     let mut numbers = release.split(|c: char| !c.is_ascii_digit()).map_while(|part| part.parse::<u32>().ok());
-    (numbers.next().unwrap_or(0), numbers.next().unwrap_or(0)) >= (6, 5)
+    (numbers.next().unwrap_or(0), numbers.next().unwrap_or(0)) >= (6, 8)
 }
 
 /// Attaches a mount over a directory.
@@ -116,10 +117,11 @@ mod tests {
 
     #[test]
     fn the_release_says_what_a_kernel_can_do() {
-        for old in ["5.15.0-105-generic", "6.1.0-59-cloud-amd64", "6.4", ""] {
+        for old in ["5.15.0-105-generic", "6.1.0-59-cloud-amd64", "6.5.0-45-generic", "6.6.51+rpt-rpi-v8", ""]
+        {
             assert!(!adds_layers_one_by_one(old), "{old}");
         }
-        for new in ["6.5.0", "6.12.9+", "7.0-rc1"] {
+        for new in ["6.8.0", "6.12.9+", "7.0-rc1"] {
             assert!(adds_layers_one_by_one(new), "{new}");
         }
     }

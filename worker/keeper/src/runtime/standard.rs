@@ -4,7 +4,7 @@ use std::io;
 use std::os::fd::OwnedFd;
 use std::path::Path;
 
-use rustix::fs::{AtFlags, CWD, FileType, Mode, makedev, mknodat, statat, symlinkat};
+use rustix::fs::{AtFlags, CWD, FileType, Gid, Mode, Uid, chownat, makedev, mknodat, statat, symlinkat};
 use rustix::mount::{
     FsMountFlags, FsOpenFlags, MountAttrFlags, fsconfig_create, fsconfig_set_flag, fsconfig_set_string,
     fsmount, fsopen,
@@ -90,9 +90,12 @@ fn nodes(root: &Root, devices: &[Device]) -> Result<(), Failure> {
                 return Err(rustix::io::Errno::INVAL.into());
             };
             let (kind, mode) = (FileType::from_raw_mode(stat.st_mode), Mode::from_raw_mode(stat.st_mode));
-            match mknodat(root.directory(parent)?, name, kind, mode, stat.st_rdev) {
+            let (owner, group) = (Uid::from_raw(stat.st_uid), Gid::from_raw(stat.st_gid));
+            let parent = root.directory(parent)?;
+            match mknodat(&parent, name, kind, mode, stat.st_rdev) {
+                Ok(()) => Ok(chownat(&parent, name, Some(owner), Some(group), AtFlags::SYMLINK_NOFOLLOW)?),
                 // The configuration names a device that already exists as one of the standard ones.
-                Ok(()) | Err(rustix::io::Errno::EXIST) => Ok(()),
+                Err(rustix::io::Errno::EXIST) => Ok(()),
                 Err(error) => Err(error.into()),
             }
         };

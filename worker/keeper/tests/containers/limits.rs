@@ -2,13 +2,13 @@
 
 #[cfg(test)]
 mod tests {
-    use skep_keeper::config::Resources;
+    use skep_keeper::config::{ProcessConfig, Resources};
     use skep_keeper::log::Stream;
     use skep_keeper::protocol::Status;
     use skep_keeper::runtime::stats;
     use skep_keeper::{Error, FailureKind};
 
-    use crate::world::{World, eventually, exited, text};
+    use crate::world::{PATIENCE, World, eventually, exited, text};
 
     #[test]
     fn out_of_memory_is_told_apart_from_a_kill() {
@@ -117,5 +117,21 @@ mod tests {
         assert!(matches!(world.client.delete(&config.id, false), Err(Error::Refused(_))));
         world.client.delete(&config.id, true).unwrap();
         assert!(world.cgroups().is_empty());
+    }
+
+    #[test]
+    fn a_command_runs_in_a_container_that_has_made_groups_of_its_own() {
+        let mut world = World::new();
+        // As systemd does. With version 1 there is nothing to pass down, and the top group stays usable.
+        let mut config = world.sh("set -e; cd /sys/fs/cgroup; [ -e cgroup.controllers ] || cd pids
+             mkdir init.scope; echo 1 > init.scope/cgroup.procs
+             for one in $(cat cgroup.controllers 2>/dev/null); do echo +$one > cgroup.subtree_control; done
+             echo ready; exec sleep 1000");
+        config.process.capabilities.privileged = true;
+        world.start(&config);
+        eventually("the groups are made", || text(&config, Stream::Stdout) == "ready\n");
+        let check = "[ ! -e /sys/fs/cgroup/cgroup.controllers ] || grep -qx 0::/init.scope /proc/self/cgroup";
+        let started = world.client.exec(&config.id, &ProcessConfig::new(["sh", "-c", check]), None).unwrap();
+        assert_eq!(world.client.wait_exec(started.exec, PATIENCE).unwrap(), 0);
     }
 }

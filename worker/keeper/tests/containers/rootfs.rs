@@ -4,7 +4,7 @@
 mod tests {
     use std::fs;
 
-    use skep_keeper::config::{Bind, Mount, Propagation};
+    use skep_keeper::config::{Bind, Device, DeviceKind, DeviceRule, Mount, Propagation};
     use skep_keeper::{Error, FailureKind};
 
     use crate::world::World;
@@ -179,11 +179,39 @@ mod tests {
         let mut world = World::new();
         let mut config =
             world.sh("head -c 4 /dev/disks/mine | wc -c; echo x > /dev/disks/mine && echo written");
-        config.devices = vec![skep_keeper::config::Device {
+        config.devices = vec![Device {
             host_path: "/dev/zero".into(),
             path: "/dev/disks/mine".into(),
             access: "rwm".into(),
         }];
         assert_eq!(world.output(&config), (0, "4\nwritten\n".into()));
+    }
+
+    #[test]
+    fn a_device_keeps_its_owner_and_group() {
+        use rustix::fs::{CWD, FileType, Mode, makedev, mknodat};
+        let mut world = World::new();
+        let host_path = world.dir.path().join("card");
+        mknodat(CWD, &host_path, FileType::CharacterDevice, Mode::empty(), makedev(1, 5)).unwrap();
+        rustix::fs::chmod(&host_path, Mode::from_raw_mode(0o660)).unwrap();
+        std::os::unix::fs::chown(&host_path, Some(7), Some(44)).unwrap();
+        let mut config = world.sh("stat -c '%u:%g %a' /dev/card; head -c 4 /dev/card | wc -c");
+        config.process.user = "1000:1000".into();
+        config.process.additional_groups = vec!["44".into()];
+        config.devices = vec![Device { host_path, path: "/dev/card".into(), access: "rwm".into() }];
+        assert_eq!(world.output(&config), (0, "7:44 660\n4\n".into()));
+    }
+
+    #[test]
+    fn a_rule_for_all_devices_opens_those_that_are_closed_otherwise() {
+        let mut world = World::new();
+        // No driver has this number, so only the message tells whether the filter let the call through.
+        let script = "busybox mknod /dev/other c 4000 0; cat /dev/other 2>&1";
+        let closed = world.sh(script);
+        assert!(world.output(&closed).1.contains("not permitted"));
+        let mut open = world.sh(script);
+        open.resources.device_rules =
+            vec![DeviceRule { kind: DeviceKind::All, major: None, minor: None, access: "rwm".into() }];
+        assert!(world.output(&open).1.contains("No such device"));
     }
 }
