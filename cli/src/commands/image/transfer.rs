@@ -19,7 +19,11 @@ use crate::progress::ProgressDisplay;
 /// If the stored logins cannot be read.
 pub(crate) fn login_for(registry: &str) -> Result<Option<AuthConfig>, Failure> {
     let failed = |error: skep_credentials::Error| Failure::Invalid(error.to_string());
-    CredentialStore::open(None).map_err(failed)?.get(registry).map_err(failed)
+    match CredentialStore::open(None) {
+        // Units, cron and cloud-init may run without `HOME`.
+        Err(skep_credentials::Error::NoHome) => Ok(None),
+        store => store.map_err(failed)?.get(registry).map_err(failed),
+    }
 }
 
 /// A client that sends the user's login for this registry with its calls.
