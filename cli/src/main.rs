@@ -9,6 +9,7 @@
 //! progress/     waits until the swarm has done what was asked
 //! output/       tables, JSON, templates
 //! failure.rs    errors and exit codes; access.rs: how to reach the daemon
+//! name_service.rs   host names, without the C library
 //! surface/      checks that what programs rely on stays as it is
 //! ```
 
@@ -21,6 +22,7 @@ mod contexts;
 mod entry;
 mod failure;
 mod missing;
+mod name_service;
 mod output;
 mod progress;
 mod start;

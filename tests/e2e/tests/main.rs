@@ -35,6 +35,7 @@ mod lost_disk;
 mod lost_workers;
 mod manual;
 mod monitoring;
+mod name_service;
 mod networks;
 mod node_access;
 mod older_kernel;

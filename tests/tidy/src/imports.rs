@@ -16,6 +16,7 @@ const TABLE: &[(&str, &[&str])] = &[
     ("skep-durable", &[]),
     ("skep-api", &["skep-manager", "skep-model", "skep-rest", "skep-runtime", "skep-store", "skep-usage"]),
     ("skep-usage", &["skep-rest"]),
+    ("skep-names", &[]),
     (
         "skep-node",
         &[
@@ -106,6 +107,7 @@ const TABLE: &[(&str, &[&str])] = &[
             "skep-image",
             "skep-keeper",
             "skep-model",
+            "skep-names",
             "skep-node",
             "skep-rest",
             "skep-whoami",

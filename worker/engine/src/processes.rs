@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use nix::unistd::{SysconfVar, Uid, User, sysconf};
+use nix::unistd::{SysconfVar, sysconf};
 
 use crate::container_state::Phase;
 use crate::engine::Engine;
@@ -44,8 +44,7 @@ fn row(pid: u32, container: &str) -> Option<Vec<String>> {
     let (status, stat) = (read("status")?, read("stat")?);
     let uid: u32 =
         status.lines().find_map(|line| line.strip_prefix("Uid:"))?.split_whitespace().next()?.parse().ok()?;
-    let user =
-        User::from_uid(Uid::from_raw(uid)).ok().flatten().map_or_else(|| uid.to_string(), |user| user.name);
+    let user = user_name(&fs::read_to_string("/etc/passwd").unwrap_or_default(), uid);
     // The name in brackets may hold blanks. What follows is the state, the parent, and so on.
     let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
     let ticks = |index: usize| fields.get(index)?.parse::<u64>().ok();
@@ -65,6 +64,14 @@ fn row(pid: u32, container: &str) -> Option<Vec<String>> {
         format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60),
         if command.trim().is_empty() { name()? } else { command.trim_end().to_owned() },
     ])
+}
+
+/// A user's name in the text of `/etc/passwd`, or else its number. The C library's function would load the host's
+/// NSS modules, which a static program does not survive.
+fn user_name(passwd: &str, uid: u32) -> String {
+    let number = uid.to_string();
+    let line = passwd.lines().find(|line| line.split(':').nth(2) == Some(number.as_str()));
+    line.and_then(|line| line.split(':').next()).map_or(number, str::to_owned)
 }
 
 /// The time of day at which a process started, from the seconds since the start of the machine.
@@ -88,5 +95,11 @@ mod tests {
         assert_eq!(row[1], own.to_string());
         assert!(!row[7].is_empty() && row[4].len() == 5, "{row:?}");
         assert_eq!(super::row(own, "no such group"), None);
+    }
+
+    #[test]
+    fn a_user_without_a_name_is_shown_as_a_number() {
+        let passwd = "root:x:0:0::/root:/bin/sh\nbroken\nweb:x:33:999::/:\n";
+        assert_eq!([0, 33, 999].map(|uid| user_name(passwd, uid)), ["root", "web", "999"]);
     }
 }

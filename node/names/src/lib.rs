@@ -1,0 +1,22 @@
+//! Looks up host names in `/etc/hosts` and in the DNS, without the C library.
+//!
+//! The C library loads the modules that `/etc/nsswitch.conf` names, and with them the host's own C library. A static
+//! program does not survive that. The program `skep` therefore replaces getaddrinfo(3) with this crate
+//! (`cli/src/name_service.rs`), and all other code uses the standard library or tokio as usual.
+//!
+//! ```text
+//! resolver.rs     the order of the sources, and of the addresses found
+//! hosts_file.rs   /etc/hosts
+//! settings.rs     /etc/resolv.conf: servers, search domains, time limits
+//! exchange.rs     queries to one DNS server
+//! ```
+
+mod address;
+mod error;
+mod exchange;
+mod hosts_file;
+mod resolver;
+mod settings;
+
+pub use error::LookupError;
+pub use resolver::Resolver;
