@@ -2,11 +2,13 @@
 
 use std::net::{Ipv4Addr, SocketAddr};
 
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpStream, UdpSocket};
 use tokio::time::timeout;
 
-use super::UPSTREAM_TIMEOUT;
+use super::{NEXT_UPSTREAM_AFTER, UPSTREAM_TIMEOUT};
 
 /// The upstream DNS servers, in the order in which they are asked.
 #[derive(Clone, Debug, Default)]
@@ -16,22 +18,23 @@ impl Upstreams {
     /// The answer of the first server that can give one. If none can, the first refusal; none if no server
     /// answers.
     pub(crate) async fn ask(&self, query: &[u8], tcp: bool) -> Option<Vec<u8>> {
-        let mut refusal = None;
-        for server in &self.0 {
-            let attempt =
-                async { if tcp { by_tcp(*server, query).await } else { by_udp(*server, query).await } };
-            match timeout(UPSTREAM_TIMEOUT, attempt).await {
-                Ok(Ok(answer)) if is_refusal(&answer) => {
-                    tracing::debug!(%server, "a DNS server could not answer");
-                    refusal = refusal.or(Some(answer));
-                }
-                Ok(Ok(answer)) => return Some(answer),
-                Ok(Err(error)) => tracing::debug!(%server, %error, "a DNS server did not answer"),
-                Err(_) => tracing::debug!(%server, "a DNS server took too long"),
+        let (mut servers, mut asked, mut refusal) = (self.0.iter(), FuturesUnordered::new(), None);
+        loop {
+            asked.extend(servers.next().map(|server| ask_one(*server, query, tcp)));
+            match timeout(NEXT_UPSTREAM_AFTER, asked.next()).await {
+                Ok(None) => return refusal,
+                Ok(Some(Some(answer))) if is_refusal(&answer) => refusal = refusal.or(Some(answer)),
+                Ok(Some(Some(answer))) => return Some(answer),
+                Ok(Some(None)) | Err(_) => {}
             }
         }
-        refusal
     }
+}
+
+async fn ask_one(server: SocketAddr, query: &[u8], tcp: bool) -> Option<Vec<u8>> {
+    let attempt = async { if tcp { by_tcp(server, query).await } else { by_udp(server, query).await } };
+    let answer = timeout(UPSTREAM_TIMEOUT, attempt).await.unwrap_or_else(|late| Err(late.into()));
+    answer.inspect_err(|error| tracing::debug!(%server, %error, "a DNS server did not answer")).ok()
 }
 
 /// Whether the server could not answer, but another one may: SERVFAIL, NOTIMP or REFUSED (RFC 1035), as in C
@@ -87,6 +90,23 @@ mod tests {
             }
         });
         address
+    }
+
+    #[tokio::test]
+    async fn a_slow_server_is_still_heard_after_the_next_one_was_asked() {
+        let bind = || UdpSocket::bind((Ipv4Addr::LOCALHOST, 0));
+        let (slow, silent) = (bind().await.unwrap(), bind().await.unwrap());
+        let upstreams = Upstreams(vec![slow.local_addr().unwrap(), silent.local_addr().unwrap()]);
+        let answering = async {
+            let mut bytes = [0; 512];
+            let (length, client) = slow.recv_from(&mut bytes).await.unwrap();
+            silent.recv_from(&mut [0; 512]).await.unwrap();
+            bytes[2] = 0x80;
+            slow.send_to(&bytes[..length], client).await.unwrap();
+        };
+        let (answer, ()) =
+            tokio::join!(upstreams.ask(&[7, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0], false), answering);
+        assert!(answer.is_some());
     }
 
     #[tokio::test]

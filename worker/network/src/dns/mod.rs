@@ -22,8 +22,10 @@ use std::time::Duration;
 pub(crate) const RESOLVER: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 11);
 /// Time to live of our answers in seconds; short, because tasks come and go.
 pub(crate) const TTL_SECONDS: u32 = 1;
-/// Timeout for one upstream server; resolvers in containers give up after five seconds.
-pub(crate) const UPSTREAM_TIMEOUT: Duration = Duration::from_millis(1500);
+/// Timeout for one upstream server, as in Docker; resolvers in containers give up after five seconds.
+pub(crate) const UPSTREAM_TIMEOUT: Duration = Duration::from_secs(4);
+/// If an upstream server has not answered after this time, the next one is asked too.
+pub(crate) const NEXT_UPSTREAM_AFTER: Duration = Duration::from_millis(1500);
 /// Timeout for an idle TCP connection.
 pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long queries wait for the first table after a daemon's start; clients ask again after five seconds.
