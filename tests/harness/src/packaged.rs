@@ -3,7 +3,6 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::Mutex;
 
 use crate::binary::workspace;
 use crate::host::Host;
@@ -120,12 +119,13 @@ impl Host {
 }
 
 fn archive(image: &Packaged) -> PathBuf {
-    static MAKING: Mutex<()> = Mutex::new(());
-    let _alone = MAKING.lock().expect("nobody panicked");
     let folder = workspace().join("target/test-images");
     let path = folder.join(format!("{}.tar", image.name.replace(':', "-")));
+    std::fs::create_dir_all(&folder).expect("a folder");
+    // Tests in other processes may want the same image.
+    let making = std::fs::File::create(path.with_extension("lock")).expect("a lock file");
+    making.lock().expect("a lock");
     if !path.exists() {
-        std::fs::create_dir_all(&folder).expect("a folder");
         make(image, &path);
     }
     path

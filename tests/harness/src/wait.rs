@@ -11,7 +11,9 @@ use nix::unistd::Pid;
 const PATIENCE: Duration = Duration::from_secs(60);
 /// A command that takes longer counts as hanging. Builds take the longest.
 const COMMAND_LONGEST: Duration = Duration::from_secs(300);
-const PAUSE: Duration = Duration::from_millis(30);
+/// Most probes start a program. Repeated without a growing pause, they would take the CPU from what they wait for.
+const PAUSE_FIRST: Duration = Duration::from_millis(30);
+const PAUSE_LONGEST: Duration = Duration::from_millis(400);
 
 /// Waits until `probe` returns a value.
 ///
@@ -24,7 +26,7 @@ pub fn until<T>(what: &str, mut probe: impl FnMut() -> Option<T>) -> T {
             return found;
         }
         assert!(Instant::now() < end, "timed out waiting until {what}");
-        std::thread::sleep(PAUSE);
+        pause(end);
     }
 }
 
@@ -36,8 +38,14 @@ pub fn eventually(mut probe: impl FnMut() -> Result<(), String>) {
     let end = Instant::now() + PATIENCE;
     while let Err(wrong) = probe() {
         assert!(Instant::now() < end, "still wrong after a minute: {wrong}");
-        std::thread::sleep(PAUSE);
+        pause(end);
     }
+}
+
+/// Sleeps for a quarter of the time that has been waited so far.
+fn pause(end: Instant) {
+    let waited = PATIENCE.saturating_sub(end.saturating_duration_since(Instant::now()));
+    std::thread::sleep((waited / 4).clamp(PAUSE_FIRST, PAUSE_LONGEST));
 }
 
 /// Runs a command. If it hangs, the test fails and names it, instead of holding up all others.
