@@ -97,7 +97,7 @@ fn problems_of(path: &PathReport) -> Vec<PathProblem> {
     let mut found = Vec::new();
     if path.unchecked_mtu > path.mtu {
         found.push(PathProblem::WrongChecksums);
-    } else if path.mtu < path.link_mtu {
+    } else if path.mtu < path.link_mtu.min(MTU_ENOUGH) {
         found.push(PathProblem::Small { mtu: path.mtu, link_mtu: path.link_mtu });
     }
     if path.altered {
@@ -127,7 +127,7 @@ fn finding(evidence: &Evidence<'_>, (from, to): Direction, both: bool, problem: 
         PathProblem::Small { mtu, link_mtu } => {
             warning(format!("only packets of up to {mtu} bytes arrive, instead of {link_mtu}; containers have to use this smaller size"))
                 .cause(format!("a link on the way carries packets of at most {} bytes, including the tunnel's headers", mtu + AROUND))
-                .fix(format!("set the MTU of all links between {from_address} and {to_address} to {} or more", link_mtu + AROUND))
+                .fix(format!("set the MTU of all links between {from_address} and {to_address} to {} or more", MTU_ENOUGH + AROUND))
         }
         PathProblem::WrongChecksums => fault("packets with a UDP checksum are lost, but those without arrive".into())
             .cause(format!("the network card of {start} (or its virtual switch) computes wrong checksums for packets in tunnels"))
@@ -148,5 +148,7 @@ fn finding(evidence: &Evidence<'_>, (from, to): Direction, both: bool, problem: 
     found.at(format!("{start} {arrow} {end}"))
 }
 
+/// The routes follow a smaller MTU, as in many clouds, by themselves. IPv6 needs at least this many bytes (RFC 8200).
+const MTU_ENOUGH: u32 = 1280;
 /// The size of the headers that the tunnel adds to a packet, in bytes.
 const AROUND: u32 = 50;
