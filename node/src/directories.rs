@@ -21,6 +21,7 @@ const PARTS: [&str; 5] = ["node", "raft", "images", "containers", "volumes"];
 /// More of them, which exist once they are needed.
 const LATER_PARTS: [&str; 3] = ["networks", "builds", "usage"];
 const KEYS: &str = "swarm.keys";
+const FIREWALL: &str = "firewall";
 
 /// The daemon's directories.
 #[derive(Clone, Debug)]
@@ -65,8 +66,9 @@ impl Directories {
         for part in PARTS.iter().chain(&LATER_PARTS) {
             purge::remove(&self.data_root.join(part))?;
         }
-        let keys = self.keys();
-        purge::ignore_missing(fs::remove_file(&keys)).map_err(DaemonError::file("remove", &keys))?;
+        for file in [self.keys(), self.firewall()] {
+            purge::ignore_missing(fs::remove_file(&file)).map_err(DaemonError::file("remove", &file))?;
+        }
         if let Err(error) = fs::remove_dir(&self.data_root) {
             tracing::warn!(path = %self.data_root.display(), %error, "the data directory itself stays");
         }
@@ -87,6 +89,11 @@ impl Directories {
     /// The file with this node's secrets.
     pub(crate) fn keys(&self) -> PathBuf {
         self.data_root.join(KEYS)
+    }
+
+    /// The file with this host's default for the setting `firewall`.
+    pub(crate) fn firewall(&self) -> PathBuf {
+        self.data_root.join(FIREWALL)
     }
 
     /// Raft's log and snapshots.

@@ -16,6 +16,7 @@ use tokio::sync::mpsc;
 use crate::alone::Alone;
 use crate::directories::Directories;
 use crate::error::DaemonError;
+use crate::firewall_mode::firewall_mode;
 use crate::follow;
 use crate::keys::KeyStore;
 use crate::leave;
@@ -72,6 +73,8 @@ impl Node {
     ) -> Result<Arc<Self>, DaemonError> {
         let env = Env::real();
         let labels = labels(&options.labels)?;
+        // First, because the database tells a new host from an upgraded one.
+        let firewall = firewall_mode(options.firewall, &directories)?;
         let database = Database::open(directories.database())?;
         let records = Records::open(&database, &directories)?;
         let keys = KeyStore::open(directories.keys(), env.clone());
@@ -96,6 +99,7 @@ impl Node {
             database: database.clone(),
             generic: options.generic.clone(),
             cdi_folders: options.cdi_folders.clone(),
+            firewall,
             events: EngineEvents::new(),
             api_listeners,
             reports,

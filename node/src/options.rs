@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use skep_engine::FirewallMode;
 use skep_model::GenericResource;
 
 use crate::tls_ports::TlsFiles;
@@ -27,6 +28,8 @@ pub struct DaemonOptions {
     pub generic: Vec<GenericResource>,
     /// Folders with files that describe devices (Container Device Interface). Those of a later one win.
     pub cdi_folders: Vec<PathBuf>,
+    /// What is let through the host's other firewalls; none for this host's default.
+    pub firewall: Option<FirewallMode>,
     /// Settings for access to registries.
     pub registries: skep_registry::Settings,
     /// Limits for parallel transfers of layers.

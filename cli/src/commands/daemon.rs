@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::{Args, FromArgMatches};
 use serde::Deserialize;
 use skep_model::GenericResource;
-use skep_node::{DaemonOptions, RegistrySettings, TransferSettings};
+use skep_node::{DaemonOptions, FirewallMode, RegistrySettings, TransferSettings};
 
 use super::daemon_tls::DaemonTls;
 use crate::failure::Failure;
@@ -61,6 +61,10 @@ pub(crate) struct Daemon {
     /// Folder with CDI files, which describe devices [default: /etc/cdi and /var/run/cdi]. Can be repeated.
     #[arg(long = "cdi-spec-dir", value_name = "DIR")]
     cdi: Vec<PathBuf>,
+    /// What to let through iptables, ufw and firewalld: open (containers and published ports), containers, or off
+    /// [default: open on a new host].
+    #[arg(long, value_name = "MODE")]
+    firewall: Option<FirewallMode>,
     /// Mirror of Docker Hub: https://HOST. Can be repeated; mirrors are tried in order.
     #[arg(long = "registry-mirror", value_name = "URL")]
     mirrors: Vec<String>,
@@ -108,6 +112,7 @@ struct ConfigFile {
     labels: Option<Vec<String>>,
     node_generic_resources: Option<Vec<String>>,
     cdi_spec_dirs: Option<Vec<PathBuf>>,
+    firewall: Option<String>,
     registry_mirrors: Option<Vec<String>>,
     insecure_registries: Option<Vec<String>>,
     max_concurrent_downloads: Option<usize>,
@@ -206,6 +211,7 @@ impl Daemon {
             labels,
             generic,
             cdi_folders,
+            firewall: self.firewall.or(firewall(file.firewall)?),
             registries,
             transfers,
             image_budget: self.image_budget.or(budget).unwrap_or_default(),
@@ -234,6 +240,7 @@ impl Daemon {
             ("labels", !self.labels.is_empty() && file.labels.is_some()),
             ("node-generic-resources", !self.generic.is_empty() && file.node_generic_resources.is_some()),
             ("cdi-spec-dirs", !self.cdi.is_empty() && file.cdi_spec_dirs.is_some()),
+            ("firewall", self.firewall.is_some() && file.firewall.is_some()),
             ("registry-mirrors", !self.mirrors.is_empty() && file.registry_mirrors.is_some()),
             ("insecure-registries", !self.insecure.is_empty() && file.insecure_registries.is_some()),
             (
@@ -273,6 +280,12 @@ fn listening(mut hosts: Vec<String>, exec_root: &Path) -> Result<Vec<String>, Fa
         hosts.push(format!("unix://{}/skep.sock", exec_root.display()));
     }
     Ok(hosts)
+}
+
+fn firewall(mode: Option<String>) -> Result<Option<FirewallMode>, Failure> {
+    mode.map(|mode| mode.parse())
+        .transpose()
+        .map_err(|reason| Failure::Invalid(format!("firewall: {reason}")))
 }
 
 fn known(word: Option<String>, known: &[&str]) -> Result<String, Failure> {

@@ -35,7 +35,10 @@ impl Doctor {
             output::line(value.to_string())?;
         } else {
             output::line(summary(&found))?;
-            found.findings.iter().try_for_each(|finding| output::line(output::one_line(&finding.line)))?;
+            found
+                .findings
+                .iter()
+                .try_for_each(|finding| output::line(format!("\n{}", output::finding(finding))))?;
         }
         let faults = found.findings.iter().any(skep_rest::Finding::is_fault);
         if faults { Err(Failure::FaultsFound) } else { Ok(()) }

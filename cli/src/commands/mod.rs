@@ -14,6 +14,7 @@ mod doctor;
 mod down;
 mod each;
 mod flag_values;
+mod host_check;
 mod image;
 mod inspect;
 mod local;

@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
-use skep_rest::{Info, Service, ServiceMode, SwarmInit};
+use skep_rest::{Info, SwarmInit};
 
-use super::stack::{ComposeFile, Deployment, ResolveImage, deploy};
-use crate::client::{Client, Filters, Query};
-use crate::commands::duration;
+use super::stack::{ComposeFile, Deployment, ResolveImage, deploy, print_addresses};
+use crate::client::Client;
+use crate::commands::{duration, host_check};
 use crate::failure::Failure;
 use crate::output;
 use crate::start::start_daemon;
@@ -48,7 +48,8 @@ impl Up {
         let name = self.name.map_or_else(|| file.stack_name(), Ok)?;
         let spec = file.spec(&name)?;
         let builds = if self.no_build { Vec::new() } else { file.builds(&name)? };
-        self::ready(client, self.quiet, &self.generic).await?;
+        start(client, self.quiet, &self.generic).await?;
+        host_check::beside(client, manage(client, self.quiet)).await?;
         let Self { prune, quiet, timeout, .. } = self;
         let deployment = Deployment {
             spec,
@@ -62,7 +63,7 @@ impl Up {
             with_registry_auth: true,
         };
         deploy(client, deployment).await?;
-        published(client, &name).await?;
+        print_addresses(client, &name).await?;
         if !quiet && output::stdout_is_terminal() {
             output::line(format!("Next: skep stack ps {name}, skep logs {name}, skep down {name}"))?;
         }
@@ -70,15 +71,19 @@ impl Up {
     }
 }
 
-/// Makes sure that a daemon runs and that this node manages a swarm.
-async fn ready(client: &Client, quiet: bool, generic: &[String]) -> Result<(), Failure> {
+/// Makes sure that a daemon runs.
+async fn start(client: &Client, quiet: bool, generic: &[String]) -> Result<(), Failure> {
     match client.ping().await {
         Err(Failure::NotRunning { .. }) => {
             let pid = start_daemon(client, generic).await?;
-            tell(quiet, &format!("Started the daemon (process {pid})"))?;
+            tell(quiet, &format!("Started the daemon (process {pid})"))
         }
-        answer => answer?,
+        answer => answer,
     }
+}
+
+/// Makes sure that this node manages a swarm.
+async fn manage(client: &Client, quiet: bool) -> Result<(), Failure> {
     let swarm = client.get::<Info>("/info").await?.swarm;
     match swarm.local_node_state.as_str() {
         "inactive" => {
@@ -92,32 +97,6 @@ async fn ready(client: &Client, quiet: bool, generic: &[String]) -> Result<(), F
             "This node's swarm is {state}: {}",
             if swarm.error.is_empty() { "try again in a moment" } else { &swarm.error }
         ))),
-    }
-}
-
-/// Prints the addresses of the published ports.
-async fn published(client: &Client, stack: &str) -> Result<(), Failure> {
-    let filters = Filters::default().with_stack(stack);
-    let query = Query::new("/services").with_some("filters", filters.json().as_deref());
-    let services = client.get::<Option<Vec<Service>>>(query.as_str()).await?.unwrap_or_default();
-    for service in services {
-        let replicas = service.spec.mode.as_ref().map(replicas).unwrap_or_default();
-        for port in &service.endpoint.ports {
-            let address = match port.protocol.as_str() {
-                "udp" => format!("127.0.0.1:{}/udp", port.published_port),
-                _ => format!("http://127.0.0.1:{}", port.published_port),
-            };
-            output::line(format!("{address}  {} ({replicas})", service.spec.name))?;
-        }
-    }
-    Ok(())
-}
-
-fn replicas(mode: &ServiceMode) -> String {
-    match mode.replicated.as_ref().and_then(|mode| mode.replicas) {
-        _ if mode.global.is_some() => "global".to_owned(),
-        Some(1) | None => "1 replica".to_owned(),
-        Some(count) => format!("{count} replicas"),
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod colour;
 mod escape;
+mod finding;
 mod fit;
 mod go_duration;
 mod json;
@@ -16,6 +17,7 @@ mod time;
 
 pub(crate) use colour::{by_name, stderr_has_colours, stdout_has_colours};
 pub(crate) use escape::one_line;
+pub(crate) use finding::finding;
 pub(crate) use go_duration::go_duration;
 pub(crate) use json::inspected;
 pub(crate) use listing::{Listing, ListingFlags, Row};

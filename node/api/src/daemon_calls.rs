@@ -1,12 +1,17 @@
 //! The interface to what can be done with the daemon itself.
 
 use async_trait::async_trait;
+use skep_model::Finding;
 
 use crate::error::HostError;
+use crate::host_check::HostCheck;
 
-/// Restarts the daemon and prepares its host for a shutdown.
+/// Checks the daemon's host, restarts the daemon, and prepares the host for a shutdown.
 #[async_trait]
 pub trait DaemonCalls {
+    /// Runs a quick check of this host alone.
+    async fn check_host(&self, check: HostCheck) -> Vec<Finding>;
+
     /// Replaces the daemon by the program that is installed now. Containers keep running. Returns that program's
     /// version; the restart begins after that.
     ///

@@ -101,6 +101,8 @@ pub(crate) fn report_calls() -> Router<Api> {
 fn swarm_calls() -> Router<Api> {
     Router::new()
         .route("/doctor", get(doctor::check).post(doctor::repair))
+        .route("/doctor/host", get(doctor::host))
+        .route("/doctor/ports/{port}", get(doctor::port))
         .route("/swarm", get(swarm::inspect))
         .route("/swarm/init", post(swarm::init))
         .route("/swarm/join", post(swarm::join))

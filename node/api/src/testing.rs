@@ -45,6 +45,8 @@ pub struct FakeNode {
     pub barrier: Option<HostError>,
     /// The result of `doctor`.
     pub diagnosis: Diagnosis,
+    /// Ports that the checks of the host find closed.
+    pub closed_ports: Vec<u16>,
     /// Ports that other processes use, with the reason to report.
     pub ports: BTreeMap<u16, String>,
     /// The node's containers. Inspecting one returns the data of its summary.
@@ -83,6 +85,7 @@ impl Default for FakeHost {
             swarm: SwarmState::Inactive,
             barrier: None,
             diagnosis: Diagnosis::default(),
+            closed_ports: Vec::new(),
             ports: BTreeMap::new(),
             containers: Vec::new(),
             tasks: BTreeMap::new(),

@@ -1,7 +1,8 @@
 //! The API's calls that concern the daemon itself.
 
 use async_trait::async_trait;
-use skep_api::{DaemonCalls, HostError};
+use skep_api::{DaemonCalls, HostCheck, HostError};
+use skep_model::Finding;
 
 use super::standalone::through;
 use crate::node::{LocalNodeState, Node};
@@ -9,6 +10,10 @@ use crate::restart;
 
 #[async_trait]
 impl DaemonCalls for Node {
+    async fn check_host(&self, check: HostCheck) -> Vec<Finding> {
+        super::doctor::check_here(self, check).await
+    }
+
     async fn daemon_restart(&self) -> Result<String, HostError> {
         restart::restart(self).await
     }

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_api::HostError;
+use skep_api::{HostCheck, HostError};
 use skep_engine::{Engine, check_host, unreadable_images};
 use skep_manager::Contacts;
 use skep_manager::doctor::{ask, without_managers};
-use skep_model::{Check, Checkup, Diagnosis, Inquiry};
+use skep_model::{Check, Checkup, Diagnosis, Finding, Inquiry};
 
 use crate::node::Node;
 
@@ -21,6 +21,21 @@ pub(super) async fn check(node: &Node, inquiry: Inquiry) -> Result<Diagnosis, Ho
         None if inquiry == Inquiry::Recall => Ok(Diagnosis::default()),
         None => Ok(alone(node, took).await),
     }
+}
+
+/// Runs one of the quick checks of this host alone.
+pub(super) async fn check_here(node: &Node, check: HostCheck) -> Vec<Finding> {
+    let mode = node.setup.engine.firewall;
+    let mut found = match check {
+        HostCheck::Basics => skep_engine::check_basics(mode).await,
+        HostCheck::NodePorts(ports) => skep_engine::check_node_ports(ports).await,
+        HostCheck::PublishedPorts(ports) => skep_engine::check_published_ports(ports, mode).await,
+        HostCheck::Answer { service, address, target } => {
+            skep_engine::check_port(service, address, target).await.into_iter().collect()
+        }
+    };
+    found.sort();
+    found.into_iter().map(|finding| finding.at(&node.facts.hostname)).collect()
 }
 
 async fn as_member(
@@ -41,7 +56,7 @@ async fn as_member(
 }
 
 async fn alone(node: &Node, took: impl Fn() -> Duration) -> Diagnosis {
-    let found = check_host(&node.env, &node.directories.data_root).await;
+    let found = check_host(&node.env, &node.directories.data_root, node.setup.engine.firewall).await;
     let found = found.into_iter().chain(unreadable_images(&node.images));
     let mut findings: Vec<_> = found.map(|finding| finding.at(&node.facts.hostname)).collect();
     findings.sort();

@@ -62,6 +62,8 @@ pub struct StackDeployed {
     pub secrets: ContentsDeployed,
     /// The result for its configs.
     pub configs: ContentsDeployed,
+    /// Warnings for the user.
+    pub warnings: Vec<String>,
 }
 
 /// The answer to `POST /stacks/{name}/plan`: what a deployment would do.

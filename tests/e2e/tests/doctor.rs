@@ -2,10 +2,11 @@
 
 #[cfg(test)]
 mod tests {
+    use std::process::Command;
     use std::time::{Duration, Instant};
 
     use serde_json::Value;
-    use skep_harness::{Cluster, Host, Resolver, eventually};
+    use skep_harness::{Cluster, Host, Resolver, eventually, until};
 
     /// Longer than the promised ten seconds, because other tests may keep the machine busy.
     const PATIENCE: Duration = Duration::from_secs(25);
@@ -13,6 +14,9 @@ mod tests {
     /// Size of each host's disk. The doctor wants 1 GiB and 5 % of free space, however full the machine's own
     /// disk is.
     const DISK_MIB: u32 = 2048;
+
+    /// The group of the links to containers, 0x736b.
+    const CONTAINER_LINKS: &str = "29547";
 
     /// The findings of `skep doctor --json` on this host, and its exit code.
     fn found(cluster: &Cluster, asked: u8) -> (Vec<Value>, i32) {
@@ -94,19 +98,38 @@ mod tests {
         cluster.switch().set_mtu(2, 1500);
         until_healthy(&cluster, 0);
 
-        // Someone changes the rules of a node, and another node has them restored.
-        let told = "host2: the rules of the nft chain guard were changed";
-        for (flags, code, fix) in
-            [(&["doctor"][..], 1, "--repair"), (&["doctor", "--repair"], 0, "has been restored")]
+        // A node restores its rules by itself. What it cannot restore is a fault.
+        cluster.nft(2, "flush chain ip skep guard");
+        let restored = "the rules of the nft chain guard were changed: another program changed it; restored";
+        until("the rules are restored", || cluster.host(2).daemon_log().contains(restored).then_some(()));
+        let mut delete = Command::new("ip");
+        cluster.host(2).enter(delete.args(["link", "delete", "group", CONTAINER_LINKS]));
+        assert!(delete.status().unwrap().success());
+        for (flags, fix) in
+            [(&["doctor"][..], "--repair"), (&["doctor", "--repair"], "could not be restored")]
         {
-            eventually(|| {
-                // The node may have restored them by itself in the meantime.
-                cluster.nft(2, "flush chain ip skep guard");
-                let ran = cluster.host(0).skep(flags);
-                let right = ran.code == code && ran.out.contains(told) && ran.out.contains(fix);
-                if right { Ok(()) } else { Err(format!("{ran:?}")) }
-            });
+            let ran = cluster.host(0).skep(flags);
+            let mut lines = ran.out.lines().skip_while(|line| !line.starts_with("FAULT  host2: the link sk"));
+            assert!(
+                ran.code == 1 && lines.nth(1).is_some_and(|line| line.starts_with("       cause: ")),
+                "{ran:?}"
+            );
+            assert!(
+                lines.next().is_some_and(|line| line.starts_with("       fix: ") && line.contains(fix)),
+                "{ran:?}"
+            );
         }
+        cluster
+            .host(0)
+            .skep(&[
+                "service",
+                "update",
+                "--force",
+                "--update-parallelism=0",
+                "--update-monitor=1ms",
+                "shop_web",
+            ])
+            .ok();
         until_healthy(&cluster, 1);
         let refused = cluster.host(1).skep(&["doctor", "--repair"]);
         assert!(refused.code == 1 && refused.out.contains("only a manager"), "{refused:?}");

@@ -30,6 +30,7 @@ pub struct Host {
     daemon: Option<Child>,
     small_disk: Option<SmallDisk>,
     flags: Vec<String>,
+    variables: Vec<(String, String)>,
     binary: PathBuf,
 }
 
@@ -92,6 +93,7 @@ impl Host {
             daemon: None,
             small_disk: None,
             flags: Vec::new(),
+            variables: Vec::new(),
             binary: skep_binary().to_owned(),
         }
     }
@@ -122,6 +124,11 @@ impl Host {
     /// Adds a flag for the daemon's next start.
     pub fn flag(&mut self, flag: &str) {
         self.flags.push(flag.to_owned());
+    }
+
+    /// Sets an environment variable for everything that runs on this host from now on.
+    pub fn variable(&mut self, name: &str, value: &str) {
+        self.variables.push((name.to_owned(), value.to_owned()));
     }
 
     /// Installs another `skep` binary, as an upgrade does. It is used for everything that starts from now on.
@@ -241,6 +248,7 @@ impl Host {
     /// If the host's namespace is gone.
     pub fn enter(&self, command: &mut Command) {
         let namespace = File::open(self.namespaces.host()).expect("the namespace is there");
+        command.envs(self.variables.iter().map(|(name, value)| (name, value)));
         enter(command, namespace, self.name.clone());
     }
 

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use skep_image::{ImageStore, Unreadable};
 use skep_model::{Check, Checkup, Finding, ManagerReport, NodeReport, limits};
-use skep_network::Deviation;
+use skep_network::{Deviation, FirewallMode};
 use skep_runtime::Env;
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
@@ -28,9 +28,10 @@ const WRITES_TIMEOUT: Duration = Duration::from_secs(2);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Checks a host that is in no swarm and keeps its data in `data_root`.
-pub async fn check_host(env: &Env, data_root: &Path) -> Vec<Finding> {
+pub async fn check_host(env: &Env, data_root: &Path, firewall: FirewallMode) -> Vec<Finding> {
     let upstreams = skep_network::upstreams_of_host();
-    let (mut found, disk) = tokio::join!(skep_network::check_host(&upstreams), check_disk(env, data_root));
+    let (mut found, disk) =
+        tokio::join!(skep_network::check_host(&upstreams, firewall), check_disk(env, data_root));
     found.extend(disk);
     found
 }
@@ -50,7 +51,7 @@ impl Engine {
         findings.extend(self.unreadable_containers().chain(unreadable_images(&self.images)));
         findings.extend(self.swarm_images.get().into_iter().flat_map(|images| images.findings()));
         if paths.iter().any(|path| path.is_silent() || !path.heard) {
-            findings.extend(self.network.check_unheard());
+            findings.extend(self.network.check_unheard().await);
         }
         NodeReport { paths, managers, findings, ..NodeReport::default() }
     }
@@ -115,7 +116,7 @@ fn judge_deviation(deviation: Deviation, repair: bool) -> Finding {
     let fix = if repair {
         "it could not be restored; see the daemon's log on that node"
     } else {
-        "run \"skep doctor --repair\", or wait: each node restores it within 20 seconds"
+        "run \"skep doctor --repair\", or try again: each node restores it by itself"
     };
     Finding::fault(Check::Network, what).cause(cause).fix(fix)
 }

@@ -8,7 +8,7 @@ use skep_durable::Database;
 use skep_image::ImageStore;
 use skep_keeper::protocol::Record;
 use skep_model::{EndpointTable, GenericResource, Labels};
-use skep_network::{Network, upstreams_of_host};
+use skep_network::{FirewallMode, Network, upstreams_of_host};
 use skep_runtime::{Env, Latest};
 use skep_transfer::Transfers;
 use tokio::sync::{RwLock, Semaphore};
@@ -64,6 +64,8 @@ pub struct EngineOptions {
     pub generic: Vec<GenericResource>,
     /// Folders with files that describe devices (Container Device Interface).
     pub cdi_folders: Vec<PathBuf>,
+    /// What is let through the host's other firewalls.
+    pub firewall: FirewallMode,
     /// Receives the engine's events.
     pub events: EngineEvents,
     /// Receives the sockets on which containers reach the API.
@@ -131,6 +133,7 @@ impl Engine {
             dns_upstreams: upstreams_of_host(),
             mtu: MTU_BYTES,
             descriptors: store,
+            firewall: options.firewall,
         };
         let engine = Arc::new(Self {
             network: Network::open(network).await?,

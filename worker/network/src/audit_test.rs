@@ -1,27 +1,23 @@
 //! Tests that changes by other programs are found, named and repaired.
 
-use std::process::Command;
+use std::time::Duration;
 
 use skep_model::{EndpointService, EndpointTable, ServiceId};
 
-use crate::lab::{CLIENT, Cell, Lab, Node, ask, in_lab, inside, on, published, service, table, web};
+use crate::lab::{CLIENT, Cell, Lab, Node, ask, eventually, in_lab, on, published, service, table, web};
 use crate::{Deviation, Network};
 
-fn run(node: &Node, line: &str) {
-    inside(&node.namespace, || {
-        let words: Vec<&str> = line.split(' ').collect();
-        let done = Command::new(words[0]).args(&words[1..]).output().unwrap();
-        assert!(done.status.success(), "{line}: {}", String::from_utf8_lossy(&done.stderr));
-    });
+fn run(node: &Node, line: &str) -> String {
+    crate::lab::run(&node.namespace, line)
 }
 
 /// The nft chain that chooses among the tasks of a virtual address.
 fn chooser(node: &Node) -> String {
-    inside(&node.namespace, || {
-        let listed = Command::new("nft").args(["list", "chains", "ip"]).output().unwrap().stdout;
-        let listed = String::from_utf8(listed).unwrap();
-        listed.split_whitespace().find(|word| word.starts_with("vip-")).unwrap().to_owned()
-    })
+    run(node, "nft list chains ip")
+        .split_whitespace()
+        .find(|word| word.starts_with("vip-"))
+        .unwrap()
+        .to_owned()
 }
 
 async fn found(network: &Network, repair: bool) -> Vec<Deviation> {
@@ -44,38 +40,86 @@ async fn pair(lab: &Lab) -> ([Node; 2], Vec<Cell>) {
     (nodes, cells)
 }
 
+/// Commands of other programs, each with the deviation that it causes.
+fn damages(one: &Node) -> Vec<(String, String)> {
+    let chooser = chooser(one);
+    let flush = format!("nft flush chain ip skep {chooser}");
+    let changed = format!("the rules of the nft chain {chooser} were changed");
+    let damages = [
+        ("nft flush ruleset", "the nft table skep is missing"),
+        ("nft flush chain ip skep guard", "the rules of the nft chain guard were changed"),
+        ("nft insert rule ip skep isolate drop", "the rules of the nft chain isolate were changed"),
+        (flush.as_str(), changed.as_str()),
+        ("nft add chain ip skep strange", "there is an unexpected nft chain strange"),
+        ("nft flush set ip skep vips", "the nft set vips lacks 1 of its elements"),
+        ("nft flush map ip skep vip-targets", "the nft set vip-targets lacks 2 of its elements"),
+        ("nft add element ip skep egress { 10.9.9.9 }", "the nft set egress has 1 unexpected element"),
+        ("nft flush set ip skep subnets", "the nft set subnets lacks"),
+        ("nft add table ip skep { flags dormant ; }", "the nft table is switched off (dormant)"),
+        ("ip route del 10.0.1.5", "there is no route to 10.0.1.5 of container c5"),
+        ("ip route del 10.0.1.6", "missing: Route(10.0.1.6"),
+        ("ip link set skep-vx down", "the link skep-vx to other nodes is gone, down or changed"),
+        ("ip link del skep-vx", "the link skep-vx to other nodes is gone, down or changed"),
+        ("ip neigh flush dev skep-vx nud permanent", "missing: Neighbour("),
+        ("ip rule del priority 115", "missing: Gate(V4) of skep-vx"),
+        ("sysctl -qw net.ipv4.ip_forward=0", "the setting net/ipv4/ip_forward is 0"),
+        ("sysctl -qw net.ipv4.conf.skep-vx.rp_filter=1", "rp_filter is strict on skep-vx"),
+        ("ip -6 rule del table local", "the IPv6 routing rule for the table local is missing"),
+    ];
+    damages.map(|(line, what)| (line.to_owned(), what.to_owned())).to_vec()
+}
+
+#[test]
+fn damage_is_announced_by_the_kernel_and_undone_without_waiting_for_a_round() {
+    in_lab(|lab| async move {
+        let (nodes, _cells) = pair(&lab).await;
+        let [one, _] = &nodes;
+        let link = one.observed().await.links[0].clone();
+        // The rounds are 20 s apart: had each damage to wait for one, this would take minutes.
+        let all = async {
+            for damage in
+                damages(one).into_iter().map(|(line, _)| line).chain([format!("ip link set {link} down")])
+            {
+                run(one, &damage);
+                eventually(async || found(&one.network, false).await.is_empty()).await;
+            }
+        };
+        tokio::time::timeout(Duration::from_secs(38), all).await.unwrap();
+        eventually(async || ask(&lab.client, one.address, 8080).is_ok()).await;
+    });
+}
+
+#[test]
+fn all_routing_rules_have_the_protocol_that_networkd_spares() {
+    in_lab(|lab| async move {
+        // As an earlier version has left it.
+        for line in [
+            "ip -6 rule add priority 0 table local protocol unspec",
+            "ip -6 rule del table local protocol kernel",
+        ] {
+            crate::lab::run(&lab.host, line);
+        }
+        let (nodes, _cells) = pair(&lab).await;
+        let rules = run(&nodes[0], "ip -d -4 rule") + &run(&nodes[0], "ip -d -6 rule");
+        assert!(
+            rules.contains("goto 33000") && rules.lines().all(|rule| rule.contains("proto kernel")),
+            "{rules}"
+        );
+        assert_eq!(rules.matches("lookup local").count(), 2, "{rules}");
+    });
+}
+
 #[test]
 fn damage_is_named_and_brought_back() {
     in_lab(|lab| async move {
         let (nodes, _cells) = pair(&lab).await;
         let [one, _] = &nodes;
         let link = one.observed().await.links[0].clone();
-        let chooser = chooser(one);
-        let flush = format!("nft flush chain ip skep {chooser}");
-        let changed = format!("the rules of the nft chain {chooser} were changed");
-        let damages = [
-            ("nft flush ruleset", "the nft table skep is missing"),
-            ("nft flush chain ip skep guard", "the rules of the nft chain guard were changed"),
-            ("nft insert rule ip skep isolate drop", "the rules of the nft chain isolate were changed"),
-            (flush.as_str(), changed.as_str()),
-            ("nft add chain ip skep strange", "there is an unexpected nft chain strange"),
-            ("nft flush set ip skep vips", "the nft set vips lacks 1 of its elements"),
-            ("nft flush map ip skep vip-targets", "the nft set vip-targets lacks 2 of its elements"),
-            ("nft add element ip skep egress { 10.9.9.9 }", "the nft set egress has 1 unexpected element"),
-            ("nft flush set ip skep subnets", "the nft set subnets lacks"),
-            ("nft add table ip skep { flags dormant ; }", "the nft table is switched off (dormant)"),
-            ("ip route del 10.0.1.5", "there is no route to 10.0.1.5 of container c5"),
-            ("ip route del 10.0.1.6", "missing: Route(10.0.1.6"),
-            ("ip link set skep-vx down", "the link skep-vx to other nodes is gone, down or changed"),
-            ("ip link del skep-vx", "the link skep-vx to other nodes is gone, down or changed"),
-            ("ip neigh flush dev skep-vx nud permanent", "missing: Neighbour("),
-            ("ip rule del priority 115", "missing: Gate(V4) of skep-vx"),
-            ("sysctl -qw net.ipv4.ip_forward=0", "the setting net/ipv4/ip_forward is 0"),
-        ];
+        one.network.stop_watching();
         assert_eq!(found(&one.network, false).await, [], "nobody has changed anything");
         // People inspect the rules with the nft program, so it must be able to read them.
         run(one, "nft list ruleset");
-        for (damage, wanted) in damages {
+        for (damage, wanted) in &damages(one) {
             run(one, damage);
             let seen = found(&one.network, false).await;
             let named = |deviations: &[Deviation]| deviations.iter().any(|one| one.what.starts_with(wanted));
@@ -101,6 +145,7 @@ fn damage_is_named_and_brought_back() {
 fn settings_are_brought_back_before_there_is_a_table() {
     in_lab(|lab| async move {
         let node = Node::first(&lab).await;
+        node.network.stop_watching();
         run(&node, "sysctl -qw net.ipv4.ip_forward=0");
         assert!(found(&node.network, true).await.iter().any(|one| one.repaired));
         assert_eq!(found(&node.network, false).await, []);
@@ -114,9 +159,7 @@ fn what_cannot_be_brought_back_is_said() {
         let cell = Cell::attached(&network, "a", vec![on(1, 5)]).await;
         network.apply(&table(1, vec![service("web", 100, &[&cell])])).await.unwrap();
         let link = network.observed().await.unwrap().links[0].clone();
-        inside(&lab.host, || {
-            assert!(Command::new("ip").args(["link", "del", &link]).status().unwrap().success());
-        });
+        crate::lab::run(&lab.host, &format!("ip link del {link}"));
         let seen = found(&network, true).await;
         let gone = format!("the link {link} of container a is down or gone");
         assert!(seen.contains(&Deviation { what: gone, repaired: false }), "{seen:?}");

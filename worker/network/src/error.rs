@@ -70,6 +70,14 @@ pub enum NetworkError {
         /// The reason.
         source: io::Error,
     },
+    /// The program of another firewall is missing or has failed.
+    #[error("cannot use {program}: {reason}")]
+    Program {
+        /// Its name or path.
+        program: String,
+        /// Its message.
+        reason: String,
+    },
     /// Another process uses a port that the container wants.
     #[error(transparent)]
     Port(#[from] PortInUse),

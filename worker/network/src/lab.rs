@@ -17,7 +17,7 @@ use crate::family::Family;
 use crate::host::links;
 use crate::netlink::{Message, NetlinkSocket};
 use crate::nft::Table;
-use crate::{Address, Attachment, MemoryStore, Network, Options};
+use crate::{Address, Attachment, FirewallMode, MemoryStore, Network, Options};
 
 mod disturbance;
 mod forged;
@@ -28,7 +28,7 @@ mod sealed;
 mod traffic;
 mod wire;
 
-pub(crate) use disturbance::set_rules;
+pub(crate) use disturbance::{run, set_rules};
 pub(crate) use forged::forged;
 pub(crate) use line::Line;
 pub(crate) use load::Load;
@@ -61,6 +61,7 @@ pub(crate) struct Lab {
     pub(crate) client: OwnedFd,
     pub(crate) store: Arc<MemoryStore>,
     pub(crate) upstreams: Vec<SocketAddr>,
+    pub(crate) firewall: FirewallMode,
     directory: tempfile::TempDir,
 }
 
@@ -227,6 +228,7 @@ impl Lab {
             client,
             store: Arc::new(MemoryStore::default()),
             upstreams: Vec::new(),
+            firewall: FirewallMode::Open,
             directory: tempfile::tempdir().unwrap(),
         }
     }
@@ -240,6 +242,7 @@ impl Lab {
             directory: self.state(),
             dns_upstreams: self.upstreams.clone(),
             mtu: MTU_BYTES,
+            firewall: self.firewall,
             descriptors: Arc::clone(&self.store) as Arc<_>,
         }
     }

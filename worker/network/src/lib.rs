@@ -8,6 +8,8 @@
 //!        ├─ tunnel/      links and routes to nodes       over netlink/
 //!        ├─ ruleset/     base chains and sets, constant  over nft/     (NETLINK_NETFILTER)
 //!        └─ services/    endpoint table -> map elements  no I/O
+//!   ├─ firewall/  our rules in the host's other firewalls
+//!   ├─ watch/     hears of other programs' changes
 //!   ├─ seal/      WireGuard for encrypted networks
 //!   ├─ check/     checks of the host for `skep doctor`
 //!   ├─ probe/     measures the paths between this node and the others
@@ -18,7 +20,7 @@
 //!
 //! All our objects in the kernel can be recognized: the nft tables are called `skep`; container links are
 //! called `sk<hash>` and are in the group [`LINK_GROUP`]; the links to other nodes are called `skep-vx` and
-//! `skep-wg`; routes and routing rules have the protocol [`ROUTE_PROTOCOL`]. If the daemon stops, everything
+//! `skep-wg`; routes have the protocol [`ROUTE_PROTOCOL`]; routing rules match our marks. If the daemon stops, everything
 //! continues to work. The next daemon calls [`Network::open`], [`Network::readopt`] for each running
 //! container, [`Network::collect`] and [`Network::apply`].
 
@@ -29,22 +31,27 @@ mod conntrack_usage;
 mod dns;
 mod error;
 mod family;
+mod firewall;
 mod host;
 mod listeners;
 mod namespace;
 mod netlink;
 mod network;
 mod nft;
+mod pace;
 mod probe;
 mod reserve;
 mod seal;
 mod store;
 mod sysctl;
+mod watch;
 
 #[cfg(test)]
 mod audit_test;
 #[cfg(test)]
 mod change_test;
+#[cfg(test)]
+mod firewall_test;
 #[cfg(test)]
 mod ipv6_test;
 #[cfg(test)]
@@ -83,10 +90,11 @@ mod tunnel_restart_test;
 mod tunnel_test;
 
 pub use attachment::{Address, Attached, Attachment};
-pub use check::check_host;
+pub use check::{check_basics, check_host, check_node_ports, check_port, check_published_ports};
 #[doc(hidden)]
 pub use dns::fuzzing;
 pub use error::{NetworkError, Result};
+pub use firewall::FirewallMode;
 pub use host::{Applied, Deviation, GATEWAY, LINK_GROUP, Observed, ROUTE_PROTOCOL, is_container_link};
 pub use listeners::Listeners;
 pub use namespace::{in_namespace, namespace_of, new_namespace};

@@ -12,9 +12,11 @@ use tokio::sync::watch;
 
 use crate::check;
 use crate::dns::{Asker, Directory, Named, RESOLVER, Serving, Upstreams, open_listener, serve};
+use crate::firewall::{Exceptions, FirewallMode};
 use crate::host::{ContainerLink, Host, HostThread, links};
 use crate::namespace::in_namespace;
 use crate::probe::Prober;
+use crate::watch::Watcher;
 use crate::{
     Address, Applied, Attached, Attachment, DescriptorStore, Deviation, NetworkError, Observed, Result,
     TunnelReport,
@@ -31,6 +33,8 @@ pub struct Options {
     pub mtu: u32,
     /// Keeps the DNS sockets open while no daemon runs.
     pub descriptors: Arc<dyn DescriptorStore>,
+    /// What is let through the host's other firewalls.
+    pub firewall: FirewallMode,
 }
 
 /// The network of the host in whose network namespace [`Network::open`] was called.
@@ -39,6 +43,9 @@ pub struct Options {
 /// [`Network::close`] removes it.
 #[derive(Debug)]
 pub struct Network {
+    /// None once the network is closed.
+    watcher: Mutex<Option<Watcher>>,
+    firewall: FirewallMode,
     host: Arc<HostThread>,
     prober: Prober,
     directory: Arc<Directory>,
@@ -65,7 +72,8 @@ impl Network {
     /// # Errors
     /// When the kernel refuses (no CAP_NET_ADMIN, no nftables) or the directory cannot be written.
     pub async fn open(options: Options) -> Result<Self> {
-        let Options { directory, dns_upstreams, mtu, descriptors } = options;
+        let Options { directory, dns_upstreams, mtu, descriptors, firewall } = options;
+        let exceptions = Exceptions::new(&directory);
         let host = HostThread::start(move || {
             let failure =
                 |source| NetworkError::File { action: "make", path: directory.display().to_string(), source };
@@ -78,6 +86,8 @@ impl Network {
         let fresh = host.call(|host| host.remembered()).await?.is_empty();
         let (tunnel_key, ipv6) = host.call(|host| Ok((host.tunnel_key(), host.ipv6()))).await?;
         Ok(Self {
+            watcher: Mutex::new(Some(Watcher::start(&host, exceptions, firewall).await?)),
+            firewall,
             prober: Prober::start(&host),
             host,
             tunnel_key,
@@ -254,15 +264,19 @@ impl Network {
 
     /// Looks for problems on this host that keep services from working. Takes at most a few seconds.
     pub async fn check(&self) -> Vec<Finding> {
-        let (mut found, member) =
-            tokio::join!(check::check_host(&self.upstreams.0), check::check_member(&self.host));
+        let (mut found, member) = tokio::join!(
+            check::check_host(&self.upstreams.0, self.firewall),
+            check::check_member(&self.host, self.firewall)
+        );
         found.extend(member);
+        found.extend(self.watcher().as_ref().and_then(Watcher::failure).map(check::judge_firewall_failure));
         found
     }
 
     /// Looks for reasons why this host does not receive packets of other nodes.
-    pub fn check_unheard(&self) -> Vec<Finding> {
-        check::check_unheard()
+    pub async fn check_unheard(&self) -> Vec<Finding> {
+        let port = self.host.call(|host| Ok(host.tunnel_port())).await.unwrap_or_default();
+        check::check_unheard(port).await
     }
 
     /// The last background measurement of the paths to other nodes, with its version. Waits until the version
@@ -325,6 +339,7 @@ impl Network {
     /// # Errors
     /// When the kernel refuses. Call it again to continue.
     pub async fn close(&self) -> Result<()> {
+        self.stop_watching();
         let remembered = self.host.call(|host| host.collect(&BTreeSet::new())).await?;
         let served: Vec<_> = self.served().keys().cloned().collect();
         for container in remembered.iter().chain(&served) {
@@ -332,6 +347,16 @@ impl Network {
         }
         self.prober.stop();
         self.host.call(Host::close).await
+    }
+
+    /// From now on, other programs' changes are found only by the audit at intervals.
+    pub(crate) fn stop_watching(&self) {
+        let watcher = self.watcher().take();
+        drop(watcher);
+    }
+
+    fn watcher(&self) -> std::sync::MutexGuard<'_, Option<Watcher>> {
+        self.watcher.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn served(&self) -> std::sync::MutexGuard<'_, BTreeMap<String, Resolver>> {

@@ -5,6 +5,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use crate::host::links;
+use crate::netlink::NetlinkSocket;
 use crate::{NetworkError, Result};
 
 const FORWARD: (&str, &str) = ("net/ipv4/ip_forward", "1");
@@ -22,6 +24,17 @@ pub(crate) const LOOSE: u32 = 2;
 pub(crate) fn source_check_of_tunnel() -> u32 {
     let all = fs::read_to_string(setting("net/ipv4/conf/all/rp_filter")).unwrap_or_default();
     if all.trim() == "0" { 0 } else { LOOSE }
+}
+
+/// Whether a link's `rp_filter` is strict. udev makes it so for each new link on some systems.
+pub(crate) fn checks_sources_strictly(link: &str) -> bool {
+    let value = |link: &str| read(&format!("net/ipv4/conf/{link}/rp_filter"));
+    value(link).is_some_and(|own| own.max(value("all").unwrap_or_default()) == "1")
+}
+
+/// Gives a link to other nodes its `rp_filter` again.
+pub(crate) fn loosen_source_check(link: &str) -> Result<()> {
+    write(&format!("net/ipv4/conf/{link}/rp_filter"), &source_check_of_tunnel().to_string())
 }
 
 /// The settings of the calling thread's network namespace. The original values are kept in a file.
@@ -54,7 +67,7 @@ impl Sysctls {
     }
 
     fn set_all(&self, wanted: &[(String, &str)]) -> Result<()> {
-        let mut former = if self.memory.exists() { read_file(&self.memory)? } else { String::new() };
+        let mut former = if self.memory.exists() { read_file(&self.memory)? } else { bridges()?.concat() };
         let mut changes = Vec::new();
         for (name, wanted) in wanted {
             let current = read_file(&setting(name))?;
@@ -83,13 +96,16 @@ impl Sysctls {
             .collect()
     }
 
-    /// Restores the original values and deletes the stored ones.
+    /// Restores the original values and deletes the stored ones. Forwarding stays on if the host has got a bridge
+    /// meanwhile: Docker, Podman and libvirt need it for theirs, and turn it on only when they start.
     pub(crate) fn restore(&self) -> Result<()> {
         if !self.memory.exists() {
             return Ok(());
         }
+        let former = read_file(&self.memory)?;
+        let is_needed = bridges()?.iter().any(|bridge| !former.contains(bridge));
         // In reverse order: `accept_ra` has its original effect only when the host no longer forwards.
-        for line in read_file(&self.memory)?.lines().rev() {
+        for line in former.lines().rev().filter(|_| !is_needed) {
             let Some((name, value)) = line.split_once(' ') else { continue };
             // The link may be gone.
             let of_link = is_accept_ra(name) && setting(name).exists();
@@ -99,6 +115,12 @@ impl Sysctls {
         }
         fs::remove_file(&self.memory).map_err(|source| failure("remove", &self.memory, source))
     }
+}
+
+/// A line for each of the host's bridges.
+fn bridges() -> Result<Vec<String>> {
+    let names = links::bridges(&mut NetlinkSocket::route()?)?;
+    Ok(names.iter().map(|name| format!("bridge {name}\n")).collect())
 }
 
 /// Whether this host has IPv6, and new links get it.
@@ -158,7 +180,7 @@ fn write_file(path: &Path, value: &str) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use crate::lab::in_lab;
+    use crate::lab::{in_lab, run};
 
     use super::*;
 
@@ -189,6 +211,24 @@ mod tests {
             assert_eq!(Sysctls::wrong(true), []);
             sysctls.restore().unwrap();
             assert_eq!(values(), before);
+        });
+    }
+
+    #[test]
+    fn forwarding_stays_on_for_a_bridge_that_came_later() {
+        in_lab(|lab| async move {
+            fs::create_dir_all(lab.state()).unwrap();
+            let bridge = |name: &str| run(&lab.host, &format!("ip link add {name} type bridge"));
+            let sysctls = Sysctls::new(&lab.state());
+            write(FORWARD.0, "0").unwrap();
+            bridge("vmbr0");
+            sysctls.set().unwrap();
+            sysctls.restore().unwrap();
+            assert_eq!(read(FORWARD.0).unwrap(), "0");
+            sysctls.set().unwrap();
+            bridge("docker0");
+            sysctls.restore().unwrap();
+            assert_eq!(read(FORWARD.0).unwrap(), "1");
         });
     }
 

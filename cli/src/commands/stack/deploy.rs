@@ -115,6 +115,7 @@ pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<()
     let path = Query::new(format!("/stacks/{}", Query::segment(&spec.name)));
     let done: StackDeployed =
         client.put(path.as_str(), &StackDeploy { registry_logins, ..StackDeploy::new(&spec, prune) }).await?;
+    done.warnings.iter().for_each(|warning| output::warning(&format!("WARNING: {warning}")));
     if !quiet {
         report(&done)?;
     }

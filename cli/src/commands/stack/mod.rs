@@ -1,5 +1,6 @@
 //! `skep stack`.
 
+mod addresses;
 mod command;
 mod config;
 mod deploy;
@@ -12,6 +13,7 @@ mod ps;
 mod rm;
 mod services;
 
+pub(super) use addresses::print_addresses;
 pub(crate) use command::Command;
 pub(super) use deploy::{Deployment, ResolveImage, deploy};
 pub(super) use file::ComposeFile;

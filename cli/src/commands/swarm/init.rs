@@ -8,7 +8,7 @@ use super::node_flags::NodeFlags;
 use super::settings::Settings;
 use super::unlock_key;
 use crate::client::Client;
-use crate::commands::swarm_warnings;
+use crate::commands::{host_check, swarm_warnings};
 use crate::failure::Failure;
 use crate::output;
 
@@ -43,7 +43,7 @@ pub(crate) struct Init {
 impl Init {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let autolock = self.autolock;
-        let node = init(client, self).await?;
+        let node = host_check::beside(client, init(client, self)).await?;
         output::line(format!("Swarm initialized: current node ({node}) is now a manager."))?;
         output::line("\nTo add a worker to this swarm, run the following command:\n")?;
         output::line(format!("    {}\n", join_command(client, Role::Worker).await?))?;
@@ -52,6 +52,7 @@ impl Init {
             output::line("")?;
             unlock_key::show(client).await?;
         }
+        host_check::node_ports(client).await?;
         swarm_warnings::warn(client).await
     }
 }

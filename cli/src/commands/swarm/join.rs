@@ -5,7 +5,7 @@ use skep_rest::{Info, SwarmJoin};
 
 use super::node_flags::NodeFlags;
 use crate::client::{Client, Nothing};
-use crate::commands::swarm_warnings;
+use crate::commands::{host_check, swarm_warnings};
 use crate::failure::Failure;
 use crate::output;
 
@@ -32,12 +32,13 @@ impl Join {
             remote_addrs: vec![self.manager],
             join_token: self.token,
         };
-        let _: Nothing = client.post("/swarm/join", &request).await?;
+        let _: Nothing = host_check::beside(client, client.post("/swarm/join", &request)).await?;
         let swarm = client.get::<Info>("/info").await?.swarm;
         output::line(match swarm.control_available {
             true => "This node joined a swarm as a manager.",
             false => "This node joined a swarm as a worker.",
         })?;
+        host_check::node_ports(client).await?;
         swarm_warnings::warn(client).await
     }
 }

@@ -10,6 +10,7 @@ use futures::stream;
 use skep_model::{StandaloneSpec, WaitCondition};
 use skep_rest::{ContainerCreate, ContainerCreated, ContainersPruned, ExitResult};
 
+use super::port::firewall_warnings;
 use crate::api::Api;
 use crate::body::{JsonBody, json_line, streamed};
 use crate::params::Params;
@@ -27,7 +28,10 @@ pub(crate) async fn create(
     let mut spec = StandaloneSpec::try_from(body)?;
     params.get("platform").unwrap_or_default().clone_into(&mut spec.surroundings.platform);
     let id = api.host.container_create(params.get("name"), &spec).await?;
-    Ok((StatusCode::CREATED, Json(ContainerCreated { id, warnings: Vec::new() })))
+    Ok((
+        StatusCode::CREATED,
+        Json(ContainerCreated { id, warnings: firewall_warnings(&*api.host, &spec.ports).await }),
+    ))
 }
 
 /// `POST /containers/{id}/start`.

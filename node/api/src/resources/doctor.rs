@@ -1,11 +1,15 @@
 //! Checks the swarm for problems. Docker has no such calls.
 
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+
 use axum::Json;
-use axum::extract::State;
-use skep_model::Inquiry;
-use skep_rest::Diagnosis;
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use skep_model::{Inquiry, PortConfig, Protocol};
+use skep_rest::{Diagnosis, Finding};
 
 use crate::api::Api;
+use crate::host_check::HostCheck;
 use crate::params::Params;
 use crate::refusal::Refusal;
 
@@ -20,4 +24,45 @@ pub(crate) async fn check(State(api): State<Api>, params: Params) -> Result<Json
 /// `POST /doctor`: like `GET`, but every node also repairs its own network where it can. Only on managers.
 pub(crate) async fn repair(State(api): State<Api>) -> Result<Json<Diagnosis>, Refusal> {
     Ok(Json(api.host.doctor(Inquiry::Repair).await?.into()))
+}
+
+/// `GET /doctor/host`: the checks of this host that take less than a second. With `tcp=` or `udp=`, which can be
+/// repeated, it only checks whether the firewall lets other nodes reach these ports.
+pub(crate) async fn host(State(api): State<Api>, params: Params) -> Result<Json<Vec<Finding>>, Refusal> {
+    let mut ports = Vec::new();
+    for (key, protocol) in [("tcp", Protocol::Tcp), ("udp", Protocol::Udp)] {
+        for port in params.all(key) {
+            ports.push((protocol, number(port)?));
+        }
+    }
+    Ok(run(&api, if ports.is_empty() { HostCheck::Basics } else { HostCheck::NodePorts(ports) }).await)
+}
+
+/// `GET /doctor/ports/{port}`: connects to a published TCP port of this manager. No finding means that it answers.
+pub(crate) async fn port(
+    State(api): State<Api>,
+    Path(port): Path<String>,
+) -> Result<Json<Vec<Finding>>, Refusal> {
+    let (published, view) = (number(&port)?, api.managing()?.view());
+    let is_it = |port: &&PortConfig| port.protocol == Protocol::Tcp && port.published == published;
+    let found =
+        view.services().find_map(|service| Some((service, service.endpoint.ports.iter().find(is_it)?)));
+    let unknown =
+        || Refusal::new(StatusCode::NOT_FOUND, format!("no service publishes port {published}/tcp"));
+    let (service, port) = found.ok_or_else(unknown)?;
+    let address: IpAddr = match port.address {
+        Some(address) if !address.is_unspecified() => address,
+        Some(IpAddr::V6(_)) => Ipv6Addr::LOCALHOST.into(),
+        _ => Ipv4Addr::LOCALHOST.into(),
+    };
+    let (service, address) = (service.spec.name.clone(), SocketAddr::new(address, published));
+    Ok(run(&api, HostCheck::Answer { service, address, target: port.target }).await)
+}
+
+async fn run(api: &Api, check: HostCheck) -> Json<Vec<Finding>> {
+    Json(api.host.check_host(check).await.into_iter().map(Finding::from).collect())
+}
+
+fn number(port: &str) -> Result<u16, Refusal> {
+    port.parse().map_err(|_| Refusal::malformed(format!("'{port}' is not a port number")))
 }

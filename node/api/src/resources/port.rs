@@ -1,19 +1,21 @@
-//! Refuses to publish ports that other processes on this host use.
+//! Checks the ports that a request newly publishes, on this host.
 
 use axum::http::StatusCode;
 use skep_model::{PortConfig, ServiceSpec};
 use skep_store::View;
 
 use crate::host::Host;
+use crate::host_check::HostCheck;
 use crate::refusal::Refusal;
 
-/// Fails if this host cannot publish a port of these services. Skips ports that a service already publishes:
-/// the control API checks for conflicts between services.
-pub(crate) fn check_ports<'a>(
+/// Fails if this host cannot publish a port of these services, and otherwise returns warnings about its firewall. Skips
+/// ports that a service already publishes: the control API checks for conflicts between services.
+pub(crate) async fn check_ports(
     host: &dyn Host,
     view: &View,
-    specs: impl IntoIterator<Item = &'a ServiceSpec>,
-) -> Result<(), Refusal> {
+    specs: &[ServiceSpec],
+) -> Result<Vec<String>, Refusal> {
+    let mut new = Vec::new();
     for spec in specs {
         for port in spec.endpoint.ports.iter().filter(|port| port.published != 0 && !is_published(view, port))
         {
@@ -24,9 +26,19 @@ pub(crate) fn check_ports<'a>(
                 );
                 return Err(Refusal::new(StatusCode::CONFLICT, message));
             }
+            new.push(*port);
         }
     }
-    Ok(())
+    Ok(firewall_warnings(host, &new).await)
+}
+
+/// Warnings about ports that this host's firewall keeps closed, or that open although it does not list them.
+pub(crate) async fn firewall_warnings(host: &dyn Host, ports: &[PortConfig]) -> Vec<String> {
+    let is_public =
+        |port: &&PortConfig| port.published != 0 && port.address.is_none_or(|address| !address.is_loopback());
+    let ports = ports.iter().filter(is_public).map(|port| (port.protocol, port.published)).collect();
+    let found = host.check_host(HostCheck::PublishedPorts(ports)).await;
+    found.iter().map(|finding| format!("{}: {}; {}", finding.place, finding.failed, finding.fix)).collect()
 }
 
 fn is_published(view: &View, wanted: &PortConfig) -> bool {

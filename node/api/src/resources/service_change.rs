@@ -1,5 +1,7 @@
 //! Creates, updates and removes services.
 
+use std::slice;
+
 use axum::Json;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
@@ -22,10 +24,10 @@ pub(crate) async fn create(
 ) -> Result<(StatusCode, Json<ServiceCreated>), Refusal> {
     let managing = api.managing()?;
     let spec = skep_model::ServiceSpec::try_from(spec)?;
-    check_ports(&*api.host, &managing.view(), [&spec])?;
+    let warnings = check_ports(&*api.host, &managing.view(), slice::from_ref(&spec)).await?;
     let request = ServiceRequest { spec, registry_login: login.as_ref().map(content) };
     let id = managing.control.create_service(request).await?;
-    Ok((StatusCode::CREATED, Json(ServiceCreated { id: id.to_string(), warnings: Vec::new() })))
+    Ok((StatusCode::CREATED, Json(ServiceCreated { id: id.to_string(), warnings })))
 }
 
 /// `POST /services/{id}/update?version=`. `rollback=previous` uses the previous spec instead of the one in
@@ -42,22 +44,25 @@ pub(crate) async fn update(
     let view = managing.view();
     let service = view.find_service(&reference)?;
     let id = service.id.to_string();
-    match params.get("rollback") {
+    let warnings = match params.get("rollback") {
         None => {
             let spec = skep_model::ServiceSpec::try_from(spec)?;
-            check_ports(&*api.host, &view, [&spec])?;
+            let warnings = check_ports(&*api.host, &view, slice::from_ref(&spec)).await?;
             let request = ServiceRequest { spec, registry_login: login.as_ref().map(content) };
             managing.control.update_service(&id, Some(version), request).await?;
+            warnings
         }
         Some("previous") => {
-            check_ports(&*api.host, &view, service.previous_spec.as_deref())?;
+            let previous = service.previous_spec.as_deref().map_or(&[][..], slice::from_ref);
+            let warnings = check_ports(&*api.host, &view, previous).await?;
             managing.control.rollback_service(&id, Some(version)).await?;
+            warnings
         }
         Some(other) => {
             return Err(Refusal::malformed(format!("invalid value '{other}' for rollback: use previous")));
         }
-    }
-    Ok(Json(ServiceUpdated::default()))
+    };
+    Ok(Json(ServiceUpdated { warnings }))
 }
 
 /// A registry login in the form that managers store.

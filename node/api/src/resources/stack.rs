@@ -49,9 +49,9 @@ pub(crate) async fn deploy(
     let logins = request.registry_logins.iter().map(|(service, login)| (service.clone(), content(login)));
     let registry_logins = logins.collect();
     let spec = request.into_spec(&name)?;
-    check_ports(&*api.host, &managing.view(), &spec.services)?;
+    let warnings = check_ports(&*api.host, &managing.view(), &spec.services).await?;
     let done = managing.control.deploy_stack(StackRequest { spec, registry_logins }, prune).await?;
-    Ok(Json(deployed(done)))
+    Ok(Json(deployed(done, warnings)))
 }
 
 /// `POST /stacks/{name}/plan`, with the body of a deployment. It has a path of its own, because an older daemon would
@@ -64,15 +64,18 @@ pub(crate) async fn plan(
     let managing = api.reading().await?;
     let (before, prune) = (managing.view(), request.prune);
     let spec = request.into_spec(&name)?;
-    check_ports(&*api.host, &before, &spec.services)?;
+    let warnings = check_ports(&*api.host, &before, &spec.services).await?;
     let (done, after) = managing.control.plan_stack(&before, spec, prune)?;
     let changed = |name: &String| {
         Some((name.clone(), differences(&before.service_named(name)?.spec, &after.service_named(name)?.spec)))
     };
-    Ok(Json(StackPlan { changes: done.updated.iter().filter_map(changed).collect(), result: deployed(done) }))
+    Ok(Json(StackPlan {
+        changes: done.updated.iter().filter_map(changed).collect(),
+        result: deployed(done, warnings),
+    }))
 }
 
-fn deployed(done: skep_manager::StackDeployed) -> StackDeployed {
+fn deployed(done: skep_manager::StackDeployed, warnings: Vec<String>) -> StackDeployed {
     StackDeployed {
         revision: done.revision,
         created: done.created,
@@ -83,6 +86,7 @@ fn deployed(done: skep_manager::StackDeployed) -> StackDeployed {
         networks: done.networks,
         secrets: contents(done.secrets),
         configs: contents(done.configs),
+        warnings,
     }
 }
 

@@ -9,6 +9,7 @@ use skep_rest::{
 };
 
 use super::{FakeHost, missing, read};
+use crate::HostCheck;
 use crate::builds::{BuildHost, BuildLines, ImageBuild};
 use crate::container_calls::{ContainerCalls, ContainerCommit, Processes};
 use crate::container_files::{ContainerFiles, DiskUse, FilesUpload};
@@ -17,6 +18,7 @@ use crate::error::{HostError, HostErrorKind};
 use crate::host::{Download, Host, Upload};
 use crate::networks::NetworkHost;
 use crate::registries::{ImagePull, ImagePush, RegistryHost, TransferLines};
+use skep_model::{Check, Finding, Protocol};
 
 #[async_trait]
 impl RegistryHost for FakeHost {
@@ -96,6 +98,18 @@ impl BuildHost for FakeHost {
 
 #[async_trait]
 impl DaemonCalls for FakeHost {
+    async fn check_host(&self, check: HostCheck) -> Vec<Finding> {
+        let ports = match check {
+            HostCheck::Basics => Vec::new(),
+            HostCheck::NodePorts(ports) | HostCheck::PublishedPorts(ports) => ports,
+            HostCheck::Answer { address, .. } => vec![(Protocol::Tcp, address.port())],
+        };
+        let closed = ports.into_iter().filter(|(_, port)| self.node().closed_ports.contains(port));
+        closed
+            .map(|(protocol, port)| Finding::fault(Check::Ports, format!("{port}/{protocol} is closed")))
+            .collect()
+    }
+
     async fn daemon_restart(&self) -> Result<String, HostError> {
         Ok("9.9.9".into())
     }

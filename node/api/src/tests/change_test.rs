@@ -46,6 +46,20 @@ async fn what_is_wrong_is_refused() {
 }
 
 #[tokio::test]
+async fn the_firewall_is_asked_about_new_ports_only() {
+    let bench = Bench::manager().await;
+    bench.host.node().closed_ports = vec![8080, 2377];
+    let body = format!(r#"{{"Services":[{}]}}"#, spec("app_web", 8080));
+    let warnings = async || bench.ask("PUT", "/stacks/app", body.clone()).await.json()["Warnings"].clone();
+    assert!(warnings().await[0].as_str().unwrap().contains("8080/tcp is closed"));
+    assert_eq!(warnings().await, serde_json::json!([]));
+    let found = bench.get("/doctor/host?tcp=2377&udp=4789").await.json();
+    assert_eq!((&found[0]["Failed"], found[1].is_null()), (&"2377/tcp is closed".into(), true));
+    assert_eq!(bench.get("/doctor/host?tcp=ssh").await.message(), (400, "'ssh' is not a port number".into()));
+    assert_eq!(bench.get("/doctor/ports/9").await.message(), (404, "no service publishes port 9/tcp".into()));
+}
+
+#[tokio::test]
 async fn ports_of_other_processes_are_refused_before_anything_is_made() {
     let bench = Bench::manager().await;
     bench

@@ -3,32 +3,60 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use skep_model::Finding;
+use skep_model::{Finding, Protocol, limits};
 
-use super::{dns, firewall, kernel, ports};
+use super::{dns, firewall, firewall_ports, kernel, ports};
 use crate::conntrack_usage;
+use crate::firewall::{FirewallMode, Survey};
 use crate::host::HostThread;
 
 /// Checks a host that is in no swarm, in the calling thread's network namespace. Takes at most a few seconds.
-pub async fn check_host(upstreams: &[SocketAddr]) -> Vec<Finding> {
-    let (mut found, kernel) = tokio::join!(dns::check(upstreams), kernel::check());
+pub async fn check_host(upstreams: &[SocketAddr], mode: FirewallMode) -> Vec<Finding> {
+    let (mut found, basics) = tokio::join!(dns::check(upstreams), check_basics(mode));
+    found.extend(basics);
+    found
+}
+
+/// The part of [`check_host`] that waits for no other host.
+pub async fn check_basics(mode: FirewallMode) -> Vec<Finding> {
+    let (mut found, kernel) =
+        tokio::join!(surveyed(move |survey| firewall::forwarding(survey, mode)), kernel::check());
     found.extend(kernel);
-    found.extend(firewall::check_rules());
     found.extend(conntrack_usage::room().and_then(conntrack_usage::judge));
     found
 }
 
+/// Checks that the host's firewall lets other nodes reach these ports.
+pub async fn check_node_ports(ports: Vec<(Protocol, u16)>) -> Vec<Finding> {
+    surveyed(move |survey| firewall_ports::of_node(survey, &ports)).await
+}
+
+/// Finds published ports that are closed, or open although the host's firewall does not list them.
+pub async fn check_published_ports(mut ports: Vec<(Protocol, u16)>, mode: FirewallMode) -> Vec<Finding> {
+    if ports.is_empty() {
+        return Vec::new();
+    }
+    ports.sort_unstable();
+    ports.dedup();
+    surveyed(move |survey| firewall_ports::published(survey, &ports, mode)).await
+}
+
 /// Additional checks for a member of a swarm.
-pub(crate) async fn check_member(host: &Arc<HostThread>) -> Vec<Finding> {
-    let known =
-        host.call(|host| Ok((host.check_services(), host.published(), firewall::check_settings()))).await;
-    let (mut found, published, settings) = known.unwrap_or_default();
-    found.extend(settings);
-    found.extend(ports::check(published).await);
+pub(crate) async fn check_member(host: &Arc<HostThread>, mode: FirewallMode) -> Vec<Finding> {
+    let known = host.call(|host| Ok((host.check_services(), host.published(), host.public_ports()))).await;
+    let (mut found, published, public) = known.unwrap_or_default();
+    let (answers, firewall) = tokio::join!(ports::check(published), check_published_ports(public, mode));
+    found.extend(answers.into_iter().chain(firewall));
     found
 }
 
-/// Checks for a host that receives no packets from another node.
-pub(crate) fn check_unheard() -> Vec<Finding> {
-    firewall::check_input()
+/// Checks for a host that receives no packets from another node at this port of the tunnel; 0 means the default.
+pub(crate) async fn check_unheard(port: u16) -> Vec<Finding> {
+    let port = if port == 0 { limits::TUNNEL_PORT_DEFAULT } else { port };
+    surveyed(move |survey| firewall::tunnel(survey, port)).await
+}
+
+/// Judges the host's firewalls in a thread of its own, because their programs may take a while.
+async fn surveyed(judge: impl FnOnce(&Survey) -> Vec<Finding> + Send + 'static) -> Vec<Finding> {
+    tokio::task::spawn_blocking(move || judge(&Survey::take())).await.unwrap_or_default()
 }

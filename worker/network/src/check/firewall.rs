@@ -1,114 +1,106 @@
-//! Checks whether other firewalls or settings of this host drop packets of containers.
+//! Checks whether other firewalls of this host drop the containers' packets.
 
-use skep_model::limits::{PROBE_PORT, TUNNEL_PORT_DEFAULT};
-use skep_model::{Check, Finding};
+use skep_model::limits::PROBE_PORT;
+use skep_model::{Check, Finding, Protocol, Severity};
 
+use super::firewall_ports;
+use crate::firewall::{Builtin, FirewallMode, Survey};
 use crate::host::tunnel::Kind;
 use crate::netlink::NetlinkSocket;
-use crate::nft::{BaseChain, base_chains};
-use crate::sysctl;
+use crate::nft::{BaseChain, names_our_links};
 
-/// The link on which nodes probe each other.
-const NAME: &str = Kind::Unencrypted.name();
 /// `NF_INET_LOCAL_IN` and `NF_INET_FORWARD` of linux/netfilter.h.
 const INPUT: u32 = 1;
 const FORWARD: u32 = 2;
 
-/// Looks for rules of other programs that drop forwarded packets by default, and so packets to containers.
-pub(super) fn check_rules() -> Vec<Finding> {
-    chains().iter().filter(|chain| chain.hook == FORWARD && chain.drops).map(forwards_nothing).collect()
+/// How to let Skep add its rules.
+pub(super) const TURN_ON: &str = r#"set "firewall": "open" in /etc/skep/daemon.json and restart the daemon"#;
+
+/// Finds firewalls that drop forwarded packets and that Skep does not add its rules to.
+pub(super) fn forwarding(survey: &Survey, mode: FirewallMode) -> Vec<Finding> {
+    let mut found: Vec<_> =
+        survey.unknown_chains().filter(|chain| blocks(chain, FORWARD)).map(of_nftables).collect();
+    for (backend, filter) in &survey.filters {
+        match filter {
+            Ok(filter)
+                if mode == FirewallMode::Off
+                    && filter.refuses(Builtin::Forward)
+                    && !filter.knows_our_links(Builtin::Forward) =>
+            {
+                let name = filter
+                    .front_end()
+                    .map_or_else(|| backend.to_string(), |name| format!("{name} ({backend})"));
+                let own_way = format!("{backend} -A FORWARD -i sk+ -j ACCEPT, and the same with -o");
+                found.push(turned_off(&name, &own_way));
+            }
+            // The rules of iptables-nft are judged above, as nft chains.
+            Err(error) if !survey.chains.iter().any(|chain| backend.has(chain)) => {
+                let failed = format!("the rules of {backend} cannot be read; they may block containers");
+                found.push(
+                    Finding::warning(Check::Firewall, failed)
+                        .cause(error.to_string())
+                        .fix("install the package iptables"),
+                );
+            }
+            _ => {}
+        }
+    }
+    match survey.firewalld.map(|firewalld| firewalld.zone_of_links()) {
+        Some(Ok(None)) if mode == FirewallMode::Off => found.push(turned_off("firewalld", TRUST)),
+        Some(Err(error)) => {
+            let finding =
+                Finding::warning(Check::Firewall, "firewalld does not answer; it may block containers");
+            found.push(
+                finding
+                    .cause(error.to_string())
+                    .fix(format!("check \"systemctl status firewalld\", or run: {TRUST}")),
+            );
+        }
+        _ => {}
+    }
+    found
 }
 
-/// The same for packets to this host itself.
-pub(super) fn check_input() -> Vec<Finding> {
+const TRUST: &str = "firewall-cmd --permanent --zone=trusted --add-interface=sk+ && firewall-cmd --reload";
+
+/// Finds out why the host receives no packets at the tunnel's port.
+pub(super) fn tunnel(survey: &Survey, port: u16) -> Vec<Finding> {
+    let closed = firewall_ports::of_node(survey, &[(Protocol::Udp, port)]).into_iter();
     // The tunnel's outer packets are always IPv4.
-    let concerns = |chain: &&BaseChain| chain.hook == INPUT && chain.drops && chain.family != "ip6";
-    chains().iter().filter(concerns).map(lets_nothing_in).collect()
+    let unknown =
+        survey.unknown_chains().filter(|chain| chain.hook == INPUT && chain.drops && chain.family != "ip6");
+    let unknown = unknown.map(|BaseChain { family, table, name, .. }| {
+        let link = Kind::Unencrypted.name();
+        Finding::warning(Check::Firewall, format!("the nftables chain {family} {table} {name} may drop packets from other nodes"))
+            .cause("its policy is drop, and packets of at least one other node do not arrive")
+            .fix(format!(
+                "add to that chain: 'udp dport {port} accept' and, for the probes inside the tunnel, 'iifname {link} udp dport {PROBE_PORT} accept'"
+            ))
+    });
+    closed.map(|finding| Finding { severity: Severity::Fault, ..finding }).chain(unknown).collect()
 }
 
-fn chains() -> Vec<BaseChain> {
-    let listed = NetlinkSocket::netfilter().and_then(|mut socket| base_chains(&mut socket));
-    listed.unwrap_or_else(|error| {
-        tracing::debug!(%error, "the rules of other programs cannot be listed");
-        Vec::new()
-    })
+/// The finding for rules that could not be added.
+pub(crate) fn judge_firewall_failure(error: String) -> Finding {
+    Finding::fault(Check::Firewall, "the rules for containers cannot be added to the host's firewall")
+        .cause(error)
+        .fix("check that the firewall's own commands work; the daemon keeps trying")
 }
 
-fn forwards_nothing(chain: &BaseChain) -> Finding {
-    let BaseChain { family, table, name, .. } = chain;
-    Finding::warning(Check::Firewall, format!("the firewall chain {family} {table} {name} drops forwarded packets unless a rule accepts them"))
-        .cause("another firewall (Docker, ufw, firewalld) has set its policy to drop: packets of containers may be lost")
-        .fix(format!(
-            "with ufw: ufw default allow routed (skep's own rules still close containers to others, except for \
-             published ports); else nft insert rule {family} {table} {name} iifgroup 0x736b accept, and the same with oifgroup 0x736b, which is \
-             kept over a restart only in that firewall's own settings"
-        ))
+fn blocks(chain: &BaseChain, hook: u32) -> bool {
+    let has_exception =
+        || NetlinkSocket::netfilter().and_then(|mut socket| names_our_links(&mut socket, chain));
+    chain.hook == hook && chain.drops && !has_exception().unwrap_or(false)
 }
 
-fn lets_nothing_in(chain: &BaseChain) -> Finding {
-    let BaseChain { family, table, name, .. } = chain;
-    Finding::warning(Check::Firewall, format!("the firewall chain {family} {table} {name} drops incoming packets unless a rule accepts them"))
-        .cause("another firewall of this host; packets of at least one other node do not arrive")
-        .fix(format!(
-            "allow incoming UDP port {TUNNEL_PORT_DEFAULT} from the other nodes (or the swarm's own tunnel port), and UDP port {PROBE_PORT} \
-             on the link {NAME}; with ufw: ufw allow {TUNNEL_PORT_DEFAULT}/udp, ufw allow in on {NAME}"
-        ))
+fn of_nftables(BaseChain { family, table, name, .. }: &BaseChain) -> Finding {
+    Finding::fault(Check::Firewall, format!("the nftables chain {family} {table} {name} blocks the containers' traffic"))
+        .cause("its policy is drop and it has no rule for Skep's interfaces; Skep adds rules only through iptables and firewalld")
+        .fix(r#"add 'iifname "sk*" accept' and 'oifname "sk*" accept' to that chain, in /etc/nftables.conf too; Skep's own rules keep unpublished ports closed"#)
 }
 
-/// Looks for settings that another program changed since the daemon started and that the daemon does not
-/// restore itself (see `host/audit`).
-pub(super) fn check_settings() -> Option<Finding> {
-    let setting = |name: &str| sysctl::read(name).unwrap_or_default();
-    let strict = |link: &str| setting(&format!("net/ipv4/conf/{link}/rp_filter"));
-    judge_settings(&strict("all"), &strict(NAME))
-}
-
-fn judge_settings(all: &str, tunnel: &str) -> Option<Finding> {
-    // The larger value applies: 1 is strict, 2 is loose.
-    let strict = [all, tunnel].into_iter().max() == Some("1") && !tunnel.is_empty();
-    strict.then(|| {
-        Finding::fault(Check::Firewall, format!("this host drops packets of clients on other nodes (strict rp_filter on {NAME})"))
-            .cause("another program set net.ipv4.conf.*.rp_filter after the daemon started")
-            .fix(format!("sysctl -w net.ipv4.conf.{NAME}.rp_filter=2, and set net.ipv4.conf.all.rp_filter=2 in /etc/sysctl.d"))
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::lab::{in_lab, set_rules};
-
-    #[test]
-    fn settings_that_others_changed_are_found() {
-        assert!(judge_settings("2", "2").is_none());
-        assert!(judge_settings("0", "0").is_none());
-        assert!(judge_settings("1", "2").is_none());
-        assert!(judge_settings("1", "").is_none(), "there is no tunnel");
-        let found = judge_settings("1", "0").unwrap().to_string();
-        assert!(found.contains("rp_filter=2"), "{found}");
-    }
-
-    #[test]
-    fn chains_that_drop_what_they_do_not_know_are_found() {
-        in_lab(|lab| async move {
-            let _network = lab.open().await;
-            assert!(check_rules().is_empty() && check_settings().is_none());
-            set_rules(&lab.host, "forward", "");
-            assert!(check_rules().is_empty(), "it accepts");
-            set_rules(
-                &lab.host,
-                "forward",
-                "}\nchain strict { type filter hook forward priority 0; policy drop;",
-            );
-            set_rules(
-                &lab.client,
-                "forward",
-                "}\nchain other { type filter hook forward priority 0; policy drop;",
-            );
-            let found = crate::lab::inside(&lab.host, check_rules);
-            assert_eq!(found.len(), 1, "{found:?}");
-            assert!(found[0].failed.contains("chain ip wire strict drops"), "{}", found[0]);
-            assert!(check_input().is_empty());
-        });
-    }
+fn turned_off(firewall: &str, own_way: &str) -> Finding {
+    Finding::fault(Check::Firewall, format!("{firewall} blocks the containers' traffic"))
+        .cause("the daemon's setting \"firewall\" is off, so it adds no rules; an upgrade under firewalld also starts with off")
+        .fix(format!("{TURN_ON}, or add the rules yourself: {own_way}"))
 }

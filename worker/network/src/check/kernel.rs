@@ -1,6 +1,7 @@
 //! Checks that the kernel supports everything that the containers' network needs.
 
 use std::net::Ipv4Addr;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use nix::sched::{CloneFlags, unshare};
 use skep_model::{Check, Finding, limits};
@@ -11,6 +12,11 @@ use crate::host::try_everything;
 
 /// Creates all parts of a host's network in a temporary namespace.
 pub(super) async fn check() -> Option<Finding> {
+    /// A kernel does not lose features, and the trial holds up the creation of containers.
+    static PASSED: AtomicBool = AtomicBool::new(false);
+    if PASSED.load(Ordering::Relaxed) {
+        return None;
+    }
     let (sender, receiver) = oneshot::channel();
     let work = move || {
         let tried = match unshare(CloneFlags::CLONE_NEWNET) {
@@ -26,6 +32,7 @@ pub(super) async fn check() -> Option<Finding> {
         Ok(_) => receiver.await.unwrap_or_else(|_| Err("its thread ended early".into())),
         Err(error) => Err(format!("cannot start a thread: {error}")),
     };
+    PASSED.store(tried.is_ok(), Ordering::Relaxed);
     tried.err().map(judge)
 }
 

@@ -4,8 +4,11 @@
 mod checks;
 mod dns;
 mod firewall;
+mod firewall_ports;
 mod kernel;
 mod ports;
 
-pub use checks::check_host;
+pub use checks::{check_basics, check_host, check_node_ports, check_published_ports};
 pub(crate) use checks::{check_member, check_unheard};
+pub(crate) use firewall::judge_firewall_failure;
+pub use ports::check_port;

@@ -1,6 +1,7 @@
 //! Checks that the published TCP ports of this host can be connected to.
 
 use std::io::ErrorKind;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use skep_model::{Check, Finding};
@@ -19,17 +20,24 @@ const TRIED: usize = 200;
 pub(super) async fn check(published: Vec<Published>) -> Vec<Finding> {
     let mut trying = JoinSet::new();
     for port in published.into_iter().take(TRIED) {
-        trying.spawn(async move {
-            let connecting = TcpStream::connect((port.address, port.port));
-            let error = match timeout(PATIENCE, connecting).await {
-                Ok(Ok(_)) => return None,
-                Ok(Err(error)) => error.kind(),
-                Err(_) => ErrorKind::TimedOut,
-            };
-            Some(judge(&port, error))
-        });
+        trying.spawn(async move { connect(&port).await });
     }
     trying.join_all().await.into_iter().flatten().collect()
+}
+
+/// Connects to one published TCP port of a service at this address of the host. `target` is the port in the task.
+pub async fn check_port(service: String, address: SocketAddr, target: u16) -> Option<Finding> {
+    connect(&Published { service, address: address.ip(), port: address.port(), target }).await
+}
+
+async fn connect(port: &Published) -> Option<Finding> {
+    let connecting = TcpStream::connect(SocketAddr::new(port.address, port.port));
+    let error = match timeout(PATIENCE, connecting).await {
+        Ok(Ok(_)) => return None,
+        Ok(Err(error)) => error.kind(),
+        Err(_) => ErrorKind::TimedOut,
+    };
+    Some(judge(port, error))
 }
 
 fn judge(Published { service, port, target, .. }: &Published, error: ErrorKind) -> Finding {
@@ -45,7 +53,7 @@ fn judge(Published { service, port, target, .. }: &Published, error: ErrorKind) 
             )),
         ErrorKind::TimedOut => finding("does not answer")
             .cause("packets to the task or its answers are lost between nodes, or in a firewall of this host")
-            .fix("fix the connections between nodes that this report names; look for other programs' rules with \"nft list ruleset\""),
+            .fix("fix the connections between nodes that \"skep doctor\" names; look for other programs' rules with \"nft list ruleset\""),
         other => finding(&format!("cannot be connected to: {other}"))
             .cause("this host has no route to the task")
             .fix("restart the daemon of this host, which sets up its network again"),

@@ -47,6 +47,19 @@ impl Host {
         found
     }
 
+    /// The published ports that are open to other hosts.
+    pub(crate) fn public_ports(&self) -> Vec<(Protocol, u16)> {
+        let of_services = self.table.services.iter().flat_map(|service| &service.published);
+        let ports = of_services.chain(self.containers.values().flat_map(|container| &container.published));
+        let public = ports.filter(|port| port.address.is_none_or(|address| !address.is_loopback()));
+        public.map(|port| (port.protocol, port.published)).collect()
+    }
+
+    /// The UDP port of the tunnel; 0 for the default.
+    pub(crate) fn tunnel_port(&self) -> u16 {
+        self.table.tunnel_port
+    }
+
     fn leads_on(&self, key: Key) -> bool {
         self.tables.iter().any(|table| table.plan.leads_on(key))
     }

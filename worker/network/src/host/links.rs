@@ -269,6 +269,18 @@ pub(crate) fn ours(socket: &mut NetlinkSocket) -> Result<Vec<Link>> {
     Ok(links.filter(|link| link.group == LINK_GROUP && link.name.starts_with("sk")).collect())
 }
 
+/// The names of the host's bridges.
+pub(crate) fn bridges(socket: &mut NetlinkSocket) -> Result<Vec<String>> {
+    let answers = socket.dump(Message::new(GET_LINK, 0, &link_header(0, 0, 0), "list the links"))?;
+    let name = |body: &Vec<u8>| {
+        let attributes = body.get(16..)?;
+        // IFLA_INFO_KIND in IFLA_LINKINFO, and IFLA_IFNAME.
+        let kind = text(first_attribute(first_attribute(attributes, 18)?, 1)?);
+        first_attribute(attributes, 3).filter(|_| kind == "bridge").map(text)
+    };
+    Ok(answers.iter().filter_map(name).collect())
+}
+
 /// A link, and an address with a route through it.
 pub(crate) type LinkRoute = (u32, IpAddr);
 

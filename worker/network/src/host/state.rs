@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
+use std::time::Duration;
 
 use skep_model::{EndpointNetwork, EndpointTable};
 
@@ -18,14 +19,19 @@ use super::reserved_ports::ReservedPorts;
 use super::ruleset;
 use super::scope::Scope;
 use super::services::{Difference, Key, Part, Plan};
-use super::tunnel::{Number, Route, TunnelPlan};
+use super::tunnel::{Number, Route, TunnelPlan, restore_local_rule};
 use super::tunnels::Tunnels;
 use crate::conntrack::Stale;
 use crate::family::Family;
+use crate::firewall::{Exceptions, FirewallMode};
 use crate::netlink::NetlinkSocket;
 use crate::nft::{Batch, table_there};
+use crate::pace::Pace;
 use crate::sysctl::{Sysctls, has_ipv6};
 use crate::{NetworkError, PortInUse, Result};
+
+/// Delay between another program's change and the audit. It often makes several in a row.
+const AUDIT_DELAY: Duration = Duration::from_millis(10);
 
 /// The result of a change in the kernel.
 struct Followed {
@@ -71,6 +77,8 @@ pub(crate) struct Host {
     pub(super) sysctls: Sysctls,
     /// The nft generation at which the table was last found correct.
     pub(super) sound_at: Option<u32>,
+    /// When the kernel's configuration is next compared with the wanted one.
+    pub(super) audits: Pace,
     /// Whether services or a tunnel of a previous daemon are kept until the first table.
     adopted: bool,
     holds: ReservedPorts,
@@ -84,6 +92,7 @@ impl Host {
         let mut filter = NetlinkSocket::netfilter()?;
         let mut route = NetlinkSocket::route()?;
         let mut tunnels = Tunnels::open(&directory)?;
+        restore_local_rule(&mut route)?;
         tunnels.look(&mut route)?;
         let mut tables = vec![OwnTable::open(&mut filter, Family::V4, tunnels.end())?];
         let table6 =
@@ -109,6 +118,7 @@ impl Host {
             adopted,
             sysctls,
             sound_at: None,
+            audits: Pace::new(AUDIT_DELAY),
             table: EndpointTable::default(),
             owners: Owners::default(),
             holds: ReservedPorts::default(),
@@ -118,6 +128,11 @@ impl Host {
     /// The version of the last table.
     pub(crate) fn applied(&self) -> Option<u64> {
         self.applied
+    }
+
+    /// The ports of the sockets through which we change routes and nft tables.
+    pub(crate) fn netlink_ports(&self) -> Result<[u32; 2]> {
+        Ok([self.route.port()?, self.filter.port()?])
     }
 
     /// Whether containers on this host have IPv6.
@@ -382,6 +397,7 @@ impl Host {
         self.tunnel_plan = TunnelPlan::default();
         self.applied = None;
         self.path_mtus.clear();
-        self.sysctls.restore()
+        self.sysctls.restore()?;
+        Exceptions::new(&self.directory).update(FirewallMode::Off)
     }
 }

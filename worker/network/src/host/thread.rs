@@ -11,9 +11,6 @@ use crate::{NetworkError, Result};
 
 /// How often the host checks its routes to other nodes.
 const CARE_PERIOD: Duration = Duration::from_secs(5);
-/// How often the kernel's configuration is compared with the wanted one. If nothing has changed this is
-/// cheap: one number, and some lists of links and routes.
-const AUDIT_PERIOD: Duration = Duration::from_secs(20);
 
 /// Delay before stale flows are deleted, to collect more of them. For each search the kernel reads its whole
 /// connection table, which takes some milliseconds; changes that arrive together should not each wait for
@@ -74,15 +71,23 @@ impl HostThread {
         jobs.send(job).map_err(|_| NetworkError::Closed)?;
         receiver.await.map_err(|_| NetworkError::Closed)?
     }
+
+    /// Has the thread run `work`, without waiting for it.
+    pub(crate) fn post(&self, work: impl FnOnce(&mut Host) + Send + 'static) {
+        if let Some(jobs) = &self.jobs {
+            // If the thread has ended, there is nothing to do.
+            let _ = jobs.send(Box::new(work));
+        }
+    }
 }
 
 /// Runs the jobs that arrive, and periodic work between them, until the sender is dropped.
 fn work_off(host: &mut Host, inbox: &mpsc::Receiver<Job>) {
-    let (mut next, mut audit) = (Instant::now() + CARE_PERIOD, Instant::now() + AUDIT_PERIOD);
+    let mut next = Instant::now() + CARE_PERIOD;
     let mut forget = None;
     loop {
         let care = host.needs_care().then_some(next);
-        let due = care.into_iter().chain(forget).fold(audit, Instant::min);
+        let due = care.into_iter().chain(forget).fold(host.audits.due(), Instant::min);
         match inbox.recv_timeout(due.saturating_duration_since(Instant::now())) {
             Ok(job) => job(host),
             Err(RecvTimeoutError::Timeout) => {}
@@ -97,9 +102,10 @@ fn work_off(host: &mut Host, inbox: &mpsc::Receiver<Job>) {
             host.tend();
             next = Instant::now() + CARE_PERIOD;
         }
-        if Instant::now() >= audit {
+        if host.audits.is_due() {
+            let began = Instant::now();
             host.look_after();
-            audit = Instant::now() + AUDIT_PERIOD;
+            host.audits.done(began);
         }
     }
 }

@@ -57,6 +57,11 @@ impl Tunnels {
         self.unencrypted.index()
     }
 
+    /// Whether one of the links has this index.
+    pub(super) fn has(&self, index: u32) -> bool {
+        [&self.unencrypted, &self.sealed].iter().any(|link| link.index() == Some(index))
+    }
+
     /// The MTUs of the unencrypted routes to nodes, in bytes, where they differ from that of the link.
     pub(super) fn path_mtus(&self) -> BTreeMap<Number, u32> {
         self.unencrypted.path_mtus()

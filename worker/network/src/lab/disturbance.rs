@@ -45,3 +45,13 @@ pub(crate) fn set_rules(namespace: &OwnedFd, hook: &str, rules: &str) {
         assert!(nft.wait().unwrap().success(), "{text}");
     });
 }
+
+/// Runs a command in a namespace, and returns its output. It must succeed.
+pub(crate) fn run(namespace: &OwnedFd, line: &str) -> String {
+    inside(namespace, || {
+        let words: Vec<&str> = line.split(' ').collect();
+        let done = Command::new(words[0]).args(&words[1..]).output().unwrap();
+        assert!(done.status.success(), "{line}: {}", String::from_utf8_lossy(&done.stderr));
+        String::from_utf8_lossy(&done.stdout).into_owned()
+    })
+}

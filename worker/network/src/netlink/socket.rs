@@ -1,13 +1,15 @@
 //! A netlink socket that sends batches of requests and reads the answers.
 
-use std::os::fd::{AsRawFd, OwnedFd};
+use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 
 use nix::errno::Errno;
 use nix::sys::socket::{
-    AddressFamily, MsgFlags, SockFlag, SockProtocol, SockType, recv, send, setsockopt, socket, sockopt,
+    AddressFamily, MsgFlags, NetlinkAddr, SockFlag, SockProtocol, SockType, bind, getsockname, recv, send,
+    setsockopt, socket, sockopt,
 };
+use socket2::{SockFilter, SockRef};
 
-use super::Message;
+use super::{Message, Received};
 use crate::{NetworkError, Result};
 
 /// `NLM_F_*` of linux/netlink.h.
@@ -19,6 +21,8 @@ const ERROR: u16 = 2;
 const DONE: u16 = 3;
 /// Size of the socket's buffers. A batch for a thousand services is below 2 MiB.
 const BUFFER_BYTES: usize = 64 << 20;
+/// The same for announcements. If more are waiting, the reader only learns that some were lost.
+const ANNOUNCEMENT_BYTES: usize = 2 << 20;
 /// Largest read. The kernel never returns more of a dump at once.
 const READ_BYTES: usize = 64 << 10;
 
@@ -62,6 +66,44 @@ impl NetlinkSocket {
         let _ = setsockopt(&fd, sockopt::SndBufForce, &BUFFER_BYTES);
         let _ = setsockopt(&fd, sockopt::RcvBufForce, &BUFFER_BYTES);
         Ok(Self { fd, sequence: 0, read: vec![0; READ_BYTES] })
+    }
+
+    /// The number by which the kernel names this socket in announcements of its changes. It has one after its first
+    /// request.
+    pub(crate) fn port(&self) -> Result<u32> {
+        let address = getsockname::<NetlinkAddr>(self.fd.as_raw_fd());
+        Ok(address
+            .map_err(|source| NetworkError::Netlink { action: "read a socket's address", source })?
+            .pid())
+    }
+
+    /// Receives the announcements of these groups (1 to 32) from now on, except for changes that were made through the
+    /// socket with the port `own`.
+    pub(crate) fn subscribe(&self, groups: &[u32], own: u32) -> Result<()> {
+        let failure = |source| NetworkError::Netlink { action: "listen for changes", source };
+        // Classic BPF, which reads in network byte order: load the sender; if it is `own`, keep nothing, else all.
+        let filter = [
+            SockFilter::new(0x20, 0, 0, 12),
+            SockFilter::new(0x15, 0, 1, own.to_be()),
+            SockFilter::new(0x06, 0, 0, 0),
+            SockFilter::new(0x06, 0, 0, u32::MAX),
+        ];
+        SockRef::from(&self.fd).attach_filter(&filter).map_err(|_| failure(Errno::last()))?;
+        let _ = setsockopt(&self.fd, sockopt::RcvBufForce, &ANNOUNCEMENT_BYTES);
+        let mask = groups.iter().fold(0, |mask, group| mask | 1 << (group - 1));
+        bind(self.fd.as_raw_fd(), &NetlinkAddr::new(0, mask)).map_err(failure)
+    }
+
+    /// Passes the waiting announcements to `read`. Returns false if some were lost.
+    pub(crate) fn announcements(&mut self, mut read: impl FnMut(&Received<'_>)) -> bool {
+        let mut complete = true;
+        loop {
+            match self.receive(MsgFlags::MSG_DONTWAIT) {
+                Ok(length) => Received::all(&self.read[..length]).for_each(|message| read(&message)),
+                Err(NetworkError::Netlink { source: Errno::ENOBUFS, .. }) => complete = false,
+                Err(_) => return complete,
+            }
+        }
     }
 
     /// Sends the messages, which the kernel processes independently and in order; returns one result per
@@ -182,13 +224,8 @@ impl NetlinkSocket {
 
     /// Splits the received bytes into errors and payloads; returns true at the end of a dump.
     fn sort(&self, length: usize, answers: &mut Answers) -> bool {
-        let mut rest = &self.read[..length];
         let mut done = false;
-        while let Some(header) = rest.get(..16) {
-            let size = u32::from_ne_bytes([header[0], header[1], header[2], header[3]]) as usize;
-            let kind = u16::from_ne_bytes([header[4], header[5]]);
-            let sequence = u32::from_ne_bytes([header[8], header[9], header[10], header[11]]);
-            let Some(body) = rest.get(16..size) else { break };
+        for Received { kind, sequence, body, .. } in Received::all(&self.read[..length]) {
             match kind {
                 ERROR => {
                     let code = super::read_u32(body, 0).unwrap_or(0).cast_signed();
@@ -201,8 +238,13 @@ impl NetlinkSocket {
                 DONE => done = true,
                 _ => answers.payloads.push(body.to_vec()),
             }
-            rest = rest.get(size.next_multiple_of(4)..).unwrap_or_default();
         }
         done
+    }
+}
+
+impl AsFd for NetlinkSocket {
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        self.fd.as_fd()
     }
 }

@@ -1,8 +1,9 @@
 //! Lists the base chains of all firewalls on this host.
 
-use super::batch::{DUMP_CHAINS, SUBSYSTEM};
+use super::batch::{DUMP_CHAINS, DUMP_RULES, SUBSYSTEM};
 use crate::Result;
-use crate::netlink::{Message, NetlinkSocket, first_attribute, text};
+use crate::host::LINK_GROUP;
+use crate::netlink::{Message, NetlinkSocket, attributes, first_attribute, text};
 
 /// A base chain of any program's table for IP packets: the kernel sends packets through it by itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,6 +23,23 @@ pub(crate) fn base_chains(socket: &mut NetlinkSocket) -> Result<Vec<BaseChain>> 
     // Family 0 means all families.
     let message = Message::new(DUMP_CHAINS | (SUBSYSTEM << 8), 0, &[0; 4], "list the firewall's chains");
     Ok(socket.dump(message)?.iter().filter_map(|body| read(body)).collect())
+}
+
+/// Whether a rule in the chain's table compares with the name or the group of our links.
+pub(crate) fn names_our_links(socket: &mut NetlinkSocket, chain: &BaseChain) -> Result<bool> {
+    let mut message = Message::new(DUMP_RULES | (SUBSYSTEM << 8), 0, &[0; 4], "list the firewall's rules");
+    message.text(1, &chain.table);
+    let is_ours = |(_, expression): (u16, &[u8])| {
+        // NFTA_DATA_VALUE in NFTA_CMP_DATA in NFTA_EXPR_DATA.
+        let value = [2, 3, 1].into_iter().try_fold(expression, first_attribute);
+        value.is_some_and(|value| value == b"sk" || value == LINK_GROUP.to_ne_bytes())
+    };
+    let expressions = |body: &Vec<u8>| {
+        body.get(4..)
+            .and_then(|rest| first_attribute(rest, 4))
+            .is_some_and(|list| attributes(list).any(is_ours))
+    };
+    Ok(socket.dump(message)?.iter().any(expressions))
 }
 
 fn read(body: &[u8]) -> Option<BaseChain> {

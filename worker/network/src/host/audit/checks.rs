@@ -7,9 +7,9 @@ use crate::host::links;
 use crate::host::own_table::OwnTable;
 use crate::host::ruleset::SETS;
 use crate::host::services::Part;
-use crate::host::tunnel::{Kind, Tunnel};
+use crate::host::tunnel::{Kind, Tunnel, local_rule_fault, restore_local_rule};
 use crate::nft::{Batch, Contents, generation, table_there};
-use crate::sysctl::Sysctls;
+use crate::sysctl::{self, Sysctls};
 use crate::{Address, Result};
 
 impl Host {
@@ -23,6 +23,15 @@ impl Host {
         let left = self.deviations()?;
         let deviation = |what: String| Deviation { repaired: !left.contains(&what), what };
         Ok(found.into_iter().map(deviation).collect())
+    }
+
+    /// Another program has changed something: with `link`, of the link with this index, which may not be ours.
+    pub(crate) fn audit_soon(&mut self, link: Option<u32>) {
+        let is_ours =
+            |index| self.tunnels.has(index) || self.containers.values().any(|own| own.index == index);
+        if link.is_none_or(is_ours) {
+            self.audits.soon();
+        }
     }
 
     /// Checks and repairs, and logs what was wrong.
@@ -42,10 +51,15 @@ impl Host {
     }
 
     fn deviations(&mut self) -> Result<Vec<String>> {
+        // The network has been closed.
+        if self.tables.is_empty() {
+            return Ok(Vec::new());
+        }
         let wrong = Sysctls::wrong(self.ipv6()).into_iter();
         let setting =
             |(name, value)| format!("the setting {name} is {value}: containers may have no connections");
         let mut found: Vec<String> = wrong.map(setting).collect();
+        found.extend(local_rule_fault(&mut self.route)?.map(str::to_owned));
         // The state of a previous daemon is kept until the first table arrives.
         if self.applied.is_none() {
             return Ok(found);
@@ -54,6 +68,12 @@ impl Host {
         found.extend(self.link_deviations()?);
         for kind in Kind::ALL {
             found.extend(self.tunnel_deviations(kind)?);
+            if sysctl::checks_sources_strictly(kind.name()) {
+                found.push(format!(
+                    "rp_filter is strict on {}: requests from other nodes are dropped",
+                    kind.name()
+                ));
+            }
         }
         Ok(found)
     }
@@ -123,6 +143,7 @@ impl Host {
         if self.ipv6() {
             self.sysctls.set_ipv6()?;
         }
+        restore_local_rule(&mut self.route)?;
         if self.applied.is_none() {
             return Ok(());
         }
@@ -137,6 +158,10 @@ impl Host {
             {
                 tracing::warn!(%error, link = container_link.link, "cannot restore a container's link");
             }
+        }
+        for link in Kind::ALL.map(Kind::name).into_iter().filter(|link| sysctl::checks_sources_strictly(link))
+        {
+            sysctl::loosen_source_check(link)?;
         }
         self.tunnels.forget();
         self.extend_tunnel();

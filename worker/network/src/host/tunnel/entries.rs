@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use super::entry::{
-    FAMILY_BRIDGE, MAIN, METRIC_MTU, NEIGHBOUR_MAC, NEIGHBOUR_TO, PERMANENT, ROUTE_GATEWAY, ROUTE_METRICS,
-    ROUTE_OUT, ROUTE_TABLE, ROUTE_TO, RULE_GOTO, RULE_MARK, RULE_PROTOCOL, RULE_TABLE,
+    FAMILY_BRIDGE, MAIN, METRIC_MTU, NEIGHBOUR_MAC, NEIGHBOUR_TO, OF_KERNEL, PERMANENT, ROUTE_GATEWAY,
+    ROUTE_METRICS, ROUTE_OUT, ROUTE_TABLE, ROUTE_TO, RULE_GOTO, RULE_MARK, RULE_PROTOCOL, RULE_TABLE,
 };
 use super::local_rule::is_local_rule;
 use super::{Entry, Kind, Number};
@@ -39,9 +39,9 @@ pub(super) fn list_rules(socket: &mut NetlinkSocket, family: Family) -> Result<V
 
 /// Whether a rule is one of our gates, for either link.
 pub(super) fn is_gate(body: &[u8]) -> bool {
-    let attributes = body.get(12..).unwrap_or_default();
-    first_attribute(attributes, RULE_PROTOCOL) == Some(&[ROUTE_PROTOCOL])
-        && first_attribute(attributes, RULE_GOTO).is_some()
+    Kind::ALL.into_iter().any(|kind| {
+        Family::ALL.into_iter().any(|family| rule(body, kind, family) == Some(Entry::Gate(family)))
+    })
 }
 
 /// All entries that belong to a link, and our rules for it.
@@ -73,7 +73,9 @@ fn rule(body: &[u8], kind: Kind, family: Family) -> Option<Entry> {
     let attributes = body.get(12..)?;
     let number = |wanted| first_attribute(attributes, wanted).and_then(|value| read_u32(value, 0));
     // A kernel without IPv6 rules answers with those of all families.
-    if *body.first()? != family.number() || first_attribute(attributes, RULE_PROTOCOL)? != [ROUTE_PROTOCOL] {
+    if *body.first()? != family.number()
+        || !matches!(first_attribute(attributes, RULE_PROTOCOL)?, [OF_KERNEL | ROUTE_PROTOCOL])
+    {
         return None;
     }
     let mark = number(RULE_MARK)?;

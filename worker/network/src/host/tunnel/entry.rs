@@ -39,6 +39,9 @@ pub(super) const RULE_MARK: u16 = 10;
 pub(super) const RULE_TABLE: u16 = 15;
 const RULE_MASK: u16 = 16;
 pub(super) const RULE_PROTOCOL: u16 = 21;
+/// `RTPROT_KERNEL`, the protocol of our rules. systemd-networkd deletes all others whenever it configures a link
+/// (`ManageForeignRoutingPolicyRules` in networkd.conf(5)).
+pub(super) const OF_KERNEL: u8 = 2;
 pub(super) const RULE_GOTO: u16 = 4;
 /// `FR_ACT_TO_TBL`, `FR_ACT_GOTO`.
 pub(super) const TO_TABLE: u8 = 1;
@@ -202,7 +205,11 @@ fn any_rule(family: Family, action: u8, priority: u32, add: bool) -> Message {
     let header = [family.number(), 0, 0, 0, 0, 0, 0, action, 0, 0, 0, 0];
     let (kind, flags) = if add { (NEW_RULE, CREATE | EXCLUSIVE) } else { (DELETE_RULE, 0) };
     let mut message = Message::new(kind, flags, &header, "change the rule for what goes back");
-    message.ne32(RULE_PRIORITY, priority).bytes(RULE_PROTOCOL, &[ROUTE_PROTOCOL]);
+    message.ne32(RULE_PRIORITY, priority);
+    // Without a protocol, a deletion also finds the rules of earlier versions, which have that of our routes.
+    if add {
+        message.bytes(RULE_PROTOCOL, &[OF_KERNEL]);
+    }
     message
 }
 

@@ -36,6 +36,7 @@ pub(crate) use device::{Device, VNI};
 pub(crate) use entry::Entry;
 pub(crate) use existing_link::ExistingLink;
 pub(crate) use kind::Kind;
+pub(crate) use local_rule::{local_rule_fault, restore_local_rule};
 pub(crate) use number::Number;
 pub(crate) use outer_address::OuterAddress;
 pub(crate) use plan::{Route, TunnelPlan};

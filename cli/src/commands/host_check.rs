@@ -1,0 +1,37 @@
+//! Checks the host beside `swarm init`, `swarm join` and `up`, and names what will not work.
+
+use std::net::SocketAddr;
+
+use skep_model::limits::TUNNEL_PORT_DEFAULT;
+use skep_node::IMAGE_PORT;
+use skep_rest::{Finding, Info};
+
+use crate::client::Client;
+use crate::failure::Failure;
+use crate::output;
+
+/// Does the work while the host is checked. The findings are printed even if the work fails: they may be the reason.
+pub(crate) async fn beside<T>(client: &Client, work: impl Future<Output = T>) -> T {
+    tokio::join!(report(client, "/doctor/host"), work).1
+}
+
+/// Names the ports of this node that its firewall keeps closed to other nodes.
+pub(crate) async fn node_ports(client: &Client) -> Result<(), Failure> {
+    let swarm = client.get::<Info>("/info").await?.swarm;
+    let tunnel = swarm.cluster.as_ref().map(|cluster| cluster.data_path_port).filter(|port| *port != 0);
+    let mut path = format!("/doctor/host?tcp={IMAGE_PORT}");
+    // A worker does not know the swarm's settings.
+    path += &format!("&udp={}", tunnel.unwrap_or(TUNNEL_PORT_DEFAULT.into()));
+    let own = swarm.remote_managers.iter().flatten().find(|manager| manager.node_id == swarm.node_id);
+    if let Some(address) = own.and_then(|manager| manager.addr.parse::<SocketAddr>().ok()) {
+        path += &format!("&tcp={}", address.port());
+    }
+    report(client, &path).await;
+    Ok(())
+}
+
+async fn report(client: &Client, path: &str) {
+    // An older daemon has no such call.
+    let found: Vec<Finding> = client.get(path).await.unwrap_or_default();
+    found.iter().for_each(|finding| output::warning(&output::finding(finding)));
+}

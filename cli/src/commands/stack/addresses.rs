@@ -1,0 +1,67 @@
+//! Prints the addresses at which a stack answers, after trying them.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use skep_rest::{Finding, PortConfig, Service, ServiceMode};
+use tokio::time::{Instant, sleep};
+
+use super::exposed;
+use crate::client::Client;
+use crate::failure::Failure;
+use crate::output;
+
+/// How long a program may take to listen after its start. One that needs longer should have a health check.
+const PATIENCE: Duration = Duration::from_secs(5);
+const PAUSE: Duration = Duration::from_millis(50);
+
+/// Prints a line for each published port, and says why if one does not answer.
+pub(crate) async fn print_addresses(client: &Client, stack: &str) -> Result<(), Failure> {
+    let services = exposed::read(client, stack).await?;
+    let ports: Vec<_> = services
+        .iter()
+        .flat_map(|service| service.endpoint.ports.iter().map(move |port| (service, port)))
+        .collect();
+    let faults = join_all(ports.iter().map(|(service, port)| fault(client, service, port))).await;
+    for ((service, port), fault) in ports.into_iter().zip(faults) {
+        let (name, replicas) =
+            (&service.spec.name, service.spec.mode.as_ref().map(replicas).unwrap_or_default());
+        let number = port.published_port;
+        output::line(match (port.protocol.as_str(), &fault) {
+            ("udp", _) => format!("127.0.0.1:{number}/udp  {name} ({replicas})"),
+            (_, None) => format!("http://127.0.0.1:{number}  {name} ({replicas})"),
+            (_, Some(_)) => format!("port {number}  {name} ({replicas}): not answering yet"),
+        })?;
+        fault.iter().for_each(|fault| output::warning(&output::finding(fault)));
+    }
+    Ok(())
+}
+
+/// Why a port does not answer; none if it does, or if it cannot be tried.
+async fn fault(client: &Client, service: &Service, port: &PortConfig) -> Option<Finding> {
+    if port.protocol == "udp" || service.spec.mode.as_ref().and_then(count) == Some(0) {
+        return None;
+    }
+    let end = Instant::now() + PATIENCE;
+    loop {
+        // An older daemon has no such call.
+        let found: Vec<Finding> = client.get(&format!("/doctor/ports/{}", port.published_port)).await.ok()?;
+        let fault = found.into_iter().next()?;
+        if Instant::now() >= end {
+            return Some(fault);
+        }
+        sleep(PAUSE).await;
+    }
+}
+
+fn count(mode: &ServiceMode) -> Option<u64> {
+    mode.replicated.as_ref()?.replicas
+}
+
+fn replicas(mode: &ServiceMode) -> String {
+    match count(mode) {
+        _ if mode.global.is_some() => "global".to_owned(),
+        Some(1) | None => "1 replica".to_owned(),
+        Some(count) => format!("{count} replicas"),
+    }
+}

@@ -1,0 +1,102 @@
+//! Talks to firewalld over D-Bus (its manual page firewalld.dbus).
+//!
+//! `busctl` makes the calls, because `firewall-cmd` needs half a second to start. Only the runtime configuration is
+//! changed: a zone of our own would need a reload, which discards the operator's runtime rules.
+
+use skep_model::Protocol;
+
+use super::program::Program;
+use super::{LINKS, Listing};
+use crate::Result;
+
+/// Its nft table. While it reloads there is a second one, whose name begins the same.
+pub(super) const TABLE: &str = "firewalld";
+const SERVICE: &str = "org.fedoraproject.FirewallD1";
+const OBJECT: &str = "/org/fedoraproject/FirewallD1";
+const ZONES: &str = "org.fedoraproject.FirewallD1.zone";
+/// The zone that accepts everything.
+const TRUSTED: &str = "trusted";
+
+/// A running firewalld.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Firewalld;
+
+impl Firewalld {
+    /// The zone that our links are in, if any.
+    pub(crate) fn zone_of_links(self) -> Result<Option<String>> {
+        Ok(call(ZONES, "getZoneOfInterface", &[LINKS])?.pop().filter(|zone| !zone.is_empty()))
+    }
+
+    pub(super) fn trust_links(self) -> Result<()> {
+        call(ZONES, "addInterface", &[TRUSTED, LINKS]).map(drop)
+    }
+
+    /// Undoes [`Self::trust_links`], unless the operator has moved the links to another zone since.
+    pub(super) fn release_links(self) -> Result<()> {
+        if self.zone_of_links()?.as_deref() == Some(TRUSTED) {
+            call(ZONES, "removeInterface", &[TRUSTED, LINKS])?;
+        }
+        Ok(())
+    }
+
+    /// What the default zone says about each of these ports, by number or through one of its services.
+    pub(crate) fn listings(self, ports: &[(Protocol, u16)]) -> Result<Vec<Listing>> {
+        if call(SERVICE, "getDefaultZone", &[])? == [TRUSTED] {
+            return Ok(vec![Listing::Allowed; ports.len()]);
+        }
+        // An empty name means the default zone.
+        let mut texts = call(ZONES, "getPorts", &[""])?;
+        for service in call(ZONES, "getServices", &[""])? {
+            texts.extend(call(SERVICE, "getServiceSettings2", &[&service])?);
+        }
+        let rich = call(ZONES, "getRichRules", &[""])?;
+        // Zones that are bound to source addresses, such as those of the other nodes.
+        let for_some = call(ZONES, "getActiveZones", &[])?.iter().any(|text| text == "sources");
+        let listing = |port: &(Protocol, u16)| match has_port(&texts, *port) {
+            true => Listing::Allowed,
+            false => Listing::Unlisted { for_some: for_some || !rich.is_empty() },
+        };
+        Ok(ports.iter().map(listing).collect())
+    }
+}
+
+/// Whether the texts have a port or range followed by the protocol, as in `"8000-8100" "tcp"`.
+fn has_port(texts: &[String], (protocol, port): (Protocol, u16)) -> bool {
+    let protocol = protocol.to_string();
+    texts.iter().zip(texts.iter().skip(1)).any(|(range, next)| {
+        let (first, last) = range.split_once('-').unwrap_or((range, range));
+        let range = first.parse::<u16>().ok().zip(last.parse().ok());
+        *next == protocol && range.is_some_and(|(first, last)| (first..=last).contains(&port))
+    })
+}
+
+/// Calls a method that takes strings, and returns all strings of its answer. During a reload the call waits.
+fn call(interface: &str, method: &str, arguments: &[&str]) -> Result<Vec<String>> {
+    let signature = "s".repeat(arguments.len());
+    let mut line = vec!["--system", "--auto-start=no", "--", "call", SERVICE, OBJECT, interface, method];
+    if !arguments.is_empty() {
+        line.push(&signature);
+        line.extend(arguments);
+    }
+    Ok(strings(&Program::find("busctl")?.run(&line, "")?))
+}
+
+/// The quoted strings in an answer such as `aas 1 2 "8080" "tcp"`.
+fn strings(answer: &str) -> Vec<String> {
+    let unescaped = answer.replace("\\\\", "").replace("\\\"", "'");
+    unescaped.split('"').skip(1).step_by(2).map(str::to_owned).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ports_and_ranges_are_found_in_an_answer() {
+        let texts =
+            strings(r#"a{sv} 2 "short" s "a \"web\" server" "ports" a(ss) 2 "80" "tcp" "5000-5010" "udp""#);
+        assert!(has_port(&texts, (Protocol::Tcp, 80)) && has_port(&texts, (Protocol::Udp, 5010)));
+        assert!(!has_port(&texts, (Protocol::Udp, 80)) && !has_port(&texts, (Protocol::Udp, 5011)));
+        assert_eq!(strings("s \"\"\n"), [""]);
+    }
+}

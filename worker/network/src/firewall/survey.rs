@@ -1,0 +1,40 @@
+//! Finds the other firewalls of this host.
+
+use super::iptables::{Backend, Filter};
+use super::{Firewalld, firewalld};
+use crate::Result;
+use crate::netlink::NetlinkSocket;
+use crate::nft::{BaseChain, base_chains};
+
+/// The firewalls in the calling thread's network namespace, as they are now.
+#[derive(Debug)]
+pub(crate) struct Survey {
+    /// The filter tables of iptables that exist, or why they cannot be read.
+    pub(crate) filters: Vec<(Backend, Result<Filter>)>,
+    /// firewalld, if it runs with nftables. If it runs with iptables, its rules are among `filters`.
+    pub(crate) firewalld: Option<Firewalld>,
+    /// The base chains of all nft tables.
+    pub(crate) chains: Vec<BaseChain>,
+}
+
+impl Survey {
+    /// Takes one request to the kernel, and one run of `iptables-save` for each filter table.
+    pub(crate) fn take() -> Self {
+        let chains = NetlinkSocket::netfilter().and_then(|mut socket| base_chains(&mut socket));
+        let chains = chains.unwrap_or_else(|error| {
+            tracing::debug!(%error, "the nft chains of other programs cannot be listed");
+            Vec::new()
+        });
+        let filters = Backend::in_use(&chains).map(|backend| (backend, backend.read())).collect();
+        let firewalld = chains.iter().any(|chain| chain.table == firewalld::TABLE).then_some(Firewalld);
+        Self { filters, firewalld, chains }
+    }
+
+    /// The chains that are not in a table of iptables that could be read, and not firewalld's.
+    pub(crate) fn unknown_chains(&self) -> impl Iterator<Item = &BaseChain> {
+        self.chains.iter().filter(|chain| {
+            let is_read = self.filters.iter().any(|(backend, filter)| backend.has(chain) && filter.is_ok());
+            !is_read && !chain.table.starts_with(firewalld::TABLE)
+        })
+    }
+}
