@@ -31,7 +31,7 @@ impl Leader {
     ) -> Self {
         let raising = format::raise(env.clone(), writer.clone(), raft.id(), Arc::clone(calls));
         let driver = Driver::new(writer.clone(), env.clone(), planners());
-        let dispatcher = Arc::new(Dispatcher::new(env.clone(), writer.clone()));
+        let dispatcher = Arc::new(Dispatcher::new(env.clone(), writer.clone(), raft.id()));
         let (back, delays) = (dispatcher.until_most_are_back(), driver.delays());
         let planning = async move {
             back.await;

@@ -73,8 +73,8 @@ pub(crate) fn advertise(text: &str, listen: SocketAddr, host: &[HostAddress]) ->
     }
 }
 
-/// The address of this node's end of the tunnel to other nodes, from an address of this host, an interface
-/// with one address, or nothing, which means the advertised address.
+/// The address of this node's end of the tunnel to other nodes, from an address, an interface with one address, or
+/// nothing, which means the advertised address. Behind NAT, the address is not one of this host.
 pub(crate) fn data_path(text: &str, host: &[HostAddress]) -> Result<Option<Ipv4Addr>, String> {
     if text.is_empty() {
         return Ok(None);
@@ -100,12 +100,16 @@ pub(crate) fn data_path(text: &str, host: &[HostAddress]) -> Result<Option<Ipv4A
             "data path address must be a non-zero IP address or network interface (without a port number)"
                 .into(),
         ),
-        // The tunnel uses it as its source address.
-        IpAddr::V4(address) if host.iter().all(|each| each.address != address) => {
-            refused(format!("{address} is not an address of this host"))
+        IpAddr::V4(address) if address.is_multicast() || address.is_broadcast() => {
+            refused(format!("{address} is not the address of a single host"))
         }
         IpAddr::V4(address) => Ok(Some(address)),
     }
+}
+
+/// Whether the text is an IPv4 address that this host does not have.
+pub(crate) fn is_foreign(text: &str, host: &[HostAddress]) -> bool {
+    text.parse().is_ok_and(|address: Ipv4Addr| host.iter().all(|each| each.address != address))
 }
 
 fn resolve(text: &str, port: u16, host: &[HostAddress]) -> Result<SocketAddr, String> {
@@ -163,16 +167,21 @@ mod tests {
     }
 
     #[test]
-    fn the_tunnels_address_is_one_of_this_host() {
+    fn the_tunnels_address_is_one_of_this_host_or_of_its_router() {
         let own = host(&[("lo", [127, 0, 0, 1]), ("eth0", [10, 0, 0, 1]), ("eth1", [10, 1, 0, 1])]);
         assert_eq!(data_path("", &own), Ok(None));
         assert_eq!(data_path("eth1", &own), Ok(Some(Ipv4Addr::new(10, 1, 0, 1))));
         assert_eq!(data_path("10.0.0.1", &own), Ok(Some(Ipv4Addr::new(10, 0, 0, 1))));
+        assert_eq!(data_path("192.0.2.9", &own), Ok(Some(Ipv4Addr::new(192, 0, 2, 9))));
+        assert_eq!(
+            ["192.0.2.9", "10.0.0.1", "eth1"].map(|text| is_foreign(text, &own)),
+            [true, false, false]
+        );
         for (wrong, told) in [
             ("0.0.0.0", "must be a non-zero IP address or network interface (without a port number)"),
             ("eth1:4789", "(without a port number)"),
             ("10.0.0.1:4789", "(without a port number)"),
-            ("10.0.0.9", "10.0.0.9 is not an address of this host"),
+            ("224.0.0.9", "224.0.0.9 is not the address of a single host"),
             ("fd00::1", "is an IPv6 address"),
             ("eth9", "'eth9' is neither an IP address nor an interface of this host"),
         ] {

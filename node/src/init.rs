@@ -1,14 +1,14 @@
 //! Starts a new swarm.
 
 use std::fs;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use skep_api::{HostError, HostErrorKind};
 use skep_identity::{KeyEncryptionKey, LiveIdentity};
 use skep_manager::ca::{FirstNode, NewSwarm, new_swarm};
 use skep_manager::{Certified, Manager, ManagerError};
-use skep_model::{NodeRole, NodeSpec, validate_cluster};
+use skep_model::{NodeDescription, NodeRole, NodeSpec, validate_cluster};
 use skep_rest::SwarmInit;
 
 use crate::keys::Secrets;
@@ -75,8 +75,15 @@ fn first_node(node: &Node, request: &SwarmInit) -> Result<(FirstNode, (SocketAdd
         ..NodeSpec::default()
     };
     let data_path = address::data_path(&request.data_path_addr, &host).map_err(invalid)?;
-    let description = node.facts.description(node.setup.engine.labels.get(), data_path);
+    let description = description(node, data_path);
     Ok((FirstNode { description, spec, address: advertise.to_string() }, (listen, advertise)))
+}
+
+/// What the swarm knows of this node until its first session. It has the host's routes, so that networks can make
+/// way before the node gets any of them.
+pub(crate) fn description(node: &Node, data_path: Option<Ipv4Addr>) -> NodeDescription {
+    let ranges = skep_engine::host_ranges().ok();
+    NodeDescription { ranges, ..node.facts.description(node.setup.engine.labels.get(), data_path) }
 }
 
 fn membership(node: &Node, swarm: &NewSwarm, addresses: (SocketAddr, SocketAddr)) -> Membership {

@@ -11,7 +11,7 @@ use skep_model::limits;
 use skep_rest::SwarmJoin;
 
 use crate::address;
-use crate::init::{already_member, internal, invalid, remove_raft};
+use crate::init::{already_member, description, internal, invalid, remove_raft};
 use crate::keys::Secrets;
 use crate::leave;
 use crate::member::Member;
@@ -81,7 +81,7 @@ async fn admitted(
         let joiner = Joiner {
             token: request.join_token.clone(),
             request: csr.clone(),
-            description: node.facts.description(node.setup.engine.labels.get(), data_path),
+            description: description(node, data_path),
             availability: request.availability().map_err(invalid)?,
             address: addresses.1.to_string(),
         };

@@ -230,7 +230,11 @@ pub(crate) fn reached(membership: &Membership) -> Vec<String> {
 /// The interface that the operator named may have a new address since the last run. Other nodes learn it in
 /// the next session.
 fn data_path(membership: &Membership) -> Option<Ipv4Addr> {
-    let found = address::data_path(&membership.data_path, &address::of_host());
+    let (text, host) = (&membership.data_path, address::of_host());
+    let found = match !membership.data_path_translated && address::is_foreign(text, &host) {
+        true => Err(format!("this host no longer has the address {text}")),
+        false => address::data_path(text, &host),
+    };
     found.unwrap_or_else(|reason| {
         tracing::warn!(reason, "using this node's advertised address for the tunnel to other nodes instead");
         None

@@ -9,6 +9,7 @@ use skep_identity::{IdentityError, NodeIdentity};
 use skep_manager::Certified;
 use skep_model::{CertIssuer, ClusterId, NodeId};
 
+use crate::address;
 use crate::directories::Directories;
 use crate::error::DaemonError;
 use crate::keys::Secrets;
@@ -49,6 +50,9 @@ pub(crate) struct Membership {
     /// given.
     #[serde(default)]
     pub(crate) data_path: String,
+    /// True if the host did not have that address when the operator gave it, so that a router must translate it.
+    #[serde(default)]
+    pub(crate) data_path_translated: bool,
     /// True once the node was told to leave. What is left of the swarm must then be removed.
     pub(crate) leaving: bool,
 }
@@ -80,13 +84,15 @@ impl Membership {
             listen,
             advertise,
             data_path: String::new(),
+            data_path_translated: false,
             leaving: false,
         }
     }
 
     /// Sets the address or interface of its end of the tunnel.
     pub(crate) fn with_data_path(self, data_path: &str) -> Self {
-        Self { data_path: data_path.to_owned(), ..self }
+        let data_path_translated = address::is_foreign(data_path, &address::of_host());
+        Self { data_path: data_path.to_owned(), data_path_translated, ..self }
     }
 
     /// Makes it the swarm's only manager from this epoch on.

@@ -80,9 +80,9 @@ fn recovered(before: Membership, request: &SwarmInit) -> Result<Membership, Host
     };
     let epoch = before.epoch + 1;
     address::data_path(&request.data_path_addr, &host).map_err(invalid)?;
-    let data_path = match request.data_path_addr.as_str() {
-        "" => before.data_path.clone(),
-        text => text.to_owned(),
-    };
-    Ok(before.recovered(epoch, (listen, advertise)).with_data_path(&data_path))
+    let recovered = before.recovered(epoch, (listen, advertise));
+    Ok(match request.data_path_addr.as_str() {
+        "" => recovered,
+        text => recovered.with_data_path(text),
+    })
 }

@@ -12,6 +12,7 @@ use crate::enforcer::Enforcer;
 use crate::global::Global;
 use crate::jobs::Jobs;
 use crate::orphans::Orphans;
+use crate::readdress::Readdress;
 use crate::reaper::Reaper;
 use crate::rebalance::Rebalance;
 use crate::reconciler::ROUND_OBJECTS_MAX;
@@ -36,6 +37,7 @@ pub fn planners() -> Vec<Box<dyn Reconciler>> {
         Box::new(RemovedServices),
         Box::new(Rebalance),
         Box::new(Enforcer),
+        Box::new(Readdress),
         Box::new(Replicated),
         Box::new(Global),
         Box::new(Jobs),

@@ -152,7 +152,13 @@ impl FreeResources {
 
 /// Ends a task and, for a replicated service, creates its replacement. For global services and jobs, their
 /// own orchestrators decide whether there is one.
-fn moved(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, why: &str) -> Vec<Change> {
+pub(crate) fn moved(
+    view: &View,
+    now: Timestamp,
+    service: &Service,
+    task: &Arc<Task>,
+    why: &str,
+) -> Vec<Change> {
     let keeps = holds_spec(view, service, task);
     let version = if keeps { task.spec_version } else { service.spec_version };
     let next = matches!(service.spec.mode, ServiceMode::Replicated { .. })

@@ -17,6 +17,7 @@
 //! update/          updates and rollbacks
 //! restart.rs       restart policies: delay, attempts, window
 //! enforcer.rs      moves tasks off nodes that they do not fit any more
+//! readdress.rs     replaces tasks whose network was moved, or that have a node's address
 //! rebalance/       spreads services evenly again
 //! allocator/       subnets, addresses, ports
 //! scheduler/       which node gets a task, or why none does
@@ -34,6 +35,7 @@ mod jobs;
 mod new_task;
 mod node_matcher;
 mod orphans;
+mod readdress;
 mod reaper;
 mod rebalance;
 mod reconciler;
@@ -49,7 +51,7 @@ mod update;
 #[cfg(test)]
 mod world;
 
-pub use allocator::Allocator;
+pub use allocator::{Allocator, clear_pool, overlapping, pools_are_covered, relocations};
 pub use delays::Delays;
 pub use driver::{Driver, planners};
 pub use enforcer::Enforcer;
@@ -57,6 +59,7 @@ pub use global::Global;
 pub use jobs::Jobs;
 pub use node_matcher::NodeMatcher;
 pub use orphans::Orphans;
+pub use readdress::Readdress;
 pub use reaper::Reaper;
 pub use rebalance::{Move, Rebalance, moves};
 pub use reconciler::{Plan, Reconciler};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use skep_model::{Availability, Node, NodeId, NodeState, ServiceId, Task};
+use skep_model::{Availability, Node, NodeId, NodeState, ServiceId, ServiceSpec, Task};
 use skep_store::View;
 
 /// Identifies a task's slot in its service: a slot number, or the node for a global service (slot 0).
@@ -73,4 +73,9 @@ pub(crate) fn emptied_because(view: &View, id: NodeId) -> String {
 pub(crate) fn takes_tasks(node: &Node) -> bool {
     let ready = node.status.state == NodeState::Ready && node.spec.availability == Availability::Active;
     ready && !node.description.disk_full
+}
+
+/// Whether others connect to the tasks of a spec, over a network or a published port.
+pub(crate) fn is_reached(spec: &ServiceSpec) -> bool {
+    !spec.task.networks.is_empty() || !spec.endpoint.ports.is_empty()
 }

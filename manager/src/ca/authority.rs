@@ -87,7 +87,9 @@ impl Ca {
                 if let Some(known) = view.node_with_key(&digest) {
                     return Ok((Transaction::default(), Node::clone(known)));
                 }
-                let node = new_node(id, role, raft_id, digest.clone(), &joiner);
+                let mut node = new_node(id, role, raft_id, digest.clone(), &joiner);
+                node.description.ranges =
+                    crate::dispatcher::storable(view, joiner.description.ranges.as_ref());
                 Ok((Transaction { changes: vec![Change::Create(node.clone().into())] }, node))
             })
             .await

@@ -101,7 +101,8 @@ fn first_node(id: NodeId, raft_id: u64, key_digest: String, first: FirstNode) ->
 
 /// Creates the ingress network. As in Swarm, it uses the first addresses of the first pool, but more of them.
 /// Every task with published ports or without any network has an address there, so Swarm's 254 addresses
-/// would limit the size of the whole swarm.
+/// would limit the size of the whole swarm. If the node has addresses or routes there, the allocator moves it
+/// before anything uses it.
 fn ingress_network(id: NetworkId, spec: &ClusterSpec) -> Network {
     let subnet = spec.address_pools.first().map(|&pool| ingress_subnet(pool, spec.subnet_prefix_bits));
     let spec = NetworkSpec { name: limits::INGRESS_NAME.into(), ingress: true, ..NetworkSpec::default() };

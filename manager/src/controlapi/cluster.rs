@@ -3,10 +3,11 @@
 use skep_identity::{KeyEncryptionKey, join_tokens};
 use skep_model::{Change, Cluster, ClusterSpec, JoinTokens, Transaction, UnlockKey, validate_cluster};
 
+use super::pools::moved_networks;
 use super::root::{GivenRoot, wanted_root, with_root};
 use super::{ControlApi, ControlError};
 
-/// The secrets of the swarm that should be replaced.
+/// What should be replaced: secrets of the swarm, or subnets.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Rotation {
     /// The join token for workers.
@@ -18,6 +19,9 @@ pub struct Rotation {
     pub root: Option<GivenRoot>,
     /// The unlock key. Nothing changes without autolock.
     pub unlock_key: bool,
+    /// The subnets that the swarm chose, if they are outside its pools or overlap an address or route of a node.
+    /// The tasks on those networks are replaced.
+    pub subnets: bool,
 }
 
 impl ControlApi {
@@ -53,7 +57,10 @@ impl ControlApi {
                     Some(root) => with_root(next, root, root_secrets, now)?,
                     None => next,
                 };
-                Ok((Transaction { changes: vec![Change::Update(next.into())] }, ()))
+                let mut changes =
+                    if rotation.subnets { moved_networks(view, now, &spec)? } else { Vec::new() };
+                changes.push(Change::Update(next.into()));
+                Ok((Transaction { changes }, ()))
             })
             .await
     }

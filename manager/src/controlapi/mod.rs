@@ -12,6 +12,7 @@ mod controlapi_test;
 mod error;
 mod network;
 mod node;
+mod pools;
 mod port;
 mod quorum_guard;
 mod rebalance;

@@ -18,6 +18,7 @@ use super::admission::{Admission, Turn};
 use super::arrival::Arrival;
 use super::endpoints::SentEndpoints;
 use super::error::DispatchError;
+use super::host_notes::{HostNotes, storable};
 use super::session::Sessions;
 use super::status::StatusWriter;
 use super::{announce, assignments, clock, liveness, named_images};
@@ -39,21 +40,32 @@ pub struct Dispatcher {
     admission: Admission,
     status: StatusWriter,
     pub(super) checkups: Arc<Checkups>,
+    pub(super) notes: Arc<HostNotes>,
     calls: Arc<Exchange>,
     pub(super) images: ImageCatalogue,
     loops: Latest<Vec<Arc<Task<()>>>>,
 }
 
 impl Dispatcher {
-    /// Creates a dispatcher without sessions. Every agent has to open a new one.
-    pub(crate) fn new(env: Env, writer: StoreWriter) -> Self {
+    /// Creates a dispatcher without sessions. Every agent has to open a new one. `own` is this manager's Raft id.
+    pub(crate) fn new(env: Env, writer: StoreWriter, own: u64) -> Self {
         let sessions = Arc::new(Sessions::default());
         let status = StatusWriter::start(&env, writer.clone());
         let admission = Admission::default();
-        let watch = liveness::watch(env.clone(), writer.clone(), Arc::clone(&sessions), admission.clone());
+        let watch =
+            liveness::watch(env.clone(), writer.clone(), Arc::clone(&sessions), admission.clone(), own);
         let announcements = announce::run(writer.clone(), Arc::clone(&sessions));
-        let loops = [env.spawn("liveness", watch), env.spawn("announcements", announcements)];
-        let (checkups, calls, images) = Default::default();
+        let (checkups, notes, calls, images): (_, Arc<HostNotes>, _, _) = Default::default();
+        let noting = Arc::clone(&notes).keep(
+            env.clone(),
+            writer.clone(),
+            (Arc::clone(&sessions), Arc::clone(&checkups)),
+        );
+        let loops = [
+            env.spawn("liveness", watch),
+            env.spawn("announcements", announcements),
+            env.spawn("host notes", noting),
+        ];
         Self {
             env,
             writer,
@@ -61,6 +73,7 @@ impl Dispatcher {
             admission,
             status,
             checkups,
+            notes,
             calls,
             images,
             loops: Latest::new(loops.map(Arc::new).into()),
@@ -204,6 +217,8 @@ impl Dispatcher {
                 next.description = arrival.description.clone();
                 // Managers of the first release do not know it.
                 next.description.disk_full &= view.cluster().is_some_and(|cluster| cluster.format >= 2);
+                next.description.ranges = storable(view, arrival.description.ranges.as_ref());
+                self.notes.greeted(view, node, arrival.description.ranges.as_ref());
                 let clock_ahead_ms = ahead_ms.unwrap_or(known.status.clock_ahead_ms.min(0));
                 let address = reachable(&arrival.address, known);
                 let (state, message) = match arrival.leaving {
@@ -211,7 +226,7 @@ impl Dispatcher {
                     false => (NodeState::Ready, String::new()),
                 };
                 if next.status.state != state || next.status.address != address {
-                    next.status = NodeStatus { state, message, address, since: now, clock_ahead_ms };
+                    next.status = NodeStatus { state, message, address, since: now, ..next.status };
                 }
                 next.status.clock_ahead_ms = clock_ahead_ms;
                 let changes = if next == **known { Vec::new() } else { vec![Change::Update(next.into())] };

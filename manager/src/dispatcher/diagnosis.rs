@@ -9,7 +9,7 @@ use skep_store::View;
 
 use super::{DispatchError, Dispatcher};
 use crate::ca::manager_addresses;
-use crate::doctor::{Answer, Evidence, judge, recalled};
+use crate::doctor::{Answer, Evidence, judge, overlaps, recalled};
 
 impl Dispatcher {
     /// Accepts a node's measurements: the answer to the checkup with this id, or its own background report
@@ -57,6 +57,15 @@ impl Dispatcher {
         let connected = self.sessions.nodes();
         let answers = self.checkups.known(&connected);
         recalled(&self.evidence(&view, connected, answers))
+    }
+
+    /// The networks that overlap addresses or routes of nodes.
+    pub fn overlaps(&self) -> Diagnosis {
+        Diagnosis {
+            checks: 1,
+            findings: overlaps(&self.writer.view(), self.env.now()),
+            ..Diagnosis::default()
+        }
     }
 
     fn evidence<'a>(

@@ -78,7 +78,7 @@ pub(super) fn arrival(env: &Env) -> Arrival {
 async fn a_clock_that_is_not_right_is_noted_until_it_is() {
     let env = env();
     let writer = writer(&env).await;
-    let dispatcher = Dispatcher::new(env.clone(), writer.clone());
+    let dispatcher = Dispatcher::new(env.clone(), writer.clone(), 0);
     let ahead = || writer.view().node(NODE).unwrap().status.clock_ahead_ms;
     let off = Arrival { clock: env.now().plus(Duration::from_secs(90)), ..arrival(&env) };
     let _first = dispatcher.session(NODE, off).await.unwrap();
@@ -91,7 +91,7 @@ async fn a_clock_that_is_not_right_is_noted_until_it_is() {
 async fn a_late_call_is_not_taken_for_a_wrong_clock() {
     let env = env();
     let writer = writer(&env).await;
-    let dispatcher = Dispatcher::new(env.clone(), writer.clone());
+    let dispatcher = Dispatcher::new(env.clone(), writer.clone(), 0);
     let _first = dispatcher.session(NODE, arrival(&env)).await.unwrap();
     let (greeting, version) = (arrival(&env), writer.view().version());
     env.sleep(Duration::from_secs(3)).await;
@@ -110,7 +110,7 @@ async fn a_session_gets_everything_then_differences() {
     let env = env();
     let writer = writer(&env).await;
     write(&writer, vec![Change::Create(task(1).into())]).await;
-    let dispatcher = Dispatcher::new(env.clone(), writer.clone());
+    let dispatcher = Dispatcher::new(env.clone(), writer.clone(), 0);
     let mut updates = dispatcher.session(NODE, arrival(&env)).await.unwrap();
     let first = updates.next().await.unwrap();
     assert!(first.complete && first.endpoints.is_some());
@@ -133,7 +133,7 @@ async fn reports_move_tasks_forward_only_and_only_from_their_node() {
     let env = env();
     let writer = writer(&env).await;
     write(&writer, vec![Change::Create(task(1).into())]).await;
-    let dispatcher = Dispatcher::new(env.clone(), writer.clone());
+    let dispatcher = Dispatcher::new(env.clone(), writer.clone(), 0);
     let mut updates = dispatcher.session(NODE, arrival(&env)).await.unwrap();
     let session = updates.next().await.unwrap().session.id;
     let report =
@@ -158,7 +158,7 @@ async fn the_time_of_a_report_is_that_of_the_leaders_clock() {
     let env = Env::new(Arc::clone(&clock) as _, Random::seeded(1));
     let (now, writer) = (env.now(), writer(&env).await);
     let (behind, ahead) = (Timestamp::from_nanos((1 << 60) - 3_600_000_000_000), now.plus(hour));
-    let dispatcher = Dispatcher::new(env.clone(), writer.clone());
+    let dispatcher = Dispatcher::new(env.clone(), writer.clone(), 0);
     // The clock when the node connects, and when it reports: NTP may have set it right in between.
     let clocks = [(ahead, ahead), (behind, behind), (ahead, now), (behind, now)];
     for (id, (connected, reported)) in (1..).zip(clocks) {
@@ -177,7 +177,7 @@ async fn the_time_of_a_report_is_that_of_the_leaders_clock() {
 async fn a_silent_node_goes_down_and_comes_back() {
     let env = env();
     let writer = writer(&env).await;
-    let dispatcher = Dispatcher::new(env.clone(), writer.clone());
+    let dispatcher = Dispatcher::new(env.clone(), writer.clone(), 0);
     let mut updates = dispatcher.session(NODE, arrival(&env)).await.unwrap();
     let session = updates.next().await.unwrap().session.id;
     for _ in 0..10 {
@@ -208,7 +208,7 @@ async fn nobody_is_down_because_the_leader_was_held_up_or_its_clock_was_set() {
     let clock = Arc::new(SetClock::default());
     let env = Env::new(Arc::clone(&clock) as _, Random::seeded(1));
     let writer = writer(&env).await;
-    let dispatcher = Dispatcher::new(env.clone(), writer.clone());
+    let dispatcher = Dispatcher::new(env.clone(), writer.clone(), 0);
     let mut updates = dispatcher.session(NODE, arrival(&env)).await.unwrap();
     let session = updates.next().await.unwrap().session.id;
     let state = || writer.view().node(NODE).unwrap().status.state;
@@ -255,7 +255,7 @@ async fn an_agent_that_comes_while_its_node_is_marked_as_down_is_not_down_for_go
     let writer = StoreWriter::new(store, Arc::new(slow), env.clone());
     let node = Node::clone(self::writer(&env).await.view().node(NODE).unwrap());
     write(&writer, vec![Change::Create(Node { meta: Meta::default(), ..node }.into())]).await;
-    let dispatcher = Dispatcher::new(env.clone(), writer.clone());
+    let dispatcher = Dispatcher::new(env.clone(), writer.clone(), 0);
     let open = async || {
         let mut updates = dispatcher.session(NODE, arrival(&env)).await.unwrap();
         let session = updates.next().await.unwrap().session.id;
@@ -286,7 +286,7 @@ async fn a_stop_waits_until_other_nodes_have_applied_the_table() {
     write(&writer, vec![Change::Create(other.into())]).await;
     let running = TaskStatus { state: TaskState::Running, ..TaskStatus::default() };
     write(&writer, vec![Change::Create(Task { status: running, ..task(1) }.into())]).await;
-    let dispatcher = Dispatcher::new(env.clone(), writer.clone());
+    let dispatcher = Dispatcher::new(env.clone(), writer.clone(), 0);
     let mut updates = dispatcher.session(NODE, arrival(&env)).await.unwrap();
     updates.next().await.unwrap();
     let mut elsewhere = dispatcher.session(NodeId::new(2), arrival(&env)).await.unwrap();
@@ -316,7 +316,7 @@ async fn a_stop_waits_until_other_nodes_have_applied_the_table() {
 async fn nodes_are_asked_how_they_are_and_the_silent_ones_are_named() {
     let env = env();
     let writer = writer(&env).await;
-    let dispatcher = Arc::new(Dispatcher::new(env.clone(), writer.clone()));
+    let dispatcher = Arc::new(Dispatcher::new(env.clone(), writer.clone(), 0));
     let mut updates = dispatcher.session(NODE, arrival(&env)).await.unwrap();
     let first = updates.next().await.unwrap();
     assert_eq!(first.checkup, None);
@@ -353,7 +353,7 @@ async fn what_nobody_has_heard_of_is_not_ready() {
     let state = || writer.view().node(NODE).unwrap().status.state;
     // As after a power failure: the stored state is from before.
     ready().await;
-    let first = Dispatcher::new(env.clone(), writer.clone());
+    let first = Dispatcher::new(env.clone(), writer.clone(), 0);
     env.sleep(Duration::from_millis(10)).await;
     assert_eq!(state(), NodeState::Unknown);
     let _updates = first.session(NODE, arrival(&env)).await.unwrap();
@@ -362,7 +362,7 @@ async fn what_nobody_has_heard_of_is_not_ready() {
     // Another manager takes over and agents connect to it. Nothing is written until one of them takes too
     // long.
     env.sleep(Duration::from_secs(60)).await;
-    let _second = Dispatcher::new(env.clone(), writer.clone());
+    let _second = Dispatcher::new(env.clone(), writer.clone(), 0);
     env.sleep(Duration::from_secs(2)).await;
     assert_eq!(state(), NodeState::Ready);
     env.sleep(Duration::from_secs(3)).await;
@@ -378,7 +378,7 @@ async fn an_agent_that_is_faster_than_its_new_leader_is_ready_at_once() {
     let mut node = Node::clone(writer.view().node(NODE).unwrap());
     node.status.state = NodeState::Ready;
     write(&writer, vec![Change::Update(node.into())]).await;
-    let dispatcher = Dispatcher::new(env.clone(), writer.clone());
+    let dispatcher = Dispatcher::new(env.clone(), writer.clone(), 0);
     let _updates = dispatcher.session(NODE, arrival(&env)).await.unwrap();
     env.sleep(Duration::from_millis(10)).await;
     assert_eq!(writer.view().node(NODE).unwrap().status.state, NodeState::Ready);
@@ -388,7 +388,7 @@ async fn an_agent_that_is_faster_than_its_new_leader_is_ready_at_once() {
 async fn a_node_that_is_about_to_stop_counts_as_down_until_it_returns() {
     let env = env();
     let writer = writer(&env).await;
-    let dispatcher = Dispatcher::new(env.clone(), writer.clone());
+    let dispatcher = Dispatcher::new(env.clone(), writer.clone(), 0);
     let state = || writer.view().node(NODE).unwrap().status.state;
     let leaving = Arrival { leaving: true, ..arrival(&env) };
     let mut updates = dispatcher.session(NODE, leaving).await.unwrap();

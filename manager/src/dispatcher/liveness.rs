@@ -14,6 +14,9 @@ use super::session::Sessions;
 
 /// How much longer than usual a new leader waits for agents to connect.
 const NEW_LEADER_FACTOR: u32 = 2;
+/// How much longer than usual the leader waits for the agent of its own node. That host is running, so a silent
+/// agent is more likely to be slow than lost.
+const OWN_NODE_FACTOR: u32 = 10;
 /// If the leader's process is younger than this, it was down a moment ago, and perhaps the whole swarm with
 /// it.
 const JUST_STARTED: Duration = Duration::from_secs(60);
@@ -45,8 +48,14 @@ impl Dispatcher {
 }
 
 /// Marks nodes as down when they have missed too many heartbeats. Nodes that have not connected to this
-/// leader yet are marked as unknown. Runs until it is dropped.
-pub(super) async fn watch(env: Env, writer: StoreWriter, sessions: Arc<Sessions>, admission: Admission) {
+/// leader yet are marked as unknown. `own` is this manager's Raft id. Runs until it is dropped.
+pub(super) async fn watch(
+    env: Env,
+    writer: StoreWriter,
+    sessions: Arc<Sessions>,
+    admission: Admission,
+    own: u64,
+) {
     let (mut absent, mut unanswered) = (BTreeMap::new(), 0_usize);
     if env.uptime() < JUST_STARTED {
         let all: Vec<NodeId> = writer.view().nodes().map(|node| node.id).collect();
@@ -76,7 +85,7 @@ pub(super) async fn watch(env: Env, writer: StoreWriter, sessions: Arc<Sessions>
             sessions.close(node);
         }
         mark_unknown(&env, &writer, &sessions, &unheard(&writer.view(), &absent, now)).await;
-        for (node, silent) in lost_nodes(&writer.view(), &sessions, &mut absent, now) {
+        for (node, silent) in lost_nodes(&writer.view(), &sessions, &mut absent, now, own) {
             // It may have come back while the nodes before it were written, or wait for its turn.
             if admission.is_full() || sessions.last_seen(node).is_some_and(|seen| seen >= now) {
                 continue;
@@ -107,8 +116,10 @@ fn lost_nodes(
     sessions: &Sessions,
     absent: &mut BTreeMap<NodeId, Duration>,
     now: Duration,
+    own: u64,
 ) -> BTreeMap<NodeId, Duration> {
     let patience = heartbeat_period(view) * limits::HEARTBEATS_MISSED_MAX;
+    let own = view.member(own).map(|node| node.id);
     let expected = view.nodes().filter(|node| node.may_be_there() || sessions.is_leaving(node.id));
     let expected: BTreeSet<NodeId> = expected.map(|node| node.id).collect();
     absent.retain(|node, _| expected.contains(node) && sessions.last_seen(*node).is_none());
@@ -118,7 +129,12 @@ fn lost_nodes(
             None => (*absent.entry(node).or_insert(now), patience * NEW_LEADER_FACTOR),
         };
         let silent = now.saturating_sub(since);
-        (silent > patience).then_some((node, silent))
+        let is_lost = match own == Some(node) {
+            // The tasks of the only node have nowhere else to go.
+            true => view.node_count() > 1 && silent > patience * OWN_NODE_FACTOR,
+            false => silent > patience,
+        };
+        is_lost.then_some((node, silent))
     });
     silent.collect()
 }

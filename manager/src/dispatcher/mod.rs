@@ -11,6 +11,7 @@
 //! status.rs        task states that agents report
 //! clock.rs         nodes with a wrong clock
 //! liveness.rs      nodes without heartbeats
+//! host_notes.rs    new routes of nodes, and nodes that others cannot reach
 //! attachments/     standalone containers on swarm networks
 //! diagnosis.rs     measurements for `skep doctor`
 //! images.rs        images that no registry has
@@ -34,6 +35,9 @@ mod diagnosis;
 mod dispatcher_test;
 mod endpoints;
 mod error;
+mod host_notes;
+#[cfg(test)]
+mod host_notes_test;
 mod images;
 mod liveness;
 mod named_images;
@@ -48,5 +52,6 @@ pub use arrival::Arrival;
 pub(crate) use clock::ahead_ms;
 pub(crate) use endpoints::is_reached;
 pub use error::DispatchError;
+pub(crate) use host_notes::storable;
 pub use named_images::named_images;
 pub(crate) use server::DispatcherServer;

@@ -52,7 +52,7 @@ async fn a_strained_leader_lets_plans_and_reports_wait_but_not_forever() {
         let proposer = Arc::new(Strained(direct.clone(), strained.clone(), refuses.clone()));
         let writer = StoreWriter::new(Arc::clone(direct.store()), proposer, env.clone());
         writer.write(Transaction { changes: vec![Change::Create(task(1).into())] }).await.unwrap();
-        let dispatcher = Dispatcher::new(env.clone(), writer.clone());
+        let dispatcher = Dispatcher::new(env.clone(), writer.clone(), 0);
         let session = dispatcher.session(NODE, arrival(&env)).await.unwrap().next().await.unwrap().session.id;
         let before = writer.view().version();
 
@@ -85,7 +85,7 @@ async fn no_node_is_down_while_a_crowd_is_still_coming_in() {
     let crowd = || (100..500).map(NodeId::new);
     let changes = crowd().map(|id| Change::Create(Node { id, ..model.clone() }.into())).collect();
     writer.write(Transaction { changes }).await.unwrap();
-    let dispatcher = Dispatcher::new(env.clone(), writer.clone());
+    let dispatcher = Dispatcher::new(env.clone(), writer.clone(), 0);
     let down =
         || crowd().filter(|id| writer.view().node(*id).unwrap().status.state == NodeState::Down).count();
     let mut sessions = Vec::new();
@@ -105,7 +105,7 @@ async fn crowded(count: usize) -> (Dispatcher, Vec<NodeId>) {
     let crowd: Vec<_> = (100..).map(NodeId::new).take(count).collect();
     let changes = crowd.iter().map(|id| Change::Create(node(*id).into())).collect();
     writer.write(Transaction { changes }).await.unwrap();
-    (Dispatcher::new(env, writer), crowd)
+    (Dispatcher::new(env, writer, 0), crowd)
 }
 
 #[tokio::test(start_paused = true)]
@@ -199,7 +199,7 @@ async fn plans_wait_until_most_nodes_are_back_but_not_forever() {
     for node in &crowd {
         drop(dispatcher.session(*node, arrival(env)).await.unwrap());
     }
-    let next = Dispatcher::new(env.clone(), writer.clone());
+    let next = Dispatcher::new(env.clone(), writer.clone(), 0);
     let ends_in = async |ms| env.timeout(Duration::from_millis(ms), next.until_most_are_back()).await.is_ok();
     assert!(!ends_in(400).await && ends_in(600).await);
     for node in &crowd[..60] {

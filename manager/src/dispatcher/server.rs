@@ -75,6 +75,17 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
         Ok(Response::new(v1::ClockResponse {}))
     }
 
+    async fn ranges(
+        &self,
+        request: Request<v1::RangesRequest>,
+    ) -> Result<Response<v1::RangesResponse>, Status> {
+        let peer = self.authorizer.member(&request)?;
+        let v1::RangesRequest { session, ranges } = request.into_inner();
+        let ranges = Wire::from_wire(ranges.unwrap_or_default())?;
+        self.dispatcher()?.ranges(peer.node, Wire::from_wire(session)?, ranges)?;
+        Ok(Response::new(v1::RangesResponse {}))
+    }
+
     async fn heartbeat(
         &self,
         request: Request<v1::HeartbeatRequest>,
@@ -117,14 +128,18 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
         request: Request<v1::DoctorRequest>,
     ) -> Result<Response<v1::DoctorResponse>, Status> {
         let peer = self.authorizer.member(&request)?;
-        let v1::DoctorRequest { repair, recall } = request.into_inner();
+        let v1::DoctorRequest { repair, recall, overlaps } = request.into_inner();
         if repair && peer.role != NodeRole::Manager {
             return Err(Status::permission_denied(
                 "only a manager may start a repair: run this command on a manager",
             ));
         }
         let dispatcher = self.dispatcher()?;
-        let diagnosis = if recall { dispatcher.recall() } else { dispatcher.doctor(repair).await };
+        let diagnosis = match (recall, overlaps) {
+            (true, true) => dispatcher.overlaps(),
+            (true, false) => dispatcher.recall(),
+            (false, _) => dispatcher.doctor(repair).await,
+        };
         Ok(Response::new(v1::DoctorResponse { diagnosis: Some(diagnosis.to_wire()) }))
     }
 

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use skep_model::{Checkup, NodeId, NodeReport, PathReport, limits};
 use skep_runtime::{Env, Latest};
 
-use super::Answer;
+use super::{Answer, reach};
 
 /// The answers of nodes to one checkup.
 #[derive(Clone, Debug, Default)]
@@ -76,7 +76,8 @@ impl Checkups {
     }
 
     /// Stores a node's measurements of its paths. Returns the paths that have become better or worse.
-    pub(crate) fn noted(&self, node: NodeId, paths: Vec<PathReport>) -> Vec<PathReport> {
+    pub(crate) fn noted(&self, node: NodeId, mut paths: Vec<PathReport>) -> Vec<PathReport> {
+        paths.sort_unstable_by_key(|path| path.peer);
         let mut known = self.lock();
         let before = known.get(&node).map(Vec::as_slice).unwrap_or_default();
         let news = |path: &&PathReport| match before.iter().find(|old| old.peer == path.peer) {
@@ -96,6 +97,11 @@ impl Checkups {
             Arc::new(Answer { report, ..Answer::default() })
         };
         nodes.iter().filter_map(|node| Some((*node, answer(known.get(node)?)))).collect()
+    }
+
+    /// Those of the connected nodes that others cannot reach, according to the latest measurements.
+    pub(crate) fn unreached(&self, connected: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
+        reach::unreached(&self.lock(), connected)
     }
 
     /// Forgets the measurements of removed nodes.

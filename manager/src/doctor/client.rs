@@ -12,7 +12,11 @@ use crate::contacts::{ContactError, Contacts, NoLeader};
 /// # Errors
 /// If no manager leads or answers.
 pub async fn ask(contacts: &Contacts, inquiry: Inquiry) -> Result<Diagnosis, NoLeader> {
-    let form = v1::DoctorRequest { repair: inquiry == Inquiry::Repair, recall: inquiry == Inquiry::Recall };
+    let form = v1::DoctorRequest {
+        repair: inquiry == Inquiry::Repair,
+        recall: inquiry.is_passive(),
+        overlaps: inquiry == Inquiry::Overlaps,
+    };
     let asked = contacts.ask_leader(|channel| async move {
         let mut request = Request::new(form);
         request.set_timeout(deadlines::DOCTOR_CALL);

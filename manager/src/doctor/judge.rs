@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use skep_model::{Check, Diagnosis, Finding, NodeReport};
 
-use super::{Evidence, nodes, paths};
+use super::{Evidence, nodes, overlaps, paths};
 
 /// The problems found by a checkup, worst first.
 pub(crate) fn judge(evidence: &Evidence<'_>, took: Duration) -> Diagnosis {
@@ -15,6 +15,7 @@ pub(crate) fn judge(evidence: &Evidence<'_>, took: Duration) -> Diagnosis {
         findings.extend(nodes::answered(evidence, *id, answer));
     }
     findings.extend(paths::judge(evidence));
+    findings.extend(overlaps(evidence.view, evidence.now));
     let pairs = evidence.answers.values().map(|answer| answer.report.paths.len()).sum::<usize>();
     diagnosis(&Check::ALL, (evidence.answers.len(), pairs), took, findings)
 }

@@ -12,19 +12,24 @@
 //! | `evidence.rs` | all data for a diagnosis, taken at one time                         |
 //! | `nodes.rs`    | finds problems of single nodes, without I/O                         |
 //! | `paths.rs`    | finds problems between nodes, without I/O                           |
+//! | `reach.rs`    | decides which nodes others cannot reach, without I/O                |
+//! | `addresses.rs`| finds networks that overlap addresses or routes of nodes            |
 //! | `judge.rs`    | combines all problems, also without managers, without I/O           |
 //! | `client.rs`   | asks the leader, from any member                                    |
 
+mod addresses;
 mod checkups;
 mod client;
 mod evidence;
 mod judge;
 mod nodes;
 mod paths;
+mod reach;
 
 #[cfg(test)]
 mod judge_test;
 
+pub use addresses::{overlap_warning, overlaps, pool_warning};
 pub(crate) use checkups::Checkups;
 pub use client::ask;
 pub(crate) use evidence::{Answer, Evidence};

@@ -73,7 +73,8 @@ pub(super) fn answered(evidence: &Evidence<'_>, id: NodeId, answer: &Answer) -> 
     let own = answer.report.findings.iter().cloned();
     let judged = [clock(answer), certificate(evidence, answer, &name)].into_iter().flatten();
     let mut found: Vec<Finding> = own.chain(judged).collect();
-    found.extend(managers(evidence, answer));
+    found.extend(managers(evidence, id, answer));
+    found.extend(unreachable(evidence, id));
     found.extend(services(evidence, id));
     found.into_iter().map(|finding| finding.at(name.clone())).collect()
 }
@@ -130,13 +131,15 @@ pub(super) fn root(evidence: &Evidence<'_>) -> Option<Finding> {
     })
 }
 
-fn managers(evidence: &Evidence<'_>, answer: &Answer) -> Vec<Finding> {
+fn managers(evidence: &Evidence<'_>, id: NodeId, answer: &Answer) -> Vec<Finding> {
     let failed = answer.report.managers.iter().filter(|manager| !manager.error.is_empty());
     // A manager that does not answer is reported as a problem of its own.
-    let silent = |address: &str| {
-        evidence.manager_at(address).is_some_and(|node| !evidence.answers.contains_key(&node.id))
-    };
-    let failed = failed.filter(|manager| !silent(&manager.address));
+    let is_silent = |node: &Node| !evidence.answers.contains_key(&node.id);
+    // Many routers do not let a host behind NAT reach its own public address, and it need not.
+    let is_own = |node: &Node| node.id == id && is_behind_nat(node);
+    let failed = failed.filter(|manager| {
+        !evidence.manager_at(&manager.address).is_some_and(|node| is_silent(node) || is_own(node))
+    });
     let finding = |manager: &skep_model::ManagerReport| {
         let address = &manager.address;
         let whose = evidence.manager_at(address).map(|node| evidence.name(node.id)).unwrap_or_default();
@@ -149,6 +152,36 @@ fn managers(evidence: &Evidence<'_>, answer: &Answer) -> Vec<Finding> {
         .fix(format!("allow incoming TCP port {port} on {whose}"))
     };
     failed.map(finding).collect()
+}
+
+/// Whether other nodes reach it at an address that its host does not have.
+fn is_behind_nat(node: &Node) -> bool {
+    let own = node.description.ranges.as_ref();
+    own.is_some_and(|own| node.contact_addresses().any(|address| !own.addresses.contains(&address)))
+}
+
+/// The problem of a node that the scheduler avoids, because no other node reaches it through the tunnel.
+fn unreachable(evidence: &Evidence<'_>, id: NodeId) -> Option<Finding> {
+    let node = evidence.view.node(id).filter(|node| node.status.unreachable)?;
+    let (address, port) = (evidence.address(id), evidence.tunnel_port());
+    let failed =
+        format!("no other node reaches it at {address}, so it gets no new tasks with networks or ports");
+    let (cause, fix) = match is_behind_nat(node) {
+        true => (
+            "its host does not have that address, and no router translates it in both directions",
+            format!(
+                "forward UDP ports {port} and {} from {address} to the host",
+                port + limits::SEALED_PORT_ABOVE
+            ),
+        ),
+        false => (
+            "a firewall drops the tunnel's packets, or other nodes have no route to that address",
+            format!("allow UDP port {port} between it and all other nodes"),
+        ),
+    };
+    let fix =
+        format!("{fix}; if the address is wrong, let the node leave and join again with --data-path-addr");
+    Some(Finding::fault(Check::Services, failed).cause(cause).fix(fix))
 }
 
 /// The problem that other nodes cannot reach the node's tasks.

@@ -138,16 +138,26 @@ fn finding(evidence: &Evidence<'_>, (from, to): Direction, both: bool, problem: 
         PathProblem::Altered => fault("packets arrive with altered content, or packets of odd length are lost".into())
             .cause("a network card or its driver, or a device on the way, changes packets")
             .fix(format!("on {start} and {end}: ethtool -K LINK tx off rx off gro off gso off; if that helps, update the driver or firmware")),
-        PathProblem::Loses(percent) => warning(format!("{percent} % of packets are lost"))
+        PathProblem::Loses(percent) => loss(*percent)
             .cause("a link on the way is overloaded or faulty")
             .fix(format!("check the error counters (ip -s link) on {start} and {end}, and at switches between the two")),
         PathProblem::NotMeasured => warning("nothing was measured".into())
-            .cause(format!("{start} does not know of {end} yet, or another program on {start} uses UDP port {}", limits::PROBE_PORT))
-            .fix(format!("try again in a moment; if that does not help, look for \"probed\" in the daemon's log on {start}")),
+            .cause(format!("{start} does not know of {end} yet, or cannot open its socket for probes"))
+            .fix(format!("try again in a moment; if that does not help, look for \"cannot probe\" in the daemon's log on {start}")),
     };
     found.at(format!("{start} {arrow} {end}"))
 }
 
+fn loss(percent: u32) -> Finding {
+    let failed = format!("{percent} % of packets are lost");
+    match percent >= LOSS_FAULT_PERCENT {
+        true => Finding::fault(Check::Paths, failed),
+        false => Finding::warning(Check::Paths, failed),
+    }
+}
+
+/// With this share of lost packets, connections stall or time out.
+const LOSS_FAULT_PERCENT: u32 = 50;
 /// The routes follow a smaller MTU, as in many clouds, by themselves. IPv6 needs at least this many bytes (RFC 8200).
 const MTU_ENOUGH: u32 = 1280;
 /// The size of the headers that the tunnel adds to a packet, in bytes.

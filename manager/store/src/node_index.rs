@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use imbl::OrdSet;
-use skep_model::{Node, NodeId, TaskId};
+use imbl::{OrdMap, OrdSet};
+use skep_model::{Node, NodeId, Subnet, TaskId};
 
-use crate::index::rekey;
+use crate::index::{recount, rekey};
 use crate::task_index::TaskIndexes;
 
 /// Finds nodes by what they are.
@@ -19,6 +19,8 @@ pub(crate) struct NodeIndexes {
     pub(crate) keys: OrdSet<(Arc<str>, NodeId)>,
     /// Nodes that are down, drained or removed, and still have tasks in any state.
     pub(crate) emptied: OrdSet<NodeId>,
+    /// The addresses and routes of all nodes, and how often each is listed.
+    pub(crate) ranges: OrdMap<Subnet, u32>,
     /// Nodes that keep their tasks.
     keeping: OrdSet<NodeId>,
 }
@@ -36,6 +38,14 @@ impl NodeIndexes {
         let [old, new] = both.map(|node| node?.keeps_tasks().then_some(id));
         rekey(&mut self.keeping, old, new);
         self.check_emptied(id, tasks);
+        let ranges = |node: Option<&Node>| -> Vec<Subnet> {
+            node.into_iter().flat_map(Node::ranges).map(|range| range.widened(32)).collect()
+        };
+        let [old, new] = both.map(ranges);
+        if old != new {
+            old.into_iter().for_each(|range| recount(&mut self.ranges, Some(range), None));
+            new.into_iter().for_each(|range| recount(&mut self.ranges, None, Some(range)));
+        }
     }
 
     /// Updates `emptied` after the node has changed, or has got or lost a task.

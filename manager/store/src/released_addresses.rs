@@ -1,7 +1,5 @@
 //! Remembers recently released addresses and subnets, which are not given out again for a while.
 
-use std::net::Ipv4Addr;
-
 use imbl::{OrdMap, OrdSet};
 use skep_model::{Object, Subnet, Timestamp, limits};
 
@@ -68,22 +66,17 @@ pub(crate) fn end(at: Timestamp, now: Timestamp) -> Option<Timestamp> {
     (end > now && at <= now.plus(limits::ADDRESS_REST)).then_some(end)
 }
 
-/// An address as a subnet with one address.
-pub(crate) fn single(address: Ipv4Addr) -> Subnet {
-    Subnet { address, prefix_bits: 32 }
-}
-
 /// Records which addresses and subnets a change of an object released or took. The tables must already
 /// contain the change.
 pub(crate) fn note(tables: &mut Tables, before: Option<&Object>, after: Option<&Object>, at: Timestamp) {
     let addresses = |object: Option<&Object>| object.map(addresses_of).unwrap_or_default();
     let (freed, taken) = (addresses(before), addresses(after));
     for address in &taken {
-        tables.resting.wake(single(address.1));
+        tables.resting.wake(Subnet::single(address.1));
     }
     for address in freed.into_iter().filter(|address| !taken.contains(address)) {
         if !tables.indexes.addresses.contains_key(&address) {
-            tables.resting.rest(single(address.1), at);
+            tables.resting.rest(Subnet::single(address.1), at);
         }
     }
     let subnet = |object: Option<&Object>| match object {

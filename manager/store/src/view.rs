@@ -248,7 +248,7 @@ impl View {
 
     /// The time until which a released address must not be given out again; none if it is available.
     pub fn address_rests_until(&self, address: Ipv4Addr, now: Timestamp) -> Option<Timestamp> {
-        self.subnet_rests_until(released_addresses::single(address), now)
+        self.subnet_rests_until(Subnet::single(address), now)
     }
 
     /// The time until which a released subnet must not be given out again; none if it is available.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_model::{Node, NodeId};
+use skep_model::{Node, NodeId, Subnet};
 
 use crate::view::View;
 use crate::visits::visit;
@@ -52,6 +52,25 @@ impl View {
     pub fn nodes_numbered(&self, number: u16) -> impl Iterator<Item = &Arc<Node>> {
         let all = self.tables().indexes.nodes.numbers.range((number, NodeId::new(0))..);
         all.take_while(move |entry| entry.0 == number).filter_map(|entry| self.node(entry.1))
+    }
+
+    /// The addresses and routes of nodes that share an address with the subnet: first those that contain it,
+    /// then those inside it. The cost does not grow with the number of nodes.
+    pub fn host_ranges_in(&self, subnet: Subnet) -> impl Iterator<Item = Subnet> + '_ {
+        let (all, subnet) = (&self.tables().indexes.nodes.ranges, subnet.widened(32));
+        let inside = all.range(subnet..=Subnet::single(subnet.last())).map(|(range, _)| *range);
+        let mut below = subnet;
+        let around = std::iter::from_fn(move || {
+            let mut before = *all.range(..below).next_back()?.0;
+            // A range that is sorted earlier and contains the subnet also contains the one that was found.
+            while !before.contains(subnet.address) {
+                let common = (before.address.to_bits() ^ subnet.address.to_bits()).leading_zeros();
+                before = *all.get_prev(&subnet.widened(u8::try_from(common).ok()?))?.0;
+            }
+            below = before;
+            Some(before)
+        });
+        around.chain(inside)
     }
 
     /// The nodes that are down, drained or removed, and still have tasks in any state.

@@ -1,7 +1,7 @@
 //! The interface to the networks of this node alone.
 
 use async_trait::async_trait;
-use skep_model::{NamedNetwork, NetworkSpec};
+use skep_model::{HostRanges, NamedNetwork, NetworkSpec};
 use skep_rest::Network;
 
 use crate::error::HostError;
@@ -17,6 +17,11 @@ pub trait NetworkHost {
     /// # Errors
     /// If the spec is invalid, or the name or the addresses are taken.
     async fn network_create(&self, spec: NetworkSpec) -> Result<String, HostError>;
+
+    /// The addresses and routes of this host.
+    fn host_ranges(&self) -> HostRanges {
+        HostRanges::default()
+    }
 
     /// Removes a network.
     ///

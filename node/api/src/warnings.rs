@@ -3,11 +3,13 @@
 use std::io::ErrorKind;
 use std::net::{IpAddr, UdpSocket};
 
-use skep_model::NodeRole;
+use skep_manager::doctor::pool_warning;
+use skep_model::{HostRanges, NodeRole, Subnet};
 use skep_rest::Node;
 use skep_store::View;
 
-/// Warnings about the swarm's state: an even number of managers, wrong clocks, and full disks.
+/// Warnings about the swarm's state: an even number of managers, wrong clocks, full disks, and a pool that
+/// overlaps the hosts' network.
 pub(crate) fn of(view: &View) -> Vec<String> {
     let managers = view.nodes().filter(|node| node.spec.role == NodeRole::Manager).count();
     let clocks = view.nodes().filter_map(|node| {
@@ -17,7 +19,16 @@ pub(crate) fn of(view: &View) -> Vec<String> {
     let full = view.nodes().filter(|node| node.description.disk_full);
     let disks =
         full.map(|node| format!("the disk of {} is full: it gets no new tasks", node.description.hostname));
-    even(managers).into_iter().chain(clocks).chain(disks).collect()
+    even(managers).into_iter().chain(clocks).chain(disks).chain(pool_warning(view)).collect()
+}
+
+/// Warns if the subnet for a network of this host overlaps one of the host's addresses or routes.
+pub(crate) fn of_subnet(subnet: Subnet, host: &HostRanges) -> Option<String> {
+    let range = host.all().find(|range| range.overlaps(subnet))?;
+    Some(format!(
+        "the subnet {subnet} overlaps {range}, which this host has or routes to, so containers cannot reach other hosts \
+         at those addresses; choose another subnet, or leave it out to get a free one"
+    ))
 }
 
 /// Warns if this manager advertises an address that its host does not have.

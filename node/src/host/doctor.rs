@@ -18,7 +18,7 @@ pub(super) async fn check(node: &Node, inquiry: Inquiry) -> Result<Diagnosis, Ho
     let member = node.member(|member| (member.contacts(), Arc::clone(&member.engine)));
     match member {
         Some(member) => Ok(as_member(node, member, inquiry, took).await),
-        None if inquiry == Inquiry::Recall => Ok(Diagnosis::default()),
+        None if inquiry.is_passive() => Ok(Diagnosis::default()),
         None => Ok(alone(node, took).await),
     }
 }
@@ -46,7 +46,7 @@ async fn as_member(
 ) -> Diagnosis {
     match ask(&contacts, inquiry).await {
         Ok(diagnosis) => diagnosis,
-        Err(_) if inquiry == Inquiry::Recall => Diagnosis::default(),
+        Err(_) if inquiry.is_passive() => Diagnosis::default(),
         Err(error) => {
             // The error already says for each manager why it does not answer.
             let report = engine.check(&Checkup::default()).await;

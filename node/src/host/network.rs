@@ -23,6 +23,10 @@ impl NetworkHost for Node {
         through(self, async move { Ok(engine.create_network(spec).await?.id.to_string()) }).await
     }
 
+    fn host_ranges(&self) -> skep_model::HostRanges {
+        skep_engine::host_ranges().unwrap_or_default()
+    }
+
     async fn network_remove(&self, reference: &str) -> Result<(), HostError> {
         let (engine, reference) = (engine(self).await?, reference.to_owned());
         through(self, async move { engine.remove_network(&reference).await }).await

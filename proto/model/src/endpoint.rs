@@ -84,6 +84,18 @@ pub struct Subnet {
 }
 
 impl Subnet {
+    /// The subnet that has only this address.
+    pub fn single(address: Ipv4Addr) -> Self {
+        Self { address, prefix_bits: 32 }
+    }
+
+    /// The subnet around this one whose prefix has at most this many bits, with all host bits zero.
+    #[must_use]
+    pub fn widened(self, prefix_bits: u8) -> Self {
+        let wide = Self { prefix_bits: self.prefix_bits.min(prefix_bits), ..self };
+        Self { address: Ipv4Addr::from_bits(self.address.to_bits() & wide.mask()), ..wide }
+    }
+
     /// The netmask.
     pub fn mask(self) -> u32 {
         u32::MAX.checked_shl(32 - u32::from(self.prefix_bits.min(32))).unwrap_or(0)

@@ -42,6 +42,7 @@ impl HostFacts {
             generic: Vec::new(),
             volumes: Vec::new(),
             disk_full: false,
+            ranges: None,
             data_path_address: data_path.map(|address| address.to_string()).unwrap_or_default(),
         }
     }

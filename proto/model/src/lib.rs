@@ -16,6 +16,7 @@ mod endpoint_merge;
 mod error;
 mod free_name;
 mod host_facts;
+mod host_ranges;
 mod ids;
 pub mod limits;
 mod local_image;
@@ -46,6 +47,7 @@ pub use endpoint::{
 pub use error::{IdError, Invalid, UnknownWord};
 pub use free_name::free_name;
 pub use host_facts::HostFacts;
+pub use host_ranges::HostRanges;
 pub use ids::{
     AttachmentId, CallId, ClusterId, ConfigId, ID_DIGITS, NetworkId, NodeId, SecretId, ServiceId, SessionId,
     StackId, TaskId, from_base36, to_base36,

@@ -56,6 +56,14 @@ pub const PUBLISHED_PORT_DYNAMIC_LAST: u16 = 32_767;
 /// Address pool for the subnets of new networks.
 pub const ADDRESS_POOL_DEFAULT: crate::Subnet =
     crate::Subnet { address: std::net::Ipv4Addr::new(10, 0, 0, 0), prefix_bits: 8 };
+/// The pools from which a swarm chooses if the user names none: the private ranges of RFC 1918, then the shared
+/// range of RFC 6598. It takes the first one in which the nodes' routes leave room.
+pub const ADDRESS_POOLS_AUTOMATIC: [crate::Subnet; 4] = [
+    ADDRESS_POOL_DEFAULT,
+    crate::Subnet { address: std::net::Ipv4Addr::new(172, 16, 0, 0), prefix_bits: 12 },
+    crate::Subnet { address: std::net::Ipv4Addr::new(192, 168, 0, 0), prefix_bits: 16 },
+    crate::Subnet { address: std::net::Ipv4Addr::new(100, 64, 0, 0), prefix_bits: 10 },
+];
 /// Address range for standalone containers outside swarm networks, the same on every node. It belongs to the
 /// range for benchmarking networks (RFC 2544), which nobody else uses, and no swarm network may overlap it.
 pub const LOCAL_SUBNET: crate::Subnet =

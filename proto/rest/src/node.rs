@@ -115,6 +115,10 @@ pub struct NodeStatus {
     /// a second. Docker does not have this field.
     #[serde(skip_serializing_if = "is_zero")]
     pub clock_ahead_ms: i64,
+    /// Whether no other node reaches it through the tunnel, so that it gets no new tasks with networks or ports.
+    /// Docker does not have this field.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub unreachable: bool,
 }
 
 impl NodeStatus {
@@ -184,6 +188,7 @@ impl From<&skep_model::Node> for Node {
                 message: node.status.message.clone(),
                 addr: node.status.address.clone(),
                 clock_ahead_ms: node.status.clock_ahead_ms,
+                unreachable: node.status.unreachable,
             },
             manager_status: None,
         }

@@ -37,6 +37,7 @@ impl SwarmInit {
         spec.autolock |= self.auto_lock_managers;
         if let Some(pools) = self.default_addr_pool.as_ref().filter(|pools| !pools.is_empty()) {
             spec.address_pools = pools.iter().map(|text| pool(text)).collect::<Result<_, _>>()?;
+            spec.pools_given = true;
         }
         if self.subnet_size != 0 {
             let wrong = || {

@@ -11,7 +11,9 @@ use skep_model::{
 
 /// The newest format that this version reads and writes. Increase it when adding the first field or message
 /// that released versions do not know, and extend [`needed`] accordingly.
-pub const FORMAT: u32 = 2;
+pub const FORMAT: u32 = 3;
+/// The first format with the addresses and routes of hosts, unreachable nodes, and pools that can be changed.
+pub const FORMAT_RANGES: u32 = 3;
 
 /// Interprets a format number from a message. 0 means that the sender was the first release, which had no
 /// formats.
@@ -47,7 +49,12 @@ fn objects(transaction: &Transaction) -> impl Iterator<Item = &Object> {
 fn of_object(object: &Object) -> (u32, &'static str) {
     match object {
         Object::Service(service) => second(service).map_or((1, ""), |what| (2, what)),
+        Object::Node(node) if node.description.ranges.is_some() => (FORMAT_RANGES, "a node's routes"),
+        Object::Node(node) if node.status.unreachable => (FORMAT_RANGES, "an unreachable node"),
         Object::Node(node) if node.description.disk_full => (2, "a node's full disk"),
+        Object::Cluster(cluster) if cluster.spec.pools_given && cluster.format < FORMAT_RANGES => {
+            (FORMAT_RANGES, "a change of the address pools")
+        }
         Object::Cluster(cluster) => (received_format(cluster.format), "the swarm's new format"),
         _ => (1, ""),
     }

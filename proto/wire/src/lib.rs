@@ -23,6 +23,6 @@ pub mod v1 {
 
 pub use convert::{Certified, Session, SessionUpdate, Wire, decode, encode};
 pub use error::WireError;
-pub use format::{FORMAT, needed, received_format, too_new};
+pub use format::{FORMAT, FORMAT_RANGES, needed, received_format, too_new};
 pub use packed_peers::UpdateReader;
 pub use status::{Reason, leader_of, with_leader};

@@ -75,7 +75,7 @@ mod tests {
             ("--snapshot-interval", "99", "between 100 and 10000"),
             ("--max-snapshots", "3", "Skep keeps one snapshot"),
             ("--data-path-addr", "eth9", "'eth9' is neither an IP address nor an interface"),
-            ("--data-path-addr", "10.98.0.1", "not an address of this host"),
+            ("--data-path-addr", "224.0.0.1", "not the address of a single host"),
             ("--data-path-port", "80", "not in valid range (1024-49151) : 80"),
             ("--external-ca", "protocol=cfssl,url=https://ca", "Skep signs"),
         ] {

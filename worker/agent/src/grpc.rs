@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::StreamExt;
-use skep_model::{CallId, CallPiece, NodeReport, SessionId, TaskReport, Timestamp, deadlines};
+use skep_model::{CallId, CallPiece, HostRanges, NodeReport, SessionId, TaskReport, Timestamp, deadlines};
 use skep_runtime::Duplex;
 use skep_wire::v1::call_message::Of;
 use skep_wire::v1::dispatcher_client::DispatcherClient;
@@ -75,6 +75,15 @@ impl Manager for GrpcManager {
     async fn clock(&self, session: SessionId, clock: Timestamp) -> Result<(), SessionError> {
         let request = v1::ClockRequest { session: session.to_wire(), clock: clock.to_wire() };
         self.client.clone().clock(request).await.map(drop).map_err(session_error)
+    }
+
+    async fn ranges(&self, session: SessionId, ranges: &HostRanges) -> Result<(), SessionError> {
+        let mut request = tonic::Request::new(v1::RangesRequest {
+            session: session.to_wire(),
+            ranges: Some(ranges.to_wire()),
+        });
+        request.set_timeout(deadlines::AGENT_CALL);
+        self.client.clone().ranges(request).await.map(drop).map_err(session_error)
     }
 
     async fn heartbeat(&self, session: SessionId, endpoints_version: u64) -> Result<Duration, SessionError> {

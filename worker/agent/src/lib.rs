@@ -20,6 +20,7 @@ mod calls;
 mod diagnosis;
 mod grpc;
 mod manager;
+mod ranges;
 mod records;
 mod reporter;
 mod session;

@@ -7,7 +7,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures::Stream;
 use skep_executor::ControllerError;
-use skep_model::{CallId, CallPiece, NodeDescription, NodeReport, SessionId, TaskReport, Timestamp};
+use skep_model::{
+    CallId, CallPiece, HostRanges, NodeDescription, NodeReport, SessionId, TaskReport, Timestamp,
+};
 use skep_runtime::Duplex;
 use skep_wire::SessionUpdate;
 use thiserror::Error;
@@ -67,6 +69,11 @@ pub trait Manager: Send + Sync {
     /// Says what the node's clock showed when the first update arrived. With it, the manager can tell a clock
     /// that is behind from a greeting that was late.
     async fn clock(&self, _session: SessionId, _clock: Timestamp) -> Result<(), SessionError> {
+        Ok(())
+    }
+
+    /// Reports that the host's addresses or routes have changed.
+    async fn ranges(&self, _session: SessionId, _ranges: &HostRanges) -> Result<(), SessionError> {
         Ok(())
     }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures::StreamExt;
 use skep_executor::ControllerError;
 use skep_model::{
-    KnownServices, SessionId, TaskAssignment, TaskId, TaskState, TaskStatus, Timestamp, deadlines,
+    HostRanges, KnownServices, SessionId, TaskAssignment, TaskId, TaskState, TaskStatus, Timestamp, deadlines,
 };
 use skep_runtime::Env;
 use skep_wire::SessionUpdate;
@@ -15,6 +15,7 @@ use skep_wire::SessionUpdate;
 use crate::calls;
 use crate::diagnosis::diagnose;
 use crate::manager::{Greeting, Manager, SessionError, Updates};
+use crate::ranges::report_ranges;
 use crate::reporter::Outbox;
 use crate::storage::StorageError;
 use crate::task_manager::Shared;
@@ -23,12 +24,15 @@ use crate::tasks::Tasks;
 /// Time between attempts to write to a disk that refused a write.
 const DISK_RETRY: Duration = Duration::from_secs(3);
 
+/// The first update of a session, the stream of further ones, and the ranges that the greeting named.
+type Opened = (SessionUpdate, Updates, Option<HostRanges>);
+
 /// Runs a session until it ends, and returns the reason.
 pub(crate) async fn run(shared: &Shared, manager: Arc<dyn Manager>, tasks: &mut Tasks) -> SessionError {
     let asked = shared.checkup.get_versioned().0;
     match open_in_turn(shared, &*manager).await {
         Err(error) => error,
-        Ok((first, updates)) => {
+        Ok((first, updates, ranges)) => {
             let session = first.session;
             tracing::info!(session = %session.id, "session opened");
             shared.outbox.new_session();
@@ -41,6 +45,7 @@ pub(crate) async fn run(shared: &Shared, manager: Arc<dyn Manager>, tasks: &mut 
                 error = report(&shared.env, &*manager, session.id, &shared.outbox) => error,
                 error = tell_clock(&*manager, session.id, shared.env.now()) => error,
                 error = diagnose(shared, &*manager, session.id, asked) => error,
+                error = report_ranges(shared, &*manager, session.id, ranges) => error,
                 () = shared.executor.description_changed() => SessionError::News,
                 error = heartbeats.join() => error.unwrap_or_else(|lost| SessionError::Unreachable(lost.to_string())),
             }
@@ -49,10 +54,7 @@ pub(crate) async fn run(shared: &Shared, manager: Arc<dyn Manager>, tasks: &mut 
 }
 
 /// Asks until it is this node's turn. The leader lets each request wait before it says that it is busy.
-async fn open_in_turn(
-    shared: &Shared,
-    manager: &dyn Manager,
-) -> Result<(SessionUpdate, Updates), SessionError> {
+async fn open_in_turn(shared: &Shared, manager: &dyn Manager) -> Result<Opened, SessionError> {
     loop {
         match open(shared, manager).await {
             // Readers learn that managers are not silent, and so do not call them to ask why.
@@ -62,15 +64,16 @@ async fn open_in_turn(
     }
 }
 
-async fn open(shared: &Shared, manager: &dyn Manager) -> Result<(SessionUpdate, Updates), SessionError> {
+async fn open(shared: &Shared, manager: &dyn Manager) -> Result<Opened, SessionError> {
     let unreachable = |error: &dyn std::fmt::Display| SessionError::Unreachable(error.to_string());
     let description = shared.executor.describe().await?;
     let first = async {
+        let ranges = description.ranges.clone();
         let leaving = shared.executor.is_leaving();
         let greeting = Greeting { description, clock: shared.env.now(), leaving };
         let mut updates = manager.session(greeting).await?;
         let first = updates.next().await.unwrap_or_else(|| Err(unreachable(&"the stream ended at once")))?;
-        Ok((first, updates))
+        Ok((first, updates, ranges))
     };
     shared.env.timeout(deadlines::SESSION_OPENED, first).await.map_err(|late| unreachable(&late))?
 }

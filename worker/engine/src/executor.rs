@@ -8,8 +8,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use skep_executor::{Controller, ControllerError, Executor};
 use skep_model::{
-    AssignedContent, CallPiece, Checkup, ContentKey, EndpointNetwork, EndpointTable, Labels, NodeCall,
-    NodeDescription, NodeReport, PathReport, TaskAssignment, TaskId, TunnelKey,
+    AssignedContent, CallPiece, Checkup, ContentKey, EndpointNetwork, EndpointTable, HostRanges, Labels,
+    NodeCall, NodeDescription, NodeReport, PathReport, TaskAssignment, TaskId, TunnelKey,
 };
 use skep_runtime::Duplex;
 
@@ -83,6 +83,7 @@ impl Executor for EngineExecutor {
             ipv6: self.engine.has_ipv6(),
             volumes,
             disk_full,
+            ranges: self.ranges().await,
             generic: self.engine.generic.clone(),
             ..facts
         })
@@ -116,6 +117,14 @@ impl Executor for EngineExecutor {
             _ = other_labels => {}
             () = other_room => {}
         }
+    }
+
+    async fn ranges(&self) -> Option<HostRanges> {
+        let read = self.engine.env.spawn_blocking("host routes", skep_network::host_ranges).await.ok()?;
+        let host = read.inspect_err(|error| tracing::warn!(%error, "cannot list this host's routes")).ok()?;
+        // The networks of this host alone are in the way of the swarm's networks too.
+        let local = self.engine.local_networks().into_iter().filter_map(|network| network.spec.subnet);
+        Some(HostRanges::new(host.addresses, host.routes.into_iter().chain(local)))
     }
 
     fn is_leaving(&self) -> bool {

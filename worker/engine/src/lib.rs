@@ -110,8 +110,8 @@ pub use processes::PROCESS_TITLES;
 pub use programs::Programs;
 pub use skep_keeper::log::{LogLine, Stream as LogOrigin};
 pub use skep_keeper::{raise_open_files, restore_open_files};
-pub use skep_network::is_container_link;
 pub use skep_network::{FirewallMode, check_basics, check_node_ports, check_port, check_published_ports};
+pub use skep_network::{host_ranges, is_container_link};
 pub use standalone::{
     AssignedAddresses, AttachError, Attachments, Console, LimitsUpdate, Restarts, StandaloneRecord,
     StoredMode, StoredNetwork, StoredSurroundings,

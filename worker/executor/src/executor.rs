@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use skep_model::{
-    AssignedContent, CallPiece, Checkup, ContentKey, EndpointTable, NodeCall, NodeDescription, NodeReport,
-    PathReport, TaskAssignment, TaskId,
+    AssignedContent, CallPiece, Checkup, ContentKey, EndpointTable, HostRanges, NodeCall, NodeDescription,
+    NodeReport, PathReport, TaskAssignment, TaskId,
 };
 use skep_runtime::Duplex;
 
@@ -21,6 +21,11 @@ pub trait Executor: Send + Sync {
     /// Waits until the last description is outdated in a way that managers must learn about soon.
     async fn description_changed(&self) {
         std::future::pending().await
+    }
+
+    /// The machine's addresses and routes as they are now; none if they cannot be read.
+    async fn ranges(&self) -> Option<HostRanges> {
+        None
     }
 
     /// Whether the machine is about to stop, so that its tasks must move to other nodes.

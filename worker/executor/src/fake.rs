@@ -111,6 +111,7 @@ impl Executor for FakeExecutor {
             generic: Vec::new(),
             volumes: Vec::new(),
             disk_full: false,
+            ranges: None,
         })
     }
 

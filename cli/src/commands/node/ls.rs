@@ -35,6 +35,7 @@ impl Ls {
         if !self.listing.is_for_programs() {
             nodes.iter().for_each(warn_of_clock);
             nodes.iter().for_each(warn_of_disk);
+            nodes.iter().for_each(warn_of_reach);
             warn_of_ways(client).await?;
         }
         let rows = nodes.into_iter().map(|node| row(node, &swarm)).collect();
@@ -61,6 +62,15 @@ fn warn_of_disk(node: &Node) {
     if node.description.disk_full {
         let host = &node.description.hostname;
         warning(&format!("the disk of {host} is full: it gets no new tasks until there is room again"));
+    }
+}
+
+fn warn_of_reach(node: &Node) {
+    if node.status.unreachable {
+        let host = &node.description.hostname;
+        warning(&format!(
+            "other nodes cannot reach {host}: it gets no new tasks with networks or ports; run \"skep doctor\" to see why"
+        ));
     }
 }
 

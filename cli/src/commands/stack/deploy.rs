@@ -119,6 +119,9 @@ pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<()
     if !quiet {
         report(&done)?;
     }
+    if !done.networks.is_empty() {
+        crate::commands::swarm_warnings::warn_of_overlaps(client).await?;
+    }
     goal.leave_out(done.kept);
     if announce {
         exposed::announce(client, &spec.name, &before).await?;

@@ -17,7 +17,8 @@ use crate::output;
 pub(crate) struct Init {
     #[command(flatten)]
     node: NodeFlags,
-    /// Address pool for network subnets, in CIDR form [default: 10.0.0.0/8].
+    /// Address pool for network subnets, in CIDR form [default: 10.0.0.0/8, or another private range if the nodes'
+    /// routes cover it].
     #[arg(long, value_name = "CIDR", value_delimiter = ',')]
     default_addr_pool: Vec<String>,
     /// UDP port for traffic between containers on different hosts [default: 4789].

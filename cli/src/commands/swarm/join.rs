@@ -38,6 +38,7 @@ impl Join {
             true => "This node joined a swarm as a manager.",
             false => "This node joined a swarm as a worker.",
         })?;
+        swarm_warnings::warn_of_overlaps(client).await?;
         host_check::node_ports(client).await?;
         swarm_warnings::warn(client).await
     }

@@ -11,7 +11,7 @@ pub(super) struct NodeFlags {
     /// Address to listen on for other nodes: IP[:PORT] or INTERFACE[:PORT] [default: 0.0.0.0:2377].
     #[arg(long, value_name = "ADDRESS")]
     pub(super) listen_addr: Option<String>,
-    /// Address or interface for traffic between containers on different hosts.
+    /// Address or interface for traffic between containers on different hosts. Behind NAT, the public address.
     #[arg(long, value_name = "ADDRESS")]
     pub(super) data_path_addr: Option<String>,
     /// Whether this node accepts and keeps tasks: active, pause or drain.

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use skep_model::{Change, ClusterId, Network, NetworkId, Object, Subnet, Timestamp, limits};
 use skep_store::View;
 
+use super::avoided::Avoided;
 use super::shortage::Shortage;
 
 /// Free addresses, and those that the current plan has allocated.
@@ -17,6 +18,8 @@ pub(crate) struct Addresses<'a> {
     now: Timestamp,
     networks: BTreeMap<NetworkId, Network>,
     given: BTreeMap<NetworkId, BTreeSet<Ipv4Addr>>,
+    /// Filled for a network when its first address is needed.
+    avoided: BTreeMap<NetworkId, Avoided>,
     /// Addresses that were released recently, with the time of release, oldest first. Filled only for
     /// networks that have no other free addresses.
     rested: BTreeMap<NetworkId, VecDeque<(Timestamp, Ipv4Addr)>>,
@@ -28,7 +31,8 @@ pub(crate) struct Addresses<'a> {
 impl<'a> Addresses<'a> {
     pub(crate) fn new(view: &'a View, now: Timestamp) -> Self {
         let networks = view.networks().map(|network| (network.id, Network::clone(network))).collect();
-        Self { view, now, networks, given: BTreeMap::new(), rested: BTreeMap::new(), short: BTreeMap::new() }
+        let (given, avoided, rested, short) = Default::default();
+        Self { view, now, networks, given, avoided, rested, short }
     }
 
     /// A network's name for use in messages.
@@ -121,6 +125,7 @@ impl<'a> Addresses<'a> {
     fn search(&mut self, id: NetworkId) -> Result<(Ipv4Addr, u32), Shortage> {
         let network = self.networks.get(&id).ok_or(Shortage::NoNetwork)?;
         let (subnet, all) = network.subnet.zip(network.assignable()).ok_or(Shortage::NoSubnet)?;
+        self.avoided.entry(id).or_insert_with(|| Avoided::of(self.view, network));
         let base = subnet.address.to_bits() & subnet.mask();
         let (first, last) = (all.start().to_bits(), all.end().to_bits());
         // If the cursor is outside the range (not set yet, or from a larger subnet), start from the
@@ -138,10 +143,12 @@ impl<'a> Addresses<'a> {
     /// run of them costs one step each and no look-ups.
     fn first_free(&self, network: &Network, range: RangeInclusive<u32>) -> Option<Ipv4Addr> {
         let mut used = self.view.addresses_in_use(network.id, Ipv4Addr::from_bits(*range.start())).peekable();
+        let avoided = self.avoided.get(&network.id)?;
         range.map(Ipv4Addr::from_bits).find(|&address| {
             while used.next_if(|&held| held < address).is_some() {}
             used.peek() != Some(&address)
                 && Some(address) != network.gateway()
+                && !avoided.contains(address)
                 && !self.given.get(&network.id).is_some_and(|given| given.contains(&address))
                 && self.view.address_rests_until(address, self.now).is_none()
         })
@@ -152,7 +159,9 @@ impl<'a> Addresses<'a> {
     fn longest_rested(&mut self, id: NetworkId, subnet: Subnet) -> Result<Ipv4Addr, Shortage> {
         let Some(network) = self.networks.get(&id) else { return Err(Shortage::NoNetwork) };
         let all = network.assignable().ok_or(Shortage::NoSubnet)?;
-        let fits = |address: Ipv4Addr| all.contains(&address) && Some(address) != network.gateway();
+        let is_avoided = |address| self.avoided.get(&id).is_some_and(|avoided| avoided.contains(address));
+        let fits =
+            |address| all.contains(&address) && Some(address) != network.gateway() && !is_avoided(address);
         let resting = || {
             let released = self.view.released_within(subnet, self.now);
             let single = released.filter(|(range, _)| range.prefix_bits == 32 && fits(range.address));

@@ -1,106 +1,104 @@
-//! Allocates subnets for networks.
+//! Allocates subnets for networks, and moves networks out of the way of the nodes' addresses and routes.
 
-use std::collections::BTreeMap;
-
-use skep_model::{ClusterSpec, Subnet, Timestamp};
+use skep_model::{Change, Cluster, ClusterSpec, Network, Subnet, Timestamp};
 use skep_store::View;
 
 use super::addresses::Addresses;
 use super::ingress;
+use super::pools::{self, Distance};
+use super::search::Search;
 use crate::reconciler::Plan;
 
+/// The networks that overlap an address or route of a node, each with its subnet. Those that the allocator is about
+/// to move are left out.
+pub fn overlapping(view: &View, now: Timestamp) -> Vec<(Network, Subnet)> {
+    let mut addresses = Addresses::new(view, now);
+    plan(view, now, &mut addresses, &mut Plan::default());
+    let placed = addresses.networks().filter_map(|network| Some((network, network.subnet?)));
+    let found =
+        placed.filter(|(network, subnet)| !network.removing && !Distance::Clear.is_kept(view, *subnet));
+    found.map(|(network, subnet)| (network.clone(), subnet)).collect()
+}
+
+/// The changes that move networks into the pools of `spec`: those that are outside them or overlap an address or
+/// route of a node, unless the user chose their subnet.
+///
+/// # Errors
+/// The name of a network for which the pools have no room.
+pub fn relocations(view: &View, now: Timestamp, spec: &ClusterSpec) -> Result<Vec<Change>, String> {
+    let (mut addresses, mut search) = (Addresses::new(view, now), Search::new(view, now, spec));
+    let is_inside =
+        |subnet: Subnet| spec.address_pools.iter().any(|pool| subnet.widened(pool.prefix_bits) == *pool);
+    let is_misplaced = |subnet| !is_inside(subnet) || !Distance::Clear.is_kept(view, subnet);
+    for network in movable(&addresses, |network| network.subnet.is_some_and(is_misplaced)) {
+        let is_placed = search.give_clear(&mut addresses, &network)
+            || network.subnet.is_some_and(is_inside) && pools::pools_are_covered(view, spec)
+            || search.give_covered(&mut addresses, &network);
+        if !is_placed {
+            return Err(network.spec.name);
+        }
+    }
+    view.cluster().into_iter().for_each(|cluster| addresses.give_subnets6(cluster.id));
+    Ok(addresses.into_changes())
+}
+
 pub(super) fn plan(view: &View, now: Timestamp, addresses: &mut Addresses<'_>, plan: &mut Plan) {
-    give_subnets(view, now, addresses, plan);
-    ingress::grow(view, now, addresses, plan);
+    let mut spec = view.cluster().map(|cluster| cluster.spec.clone()).unwrap_or_default();
+    if let Some((cluster, switched)) = view.cluster().zip(pools::switched(view, &spec)) {
+        plan.group([Change::Update(Cluster { spec: switched.clone(), ..Cluster::clone(cluster) }.into())]);
+        spec = switched;
+    }
+    give_subnets(view, now, &spec, addresses, plan);
+    ingress::grow(view, now, &spec, addresses, plan);
     // This includes the ingress network of a swarm that was created before IPv6 was supported.
     if let Some(cluster) = view.cluster() {
         addresses.give_subnets6(cluster.id);
     }
 }
 
-fn give_subnets(view: &View, now: Timestamp, addresses: &mut Addresses<'_>, plan: &mut Plan) {
-    let without: Vec<_> = addresses.networks().filter(|network| network.subnet.is_none()).cloned().collect();
-    if without.is_empty() {
+fn give_subnets(
+    view: &View,
+    now: Timestamp,
+    spec: &ClusterSpec,
+    addresses: &mut Addresses<'_>,
+    plan: &mut Plan,
+) {
+    let requested = |network: &Network| {
+        Some((network.spec.subnet.filter(|_| network.subnet.is_none())?, network.clone()))
+    };
+    let chosen: Vec<_> = addresses.networks().filter_map(requested).collect();
+    // A network that nothing uses can move without disturbing anybody.
+    let open = movable(addresses, |network| {
+        let is_in_the_way =
+            |subnet| view.address_count(network.id) == 0 && !Distance::Clear.is_kept(view, subnet);
+        network.subnet.is_none_or(is_in_the_way)
+    });
+    if chosen.is_empty() && open.is_empty() {
         return;
     }
-    let spec = view.cluster().map(|cluster| cluster.spec.clone()).unwrap_or_default();
-    let mut taken = Taken::default();
-    addresses.networks().filter_map(|network| network.subnet).for_each(|subnet| taken.add(subnet));
+    let mut search = Search::new(view, now, spec);
     // Subnets requested by users come first, so that no other network gets them.
-    let (chosen, open): (Vec<_>, Vec<_>) = without.iter().partition(|network| network.spec.subnet.is_some());
-    for (network, subnet) in chosen.iter().filter_map(|network| Some((network, network.spec.subnet?))) {
-        if taken.overlaps(subnet) {
+    for (subnet, network) in chosen {
+        if !search.give(addresses, &network, subnet) {
             tracing::warn!(network = network.spec.name, %subnet, "the requested subnet is in use by another network");
-        } else {
-            taken.add(subnet);
-            addresses.set_subnet(network.id, subnet);
         }
     }
-    let spared = ingress::room(view, addresses).map(|(_, _, room)| room);
-    let mut search = Search { view, now, taken, spared, wake_at: None };
     for network in open {
-        match search.free_subnet(&spec) {
-            Some(subnet) => {
-                search.taken.add(subnet);
-                addresses.set_subnet(network.id, subnet);
-            }
-            None => tracing::warn!(network = network.spec.name, "the address pools have no free subnet"),
+        let is_placed = search.give_clear(addresses, &network)
+            || network.subnet.is_some()
+            || search.give_covered(addresses, &network);
+        if !is_placed {
+            tracing::warn!(network = network.spec.name, "the address pools have no free subnet");
         }
     }
     search.wake_at.into_iter().for_each(|end| plan.wake(end));
 }
 
-/// The subnets in use, which do not overlap: maps each first address to its last address.
-#[derive(Default)]
-struct Taken(BTreeMap<u32, u32>);
-
-impl Taken {
-    fn add(&mut self, subnet: Subnet) {
-        self.0.insert(subnet.address.to_bits(), subnet.last().to_bits());
-    }
-
-    fn overlaps(&self, subnet: Subnet) -> bool {
-        let before = self.0.range(..=subnet.last().to_bits()).next_back();
-        before.is_some_and(|(_, last)| *last >= subnet.address.to_bits())
-    }
-}
-
-struct Search<'a> {
-    view: &'a View,
-    now: Timestamp,
-    taken: Taken,
-    /// What the ingress network may grow into. It is used last.
-    spared: Option<Subnet>,
-    /// When a recently released subnet becomes available, if a search failed because of it.
-    wake_at: Option<Timestamp>,
-}
-
-impl Search<'_> {
-    /// The first subnet in the pools that overlaps no network and was not released recently.
-    fn free_subnet(&mut self, spec: &ClusterSpec) -> Option<Subnet> {
-        let all = || spec.address_pools.iter().flat_map(|&pool| subnets(pool, spec.subnet_prefix_bits));
-        let is_spared = |subnet: &Subnet| self.spared.is_some_and(|room| room.overlaps(*subnet));
-        let candidates = all().filter(|subnet| !is_spared(subnet)).chain(all().filter(is_spared));
-        let mut first_end: Option<Timestamp> = None;
-        let found = candidates.filter(|candidate| !self.taken.overlaps(*candidate)).find(|candidate| {
-            // A recently released subnet of another size within this one also blocks it. Single addresses are
-            // handled when they are allocated.
-            let resting = self.view.resting_within(*candidate, self.now);
-            let end = resting.filter(|(range, _)| range.prefix_bits < 32).map(|(_, end)| end).max();
-            first_end = [first_end, end].into_iter().flatten().min();
-            end.is_none()
-        });
-        if found.is_none() {
-            self.wake_at = [self.wake_at, first_end].into_iter().flatten().min();
-        }
-        found
-    }
-}
-
-fn subnets(pool: Subnet, prefix_bits: u8) -> impl Iterator<Item = Subnet> {
-    let bits = prefix_bits.clamp(pool.prefix_bits, 30);
-    let count = 1_u32 << (bits - pool.prefix_bits);
-    let first = pool.address.to_bits() & pool.mask();
-    (0..count)
-        .map(move |index| Subnet { address: (first | (index << (32 - bits))).into(), prefix_bits: bits })
+/// The wanted networks among those whose subnet the user left open. The ingress network comes first, because it is
+/// the largest.
+fn movable(addresses: &Addresses<'_>, wanted: impl Fn(&Network) -> bool) -> Vec<Network> {
+    let all = addresses.networks().filter(|network| network.spec.subnet.is_none() && wanted(network));
+    let mut all: Vec<_> = all.cloned().collect();
+    all.sort_by_key(|network| !network.spec.ingress);
+    all
 }

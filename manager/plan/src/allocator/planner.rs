@@ -18,7 +18,7 @@ impl Reconciler for Allocator {
     }
 
     fn watches(&self) -> &'static [Kind] {
-        &[Kind::Node, Kind::Network, Kind::Service, Kind::Task, Kind::Attachment]
+        &[Kind::Cluster, Kind::Node, Kind::Network, Kind::Service, Kind::Task, Kind::Attachment]
     }
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {

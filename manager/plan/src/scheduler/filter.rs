@@ -22,10 +22,11 @@ type Filter = fn(&mut Candidate<'_, '_>) -> Option<Refusal>;
 
 /// All filters. The first refusal counts. Volumes are not a filter: they decide between nodes (see
 /// `volumes.rs`).
-const ALL: [Filter; 7] = [ready, resources, driver, constraints, platform, host_port, replicas_max];
+const ALL: [Filter; 8] =
+    [ready, reachable, resources, driver, constraints, platform, host_port, replicas_max];
 /// Filters that depend only on the node and the spec. If they refuse a node, they do so for every task of the
 /// spec.
-const LASTING: [Filter; 4] = [ready, driver, constraints, platform];
+const LASTING: [Filter; 5] = [ready, reachable, driver, constraints, platform];
 /// Filters that depend on what other tasks use.
 const PASSING: [Filter; 3] = [resources, host_port, replicas_max];
 
@@ -55,6 +56,11 @@ fn ready(candidate: &mut Candidate<'_, '_>) -> Option<Refusal> {
         Availability::Pause => Refusal::Paused,
         Availability::Drain => Refusal::Drained,
     })
+}
+
+fn reachable(candidate: &mut Candidate<'_, '_>) -> Option<Refusal> {
+    (candidate.requirements.is_reached && candidate.counted.node.status.unreachable)
+        .then_some(Refusal::Unreachable)
 }
 
 fn resources(candidate: &mut Candidate<'_, '_>) -> Option<Refusal> {

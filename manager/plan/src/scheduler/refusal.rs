@@ -11,6 +11,8 @@ pub enum Refusal {
     NotReady(NodeState),
     /// The disk of the node has no room for another container.
     DiskFull,
+    /// Other nodes cannot reach the node, and the task has networks or ports.
+    Unreachable,
     /// The node is paused and accepts no new tasks.
     Paused,
     /// The node is drained.
@@ -106,7 +108,9 @@ impl Refusal {
     /// The filter that refused.
     pub fn filter(&self) -> Filter {
         match self {
-            Self::NotReady(_) | Self::DiskFull | Self::Paused | Self::Drained => Filter::Ready,
+            Self::NotReady(_) | Self::DiskFull | Self::Unreachable | Self::Paused | Self::Drained => {
+                Filter::Ready
+            }
             Self::Resources(_) => Filter::Resource,
             Self::Driver(_) => Filter::Plugin,
             Self::Constraint(_) => Filter::Constraint,
@@ -140,6 +144,7 @@ impl fmt::Display for Refusal {
         match self {
             Self::NotReady(state) => write!(out, "is {state}"),
             Self::DiskFull => out.write_str("has a full disk"),
+            Self::Unreachable => out.write_str("cannot be reached by other nodes (see \"skep doctor\")"),
             Self::Paused => out.write_str("is paused"),
             Self::Drained => out.write_str("is drained"),
             Self::Resources(lack) => write!(out, "does not have enough free resources ({lack})"),

@@ -3,6 +3,7 @@
 use skep_model::{MountKind, PortConfig, Reservations, ServiceSpec, Subject};
 
 use crate::node_matcher::NodeMatcher;
+use crate::slots::is_reached;
 
 /// Maximum number of nested spread preferences that are used. Deeper ones would make no visible difference.
 const SPREAD_LEVELS_MAX: usize = 16;
@@ -43,7 +44,7 @@ impl Requirements {
             replicas_max: placement.max_replicas_per_node,
             spread: labels.take(SPREAD_LEVELS_MAX).collect(),
             volumes: own_volumes(spec),
-            is_reached: !spec.task.networks.is_empty() || !spec.endpoint.ports.is_empty(),
+            is_reached: is_reached(spec),
         }
     }
 

@@ -9,7 +9,7 @@ use super::staleness::Staleness;
 use crate::new_task::{dismiss, goal, replacement};
 use crate::reconciler::Plan;
 use crate::scheduler::SuitableNodes;
-use crate::slots::{SlotKey, takes_tasks, wanted_tasks_by_slot};
+use crate::slots::{SlotKey, is_reached, takes_tasks, wanted_tasks_by_slot};
 
 /// The wanted tasks of one slot.
 #[derive(Debug, Default)]
@@ -61,14 +61,17 @@ pub(super) enum Urgency {
 pub(super) fn slots<'a>(view: &'a View, service: &Service, staleness: &Staleness<'_>) -> Vec<Slot<'a>> {
     let slot = |(slot_key, tasks): (SlotKey, Vec<&'a Arc<Task>>)| {
         let (stale, fresh) = tasks.into_iter().partition(|task| staleness.is_stale(task));
-        Slot { stale, fresh, readiness: Readiness::of(view, slot_key) }
+        Slot { stale, fresh, readiness: Readiness::of(view, service, slot_key) }
     };
     wanted_tasks_by_slot(view, service.id).into_iter().map(slot).collect()
 }
 
 impl Readiness {
-    fn of(view: &View, slot_key: SlotKey) -> Self {
+    fn of(view: &View, service: &Service, slot_key: SlotKey) -> Self {
         match slot_key.node.and_then(|id| view.node(id)) {
+            Some(node) if takes_tasks(node) && node.status.unreachable && is_reached(&service.spec) => {
+                Self::Paused
+            }
             Some(node) if takes_tasks(node) => Self::Open,
             Some(node) if node.spec.availability == Availability::Pause || node.description.disk_full => {
                 Self::Paused

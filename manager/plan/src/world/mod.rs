@@ -1,6 +1,7 @@
 //! Runs all planners together on a small simulated cluster, from a deployment to a removal, without a runtime
 //! or a clock.
 
+mod address_test;
 mod deploy_test;
 mod fixture;
 mod global_test;

@@ -73,7 +73,7 @@ async fn dispatcher() -> (Dispatcher, StoreWriter, Task<()>) {
     writer.write(Transaction { changes }).await.unwrap();
     let driver = Driver::new(writer.clone(), env.clone(), planners());
     let planning = env.spawn("planning", driver.run());
-    (Dispatcher::new(env, writer.clone()), writer, planning)
+    (Dispatcher::new(env, writer.clone(), 0), writer, planning)
 }
 
 #[tokio::test(start_paused = true)]

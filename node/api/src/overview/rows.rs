@@ -28,6 +28,9 @@ pub(super) fn node(node: &Node, leader: Option<NodeId>) -> NodeOverview {
         state: status.state.to_string(),
         problem: match status.state {
             NodeState::Ready if description.disk_full => "its disk is full, so it gets no new tasks".into(),
+            NodeState::Ready if status.unreachable => {
+                "other nodes cannot reach it, so it gets no new tasks with networks or ports".into()
+            }
             NodeState::Ready => String::new(),
             _ if status.message.is_empty() => "it does not answer".into(),
             _ => status.message.clone(),

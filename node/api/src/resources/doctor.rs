@@ -15,9 +15,14 @@ use crate::refusal::Refusal;
 
 /// `GET /doctor`: has all nodes check themselves and their connections, which takes up to ten seconds. On a
 /// worker or outside a swarm it checks this host only. With `recall=1` it runs no checks, and returns at once
-/// what the nodes have recorded about their connections.
+/// what the nodes have recorded about their connections; with `overlaps=1` as well, only the networks that overlap
+/// addresses or routes of nodes.
 pub(crate) async fn check(State(api): State<Api>, params: Params) -> Result<Json<Diagnosis>, Refusal> {
-    let inquiry = if params.flag("recall") { Inquiry::Recall } else { Inquiry::Look };
+    let inquiry = match (params.flag("recall"), params.flag("overlaps")) {
+        (true, true) => Inquiry::Overlaps,
+        (true, false) => Inquiry::Recall,
+        (false, _) => Inquiry::Look,
+    };
     Ok(Json(api.host.doctor(inquiry).await?.into()))
 }
 

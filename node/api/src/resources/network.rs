@@ -127,19 +127,25 @@ pub(crate) async fn create(
         let message = format!("network with name {} already exists", request.name);
         Refusal::new(StatusCode::CONFLICT, message)
     };
-    let id = if is_local {
+    let (id, warning) = if is_local {
         if sees_swarm(&api) && api.reading().await?.view().find_network(&request.name).is_ok() {
             return Err(taken());
         }
-        api.host.network_create(request.try_into()?).await?
+        let spec: skep_model::NetworkSpec = request.try_into()?;
+        let warning =
+            spec.subnet.and_then(|subnet| crate::warnings::of_subnet(subnet, &api.host.host_ranges()));
+        (api.host.network_create(spec).await?, warning)
     } else {
         let managing = api.managing()?;
         if local_network(&api, &request.name).is_some_and(|network| network.name == request.name) {
             return Err(taken());
         }
-        managing.control.create_network(request.try_into()?).await?.to_string()
+        let spec: skep_model::NetworkSpec = request.try_into()?;
+        let warning =
+            spec.subnet.and_then(|subnet| skep_manager::doctor::overlap_warning(&managing.view(), subnet));
+        (managing.control.create_network(spec).await?.to_string(), warning)
     };
-    Ok((StatusCode::CREATED, Json(NetworkCreated { id, warning: String::new() })))
+    Ok((StatusCode::CREATED, Json(NetworkCreated { id, warning: warning.unwrap_or_default() })))
 }
 
 /// `DELETE /networks/{id}`.

@@ -43,7 +43,8 @@ pub(crate) async fn join(
     Ok(StatusCode::OK)
 }
 
-/// `POST /swarm/update?version=&rotateWorkerToken=&rotateManagerToken=&rotateManagerUnlockKey=`.
+/// `POST /swarm/update?version=&rotateWorkerToken=&rotateManagerToken=&rotateManagerUnlockKey=`. With
+/// `defaultAddrPool=CIDR,...`, which Docker does not have, it sets the address pools and moves networks into them.
 pub(crate) async fn update(
     State(api): State<Api>,
     params: Params,
@@ -53,14 +54,21 @@ pub(crate) async fn update(
     let view = managing.view();
     let cluster = view.cluster().ok_or_else(not_there)?;
     let root = spec.signing_root()?.map(|(certificate_pem, key_pem)| GivenRoot { certificate_pem, key_pem });
+    let pools = params.get("defaultAddrPool");
     let rotation = Rotation {
         worker_token: params.flag("rotateWorkerToken"),
         manager_token: params.flag("rotateManagerToken"),
         root,
         unlock_key: params.flag("rotateManagerUnlockKey"),
+        subnets: pools.is_some(),
     };
     spec.supported()?;
-    let spec = spec.applied(cluster.spec.clone());
+    let mut spec = spec.applied(cluster.spec.clone());
+    if let Some(pools) = pools {
+        let pools: Result<_, _> = pools.split(',').map(str::parse).collect();
+        spec.address_pools = pools.map_err(|error| Refusal::new(StatusCode::BAD_REQUEST, error))?;
+        spec.pools_given = true;
+    }
     managing.control.update_cluster(version(&params, "swarm")?, spec, rotation).await?;
     Ok(StatusCode::OK)
 }

@@ -21,6 +21,10 @@ pub(super) fn explain(view: &View, service: &Service, now: Timestamp) -> Why {
     let problems = problems(view, service);
     let waits =
         problems.iter().any(|problem| problem.task.node.is_none() && !problem.task.status.state.is_ended());
+    let is_cut_off = |verdict: &Verdict| verdict.rank == Err(skep_manager::Refusal::Unreachable);
+    // Tasks on such a node run but get no traffic, so it is worth showing even if none waits.
+    let has_unreachable = view.nodes().any(|node| node.status.unreachable)
+        && skep_manager::explain(view, service.id, now).iter().any(is_cut_off);
     let (state, reason) = judged(service, (done, wanted), &problems);
     let parts = problems.iter().take(PARTS_MAX).map(|problem| {
         let mut part = task::explain(view, &TaskHistory::of(view, problem.task), now);
@@ -35,7 +39,7 @@ pub(super) fn explain(view: &View, service: &Service, now: Timestamp) -> Why {
         state: state.into(),
         reason,
         chain: chain(service),
-        nodes: if waits { verdicts(view, service.id, now) } else { Vec::new() },
+        nodes: if waits || has_unreachable { verdicts(view, service.id, now) } else { Vec::new() },
         log_tail: service.update.as_deref().and_then(first_failure_lines).unwrap_or_default(),
         next: next(service),
         parts: parts.collect(),

@@ -11,4 +11,14 @@ pub enum Inquiry {
     /// No new checks: return what nodes measured in the background on the paths between them. This is about
     /// half a minute old at most.
     Recall,
+    /// No new checks: return only the networks that overlap addresses or routes of nodes.
+    Overlaps,
+}
+
+impl Inquiry {
+    /// Whether managers answer from what they know, without asking the nodes.
+    #[must_use]
+    pub fn is_passive(self) -> bool {
+        matches!(self, Self::Recall | Self::Overlaps)
+    }
 }

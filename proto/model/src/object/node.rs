@@ -1,10 +1,13 @@
 //! A node of the swarm: its settings, what it reports about itself, and its state.
 
 use std::fmt;
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
-use crate::{GenericResource, Labels, Meta, NodeCertificate, NodeId, NodeSpec, Timestamp, TunnelKey};
+use crate::{
+    GenericResource, HostRanges, Labels, Meta, NodeCertificate, NodeId, NodeSpec, Subnet, Timestamp,
+    TunnelKey,
+};
 
 /// One host of the swarm.
 #[derive(Clone, Debug, PartialEq)]
@@ -50,6 +53,19 @@ impl Node {
         };
         let address: Ipv4Addr = text.parse().ok()?;
         (!address.is_loopback() && !address.is_unspecified()).then_some(address)
+    }
+
+    /// The addresses at which other nodes reach it. Some may be listed twice.
+    pub fn contact_addresses(&self) -> impl Iterator<Item = Ipv4Addr> + use<> {
+        let advertised = self.manager.as_ref().and_then(|own| own.address.parse::<SocketAddrV4>().ok());
+        let all = [self.status.address.parse().ok(), self.data_path(), advertised.map(|own| *own.ip())];
+        all.into_iter().flatten().filter(|address| !address.is_loopback())
+    }
+
+    /// Every address and route that it is known to have. Some may be listed twice.
+    pub fn ranges(&self) -> impl Iterator<Item = Subnet> + '_ {
+        let reported = self.description.ranges.iter().flat_map(HostRanges::all);
+        reported.chain(self.contact_addresses().map(Subnet::single))
     }
 
     /// The node as a worker, with the desired role set to worker as well.
@@ -122,6 +138,8 @@ pub struct NodeDescription {
     pub volumes: Vec<String>,
     /// Whether its disk has no room for another container.
     pub disk_full: bool,
+    /// The addresses and routes of its host; none if it has not reported them.
+    pub ranges: Option<HostRanges>,
 }
 
 /// The state of a node.
@@ -139,6 +157,8 @@ pub struct NodeStatus {
     /// How far its clock was ahead of the leader's when it last connected, in milliseconds. Negative if it
     /// was behind; 0 if the difference is too small to be reported.
     pub clock_ahead_ms: i64,
+    /// Whether no other node reaches it through the tunnel. It then gets no new tasks with networks or ports.
+    pub unreachable: bool,
 }
 
 impl NodeStatus {

@@ -16,6 +16,9 @@ pub struct ClusterSpec {
     pub node_certificate_validity: Duration,
     /// Address pools for the subnets of new networks, tried in this order.
     pub address_pools: Vec<Subnet>,
+    /// True if the user named the pools. Otherwise the swarm changes to another of
+    /// [`crate::limits::ADDRESS_POOLS_AUTOMATIC`] if the nodes' routes cover the one that it has.
+    pub pools_given: bool,
     /// Prefix length of a subnet taken from a pool.
     pub subnet_prefix_bits: u8,
     /// Incremented to request a new root certificate.
@@ -34,6 +37,12 @@ pub struct ClusterSpec {
 }
 
 impl ClusterSpec {
+    /// Whether the swarm chooses its pool itself. Older versions did not record if the user named it.
+    pub fn has_automatic_pool(&self) -> bool {
+        let is_automatic = |pool| limits::ADDRESS_POOLS_AUTOMATIC.contains(pool);
+        !self.pools_given && matches!(self.address_pools.as_slice(), [pool] if is_automatic(pool))
+    }
+
     /// The UDP port of every node's tunnel.
     pub fn tunnel_port(&self) -> u16 {
         if self.data_path_port == 0 { limits::TUNNEL_PORT_DEFAULT } else { self.data_path_port }
@@ -47,6 +56,7 @@ impl Default for ClusterSpec {
             heartbeat_period: limits::HEARTBEAT_PERIOD_DEFAULT,
             node_certificate_validity: limits::NODE_CERTIFICATE_VALIDITY,
             address_pools: vec![limits::ADDRESS_POOL_DEFAULT],
+            pools_given: false,
             subnet_prefix_bits: limits::SUBNET_PREFIX_BITS_DEFAULT,
             force_rotate: 0,
             snapshot_interval_entries: limits::SNAPSHOT_INTERVAL_ENTRIES,

@@ -22,6 +22,7 @@ fn node() -> Node {
             address: "10.1.2.3".into(),
             since: Timestamp::NEVER,
             clock_ahead_ms: 0,
+            unreachable: false,
         },
         manager: None,
         key_digest: String::new(),

@@ -27,8 +27,10 @@ message!(NodeDescription {
     generic,
     volumes,
     disk_full,
+    ranges,
 });
-message!(NodeStatus { state, message, address, since, clock_ahead_ms });
+message!(HostRanges { addresses, routes });
+message!(NodeStatus { state, message, address, since, clock_ahead_ms, unreachable });
 message!(ManagerStatus { raft_id, address });
 message!(Stack { id, revision, previous } nested { meta, spec });
 message!(StackRevision { revision, deployed_at } nested { spec });

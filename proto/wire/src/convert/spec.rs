@@ -97,7 +97,7 @@ message!(NetworkSpec {
 });
 message!(StackSpec { name, services, networks, secrets, configs });
 message!(NodeSpec { labels, role, availability });
-message!(ClusterSpec { task_history_per_slot, address_pools, subnet_prefix_bits, force_rotate, autolock, snapshot_interval_entries, encrypt_networks, data_path_port, rebalance_percent } nested {
+message!(ClusterSpec { task_history_per_slot, address_pools, pools_given, subnet_prefix_bits, force_rotate, autolock, snapshot_interval_entries, encrypt_networks, data_path_port, rebalance_percent } nested {
     heartbeat_period, node_certificate_validity,
 });
 

@@ -12,8 +12,8 @@ use skep_wire::v1::dispatcher_server::Dispatcher;
 use skep_wire::v1::{
     AttachRequest, AttachResponse, ClockRequest, ClockResponse, DiagnoseRequest, DiagnoseResponse,
     DoctorRequest, DoctorResponse, HeartbeatRequest, HeartbeatResponse, KeepAttachmentsRequest,
-    KeepAttachmentsResponse, NamedImagesRequest, NamedImagesResponse, ReportRequest, ReportResponse,
-    SessionMessage, SessionRequest,
+    KeepAttachmentsResponse, NamedImagesRequest, NamedImagesResponse, RangesRequest, RangesResponse,
+    ReportRequest, ReportResponse, SessionMessage, SessionRequest,
 };
 use tonic::{Request, Response, Status};
 
@@ -76,6 +76,11 @@ impl<D: Dispatcher> Dispatcher for AgentCalls<D> {
     async fn clock(&self, request: Request<ClockRequest>) -> Result<Response<ClockResponse>, Status> {
         let product = Arc::clone(&self.product);
         self.reception.perform(0, async move { product.clock(request).await }).await
+    }
+
+    async fn ranges(&self, request: Request<RangesRequest>) -> Result<Response<RangesResponse>, Status> {
+        let product = Arc::clone(&self.product);
+        self.reception.perform(0, async move { product.ranges(request).await }).await
     }
 
     async fn heartbeat(

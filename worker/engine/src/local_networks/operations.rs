@@ -48,9 +48,13 @@ impl Engine {
         let taken: Vec<Subnet> = known.iter().filter_map(|network| network.subnet).collect();
         let taken: Vec<Subnet> =
             taken.into_iter().chain(swarm.iter().map(|network| network.subnet)).collect();
-        let subnet = spec.subnet.or_else(|| free_subnet(&taken)).ok_or_else(|| {
-            EngineError::State("no subnet is free for another network: name one with --subnet".into())
-        })?;
+        // Some proxies route the whole pool to themselves. A network there is better than none.
+        let host = skep_network::host_ranges().unwrap_or_default();
+        let avoided: Vec<Subnet> = host.all().chain(taken.iter().copied()).collect();
+        let subnet =
+            spec.subnet.or_else(|| free_subnet(&avoided)).or_else(|| free_subnet(&taken)).ok_or_else(
+                || EngineError::State("no subnet is free for another network: name one with --subnet".into()),
+            )?;
         let meta = Meta { created_at: now, updated_at: now, ..Meta::default() };
         let mut network = Network {
             id,

@@ -187,7 +187,7 @@ impl Host {
                 FormerRoutes::Part(self.tunnel_plan.follow(&self.table, &self.owners, &scope.addresses))
             }
             None => {
-                let tunnel_plan = TunnelPlan::new(&self.table, self.mtu);
+                let tunnel_plan = TunnelPlan::new(&self.table, self.mtu).on_host(crate::host_ranges::is_own);
                 self.path_mtus.retain(|number, _| tunnel_plan.peers.contains_key(number));
                 let tunnel_plan = tunnel_plan.with_small(self.path_mtus.clone());
                 FormerRoutes::Whole(Box::new(std::mem::replace(&mut self.tunnel_plan, tunnel_plan)))

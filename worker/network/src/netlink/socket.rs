@@ -162,6 +162,13 @@ impl NetlinkSocket {
 
     /// Lists all objects of a kind.
     pub(crate) fn dump(&mut self, message: Message) -> Result<Vec<Vec<u8>>> {
+        let mut bodies = Vec::new();
+        self.dump_each(message, |body| bodies.push(body))?;
+        Ok(bodies)
+    }
+
+    /// The same for a list that may be too long to keep: `take` gets one object after the other.
+    pub(crate) fn dump_each(&mut self, message: Message, mut take: impl FnMut(Vec<u8>)) -> Result<()> {
         let action = message.action.clone();
         self.write(std::slice::from_ref(&message), |_| DUMP)?;
         let mut answers = Answers::default();
@@ -171,8 +178,9 @@ impl NetlinkSocket {
             if let Some((_, source)) = answers.errors.first() {
                 return Err(NetworkError::Refused { action, source: *source });
             }
+            answers.payloads.drain(..).for_each(&mut take);
             if done {
-                return Ok(answers.payloads);
+                return Ok(());
             }
         }
     }

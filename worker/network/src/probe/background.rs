@@ -21,6 +21,8 @@ const AT_ONCE: usize = 32;
 const FIRST: Duration = Duration::from_secs(1);
 /// Delay before a path on which nothing arrived is tried again. Only the second failure counts.
 const AGAIN: Duration = Duration::from_secs(3);
+/// Number of such quick attempts. They tell managers soon if the loss was short.
+const AGAIN_TIMES: u32 = 6;
 /// How recent a node's probe must be to count as heard, when all nodes probe at the same time.
 const HEARD_NOW: Duration = Duration::from_secs(3);
 /// Interval of attempts to find out whether a path with a small MTU has been repaired although routers
@@ -264,9 +266,9 @@ impl Shared {
             let mut state = self.state();
             if path.is_silent() {
                 let times = state.suspected.entry(path.peer).or_insert(0);
-                *times += 1;
-                let doubtful = *times == 1;
-                if doubtful && let Some(due) = state.due.get_mut(&path.peer) {
+                *times = times.saturating_add(1);
+                let (doubtful, again) = (*times == 1, *times <= AGAIN_TIMES);
+                if again && let Some(due) = state.due.get_mut(&path.peer) {
                     *due = Instant::now() + AGAIN;
                 }
                 doubtful

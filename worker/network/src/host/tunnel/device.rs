@@ -133,7 +133,8 @@ fn outer(data: &[u8]) -> Option<OuterAddress> {
     if vni != VNI || !as_ours {
         return None;
     }
-    let local: [u8; 4] = first_attribute(data, VXLAN_LOCAL)?.try_into().ok()?;
+    // The kernel leaves the attribute out if the address is 0.0.0.0.
+    let local: [u8; 4] = first_attribute(data, VXLAN_LOCAL).unwrap_or(&[0; 4]).try_into().ok()?;
     let port: [u8; 2] = first_attribute(data, VXLAN_PORT)?.try_into().ok()?;
     Some(OuterAddress { address: local.into(), port: u16::from_be_bytes(port) })
 }

@@ -17,6 +17,8 @@ impl TunnelEnd {
     /// The address with which containers on other nodes see the host itself.
     pub(crate) fn shown(&self, family: Family) -> IpAddr {
         match family {
+            // Behind NAT, a link that an earlier daemon made does not tell the public address. The first table does.
+            Family::V4 if self.outer.address.is_unspecified() => self.number.hop().into(),
             Family::V4 => self.outer.address.into(),
             Family::V6 => self.number.shown6().into(),
         }
