@@ -8,7 +8,8 @@ use tokio::task::JoinHandle;
 
 use crate::invariants::{
     acknowledged_writes_survive, desired_equals_observed, drained_nodes_get_empty, histories_fit_one_order,
-    managers_are_the_voters, one_task_a_slot, planners_get_quiet, replicas_equal,
+    managers_are_the_voters, no_task_has_a_nodes_address, one_task_a_slot, planners_get_quiet,
+    replicas_equal,
 };
 use crate::managers::Running;
 use crate::world::World;
@@ -82,6 +83,7 @@ async fn settled(world: &World) -> Result<(), String> {
     drained_nodes_get_empty(&view)?;
     managers_are_the_voters(world, &view)?;
     one_task_a_slot(world, &view)?;
+    no_task_has_a_nodes_address(&view)?;
     replicas_equal(&running)
 }
 
