@@ -1,6 +1,7 @@
 //! Tests what users do and what can go wrong, with real daemons on their own hosts. There is one file for
 //! each topic. All files are one program, so that the tests run in parallel.
 
+mod addresses;
 mod any_order;
 mod autolock;
 mod bad_input;

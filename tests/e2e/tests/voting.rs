@@ -5,7 +5,9 @@ mod tests {
     use std::process::Command;
 
     use serde_json::Value;
-    use skep_harness::{Cluster, Host, Load, POSTGRES, PYTHON, REDIS, Registry, eventually, example};
+    use skep_harness::{
+        Cluster, Database, Host, Load, POSTGRES, PYTHON, REDIS, Registry, eventually, example,
+    };
 
     fn page(host: &Host, port: u16) -> Result<Value, String> {
         let answer = host.get(port, "/").map_err(|error| error.to_string())?;
@@ -29,9 +31,35 @@ mod tests {
         });
     }
 
+    /// Three managers: two in a cloud's private network, and one behind NAT. The first is the mirror of Docker Hub.
+    fn cluster() -> Cluster {
+        let next = std::cell::Cell::new(0);
+        Cluster::with(3, 0, |host| {
+            match next.replace(next.get() + 1) {
+                2 => host.namespaces_mut().translate(2),
+                number => host.namespaces_mut().move_to([10, 0, 0, 4 + number].into()),
+            }
+            host.flag("--registry-mirror=http://10.0.0.4:5000");
+        })
+    }
+
+    /// Checks that a task on each node reaches a server in the cloud's private network.
+    fn tasks_reach_the_private_network(cluster: &Cluster) {
+        let _database = Database::start(cluster.switch());
+        let (address, port) = (Database::ADDRESS.ip(), Database::ADDRESS.port());
+        let program =
+            format!("import socket; print(socket.create_connection(('{address}', {port}), 20).recv(99))");
+        let job =
+            "service create --name client --mode global-job --network voting_default python:3 python3 -c";
+        cluster.host(0).skep(&job.split(' ').chain([program.as_str()]).collect::<Vec<_>>()).ok();
+        let logs = cluster.host(0).skep(&["service", "logs", "client"]).ok();
+        assert_eq!(logs.matches(Database::GREETING).count(), 3, "{logs}");
+        cluster.host(0).skep(&["service", "rm", "client"]).ok();
+    }
+
     #[test]
     fn votes_reach_the_database_whatever_happens_to_a_node_or_a_version() {
-        let mut cluster = Cluster::with_mirror(3, 0);
+        let mut cluster = cluster();
         let _registry = Registry::on(cluster.host(0));
         for (image, name) in
             [(&REDIS, "redis:7"), (&PYTHON, "python:3"), (&PYTHON, "python:3.11"), (&POSTGRES, "postgres:15")]
@@ -50,6 +78,7 @@ mod tests {
                 count => Err(format!("{count} nodes")),
             }
         });
+        tasks_reach_the_private_network(&cluster);
 
         // An update to another version must not fail any request.
         let targets: Vec<_> =

@@ -69,7 +69,7 @@ impl Cluster {
         for _ in 0..managers + workers {
             own.add_prepared_host(&prepare);
         }
-        own.hosts[0].skep(&["swarm", "init"]).ok();
+        own.enter(0, &["swarm", "init"]);
         for number in 1..managers + workers {
             own.join(number, if number < managers { "manager" } else { "worker" });
         }
@@ -102,7 +102,14 @@ impl Cluster {
         let from = if number == 0 { 1 } else { 0 };
         let token = self.host(from).skep(&["swarm", "join-token", "-q", role]).ok();
         let manager = format!("{}:2377", self.host(from).namespaces().address());
-        self.host(number).skep(&["swarm", "join", "--token", token.trim(), &manager]).ok();
+        self.enter(number, &["swarm", "join", "--token", token.trim(), &manager]);
+    }
+
+    /// Runs `swarm init` or `swarm join`. A host behind NAT must name its public address.
+    fn enter(&self, number: u8, command: &[&str]) {
+        let namespaces = self.host(number).namespaces();
+        let flag = namespaces.is_translated().then(|| format!("--advertise-addr={}", namespaces.address()));
+        self.host(number).skep(&[command, flag.as_deref().as_slice()].concat()).ok();
     }
 
     /// The host with this number.

@@ -267,6 +267,11 @@ impl Host {
         std::fs::read_to_string(self.path("daemon.log")).unwrap_or_default()
     }
 
+    /// The same as [`Self::namespaces`], to change the host's addresses before its daemon starts.
+    pub fn namespaces_mut(&mut self) -> &mut Namespaces {
+        &mut self.namespaces
+    }
+
     /// The network namespaces of the host and of a client beside it.
     pub fn namespaces(&self) -> &Namespaces {
         &self.namespaces

@@ -22,6 +22,8 @@ pub struct Namespaces {
     address6: Ipv6Addr,
     /// Whether the client's namespace belongs to this. On a switch, it belongs to the switch.
     owns_client: bool,
+    /// Whether a router translates `address`.
+    translated: bool,
 }
 
 impl Namespaces {
@@ -43,7 +45,7 @@ impl Namespaces {
         let address = Self::HOST.parse().expect("an address");
         let address6 = Self::HOST6.parse().expect("an address");
         let (host, client) = (format!("{stem}h"), format!("{stem}c"));
-        let own = Self { host, client, address, address6, owns_client: true };
+        let own = Self { host, client, address, address6, owns_client: true, translated: false };
         let (host, client) = (own.host.as_str(), own.client.as_str());
         ip(&["netns", "add", host]);
         ip(&["netns", "add", client]);
@@ -89,7 +91,14 @@ impl Namespaces {
         ip6(&["-n", &host, "address", "add", &format!("{address6}/64"), "dev", "eth0", "nodad"]);
         ip6(&["-n", &host, "route", "add", "default", "via", Switch::GATEWAY6]);
         ip(&["-n", switch.name(), "link", "set", &port, "master", "br0", "up"]);
-        Self { host, client: switch.name().to_owned(), address, address6, owns_client: false }
+        Self {
+            host,
+            client: switch.name().to_owned(),
+            address,
+            address6,
+            owns_client: false,
+            translated: false,
+        }
     }
 
     /// Adds a second link `eth1` from the host to the switch, with an address like `10.97.0.10/24`.
@@ -111,6 +120,62 @@ impl Namespaces {
     pub fn readdress_second_link(&self, address: &str) {
         ip(&["-n", &self.host, "address", "flush", "dev", "eth1"]);
         ip(&["-n", &self.host, "address", "add", address, "dev", "eth1"]);
+    }
+
+    /// Moves a host on a switch into a cloud's private network. It sees only its own /24, whose first address is
+    /// the switch; the default route leads to everything else.
+    ///
+    /// # Panics
+    /// If that fails.
+    pub fn move_to(&mut self, address: Ipv4Addr) {
+        self.readdress(address, "br0");
+        self.address = address;
+    }
+
+    /// Puts the host with this number behind a router that translates its public address (1:1 NAT). The switch is
+    /// that router, and nobody reaches the host's own address.
+    ///
+    /// # Panics
+    /// If that fails.
+    pub fn translate(&mut self, number: u8) {
+        let (own, public) = (Ipv4Addr::new(192, 168, number, 2), Ipv4Addr::new(203, 0, 113, 10 + number));
+        let port = Switch::port(number);
+        ip(&["-n", &self.client, "link", "set", &port, "nomaster"]);
+        self.readdress(own, &port);
+        ip(&["-n", &self.client, "route", "add", &public.to_string(), "dev", &port]);
+        let to_host = format!("ip daddr {public} dnat to {own}");
+        let rules = format!(
+            "table ip router{number} {{\n\
+             chain direct {{ type filter hook prerouting priority -300; ip daddr {own} drop; }}\n\
+             chain inward {{ type nat hook prerouting priority -100; {to_host}; }}\n\
+             chain client {{ type nat hook output priority -100; {to_host}; }}\n\
+             chain outward {{ type nat hook postrouting priority 100; ip saddr {own} snat to {public}; }}\n}}\n"
+        );
+        crate::loss::nft_inside(&self.client(), &rules);
+        let forward = || std::fs::write("/proc/sys/net/ipv4/ip_forward", "1");
+        Self::inside(&self.client(), forward).expect("the switch can route");
+        (self.address, self.translated) = (public, true);
+    }
+
+    /// Whether [`Self::address`] belongs to a router, not to the host.
+    pub fn is_translated(&self) -> bool {
+        self.translated
+    }
+
+    /// Adds a route through the switch to the host, like `10.0.0.0/16`.
+    ///
+    /// # Panics
+    /// If that fails.
+    pub fn add_route(&self, range: &str) {
+        ip(&["-n", &self.host, "route", "add", range, "via", Switch::GATEWAY]);
+    }
+
+    fn readdress(&self, address: Ipv4Addr, link_of_switch: &str) {
+        let router = Ipv4Addr::from_bits(address.to_bits() & !0xff | 1).to_string();
+        ip(&["-n", &self.client, "address", "replace", &format!("{router}/24"), "dev", link_of_switch]);
+        ip(&["-n", &self.host, "-4", "address", "flush", "dev", "eth0"]);
+        ip(&["-n", &self.host, "address", "add", &format!("{address}/24"), "dev", "eth0"]);
+        ip(&["-n", &self.host, "route", "replace", "default", "via", &router]);
     }
 
     /// The host's IPv4 address.
