@@ -1,10 +1,10 @@
 //! The protocol between the daemon and the keeper: any bytes are messages or end the connection, whichever pieces they
 //! arrive in. What was read is the same after it was written and read again.
-#![no_main]
+#![cfg_attr(feature = "libfuzzer", no_main)]
 
-use libfuzzer_sys::fuzz_target;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use skep_fuzz::fuzz_target;
 use skep_keeper::protocol::fuzzing::{read, write};
 use skep_keeper::protocol::{Answer, Request};
 

@@ -1,7 +1,7 @@
 //! Calls of the API: any method, path, parameters and body are answered, and each refusal has a reason. An input is a
 //! series of requests to a node that manages a swarm. Each is a line like `POST /services/create?x=1` and a body; a line
 //! with `---` ends it.
-#![no_main]
+#![cfg_attr(feature = "libfuzzer", no_main)]
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,8 +10,8 @@ use axum::Router;
 use axum::body::Body;
 use http::{Method, Request};
 use http_body_util::BodyExt;
-use libfuzzer_sys::fuzz_target;
 use skep_api::testing::{FakeHost, calls};
+use skep_fuzz::fuzz_target;
 use skep_manager::ControlApi;
 use skep_rest::ErrorMessage;
 use skep_runtime::Env;

@@ -1,13 +1,13 @@
 //! Archives: layers of images, uploads and build contexts, and the archives of `docker save`. Any bytes are unpacked or
 //! refused. Nothing appears outside the folder, and what was unpacked gives the same archive again.
-#![no_main]
+#![cfg_attr(feature = "libfuzzer", no_main)]
 
 use std::fs::{self, File};
 use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use libfuzzer_sys::fuzz_target;
+use skep_fuzz::fuzz_target;
 use skep_image::tree::{self, find, pack};
 use skep_image::{ImageStore, Rules, fuzzing};
 
@@ -19,7 +19,8 @@ const PLAIN_BYTES: u64 = 64 << 20;
 
 /// An empty folder of this process, and an image store beside it.
 static PLACE: LazyLock<(PathBuf, ImageStore)> = LazyLock::new(|| {
-    let target = std::env::var_os("CARGO_TARGET_DIR").expect("tests/fuzz/run sets it");
+    let target = std::env::var_os("CARGO_TARGET_DIR")
+        .unwrap_or_else(|| concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/fuzz").into());
     let place = Path::new(&target).join("unpacked");
     let _ = fs::remove_dir_all(&place);
     fs::create_dir_all(place.join("files")).expect("target/fuzz can be written");

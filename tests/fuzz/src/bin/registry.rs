@@ -1,9 +1,9 @@
 //! What a registry answers: any status, headers and body are read or refused, and so are the manifests, indexes and
 //! configurations of images. An input is an answer as HTTP/1.1 writes it, without the version.
-#![no_main]
+#![cfg_attr(feature = "libfuzzer", no_main)]
 
 use http::{HeaderName, HeaderValue, Response, StatusCode};
-use libfuzzer_sys::fuzz_target;
+use skep_fuzz::fuzz_target;
 use skep_transfer::fuzzing::manifest;
 
 fuzz_target!(|text: &[u8]| {

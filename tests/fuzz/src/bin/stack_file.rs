@@ -1,11 +1,11 @@
 //! Stack files: any text becomes a spec or is refused. The file that `skep stack config` writes means the same.
-#![no_main]
+#![cfg_attr(feature = "libfuzzer", no_main)]
 
 use std::io;
 use std::path::Path;
 
-use libfuzzer_sys::fuzz_target;
 use skep_compose::{Caller, Source, config, load};
+use skep_fuzz::fuzz_target;
 
 fuzz_target!(|text: &str| {
     let caller = Caller {

@@ -1,21 +1,21 @@
 //! What the command line reads while it is attached: output in frames gives the same pieces however it arrives, or is
 //! refused. The keys that detach are recognized however the terminal delivers them.
-#![no_main]
+#![cfg_attr(feature = "libfuzzer", no_main)]
 
-#[path = "../../../cli/src/commands/container/detach_keys.rs"]
+#[path = "../../../../cli/src/commands/container/detach_keys.rs"]
 #[expect(dead_code, reason = "the command line uses all of it")]
 mod detach_keys;
-#[path = "../../../cli/src/failure.rs"]
+#[path = "../../../../cli/src/failure.rs"]
 #[expect(dead_code, reason = "the command line uses all of it")]
 mod failure;
-#[path = "../../../cli/src/client/logs.rs"]
+#[path = "../../../../cli/src/client/logs.rs"]
 #[expect(dead_code, reason = "the command line uses all of it")]
 mod logs;
 
 use bytes::Bytes;
 use detach_keys::DetachKeys;
-use libfuzzer_sys::fuzz_target;
 use logs::{Channel, Frames};
+use skep_fuzz::fuzz_target;
 
 fuzz_target!(|bytes: &[u8]| {
     let (whole, open) = read(&[bytes]);

@@ -1,9 +1,9 @@
 //! Questions to a container's DNS server: any bytes get one short answer to the same question, or none.
-#![no_main]
+#![cfg_attr(feature = "libfuzzer", no_main)]
 
 use std::net::Ipv4Addr;
 
-use libfuzzer_sys::fuzz_target;
+use skep_fuzz::fuzz_target;
 use skep_model::{
     Backend, EndpointNetwork, EndpointService, EndpointTable, NetworkId, NodeId, ServiceId, TaskId, Vip,
 };

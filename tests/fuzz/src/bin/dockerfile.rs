@@ -1,8 +1,8 @@
 //! Dockerfiles, their variables, and `.dockerignore` files: any text is read or refused, quickly.
-#![no_main]
+#![cfg_attr(feature = "libfuzzer", no_main)]
 
-use libfuzzer_sys::fuzz_target;
 use skep_dockerfile::{Ignore, expand_words, matches, parse, parse_instruction};
+use skep_fuzz::fuzz_target;
 
 fuzz_target!(|text: &str| {
     let _ = parse(text);

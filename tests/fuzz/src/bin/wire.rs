@@ -1,9 +1,9 @@
 //! Messages between nodes, and the records on disk, which have the same form: any bytes become a value or are refused.
 //! What was read is the same after it was written and read again.
-#![no_main]
+#![cfg_attr(feature = "libfuzzer", no_main)]
 
-use libfuzzer_sys::fuzz_target;
 use prost::Message;
+use skep_fuzz::fuzz_target;
 use skep_model::{
     AssignedContent, CallPiece, Change, Checkup, Diagnosis, EndpointTable, FoundImage, HeldImage,
     ImageDuties, NodeReport, Object, ObjectKey, RelayedCall, SwarmView, TaskAssignment, TaskReport,
