@@ -21,7 +21,15 @@ pub(crate) async fn node_ports(client: &Client) -> Result<(), Failure> {
     let tunnel = swarm.cluster.as_ref().map(|cluster| cluster.data_path_port).filter(|port| *port != 0);
     let mut path = format!("/doctor/host?tcp={IMAGE_PORT}");
     // A worker does not know the swarm's settings.
-    path += &format!("&udp={}", tunnel.unwrap_or(TUNNEL_PORT_DEFAULT.into()));
+    let tunnel = tunnel.unwrap_or(TUNNEL_PORT_DEFAULT.into());
+    path += &format!("&udp={tunnel}");
+    if swarm
+        .cluster
+        .as_ref()
+        .is_some_and(|cluster| cluster.spec.encryption_config.encrypt_networks == Some(true))
+    {
+        path += &format!("&udp={}", tunnel + 1);
+    }
     let own = swarm.remote_managers.iter().flatten().find(|manager| manager.node_id == swarm.node_id);
     if let Some(address) = own.and_then(|manager| manager.addr.parse::<SocketAddr>().ok()) {
         path += &format!("&tcp={}", address.port());

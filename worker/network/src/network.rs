@@ -217,9 +217,11 @@ impl Network {
     /// # Errors
     /// When the kernel refuses.
     pub async fn detach(&self, container: &str) -> Result<()> {
-        self.end_dns(container);
         let id = container.to_owned();
-        self.host.call(move |host| host.unplug(&id)).await
+        let unplugged = self.host.call(move |host| host.unplug(&id)).await;
+        // Last, because the DNS sockets keep the namespace alive. Otherwise the audit could report its link as lost.
+        self.end_dns(container);
+        unplugged
     }
 
     /// Removes what is left of containers that are not in `live`.
