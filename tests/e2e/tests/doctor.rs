@@ -54,6 +54,32 @@ mod tests {
         });
     }
 
+    /// A node restores its rules by itself. What it cannot restore is a fault, until the task is replaced.
+    fn damage_the_network_of_host2(cluster: &Cluster) {
+        cluster.nft(2, "flush chain ip skep guard");
+        let restored = "the rules of the nft chain guard were changed: another program changed it; restored";
+        until("the rules are restored", || cluster.host(2).daemon_log().contains(restored).then_some(()));
+        let mut delete = Command::new("ip");
+        cluster.host(2).enter(delete.args(["link", "delete", "group", CONTAINER_LINKS]));
+        assert!(delete.status().unwrap().success());
+        for (flags, fix) in
+            [(&["doctor"][..], "--repair"), (&["doctor", "--repair"], "could not be restored")]
+        {
+            let ran = cluster.host(0).skep(flags);
+            let mut lines = ran.out.lines().skip_while(|line| !line.starts_with("FAULT  host2: the link sk"));
+            assert!(
+                ran.code == 1 && lines.nth(1).is_some_and(|line| line.starts_with("       cause: ")),
+                "{ran:?}"
+            );
+            assert!(
+                lines.next().is_some_and(|line| line.starts_with("       fix: ") && line.contains(fix)),
+                "{ran:?}"
+            );
+        }
+        let update = "service update --force --update-parallelism=0 --update-monitor=1ms shop_web";
+        cluster.host(0).skep(&update.split(' ').collect::<Vec<_>>()).ok();
+    }
+
     #[test]
     fn faults_are_named_and_a_healthy_swarm_has_none() {
         let cluster = Cluster::with_own_disks(1, 2, DISK_MIB);
@@ -98,38 +124,7 @@ mod tests {
         cluster.switch().set_mtu(2, 1500);
         until_healthy(&cluster, 0);
 
-        // A node restores its rules by itself. What it cannot restore is a fault.
-        cluster.nft(2, "flush chain ip skep guard");
-        let restored = "the rules of the nft chain guard were changed: another program changed it; restored";
-        until("the rules are restored", || cluster.host(2).daemon_log().contains(restored).then_some(()));
-        let mut delete = Command::new("ip");
-        cluster.host(2).enter(delete.args(["link", "delete", "group", CONTAINER_LINKS]));
-        assert!(delete.status().unwrap().success());
-        for (flags, fix) in
-            [(&["doctor"][..], "--repair"), (&["doctor", "--repair"], "could not be restored")]
-        {
-            let ran = cluster.host(0).skep(flags);
-            let mut lines = ran.out.lines().skip_while(|line| !line.starts_with("FAULT  host2: the link sk"));
-            assert!(
-                ran.code == 1 && lines.nth(1).is_some_and(|line| line.starts_with("       cause: ")),
-                "{ran:?}"
-            );
-            assert!(
-                lines.next().is_some_and(|line| line.starts_with("       fix: ") && line.contains(fix)),
-                "{ran:?}"
-            );
-        }
-        cluster
-            .host(0)
-            .skep(&[
-                "service",
-                "update",
-                "--force",
-                "--update-parallelism=0",
-                "--update-monitor=1ms",
-                "shop_web",
-            ])
-            .ok();
+        damage_the_network_of_host2(&cluster);
         until_healthy(&cluster, 1);
         let refused = cluster.host(1).skep(&["doctor", "--repair"]);
         assert!(refused.code == 1 && refused.out.contains("only a manager"), "{refused:?}");

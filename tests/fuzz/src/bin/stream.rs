@@ -2,6 +2,8 @@
 //! refused. The keys that detach are recognized however the terminal delivers them.
 #![cfg_attr(feature = "libfuzzer", no_main)]
 
+#[path = "../../../../cli/src/access.rs"]
+mod access;
 #[path = "../../../../cli/src/commands/container/detach_keys.rs"]
 #[expect(dead_code, reason = "the command line uses all of it")]
 mod detach_keys;
