@@ -42,9 +42,25 @@ mod tests {
         serde_json::from_str::<Vec<Value>>(&text).unwrap().remove(0)
     }
 
+    fn the_overlap_is_told_and_can_be_cured(host: &Host) {
+        let fault = "overlaps the route to 10.0.0.0/16";
+        eventually(|| match host.skep(&["doctor"]) {
+            ran if ran.code == 1 && ran.out.contains(fault) => Ok(()),
+            ran => Err(format!("{ran:?}")),
+        });
+        let moved = host.skep(&["swarm", "update", "--default-addr-pool", "172.20.0.0/14"]);
+        assert!(moved.code == 0 && !moved.err.contains(fault), "{moved:?}");
+        eventually(|| match host.get(8080, "/") {
+            Ok(answer) if answer.body.contains("172.20.") => Ok(()),
+            other => Err(format!("{other:?}")),
+        });
+    }
+
     #[test]
     fn the_first_releases_data_open_whole() {
         let mut host = host("e55392e.tar.gz");
+        // As in a cloud whose private network is where that release put the ingress network.
+        host.namespaces().add_route("10.0.0.0/16");
         host.start();
         eventually(|| {
             let services = host.skep(&["service", "ls", "--format", "{{.Name}} {{.Replicas}} {{.Ports}}"]);
@@ -79,5 +95,6 @@ mod tests {
             logs if logs.ends_with("one\ntwo\nplain\none\ntwo\nplain\n") => Ok(()),
             logs => Err(logs),
         });
+        the_overlap_is_told_and_can_be_cured(&host);
     }
 }

@@ -162,12 +162,13 @@ impl Namespaces {
         self.translated
     }
 
-    /// Adds a route through the switch to the host, like `10.0.0.0/16`.
+    /// Adds a route to a range like `10.0.0.0/16`, through the client or the switch.
     ///
     /// # Panics
     /// If that fails.
     pub fn add_route(&self, range: &str) {
-        ip(&["-n", &self.host, "route", "add", range, "via", Switch::GATEWAY]);
+        let router = if self.owns_client { Self::CLIENT } else { Switch::GATEWAY };
+        ip(&["-n", &self.host, "route", "add", range, "via", router]);
     }
 
     fn readdress(&self, address: Ipv4Addr, link_of_switch: &str) {
