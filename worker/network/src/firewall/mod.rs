@@ -24,12 +24,7 @@ use firewalld::Firewalld;
 pub(crate) use iptables::{Builtin, Filter, LOCK_DIRECTORY, LOCK_NAME};
 pub(crate) use listing::Listing;
 pub use mode::FirewallMode;
-pub(crate) use survey::Survey;
+pub(crate) use survey::{Survey, is_known_table};
 
 /// All our links, in the notation of iptables and firewalld: those of containers, `skep-vx` and `skep-wg`.
 pub(crate) const LINKS: &str = "sk+";
-
-/// Whether an nft table belongs to a firewall that we add rules to.
-pub(crate) fn is_known_table(name: &str) -> bool {
-    name == iptables::TABLE || name.starts_with(firewalld::TABLE)
-}

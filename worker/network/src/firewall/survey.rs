@@ -1,7 +1,7 @@
 //! Finds the other firewalls of this host.
 
 use super::iptables::{Backend, Filter};
-use super::{Firewalld, firewalld};
+use super::{Firewalld, firewalld, iptables};
 use crate::Result;
 use crate::netlink::NetlinkSocket;
 use crate::nft::{BaseChain, base_chains};
@@ -37,4 +37,9 @@ impl Survey {
             !is_read && !chain.table.starts_with(firewalld::TABLE)
         })
     }
+}
+
+/// Whether an nft table belongs to a firewall that we add rules to.
+pub(crate) fn is_known_table(name: &str) -> bool {
+    name == iptables::TABLE || name.starts_with(firewalld::TABLE)
 }

@@ -136,7 +136,8 @@ fn guard(batch: &mut Batch) {
     // translated one: to a container or to another node.
     let hop = Expression::NextHop { to: R0 };
     let nowhere = [hop, member(&SUBNETS, true), member(&HOPS, true), refuse()];
-    batch.rule("gone", &rule([&of_network, &nowhere]));
+    // Not replies: a host whose address lies in one of our networks must be able to join and be told of it.
+    batch.rule("gone", &rule([&of_network, &direction(ORIGINAL), &nowhere]));
     let untranslated = [
         Expression::Ct { key: CtKey::Status, to: R0 },
         // IPS_DST_NAT.
