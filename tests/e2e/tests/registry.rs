@@ -170,4 +170,37 @@ configs:
         let said = String::from_utf8_lossy(&pulled.stdout).into_owned();
         assert!(pulled.status.success() && said.contains("Downloaded newer image"), "{pulled:?}");
     }
+
+    #[test]
+    fn skopeo_reads_pushed_images_whatever_layers_their_base_has() {
+        let host = Host::started();
+        let _registry = Registry::on(&host);
+        let skopeo = |arguments: &[&str]| {
+            let mut command = Command::new("skopeo");
+            host.enter(&mut command);
+            command.args(["--insecure-policy", "copy", "--src-tls-verify=false", "--dest-tls-verify=false"]);
+            let output = command.args(arguments).output().expect("tests/prepare installs skopeo");
+            assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+        };
+        push(&host, &format!("{HERE}/plain:1"), "one");
+        let context = host.path("context");
+        fs::create_dir(&context).unwrap();
+        for compression in ["gzip", "zstd"] {
+            // By a name, which only the daemon's own resolver knows.
+            let (base, built) = (format!("base-{compression}:1"), format!("built-{compression}:1"));
+            let named = |image: &str| format!("registry.localhost:5000/{image}");
+            let folder = format!("oci:{}", host.path(compression).display());
+            skopeo(&["--dest-compress-format", compression, &format!("docker://{HERE}/plain:1"), &folder]);
+            skopeo(&["--preserve-digests", &folder, &format!("docker://{HERE}/{base}")]);
+            fs::write(context.join("Dockerfile"), format!("FROM {}\nCOPY Dockerfile /\n", named(&base)))
+                .unwrap();
+            host.skep(&["build", "-t", &named(&built), &context.display().to_string()]).ok();
+            // As from a unit or cron: without a home, and so without logins.
+            let mut push = host.command();
+            push.env_remove("HOME").env_remove("DOCKER_CONFIG").args(["push", &named(&built)]);
+            let pushed = push.output().unwrap();
+            assert!(String::from_utf8_lossy(&pushed.stdout).contains("already exists"), "{pushed:?}");
+            skopeo(&[&format!("docker://{HERE}/{built}"), &format!("{folder}-built")]);
+        }
+    }
 }

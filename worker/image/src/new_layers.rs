@@ -103,6 +103,7 @@ impl NewLayers {
         if !unpacked.playable {
             std::fs::remove_file(&outline).map_err(Error::file(format!("remove {}", outline.display())))?;
         }
+        provenance::note_implied(&archive, &unpacked.implied)?;
         provenance::note_size(&archive, unpacked.archive_bytes)?;
         let layer = Layer { name: digest::digits(&unpacked.diff_id)?.to_owned(), bytes: unpacked.bytes };
         self.made().insert(layer.name.clone(), UnpackedLayer { layer: layer.clone(), place });

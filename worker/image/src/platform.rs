@@ -33,9 +33,11 @@ impl Platform {
         Self { os: "linux".to_owned(), architecture: architecture.to_owned(), variant: None }
     }
 
-    /// Checks that it is this machine's platform.
+    /// Checks that this machine runs its programs: it is the machine's platform, or the 32-bit one that belongs to it.
     pub(crate) fn check(&self) -> Result<(), Error> {
-        if self.fits() {
+        let machine = Self::of_machine();
+        let pair = (machine.architecture.as_str(), self.architecture.as_str());
+        if self.fits() || (self.os == machine.os && matches!(pair, ("amd64", "386") | ("arm64", "arm"))) {
             return Ok(());
         }
         Err(Error::Platform { image: self.to_string(), machine: Self::of_machine().to_string() })

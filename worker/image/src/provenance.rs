@@ -1,8 +1,9 @@
-//! Information about a layer's archive: its size, and which registries have it.
+//! Information about a layer's archive: its size, the folders that it only implies, and which registries have it.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -12,6 +13,7 @@ use crate::Error;
 /// Number of repositories remembered for a layer. A base layer may come from many; the latest are kept.
 const SOURCES_MAX: usize = 32;
 const ARCHIVE: &str = "archive.json";
+const IMPLIED: &str = "implied.json";
 const SOURCES: &str = "sources.json";
 
 /// A layer's blob, as stored in a registry.
@@ -49,6 +51,16 @@ pub(crate) fn note_size(folder: &Path, bytes: u64) -> Result<(), Error> {
 /// The size of a layer's uncompressed archive in bytes; unknown for layers that an older version unpacked.
 pub(crate) fn size(folder: &Path) -> Option<u64> {
     read::<Archive>(&folder.join(ARCHIVE)).map(|archive| archive.bytes)
+}
+
+/// Records the folders for which a layer's archive has no entry, like [`note_size`].
+pub(crate) fn note_implied(folder: &Path, paths: &[String]) -> Result<(), Error> {
+    if paths.is_empty() { Ok(()) } else { write(&folder.join(IMPLIED), &paths) }
+}
+
+/// The folders for which a layer's archive has no entry; none for layers that an older version unpacked.
+pub(crate) fn implied(folder: &Path) -> BTreeSet<PathBuf> {
+    read(&folder.join(IMPLIED)).unwrap_or_default()
 }
 
 /// The repositories that have a layer, the newest last.

@@ -21,6 +21,8 @@ use crate::{Error, Image, ImageId, Reference, builtin, digest, files, store_file
 /// - `configs/` has the images' original configurations; the modification time of a file is the time of the
 ///   image's last use.
 /// - `images/` has our records of the images.
+/// - `implied/` has small layers that correct the modes of folders (`implied.rs`).
+/// - `manifests/` is a cache of what registries have sent.
 /// - `making/` has files that are not part of the store yet.
 #[derive(Clone, Debug)]
 pub struct ImageStore {
@@ -131,7 +133,7 @@ impl ImageStore {
 
     /// The image's unpacked layers, the topmost first, as overlayfs needs them.
     pub fn layers(&self, image: &Image) -> Vec<PathBuf> {
-        image.layers.iter().rev().map(|layer| self.layer(layer)).collect()
+        self.stack(image.layers.iter().rev().map(|layer| self.layer(layer)).collect())
     }
 
     /// The image's original configuration file, including fields that we do not use.

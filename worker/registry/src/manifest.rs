@@ -35,6 +35,28 @@ impl RemoteRepository {
     /// Resolves a tag or digest to a descriptor. Uses the headers of the answer, or the manifest itself if
     /// they are incomplete.
     pub(crate) async fn resolve(&self, reference: &str) -> Result<Descriptor, Error> {
+        match self.head(reference).await? {
+            Some(found) => Ok(found),
+            None => Ok(self.manifest(reference).await?.descriptor),
+        }
+    }
+
+    /// Asks for the digest first, and downloads the manifest only if `cached` does not have it.
+    pub(crate) async fn manifest_unless_cached(
+        &self,
+        reference: &str,
+        cached: &(dyn Fn(&str) -> Option<Vec<u8>> + Sync),
+    ) -> Result<Manifest, Error> {
+        if let Some(descriptor) = self.head(reference).await?
+            && let Some(bytes) = cached(&descriptor.digest)
+        {
+            return Ok(Manifest { descriptor, bytes: bytes.into() });
+        }
+        self.manifest(reference).await
+    }
+
+    /// The descriptor in the headers; none if they are incomplete, or the registry refuses the request.
+    async fn head(&self, reference: &str) -> Result<Option<Descriptor>, Error> {
         let answer = self.remote.fetch(&self.ask_manifest(Method::HEAD, reference)?, REST_LIMIT).await;
         let found = match answer {
             Ok(answer) => described(&self.encrypted(answer, reference)?),
@@ -44,16 +66,14 @@ impl RemoteRepository {
             Err(error) => return Err(error),
         };
         let found = found.filter(|found| !reference.contains(':') || found.digest == reference);
-        let Some(found) = found else {
-            return Ok(self.manifest(reference).await?.descriptor);
-        };
+        let Some(found) = found else { return Ok(None) };
         if is_schema1(&found.media_type) {
             return Err(Error::Schema1 { image: self.image_name(reference) });
         }
         if found.size > MANIFEST_LIMIT {
             return Err(Error::TooLarge { what: self.image_name(reference), limit: MANIFEST_LIMIT });
         }
-        Ok(found)
+        Ok(Some(found))
     }
 
     /// Downloads and checks a manifest.

@@ -55,6 +55,25 @@ impl Repository {
         self.origin.manifest(reference).await
     }
 
+    /// Like [`manifest`](Self::manifest), but asks for the digest first, and downloads nothing if `cached` returns
+    /// the content that has this digest.
+    ///
+    /// # Errors
+    /// As for [`manifest`](Self::manifest).
+    pub async fn manifest_unless_cached(
+        &self,
+        reference: &str,
+        cached: &(dyn Fn(&str) -> Option<Vec<u8>> + Sync),
+    ) -> Result<Manifest, Error> {
+        for mirror in self.mirrors() {
+            match mirror.manifest_unless_cached(reference, cached).await {
+                Ok(found) => return Ok(found),
+                Err(error) => pass_over(mirror, &error),
+            }
+        }
+        self.origin.manifest_unless_cached(reference, cached).await
+    }
+
     /// The content of a blob. The download starts with the first read.
     pub fn blob(&self, descriptor: &Descriptor) -> Blob {
         Blob::new(descriptor.clone(), self.mirrors().cloned(), self.origin.clone())

@@ -28,6 +28,7 @@ impl RemoteRepository {
         let rest = format!("blobs/uploads/?mount={digest}&from={from}");
         let mut ask = self.ask(Method::POST, &rest, self.blob_name(digest), Access::Write)?;
         ask.scopes.push(scope(from, Access::Read));
+        ask.payload = Payload::Bytes(bytes::Bytes::new());
         let answer = self.remote.fetch(&ask, REST_LIMIT).await?;
         if answer.status == StatusCode::CREATED {
             return Ok(true);

@@ -11,7 +11,7 @@ use crate::platform::Platform;
 /// When it is refused, or has nothing for this machine.
 pub fn manifest(bytes: &[u8]) -> Result<Vec<u8>, TransferError> {
     match read("image", bytes)? {
-        Content::Image(image) => Ok(write(&image.config, &image.layers)),
+        Content::Image(image) => Ok(write(&image.config, &image.layers).1),
         Content::Index(offers) => {
             choose("image", &offers, &Platform::of_machine()).map(|chosen| chosen.digest.clone().into_bytes())
         }

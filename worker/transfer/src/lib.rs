@@ -16,6 +16,7 @@ mod error;
 pub mod fuzzing;
 mod layer;
 mod manifest;
+mod manifests;
 mod platform;
 mod progress;
 mod pull;

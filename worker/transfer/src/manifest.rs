@@ -8,10 +8,12 @@ use crate::TransferError;
 use crate::platform::Platform;
 
 /// Docker's media types.
-pub(crate) const DOCKER_MANIFEST: &str = "application/vnd.docker.distribution.manifest.v2+json";
+const DOCKER_MANIFEST: &str = "application/vnd.docker.distribution.manifest.v2+json";
 pub(crate) const DOCKER_CONFIG: &str = "application/vnd.docker.container.image.v1+json";
 pub(crate) const DOCKER_LAYER: &str = "application/vnd.docker.image.rootfs.diff.tar.gzip";
-/// The media type of the configuration in OCI manifests.
+/// OCI's media types. That of a layer may be followed by its compression.
+const OCI_MANIFEST: &str = "application/vnd.oci.image.manifest.v1+json";
+const OCI_LAYER: &str = "application/vnd.oci.image.layer.v1.tar";
 const OCI_CONFIG: &str = "application/vnd.oci.image.config.v1+json";
 /// BuildKit sets this annotation on index entries that are not images but attestations about one.
 const REFERENCE_TYPE: &str = "vnd.docker.reference.type";
@@ -75,6 +77,22 @@ pub(crate) struct Offer {
     pub(crate) manifest: Descriptor,
 }
 
+impl Offer {
+    /// Whether it is another index instead of an image.
+    pub(crate) fn is_index(&self) -> bool {
+        [".image.index.", ".manifest.list."].iter().any(|word| self.manifest.media_type.contains(word))
+    }
+
+    /// An entry of a nested index has the platform of that index, unless it names its own.
+    pub(crate) fn inside(self, index: &Self) -> Self {
+        if self.platform.architecture.is_empty() {
+            Self { platform: index.platform.clone(), ..self }
+        } else {
+            self
+        }
+    }
+}
+
 /// Parses a manifest or an index. Errors contain `image` as the name.
 pub(crate) fn read(image: &str, bytes: &[u8]) -> Result<Content, TransferError> {
     let wrong = |reason: String| TransferError::Manifest { image: image.to_owned(), reason };
@@ -131,15 +149,35 @@ pub(crate) fn choose<'a>(
     })
 }
 
-/// Writes the manifest for a push in Docker's format, which every registry accepts.
-pub(crate) fn write(config: &Entry, layers: &[Entry]) -> Vec<u8> {
+/// The compression of a layer with this media type, as OCI appends it to the type. None if the type is not known.
+pub(crate) fn compression(media_type: &str) -> Option<&'static str> {
+    match media_type.rsplit_once(".tar")?.1 {
+        "" => Some(""),
+        ".gzip" | "+gzip" => Some("+gzip"),
+        ".zstd" | "+zstd" => Some("+zstd"),
+        _ => None,
+    }
+}
+
+/// Writes the manifest for a push, and returns it with its media type. All types in it are of one family, since
+/// skopeo, Podman and CRI-O refuse a mixture. That is Docker's, which every registry accepts, unless a layer is not
+/// compressed with gzip: only OCI has types for those.
+pub(crate) fn write(config: &Entry, layers: &[Entry]) -> (&'static str, Vec<u8>) {
+    let suffix = |layer: &Entry| compression(&layer.media_type).unwrap_or_default();
+    let is_docker = layers.iter().all(|layer| suffix(layer) == "+gzip");
+    let (own, of_config) =
+        if is_docker { (DOCKER_MANIFEST, DOCKER_CONFIG) } else { (OCI_MANIFEST, OCI_CONFIG) };
+    let renamed = |layer: &Entry| Entry {
+        media_type: if is_docker { DOCKER_LAYER.into() } else { format!("{OCI_LAYER}{}", suffix(layer)) },
+        ..layer.clone()
+    };
     let document = serde_json::json!({
         "schemaVersion": 2,
-        "mediaType": DOCKER_MANIFEST,
-        "config": config,
-        "layers": layers,
+        "mediaType": own,
+        "config": Entry { media_type: of_config.into(), ..config.clone() },
+        "layers": layers.iter().map(renamed).collect::<Vec<_>>(),
     });
-    document.to_string().into_bytes()
+    (own, document.to_string().into_bytes())
 }
 
 #[cfg(test)]
@@ -180,7 +218,24 @@ mod tests {
     fn a_written_manifest_is_read_again() {
         let config = Entry::new(DOCKER_CONFIG, "sha256:c".into(), 3);
         let layers = [Entry::new(DOCKER_LAYER, "sha256:l".into(), 4)];
-        let Content::Image(image) = read("x", &write(&config, &layers)).unwrap() else { panic!("no image") };
+        let Content::Image(image) = read("x", &write(&config, &layers).1).unwrap() else {
+            panic!("no image")
+        };
         assert_eq!((image.config.digest.as_str(), image.layers[0].size), ("sha256:c", 4));
+    }
+
+    #[test]
+    fn a_written_manifest_has_media_types_of_one_family() {
+        let types = |base: &str| {
+            let layers = [base, DOCKER_LAYER].map(|media_type| Entry::new(media_type, "d".into(), 1));
+            let (own, bytes) = write(&Entry::default(), &layers);
+            let Content::Image(image) = read("web", &bytes).unwrap() else { panic!("an index") };
+            [own, &image.config.media_type, &image.layers[0].media_type, &image.layers[1].media_type]
+                .map(str::to_owned)
+        };
+        let (gzip, zstd) = (format!("{OCI_LAYER}+gzip"), format!("{OCI_LAYER}+zstd"));
+        assert_eq!(types(&gzip), [DOCKER_MANIFEST, DOCKER_CONFIG, DOCKER_LAYER, DOCKER_LAYER]);
+        assert_eq!(types(&zstd), [OCI_MANIFEST, OCI_CONFIG, &zstd, &gzip]);
+        assert_eq!(types(OCI_LAYER), [OCI_MANIFEST, OCI_CONFIG, OCI_LAYER, &gzip]);
     }
 }

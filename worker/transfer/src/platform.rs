@@ -30,6 +30,16 @@ impl Platform {
         }
     }
 
+    /// The 32-bit platform whose programs this 64-bit one runs, too.
+    pub fn narrow(&self) -> Option<Self> {
+        let (architecture, variant) = match self.architecture.as_str() {
+            "amd64" => ("386", ""),
+            "arm64" => ("arm", "v8"),
+            _ => return None,
+        };
+        Some(Self { os: self.os.clone(), architecture: architecture.into(), variant: variant.into() })
+    }
+
     /// How well an image for the platform `offer` runs on this one: 0 is best, None means not at all.
     pub(crate) fn rank(&self, offer: &Self) -> Option<u32> {
         if offer.os != self.os || offer.architecture != self.architecture {
@@ -109,6 +119,7 @@ mod tests {
         assert_eq!(rank("linux/arm/v7", "linux/arm/v6"), Some(1));
         assert_eq!(rank("linux/arm/v6", "linux/arm/v7"), None);
         assert_eq!(rank("linux/amd64", "windows/amd64"), None);
+        assert_eq!(platform("arm64").narrow().unwrap().rank(&platform("linux/arm/v7")), Some(1));
     }
 
     #[test]

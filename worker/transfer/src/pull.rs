@@ -6,13 +6,14 @@ use std::sync::Arc;
 use futures::FutureExt;
 use futures::future::try_join_all;
 use skep_image::{ImageId, ImageStore, Receiving, Reference, RemoteLayer};
-use skep_registry::{Credentials, Descriptor, Manifest, Repository};
+use skep_registry::{Credentials, Descriptor, Repository};
 use tokio::io::AsyncReadExt;
 
 use crate::manifest::{self, Content, Entry, ImageManifest};
+use crate::manifests::Manifests;
 use crate::platform::Platform;
 use crate::progress::{LayerStep, Progress, short};
-use crate::transfers::{Transfers, wanted};
+use crate::transfers::Transfers;
 use crate::{TransferError, layer};
 
 /// The largest image configuration that is read, in bytes. It is also the largest manifest that registries
@@ -62,9 +63,9 @@ pub(crate) async fn run(
 ) -> Result<Pulled, TransferError> {
     let image = &request.image;
     let repository = transfers.registries.repository(image.domain(), image.path(), request.login.clone());
-    let root = repository.manifest(&wanted(image)).await?;
-    let digest = root.descriptor.digest.clone();
-    let parts = image_manifest(&repository, image, &root, request.platform.as_ref()).await?;
+    let manifests = Manifests { store: &transfers.images, repository: &repository, image };
+    let (Descriptor { digest, .. }, root) = manifests.root().await?;
+    let parts = image_manifest(&manifests, root, request.platform.as_ref()).await?;
     let config = config_bytes(&repository, &parts.config).await?;
     let layers = parts.layers.iter().map(remote).collect();
     let (store, platform) = (transfers.images.clone(), request.platform.clone());
@@ -85,23 +86,28 @@ pub(crate) async fn run(
 
 /// The manifest of the version that fits the platform.
 async fn image_manifest(
-    repository: &Repository,
-    image: &Reference,
-    root: &Manifest,
+    manifests: &Manifests<'_>,
+    root: Content,
     platform: Option<&Platform>,
 ) -> Result<ImageManifest, TransferError> {
-    let name = image.to_string();
-    let offers = match manifest::read(&name, &root.bytes)? {
+    let name = manifests.image.to_string();
+    let offers = match root {
         Content::Image(image) => return Ok(image),
         Content::Index(offers) => offers,
     };
+    let choose = |platform: &Platform| manifest::choose(&name, &offers, platform);
     let machine = Platform::of_machine();
-    let chosen = manifest::choose(&name, &offers, platform.unwrap_or(&machine))?;
-    match manifest::read(&name, &repository.manifest(&chosen.digest).await?.bytes)? {
+    let chosen = match platform {
+        Some(platform) => choose(platform)?,
+        None => choose(&machine)
+            .or_else(|error| machine.narrow().and_then(|narrow| choose(&narrow).ok()).ok_or(error))?,
+    };
+    match manifests.part(chosen).await? {
         Content::Image(image) => Ok(image),
-        Content::Index(_) => {
-            Err(TransferError::Manifest { image: name, reason: "its index refers to another index".into() })
-        }
+        Content::Index(_) => Err(TransferError::Manifest {
+            image: name,
+            reason: "its index lists another index as an image".into(),
+        }),
     }
 }
 

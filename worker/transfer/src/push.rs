@@ -14,7 +14,7 @@ use skep_registry::{Credentials, Repository};
 use tempfile::NamedTempFile;
 
 use crate::TransferError;
-use crate::manifest::{self, DOCKER_CONFIG, DOCKER_LAYER, DOCKER_MANIFEST, Entry};
+use crate::manifest::{self, DOCKER_CONFIG, DOCKER_LAYER, Entry};
 use crate::progress::{LayerCounter, LayerStep, Progress, short};
 use crate::pull::blocking;
 use crate::transfers::Transfers;
@@ -57,10 +57,10 @@ pub(crate) async fn run(
     });
     let layers = try_join_all(moving.collect::<Vec<_>>()).await?;
     let config = target.send_config(&sending).await?;
-    let bytes = Bytes::from(manifest::write(&config, &layers));
+    let (media_type, bytes) = manifest::write(&config, &layers);
     let size = bytes.len() as u64;
     let tag = image.tag().unwrap_or("latest");
-    let digest = repository.push_manifest(tag, DOCKER_MANIFEST, bytes).await?;
+    let digest = repository.push_manifest(tag, media_type, Bytes::from(bytes)).await?;
     if sending.is_original() {
         // From now on, services can use the registry's image.
         let (store, id, name) =
@@ -89,7 +89,8 @@ impl Target<'_> {
         let _turn = self.transfers.uploads.acquire().await.map_err(|_| TransferError::Stopped)?;
         let sources = sending.layers().get(index).map(|layer| layer.sources.clone()).unwrap_or_default();
         for source in sources.into_iter().rev() {
-            if self.has(&source.repository, &source.layer).await? {
+            let is_known = manifest::compression(&source.layer.media_type).is_some();
+            if is_known && self.has(&source.repository, &source.layer).await? {
                 let RemoteLayer { media_type, digest, size } = source.layer;
                 counter.set_total(size);
                 counter.set(LayerStep::Exists);
@@ -126,7 +127,11 @@ impl Target<'_> {
         if domain != self.domain || path == self.path {
             return Ok(false);
         }
-        Ok(self.repository.mount_blob(&layer.digest, path).await?)
+        match self.repository.mount_blob(&layer.digest, path).await {
+            Err(error @ skep_registry::Error::Unreachable { .. }) => Err(error.into()),
+            // A registry that refuses the mount may still take the upload. If not, that gives the reason.
+            mounted => Ok(mounted.unwrap_or(false)),
+        }
     }
 
     async fn send_config(&self, sending: &Sending) -> Result<Entry, TransferError> {

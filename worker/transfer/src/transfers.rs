@@ -9,6 +9,7 @@ use skep_registry::{Credentials, Descriptor, Registries};
 use tokio::sync::Semaphore;
 use tokio_util::task::AbortOnDropHandle;
 
+use crate::manifests::Manifests;
 use crate::progress::Progress;
 use crate::pull::{self, PullRequest, Pulled};
 use crate::push::{self, PushRequest, Pushed};
@@ -188,12 +189,13 @@ impl Transfers {
         login: Option<Credentials>,
     ) -> Result<(Descriptor, Vec<crate::Platform>), TransferError> {
         let repository = self.registries.repository(image.domain(), image.path(), login);
-        let found = repository.manifest(&wanted(image)).await?;
-        let platforms = match manifest::read(&image.to_string(), &found.bytes)? {
+        let (found, content) =
+            Manifests { store: &self.images, repository: &repository, image }.root().await?;
+        let platforms = match content {
             manifest::Content::Index(offers) => offers.into_iter().map(|offer| offer.platform).collect(),
             manifest::Content::Image(image) => vec![pull::platform_of(&repository, &image.config).await?],
         };
-        Ok((found.descriptor, platforms))
+        Ok((found, platforms))
     }
 }
 
@@ -210,9 +212,4 @@ fn resize(permits: &Arc<Semaphore>, before: usize, new: usize) {
             taken.forget();
         }
     });
-}
-
-/// The reference to request from a registry: the digest if the name has one, otherwise the tag.
-pub(crate) fn wanted(image: &Reference) -> String {
-    image.digest().or_else(|| image.tag()).unwrap_or("latest").to_owned()
 }

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use serde_json::json;
 use skep_image::{ImageStore, Reference};
 use skep_registry::Settings;
 use skep_registry::testing::{Faults, Server};
@@ -51,6 +52,27 @@ fn reference(name: &str) -> Reference {
     name.parse().unwrap()
 }
 
+fn manifest_requests(server: &Server, method: &str) -> usize {
+    let requests = server.requests();
+    requests.iter().filter(|request| request.method == method && request.path.contains("/manifests/")).count()
+}
+
+/// Stores an index of `team/app` with these manifests or indexes and their architectures. Returns its digest.
+fn index(server: &Server, tag: &str, entries: &[(&str, &str)]) -> String {
+    let entry = |(digest, architecture): &(&str, &str)| {
+        let (kind, bytes) = server.manifest("team/app", digest).unwrap();
+        let platform =
+            (!architecture.is_empty()).then(|| json!({"os": "linux", "architecture": architecture}));
+        json!({"mediaType": kind, "digest": digest, "size": bytes.len(), "platform": platform})
+    };
+    let index = json!({"schemaVersion": 2, "manifests": entries.iter().map(entry).collect::<Vec<_>>()});
+    server.put_manifest("team/app", tag, "application/vnd.oci.image.index.v1+json", index.to_string())
+}
+
+/// This machine's architecture, and its 32-bit one.
+const ARCHITECTURES: (&str, &str) =
+    if cfg!(target_arch = "aarch64") { ("arm64", "arm") } else { ("amd64", "386") };
+
 #[tokio::test(flavor = "multi_thread")]
 async fn an_image_is_pulled_once_and_known_by_tag_and_digest() {
     let (server, node) = (Server::start(), Node::new());
@@ -78,8 +100,7 @@ async fn who_asks_for_the_same_image_joins_its_pull() {
     let both = [node.transfers.pull(request.clone()), node.transfers.pull(request)];
     let (one, other) = tokio::join!(both[0].outcome(), both[1].outcome());
     assert_eq!(one.unwrap(), other.unwrap());
-    let manifests = server.requests().iter().filter(|request| request.path.contains("/manifests/")).count();
-    assert_eq!(manifests, 1);
+    assert_eq!((manifest_requests(&server, "HEAD"), manifest_requests(&server, "GET")), (1, 1));
     assert!(both[0].progress().snapshot().layers.iter().all(|layer| layer.step == LayerStep::Done));
 }
 
@@ -115,12 +136,7 @@ async fn a_damaged_layer_leaves_nothing() {
 async fn another_platform_is_pulled_only_when_it_is_asked_for() {
     let (server, node) = (Server::start(), Node::new());
     let own = server.push_image("team/app", "own", &[layer("a", 10)]);
-    let (kind, bytes) = server.manifest("team/app", &own).unwrap();
-    let index = format!(
-        r#"{{"schemaVersion":2,"manifests":[{{"mediaType":"{kind}","digest":"{own}","size":{},"platform":{{"os":"linux","architecture":"s390x"}}}}]}}"#,
-        bytes.len()
-    );
-    server.put_manifest("team/app", "1", "application/vnd.oci.image.index.v1+json", index);
+    index(&server, "1", &[(&own, "s390x")]);
     let name = reference(&format!("{}/team/app:1", server.address()));
     let refused = node.pull(&name.to_string()).await.unwrap_err();
     assert!(
@@ -159,4 +175,62 @@ async fn a_pushed_image_comes_back_as_it_was_and_is_not_sent_twice() {
     }
     let elsewhere = Node::new();
     assert_eq!(elsewhere.pull(&far.to_string()).await.unwrap().id, id);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn manifests_of_an_unchanged_image_are_downloaded_once() {
+    let (server, node) = (Server::start(), Node::new());
+    let publish = |file| {
+        let image = server.push_image("team/app", "own", &[layer(file, 10)]);
+        index(&server, "1", &[(&image, ARCHITECTURES.0)])
+    };
+    let (first, name) = (publish("a"), format!("{}/team/app:1", server.address()));
+    for _ in 0..3 {
+        assert_eq!(node.pull(&name).await.unwrap().digest, first);
+        assert_eq!(manifest_requests(&server, "GET"), 2, "the index and the image's manifest");
+    }
+    node.pull(&format!("{name}@{first}")).await.unwrap();
+    assert_eq!(node.transfers.look_up(&reference(&name), None).await.unwrap().0.digest, first);
+    assert_eq!(manifest_requests(&server, "GET"), 2);
+    let second = publish("b");
+    assert_eq!(node.pull(&name).await.unwrap().digest, second, "a moved tag is noticed");
+    server.faults(|faults| faults.no_head = true);
+    assert!(!node.pull(&name).await.unwrap().is_new);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn indexes_may_be_nested_and_32_bit_images_are_the_second_choice() {
+    let (server, node) = (Server::start(), Node::new());
+    let (wide, narrow) = ARCHITECTURES;
+    let own = server.push_image("team/app", "own", &[layer("a", 10)]);
+    let blob = server.put_blob("team/app", "", layer("b", 10));
+    let config = json!({"architecture": narrow, "os": "linux", "rootfs": {"type": "layers", "diff_ids": [blob.digest]}});
+    let config = server.put_blob("team/app", "", config.to_string());
+    let [config, blob] = [config, blob].map(|part| json!({"digest": part.digest, "size": part.size}));
+    let small = json!({"schemaVersion": 2, "config": config, "layers": [blob]}).to_string();
+    let small = server.put_manifest("team/app", "small", "application/vnd.oci.image.manifest.v1+json", small);
+    let (only_narrow, only_wide) =
+        (index(&server, "narrow", &[(&small, narrow)]), index(&server, "wide", &[(&own, wide)]));
+    index(&server, "nested", &[(&only_narrow, ""), (&only_wide, "")]);
+    for (tag, expected) in [("nested", wide), ("narrow", narrow)] {
+        let name = format!("{}/team/app:{tag}", server.address());
+        node.pull(&name).await.unwrap();
+        assert_eq!(node.images.find(&name).unwrap().architecture, expected);
+    }
+    (0..40).fold(only_wide, |inner, _| index(&server, "deep", &[(&inner, "")]));
+    let refused = node.pull(&format!("{}/team/app:deep", server.address())).await.unwrap_err();
+    assert!(refused.to_string().contains("other indexes"), "{refused}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_layer_that_may_not_be_mounted_is_uploaded() {
+    let (server, node) = (Server::start(), Node::new());
+    server.push_image("team/app", "1", &[layer("a", 10)]);
+    let name = format!("{}/team/app:1", server.address());
+    let id = node.pull(&name).await.unwrap().id;
+    server.faults(|faults| faults.no_mounts = true);
+    let copy = reference(&format!("{}/other/app:2", server.address()));
+    node.images.tag(&name, &copy).unwrap();
+    node.transfers.push(PushRequest { image: copy.clone(), login: None }).outcome().await.unwrap();
+    assert_eq!(Node::new().pull(&copy.to_string()).await.unwrap().id, id);
 }

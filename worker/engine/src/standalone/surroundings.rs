@@ -205,8 +205,7 @@ pub(super) fn check_platform(spec: &StandaloneSpec, image: &Image) -> Result<(),
     }
     let read = |text: &str| text.parse::<Platform>().map_err(|error| EngineError::Invalid(error.to_string()));
     let (wanted, machine) = (read(asked)?, read(std::env::consts::ARCH)?);
-    // 64-bit PCs run 32-bit programs, too.
-    let narrow = machine.architecture == "amd64" && wanted.architecture == "386";
+    let narrow = machine.narrow().is_some_and(|narrow| narrow.architecture == wanted.architecture);
     if wanted.os != machine.os || (wanted.architecture != machine.architecture && !narrow) {
         return Err(EngineError::Invalid(format!(
             "this machine cannot run programs for {asked}: it is {machine}. Use an image for {machine}, or another node"

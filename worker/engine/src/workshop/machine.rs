@@ -203,7 +203,7 @@ impl BuildMachine {
                 folders.push(folder);
             }
         }
-        folders
+        self.engine.images.stack(folders)
     }
 }
 

@@ -107,7 +107,7 @@ fn part(entry: &Entry, offset: u64) -> Option<(String, Part)> {
     let name = normal(str::from_utf8(&entry.path).ok()?);
     let link = || str::from_utf8(&entry.link).ok();
     let part = match entry.kind {
-        Kind::File => Part::File(Stored { offset, size: entry.size }),
+        Kind::File if entry.sparse.is_none() => Part::File(Stored { offset, size: entry.size }),
         Kind::HardLink => Part::Link(normal(link()?)),
         // Older versions of `docker save` store a link for a layer that two images share.
         Kind::Symlink => {

@@ -27,17 +27,19 @@ const BOOKKEEPING: &[u8] = b".wh..wh.";
 /// Attributes that control where overlayfs looks for files. Layers must not set them.
 const OVERLAY_XATTR: &[u8] = b"trusted.overlay.";
 const OPAQUE_XATTR: &str = "trusted.overlay.opaque";
+/// Most implied folders that are recorded for a layer. They are looked up whenever a container is created.
+const IMPLIED_MAX: usize = 1000;
 
 /// The caller adds the entry's path to the error.
 type Result<T> = std::result::Result<T, Reason>;
 
-/// Whether a layer's entry has content that is written to a file. Entries that mark removed names have none.
+/// Whether a layer's entry has content that is written to a file as it is. Entries that mark removed names have none.
 pub(crate) fn has_file(entry: &Entry) -> bool {
     let is_mark = || {
         let path = parts(&entry.path).unwrap_or_default();
         path.last().is_some_and(|name| name.as_bytes().starts_with(WHITEOUT))
     };
-    entry.kind == Kind::File && entry.size > 0 && !is_mark()
+    entry.kind == Kind::File && entry.size > 0 && entry.sparse.is_none() && !is_mark()
 }
 
 /// Unpacks one archive.
@@ -81,7 +83,9 @@ impl<'a> Extractor<'a> {
         match entry.kind {
             Kind::Directory => {
                 self.put_directory(entry, folder, name)?;
-                let owned = folder.iter().chain([name]).map(|part| (*part).to_owned()).collect();
+                let owned: Vec<OsString> =
+                    folder.iter().chain([name]).map(|part| (*part).to_owned()).collect();
+                self.root.implied.remove(&owned.join(OsStr::new("/")));
                 self.times.push((owned, times(entry)));
                 Ok(())
             }
@@ -89,6 +93,14 @@ impl<'a> Extractor<'a> {
             Kind::File => self.put_file(entry, folder, name, content),
             _ => self.put_special(entry, folder, name),
         }
+    }
+
+    /// The folders that were made for the entries in them, and have no entry of their own. Of very many, the outer
+    /// ones: lower layers rarely have the others.
+    pub(super) fn implied(&self) -> Vec<String> {
+        let mut paths: Vec<&str> = self.root.implied.iter().filter_map(|path| path.to_str()).collect();
+        paths.sort_by_cached_key(|path| path.matches('/').count());
+        paths.into_iter().take(IMPLIED_MAX).map(str::to_owned).collect()
     }
 
     /// Sets the directories' times. Returns the total size of all files in bytes, and whether every written
@@ -170,7 +182,11 @@ impl<'a> Extractor<'a> {
             false => self.place(&folder, name, || openat(&folder, name, flags, Mode::RUSR | Mode::WUSR))?,
         };
         let mut file = File::from(made);
-        self.bytes += io::copy(content, &mut file).map_err(|error| Reason::from(error).of("write it"))?;
+        let written = match &entry.sparse {
+            Some(sparse) => sparse.write(content, &file),
+            None => io::copy(content, &mut file),
+        };
+        self.bytes += written.map_err(|error| Reason::from(error).of("write it"))?;
         let file = OwnedFd::from(file);
         self.describe(&file, entry)?;
         futimens(&file, &times(entry)).map_err(failed_to("set its time"))

@@ -1,5 +1,6 @@
 //! Resolves paths so that they cannot leave a directory.
 
+use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io;
@@ -20,11 +21,13 @@ pub(crate) struct Root<'a> {
     directory: BorrowedFd<'a>,
     /// The folder of the last request, cached because entries of the same folder usually follow each other.
     last: Option<(OsString, OwnedFd)>,
+    /// The paths of the folders that it has created.
+    pub(super) implied: BTreeSet<OsString>,
 }
 
 impl<'a> Root<'a> {
     pub(crate) fn new(directory: BorrowedFd<'a>) -> Self {
-        Self { directory, last: None }
+        Self { directory, last: None, implied: BTreeSet::new() }
     }
 
     /// Opens the folder with this path. With `make`, missing folders are created.
@@ -50,7 +53,7 @@ impl<'a> Root<'a> {
         resolve(self.directory, path, OFlags::DIRECTORY)
     }
 
-    fn make(&self, parts: &[&OsStr]) -> Result<OwnedFd> {
+    fn make(&mut self, parts: &[&OsStr]) -> Result<OwnedFd> {
         let mut folder = self.resolve(OsStr::new(""))?;
         for (at, name) in parts.iter().enumerate() {
             let path = parts.get(..=at).unwrap_or_default().join(OsStr::new("/"));
@@ -58,6 +61,7 @@ impl<'a> Root<'a> {
                 Err(Errno::NOENT) => {
                     // Fails if there is a symbolic link whose target is missing; this is intended.
                     mkdirat(&folder, *name, NEW_DIRECTORY)?;
+                    self.implied.insert(path.clone());
                     self.resolve(&path)?
                 }
                 found => found?,

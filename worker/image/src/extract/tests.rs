@@ -282,3 +282,38 @@ fn a_folder_keeps_its_mode_while_it_is_filled() {
     let found = fs::metadata(root.path().join("d")).unwrap();
     assert_eq!((found.permissions().mode() & 0o7777, found.mtime()), (0o500, 1_000_000));
 }
+
+#[test]
+fn sparse_files_of_gnu_tar_keep_their_content_and_their_holes() {
+    use std::os::unix::fs::FileExt;
+    let source = tempfile::tempdir().unwrap();
+    let file = fs::File::create(source.path().join("holes")).unwrap();
+    // More parts than one header or one block of the map has room for.
+    (1..60_u64).for_each(|part| file.write_all_at(&part.to_le_bytes(), part << 16).unwrap());
+    file.set_len(8 << 20).unwrap();
+    fs::write(source.path().join("next"), "next").unwrap();
+    for format in ["--format=gnu", "--sparse-version=0.0", "--sparse-version=0.1", "--sparse-version=1.0"] {
+        let mut tar = std::process::Command::new("tar");
+        tar.args(["--format=posix", format, "-cSf-", "holes", "next"]).current_dir(source.path());
+        let archive = tar.output().unwrap().stdout;
+        assert!(archive.len() < 1 << 20, "{format}: the archive is sparse");
+        let (target, mut outline, mut played) = (tempfile::tempdir().unwrap(), Vec::new(), Vec::new());
+        let folder = open_directory(target.path()).unwrap();
+        extract(&folder, archive.as_slice(), &mut outline).unwrap();
+        for name in ["holes", "next"] {
+            let read = |folder: &TempDir| fs::read(folder.path().join(name)).unwrap();
+            assert!(read(&target) == read(&source), "{format}: {name}");
+        }
+        assert!(fs::metadata(target.path().join("holes")).unwrap().blocks() * 512 < 1 << 20, "{format}");
+        crate::outline::play(outline.as_slice(), &folder, 0..u64::MAX, &mut played).unwrap();
+        assert!(played == archive, "{format}: the archive can be restored");
+    }
+}
+
+#[test]
+fn a_sparse_file_with_a_wrong_map_is_refused() {
+    for map in ["0,3", "9,2", "4,1,0,1", "0,2,5", "18446744073709551615,2", "a,b"] {
+        let records = [("GNU.sparse.size", &b"10"[..]), ("GNU.sparse.map", map.as_bytes())];
+        assert!(Layer::new().xattrs(&records).file("x", "ab").refused().contains("sparse"), "{map}");
+    }
+}

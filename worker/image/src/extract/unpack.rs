@@ -26,6 +26,9 @@ pub(crate) struct Unpacked {
     /// Whether the archive can be restored from the outline and the files. This is not possible if one file
     /// of the layer replaced another.
     pub(crate) playable: bool,
+    /// The paths of folders that have no entry of their own.
+    #[serde(default)]
+    pub(crate) implied: Vec<String>,
 }
 
 /// Unpacks a layer, plain or compressed, into a directory, and writes its outline.
@@ -45,11 +48,12 @@ pub(crate) fn extract(directory: &File, layer: impl Read, outline: impl Write) -
         let named = |reason: Reason| reason.of(&String::from_utf8_lossy(&entry.path));
         extractor.put(&entry, &mut tar_reader).map_err(named)?;
     }
+    let implied = extractor.implied();
     let (bytes, playable) = extractor.finish()?;
     // Bytes after the end marker are part of the digest.
     let plain = tar_reader.into_source().finish().map_err(broken)?;
     let (diff_id, archive_bytes) = plain.finish().map_err(broken)?;
-    Ok(Unpacked { diff_id, bytes, archive_bytes, playable })
+    Ok(Unpacked { diff_id, bytes, archive_bytes, playable, implied })
 }
 
 /// Opens the directory for a layer.

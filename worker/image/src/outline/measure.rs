@@ -40,5 +40,5 @@ fn read(archive: impl Read, outline: File) -> io::Result<Unpacked> {
         }
     }
     let (diff_id, archive_bytes) = tar_reader.into_source().finish()?.finish()?;
-    Ok(Unpacked { diff_id, bytes, archive_bytes, playable: true })
+    Ok(Unpacked { diff_id, bytes, archive_bytes, playable: true, implied: Vec::new() })
 }

@@ -5,6 +5,7 @@ use std::io;
 use tar::{EntryType, Header};
 
 use super::pax::Pax;
+use super::sparse::Sparse;
 
 /// The type of an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,7 +27,10 @@ pub(crate) struct Entry {
     /// The target of a link.
     pub(crate) link: Vec<u8>,
     pub(crate) kind: Kind,
+    /// Bytes of content in the stream.
     pub(crate) size: u64,
+    /// For a sparse file, where the content belongs in it.
+    pub(crate) sparse: Option<Sparse>,
     /// Permission bits, including set-id and sticky bits.
     pub(crate) mode: u32,
     pub(crate) uid: u32,
@@ -38,17 +42,13 @@ pub(crate) struct Entry {
 
 impl Entry {
     /// Combines a header with the extended headers before it.
-    pub(crate) fn new(header: &Header, pax: Pax) -> io::Result<Self> {
-        let path = pax.path.unwrap_or_else(|| header.path_bytes().into_owned());
+    pub(crate) fn new(header: &Header, mut pax: Pax) -> io::Result<Self> {
+        let path = pax.sparse.as_mut().and_then(|sparse| sparse.path.take()).or(pax.path);
+        let path = path.unwrap_or_else(|| header.path_bytes().into_owned());
         let wrong = |text: &str| {
             let text = format!("entry '{}': {text}", String::from_utf8_lossy(&path));
             io::Error::new(io::ErrorKind::InvalidData, text)
         };
-        if pax.sparse {
-            return Err(wrong(
-                "it is a sparse file, which is not supported; create the archive without --sparse",
-            ));
-        }
         let old = header.as_old();
         let kind = kind(header, &path).ok_or_else(|| wrong("its type is not known"))?;
         let owner = |pax: Option<u64>, field: &[u8], read: io::Result<u64>| {
@@ -68,6 +68,7 @@ impl Entry {
             mtime: pax.mtime.unwrap_or((i64::try_from(seconds).unwrap_or_default(), 0)),
             link: link.unwrap_or_default(),
             xattrs: pax.xattrs,
+            sparse: pax.sparse.filter(|_| kind == Kind::File),
             kind,
             path,
         })
@@ -87,7 +88,7 @@ fn kind(header: &Header, path: &[u8]) -> Option<Kind> {
     Some(match header.entry_type() {
         // Old archives have no type for directories, but a slash at the end of the path.
         EntryType::Regular if path.ends_with(b"/") => Kind::Directory,
-        EntryType::Regular | EntryType::Continuous => Kind::File,
+        EntryType::Regular | EntryType::Continuous | EntryType::GNUSparse => Kind::File,
         EntryType::Directory => Kind::Directory,
         EntryType::Symlink => Kind::Symlink,
         EntryType::Link => Kind::HardLink,

@@ -6,6 +6,7 @@
 
 mod entry;
 mod pax;
+mod sparse;
 mod stream;
 
 pub(crate) use entry::{Entry, Kind};

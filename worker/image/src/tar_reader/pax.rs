@@ -3,6 +3,8 @@
 
 use std::io;
 
+use super::sparse::Sparse;
+
 const XATTR: &[u8] = b"SCHILY.xattr.";
 const SPARSE: &[u8] = b"GNU.sparse.";
 
@@ -17,8 +19,8 @@ pub(crate) struct Pax {
     /// Seconds and nanoseconds since 1970.
     pub(crate) mtime: Option<(i64, i64)>,
     pub(crate) xattrs: Vec<(Vec<u8>, Vec<u8>)>,
-    /// True for a sparse file: the content is a map and pieces of the file.
-    pub(crate) sparse: bool,
+    /// The map, if it is a sparse file.
+    pub(crate) sparse: Option<Sparse>,
 }
 
 impl Pax {
@@ -40,10 +42,11 @@ impl Pax {
             b"uid" => self.uid = Some(number(value)?),
             b"gid" => self.gid = Some(number(value)?),
             b"mtime" => self.mtime = Some(time(value)?),
-            key if key.starts_with(SPARSE) => self.sparse = true,
             key => {
                 if let Some(name) = key.strip_prefix(XATTR) {
                     self.xattrs.push((name.to_vec(), value.to_vec()));
+                } else if let Some(key) = key.strip_prefix(SPARSE) {
+                    self.sparse.get_or_insert_default().set(key, value)?;
                 }
             }
         }

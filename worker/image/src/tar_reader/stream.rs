@@ -6,6 +6,7 @@ use tar::{EntryType, Header};
 
 use super::entry::{self, Entry};
 use super::pax::Pax;
+use super::sparse::Sparse;
 
 const BLOCK_BYTES: u64 = 512;
 /// Longest extended header in bytes. Real names and attributes are shorter: a file's attributes have at most
@@ -56,17 +57,25 @@ impl<R: Read> TarReader<R> {
                 EntryType::XGlobalHeader => drop(self.extension(size)?),
                 EntryType::GNULongName => long_path = Some(until_zero(self.extension(size)?)),
                 EntryType::GNULongLink => long_link = Some(until_zero(self.extension(size)?)),
-                EntryType::GNUSparse => {
-                    return Err(invalid(
-                        "sparse files are not supported; create the archive without --sparse",
-                    ));
-                }
-                _ => {
+                kind => {
+                    if kind == EntryType::GNUSparse {
+                        pax.sparse = Some(Sparse::of_header(&header, |block| {
+                            self.position += BLOCK_BYTES;
+                            self.source.read_exact(block)
+                        })?);
+                    }
                     pax.path = pax.path.or(long_path);
                     pax.link = pax.link.or(long_link);
                     pax.size = pax.size.or(Some(size));
-                    let entry = Entry::new(&header, pax)?;
+                    let mut entry = Entry::new(&header, pax)?;
                     self.content(entry.size)?;
+                    if let Some(sparse) = &mut entry.sparse {
+                        if sparse.in_content {
+                            sparse.read_map(self)?;
+                            entry.size = self.left;
+                        }
+                        sparse.check(entry.size)?;
+                    }
                     return Ok(Some(entry));
                 }
             }

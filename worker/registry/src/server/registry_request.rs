@@ -67,7 +67,11 @@ impl Payload {
         let mut headers = HeaderMap::new();
         match self {
             Self::Nothing => Ok(None),
-            Self::Bytes(bytes) => Ok(Some((bytes.clone().into(), headers))),
+            Self::Bytes(bytes) => {
+                // hyper leaves the length out if it is 0, which Google's registries answer with 411.
+                headers.insert(CONTENT_LENGTH, bytes.len().into());
+                Ok(Some((bytes.clone().into(), headers)))
+            }
             Self::File { path, size, sent } => {
                 let file = tokio::fs::File::open(path).await;
                 let file = file.map_err(|source| Error::File { path: path.clone(), source })?;

@@ -31,6 +31,8 @@ pub struct Faults {
     pub requests_per_token: Option<u32>,
     /// The content of an upload must be sent with `PATCH`.
     pub only_parts: bool,
+    /// Requests to mount a blob are refused.
+    pub no_mounts: bool,
     /// The next requests are refused with these answers, one after the other. Requests for tokens do not
     /// count.
     pub refusals: Vec<Refusal>,

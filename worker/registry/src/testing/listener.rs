@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
-use hyper::header::{AUTHORIZATION, CONTENT_TYPE, HeaderName, RANGE};
+use hyper::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, HeaderName, RANGE};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response};
@@ -113,6 +113,10 @@ async fn respond(
     let header = |name: HeaderName| Some(request.headers().get(name)?.to_str().ok()?.to_owned());
     let (authorization, range, content_type) = (header(AUTHORIZATION), header(RANGE), header(CONTENT_TYPE));
     let (method, uri) = (request.method().to_string(), request.uri().clone());
+    // As Google's registries do.
+    if ["POST", "PUT", "PATCH"].contains(&method.as_str()) && header(CONTENT_LENGTH).is_none() {
+        return Ok(super::reply::refused(411, "", "length required").into_response(false));
+    }
     let delay = shared.state().faults.delay;
     tokio::time::sleep(delay).await;
     let body = request.into_body().collect().await.map(|body| body.to_bytes()).unwrap_or_default();

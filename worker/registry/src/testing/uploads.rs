@@ -29,6 +29,9 @@ fn begin(state: &mut State, request: &ReceivedRequest, path: &str) -> Reply {
     let value =
         |key: &str| request.query.split('&').find_map(|pair| pair.strip_prefix(key)).map(str::to_owned);
     if let (Some(digest), Some(from)) = (value("mount="), value("from=")) {
+        if state.faults.no_mounts {
+            return refused(403, "DENIED", "blobs cannot be mounted");
+        }
         let blob = state.repositories.get(&from).and_then(|contents| contents.blobs.get(&digest)).cloned();
         if let Some(blob) = blob.filter(|_| state.may(request, &from, "pull")) {
             state.repositories.entry(path.into()).or_default().blobs.insert(digest, blob);

@@ -1,0 +1,62 @@
+//! A cache of the manifests and indexes that registries have sent. Docker Hub counts each download of one as a pull.
+
+use std::fs;
+use std::io;
+use std::path::PathBuf;
+
+use crate::{ImageStore, digest};
+
+/// Number of files that are kept, and the size in bytes of the largest. Usual ones have 1 to 10 kB.
+const FILES_MAX: usize = 1000;
+const BYTES_MAX: usize = 128 * 1024;
+
+impl ImageStore {
+    /// The manifest or index with this digest, if the cache has it undamaged.
+    pub fn cached_manifest(&self, wanted: &str) -> Option<Vec<u8>> {
+        let bytes = fs::read(self.manifests().join(digest::digits(wanted).ok()?)).ok()?;
+        (digest::of(&bytes) == wanted).then_some(bytes)
+    }
+
+    /// Adds a manifest or index to the cache, in place of the oldest if it is full. If that fails, the manifest is
+    /// downloaded again the next time.
+    pub fn cache_manifest(&self, bytes: &[u8]) {
+        let name = digest::of(bytes);
+        if bytes.len() <= BYTES_MAX && self.cached_manifest(&name).is_none() {
+            let _ = self.write_manifest(name.trim_start_matches("sha256:"), bytes);
+        }
+    }
+
+    fn write_manifest(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        let folder = self.manifests();
+        fs::create_dir_all(&folder)?;
+        let mut files: Vec<fs::DirEntry> = fs::read_dir(&folder)?.flatten().collect();
+        if files.len() >= FILES_MAX {
+            files.sort_by_cached_key(|file| file.metadata().and_then(|facts| facts.modified()).ok());
+            files.iter().rev().skip(FILES_MAX - 1).try_for_each(|file| fs::remove_file(file.path()))?;
+        }
+        fs::write(folder.join(name), bytes)
+    }
+
+    fn manifests(&self) -> PathBuf {
+        self.root().join("manifests")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_cache_is_bounded_and_gives_nothing_damaged() {
+        let home = tempfile::tempdir().unwrap();
+        let store = ImageStore::open(home.path()).unwrap();
+        fs::create_dir(store.manifests()).unwrap();
+        (0..FILES_MAX).for_each(|number| fs::write(store.manifests().join(number.to_string()), "").unwrap());
+        let name = digest::of(b"{}");
+        store.cache_manifest(b"{}");
+        assert_eq!(store.cached_manifest(&name).unwrap(), b"{}");
+        assert_eq!(fs::read_dir(store.manifests()).unwrap().count(), FILES_MAX);
+        fs::write(store.manifests().join(digest::digits(&name).unwrap()), "{").unwrap();
+        assert_eq!((store.cached_manifest(&name), store.cached_manifest("sha256:../x")), (None, None));
+    }
+}
