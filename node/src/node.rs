@@ -100,6 +100,7 @@ impl Node {
             generic: options.generic.clone(),
             cdi_folders: options.cdi_folders.clone(),
             firewall,
+            default_ulimits: options.default_ulimits.clone(),
             events: EngineEvents::new(),
             api_listeners,
             reports,

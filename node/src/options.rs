@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use skep_engine::FirewallMode;
-use skep_model::GenericResource;
+use skep_model::{GenericResource, Ulimit};
 
 use crate::tls_ports::TlsFiles;
 
@@ -30,6 +30,8 @@ pub struct DaemonOptions {
     pub cdi_folders: Vec<PathBuf>,
     /// What is let through the host's other firewalls; none for this host's default.
     pub firewall: Option<FirewallMode>,
+    /// Limits for processes whose container does not set them.
+    pub default_ulimits: Vec<Ulimit>,
     /// Settings for access to registries.
     pub registries: skep_registry::Settings,
     /// Limits for parallel transfers of layers.

@@ -54,6 +54,7 @@ fn needing_a_restart(started: &DaemonOptions, new: &DaemonOptions) -> Vec<&'stat
         ("node-generic-resources", started.generic != new.generic),
         ("cdi-spec-dirs", started.cdi_folders != new.cdi_folders),
         ("firewall", started.firewall != new.firewall),
+        ("default-ulimits", started.default_ulimits != new.default_ulimits),
         ("log-format", started.log_json != new.log_json),
     ];
     settings.into_iter().filter(|(_, differs)| *differs).map(|(name, _)| name).collect()

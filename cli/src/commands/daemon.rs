@@ -1,13 +1,16 @@
 //! `skep daemon`: its flags and configuration file, which use dockerd's names.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, FromArgMatches};
 use serde::Deserialize;
-use skep_model::GenericResource;
+use skep_model::{GenericResource, Ulimit};
 use skep_node::{DaemonOptions, FirewallMode, RegistrySettings, TransferSettings};
 
 use super::daemon_tls::DaemonTls;
+use super::daemon_ulimits::{self, FileUlimit};
+use super::service::flags::ulimit;
 use crate::failure::Failure;
 use crate::text_file::read_text;
 
@@ -65,6 +68,9 @@ pub(crate) struct Daemon {
     /// [default: open on a new host].
     #[arg(long, value_name = "MODE")]
     firewall: Option<FirewallMode>,
+    /// Limit for containers that do not set it, e.g. nofile=65536:1048576 [default: the daemon's own]. Can be repeated.
+    #[arg(long = "default-ulimit", value_name = "NAME=SOFT[:HARD]", value_parser = ulimit)]
+    ulimits: Vec<Ulimit>,
     /// Mirror of Docker Hub: https://HOST. Can be repeated; mirrors are tried in order.
     #[arg(long = "registry-mirror", value_name = "URL")]
     mirrors: Vec<String>,
@@ -113,6 +119,7 @@ struct ConfigFile {
     node_generic_resources: Option<Vec<String>>,
     cdi_spec_dirs: Option<Vec<PathBuf>>,
     firewall: Option<String>,
+    default_ulimits: Option<BTreeMap<String, FileUlimit>>,
     registry_mirrors: Option<Vec<String>>,
     insecure_registries: Option<Vec<String>>,
     max_concurrent_downloads: Option<usize>,
@@ -178,16 +185,8 @@ impl Daemon {
             false => self.cdi,
         };
         let registries = RegistrySettings {
-            mirrors: if self.mirrors.is_empty() {
-                file.registry_mirrors.unwrap_or_default()
-            } else {
-                self.mirrors
-            },
-            insecure: if self.insecure.is_empty() {
-                file.insecure_registries.unwrap_or_default()
-            } else {
-                self.insecure
-            },
+            mirrors: given(self.mirrors, file.registry_mirrors),
+            insecure: given(self.insecure, file.insecure_registries),
             certificates: CERTIFICATES.map(PathBuf::from).to_vec(),
         };
         let usual = TransferSettings::default();
@@ -212,6 +211,7 @@ impl Daemon {
             generic,
             cdi_folders,
             firewall: self.firewall.or(firewall(file.firewall)?),
+            default_ulimits: daemon_ulimits::checked(self.ulimits, file.default_ulimits)?,
             registries,
             transfers,
             image_budget: self.image_budget.or(budget).unwrap_or_default(),
@@ -241,6 +241,7 @@ impl Daemon {
             ("node-generic-resources", !self.generic.is_empty() && file.node_generic_resources.is_some()),
             ("cdi-spec-dirs", !self.cdi.is_empty() && file.cdi_spec_dirs.is_some()),
             ("firewall", self.firewall.is_some() && file.firewall.is_some()),
+            ("default-ulimits", !self.ulimits.is_empty() && file.default_ulimits.is_some()),
             ("registry-mirrors", !self.mirrors.is_empty() && file.registry_mirrors.is_some()),
             ("insecure-registries", !self.insecure.is_empty() && file.insecure_registries.is_some()),
             (
@@ -266,6 +267,11 @@ impl Daemon {
             names.join(", ")
         )))
     }
+}
+
+/// The values of a repeated flag, or else those of the file.
+fn given(flags: Vec<String>, file: Option<Vec<String>>) -> Vec<String> {
+    if flags.is_empty() { file.unwrap_or_default() } else { flags }
 }
 
 /// The addresses to listen on. One is always a socket: commands on this host use it.

@@ -98,3 +98,15 @@ fn ports_come_with_certificates_and_a_socket() {
     assert_eq!(flags.tls.unwrap().key, Path::new("key"));
     assert!(options(&[], r#"{"tlsverify": false}"#).unwrap_err().to_string().contains("always verified"));
 }
+
+#[test]
+fn default_ulimits_are_set_as_with_dockerd() {
+    let text = r#"{"default-ulimits": {"nofile": {"Name": "nofile", "Soft": 10, "Hard": 20}}}"#;
+    let flag = ["--default-ulimit", "nofile=10:20"];
+    let expected = [Ulimit { name: "nofile".into(), soft: 10, hard: 20 }];
+    assert_eq!(options(&[], text).unwrap().default_ulimits, expected);
+    assert_eq!(options(&flag, "{}").unwrap().default_ulimits, expected);
+    assert!(options(&flag, text).is_err(), "given twice");
+    let unknown = options(&[], r#"{"default-ulimits": {"files": {"soft": 1, "hard": 1}}}"#).unwrap_err();
+    assert!(unknown.to_string().starts_with("default-ulimits: 'files' is not one of"), "{unknown}");
+}

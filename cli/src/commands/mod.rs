@@ -9,6 +9,7 @@ mod content;
 mod context;
 mod daemon;
 mod daemon_tls;
+mod daemon_ulimits;
 mod dashboard;
 mod doctor;
 mod down;

@@ -4,9 +4,31 @@ use std::io::ErrorKind;
 use std::net::{IpAddr, UdpSocket};
 
 use skep_manager::doctor::pool_warning;
-use skep_model::{HostRanges, NodeRole, Subnet};
-use skep_rest::Node;
+use skep_model::{HostFacts, HostRanges, NodeRole, Subnet};
+use skep_rest::{HostConfig, Node};
 use skep_store::View;
+
+/// Warnings about the cgroup controllers that the host lacks, as far as they are `used`.
+pub(crate) fn of_limits(host: &HostFacts, used: impl Fn(&str) -> bool) -> Vec<String> {
+    let missing = host.missing_controllers.iter().filter(|name| used(name));
+    let warning = |name| {
+        format!(
+            "{name} limits have no effect on this node: its kernel lacks that cgroup controller (see skep doctor)"
+        )
+    };
+    missing.map(warning).collect()
+}
+
+/// Warnings about limits of a container that this host cannot enforce.
+pub(crate) fn of_container(host: &HostFacts, wanted: &HostConfig) -> Vec<String> {
+    of_limits(host, |controller| match controller {
+        "memory" => wanted.memory != 0 || wanted.memory_reservation != 0,
+        "cpu" => wanted.nano_cpus != 0 || wanted.cpu_quota > 0 || wanted.cpu_shares != 0,
+        "cpuset" => !wanted.cpuset_cpus.is_empty() || !wanted.cpuset_mems.is_empty(),
+        "pids" => wanted.pids_limit.is_some_and(|most| most > 0),
+        _ => wanted.blkio_weight != 0,
+    })
+}
 
 /// Warnings about the swarm's state: an even number of managers, wrong clocks, full disks, and a pool that
 /// overlaps the hosts' network.
@@ -62,7 +84,7 @@ fn even(managers: usize) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::{even, of_address};
+    use super::*;
 
     #[test]
     fn only_an_address_that_is_not_this_hosts_is_warned_about() {
@@ -78,5 +100,13 @@ mod tests {
         }
         assert!(even(2).unwrap().starts_with("2 managers are no safer than 1: if either fails, "));
         assert!(even(4).unwrap().starts_with("4 managers are no safer than 3: if 2 of them fail, "));
+    }
+
+    #[test]
+    fn only_a_container_with_such_a_limit_is_told_of_a_missing_controller() {
+        let host = HostFacts { missing_controllers: vec!["memory".into()], ..HostFacts::default() };
+        assert!(of_container(&host, &HostConfig { nano_cpus: 1, ..HostConfig::default() }).is_empty());
+        let told = of_container(&host, &HostConfig { memory_reservation: 1, ..HostConfig::default() });
+        assert!(told[0].starts_with("memory limits have no effect"), "{told:?}");
     }
 }

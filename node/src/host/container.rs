@@ -115,6 +115,7 @@ pub(super) fn inspect(container: &Container, log_path: &Path) -> ContainerInspec
         restart_count: info.standalone.as_ref().map_or(0, |standalone| standalone.restarts.count),
         driver: "overlayfs".into(),
         platform: "linux".into(),
+        app_armor_profile: skep_engine::shown_profile(container),
         log_path: log_path.display().to_string(),
         config: config(info),
         host_config: host_config(info),

@@ -23,6 +23,10 @@ pub struct HostFacts {
     pub cgroup_version: u8,
     /// Whether memory limits can include swap.
     pub counts_swap: bool,
+    /// The cgroup controllers that it lacks, e.g. `memory`. Limits that need them have no effect.
+    pub missing_controllers: Vec<String>,
+    /// Whether containers get an AppArmor profile.
+    pub apparmor: bool,
 }
 
 impl HostFacts {

@@ -82,7 +82,7 @@ pub use tunnel_key::TunnelKey;
 pub use validate::{
     validate_cluster, validate_container_name, validate_content_spec, validate_image, validate_ipv6_in_swarm,
     validate_mount_target, validate_name, validate_named_network, validate_network, validate_no_overlap,
-    validate_service, validate_stack, validate_stack_name, validate_standalone, validate_volume_name,
-    validate_volume_options,
+    validate_service, validate_stack, validate_stack_name, validate_standalone, validate_ulimit,
+    validate_volume_name, validate_volume_options,
 };
 pub use wait_condition::WaitCondition;

@@ -89,6 +89,8 @@ pub struct ContainerInspect {
     pub driver: String,
     /// `linux`.
     pub platform: String,
+    /// Its AppArmor profile; empty on a node without AppArmor.
+    pub app_armor_profile: String,
     /// The path of its log file.
     pub log_path: String,
     /// Docker's `Config`: Hostname, User, Env, Cmd, Image, WorkingDir, Entrypoint, Labels, Tty, StopSignal.

@@ -140,10 +140,12 @@ fn secure(container: &mut model::ContainerSpec, option: &str) -> Result<(), Unsu
             );
             return Err(Unsupported::value("HostConfig.SecurityOpt", reason));
         }
-        // Containers have neither a profile of AppArmor nor a label of SELinux.
-        ("apparmor", "unconfined" | "docker-default") | ("label", "disable") => {}
+        ("apparmor", profile) if !profile.is_empty() => profile.clone_into(&mut container.apparmor),
+        // Containers have no SELinux label.
+        ("label", "disable") => {}
         _ => {
-            let known = "this version of Skep knows no-new-privileges, seccomp, apparmor=unconfined and label=disable";
+            let known =
+                "this version of Skep knows no-new-privileges, seccomp, apparmor=PROFILE and label=disable";
             return Err(Unsupported::value("HostConfig.SecurityOpt", format!("'{option}': {known}")));
         }
     }

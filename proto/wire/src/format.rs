@@ -48,6 +48,9 @@ fn objects(transaction: &Transaction) -> impl Iterator<Item = &Object> {
 
 fn of_object(object: &Object) -> (u32, &'static str) {
     match object {
+        Object::Service(service) if !service.spec.task.container.apparmor.is_empty() => {
+            (3, "an option for AppArmor")
+        }
         Object::Service(service) => second(service).map_or((1, ""), |what| (2, what)),
         Object::Node(node) if node.description.ranges.is_some() => (FORMAT_RANGES, "a node's routes"),
         Object::Node(node) if node.status.unreachable => (FORMAT_RANGES, "an unreachable node"),
@@ -101,5 +104,8 @@ mod tests {
         let newer = creates(ServiceSpec { depends_on, ..ServiceSpec::default() });
         assert_eq!((too_new(&newer, 0), too_new(&newer, 1)), (Some("depends_on"), Some("depends_on")));
         assert_eq!(too_new(&newer, 2), None);
+        let mut confined = ServiceSpec::default();
+        confined.task.container.apparmor = "mine".into();
+        assert_eq!(needed(&creates(confined)), (3, "an option for AppArmor"));
     }
 }

@@ -49,7 +49,7 @@ exec switch_root /new /checks
 export PATH=/bin:/sbin
 mount -t proc proc /proc; mount -t sysfs sysfs /sys; mount -t devtmpfs dev /dev
 mkdir /dev/pts; mount -t devpts devpts /dev/pts
-mount -t cgroup2 cgroup2 /sys/fs/cgroup
+mount -t cgroup2 cgroup2 /sys/fs/cgroup; mount -t securityfs securityfs /sys/kernel/security
 depmod
 ip link set lo up; ip link add e0 type dummy; ip addr add 10.9.0.1/24 dev e0; ip link set e0 up
 ip route add default dev e0
@@ -57,11 +57,13 @@ skep daemon >/tmp/log 2>&1 &
 while ! skep info >/dev/null 2>&1; do sleep 0.1; done
 ";
     /// Commands in the machine, and what each prints.
-    const CHECKS: [(&str, &str); 9] = [
+    const CHECKS: [(&str, &str); 10] = [
         ("skep image import /image.tar busybox | grep -c sha256", "1"),
         ("skep swarm init | grep -c SWMTKN", "1"),
         ("skep run --rm --memory 32m busybox cat /sys/fs/cgroup/memory.max", "33554432"),
-        ("skep run --rm busybox sh -c 'exit 7' || echo $?", "7"),
+        ("skep run --rm --privileged busybox sh -c 'exit 7' || echo $?", "7"),
+        // This kernel has AppArmor, but the machine has no program to load profiles.
+        ("skep doctor | grep -c 'apparmor_parser is not installed'", "1"),
         (
             "skep service create -q --name web --replicas 2 --limit-pids 50 -p 8080:80 busybox httpd -f -p 80 | grep -c .",
             "1",

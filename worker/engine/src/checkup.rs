@@ -16,6 +16,7 @@ use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
+use crate::confinement_check::check_confinement;
 use crate::disk_space::DiskSpace;
 use crate::engine::Engine;
 
@@ -33,6 +34,7 @@ pub async fn check_host(env: &Env, data_root: &Path, firewall: FirewallMode) -> 
     let (mut found, disk) =
         tokio::join!(skep_network::check_host(&upstreams, firewall), check_disk(env, data_root));
     found.extend(disk);
+    found.extend(check_confinement(env).await);
     found
 }
 
@@ -48,6 +50,7 @@ impl Engine {
             reach(&checkup.managers),
         );
         findings.extend(network.into_iter().chain(disk));
+        findings.extend(check_confinement(&self.env).await);
         findings.extend(self.unreadable_containers().chain(unreadable_images(&self.images)));
         findings.extend(self.swarm_images.get().into_iter().flat_map(|images| images.findings()));
         if paths.iter().any(|path| path.is_silent() || !path.heard) {

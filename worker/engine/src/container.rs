@@ -77,6 +77,9 @@ pub struct ContainerInfo {
     /// The log server that its output is forwarded to.
     #[serde(default)]
     pub forward: Option<ForwardTarget>,
+    /// The AppArmor profile that it is to get. Empty for containers from versions without profiles, which get none.
+    #[serde(default)]
+    pub apparmor: String,
     /// Programs that run in it besides its main process: health checks and hooks.
     pub programs: Programs,
     /// What is needed to start it, if it is a standalone container.

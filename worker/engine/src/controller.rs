@@ -193,7 +193,7 @@ impl ContainerController {
             let contents = engine.contents.write(&info.id, &files)?;
             config.mounts.extend(contents.into_iter().map(KeeperMount::Bind));
             directory.write(&StoredContainer { info: info.clone(), ended: None }, Durability::New)?;
-            let made = engine.keeper.blocking(|client| client.create(&config));
+            let made = engine.create_at_keeper(info, config, None);
             if made.is_err() {
                 engine.contents.remove(&info.id)?;
                 directory.remove()?;

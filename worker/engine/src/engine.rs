@@ -7,13 +7,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use skep_durable::Database;
 use skep_image::ImageStore;
 use skep_keeper::protocol::Record;
-use skep_model::{EndpointTable, GenericResource, Labels};
+use skep_model::{EndpointTable, GenericResource, Labels, Ulimit};
 use skep_network::{FirewallMode, Network, upstreams_of_host};
 use skep_runtime::{Env, Latest};
 use skep_transfer::Transfers;
 use tokio::sync::{RwLock, Semaphore};
 
 use crate::api_socket::ApiListeners;
+use crate::apparmor::AppArmor;
 use crate::calls::ReportCalls;
 use crate::cdi::CdiStore;
 use crate::container::Container;
@@ -66,6 +67,8 @@ pub struct EngineOptions {
     pub cdi_folders: Vec<PathBuf>,
     /// What is let through the host's other firewalls.
     pub firewall: FirewallMode,
+    /// Limits for processes whose container does not set them.
+    pub default_ulimits: Vec<Ulimit>,
     /// Receives the engine's events.
     pub events: EngineEvents,
     /// Receives the sockets on which containers reach the API.
@@ -92,6 +95,8 @@ pub struct Engine {
     pub(crate) labels: Latest<Labels>,
     pub(crate) generic: Vec<GenericResource>,
     pub(crate) cdi: CdiStore,
+    pub(crate) apparmor: AppArmor,
+    pub(crate) default_ulimits: Vec<Ulimit>,
     pub(crate) search: String,
     pub(crate) volumes: Volumes,
     pub(crate) contents: Contents,
@@ -165,6 +170,8 @@ impl Engine {
             labels: options.labels,
             generic: options.generic,
             cdi: CdiStore::new(options.cdi_folders),
+            apparmor: AppArmor::default(),
+            default_ulimits: options.default_ulimits,
         });
         engine.adopt(&records).await?;
         let there = engine.registry.all().iter().map(|container| container.info.id.clone()).collect();

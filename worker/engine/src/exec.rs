@@ -16,6 +16,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::engine::Engine;
 use crate::error::EngineError;
+use crate::node_defaults::add_ulimits;
 use crate::programs::hook_process;
 
 /// Number of pieces queued in each direction.
@@ -61,6 +62,7 @@ impl Engine {
         let container = self.registry.find(reference)?;
         let mut process = hook_process(&spec.command, &container.info.programs.base);
         process.terminal = spec.tty;
+        add_ulimits(&mut process, &self.default_ulimits);
         let (ends, given) = if spec.tty { (None, None) } else { piped(spec.stdin)? };
         let id = container.info.id.clone();
         let started = self

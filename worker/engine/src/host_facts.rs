@@ -3,7 +3,10 @@
 use std::fs;
 use std::path::Path;
 
+use skep_keeper::runtime::missing_controllers;
 use skep_model::HostFacts;
+
+use crate::apparmor;
 
 /// Reads the facts about this host. The host name is that of the daemon's namespace.
 pub fn read_host_facts() -> HostFacts {
@@ -19,6 +22,8 @@ pub fn read_host_facts() -> HostFacts {
         cpus: std::thread::available_parallelism().map_or(1, |cpus| cpus.get() as u64),
         memory_bytes: memory_bytes(),
         counts_swap: counts_swap(Path::new("/sys/fs/cgroup")),
+        missing_controllers: missing_controllers().into_iter().map(str::to_owned).collect(),
+        apparmor: apparmor::is_usable(),
         cgroup_version: if fs::exists("/sys/fs/cgroup/cgroup.controllers").unwrap_or(false) { 2 } else { 1 },
     }
 }

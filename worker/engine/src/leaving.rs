@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use skep_runtime::Latest;
 
+use crate::apparmor::AppArmor;
 use crate::container::Container;
 use crate::container_state::Phase;
 use crate::engine::Engine;
@@ -79,14 +80,16 @@ impl Engine {
         count
     }
 
-    /// Stops all containers, then the keeper, and removes the network. On disk everything stays, so that the next
-    /// daemon starts what should run, as after a restart of the host.
+    /// Stops all containers, then the keeper, and removes the network and the AppArmor profiles. On disk everything
+    /// stays, so that the next daemon starts what should run, as after a restart of the host.
     ///
     /// # Errors
     /// When something cannot be removed.
     pub async fn end_all(self: &Arc<Self>) -> Result<(), EngineError> {
         self.drain(false).await;
-        self.end_keeper().await
+        self.end_keeper().await?;
+        AppArmor::unload();
+        Ok(())
     }
 
     /// Whether managers are still stopping tasks here, or may yet begin to.

@@ -13,6 +13,7 @@
 //!   ├─ recipe.rs        task assignment + image -> keeper's configuration (no I/O)
 //!   ├─ api_socket.rs    the API for programs in containers
 //!   ├─ isolation.rs     how far a container is isolated from its node
+//!   ├─ apparmor/        profiles for containers; node_defaults.rs adds them, and the default ulimits
 //!   ├─ cdi/             devices that files of their vendors describe
 //!   ├─ task_spec.rs, mounts.rs, programs.rs   parts of it: templates, mounts, checks and hooks (no I/O)
 //!   ├─ find_image.rs    a container's image: the node's own, or pulled; pulls.rs delays pulls that failed
@@ -30,17 +31,19 @@
 //!   ├─ adopt.rs         containers that a previous daemon left
 //!   ├─ disk_space.rs    whether disk and open files allow another container
 //!   ├─ leaving.rs       stops all containers before the host shuts down
-//!   ├─ checkup.rs       checks of the host for `skep doctor`
+//!   ├─ checkup.rs       checks of the host for `skep doctor`, with confinement_check.rs
 //!   ├─ forwarding/      output that goes to a log server
 //!   └─ logs.rs          reading and following logs
 //! ```
 
 mod adopt;
 mod api_socket;
+mod apparmor;
 mod calls;
 mod cdi;
 mod checkup;
 mod commit;
+mod confinement_check;
 mod container;
 mod container_network;
 mod container_state;
@@ -71,6 +74,7 @@ mod local_networks;
 mod logs;
 mod mounts;
 mod network_connections;
+mod node_defaults;
 mod ports;
 mod process;
 mod processes;
@@ -87,6 +91,7 @@ mod volumes;
 mod workshop;
 
 pub use api_socket::ApiListeners;
+pub use apparmor::shown_profile;
 pub use calls::ReportCalls;
 pub use checkup::{check_host, unreadable_images};
 pub use container::{Container, ContainerInfo};

@@ -17,8 +17,8 @@ use crate::container::ContainerInfo;
 
 use crate::container_network::{HostPort, NetworkConnection, StoredDns};
 use crate::directory::Directory;
-use crate::mounts;
 use crate::programs::programs;
+use crate::{apparmor, mounts};
 
 /// The word that stands for the node's address in a container's additional hosts, as in Docker.
 const HOST_GATEWAY: &str = "host-gateway";
@@ -96,6 +96,7 @@ pub(crate) fn made_of(
         dns: StoredDns::from(&spec.dns),
         terminal: spec.tty,
         stdin: spec.open_stdin,
+        apparmor: apparmor::profile_of(spec),
         logs: requested.log.files_max != 0,
         id,
         ..ContainerInfo::default()
@@ -162,7 +163,7 @@ fn process(spec: &ContainerSpec, info: &ContainerInfo) -> ProcessConfig {
     }
 }
 
-fn rlimit(limit: &Ulimit) -> Rlimit {
+pub(crate) fn rlimit(limit: &Ulimit) -> Rlimit {
     // Negative means unlimited.
     let value = |bound: i64| u64::try_from(bound).unwrap_or(u64::MAX);
     Rlimit { name: limit.name.clone(), soft: value(limit.soft), hard: value(limit.hard) }

@@ -11,6 +11,7 @@ use tokio::net::unix::pipe::Receiver;
 
 use crate::engine::Engine;
 use crate::error::EngineError;
+use crate::node_defaults::add_ulimits;
 
 /// Most bytes read after the program has ended: processes that it started may go on writing.
 const LEFT_MAX: usize = 64 << 10;
@@ -49,7 +50,8 @@ impl Engine {
         limit: Duration,
     ) -> Result<Ended, EngineError> {
         let (mut output, written) = pipe().map_err(EngineError::file("make a pipe"))?;
-        let (id, process) = (container.to_owned(), process.clone());
+        let (id, mut process) = (container.to_owned(), process.clone());
+        add_ulimits(&mut process, &self.default_ulimits);
         let started = self.keeper.call(move |client| client.exec(&id, &process, Some(written))).await?;
         let exec = started.exec;
         let mut over = pin!(self.keeper.call(move |client| client.wait_exec(exec, limit)));

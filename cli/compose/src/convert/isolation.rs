@@ -69,9 +69,13 @@ fn security(item: &Field<'_>, spec: &mut ContainerSpec, out: &mut Findings) {
     match text.split_once(['=', ':']).unwrap_or((&text, "true")) {
         ("no-new-privileges", value) => spec.no_new_privileges = value == "true",
         ("seccomp", "unconfined") => spec.seccomp = SeccompMode::Unconfined,
-        // Skep uses no SELinux labels and no AppArmor profiles, so there is nothing to turn off.
-        ("apparmor", "unconfined") | ("label", "disable") => {}
-        _ => item.warn(out, format!("'{text}' has no effect: use no-new-privileges or seccomp=unconfined")),
+        ("apparmor", profile) if text != "apparmor" => profile.clone_into(&mut spec.apparmor),
+        // Skep uses no SELinux labels, so there is nothing to turn off.
+        ("label", "disable") => {}
+        _ => item.warn(
+            out,
+            format!("'{text}' has no effect: use no-new-privileges, seccomp=unconfined or apparmor=PROFILE"),
+        ),
     }
 }
 

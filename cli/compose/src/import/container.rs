@@ -80,12 +80,14 @@ fn isolation(spec: &mut Fields, out: &mut Section) {
     let options = spec.within("Privileges", |privileges| {
         let seccomp =
             privileges.within("Seccomp", |seccomp| seccomp.one_of("Mode", &["default", "unconfined"]));
-        // Skep has neither AppArmor profiles nor SELinux labels, so there is nothing to turn off.
-        privileges.within("AppArmor", |profile| profile.one_of("Mode", &["default", "disabled"]));
+        let apparmor =
+            privileges.within("AppArmor", |profile| profile.one_of("Mode", &["default", "disabled"]));
+        // Skep has no SELinux labels, so there is nothing to turn off.
         privileges.within("SELinuxContext", |context| context.ignore(&["Disable"]));
         let none = privileges.is_true("NoNewPrivileges").then_some("no-new-privileges:true");
         let calls = seccomp.filter(|mode| mode == "unconfined").map(|_| "seccomp=unconfined");
-        none.into_iter().chain(calls).collect::<Vec<_>>()
+        let profile = apparmor.filter(|mode| mode == "disabled").map(|_| "apparmor=unconfined");
+        none.into_iter().chain(calls).chain(profile).collect::<Vec<_>>()
     });
     out.put("security_opt", options);
     let devices = spec.each("Devices", |device| {

@@ -49,7 +49,7 @@ pub(super) const SERVICE: &[Key] = &[
     honoured("cap_add", "Additional capabilities"),
     honoured("cap_drop", "Capabilities to remove"),
     honoured("privileged", "Whether it has nearly all of root's privileges").of(Shape::Switch),
-    honoured("security_opt", "`no-new-privileges` and `seccomp=unconfined`"),
+    honoured("security_opt", "`no-new-privileges`, `seccomp=unconfined` and `apparmor=PROFILE`"),
     honoured("devices", "Devices of the node").of(Shape::Keys(DEVICE)),
     honoured("pid", "`host` to see the node's processes"),
     honoured("ipc", "`host` to share memory with the node"),

@@ -40,7 +40,7 @@ fn what_a_container_uses_of_its_node_is_asked_for() {
     assert_eq!((container.pid_mode, container.ipc_mode, container.uts_mode), (host, host, host));
     assert!(container.privileged && container.no_new_privileges);
     assert_eq!((container.seccomp, container.pull), (SeccompMode::Unconfined, PullPolicy::Always));
-    assert_eq!(container.shm_bytes, 1 << 30);
+    assert_eq!((container.shm_bytes, container.apparmor.as_str()), (1 << 30, "unconfined"));
     let device = |source: &str, target: &str, permissions: &str| Device {
         source: source.into(),
         target: target.into(),

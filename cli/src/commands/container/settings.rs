@@ -23,7 +23,8 @@ pub(super) struct Settings {
     /// Drop Linux capabilities.
     #[arg(long, value_name = "CAPABILITY")]
     cap_drop: Vec<String>,
-    /// Security options: no-new-privileges, seccomp=FILE (a profile of system calls) or unconfined, systempaths=unconfined.
+    /// Security options: no-new-privileges, seccomp=FILE (a profile of system calls) or unconfined, apparmor=PROFILE or
+    /// unconfined, systempaths=unconfined.
     #[arg(long, value_name = "OPTION")]
     security_opt: Vec<String>,
     /// Add a host device to the container. A full name like vendor.com/class=name stands for what a file of the vendor

@@ -43,6 +43,10 @@ fn plain(info: &DaemonInfo) -> Result<(), Failure> {
         format!(" Cgroup Version: {}", info.cgroup_version),
     ];
     lines.extend(swarm(&info.swarm));
+    lines.push(" Security Options:".to_owned());
+    lines.extend(
+        info.security_options.iter().map(|option| format!("  {}", option.trim_start_matches("name="))),
+    );
     lines.extend([
         format!(" Kernel Version: {}", info.kernel_version),
         format!(" Operating System: {}", info.operating_system),

@@ -63,8 +63,9 @@ pub(crate) async fn update(
     Path(reference): Path<String>,
     JsonBody(update): JsonBody<HostConfig>,
 ) -> Result<Json<ContainerUpdated>, Refusal> {
+    let warnings = crate::warnings::of_container(&api.host.facts().host, &update);
     api.host.container_update(&reference, update).await?;
-    Ok(Json(ContainerUpdated { warnings: Some(Vec::new()) }))
+    Ok(Json(ContainerUpdated { warnings: Some(warnings) }))
 }
 
 /// `POST /commit?container=&repo=&tag=`.

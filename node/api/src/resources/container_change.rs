@@ -16,6 +16,7 @@ use crate::body::{JsonBody, json_line, streamed};
 use crate::params::Params;
 use crate::refusal::Refusal;
 use crate::time_parameter::parse_time;
+use crate::warnings;
 
 const PRUNE_FILTERS: &[&str] = &["label", "label!", "until"];
 
@@ -25,13 +26,14 @@ pub(crate) async fn create(
     params: Params,
     JsonBody(body): JsonBody<ContainerCreate>,
 ) -> Result<(StatusCode, Json<ContainerCreated>), Refusal> {
+    let warnings =
+        body.host_config.as_ref().map(|wanted| warnings::of_container(&api.host.facts().host, wanted));
     let mut spec = StandaloneSpec::try_from(body)?;
     params.get("platform").unwrap_or_default().clone_into(&mut spec.surroundings.platform);
     let id = api.host.container_create(params.get("name"), &spec).await?;
-    Ok((
-        StatusCode::CREATED,
-        Json(ContainerCreated { id, warnings: firewall_warnings(&*api.host, &spec.ports).await }),
-    ))
+    let mut warnings = warnings.unwrap_or_default();
+    warnings.extend(firewall_warnings(&*api.host, &spec.ports).await);
+    Ok((StatusCode::CREATED, Json(ContainerCreated { id, warnings })))
 }
 
 /// `POST /containers/{id}/start`.

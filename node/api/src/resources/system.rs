@@ -69,10 +69,12 @@ pub(crate) async fn info(State(api): State<Api>) -> Result<Json<Info>, Refusal> 
     let (running, paused) = (in_state("running"), in_state("paused"));
     let total = containers.len() as u64;
     let swarm = api.host.swarm();
-    let warnings = match &swarm {
-        SwarmState::Member(member) => warnings_of(member),
-        _ => Vec::new(),
-    };
+    let mut warnings = warnings::of_limits(&facts.host, |_| true);
+    if let SwarmState::Member(member) = &swarm {
+        warnings.extend(warnings_of(member));
+    }
+    let has = |controller: &str| !facts.host.missing_controllers.iter().any(|name| name == controller);
+    let security = ["name=apparmor", "name=seccomp,profile=builtin", "name=cgroupns"].map(str::to_owned);
     Ok(Json(Info {
         id: facts.id,
         containers: total,
@@ -106,14 +108,14 @@ pub(crate) async fn info(State(api): State<Api>) -> Result<Json<Info>, Refusal> 
         },
         runtimes: [(RUNTIME.to_owned(), RuntimePath { path: "skep keeper".into() })].into(),
         default_runtime: RUNTIME.into(),
-        security_options: vec!["name=seccomp,profile=builtin".into(), "name=cgroupns".into()],
-        memory_limit: true,
+        security_options: security.into_iter().skip((!facts.host.apparmor).into()).collect(),
+        memory_limit: has("memory"),
         swap_limit: facts.host.counts_swap,
-        cpu_cfs_quota: true,
-        cpu_cfs_period: true,
-        cpu_shares: true,
-        cpu_set: true,
-        pids_limit: true,
+        cpu_cfs_quota: has("cpu"),
+        cpu_cfs_period: has("cpu"),
+        cpu_shares: has("cpu"),
+        cpu_set: has("cpuset"),
+        pids_limit: has("pids"),
         ipv4_forwarding: true,
     }))
 }

@@ -89,6 +89,8 @@ pub struct ContainerSpec {
     pub uts_mode: NamespaceMode,
     /// The system calls that it may make.
     pub seccomp: SeccompMode,
+    /// Its AppArmor profile, or `unconfined`. Empty lets the node choose. Nodes without AppArmor ignore it.
+    pub apparmor: String,
     /// When the image is pulled.
     pub pull: PullPolicy,
 }

@@ -24,6 +24,7 @@ pub use mount::{validate_mount_target, validate_volume_name, validate_volume_opt
 pub use name::{validate_name, validate_stack_name};
 pub use network::{validate_network, validate_no_overlap};
 pub use network6::validate_ipv6_in_swarm;
+pub use process::validate_ulimit;
 pub use service::validate_service;
 pub use stack::validate_stack;
 pub use standalone::{validate_container_name, validate_named_network, validate_standalone};

@@ -44,6 +44,12 @@ pub(super) fn validate_process(spec: &ContainerSpec) -> Result<(), Invalid> {
     }
     spec.sysctls.keys().try_for_each(|key| validate_sysctl(key))?;
     spec.ulimits.iter().try_for_each(validate_ulimit)?;
+    if spec.apparmor.len() > 255
+        || spec.apparmor.contains(char::is_control)
+        || spec.apparmor.trim() != spec.apparmor
+    {
+        return Err(Invalid::new("apparmor", "use the name of a profile, or unconfined"));
+    }
     spec.hosts.iter().try_for_each(|entry| validate_host(entry))?;
     for server in &spec.dns.nameservers {
         if server.parse::<IpAddr>().is_err() {
@@ -85,7 +91,11 @@ fn validate_sysctl(key: &str) -> Result<(), Invalid> {
     Err(Invalid::new("sysctls", reason))
 }
 
-fn validate_ulimit(limit: &Ulimit) -> Result<(), Invalid> {
+/// Checks a limit's name and values.
+///
+/// # Errors
+/// An error for the field `ulimits`, with what to change.
+pub fn validate_ulimit(limit: &Ulimit) -> Result<(), Invalid> {
     let wrong = |reason: String| Err(Invalid::new("ulimits", reason));
     if !ULIMITS.contains(&limit.name.as_str()) {
         return wrong(format!("'{}' is not one of {}", limit.name, ULIMITS.join(", ")));

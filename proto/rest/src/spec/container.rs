@@ -192,7 +192,7 @@ impl TryFrom<ContainerSpec> for model::ContainerSpec {
         if !matches!(spec.isolation.as_str(), "" | "default") {
             return Err(Unsupported::Field { field: "ContainerSpec.Isolation".into() });
         }
-        let (no_new_privileges, seccomp) = spec.privileges.unwrap_or_default().into_model()?;
+        let (no_new_privileges, seccomp, apparmor) = spec.privileges.unwrap_or_default().into_model()?;
         let pull = match spec.pull_policy.as_str() {
             "" => model::PullPolicy::default(),
             word => word.parse().map_err(|error| Unsupported::value("ContainerSpec.PullPolicy", error))?,
@@ -234,6 +234,7 @@ impl TryFrom<ContainerSpec> for model::ContainerSpec {
             ipc_mode: namespace("ContainerSpec.IpcMode", &spec.ipc_mode)?,
             uts_mode: namespace("ContainerSpec.UTSMode", &spec.uts_mode)?,
             seccomp,
+            apparmor,
             pull,
         })
     }

@@ -25,12 +25,15 @@ pub struct Seccomp {
     pub mode: String,
 }
 
-/// The AppArmor profile. It has no effect, because containers have none here.
+/// The AppArmor profile, on nodes that have AppArmor.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct AppArmor {
-    /// `default` or `disabled`.
+    /// `default`, `disabled`, or `custom`, which Docker does not have.
     pub mode: String,
+    /// With `custom`, the name of a profile that is loaded on the nodes.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub profile: String,
 }
 
 impl From<&model::Device> for Device {
@@ -71,13 +74,22 @@ impl Seccomp {
 }
 
 impl AppArmor {
-    pub(super) fn check(&self) -> Result<(), Unsupported> {
-        match self.mode.as_str() {
-            "" | "default" | "disabled" => Ok(()),
-            mode => {
-                let reason = format!("'{mode}' is not one of default, disabled");
-                Err(Unsupported::value("ContainerSpec.Privileges.AppArmor.Mode", reason))
-            }
+    pub(super) fn of(profile: &str) -> Option<Self> {
+        match profile {
+            "" => None,
+            "unconfined" => Some(Self { mode: "disabled".into(), ..Self::default() }),
+            name => Some(Self { mode: "custom".into(), profile: name.into() }),
+        }
+    }
+
+    pub(super) fn into_model(self) -> Result<String, Unsupported> {
+        let refused =
+            |reason: String| Err(Unsupported::value("ContainerSpec.Privileges.AppArmor.Mode", reason));
+        match (self.mode.as_str(), self.profile.is_empty()) {
+            ("" | "default", true) | ("custom", false) => Ok(self.profile),
+            ("disabled", true) => Ok("unconfined".into()),
+            ("" | "default" | "disabled" | "custom", _) => refused("custom and Profile go together".into()),
+            (mode, _) => refused(format!("'{mode}' is not one of default, disabled, custom")),
         }
     }
 }
@@ -93,5 +105,22 @@ pub(crate) fn namespace(field: &str, mode: &str) -> Result<NamespaceMode, Unsupp
         "" | "private" | "shareable" => Ok(NamespaceMode::Own),
         "host" => Ok(NamespaceMode::Host),
         _ => Err(Unsupported::value(field, format!("'{mode}' is not one of host, private"))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn apparmor_profiles_are_modes() {
+        for (profile, mode) in [("", ""), ("unconfined", "disabled"), ("mine", "custom")] {
+            let shown = AppArmor::of(profile).unwrap_or_default();
+            assert_eq!(shown.mode, mode);
+            assert_eq!(shown.into_model().unwrap(), profile);
+        }
+        for (mode, profile) in [("custom", ""), ("disabled", "mine"), ("other", "")] {
+            assert!(AppArmor { mode: mode.into(), profile: profile.into() }.into_model().is_err(), "{mode}");
+        }
     }
 }

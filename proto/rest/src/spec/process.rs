@@ -44,7 +44,7 @@ pub struct Privileges {
     /// The system calls that they may make.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub seccomp: Option<Seccomp>,
-    /// Has no effect, because containers have no AppArmor profile.
+    /// Their AppArmor profile.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub app_armor: Option<AppArmor>,
 }
@@ -117,15 +117,15 @@ impl Privileges {
         let shown = Self {
             no_new_privileges: spec.no_new_privileges,
             seccomp: Seccomp::of(spec.seccomp),
-            ..Self::default()
+            app_armor: AppArmor::of(&spec.apparmor),
         };
         (shown != Self::default()).then_some(shown)
     }
 
-    /// Whether gaining privileges is prevented, and which system calls are allowed.
-    pub(super) fn into_model(self) -> Result<(bool, model::SeccompMode), Unsupported> {
-        self.app_armor.unwrap_or_default().check()?;
-        Ok((self.no_new_privileges, self.seccomp.unwrap_or_default().into_model()?))
+    /// Whether gaining privileges is prevented, which system calls are allowed, and the AppArmor profile.
+    pub(super) fn into_model(self) -> Result<(bool, model::SeccompMode, String), Unsupported> {
+        let apparmor = self.app_armor.unwrap_or_default().into_model()?;
+        Ok((self.no_new_privileges, self.seccomp.unwrap_or_default().into_model()?, apparmor))
     }
 }
 

@@ -60,6 +60,7 @@ message!(ContainerSpec {
     ipc_mode,
     uts_mode,
     seccomp,
+    apparmor,
     pull,
 } nested { dns });
 message!(UpdateConfig { parallelism, failure_action, max_failure_ppm, order } nested { delay, monitor });

@@ -83,13 +83,7 @@ impl Engine {
             let path = |network: &OwnedFd| format!("/proc/{}/fd/{}", std::process::id(), network.as_raw_fd());
             config.later.network_at = network.as_ref().map(|network| path(network).into());
             config.process.env.extend(info.hidden.0.iter().cloned());
-            engine
-                .keeper
-                .blocking(|client| match beside {
-                    Some(other) => client.create_beside(&config, other),
-                    None => client.create(&config),
-                })
-                .map_err(|error| EngineError::of_start(error.into()))
+            engine.create_at_keeper(info, config, beside).map_err(|error| EngineError::of_start(error.into()))
         });
         let pid = pid.await.map_err(|_| EngineError::Stopped)??;
         container.state.update(|state| {

@@ -6,12 +6,14 @@ use std::os::fd::{AsFd, AsRawFd, BorrowedFd};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use super::hierarchies::CONTROLLERS;
 use super::{Hierarchies, Setting, device_program, devices, tree, v1, v2};
 use crate::config::{DeviceRule, LaterSettings, Resources};
 use crate::error::Step;
 use crate::{Failure, FailureKind};
 
-/// The control groups called `path` in every hierarchy.
+/// The control groups called `path` in every hierarchy. Limits whose controller the node lacks are left out, as in
+/// Docker; the daemon warns of that.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Group<'a> {
     hierarchies: &'a Hierarchies,
@@ -186,14 +188,13 @@ impl<'a> Group<'a> {
     /// Enables the controllers of the version 2 tree down to the container's group.
     fn enable_controllers(&self) -> Result<(), Failure> {
         let Some(root) = &self.hierarchies.unified else { return Ok(()) };
-        let known = ["cpu", "cpuset", "io", "memory", "pids"];
         let mut at = root.clone();
         let parents = self.path.rsplit_once('/').map_or("", |(parents, _)| parents);
         for part in std::iter::once("").chain(parents.split('/').filter(|p| !p.is_empty())) {
             at.push(part);
             tree::create(&at).step(FailureKind::Limit, || format!("control group {}", at.display()))?;
             for controller in
-                self.hierarchies.unified_controllers.iter().filter(|c| known.contains(&c.as_str()))
+                self.hierarchies.unified_controllers.iter().filter(|c| CONTROLLERS.contains(&c.as_str()))
             {
                 // One by one, so that a controller in use elsewhere does not prevent the others. A limit that
                 // needs it fails later with its own message.
@@ -205,20 +206,15 @@ impl<'a> Group<'a> {
 
     fn write_unified(&self, settings: &[Setting]) -> Result<(), Failure> {
         let Some(path) = self.unified() else { return Ok(()) };
-        settings.iter().try_for_each(|setting| {
-            if !self.hierarchies.unified_controllers.iter().any(|c| c == setting.controller) {
-                return Err(missing(setting.controller, setting.file));
-            }
-            write_setting(&path, setting)
-        })
+        let has =
+            |setting: &&Setting| self.hierarchies.unified_controllers.iter().any(|c| c == setting.controller);
+        settings.iter().filter(has).try_for_each(|setting| write_setting(&path, setting))
     }
 
     fn write_v1(&self, settings: &[Setting]) -> Result<(), Failure> {
         settings.iter().try_for_each(|setting| {
-            let Some(root) = self.hierarchies.v1_root(setting.controller) else {
-                return Err(missing(setting.controller, setting.file));
-            };
-            write_setting(&root.join(self.path), setting)
+            let root = self.hierarchies.v1_root(setting.controller);
+            root.map_or(Ok(()), |root| write_setting(&root.join(self.path), setting))
         })
     }
 }

@@ -84,14 +84,17 @@ fn a_frozen_group_is_killed_and_removed() {
 }
 
 #[test]
-fn a_limit_without_its_controller_is_refused_and_no_limit_is_not() {
+fn a_limit_without_its_controller_is_left_out() {
+    let root = tempfile::tempdir().unwrap();
+    fs::write(root.path().join("pids.max"), "").unwrap();
+    let (unified, unified_controllers) = (Some(root.path().to_owned()), vec!["pids".into()]);
+    let only_pids = Hierarchies { unified, unified_controllers, v1: Vec::new() };
+    let wanted = Resources { pids_max: Some(5), memory_bytes: Some(64), ..Resources::default() };
+    Group::new(&only_pids, "").update(&Resources::default(), &wanted).unwrap();
+    assert_eq!(fs::read_to_string(root.path().join("pids.max")).unwrap(), "5");
     let nothing = Hierarchies::default();
     let group = Group::new(&nothing, "skep-none/x");
-    let wanted = Resources { pids_max: Some(5), ..Resources::default() };
-    let refusal = group.update(&Resources::default(), &wanted).unwrap_err();
-    assert_eq!(refusal.kind, FailureKind::Limit);
-    assert!(refusal.message.contains("pids"), "{refusal}");
-    group.update(&Resources::default(), &Resources::default()).unwrap();
+    group.update(&Resources::default(), &wanted).unwrap();
     assert_eq!(group.freeze(true).unwrap_err().kind, FailureKind::Limit);
 }
 

@@ -3,6 +3,9 @@
 use std::fs;
 use std::path::PathBuf;
 
+/// The controllers for limits, by their names in version 2.
+pub(super) const CONTROLLERS: [&str; 5] = ["cpu", "cpuset", "io", "memory", "pids"];
+
 /// The mounted hierarchies of control groups.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Hierarchies {
@@ -71,6 +74,15 @@ impl Hierarchies {
         self.v1.iter().all(|h| h.controllers.iter().all(|c| c.starts_with("name="))) && self.unified.is_some()
     }
 
+    /// The controllers for limits that the node does not have.
+    pub(crate) fn missing(&self) -> Vec<&'static str> {
+        let has = |name: &str| match self.is_v2() {
+            true => self.unified_controllers.iter().any(|there| there == name),
+            false => self.v1_root(if name == "io" { "blkio" } else { name }).is_some(),
+        };
+        CONTROLLERS.into_iter().filter(|name| !has(name)).collect()
+    }
+
     /// Roots of all hierarchies, the version 2 tree last.
     pub(crate) fn roots(&self) -> impl Iterator<Item = &PathBuf> {
         self.v1.iter().map(|h| &h.root).chain(&self.unified)
@@ -101,6 +113,7 @@ mod tests {
         assert_eq!(found.v1_root("name=systemd"), Some(&"/sys/fs/cgroup/systemd".into()));
         assert_eq!(found.v1_root("pids"), None);
         assert!(!found.is_v2());
+        assert_eq!(found.missing(), ["cpuset", "io", "pids"]);
     }
 
     #[test]
@@ -108,6 +121,8 @@ mod tests {
         let found =
             Hierarchies::parse("30 23 0:26 / /sys/fs/cgroup rw,nosuid - cgroup2 cgroup2 rw,nsdelegate");
         assert!(found.is_v2());
+        let unified_controllers = ["cpuset", "cpu", "io", "pids"].map(str::to_owned).into();
+        assert_eq!(Hierarchies { unified_controllers, ..found }.missing(), ["memory"]);
         assert!(!Hierarchies::parse("garbage\n - \n1 2 3 - cgroup").is_v2());
     }
 }

@@ -35,6 +35,9 @@ pub struct LaterSettings {
     /// Programs of the node that prepare its files before it starts, in this order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub hooks: Vec<Hook>,
+    /// The AppArmor profile of all its processes, which must be loaded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub apparmor: Option<String>,
 }
 
 /// A program of the node that prepares a container: a hook `createContainer` of the OCI runtime specification.

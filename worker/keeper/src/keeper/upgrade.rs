@@ -30,8 +30,8 @@ use crate::{Error, Failure, FailureKind, Result};
 /// Environment variable with the number of the memory file.
 const VARIABLE: &str = "SKEP_KEEPER_STATE";
 
-/// The state that is passed to the new binary. Only add fields at the end: the next version reads this
-/// format. If a field must change, use a new name for the variable.
+/// The state that is passed to the new binary. Other versions read this format, so what is new follows it: see
+/// [`write`]. If a field must change, use a new name for the variable.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Saved {
     lock: RawFd,
@@ -76,7 +76,7 @@ pub(super) fn upgrade(keeper: &mut Keeper, number: u64, binary: &Path) -> std::r
     let mut kept = Vec::new();
     let asker = keeper.connections.get(&number).map(|c| c.stream.as_raw_fd()).unwrap_or(-1);
     let saved = save(keeper, asker, &mut kept);
-    let state = postcard::to_stdvec(&saved).map_err(|e| Failure::new(system, e.to_string()))?;
+    let state = write(&saved).map_err(|e| Failure::new(system, e.to_string()))?;
     let memory = rustix::fs::memfd_create("skep-keeper", rustix::fs::MemfdFlags::CLOEXEC);
     let mut memory = File::from(memory.step(system, || "memory file")?);
     memory.write_all(&state).and_then(|()| memory.rewind()).step(system, || "memory file")?;
@@ -166,10 +166,23 @@ pub(super) fn inherited() -> Result<Option<Saved>> {
     read(&state).map(Some)
 }
 
+/// Encodes the state, followed by each container's AppArmor profile. Older versions ignore what follows.
+fn write(saved: &Saved) -> postcard::Result<Vec<u8>> {
+    let profiles: Vec<_> = saved.containers.iter().map(|container| &container.handle.apparmor).collect();
+    postcard::to_stdvec(&(saved, profiles))
+}
+
 /// Reads the state of another binary.
 pub(super) fn read(state: &[u8]) -> Result<Saved> {
     let unreadable = |e| Error::Protocol(format!("the previous keeper's state cannot be read: {e}"));
-    postcard::from_bytes(state).map_err(unreadable)
+    let (mut saved, rest): (Saved, _) = postcard::take_from_bytes(state).map_err(unreadable)?;
+    if !rest.is_empty() {
+        let profiles: Vec<Option<String>> = postcard::from_bytes(rest).map_err(unreadable)?;
+        for (container, profile) in saved.containers.iter_mut().zip(profiles) {
+            container.handle.apparmor = profile;
+        }
+    }
+    Ok(saved)
 }
 
 fn adopt(number: RawFd) -> OwnedFd {

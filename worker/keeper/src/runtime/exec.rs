@@ -8,15 +8,21 @@ use super::finish::{self, Command};
 use super::root::Root;
 use super::spawn::{self, EXTRA};
 use super::sys::{self, Side};
-use super::{terminal, user};
+use super::{apparmor, terminal, user};
 use crate::cgroup::Group;
 use crate::error::Step;
 use crate::{Failure, FailureKind};
 
 /// Joins the container given by the descriptor [`EXTRA`] and starts the command there.
-pub(super) fn run(group: Group<'_>, command: &Command<'_>, channel: &Channel) -> Result<Infallible, Failure> {
+pub(super) fn run(
+    group: Group<'_>,
+    command: &Command<'_>,
+    profile: Option<&str>,
+    channel: &Channel,
+) -> Result<Infallible, Failure> {
     let system = FailureKind::System;
     finish::set_oom_score(command.process, channel);
+    apparmor::enter_at_exec(profile)?;
     group.join_v1()?;
     // Until exec, processes in the container must not be able to inspect this one, which comes from outside.
     sys::prctl(libc::PR_SET_DUMPABLE, 0).step(system, || "prctl")?;

@@ -8,7 +8,7 @@ use rustix::mount::{MountPropagationFlags, UnmountFlags, mount_change, unmount};
 use super::channel::{Channel, Report};
 use super::finish::{self, Command, Parent};
 use super::root::Root;
-use super::{hooks, mounts, neighbours, overlay, paths, standard, sys, terminal, user};
+use super::{apparmor, hooks, mounts, neighbours, overlay, paths, standard, sys, terminal, user};
 use crate::cgroup::{Group, Hierarchies};
 use crate::config::{ContainerConfig, DeviceRule, Network};
 use crate::error::Step;
@@ -49,6 +49,7 @@ pub(super) fn run(plan: &Plan<'_>, channel: &Channel) -> Result<Infallible, Fail
     };
     let root = build_root(plan)?;
     hooks::run(config)?;
+    apparmor::enter_at_exec(config.later.apparmor.as_deref())?;
     let identity = user::resolve(&root, &config.process.user, &config.process.additional_groups)?;
     let console = match config.process.terminal {
         true => Some(terminal::open(&root, true).step(system, || "terminal")?),

@@ -50,6 +50,12 @@ pub fn stats(cgroup: &str) -> io::Result<Statistics> {
     Ok(cgroup::statistics(known, cgroup))
 }
 
+/// The cgroup controllers that this node lacks, by their names in version 2. Limits that need them have no effect.
+#[must_use]
+pub fn missing_controllers() -> Vec<&'static str> {
+    Hierarchies::detect().map(|found| found.missing()).unwrap_or_default()
+}
+
 impl LinuxRuntime {
     /// Detects the node's control groups, and raises this process's limit of open files to the highest
     /// allowed value.
@@ -162,7 +168,7 @@ impl Runtime for LinuxRuntime {
         let start = |directory: Option<File>| {
             let directory = directory.as_ref().map(AsFd::as_fd);
             spawn::spawn(0, directory, &stdio, Some(init.as_fd()), |channel| {
-                exec::run(group, &command, channel)
+                exec::run(group, &command, handle.apparmor.as_deref(), channel)
             })
         };
         // A version 2 group that passes controllers to groups below it takes no process. Containers with systemd

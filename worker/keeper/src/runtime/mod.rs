@@ -1,5 +1,6 @@
 //! Creates and runs containers with direct kernel calls, behind one small trait.
 
+mod apparmor;
 mod call_numbers;
 mod call_search;
 mod channel;
@@ -30,7 +31,7 @@ mod view;
 
 pub(crate) use channel::{Channel, Received, Report};
 pub(crate) use finish::{environment, execute};
-pub use linux::{LinuxRuntime, stats};
+pub use linux::{LinuxRuntime, missing_controllers, stats};
 pub use own_profile::check_profile;
 pub(crate) use profile::oci_seccomp;
 pub(crate) use sys::{make_mount_readonly, reset_signals};

@@ -21,6 +21,9 @@ pub struct ContainerHandle {
     pub resources: Resources,
     /// Host name, for the environment.
     pub hostname: String,
+    /// The AppArmor profile for processes run in it. An upgrade passes it on separately, since older keepers lack it.
+    #[serde(skip)]
+    pub apparmor: Option<String>,
 }
 
 impl ContainerHandle {
@@ -32,6 +35,7 @@ impl ContainerHandle {
             seccomp: config.seccomp.clone(),
             resources: config.resources.clone(),
             hostname: config.hostname.clone(),
+            apparmor: config.later.apparmor.clone(),
         }
     }
 }

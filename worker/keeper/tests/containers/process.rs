@@ -227,4 +227,13 @@ mod tests {
         config.sysctls.insert("vm.swappiness".into(), "1".into());
         assert_eq!(refusal(world.client.create(&config)).kind, FailureKind::Config);
     }
+
+    #[test]
+    fn a_container_does_not_run_without_the_apparmor_profile_that_it_names() {
+        let mut world = World::new();
+        let mut config = world.config(&["true"]);
+        config.later.apparmor = Some("skep-test-not-loaded".into());
+        let refused = world.client.create(&config).unwrap_err().to_string();
+        assert!(refused.contains("AppArmor profile skep-test-not-loaded"), "{refused}");
+    }
 }
