@@ -60,6 +60,12 @@ impl Load {
         rate
     }
 
+    /// Stops the load. Returns the number of answered requests, and what went wrong with each of the others.
+    pub fn count(mut self) -> (u64, Vec<String>) {
+        self.end();
+        (self.answered(), self.shared.failures.lock().unwrap_or_else(PoisonError::into_inner).clone())
+    }
+
     fn end(&mut self) {
         self.shared.stopped.store(true, Ordering::Relaxed);
         for thread in self.threads.drain(..) {

@@ -45,6 +45,15 @@ impl Switch {
         ip(&["-n", &self.name, "link", "set", &Self::port(number), "mtu", &mtu.to_string()]);
     }
 
+    /// Adds a tap device for the virtual machine with this number. Returns the device's name and the
+    /// machine's address.
+    pub fn add_tap(&self, number: u8) -> (String, Ipv4Addr) {
+        let port = Self::port(number);
+        ip(&["-n", &self.name, "tuntap", "add", &port, "mode", "tap"]);
+        ip(&["-n", &self.name, "link", "set", &port, "master", "br0", "up"]);
+        (port, self.address(number))
+    }
+
     /// Adds an address to the switch.
     pub(crate) fn add_address(&self, address: Ipv4Addr) {
         ip(&["-n", &self.name, "address", "add", &format!("{address}/32"), "dev", "br0"]);

@@ -1,0 +1,58 @@
+//! Checks of single containers on one host.
+
+use anyhow::Result;
+
+use crate::lab::Lab;
+use crate::machine::Machine;
+use crate::variant::Variant;
+
+/// Both look-ups would load the host's NSS modules if the C library made them.
+pub(super) fn pull(machine: &Machine) -> Result<()> {
+    machine
+        .run("grep '^hosts:.* resolve' /etc/nsswitch.conf; grep '^passwd:.* systemd' /etc/nsswitch.conf")?;
+    let image = format!("{}/by-name", Lab::REGISTRY);
+    machine.run(&format!(
+        "skep pull {image}
+        skep run -d --name stranger --network none -u 4321 {image} sleep 1000
+        trap 'skep rm -f stranger' EXIT
+        skep container top stranger | grep '4321.*sleep'"
+    ))?;
+    machine.prints("systemctl show --value -p NRestarts skep", "0")
+}
+
+pub(super) fn privileged(machine: &Machine) -> Result<()> {
+    let inside = "busybox mount -t tmpfs tmpfs /data && busybox head -c 512 /dev/vda | busybox wc -c";
+    machine.prints(&run("--privileged", inside), "512")
+}
+
+/// Without the memory controller, a container runs with its other limits.
+pub(super) fn limits(machine: &Machine) -> Result<()> {
+    let flags = "--memory 32m --memory-reservation 16m --cpus 0.5 --pids-limit 50";
+    let inside = "cd /sys/fs/cgroup; cat cpu.max pids.max; cat memory.max || echo none";
+    let memory = if machine.variant == Variant::NoMemoryController { "none" } else { "33554432" };
+    machine.prints(&run(flags, inside), &format!("50000 100000\n50\n{memory}"))
+}
+
+/// The container does what systemd does in one: it moves to a group below, and hands a controller down.
+pub(super) fn exec(machine: &Machine) -> Result<()> {
+    let inside = "cd /sys/fs/cgroup; busybox mkdir init.scope; echo 1 > init.scope/cgroup.procs
+        echo +pids > cgroup.subtree_control; echo moved; exec sleep 1000";
+    let script = format!(
+        "skep run -d --name nested --privileged --network none busybox sh -ec '{inside}' &>/run/errors || cat /run/errors
+        trap 'skep rm -f nested >/dev/null' EXIT
+        for _ in {{1..60}}; do [ \"$(skep logs nested)\" != moved ] || break; sleep 1; done
+        skep exec nested cat /proc/self/cgroup"
+    );
+    machine.prints(&script, "0::/init.scope")
+}
+
+pub(super) fn apparmor(machine: &Machine) -> Result<()> {
+    // With the capability, only the profile stands in the way of a mount.
+    let inside = "cat /proc/self/attr/current; busybox mount -t tmpfs tmpfs /data || echo denied";
+    machine.prints(&run("--cap-add SYS_ADMIN", inside), "skep-default (enforce)\ndenied")
+}
+
+/// A script that prints the standard output of a container, and its error output only if it fails.
+fn run(flags: &str, inside: &str) -> String {
+    format!("skep run --rm {flags} busybox sh -c '{inside}' 2>/run/errors || {{ cat /run/errors; exit 1; }}")
+}

@@ -1,0 +1,13 @@
+//! What is checked on the hosts.
+
+mod check;
+mod containers;
+mod examples;
+mod programs;
+mod restarts;
+mod traces;
+mod web;
+
+pub use check::Check;
+pub(crate) use check::EVERYWHERE;
+pub(crate) use traces::Traces;

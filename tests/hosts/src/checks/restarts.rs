@@ -1,0 +1,78 @@
+//! Checks of what happens when a program of the host, or the host itself, starts again.
+
+use anyhow::{Context, Result, ensure};
+use skep_harness::Load;
+
+use super::web;
+use crate::machine::Machine;
+use crate::patience::eventually;
+use crate::site::Site;
+
+const REQUESTS_PER_SECOND: u32 = 8;
+
+/// networkd removes the rules and routes that it does not know when it configures a link. No request may
+/// fail, and the host keeps its own addresses.
+pub(super) fn networkd(site: &Site<'_>) -> Result<String> {
+    let (note, failures) = under_load(site, |machine| {
+        machine.run("systemctl restart systemd-networkd; /lib/systemd/systemd-networkd-wait-online --any")?;
+        machine.run("busybox ping -c 1 -w 30 ::1").map(drop)
+    })?;
+    ensure!(failures.is_empty(), "{note}: {failures:#?}");
+    Ok(note)
+}
+
+/// A firewall may reject requests while it writes its rules. They are counted, and traffic must come back.
+pub(super) fn firewall(site: &Site<'_>) -> Result<String> {
+    let restart = |machine: &Machine| {
+        machine.variant.firewall_restarts().iter().try_for_each(|script| machine.run(script).map(drop))
+    };
+    Ok(under_load(site, restart)?.0)
+}
+
+pub(super) fn reboot(site: &Site<'_>) -> Result<()> {
+    web::deploy(site)?;
+    reboot_all(site)?;
+    web::await_traffic(site)
+}
+
+/// Reads the journal of the boot before, from where the shutdown began.
+pub(super) fn shutdown(site: &Site<'_>) -> Result<()> {
+    if site.manager().run("[ -e /var/tmp/rebooted ]").is_err() {
+        web::deploy(site)?;
+        reboot_all(site)?;
+    }
+    let read = site.each(|machine| {
+        let journal = machine.run("journalctl -b -1 -u skep -o cat")?;
+        let (_, end) = journal.rsplit_once("Stopping skep.service").context("the unit was not stopped")?;
+        let is_clean = !end.contains("ERROR") && end.contains("skep.service: Deactivated successfully");
+        ensure!(is_clean, "the journal of {} ends with:{end}", machine.name);
+        Ok(())
+    });
+    read.map(drop)
+}
+
+/// One after the other, workers first, as an operator would.
+fn reboot_all(site: &Site<'_>) -> Result<()> {
+    site.machines.iter().rev().try_for_each(Machine::reboot)?;
+    site.manager().run("touch /var/tmp/rebooted").map(drop)
+}
+
+/// Disturbs all hosts while a client sends requests. Returns a summary and the requests that failed.
+fn under_load(
+    site: &Site<'_>,
+    disturb: impl Fn(&Machine) -> Result<()> + Sync,
+) -> Result<(String, Vec<String>)> {
+    web::deploy(site)?;
+    web::await_traffic(site).context("before the restart")?;
+    let load = Load::start(&site.lab.namespace(), &web::targets(site), REQUESTS_PER_SECOND);
+    let go_on = || {
+        let enough = load.answered() + 3 * u64::from(REQUESTS_PER_SECOND);
+        eventually(|| (load.answered() >= enough).then_some(()).context("requests get no answers"))
+    };
+    go_on()?;
+    site.each(disturb)?;
+    web::await_traffic(site)?;
+    go_on()?;
+    let (answered, failures) = load.count();
+    Ok((format!("{} requests failed, {answered} were answered", failures.len()), failures))
+}

@@ -1,0 +1,18 @@
+//! The part of the table that runs with all other tests.
+
+use crate::checks::Check::{Apparmor, Exec, Limits, Networks, Privileged, Pull, Purge};
+use crate::system::System::Debian13;
+use crate::variant::Variant::{Firewalld, Ufw};
+use crate::{Lab, Row, Table};
+
+#[test]
+fn the_package_works_on_two_debian_hosts_with_their_firewalls_on() {
+    let row = Row {
+        name: "short",
+        hosts: &[(Debian13, Ufw), (Debian13, Firewalld)],
+        checks: &[Pull, Networks, Privileged, Limits, Exec, Apparmor, Purge],
+    };
+    let mut table = Table::default();
+    row.run(&Lab::start(), &[], false, &mut table);
+    assert!(table.has_passed(), "{table}");
+}

@@ -1,0 +1,77 @@
+//! The disk that hosts have at `/mnt`.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use anyhow::{Context, Result};
+use serde_json::Value;
+use skep_harness::{cargo, skep_binary, workspace};
+use tempfile::TempDir;
+
+use crate::program::output;
+use crate::system::System;
+
+/// A read-only disk with `skep.deb`, the folders `examples` and `web`, and on request `tests`.
+#[derive(Debug)]
+pub(crate) struct Supplies {
+    folder: TempDir,
+}
+
+impl Supplies {
+    pub(crate) fn make(system: System, with_tests: bool) -> Result<Self> {
+        let own = Self { folder: tempfile::Builder::new().prefix("skep-supplies-").tempdir()? };
+        let work = tempfile::tempdir_in(own.folder.path())?;
+        let root = work.path().join("root");
+        fs::create_dir(&root)?;
+        fs::rename(package(system, work.path())?, root.join("skep.deb"))?;
+        for (from, to) in [("stacks-examples", "examples"), ("tests/hosts/web", "web")] {
+            output(Command::new("cp").arg("-r").arg(workspace().join(from)).arg(root.join(to)))?;
+        }
+        if with_tests {
+            test_programs(&root.join("tests"))?;
+        }
+        let format = ["-q", "-t", "ext4", "-O", "^has_journal", "-N", "4096", "-d"];
+        output(Command::new("mke2fs").args(format).arg(root).arg(own.disk()).arg("2G"))?;
+        Ok(own)
+    }
+
+    pub(crate) fn disk(&self) -> PathBuf {
+        self.folder.path().join("disk")
+    }
+}
+
+fn package(system: System, work: &Path) -> Result<PathBuf> {
+    let mut build = Command::new(workspace().join("packaging/build"));
+    build.args(["--quick", "--arch", system.arch()]).env("PACKAGES", work);
+    if system != System::Debian12Arm {
+        // Hosts would spend most of an installation on the symbols.
+        strip(skep_binary(), &work.join("skep"))?;
+        build.arg("--binary").arg(work.join("skep"));
+    }
+    let made = output(&mut build)?;
+    made.lines().find(|line| line.ends_with(".deb")).map(PathBuf::from).context("no package was made")
+}
+
+/// Builds the tests of the keeper and the engine. Those that start the keeper know it by its path on this
+/// machine, so `other` has it below that path.
+fn test_programs(folder: &Path) -> Result<()> {
+    let mut build = cargo();
+    build.args(["test", "--no-run", "-p", "skep-keeper", "-p", "skep-engine"]);
+    build.args(["--message-format", "json-render-diagnostics"]);
+    for line in output(build.current_dir(workspace()).stderr(Stdio::inherit()))?.lines() {
+        let message: Value = serde_json::from_str(line)?;
+        let Some(program) = message["executable"].as_str().map(Path::new) else { continue };
+        let copy = match message["profile"]["test"].as_bool() {
+            Some(true) => folder.join("programs").join(program.file_name().context("a program has no name")?),
+            _ => folder.join("other").join(program.strip_prefix("/")?),
+        };
+        fs::create_dir_all(copy.parent().unwrap_or(folder))?;
+        strip(program, &copy)?;
+    }
+    Ok(())
+}
+
+fn strip(program: &Path, copy: &Path) -> Result<()> {
+    output(Command::new("strip").arg("-o").arg(copy).arg(program)).map(drop)
+}

@@ -1,0 +1,54 @@
+//! The systems that hosts run.
+
+use std::path::PathBuf;
+use std::process::Command;
+
+use anyhow::Result;
+use skep_harness::workspace;
+
+use crate::program::output;
+
+/// A release of Debian for one architecture.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum System {
+    Debian12,
+    Debian13,
+    Debian12Arm,
+}
+
+impl System {
+    /// The folder with the system's disk, kernel and initrd. They are made at the first call.
+    pub(crate) fn image(self) -> Result<PathBuf> {
+        let script = workspace().join("tests/hosts/image");
+        Ok(output(Command::new(script).args([self.release(), self.arch()]))?.into())
+    }
+
+    pub(crate) fn release(self) -> &'static str {
+        match self {
+            Self::Debian12 | Self::Debian12Arm => "12",
+            Self::Debian13 => "13",
+        }
+    }
+
+    /// Debian's name of the architecture.
+    pub(crate) fn arch(self) -> &'static str {
+        if self == Self::Debian12Arm { "arm64" } else { "amd64" }
+    }
+
+    /// QEMU with its machine and CPU. Vector instructions and pointer authentication are slow to emulate, so
+    /// the CPUs are old ones.
+    pub(crate) fn emulator(self) -> [&'static str; 5] {
+        match self {
+            Self::Debian12Arm => ["qemu-system-aarch64", "-machine", "virt", "-cpu", "cortex-a57"],
+            _ => ["qemu-system-x86_64", "-machine", "q35,sata=off,smbus=off", "-cpu", "qemu64,+rdrand,-svm"],
+        }
+    }
+
+    /// What the kernel is told on this machine. On a busy one, its test of the timer would fail.
+    pub(crate) fn kernel_arguments(self) -> &'static str {
+        match self {
+            Self::Debian12Arm => "console=ttyAMA0",
+            _ => "console=ttyS0 no_timer_check tsc=reliable",
+        }
+    }
+}
