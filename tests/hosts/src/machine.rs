@@ -21,6 +21,8 @@ const SILENCE: Duration = Duration::from_secs(960);
 /// These save time under emulation, and change nothing that Skep uses. Most of all `norandmaps`: QEMU
 /// translates a library again for each address at which it is loaded.
 const QUICK_BOOT: &str = "quiet norandmaps lsm=apparmor hardened_usercopy=off mitigations=off init_on_alloc=0 cryptomgr.notests nowatchdog";
+/// On a busy machine, systemd would give up on units that only take long.
+const PATIENT: &str = "systemd.default_timeout_start_sec=900";
 
 /// A host in QEMU. Its disk forgets all changes, and it ends when this is dropped.
 #[derive(Debug)]
@@ -48,7 +50,8 @@ impl Machine {
         let number = address.octets()[3];
         let name = format!("debian{}-{number}", system.release());
         let host = format!("host={name} address={address}/24 gateway={}", Switch::GATEWAY);
-        let append = [QUICK_BOOT, system.kernel_arguments(), variant.kernel_arguments(), &host].join(" ");
+        let append =
+            [QUICK_BOOT, PATIENT, system.kernel_arguments(), variant.kernel_arguments(), &host].join(" ");
         let console = logs.join(format!("{name}.console"));
         let mut qemu = Command::new("nsenter")
             .arg(format!("--net={}", lab.namespace().display()))
