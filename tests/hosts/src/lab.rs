@@ -2,18 +2,21 @@
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
-use std::sync::Once;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU8, Ordering};
 
 use anyhow::{Context, Result, ensure};
 use skep_harness::{Connection, Host, POSTGRES, PYTHON, REDIS, Registry, Resolver, Switch};
 
+/// A number on the switch that no machine gets.
+const PULLER: u8 = 200;
+
 /// A switch with no way out. On it are a DNS server and a registry, which also stands in for Docker Hub.
 #[derive(Debug)]
 pub struct Lab {
     machines: AtomicU8,
-    voting_images: Once,
     // Dropped in this order: the others need the switch.
+    puller: OnceLock<Host>,
     _resolver: Resolver,
     registry: Registry,
     host: Host,
@@ -38,14 +41,24 @@ impl Lab {
             host.skep(&["push", image]).ok();
         }
         let _resolver = Resolver::with_name(&switch, "registry.test", host.namespaces().address());
-        Self { machines: AtomicU8::new(0), voting_images: Once::new(), _resolver, registry, host, switch }
+        Self { machines: AtomicU8::new(0), puller: OnceLock::new(), _resolver, registry, host, switch }
     }
 
-    /// Puts the images of the voting example into the registry.
-    pub(crate) fn publish_voting_images(&self) {
-        self.voting_images.call_once(|| {
-            [REDIS, PYTHON, POSTGRES].iter().for_each(|image| self.host.publish(image, image.name));
+    /// The data directory of a daemon that has pulled the images of the voting example, and has done nothing
+    /// else. Under emulation, a debug build would need minutes for these pulls.
+    pub(crate) fn data_with_voting_images(&self) -> PathBuf {
+        let puller = self.puller.get_or_init(|| {
+            let mut puller = Host::on(&self.switch, PULLER);
+            puller.flag(&format!("--registry-mirror=http://{}", self.mirror()));
+            puller.start();
+            for image in [REDIS, PYTHON, POSTGRES] {
+                self.host.publish(&image, image.name);
+                puller.skep(&["pull", image.name]).ok();
+            }
+            puller.stop_daemon();
+            puller
         });
+        puller.path("data")
     }
 
     /// The registry as `address:port`.

@@ -71,7 +71,7 @@ impl Row {
         let logs = workspace().join("target/hosts/logs").join(self.name);
         drop(fs::remove_dir_all(&logs));
         fs::create_dir_all(&logs)?;
-        let supplies = Supplies::make(self.hosts[0].0, checks.contains(&Check::Tests))?;
+        let supplies = Supplies::make(lab, self.hosts[0].0, checks)?;
         let site = Site::boot(lab, self.hosts, &supplies.disk(), &logs);
         Ok((site.with_context(|| format!("with logs in {}", logs.display()))?, supplies))
     }

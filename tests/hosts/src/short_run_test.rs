@@ -1,15 +1,15 @@
-//! The part of the table that runs with all other tests.
+//! The part of the table that runs with all other tests. firewalld would cost a minute more.
 
 use crate::checks::Check::{Apparmor, Exec, Limits, Networks, Privileged, Pull, Purge};
 use crate::system::System::Debian13;
-use crate::variant::Variant::{Firewalld, Ufw};
+use crate::variant::Variant::{NoMemoryController, Ufw};
 use crate::{Lab, Row, Table};
 
 #[test]
-fn the_package_works_on_two_debian_hosts_with_their_firewalls_on() {
+fn the_package_works_on_two_debian_hosts() {
     let row = Row {
         name: "short",
-        hosts: &[(Debian13, Ufw), (Debian13, Firewalld)],
+        hosts: &[(Debian13, Ufw), (Debian13, NoMemoryController)],
         checks: &[Pull, Networks, Privileged, Limits, Exec, Apparmor, Purge],
     };
     let mut table = Table::default();

@@ -43,6 +43,7 @@ impl<'a> Site<'a> {
             format!(r#"{{"registry-mirrors": ["http://{mirror}"], "insecure-registries": ["{registry}"]}}"#);
         let kernels = self.each(|machine| {
             machine.run(&format!("mkdir /etc/skep; echo '{settings}' > /etc/skep/daemon.json"))?;
+            machine.run("[ ! -d /mnt/data ] || cp -a /mnt/data /var/lib/skep")?;
             machine.run("apt-get install -y /mnt/skep.deb; systemctl is-active skep")?;
             machine.run("uname -r")
         })?;

@@ -9,17 +9,19 @@ use serde_json::Value;
 use skep_harness::{cargo, skep_binary, workspace};
 use tempfile::TempDir;
 
+use crate::checks::Check;
+use crate::lab::Lab;
 use crate::program::output;
 use crate::system::System;
 
-/// A read-only disk with `skep.deb`, the folders `examples` and `web`, and on request `tests`.
+/// A read-only disk with `skep.deb`, the folders `examples` and `web`, and `data` and `tests` if a check needs them.
 #[derive(Debug)]
 pub(crate) struct Supplies {
     folder: TempDir,
 }
 
 impl Supplies {
-    pub(crate) fn make(system: System, with_tests: bool) -> Result<Self> {
+    pub(crate) fn make(lab: &Lab, system: System, checks: &[Check]) -> Result<Self> {
         let own = Self { folder: tempfile::Builder::new().prefix("skep-supplies-").tempdir()? };
         let work = tempfile::tempdir_in(own.folder.path())?;
         let root = work.path().join("root");
@@ -28,10 +30,13 @@ impl Supplies {
         for (from, to) in [("stacks-examples", "examples"), ("tests/hosts/web", "web")] {
             output(Command::new("cp").arg("-r").arg(workspace().join(from)).arg(root.join(to)))?;
         }
-        if with_tests {
+        if checks.contains(&Check::Voting) {
+            output(Command::new("cp").arg("-a").arg(lab.data_with_voting_images()).arg(root.join("data")))?;
+        }
+        if checks.contains(&Check::Tests) {
             test_programs(&root.join("tests"))?;
         }
-        let format = ["-q", "-t", "ext4", "-O", "^has_journal", "-N", "4096", "-d"];
+        let format = ["-q", "-t", "ext4", "-O", "^has_journal", "-d"];
         output(Command::new("mke2fs").args(format).arg(root).arg(own.disk()).arg("2G"))?;
         Ok(own)
     }

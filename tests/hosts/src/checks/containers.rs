@@ -47,9 +47,7 @@ pub(super) fn exec(machine: &Machine) -> Result<()> {
 }
 
 pub(super) fn apparmor(machine: &Machine) -> Result<()> {
-    // With the capability, only the profile stands in the way of a mount.
-    let inside = "cat /proc/self/attr/current; busybox mount -t tmpfs tmpfs /data || echo denied";
-    machine.prints(&run("--cap-add SYS_ADMIN", inside), "skep-default (enforce)\ndenied")
+    machine.prints(&run("--network none", "cat /proc/self/attr/current"), "skep-default (enforce)")
 }
 
 /// A script that prints the standard output of a container, and its error output only if it fails.

@@ -16,7 +16,6 @@ pub(super) fn hello(site: &Site<'_>) -> Result<()> {
 }
 
 pub(super) fn voting(site: &Site<'_>) -> Result<()> {
-    site.lab.publish_voting_images();
     let voted = vote(site);
     // It would keep the hosts busy during the other checks.
     let removed = site.manager().run("skep stack rm voting");
@@ -25,12 +24,9 @@ pub(super) fn voting(site: &Site<'_>) -> Result<()> {
 
 fn vote(site: &Site<'_>) -> Result<()> {
     let manager = site.manager();
-    manager.run("skep up --name voting /mnt/examples/voting/compose.yml")?;
-    // One page on the last host alone: requests to the others must cross over.
-    let last = &site.machines[site.machines.len() - 1].name;
-    manager.run(&format!(
-        "skep service update -q --replicas 1 --constraint-add node.hostname=={last} voting_front"
-    ))?;
+    manager.run("skep up --timeout 800s --name voting /mnt/examples/voting/compose.yml")?;
+    // With one task, a request to the other host must cross over.
+    manager.run("skep service scale voting_front=1")?;
     site.each(|machine| site.lab.request((machine.address, VOTING_PORT).into(), "POST", "/cats"))?;
     let hosts = site.machines.len();
     let counted = site.each(|machine| {

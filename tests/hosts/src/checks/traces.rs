@@ -9,19 +9,20 @@ use crate::machine::Machine;
 use crate::site::Site;
 
 /// Prints one line for each thing that Skep could leave or take. What changes by itself is left out: counters,
-/// the numbers and random addresses of links, logs, caches and the records of other programs.
+/// the numbers and random addresses of links, logs, caches and the records of other programs. So are
+/// the chains of firewalld's zone `trusted`, which it keeps until its next reload; a jump to them is not.
 const LIST: &str = r#"
 nft -s list ruleset 2>/dev/null | awk '$1 == "table" { table = $2 " " $3 } $1 == "chain" { chain = $2 }
-  $1 == "table" || $1 == "}" { chain = "" } NF && $1 != "}" { $1 = $1; print "nft", table, chain ":", $0 }'
+  $1 == "table" || $1 == "}" { chain = "" } NF && $1 != "}" && chain !~ /_trusted/ { $1 = $1; print "nft", table, chain ":", $0 }'
 [ -z "$(cat /proc/net/ip_tables_names 2>/dev/null)" ] || iptables-legacy-save | grep '^-'
 for family in -4 -6; do
   ip $family -d rule | sed "s/^/rule $family /"
   ip $family route show table all | awk '!/fe80:|ff00:/ { print "route", $0 }'
 done
 ls /sys/class/net | awk '!/^veth/ { print "link", $0 }'
-find /etc /usr /var /root /opt -xdev \( -path /var/log -o -path /var/cache -o -path /var/tmp -o -path /var/lib/apt \
-  -o -path /var/lib/docker -o -path /var/lib/containerd -o -path /usr/lib/modules -o -name __pycache__ \) -prune -o -print |
-  grep -vE '^/etc/(group|gshadow)-$|^/var/lib/dpkg/[a-z]*-old$'
+find /etc /var /root /usr/local -xdev \( -path /var/log -o -path /var/cache -o -path /var/tmp -o -path /var/lib/apt \
+  -o -path /var/lib/dpkg -o -path /var/lib/docker -o -path /var/lib/containerd \) -prune -o ! -name '*-' -print
+find /usr -maxdepth 4 \( -name modules -o -name 'python3*' \) -prune -o -name '*skep*' -print
 find /etc -type f ! -name '*-' -exec md5sum {} +
 find /run /sys/fs/cgroup /sys/fs/bpf -name '*skep*' -prune -print
 grep -h skep /proc/mounts /proc/[0-9]*/comm /sys/kernel/security/apparmor/profiles 2>/dev/null || true
