@@ -55,7 +55,8 @@ pub(crate) fn advertise(text: &str, listen: SocketAddr, host: &[HostAddress]) ->
     if !listen.ip().is_unspecified() {
         return Ok(listen);
     }
-    let mut outside: Vec<&HostAddress> = host.iter().filter(|each| !each.loopback).collect();
+    let outside = host.iter().filter(|each| !each.loopback && !is_dockers(&each.interface));
+    let mut outside: Vec<&HostAddress> = outside.collect();
     outside.dedup_by_key(|each| each.address);
     match outside.as_slice() {
         // Without such an address, no other host can reach this one anyway.
@@ -112,6 +113,12 @@ pub(crate) fn is_foreign(text: &str, host: &[HostAddress]) -> bool {
     text.parse().is_ok_and(|address: Ipv4Addr| host.iter().all(|each| each.address != address))
 }
 
+/// Whether Docker has made this bridge for its containers. That of a user's network is named after its id.
+fn is_dockers(interface: &str) -> bool {
+    let is_id = |id: &str| id.len() == 12 && id.bytes().all(|digit| digit.is_ascii_hexdigit());
+    matches!(interface, "docker0" | "docker_gwbridge") || interface.strip_prefix("br-").is_some_and(is_id)
+}
+
 fn resolve(text: &str, port: u16, host: &[HostAddress]) -> Result<SocketAddr, String> {
     if let Ok(address) = text.parse::<SocketAddr>() {
         return Ok(address);
@@ -164,6 +171,19 @@ mod tests {
         assert_eq!(advertise("eth1:99", any, &two).unwrap().to_string(), "10.0.0.2:99");
         let bound = listen("10.0.0.1:5", &two).unwrap();
         assert_eq!(advertise("", bound, &two).unwrap(), bound);
+    }
+
+    #[test]
+    fn dockers_bridges_are_not_chosen() {
+        let any = listen("", &[]).unwrap();
+        let own = host(&[
+            ("docker0", [172, 17, 0, 1]),
+            ("docker_gwbridge", [172, 18, 0, 1]),
+            ("br-3f2a9c81d07e", [172, 19, 0, 1]),
+            ("br-lan", [10, 0, 0, 1]),
+        ]);
+        assert_eq!(advertise("", any, &own).unwrap().to_string(), "10.0.0.1:2377");
+        assert_eq!(advertise("docker0", any, &own).unwrap().to_string(), "172.17.0.1:2377");
     }
 
     #[test]

@@ -48,7 +48,8 @@ impl<'a> Site<'a> {
             machine.run("uname -r")
         })?;
         let manager = self.manager();
-        let token = manager.run("skep swarm init >/dev/null 2>&1; skep swarm join-token -q worker")?;
+        manager.run("skep swarm init")?;
+        let token = manager.run("skep swarm join-token -q worker")?;
         for worker in self.machines.iter().skip(1) {
             worker.run(&format!("skep swarm join --token {token} {}:2377", manager.address))?;
         }
