@@ -1,4 +1,4 @@
-//! Checks the host beside `swarm init`, `swarm join` and `up`, and names what will not work.
+//! Checks the host for `swarm init`, `swarm join` and `up`, and names what will not work.
 
 use std::net::SocketAddr;
 
@@ -10,9 +10,12 @@ use crate::client::Client;
 use crate::failure::Failure;
 use crate::output;
 
-/// Does the work while the host is checked. The findings are printed even if the work fails: they may be the reason.
-pub(crate) async fn beside<T>(client: &Client, work: impl Future<Output = T>) -> T {
-    tokio::join!(report(client, "/doctor/host"), work).1
+/// Does the work and then checks the host, even if the work has failed: a finding may be the reason. Both at once
+/// would load the same kernel modules, which fails with busybox's modprobe.
+pub(crate) async fn after<T>(client: &Client, work: impl Future<Output = T>) -> T {
+    let done = work.await;
+    report(client, "/doctor/host").await;
+    done
 }
 
 /// Names the ports of this node that its firewall keeps closed to other nodes.

@@ -49,7 +49,7 @@ impl Up {
         let spec = file.spec(&name)?;
         let builds = if self.no_build { Vec::new() } else { file.builds(&name)? };
         start(client, self.quiet, &self.generic).await?;
-        host_check::beside(client, manage(client, self.quiet)).await?;
+        host_check::after(client, manage(client, self.quiet)).await?;
         let Self { prune, quiet, timeout, .. } = self;
         let deployment = Deployment {
             spec,

@@ -16,6 +16,8 @@ enum PathProblem {
     CutOff,
     /// Tunnel packets do not arrive, although the host answers.
     Blocked,
+    /// Tunnel packets arrive in both directions, but a firewall drops the probes in them.
+    ProbesDropped,
     /// Large packets do not arrive.
     Small { mtu: u32, link_mtu: u32 },
     /// Only packets without a UDP checksum arrive.
@@ -86,6 +88,9 @@ fn report<'a>(evidence: &'a Evidence<'_>, from: NodeId, to: NodeId) -> Option<&'
 /// Finds out which direction is blocked if a node gets no answers: that of the probes or that of the answers.
 fn blocked(evidence: &Evidence<'_>, (from, to): Direction, path: &PathReport) -> (Direction, PathProblem) {
     let questions_arrive = report(evidence, to, from).is_some_and(|other| other.heard);
+    if questions_arrive && path.heard {
+        return ((from, to), PathProblem::ProbesDropped);
+    }
     let problem = if path.outside { PathProblem::Blocked } else { PathProblem::CutOff };
     match problem {
         PathProblem::Blocked if questions_arrive => ((to, from), problem),
@@ -124,6 +129,9 @@ fn finding(evidence: &Evidence<'_>, (from, to): Direction, both: bool, problem: 
         PathProblem::Blocked => fault(format!("no tunnel packets arrive (UDP port {port}), but the host answers outside the tunnel"))
             .cause(format!("UDP port {port} from {from_address} to {to_address} is blocked on the way, or by a firewall on {at_both}"))
             .fix(format!("allow incoming UDP port {port} on {at_both}{}", if both { String::new() } else { format!(" from {from_address}") })),
+        PathProblem::ProbesDropped => warning("tunnel packets arrive, but the path cannot be measured".into())
+            .cause(format!("a firewall on {start} or {end} drops the probes inside the tunnel"))
+            .fix(format!("there, allow incoming UDP port {} on the interface skep-vx", limits::PROBE_PORT)),
         PathProblem::Small { mtu, link_mtu } => {
             warning(format!("only packets of up to {mtu} bytes arrive, instead of {link_mtu}; containers have to use this smaller size"))
                 .cause(format!("a link on the way carries packets of at most {} bytes, including the tunnel's headers", mtu + AROUND))

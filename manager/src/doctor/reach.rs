@@ -20,7 +20,12 @@ pub(super) fn unreached(
     let reaches_any =
         |node: &NodeId| paths.get(node).is_some_and(|all| all.iter().any(|path| !path.is_silent()));
     let (working, silent): (Vec<NodeId>, Vec<NodeId>) = connected.iter().copied().partition(reaches_any);
+    // Packets pass in both directions, and only the probes are dropped.
+    let hear_each_other = |one, other| {
+        [(one, other), (other, one)].iter().all(|(from, to)| path(*from, *to).is_some_and(|path| path.heard))
+    };
     match silent.as_slice() {
+        &[one, other] if working.is_empty() && hear_each_other(one, other) => BTreeSet::new(),
         // Two nodes have no third one to compare with. If only one of the hosts answers outside the tunnel, the
         // address of the other one is wrong.
         &[one, other] if working.is_empty() => {
@@ -32,7 +37,9 @@ pub(super) fn unreached(
         silent if silent.len() <= working.len() => {
             let is_unreached = |node: &NodeId| {
                 let mut seen = working.iter().filter_map(|witness| path(*witness, *node)).peekable();
-                seen.peek().is_some() && seen.all(PathReport::is_silent)
+                seen.peek().is_some()
+                    && seen.all(PathReport::is_silent)
+                    && !working.iter().any(|witness| hear_each_other(*witness, *node))
             };
             silent.iter().copied().filter(is_unreached).collect()
         }
@@ -45,7 +52,7 @@ mod tests {
     use super::*;
 
     /// A row for each node, with a letter for its path to each other node: `+` works, `o` answers only outside the
-    /// tunnel, `x` does not answer at all, `.` is not measured.
+    /// tunnel, `x` does not answer at all, `.` is not measured, `h` does not answer but is heard.
     fn judged(rows: &[&str]) -> Vec<u128> {
         let path = |(peer, letter)| PathReport {
             peer: NodeId::new(peer),
@@ -56,7 +63,7 @@ mod tests {
             answered: 0,
             altered: false,
             round_trip_us: 0,
-            heard: false,
+            heard: letter == 'h',
             outside: letter != 'x',
         };
         let paths = |row: &&str| (0..).zip(row.chars()).filter(|each| each.1 != '.').map(path).collect();
@@ -74,6 +81,7 @@ mod tests {
             (&[".+ooo", "+.ooo", "oo.oo", "ooo.o", "oooo."], "they are filtered on most nodes"),
             (&[".+o", "+.+", "o+."], "only one path is broken"),
             (&[".+.", "+..", "..."], "it has just joined"),
+            (&[".+h", "+.h", "hh."], "its firewall drops only the probes"),
             (&[".o", "o."], "it could be either"),
             (&[".x", "x."], "it could be either"),
         ] {

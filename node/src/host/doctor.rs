@@ -27,7 +27,9 @@ pub(super) async fn check(node: &Node, inquiry: Inquiry) -> Result<Diagnosis, Ho
 pub(super) async fn check_here(node: &Node, check: HostCheck) -> Vec<Finding> {
     let mode = node.setup.engine.firewall;
     let mut found = match check {
-        HostCheck::Basics => skep_engine::check_basics(mode).await,
+        HostCheck::Basics => {
+            [skep_engine::check_basics(mode).await, skep_engine::check_confinement(&node.env).await].concat()
+        }
         HostCheck::NodePorts(ports) => skep_engine::check_node_ports(ports).await,
         HostCheck::PublishedPorts(ports) => skep_engine::check_published_ports(ports, mode).await,
         HostCheck::Answer { service, address, target } => {

@@ -177,6 +177,10 @@ mod tests {
         ];
         for denial in denials {
             firewalls[1].run(&denial);
+            if !denial.starts_with("route") {
+                let entry6 = (cluster.host(1).namespaces().address6(), 8096).into();
+                until("the port is closed in IPv6", || tasks_at(&cluster.switch().namespace(), entry6).err());
+            }
             until("the port is closed", || tasks_at(&cluster.switch().namespace(), entry(&cluster, 1)).err());
             firewalls[1].run(&if denial.starts_with("route") {
                 denial.replace("route", "route delete")

@@ -7,7 +7,7 @@ use skep_runtime::Env;
 use crate::apparmor;
 
 /// Warnings only: containers run in any case.
-pub(crate) async fn check_confinement(env: &Env) -> Vec<Finding> {
+pub async fn check_confinement(env: &Env) -> Vec<Finding> {
     let look =
         || missing_controllers().into_iter().map(judge_controller).chain(apparmor::finding()).collect();
     env.spawn_blocking("confinement check", look).await.unwrap_or_default()

@@ -94,6 +94,7 @@ pub use api_socket::ApiListeners;
 pub use apparmor::shown_profile;
 pub use calls::ReportCalls;
 pub use checkup::{check_host, unreadable_images};
+pub use confinement_check::check_confinement;
 pub use container::{Container, ContainerInfo};
 pub use container_network::{HostPort, NetworkConnection, StoredDns};
 pub use container_state::{ContainerState, Phase};

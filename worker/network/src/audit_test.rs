@@ -57,11 +57,12 @@ fn damages(one: &Node) -> Vec<(String, String)> {
         ("nft flush set ip skep subnets", "the nft set subnets lacks"),
         ("nft add table ip skep { flags dormant ; }", "the nft table is switched off (dormant)"),
         ("ip route del 10.0.1.5", "there is no route to 10.0.1.5 of container c5"),
-        ("ip route del 10.0.1.6", "missing: Route(10.0.1.6"),
+        ("ip route del 10.0.1.6", "the route to 10.0.1.6"),
+        ("ip address flush dev skep-vx", "the route to 10.0.1.6"),
         ("ip link set skep-vx down", "the link skep-vx to other nodes is gone, down or changed"),
         ("ip link del skep-vx", "the link skep-vx to other nodes is gone, down or changed"),
-        ("ip neigh flush dev skep-vx nud permanent", "missing: Neighbour("),
-        ("ip rule del priority 115", "missing: Gate(V4) of skep-vx"),
+        ("ip neigh flush dev skep-vx nud permanent", "the IPv4 neighbour entry of node"),
+        ("ip rule del priority 115", "the first IPv4 routing rule for replies is missing on skep-vx"),
         ("sysctl -qw net.ipv4.ip_forward=0", "the setting net/ipv4/ip_forward is 0"),
         ("sysctl -qw net.ipv4.conf.skep-vx.rp_filter=1", "rp_filter is strict on skep-vx"),
         ("ip -6 rule del table local", "the IPv6 routing rule for the table local is missing"),
@@ -131,6 +132,9 @@ fn damage_is_named_and_brought_back() {
                 ask(&lab.client, one.address, 8080).unwrap_or_else(|error| panic!("after {damage}: {error}"));
             }
         }
+        run(one, "ip address flush dev skep-vx");
+        found(&one.network, true).await;
+        assert!(run(one, "ip -4 address show skep-vx").contains("inet 169.254."));
         run(one, &format!("ip link set {link} down"));
         assert!(found(&one.network, true).await.iter().all(|one| one.repaired));
         let answers: Vec<_> = (0..2).map(|_| ask(&lab.client, one.address, 8080).unwrap()).collect();

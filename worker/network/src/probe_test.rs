@@ -44,6 +44,17 @@ fn a_healthy_way_takes_packets_of_full_size() {
 }
 
 #[test]
+fn a_host_whose_firewall_drops_only_the_probes_knows_that_the_tunnel_works() {
+    in_lab(|lab| async move {
+        let [one, two] = Node::several(&lab).await;
+        set_rules(&one.namespace, "input", "udp dport 4788 drop");
+        follow(1, &[&one, &two], &[]).await;
+        let found = path(&one).await;
+        assert!(found.is_silent() && found.heard, "{found:?}");
+    });
+}
+
+#[test]
 fn the_biggest_packet_is_found_and_routes_follow_it() {
     in_lab(|lab| async move {
         let [one, two] = Node::several(&lab).await;

@@ -108,7 +108,7 @@ fn a_host_is_led_back_to_its_own_task() {
         });
         let found = two.network.audit(true).await.unwrap();
         assert!(
-            found.iter().any(|one| one.what.starts_with("missing: Gate(V6)") && one.repaired),
+            found.iter().any(|one| one.what.starts_with("the first IPv6 routing rule") && one.repaired),
             "{found:?}"
         );
         assert_eq!(ask(&two.namespace, host6(), 8080).unwrap(), seen);
@@ -229,9 +229,9 @@ fn damage_is_named_and_brought_back() {
                 "the nft set egress has 1 unexpected element (IPv6)",
             ),
             ("ip -6 route del fd00:1::5", "there is no route to fd00:1::5 of container c5"),
-            ("ip -6 route del fd00:1::6", "missing: Route(fd00:1::6"),
-            ("ip -6 rule del fwmark 0x6b73/0xffff", "missing: Gate(V6) of skep-vx"),
-            ("ip -6 neigh flush dev skep-vx nud permanent", "missing: Neighbour(V6"),
+            ("ip -6 route del fd00:1::6", "the route to fd00:1::6"),
+            ("ip -6 rule del fwmark 0x6b73/0xffff", "the first IPv6 routing rule"),
+            ("ip -6 neigh flush dev skep-vx nud permanent", "the IPv6 neighbour entry"),
             ("sysctl -qw net.ipv6.conf.all.forwarding=0", "the setting net/ipv6/conf/all/forwarding is 0"),
         ] {
             inside(&one.namespace, || {

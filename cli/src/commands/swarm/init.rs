@@ -44,7 +44,7 @@ pub(crate) struct Init {
 impl Init {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let autolock = self.autolock;
-        let node = host_check::beside(client, init(client, self)).await?;
+        let node = host_check::after(client, init(client, self)).await?;
         output::line(format!("Swarm initialized: current node ({node}) is now a manager."))?;
         output::line("\nTo add a worker to this swarm, run the following command:\n")?;
         output::line(format!("    {}\n", join_command(client, Role::Worker).await?))?;

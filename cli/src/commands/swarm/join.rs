@@ -32,7 +32,7 @@ impl Join {
             remote_addrs: vec![self.manager],
             join_token: self.token,
         };
-        let _: Nothing = host_check::beside(client, client.post("/swarm/join", &request)).await?;
+        let _: Nothing = host_check::after(client, client.post("/swarm/join", &request)).await?;
         let swarm = client.get::<Info>("/info").await?.swarm;
         output::line(match swarm.control_available {
             true => "This node joined a swarm as a manager.",

@@ -23,7 +23,8 @@ pub struct PathReport {
     pub altered: bool,
     /// The shortest round trip, in microseconds; 0 if there was no answer.
     pub round_trip_us: u64,
-    /// Whether the other node's own probes arrive here.
+    /// Whether the other node's own probes arrive here. Also true if packets come through the tunnel, but this host's
+    /// firewall drops all probes.
     pub heard: bool,
     /// Whether the other host answers outside the tunnel (ICMP echo).
     pub outside: bool,

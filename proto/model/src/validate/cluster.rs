@@ -1,5 +1,6 @@
 //! Validation of a swarm's settings.
 
+use super::network::not_reserved;
 use crate::{ClusterSpec, Invalid, limits};
 
 /// Checks a swarm's settings. With invalid ones the swarm could stop working and could then no longer be
@@ -38,14 +39,7 @@ pub fn validate_cluster(spec: &ClusterSpec) -> Result<(), Invalid> {
         let reason = format!("{} is not in the valid range ({min}-{max})", spec.data_path_port);
         return Err(Invalid::new("DataPathPort", reason));
     }
-    if let Some(pool) = spec.address_pools.iter().find(|pool| pool.overlaps(limits::LOCAL_SUBNET)) {
-        let reason = format!(
-            "{pool} overlaps {}, which every node uses for its standalone containers; choose another",
-            limits::LOCAL_SUBNET
-        );
-        return Err(Invalid::new("DefaultAddrPool", reason));
-    }
-    Ok(())
+    spec.address_pools.iter().try_for_each(|pool| not_reserved("DefaultAddrPool", *pool))
 }
 
 #[cfg(test)]
@@ -75,7 +69,9 @@ mod tests {
         let pool =
             |text: &str| ClusterSpec { address_pools: vec![text.parse().unwrap()], ..ClusterSpec::default() };
         assert_eq!(validate_cluster(&pool("198.18.0.0/16")), Ok(()));
-        assert_eq!(validate_cluster(&pool("198.0.0.0/8")).unwrap_err().path, "DefaultAddrPool");
+        for reserved in ["198.0.0.0/8", "127.0.0.0/8", "224.0.0.0/8"] {
+            assert_eq!(validate_cluster(&pool(reserved)).unwrap_err().path, "DefaultAddrPool");
+        }
         for (entries, right) in [(0, false), (99, false), (100, true), (10_000, true), (10_001, false)] {
             let spec = ClusterSpec { snapshot_interval_entries: entries, ..ClusterSpec::default() };
             assert_eq!(validate_cluster(&spec).is_ok(), right, "{entries}");

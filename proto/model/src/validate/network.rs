@@ -65,14 +65,24 @@ fn validate_subnet(subnet: Subnet) -> Result<(), Invalid> {
             format!("/{} is not between /{min} and /{max}", subnet.prefix_bits),
         ));
     }
-    if subnet.overlaps(limits::LOCAL_SUBNET) {
-        let reason = format!(
-            "{subnet} overlaps {}, which every node uses for its standalone containers; choose another",
-            limits::LOCAL_SUBNET
-        );
-        return Err(Invalid::new("subnet", reason));
-    }
+    not_reserved("subnet", subnet)?;
     no_host_part("subnet", subnet)
+}
+
+/// Refuses ranges whose addresses containers cannot have.
+pub(super) fn not_reserved(field: &'static str, subnet: Subnet) -> Result<(), Invalid> {
+    let range = |first, second, prefix_bits| Subnet { address: [first, second, 0, 0].into(), prefix_bits };
+    let reserved = [
+        (limits::LOCAL_SUBNET, "every node uses for its standalone containers"),
+        (range(127, 0, 8), "is for loopback addresses"),
+        (range(224, 0, 4), "is for multicast addresses"),
+    ];
+    match reserved.into_iter().find(|(range, _)| subnet.overlaps(*range)) {
+        Some((range, why)) => {
+            Err(Invalid::new(field, format!("{subnet} overlaps {range}, which {why}; choose another")))
+        }
+        None => Ok(()),
+    }
 }
 
 fn validate_range(subnet: Subnet, range: Subnet) -> Result<(), Invalid> {

@@ -19,16 +19,16 @@ pub async fn check_host(upstreams: &[SocketAddr], mode: FirewallMode) -> Vec<Fin
 
 /// The part of [`check_host`] that waits for no other host.
 pub async fn check_basics(mode: FirewallMode) -> Vec<Finding> {
-    let (mut found, kernel) =
-        tokio::join!(surveyed(move |survey| firewall::forwarding(survey, mode)), kernel::check());
-    found.extend(kernel);
+    // One after the other: both may load modules, and busybox's modprobe does not wait for a second one.
+    let mut found = surveyed(move |survey| firewall::forwarding(survey, mode)).await;
+    found.extend(kernel::check().await);
     found.extend(conntrack_usage::room().and_then(conntrack_usage::judge));
     found
 }
 
 /// Checks that the host's firewall lets other nodes reach these ports.
 pub async fn check_node_ports(ports: Vec<(Protocol, u16)>) -> Vec<Finding> {
-    surveyed(move |survey| firewall_ports::of_node(survey, &ports)).await
+    surveyed(move |survey| firewall::input(survey, &ports)).await
 }
 
 /// Finds published ports that are closed, or open although the host's firewall does not list them.

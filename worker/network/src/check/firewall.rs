@@ -63,21 +63,36 @@ pub(super) fn forwarding(survey: &Survey, mode: FirewallMode) -> Vec<Finding> {
 
 const TRUST: &str = "firewall-cmd --permanent --zone=trusted --add-interface=sk+ && firewall-cmd --reload";
 
+/// Finds firewalls that keep other nodes from these ports. Of a chain of nftables we only know that it may.
+pub(super) fn input(survey: &Survey, ports: &[(Protocol, u16)]) -> Vec<Finding> {
+    firewall_ports::of_node(survey, ports).into_iter().chain(unknown_input(survey, ports)).collect()
+}
+
 /// Finds out why the host receives no packets at the tunnel's port.
 pub(super) fn tunnel(survey: &Survey, port: u16) -> Vec<Finding> {
-    let closed = firewall_ports::of_node(survey, &[(Protocol::Udp, port)]).into_iter();
-    // The tunnel's outer packets are always IPv4.
-    let unknown =
-        survey.unknown_chains().filter(|chain| chain.hook == INPUT && chain.drops && chain.family != "ip6");
-    let unknown = unknown.map(|BaseChain { family, table, name, .. }| {
-        let link = Kind::Unencrypted.name();
-        Finding::warning(Check::Firewall, format!("the nftables chain {family} {table} {name} may drop packets from other nodes"))
-            .cause("its policy is drop, and packets of at least one other node do not arrive")
-            .fix(format!(
-                "add to that chain: 'udp dport {port} accept' and, for the probes inside the tunnel, 'iifname {link} udp dport {PROBE_PORT} accept'"
-            ))
-    });
-    closed.map(|finding| Finding { severity: Severity::Fault, ..finding }).chain(unknown).collect()
+    let ports = [(Protocol::Udp, port)];
+    let closed = firewall_ports::of_node(survey, &ports).into_iter();
+    closed
+        .map(|finding| Finding { severity: Severity::Fault, ..finding })
+        .chain(unknown_input(survey, &ports))
+        .collect()
+}
+
+fn unknown_input(survey: &Survey, ports: &[(Protocol, u16)]) -> Vec<Finding> {
+    let rules: String =
+        ports.iter().map(|(protocol, port)| format!("'{protocol} dport {port} accept', ")).collect();
+    let link = Kind::Unencrypted.name();
+    let judge = |BaseChain { family, table, name, .. }: &BaseChain| {
+        Finding::warning(Check::Firewall, format!("the nftables chain {family} {table} {name} may block other nodes"))
+            .cause("its policy is drop")
+            .fix(format!("make sure that it has {rules}and for the probes inside the tunnel 'iifname {link} udp dport {PROBE_PORT} accept'"))
+    };
+    // Nodes reach each other by IPv4.
+    survey
+        .unknown_chains()
+        .filter(|chain| chain.hook == INPUT && chain.drops && chain.family != "ip6")
+        .map(judge)
+        .collect()
 }
 
 /// The finding for rules that could not be added.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::iptables::{Backend, Filter, OwnRules};
+use super::iptables::{Backend, Filter, OwnRules, limited_ports};
 use super::{FirewallMode, Firewalld, Survey};
 use crate::{NetworkError, Result};
 
@@ -29,10 +29,12 @@ impl Exceptions {
     pub(crate) fn update(&mut self, mode: FirewallMode) -> Result<()> {
         let survey = Survey::take();
         let mut outcome = Ok(());
+        let limited = survey.filters.iter().flat_map(|(_, filter)| filter).flat_map(limited_ports).collect();
         for (backend, filter) in survey.filters {
             // A table that iptables cannot read was written with nft. If it is in the way, `skep doctor` says so.
             if let Ok(filter) = filter {
-                outcome = outcome.and(self.update_filter(backend, &filter, mode));
+                let wanted = OwnRules::wanted(&filter, backend.family, mode, &limited);
+                outcome = outcome.and(self.update_filter(backend, &filter, wanted));
             }
         }
         match survey.firewalld {
@@ -41,8 +43,7 @@ impl Exceptions {
         }
     }
 
-    fn update_filter(&mut self, backend: Backend, filter: &Filter, mode: FirewallMode) -> Result<()> {
-        let wanted = OwnRules::wanted(filter, backend.family, mode);
+    fn update_filter(&mut self, backend: Backend, filter: &Filter, wanted: OwnRules) -> Result<()> {
         let as_written =
             |(written, listed): &(OwnRules, OwnRules)| *written == wanted && *listed == filter.own;
         if wanted == filter.own || self.written.get(&backend).is_some_and(as_written) {
@@ -50,7 +51,7 @@ impl Exceptions {
         }
         self.written.remove(&backend);
         backend.write(&wanted.replacing(&filter.own))?;
-        tracing::info!(firewall = %backend, %mode, "updated the rules for containers in the host's firewall");
+        tracing::info!(firewall = %backend, "updated the rules for containers in the host's firewall");
         let listed = backend.read()?.own;
         // Another program may have changed them in between.
         if listed.has_shape_of(&wanted) {

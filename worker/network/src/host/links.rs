@@ -257,6 +257,17 @@ pub(crate) fn find(socket: &mut NetlinkSocket, name: &str) -> Result<Option<u32>
     }
 }
 
+/// The number of packets that a link has received.
+pub(super) fn packets_received(socket: &mut NetlinkSocket, name: &str) -> Result<u64> {
+    let action = format!("read the counters of the link {name}");
+    let mut message = Message::new(GET_LINK, 0, &link_header(0, 0, 0), &action);
+    message.text(3, name);
+    // The first field of IFLA_STATS64.
+    let count =
+        |body: &Vec<u8>| Some(u64::from_ne_bytes(*first_attribute(body.get(16..)?, 23)?.first_chunk()?));
+    socket.ask(message)?.first().and_then(count).ok_or(NetworkError::Answer { action })
+}
+
 /// All our links on this host.
 pub(crate) fn ours(socket: &mut NetlinkSocket) -> Result<Vec<Link>> {
     let answers = socket.dump(Message::new(GET_LINK, 0, &link_header(0, 0, 0), "list the links"))?;

@@ -1,7 +1,7 @@
 //! Information about this host for probes and `skep doctor`.
 
-use super::Host;
 use super::tunnel::Kind;
+use super::{Host, links};
 use crate::Result;
 use crate::probe::{ProbeTargets, open_echo_socket, open_probe_socket};
 use crate::sysctl;
@@ -19,6 +19,11 @@ impl Host {
         probe_targets: &ProbeTargets,
     ) -> Result<(std::net::UdpSocket, std::net::UdpSocket)> {
         Ok((open_probe_socket(probe_targets.device.number)?, open_echo_socket(probe_targets.address)?))
+    }
+
+    /// The number of packets that have arrived on the unencrypted link, before any firewall.
+    pub(crate) fn packets_of_tunnel(&mut self) -> Result<u64> {
+        links::packets_received(&mut self.route, Kind::Unencrypted.name())
     }
 
     /// Whether the path to any node has a smaller MTU than the link.

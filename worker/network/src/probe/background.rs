@@ -238,6 +238,8 @@ impl Shared {
             return Vec::new();
         };
         let mut measuring = JoinSet::new();
+        let is_deaf = || !probe_sockets.has_received(2 * PROBE_PERIOD);
+        let before = if is_deaf() && !targets.is_empty() { self.packets_of_tunnel().await } else { None };
         for target in targets {
             let (probe_sockets, room) = (Arc::clone(&probe_sockets), Arc::clone(&self.room));
             measuring.spawn(async move {
@@ -246,7 +248,18 @@ impl Shared {
                 measure(&probe_sockets, target).await
             });
         }
-        measuring.join_all().await
+        let mut paths = measuring.join_all().await;
+        // If packets came through the tunnel but none reached our socket, this host's firewall drops the probes. The
+        // containers' packets take another way through it.
+        if before.is_some() && is_deaf() && self.packets_of_tunnel().await > before {
+            paths.iter_mut().for_each(|path| path.heard = true);
+        }
+        paths
+    }
+
+    /// The number of packets that have arrived through the tunnel.
+    async fn packets_of_tunnel(&self) -> Option<u64> {
+        self.host.upgrade()?.call(crate::host::Host::packets_of_tunnel).await.ok()
     }
 
     fn postpone(&self, nodes: impl Iterator<Item = NodeId>) {

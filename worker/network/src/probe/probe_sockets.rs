@@ -58,6 +58,8 @@ struct Shared {
     echoes: std::net::UdpSocket,
     waiting: Mutex<HashMap<u64, UnboundedSender<ReceivedAnswer>>>,
     heard: Mutex<HashMap<Ipv4Addr, Instant>>,
+    /// When the last question or answer of any node arrived.
+    received: Mutex<Option<Instant>>,
 }
 
 /// A received answer.
@@ -85,6 +87,7 @@ impl ProbeSockets {
             outside: UdpSocket::from_std(outside)?,
             waiting: Mutex::default(),
             heard: Mutex::default(),
+            received: Mutex::default(),
         });
         let receiving = [
             tokio::spawn(receive_inside(Arc::clone(&shared))),
@@ -133,6 +136,15 @@ impl ProbeSockets {
     /// Whether a question from that node has arrived within this time.
     pub(super) fn has_heard(&self, from: Number, within: Duration) -> bool {
         self.shared.heard().get(&from.hop()).is_some_and(|at| at.elapsed() <= within)
+    }
+
+    /// Whether a question or answer of any node has arrived within this time.
+    pub(super) fn has_received(&self, within: Duration) -> bool {
+        self.shared
+            .received
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .is_some_and(|at| at.elapsed() <= within)
     }
 
     async fn exchange<T>(
@@ -213,6 +225,7 @@ async fn receive_inside(shared: Arc<Shared>) {
                 continue;
             }
         };
+        *shared.received.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
         match Packet::read(&bytes[..length]) {
             Some(Packet::Question { id }) => {
                 if let SocketAddr::V4(from) = from {

@@ -102,7 +102,7 @@ impl Filter {
 
     /// Whether the operator's rules for the host's ports would keep some client from some published port.
     pub(crate) fn restricts_ports(&self) -> bool {
-        !mirror(self).is_empty()
+        !mirror(self, &BTreeSet::new()).is_empty()
     }
 
     /// Whether the operator's rules forward any new connections from outside.

@@ -1,9 +1,10 @@
 //! Tests what is read from tables of iptables, and what is planned for them.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use skep_model::Protocol;
 
-use super::mirror::mirror;
-use super::{Builtin, Filter, OwnRules};
+use super::{Builtin, Filter, OwnRules, limited_ports};
 use crate::family::Family;
 use crate::firewall::{FirewallMode, Listing};
 
@@ -11,8 +12,12 @@ fn filter(lines: &[&str]) -> Filter {
     Filter::parse(&format!("*filter\n{}\nCOMMIT\n", lines.join("\n"))).unwrap()
 }
 
+fn mirror(filter: &Filter) -> BTreeMap<String, Vec<String>> {
+    super::mirror::mirror(filter, &BTreeSet::new())
+}
+
 fn hooks(lines: &[&str]) -> Vec<(Builtin, usize)> {
-    OwnRules::wanted(&filter(lines), Family::V4, FirewallMode::Open).hooks
+    OwnRules::wanted(&filter(lines), Family::V4, FirewallMode::Open, &BTreeSet::new()).hooks
 }
 
 #[test]
@@ -23,7 +28,10 @@ fn a_table_that_refuses_nothing_gets_no_rules() {
         "-A INPUT -j f2b",
         "-A f2b -j RETURN",
     ]);
-    assert_eq!(OwnRules::wanted(&open, Family::V4, FirewallMode::Open), OwnRules::default());
+    assert_eq!(
+        OwnRules::wanted(&open, Family::V4, FirewallMode::Open, &BTreeSet::new()),
+        OwnRules::default()
+    );
     assert!(Filter::parse("# Table `filter' is incompatible, use 'nft' tool.\n").is_none());
 }
 
@@ -99,6 +107,17 @@ fn denials_are_copied_with_their_exceptions_and_the_default_is_not() {
     ];
     assert_eq!(copied["SKEP-PORTS"], ports);
     assert_eq!(copied["SKEP-PORTS-1"], ["-s 192.0.2.7/32 -j RETURN", "-j REJECT"]);
+}
+
+#[test]
+fn a_port_that_is_limited_in_ipv4_is_not_open_in_ipv6() {
+    let rules =
+        ["-A INPUT -s 192.0.2.0/24 -p tcp --dport 81 -j ACCEPT", "-A INPUT -p tcp --dport 82 -j DROP"];
+    let copied = super::mirror::mirror(&filter(&[":INPUT DROP [0:0]"]), &limited_ports(&filter(&rules)));
+    assert_eq!(
+        copied["SKEP-PORTS"],
+        [81, 82].map(|port| format!("-p tcp -m conntrack --ctorigdstport {port} -j DROP"))
+    );
 }
 
 #[test]

@@ -13,18 +13,23 @@ use super::rule::Rule;
 /// The copy of INPUT.
 pub(super) const PORTS: &str = "SKEP-PORTS";
 
-/// The chains that published ports must pass, by name; none if they would refuse nothing.
-pub(super) fn mirror(filter: &Filter) -> BTreeMap<String, Vec<String>> {
-    let (chains, copies, restricted) = Default::default();
-    let mut mirror = Mirror { filter, chains, copies, restricted, refuses: false };
-    let mut rules = mirror.copy(filter.rules(Builtin::Input.name()), false);
+/// The chains that published ports must pass, by name; none if they would refuse nothing. `limited` holds the
+/// [`limited_ports`] of all tables.
+pub(super) fn mirror(filter: &Filter, limited: &BTreeSet<String>) -> BTreeMap<String, Vec<String>> {
+    let (mut mirror, mut rules) = Mirror::of(filter);
     if filter.refuses(Builtin::Input) {
-        // "Allow this port from there" means "and from nowhere else".
-        rules.extend(mirror.restricted.iter().map(|port| format!("{port}-j DROP")));
-        mirror.refuses |= !mirror.restricted.is_empty();
+        // "Allow this port from there" means "and from nowhere else", also in the other address family.
+        let ports: Vec<_> = mirror.limited.union(limited).map(|port| format!("{port}-j DROP")).collect();
+        mirror.refuses |= !ports.is_empty();
+        rules.extend(ports);
     }
     mirror.chains.insert(PORTS.into(), rules);
     if mirror.refuses { mirror.chains } else { BTreeMap::new() }
+}
+
+/// The matches for the ports that a rule denies, or allows only for some clients.
+pub(in crate::firewall) fn limited_ports(filter: &Filter) -> BTreeSet<String> {
+    Mirror::of(filter).0.limited
 }
 
 struct Mirror<'a> {
@@ -32,12 +37,19 @@ struct Mirror<'a> {
     chains: BTreeMap<String, Vec<String>>,
     /// The name of each chain's copy, by whether the jump to it was specific; none if the copy is empty.
     copies: BTreeMap<(&'a str, bool), Option<String>>,
-    /// The matches for ports that a rule allows for some clients.
-    restricted: BTreeSet<String>,
+    limited: BTreeSet<String>,
     refuses: bool,
 }
 
 impl<'a> Mirror<'a> {
+    /// Also returns the rules for the copy of INPUT.
+    fn of(filter: &'a Filter) -> (Self, Vec<String>) {
+        let (chains, copies, limited) = Default::default();
+        let mut mirror = Self { filter, chains, copies, limited, refuses: false };
+        let rules = mirror.copy(filter.rules(Builtin::Input.name()), false);
+        (mirror, rules)
+    }
+
     /// `specific` if only some ports or clients reach these rules.
     fn copy(&mut self, rules: &'a [Rule], specific: bool) -> Vec<String> {
         let mut copied = Vec::new();
@@ -47,12 +59,9 @@ impl<'a> Mirror<'a> {
             let verb = if rule.is_goto { "-g" } else { "-j" };
             for port in port_matches(rule) {
                 copied.push(format!("{port}{clients}{verb} {target}"));
-                if !rule.is_refusal()
-                    && !rule.ports.is_empty()
-                    && !rule.clients.is_empty()
-                    && self.accepts(rule)
-                {
-                    self.restricted.insert(port);
+                let limits = if rule.clients.is_empty() { rule.is_refusal() } else { self.accepts(rule) };
+                if limits && !rule.ports.is_empty() {
+                    self.limited.insert(port);
                 }
             }
         }

@@ -21,6 +21,7 @@ mod filter_test;
 
 pub(crate) use backend::{Backend, LOCK_DIRECTORY, LOCK_NAME};
 pub(crate) use filter::{Builtin, Filter};
+pub(super) use mirror::limited_ports;
 pub(super) use own_rules::OwnRules;
 
 /// The table's name, in iptables and in nftables.

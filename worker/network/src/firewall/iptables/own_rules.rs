@@ -21,13 +21,18 @@ pub(in crate::firewall) struct OwnRules {
 }
 
 impl OwnRules {
-    /// What our links need in this table.
-    pub(in crate::firewall) fn wanted(filter: &Filter, family: Family, mode: FirewallMode) -> Self {
+    /// What our links need in this table. `limited` holds the ports that any table limits.
+    pub(in crate::firewall) fn wanted(
+        filter: &Filter,
+        family: Family,
+        mode: FirewallMode,
+        limited: &BTreeSet<String>,
+    ) -> Self {
         let mut wanted = Self::default();
         if mode == FirewallMode::Off {
             return wanted;
         }
-        let ports = if mode == FirewallMode::Open { mirror(filter) } else { BTreeMap::new() };
+        let ports = if mode == FirewallMode::Open { mirror(filter, limited) } else { BTreeMap::new() };
         let has_ports = !ports.is_empty();
         ports.into_iter().for_each(|(name, rules)| wanted.add(name, &rules));
         for chain in Builtin::ALL {

@@ -131,9 +131,9 @@ impl Host {
             return Ok(vec![format!("the link {name} to other nodes {wrong}")]);
         }
         let wanted = self.tunnel_plan.entries(kind, &self.local());
-        let missing = wanted.difference(there.entries()).map(|entry| format!("missing: {entry:?} of {name}"));
+        let missing = wanted.difference(there.entries()).map(|entry| format!("{entry} is missing on {name}"));
         let strange =
-            there.entries().difference(&wanted).map(|entry| format!("not ours: {entry:?} of {name}"));
+            there.entries().difference(&wanted).map(|entry| format!("{entry} does not belong on {name}"));
         Ok(missing.chain(strange).collect())
     }
 

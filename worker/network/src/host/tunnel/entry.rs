@@ -1,5 +1,6 @@
 //! A kernel entry that leads to another node, such as a neighbour, route or rule, and its netlink messages.
 
+use std::fmt;
 use std::net::{IpAddr, Ipv4Addr};
 use std::ops::RangeInclusive;
 
@@ -134,6 +135,26 @@ impl Entry {
             Self::Route(address, number, mtu) => {
                 route((kind, index), (number, mtu), Destination::one(address), add)
             }
+        }
+    }
+}
+
+impl fmt::Display for Entry {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let ip = |family: &Family| if *family == Family::V4 { "IPv4" } else { "IPv6" };
+        match self {
+            Self::Neighbour(family, node) => {
+                write!(out, "the {} neighbour entry of node {}", ip(family), node.value())
+            }
+            Self::Forward(_, address) => write!(out, "the forwarding entry for the node at {address}"),
+            Self::Back(family, node, _) => {
+                write!(out, "the {} route for replies to node {}", ip(family), node.value())
+            }
+            Self::Rule(family, node) => {
+                write!(out, "the {} routing rule for replies to node {}", ip(family), node.value())
+            }
+            Self::Gate(family) => write!(out, "the first {} routing rule for replies", ip(family)),
+            Self::Route(address, ..) => write!(out, "the route to {address}"),
         }
     }
 }

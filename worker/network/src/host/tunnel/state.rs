@@ -71,6 +71,8 @@ impl Tunnel {
             Some(link) if link.device == Some(device) => link.index,
             _ => self.remake(socket, device)?,
         };
+        // Another program may have flushed the link's addresses.
+        socket.all(&[links::hidden_address(index, device.number.hop())], &[])?;
         if ipv6 {
             socket.all(&device.ready_for_ipv6(index), &[])?;
         }
