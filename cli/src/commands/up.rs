@@ -88,7 +88,13 @@ async fn manage(client: &Client, quiet: bool) -> Result<(), Failure> {
     match swarm.local_node_state.as_str() {
         "inactive" => {
             let init = SwarmInit { availability: "active".into(), ..SwarmInit::default() };
-            let node: String = client.post("/swarm/init", &init).await?;
+            let started = client.post::<String>("/swarm/init", &init).await;
+            if started.as_ref().is_err_and(|failure| failure.to_string().contains("--advertise-addr")) {
+                output::warning(
+                    "Run \"skep swarm init --advertise-addr ADDRESS\" once, and then \"skep up\" again.",
+                );
+            }
+            let node = started?;
             tell(quiet, &format!("Started a swarm with this node ({node}) as its manager"))
         }
         "active" if swarm.control_available => Ok(()),

@@ -161,8 +161,7 @@ mod tests {
             (0..2).map(|number| Ufw::start(&cluster.host(number).namespaces().host())).collect();
         firewalls[0].run("allow 80/tcp");
         let deployed = deploy(&cluster);
-        let warning =
-            "WARNING: host0: published port 8096/tcp is open to everyone, although ufw does not list it";
+        let warning = "WARNING: host0: publishing opens ports to everyone that ufw does not list: 8096/tcp";
         assert!(deployed.code == 0 && deployed.err.contains(warning), "{deployed:?}");
         until_all_answer(&cluster);
         until_doctor_is_content(&cluster);
@@ -200,7 +199,7 @@ mod tests {
             Cluster::with(1, 1, |host| host.variable("DBUS_SYSTEM_BUS_ADDRESS", &Firewalld::bus(host)));
         let _firewall = Firewalld::start(cluster.host(0));
         let deployed = deploy(&cluster);
-        let warning = "published port 8096/tcp is open to everyone, although firewalld does not list it";
+        let warning = "publishing opens ports to everyone that firewalld does not list: 8096/tcp";
         assert!(deployed.code == 0 && deployed.err.contains(warning), "{deployed:?}");
         until_all_answer(&cluster);
         run(cluster.host(0), "firewall-cmd --reload");

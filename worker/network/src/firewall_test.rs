@@ -52,10 +52,10 @@ fn containers_get_through_iptables_whichever_came_first_and_nothing_is_left() {
             assert!(containers_work(&cells) && port_answers(&lab), "{}", iptables("-S"));
             assert_eq!(check_basics(FirewallMode::Open).await, []);
             let found = about_the_port(FirewallMode::Open).await;
-            assert!(found[0].failed.contains("8080/tcp is open to everyone"), "{found:?}");
+            assert!(found[0].failed.contains("does not list: 8080/tcp"), "{found:?}");
             let found = check_node_ports(vec![(Protocol::Tcp, 2377)]).await;
             assert!(
-                found[0].fix.ends_with(&format!("{program} -I INPUT -p tcp --dport 2377 -j ACCEPT")),
+                found[0].fix.ends_with(&format!("{program} -I INPUT -s NODES -p tcp --dport 2377 -j ACCEPT")),
                 "{found:?}"
             );
             // More reloads than there are rounds in the test's time.
@@ -83,6 +83,7 @@ fn the_operators_denials_come_first() {
             let denials = [
                 format!("FORWARD -s {CLIENT} -p tcp --dport 80 -j REJECT"),
                 format!("INPUT -s {CLIENT} -j REJECT"),
+                format!("INPUT -p tcp ! --dport 22 -m iprange --src-range {CLIENT}-{CLIENT} -j REJECT"),
                 format!("INPUT -d {HOST} -i up0 -p tcp -m multiport --dports 22,8000:8100 -j REJECT"),
             ];
             for denial in denials {
@@ -104,6 +105,15 @@ fn the_operators_denials_come_first() {
             assert_eq!(about_the_port(FirewallMode::Open).await, []);
         });
     }
+}
+
+#[test]
+fn bans_of_fail2ban_that_miss_published_ports_are_named() {
+    in_lab(|lab| async move {
+        run(&lab.host, "nft add table inet f2b-table");
+        run(&lab.host, "nft add chain inet f2b-table f2b-chain { type filter hook input priority -1 ; }");
+        assert!(about_the_port(lab.firewall).await[0].fix.contains("chain_hook = prerouting"));
+    });
 }
 
 #[test]

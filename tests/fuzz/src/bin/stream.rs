@@ -14,6 +14,9 @@ mod failure;
 #[expect(dead_code, reason = "the command line uses all of it")]
 mod logs;
 
+// The files above need these crates.
+use {clap as _, hyper as _, thiserror as _};
+
 use bytes::Bytes;
 use detach_keys::DetachKeys;
 use logs::{Channel, Frames};

@@ -10,11 +10,14 @@ use crate::netlink::NetlinkSocket;
 use crate::nft::{BaseChain, names_our_links};
 
 /// `NF_INET_LOCAL_IN` and `NF_INET_FORWARD` of linux/netfilter.h.
-const INPUT: u32 = 1;
+pub(super) const INPUT: u32 = 1;
 const FORWARD: u32 = 2;
 
 /// How to let Skep add its rules.
-pub(super) const TURN_ON: &str = r#"set "firewall": "open" in /etc/skep/daemon.json and restart the daemon"#;
+pub(super) const TURN_ON: &str =
+    r#"set "firewall": "open" in the daemon's configuration (/etc/skep/daemon.json) and restart it"#;
+/// Why the setting may not be `open`.
+pub(super) const BY_WHOM: &str = "as configured, or as an upgrade has chosen so that no port opens";
 
 /// Finds firewalls that drop forwarded packets and that Skep does not add its rules to.
 pub(super) fn forwarding(survey: &Survey, mode: FirewallMode) -> Vec<Finding> {
@@ -30,7 +33,9 @@ pub(super) fn forwarding(survey: &Survey, mode: FirewallMode) -> Vec<Finding> {
                 let name = filter
                     .front_end()
                     .map_or_else(|| backend.to_string(), |name| format!("{name} ({backend})"));
-                let own_way = format!("{backend} -A FORWARD -i sk+ -j ACCEPT, and the same with -o");
+                let own_way = format!(
+                    "{backend} -A FORWARD -i sk+ -j ACCEPT && {backend} -A FORWARD -o sk+ -j ACCEPT (opens all published ports)"
+                );
                 found.push(turned_off(&name, &own_way));
             }
             // The rules of iptables-nft are judged above, as nft chains.
@@ -116,6 +121,6 @@ fn of_nftables(BaseChain { family, table, name, .. }: &BaseChain) -> Finding {
 
 fn turned_off(firewall: &str, own_way: &str) -> Finding {
     Finding::fault(Check::Firewall, format!("{firewall} blocks the containers' traffic"))
-        .cause("the daemon's setting \"firewall\" is off, so it adds no rules; an upgrade under firewalld also starts with off")
+        .cause(format!("the daemon's setting \"firewall\" is off, {BY_WHOM}"))
         .fix(format!("{TURN_ON}, or add the rules yourself: {own_way}"))
 }

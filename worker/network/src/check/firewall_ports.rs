@@ -2,7 +2,7 @@
 
 use skep_model::{Check, Finding, Protocol};
 
-use super::firewall::TURN_ON;
+use super::firewall::{BY_WHOM, INPUT, TURN_ON};
 use crate::family::Family;
 use crate::firewall::{Builtin, Filter, FirewallMode, Listing, Survey};
 
@@ -17,23 +17,40 @@ struct Listed<'a> {
     ports: Vec<(Port, Listing)>,
 }
 
+/// Stands for the addresses that a rule is for, in the commands that we suggest.
+const NODES: &str = "NODES";
+const CLIENTS: &str = "CLIENTS";
+
 /// Finds ports that other nodes need and that a firewall keeps closed to all.
 pub(super) fn of_node(survey: &Survey, ports: &[Port]) -> Vec<Finding> {
     let is_closed =
         |listing: &Listing| matches!(listing, Listing::Denied(_) | Listing::Unlisted { for_some: false });
     let judge = |listed: Listed<'_>| {
-        let (names, commands) = listed.pick(is_closed)?;
-        let failed = format!("other nodes cannot reach this host: {} blocks {names}", listed.firewall);
-        let fix =
-            format!("for more than one node, allow this, best only from the nodes' addresses: {commands}");
-        Some(Finding::warning(Check::Firewall, failed).cause("no rule allows it").fix(fix))
+        let ports = listed.pick(is_closed)?;
+        let failed =
+            format!("other nodes cannot reach this host: {} blocks {}", listed.firewall, names(&ports));
+        let fix = format!(
+            "with the nodes' subnet in place of {NODES}, run: {}",
+            listed.allowing(&ports, Some(NODES))
+        );
+        let cause = "no rule allows this; a swarm of one node does not need it";
+        Some(Finding::warning(Check::Firewall, failed).cause(cause).fix(fix))
     };
     listings(survey, ports).filter_map(judge).collect()
 }
 
 /// Finds published ports that a firewall keeps closed, and those that are open although it does not list them.
 pub(super) fn published(survey: &Survey, ports: &[Port], mode: FirewallMode) -> Vec<Finding> {
-    listings(survey, ports).flat_map(|listed| listed.judge_published(mode)).collect()
+    let has_bans = survey.chains.iter().any(|chain| chain.table == "f2b-table" && chain.hook == INPUT);
+    let bans = has_bans.then(|| {
+        Finding::warning(Check::Firewall, "fail2ban's bans do not apply to published ports")
+            .cause("its nftables chain only sees packets to the host itself")
+            .fix(
+                "set \"chain_hook = prerouting\" and \"chain_priority = -150\" under [Init] in \
+                 /etc/fail2ban/action.d/nftables-common.local, and restart fail2ban",
+            )
+    });
+    listings(survey, ports).flat_map(|listed| listed.judge_published(mode)).chain(bans).collect()
 }
 
 fn listings<'a>(survey: &'a Survey, ports: &[Port]) -> impl Iterator<Item = Listed<'a>> {
@@ -68,47 +85,69 @@ impl Listed<'_> {
                             .fix(fix),
                     )
                 });
-                let advice = "to limit it, allow it only from some addresses, or deny it";
-                denied
-                    .chain(self.open(|listing| matches!(listing, Listing::Unlisted { .. }), advice))
-                    .collect()
+                let unlisted =
+                    self.pick(|listing| matches!(listing, Listing::Unlisted { .. })).map(|ports| {
+                        let limiting = self.allowing(&ports, Some(CLIENTS));
+                        self.open(&ports, &format!("to let only some clients in: {limiting}"))
+                    });
+                denied.chain(unlisted).collect()
             }
             Some(filter) if filter.refuses(Builtin::Forward) => {
-                let blocked = self.pick(|_| !filter.forwards_something()).map(|(names, _)| {
-                    Finding::fault(Check::Firewall, format!("other hosts cannot reach published port {names}: {firewall} does not forward it"))
-                        .cause(format!("the daemon's setting \"firewall\" is {mode}; an upgrade chooses that so as not to open ports that were closed"))
-                        .fix(format!("{TURN_ON}, or allow forwarding to the containers yourself"))
+                let blocked = self.pick(|_| !filter.forwards_something()).map(|ports| {
+                    Finding::fault(
+                        Check::Firewall,
+                        format!("{firewall} blocks published ports: {}", names(&ports)),
+                    )
+                    .cause(format!("the daemon's setting \"firewall\" is {mode}, {BY_WHOM}"))
+                    .fix(format!("{TURN_ON}, or allow forwarding to the containers yourself"))
                 });
                 blocked.into_iter().collect()
             }
             _ => {
-                let advice = "to keep it private, publish it only on 127.0.0.1 or a private address";
-                self.open(|listing| *listing != Listing::Allowed, advice).into_iter().collect()
+                let advice = "to keep a port private, publish it on 127.0.0.1 or a private address";
+                let unlisted = self.pick(|listing| *listing != Listing::Allowed);
+                unlisted.map(|ports| self.open(&ports, advice)).into_iter().collect()
             }
         }
     }
 
-    fn open(&self, is_unlisted: impl Fn(&Listing) -> bool, advice: &str) -> Option<Finding> {
-        let (names, commands) = self.pick(is_unlisted)?;
+    fn open(&self, ports: &[Port], advice: &str) -> Finding {
         let failed = format!(
-            "published port {names} is open to everyone, although {} does not list it",
-            self.firewall
+            "publishing opens ports to everyone that {} does not list: {}",
+            self.firewall,
+            names(ports)
         );
-        let finding = Finding::warning(Check::Firewall, failed).cause("publishing a port opens it");
-        Some(finding.fix(format!("{advice}; if it is meant to be public: {commands}")))
+        Finding::warning(Check::Firewall, failed)
+            .cause("the firewall's default policy does not apply to published ports")
+            .fix(format!("{advice}; if they are meant to be public: {}", self.allowing(ports, None)))
     }
 
-    /// The names of the ports with such a listing, and the commands that allow them; none if there are none.
-    fn pick(&self, wanted: impl Fn(&Listing) -> bool) -> Option<(String, String)> {
+    /// The ports with such a listing; none if there are none.
+    fn pick(&self, wanted: impl Fn(&Listing) -> bool) -> Option<Vec<Port>> {
         let ports = self.ports.iter().filter(|(_, listing)| wanted(listing)).map(|(port, _)| *port);
-        let names: Vec<_> = ports.clone().map(|(protocol, port)| format!("{port}/{protocol}")).collect();
-        let command = |(protocol, port): Port| match self.firewall.as_str() {
-            "ufw" => format!("ufw allow {port}/{protocol}"),
-            "firewalld" => format!("firewall-cmd --permanent --add-port={port}/{protocol}"),
-            program => format!("{program} -I INPUT -p {protocol} --dport {port} -j ACCEPT"),
+        Some(ports.collect::<Vec<_>>()).filter(|ports| !ports.is_empty())
+    }
+
+    /// The commands that allow these ports, for everyone or only from these addresses.
+    fn allowing(&self, ports: &[Port], from: Option<&str>) -> String {
+        let command = |(protocol, port): &Port| match (self.firewall.as_str(), from) {
+            ("ufw", None) => format!("ufw allow {port}/{protocol}"),
+            ("ufw", Some(from)) => format!("ufw allow from {from} to any port {port} proto {protocol}"),
+            ("firewalld", None) => format!("firewall-cmd --permanent --add-port={port}/{protocol}"),
+            ("firewalld", Some(from)) => format!(
+                "firewall-cmd --permanent --add-rich-rule='rule family=ipv4 source address={from} port port={port} \
+                 protocol={protocol} accept'"
+            ),
+            (program, from) => {
+                let source = from.map(|from| format!("-s {from} ")).unwrap_or_default();
+                format!("{program} -I INPUT {source}-p {protocol} --dport {port} -j ACCEPT")
+            }
         };
         let reload = self.filter.is_none().then(|| "firewall-cmd --reload".to_owned());
-        let commands: Vec<_> = ports.map(command).chain(reload).collect();
-        (!names.is_empty()).then(|| (names.join(", "), commands.join(" && ")))
+        ports.iter().map(command).chain(reload).collect::<Vec<_>>().join(" && ")
     }
+}
+
+fn names(ports: &[Port]) -> String {
+    ports.iter().map(|(protocol, port)| format!("{port}/{protocol}")).collect::<Vec<_>>().join(", ")
 }

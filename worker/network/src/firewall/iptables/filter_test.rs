@@ -79,6 +79,9 @@ fn ports_are_listed_as_the_rules_say() {
     for unlisted in [listing(81), listing(445), table.listing((Protocol::Udp, 80))] {
         assert_eq!(unlisted, Listing::Unlisted { for_some: false });
     }
+    let most = filter(&["-A INPUT -p tcp -m multiport ! --dports 2377,20:22 -j DROP"]);
+    let is_open = |port| most.listing((Protocol::Tcp, port)) == Listing::Allowed;
+    assert_eq!([19, 20, 22, 23, 2377, 65535].map(is_open), [false, true, true, false, true, false]);
     let nodes = filter(&[":INPUT DROP [0:0]", "-A INPUT -s 192.0.2.0/24 -j ACCEPT"]);
     assert_eq!(nodes.listing((Protocol::Tcp, 2377)), Listing::Unlisted { for_some: true });
     assert_eq!(filter(&[]).listing((Protocol::Tcp, 1)), Listing::Allowed);

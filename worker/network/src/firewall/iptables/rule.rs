@@ -64,8 +64,8 @@ impl Rule {
         option: &str,
         words: &mut impl Iterator<Item = &'a str>,
     ) -> Option<()> {
-        const KNOWN: [&str; 8] =
-            ["tcp", "udp", "multiport", "comment", "conntrack", "state", "addrtype", "set"];
+        const KNOWN: [&str; 9] =
+            ["iprange", "tcp", "udp", "multiport", "comment", "conntrack", "state", "addrtype", "set"];
         let not = if negated { "! " } else { "" };
         let mut holds = |test: &dyn Fn(&str) -> bool| (test(words.next()?) != negated).then_some(());
         match option {
@@ -77,6 +77,7 @@ impl Rule {
             "-o" => holds(&|link| link.starts_with("sk"))?,
             "--tcp-flags" => (words.nth(1)? == "SYN" && !negated).then_some(())?,
             "-s" => self.clients.push(format!("{not}-s {}", words.next()?)),
+            "--src-range" => self.clients.push(format!("-m iprange {not}--src-range {}", words.next()?)),
             "-d" => self.clients.push(format!("-m conntrack {not}--ctorigdst {}", words.next()?)),
             "-i" => {
                 let link = words.next()?;
@@ -100,8 +101,10 @@ impl Rule {
                     _ => return None,
                 });
             }
-            "--dport" | "--dports" if !negated => {
-                self.ports = words.next()?.split(',').map(port_range).collect::<Option<_>>()?;
+            "--dport" | "--dports" => {
+                let ports = words.next()?.split(',').map(port_range).collect::<Option<_>>()?;
+                self.ports =
+                    Some(if negated { all_but(ports) } else { ports }).filter(|ports| !ports.is_empty())?;
             }
             _ => return None,
         }
@@ -113,6 +116,18 @@ impl Rule {
 fn port_range(text: &str) -> Option<RangeInclusive<u16>> {
     let (first, last) = text.split_once(':').unwrap_or((text, text));
     Some(first.parse().ok()?..=last.parse().ok()?)
+}
+
+/// The ports that are in none of these ranges.
+fn all_but(mut ranges: Vec<RangeInclusive<u16>>) -> Vec<RangeInclusive<u16>> {
+    ranges.sort_by_key(|range| *range.start());
+    let (mut others, mut next) = (Vec::new(), Some(1));
+    for range in ranges {
+        others.extend(next.filter(|next| next < range.start()).map(|next| next..=range.start() - 1));
+        next = next.zip(range.end().checked_add(1)).map(|(next, after)| next.max(after));
+    }
+    others.extend(next.map(|next| next..=u16::MAX));
+    others
 }
 
 /// Splits a line at spaces outside of quotes. The quotes stay.
