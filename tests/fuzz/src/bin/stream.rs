@@ -15,7 +15,7 @@ mod failure;
 mod logs;
 
 // The files above need these crates.
-use {clap as _, hyper as _, thiserror as _};
+use {clap as _, hyper as _, rustix as _, thiserror as _};
 
 use bytes::Bytes;
 use detach_keys::DetachKeys;

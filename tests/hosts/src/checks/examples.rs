@@ -35,7 +35,10 @@ fn vote(site: &Site<'_>) -> Result<()> {
             let page: Value = serde_json::from_str(&page)?;
             // The agent of each node has written to the one queue.
             let nodes = page["nodes"].as_object().map_or(0, serde_json::Map::len);
-            ensure!(page["votes"]["cats"] == hosts.to_string() && nodes == hosts, "the page shows {page}");
+            ensure!(
+                page["votes"]["cats"].as_str() == Some(&hosts.to_string()) && nodes == hosts,
+                "the page shows {page}"
+            );
             Ok(())
         })
     });
