@@ -26,7 +26,11 @@ pub(super) fn firewall(site: &Site<'_>) -> Result<String> {
     let restart = |machine: &Machine| {
         machine.variant.firewall_restarts().iter().try_for_each(|script| machine.run(script).map(drop))
     };
-    Ok(under_load(site, restart)?.0)
+    let (note, failures) = under_load(site, restart)?;
+    Ok(match failures.as_slice() {
+        [first, .., last] => format!("{note}; first {first}; last {last}"),
+        _ => note,
+    })
 }
 
 pub(super) fn reboot(site: &Site<'_>) -> Result<()> {

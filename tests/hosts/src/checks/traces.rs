@@ -11,9 +11,10 @@ use crate::site::Site;
 /// Prints one line for each thing that Skep could leave or take. What changes by itself is left out: counters,
 /// the numbers and random addresses of links, logs, caches and the records of other programs. So are
 /// the chains of firewalld's zone `trusted`, which it keeps until its next reload; a jump to them is not.
+/// And ufw fills its chains for IPv6 rate limits only at its first reload.
 const LIST: &str = r#"
 nft -s list ruleset 2>/dev/null | awk '$1 == "table" { table = $2 " " $3 } $1 == "chain" { chain = $2 }
-  $1 == "table" || $1 == "}" { chain = "" } NF && $1 != "}" && chain !~ /_trusted/ { $1 = $1; print "nft", table, chain ":", $0 }'
+  $1 == "table" || $1 == "}" { chain = "" } NF && $1 != "}" && chain !~ /_trusted|^ufw6-user-limit/ { $1 = $1; print "nft", table, chain ":", $0 }'
 [ -z "$(cat /proc/net/ip_tables_names 2>/dev/null)" ] || iptables-legacy-save | grep '^-'
 for family in -4 -6; do
   ip $family -d rule | sed "s/^/rule $family /"
