@@ -4,18 +4,17 @@
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
     use std::fs;
     use std::path::Path;
     use std::process::Command;
 
     use serde_json::Value;
-    use skep_harness::{Host, eventually, skep_binary};
+    use skep_harness::{Host, eventually, skep_binary, until};
 
-    /// The original path of the data directory. Records of containers contain it.
-    const PLACE: &str = "/tmp/tmp.qZnaIl2tMW/n1/data";
-
-    /// A host with the data of this release.
-    fn host(release: &str) -> Host {
+    /// A host with the data of this release. `place` is the original path of the data directory, which records of
+    /// containers contain.
+    fn host(release: &str, place: &str) -> Host {
         let host = Host::new();
         let data = host.path("data");
         fs::create_dir_all(&data).unwrap();
@@ -24,15 +23,16 @@ mod tests {
         assert!(unpacked.success());
         for record in fs::read_dir(data.join("containers")).unwrap() {
             let record = record.unwrap().path().join("record.json");
-            let text = fs::read_to_string(&record).unwrap().replace(PLACE, data.to_str().unwrap());
+            let text = fs::read_to_string(&record).unwrap().replace(place, data.to_str().unwrap());
             fs::write(record, text).unwrap();
         }
         for layer in fs::read_dir(data.join("images/layers")).unwrap() {
             let layer = layer.unwrap().path();
-            match layer.join("bin").is_dir() {
-                true => fs::copy("/bin/busybox", layer.join("bin/busybox")).unwrap(),
-                false => fs::copy(skep_binary(), layer.join("skep")).unwrap(),
-            };
+            if layer.join("bin").is_dir() {
+                fs::copy("/bin/busybox", layer.join("bin/busybox")).unwrap();
+            } else if !layer.join("www").is_dir() {
+                fs::copy(skep_binary(), layer.join("skep")).unwrap();
+            }
         }
         host
     }
@@ -58,7 +58,7 @@ mod tests {
 
     #[test]
     fn the_first_releases_data_open_whole() {
-        let mut host = host("e55392e.tar.gz");
+        let mut host = host("e55392e.tar.gz", "/tmp/tmp.qZnaIl2tMW/n1/data");
         // As in a cloud whose private network is where that release put the ingress network.
         host.namespaces().add_route("10.0.0.0/16");
         host.start();
@@ -96,5 +96,41 @@ mod tests {
             logs => Err(logs),
         });
         the_overlap_is_told_and_can_be_cured(&host);
+    }
+
+    #[test]
+    fn data_of_format_2_open_whole() {
+        let mut host = host("0ea713d1.tar.gz", "/var/lib/skep");
+        host.start();
+        let lists = [
+            (
+                "service",
+                "db 1/1\njob 0/1 (1/1 completed)\nshop_cache 1/1\nshop_web 2/2\n",
+                "{{.Name}} {{.Replicas}}",
+            ),
+            ("secret", "s1\nshop_key\n", "{{.Name}}"),
+            ("config", "c1\n", "{{.Name}}"),
+            ("network", "bridge\nhost\ningress\nlocal1\nnet1\nnone\nshop_default\n", "{{.Name}}"),
+            ("volume", "shop_data\nvol1\n", "{{.Name}}"),
+            ("image", "bb\nweb\n", "{{.Repository}}"),
+        ];
+        for (kind, wanted, format) in lists {
+            eventually(|| match host.skep(&[kind, "ls", "--format", format]) {
+                listed if listed.out.lines().collect::<BTreeSet<_>>() == wanted.lines().collect() => Ok(()),
+                listed => Err(format!("{kind}: {listed:?}")),
+            });
+        }
+        eventually(|| match host.get(8080, "/") {
+            Ok(answer) if answer.status == 200 => Ok(()),
+            other => Err(format!("{other:?}")),
+        });
+        let seen = host.path("data/volumes/vol1/_data/seen");
+        until("db has read its secret and config", || {
+            (fs::read_to_string(&seen).unwrap() == "one\ntwo\nplain\none\ntwo\n").then_some(())
+        });
+        until("the standalone container runs again", || {
+            (inspected(&host, "container", "always")["State"]["Status"] == "running").then_some(())
+        });
+        assert_eq!(host.skep(&["logs", "plain"]).ok(), "line\n");
     }
 }
