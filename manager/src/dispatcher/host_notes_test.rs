@@ -73,7 +73,7 @@ impl Swarm {
                 answered: 1,
                 altered: false,
                 round_trip_us: 1,
-                heard: true,
+                heard: cut != Some(from) && cut != Some(peer),
                 outside: true,
             };
             let paths = self.sessions.iter().filter(|other| other.0 != from).map(path).collect();

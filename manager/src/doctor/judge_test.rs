@@ -175,7 +175,9 @@ fn what_is_less_than_silence_has_its_own_cause() {
     });
     let [finding] = &small[..] else { panic!("{:?}", texts(&small)) };
     assert_eq!((finding.severity, finding.place.as_str()), (Severity::Warning, "host1 <-> host2"));
-    assert!(finding.cause.contains("1280 bytes") && finding.fix.contains("1500 or more"), "{finding}");
+    assert!(finding.cause.contains("1280 bytes") && finding.fix.contains("1330 or more"), "{finding}");
+    let cloud = with_paths(|_, path| (path.mtu, path.unchecked_mtu) = (1400, 1400));
+    assert!(cloud.is_empty(), "{:?}", texts(&cloud));
     let wrong = with_paths(|from, path| {
         if from == 1 {
             path.mtu = if path.peer.value() == 2 { 0 } else { 128 };

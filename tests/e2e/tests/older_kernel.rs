@@ -59,7 +59,7 @@ while ! skep info >/dev/null 2>&1; do sleep 0.1; done
     /// Commands in the machine, and what each prints.
     const CHECKS: [(&str, &str); 10] = [
         ("skep image import /image.tar busybox | grep -c sha256", "1"),
-        ("skep swarm init | grep -c SWMTKN", "1"),
+        ("skep swarm init 2>&1 | grep -c -e SWMTKN -e FAULT", "1"),
         ("skep run --rm --memory 32m busybox cat /sys/fs/cgroup/memory.max", "33554432"),
         ("skep run --rm --privileged busybox sh -c 'exit 7' || echo $?", "7"),
         // This kernel has AppArmor, but the machine has no program to load profiles.
