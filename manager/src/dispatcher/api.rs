@@ -113,7 +113,7 @@ impl Dispatcher {
             self.env.clone(),
             self.writer.clone(),
             (Arc::clone(&self.sessions), Arc::clone(&self.checkups), Arc::clone(&self.calls)),
-            (node, session, wake),
+            (node, session, wake, arrival.leaving),
             SentEndpoints::new(arrival.takes_backend_changes),
             sender,
         );

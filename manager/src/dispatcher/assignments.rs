@@ -28,6 +28,8 @@ const DRAIN_WAIT_MAX: Duration = Duration::from_secs(2);
 struct SentState {
     node: NodeId,
     session: Session,
+    /// Whether the node opened this session to say that it shuts down.
+    leaving: bool,
     tasks: BTreeMap<TaskId, TaskState>,
     endpoints: SentEndpoints,
     /// The store version up to which the node knows all endpoints, including the next update.
@@ -49,13 +51,14 @@ pub(super) async fn run(
     env: Env,
     writer: StoreWriter,
     (sessions, checkups, calls): (Arc<Sessions>, Arc<Checkups>, Arc<Exchange>),
-    (node, session, wake): (NodeId, Session, Arc<Notify>),
+    (node, session, wake, leaving): (NodeId, Session, Arc<Notify>, bool),
     endpoints: SentEndpoints,
     updates: Sender<SessionUpdate>,
 ) {
     let mut told = SentState {
         node,
         session,
+        leaving,
         tasks: BTreeMap::new(),
         endpoints,
         current: 0,
@@ -234,10 +237,18 @@ impl SentState {
             if told == Some(task.desired) || self.must_drain(task, told, sessions, now) {
                 continue;
             }
+            // The tasks of a node that leaves may be stopped before its first update, which must name them all. Other
+            // nodes are never told that a stopped task should run: after a reboot they would start it.
+            let runs_on = told.is_none()
+                && self.leaving
+                && self.must_drain(task, Some(TaskState::Running), sessions, now);
             if let Some(assignment) = assignment(view, task, self.node) {
-                self.tasks.insert(task.id, task.desired);
-                self.draining.remove(&task.id);
-                news.push(assignment);
+                let desired = if runs_on { TaskState::Running } else { task.desired };
+                self.tasks.insert(task.id, desired);
+                if !runs_on {
+                    self.draining.remove(&task.id);
+                }
+                news.push(TaskAssignment { desired, ..assignment });
             }
         }
         news

@@ -313,6 +313,26 @@ async fn a_stop_waits_until_other_nodes_have_applied_the_table() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_stop_waits_in_the_first_update_of_a_node_that_leaves() {
+    let env = env();
+    let writer = writer(&env).await;
+    let other = Node { id: NodeId::new(2), ..Node::clone(writer.view().node(NODE).unwrap()) };
+    write(&writer, vec![Change::Create(other.into())]).await;
+    let dispatcher = Dispatcher::new(env.clone(), writer.clone(), 0);
+    let mut elsewhere = dispatcher.session(NodeId::new(2), arrival(&env)).await.unwrap();
+    elsewhere.next().await.unwrap();
+    let status = TaskStatus { state: TaskState::Running, ..TaskStatus::default() };
+    write(&writer, vec![Change::Create(Task { status, desired: TaskState::Shutdown, ..task(1) }.into())])
+        .await;
+    let mut updates = dispatcher.session(NODE, Arrival { leaving: true, ..arrival(&env) }).await.unwrap();
+    let mut told = Vec::new();
+    while told.last() != Some(&TaskState::Shutdown) {
+        told.extend(updates.next().await.unwrap().assign.iter().map(|task| task.desired));
+    }
+    assert_eq!(told, [TaskState::Running, TaskState::Shutdown]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn nodes_are_asked_how_they_are_and_the_silent_ones_are_named() {
     let env = env();
     let writer = writer(&env).await;
