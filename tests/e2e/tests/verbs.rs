@@ -269,11 +269,13 @@ mod tests {
     fn use_is_measured(host: &Host) {
         start(host, "busy", &["-m", "32m"], "busybox yes >/dev/null &");
         let format = "{{.Name}} {{.MemUsage}} {{.PIDs}} {{.CPUPerc}}";
-        let told = host.skep(&["stats", "--no-stream", "--format", format, "busy"]).ok();
-        let words: Vec<&str> = told.split_whitespace().collect();
-        let [name, _, "/", "32MiB", "2", cpu] = words[..] else { panic!("{told}") };
-        let percent: f64 = cpu.trim_end_matches('%').parse().unwrap();
-        assert!(name == "busy" && percent > 1.0 && percent < 130.0, "{told}");
+        // On a loaded machine, one sample may find the container waiting for a CPU.
+        until("the container's CPU time is counted", || {
+            let told = host.skep(&["stats", "--no-stream", "--format", format, "busy"]).ok();
+            let words: Vec<&str> = told.split_whitespace().collect();
+            let ["busy", _, "/", "32MiB", "2", cpu] = words[..] else { return None };
+            (1.0..130.0).contains(&cpu.trim_end_matches('%').parse::<f64>().unwrap()).then_some(())
+        });
         assert!(host.skep(&["stats", "--no-stream"]).ok().contains("MEM USAGE / LIMIT"));
         assert!(
             host.skep(&["stats", "--no-stream", "nobody"]).failed().contains("No such container: nobody")
