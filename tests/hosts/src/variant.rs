@@ -12,13 +12,14 @@ pub(crate) enum Variant {
     NoMemoryController,
 }
 
-// Operators open the ports of docs/networks.md, and do nothing else.
+// Operators open the ports of docs/networks.md, and do nothing else. 8071 is `CONTROL_PORT`.
 const UFW: &str = "ufw allow proto tcp from 10.98.0.0/24 to any port 2377,7946
 ufw allow proto udp from 10.98.0.0/24 to any port 4789,4790
+ufw allow 8071/tcp
 ufw --force enable
 systemctl enable --now ufw";
 const FIREWALLD: &str = "systemctl enable --now firewalld
-firewall-cmd --permanent --add-port={2377,7946}/tcp --add-port={4789,4790}/udp
+firewall-cmd --permanent --add-port={2377,7946,8071}/tcp --add-port={4789,4790}/udp
 firewall-cmd --reload";
 const DOCKER: &str = "systemctl enable --now docker
 tar -C / -c --transform s,usr/,, usr/bin/busybox | docker import - busybox
@@ -28,6 +29,9 @@ iptables -S FORWARD | grep -x -- '-P FORWARD DROP'";
 impl Variant {
     /// The port of Docker's container.
     pub(crate) const DOCKER_PORT: u16 = 8070;
+
+    /// The port of a web server outside any container, which shows what a firewall itself drops.
+    pub(crate) const CONTROL_PORT: u16 = 8071;
 
     pub(crate) fn kernel_arguments(self) -> &'static str {
         if self == Self::NoMemoryController { "cgroup_disable=memory" } else { "" }

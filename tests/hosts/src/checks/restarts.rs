@@ -7,6 +7,7 @@ use super::web;
 use crate::machine::Machine;
 use crate::patience::eventually;
 use crate::site::Site;
+use crate::variant::Variant;
 
 const REQUESTS_PER_SECOND: u32 = 8;
 
@@ -21,12 +22,23 @@ pub(super) fn networkd(site: &Site<'_>) -> Result<String> {
     Ok(note)
 }
 
-/// A firewall may reject requests while it writes its rules. They are counted, and traffic must come back.
+/// A firewall may reject requests while it writes its rules. They are counted, beside those to a server without Skep,
+/// and traffic must come back.
 pub(super) fn firewall(site: &Site<'_>) -> Result<String> {
     let restart = |machine: &Machine| {
         machine.variant.firewall_restarts().iter().try_for_each(|script| machine.run(script).map(drop))
     };
+    let port = Variant::CONTROL_PORT;
+    site.each(|machine| {
+        machine.run(&format!("systemd-run --unit control busybox httpd -f -p {port} -h /mnt/web"))
+    })?;
+    web::deploy(site)?;
+    let servers: Vec<_> = site.machines.iter().map(|machine| (machine.address, port).into()).collect();
+    servers.iter().try_for_each(|server| eventually(|| site.lab.request(*server, "GET", "/")).map(drop))?;
+    let control = Load::start(&site.lab.namespace(), &[servers.as_slice(); 2].concat(), REQUESTS_PER_SECOND);
     let (note, failures) = under_load(site, restart)?;
+    let note = format!("{note}; to the hosts' own web servers {} failed", control.count().1.len());
+    site.each(|machine| machine.run("systemctl stop control"))?;
     Ok(match failures.as_slice() {
         [first, .., last] => format!("{note}; first {first}; last {last}"),
         _ => note,
