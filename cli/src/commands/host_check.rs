@@ -2,7 +2,6 @@
 
 use std::net::SocketAddr;
 
-use skep_model::limits::TUNNEL_PORT_DEFAULT;
 use skep_node::IMAGE_PORT;
 use skep_rest::{Finding, Info};
 
@@ -23,13 +22,13 @@ pub(crate) async fn node_ports(client: &Client) -> Result<(), Failure> {
     let swarm = client.get::<Info>("/info").await?.swarm;
     let tunnel = swarm.cluster.as_ref().map(|cluster| cluster.data_path_port).filter(|port| *port != 0);
     let mut path = format!("/doctor/host?tcp={IMAGE_PORT}");
-    // A worker does not know the swarm's settings.
-    let tunnel = tunnel.unwrap_or(TUNNEL_PORT_DEFAULT.into());
-    path += &format!("&udp={tunnel}");
-    if swarm
-        .cluster
-        .as_ref()
-        .is_some_and(|cluster| cluster.spec.encryption_config.encrypt_networks == Some(true))
+    // A worker's API does not show the swarm's settings.
+    path += &tunnel.map_or_else(|| "&udp=data-path".to_owned(), |port| format!("&udp={port}"));
+    if let Some(tunnel) = tunnel
+        && swarm
+            .cluster
+            .as_ref()
+            .is_some_and(|cluster| cluster.spec.encryption_config.encrypt_networks == Some(true))
     {
         path += &format!("&udp={}", tunnel + 1);
     }

@@ -7,7 +7,7 @@ use skep_api::{HostCheck, HostError};
 use skep_engine::{Engine, check_host, unreadable_images};
 use skep_manager::Contacts;
 use skep_manager::doctor::{ask, without_managers};
-use skep_model::{Check, Checkup, Diagnosis, Finding, Inquiry};
+use skep_model::{Check, Checkup, Diagnosis, Finding, Inquiry, Protocol};
 
 use crate::node::Node;
 
@@ -30,7 +30,14 @@ pub(super) async fn check_here(node: &Node, check: HostCheck) -> Vec<Finding> {
         HostCheck::Basics => {
             [skep_engine::check_basics(mode).await, skep_engine::check_confinement(&node.env).await].concat()
         }
-        HostCheck::NodePorts(ports) => skep_engine::check_node_ports(ports).await,
+        HostCheck::NodePorts(mut ports) => {
+            if let Some(port) = ports.iter_mut().find(|port| **port == (Protocol::Udp, 0))
+                && let Some(engine) = node.member(|member| Arc::clone(&member.engine))
+            {
+                port.1 = engine.data_path_port().await;
+            }
+            skep_engine::check_node_ports(ports).await
+        }
         HostCheck::PublishedPorts(ports) => skep_engine::check_published_ports(ports, mode).await,
         HostCheck::Answer { service, address, target } => {
             skep_engine::check_port(service, address, target).await.into_iter().collect()

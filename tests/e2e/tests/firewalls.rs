@@ -214,6 +214,17 @@ mod tests {
     }
 
     #[test]
+    fn a_worker_learns_which_of_its_rules_and_interfaces_are_in_the_way() {
+        let cluster = Cluster::new(1, 1);
+        let worker = cluster.host(1);
+        run(worker, "ip link add skynet0 type veth peer name other0");
+        run(worker, "iptables -A OUTPUT -p udp --dport 4789 -j DROP");
+        let check = |query: &str| cluster.api(1).get(&format!("/doctor/host{query}")).unwrap().to_string();
+        assert!(check("").contains("treats the interface skynet0 as a container's"), "{}", check(""));
+        assert!(check("?udp=data-path").contains("blocks outgoing 4789/udp"), "{}", check("?udp=data-path"));
+    }
+
+    #[test]
     fn up_names_what_will_not_work() {
         let host = Host::started();
         run(&host, "nft add table inet own");

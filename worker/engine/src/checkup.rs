@@ -61,6 +61,11 @@ impl Engine {
 }
 
 impl Engine {
+    /// The UDP port on which other nodes send the containers' traffic.
+    pub async fn data_path_port(&self) -> u16 {
+        self.network.tunnel_port().await
+    }
+
     fn unreadable_containers(&self) -> impl Iterator<Item = Finding> {
         let all = self.registry.all().into_iter();
         all.filter_map(|container| {

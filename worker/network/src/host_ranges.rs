@@ -8,10 +8,8 @@ use skep_model::{HostRanges, Subnet};
 use crate::Result;
 use crate::family::Family;
 use crate::host::{ROUTE_PROTOCOL, is_container_link};
-use crate::netlink::{Message, NetlinkSocket, first_attribute, text};
+use crate::netlink::{Message, NetlinkSocket, first_attribute, rtm, text};
 
-const GET_ADDRESS: u16 = 22;
-const GET_ROUTE: u16 = 26;
 const ADDRESS_LOCAL: u16 = 2;
 const ADDRESS_LABEL: u16 = 3;
 const ROUTE_TO: u16 = 1;
@@ -29,9 +27,10 @@ pub fn host_ranges() -> Result<HostRanges> {
     let mut socket = NetlinkSocket::route()?;
     let mut header = [0; 12];
     header[0] = Family::V4.number();
-    let addresses = socket.dump(Message::new(GET_ADDRESS, 0, &header[..8], "list the host's addresses"))?;
+    let addresses =
+        socket.dump(Message::new(rtm::GET_ADDRESS, 0, &header[..8], "list the host's addresses"))?;
     let mut routes = Vec::new();
-    socket.dump_each(Message::new(GET_ROUTE, 0, &header, "list the host's routes"), |body| {
+    socket.dump_each(Message::new(rtm::GET_ROUTE, 0, &header, "list the host's routes"), |body| {
         routes.extend(route(&body).into_iter().flatten().flatten());
         if routes.len() >= HELD_MAX {
             routes = HostRanges::new([], std::mem::take(&mut routes)).routes;

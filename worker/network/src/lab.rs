@@ -15,7 +15,7 @@ use skep_model::{
 
 use crate::family::Family;
 use crate::host::links;
-use crate::netlink::{Message, NetlinkSocket};
+use crate::netlink::{Message, NetlinkSocket, rtm};
 use crate::nft::Table;
 use crate::{Address, Attachment, FirewallMode, MemoryStore, Network, Options};
 
@@ -170,8 +170,7 @@ fn join_outside(host: &OwnedFd, own: Ipv4Addr, client: &OwnedFd, name: &str) {
     for namespace in [host, client] {
         inside(namespace, || std::fs::write("/proc/sys/net/ipv6/conf/default/accept_dad", "0").unwrap());
     }
-    let mut pair =
-        Message::new(links::NEW_LINK, 0x600, &links::link_header(0, 0, 0), "make the outside link");
+    let mut pair = Message::new(rtm::NEW_LINK, 0x600, &links::link_header(0, 0, 0), "make the outside link");
     pair.text(3, "up0").nest(18, |info| {
         info.text(1, "veth").nest(2, |data| {
             data.nest(1, |peer| {

@@ -277,8 +277,13 @@ impl Network {
 
     /// Looks for reasons why this host does not receive packets of other nodes.
     pub async fn check_unheard(&self) -> Vec<Finding> {
+        check::check_unheard(self.tunnel_port().await).await
+    }
+
+    /// The UDP port of the tunnel between nodes.
+    pub async fn tunnel_port(&self) -> u16 {
         let port = self.host.call(|host| Ok(host.tunnel_port())).await.unwrap_or_default();
-        check::check_unheard(port).await
+        if port == 0 { skep_model::limits::TUNNEL_PORT_DEFAULT } else { port }
     }
 
     /// The last background measurement of the paths to other nodes, with its version. Waits until the version

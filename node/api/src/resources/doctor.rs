@@ -32,12 +32,14 @@ pub(crate) async fn repair(State(api): State<Api>) -> Result<Json<Diagnosis>, Re
 }
 
 /// `GET /doctor/host`: the checks of this host that take less than a second. With `tcp=` or `udp=`, which can be
-/// repeated, it only checks whether the firewall lets other nodes reach these ports.
+/// repeated, it only checks whether the firewall lets other nodes reach these ports. `udp=data-path` stands for the
+/// swarm's data path port, which a worker's clients cannot ask for.
 pub(crate) async fn host(State(api): State<Api>, params: Params) -> Result<Json<Vec<Finding>>, Refusal> {
     let mut ports = Vec::new();
     for (key, protocol) in [("tcp", Protocol::Tcp), ("udp", Protocol::Udp)] {
         for port in params.all(key) {
-            ports.push((protocol, number(port)?));
+            let is_data_path = protocol == Protocol::Udp && port == "data-path";
+            ports.push((protocol, if is_data_path { 0 } else { number(port)? }));
         }
     }
     Ok(run(&api, if ports.is_empty() { HostCheck::Basics } else { HostCheck::NodePorts(ports) }).await)

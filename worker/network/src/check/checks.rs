@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use skep_model::{Finding, Protocol, limits};
+use skep_model::{Finding, Protocol};
 
 use super::{dns, firewall, firewall_ports, kernel, ports};
 use crate::conntrack_usage;
@@ -50,9 +50,8 @@ pub(crate) async fn check_member(host: &Arc<HostThread>, mode: FirewallMode) -> 
     found
 }
 
-/// Checks for a host that receives no packets from another node at this port of the tunnel; 0 means the default.
+/// Checks for a host that receives no packets from another node at this port of the tunnel.
 pub(crate) async fn check_unheard(port: u16) -> Vec<Finding> {
-    let port = if port == 0 { limits::TUNNEL_PORT_DEFAULT } else { port };
     surveyed(move |survey| firewall::tunnel(survey, port)).await
 }
 

@@ -5,6 +5,7 @@ use skep_model::{Check, Finding, Protocol, Severity};
 
 use super::firewall_ports;
 use crate::firewall::{Builtin, FirewallMode, Survey};
+use crate::host::links::namesakes;
 use crate::host::tunnel::Kind;
 use crate::netlink::NetlinkSocket;
 use crate::nft::{BaseChain, names_our_links};
@@ -63,7 +64,17 @@ pub(super) fn forwarding(survey: &Survey, mode: FirewallMode) -> Vec<Finding> {
         }
         _ => {}
     }
+    if mode != FirewallMode::Off && (survey.firewalld.is_some() || !survey.filters.is_empty()) {
+        let others = NetlinkSocket::route().and_then(|mut socket| namesakes(&mut socket));
+        found.extend(others.iter().flatten().map(|name| of_namesake(name)));
+    }
     found
+}
+
+fn of_namesake(name: &str) -> Finding {
+    Finding::warning(Check::Firewall, format!("the firewall treats the interface {name} as a container's"))
+        .cause("Skep's rules let through the traffic of all interfaces whose names begin with \"sk\"")
+        .fix("rename the interface, or set \"firewall\" to \"off\" in /etc/skep/daemon.json and write your own rules")
 }
 
 const TRUST: &str = "firewall-cmd --permanent --zone=trusted --add-interface=sk+ && firewall-cmd --reload";

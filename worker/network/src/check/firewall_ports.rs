@@ -23,10 +23,8 @@ const CLIENTS: &str = "CLIENTS";
 
 /// Finds ports that other nodes need and that a firewall keeps closed to all.
 pub(super) fn of_node(survey: &Survey, ports: &[Port]) -> Vec<Finding> {
-    let is_closed =
-        |listing: &Listing| matches!(listing, Listing::Denied(_) | Listing::Unlisted { for_some: false });
     let judge = |listed: Listed<'_>| {
-        let ports = listed.pick(is_closed)?;
+        let ports = listed.pick(Listing::is_closed)?;
         let failed =
             format!("other nodes cannot reach this host: {} blocks {}", listed.firewall, names(&ports));
         let fix = format!(
@@ -36,7 +34,30 @@ pub(super) fn of_node(survey: &Survey, ports: &[Port]) -> Vec<Finding> {
         let cause = "no rule allows this; a swarm of one node does not need it";
         Some(Finding::warning(Check::Firewall, failed).cause(cause).fix(fix))
     };
-    listings(survey, ports).filter_map(judge).collect()
+    listings(survey, ports).filter_map(judge).chain(outgoing(survey, ports)).collect()
+}
+
+/// Finds ports of other nodes that a firewall keeps this host from sending to.
+fn outgoing(survey: &Survey, ports: &[Port]) -> Vec<Finding> {
+    let filters = survey.filters.iter().filter(|(backend, _)| backend.family == Family::V4);
+    let judged = filters.filter_map(|(backend, filter)| {
+        let filter = filter.as_ref().ok()?;
+        let blocked: Vec<Port> = ports.iter().copied().filter(|port| filter.blocks_outgoing(*port)).collect();
+        let is_ufw = filter.front_end() == Some("ufw");
+        let command = |(protocol, port): &Port| match is_ufw {
+            true => format!("ufw allow out to {NODES} port {port} proto {protocol}"),
+            false => format!("{backend} -I OUTPUT -d {NODES} -p {protocol} --dport {port} -j ACCEPT"),
+        };
+        let commands = blocked.iter().map(command).collect::<Vec<_>>().join(" && ");
+        let firewall = if is_ufw { "ufw".into() } else { backend.to_string() };
+        let failed =
+            format!("this host cannot reach other nodes: {firewall} blocks outgoing {}", names(&blocked));
+        let finding = Finding::warning(Check::Firewall, failed)
+            .cause("no rule for outgoing traffic allows this")
+            .fix(format!("with the nodes' subnet in place of {NODES}, run: {commands}"));
+        (!blocked.is_empty()).then_some(finding)
+    });
+    judged.collect()
 }
 
 /// Finds published ports that a firewall keeps closed, and those that are open although it does not list them.

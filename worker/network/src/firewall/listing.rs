@@ -12,3 +12,10 @@ pub(crate) enum Listing {
     /// No rule names the port, and the default refuses it. `for_some` if some clients may connect to all ports.
     Unlisted { for_some: bool },
 }
+
+impl Listing {
+    /// Whether no other host is let through.
+    pub(crate) fn is_closed(&self) -> bool {
+        matches!(self, Self::Denied(_) | Self::Unlisted { for_some: false })
+    }
+}

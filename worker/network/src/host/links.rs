@@ -9,7 +9,7 @@ use nix::errno::Errno;
 
 use crate::attachment::Address;
 use crate::family::{Family, from_octets};
-use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32, text};
+use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm, text};
 use crate::sysctl::{self, LOOSE};
 use crate::{NetworkError, Result};
 
@@ -24,22 +24,12 @@ pub(crate) const GATEWAY6: Ipv6Addr = Ipv6Addr::new(0xfe80, 0, 0, 0, 0, 0, 0, 1)
 /// Each host-side link is a network of its own, so all can share one hardware address.
 const GATEWAY_MAC: [u8; 6] = [0x02, 0x73, 0x6b, 0x00, 0x00, 0x01];
 
-pub(crate) const NEW_LINK: u16 = 16;
-const DELETE_LINK: u16 = 17;
-pub(super) const GET_LINK: u16 = 18;
-const SET_LINK: u16 = 19;
-const NEW_ADDRESS: u16 = 20;
-const DELETE_ADDRESS: u16 = 21;
 /// A higher metric than that of the kernel's own route to ::1.
 const LOOPBACK_METRIC: u32 = 0x0001_0000;
-pub(super) const NEW_ROUTE: u16 = 24;
-pub(super) const DELETE_ROUTE: u16 = 25;
-pub(super) const NEW_NEIGHBOUR: u16 = 28;
 pub(super) const REPLACE: u16 = 0x100;
 pub(super) const EXCLUSIVE: u16 = 0x200;
 pub(super) const CREATE: u16 = 0x400;
 pub(super) const UP: u32 = 1;
-pub(super) const GET_ROUTE: u16 = 26;
 
 /// A link as the kernel shows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,8 +74,12 @@ pub(crate) fn link_header(index: u32, flags: u32, changed: u32) -> [u8; 16] {
 
 /// Creates a veth pair whose other end appears as `eth0` in the namespace.
 pub(crate) fn make_pair(name: &str, mac: [u8; 6], mtu: u32, namespace: BorrowedFd<'_>) -> Message {
-    let mut message =
-        Message::new(NEW_LINK, CREATE | EXCLUSIVE, &link_header(0, 0, 0), format!("make the link {name}"));
+    let mut message = Message::new(
+        rtm::NEW_LINK,
+        CREATE | EXCLUSIVE,
+        &link_header(0, 0, 0),
+        format!("make the link {name}"),
+    );
     let ends = |message: &mut Message, name: &str, mac: &[u8]| {
         // One queue per end; the default is one per possible processor.
         message.text(3, name).bytes(1, mac).ne32(4, mtu).ne32(31, 1).ne32(32, 1);
@@ -105,7 +99,7 @@ pub(crate) fn make_pair(name: &str, mac: [u8; 6], mtu: u32, namespace: BorrowedF
 }
 
 pub(super) fn set_link(index: u32, flags: u32, action: &str) -> Message {
-    Message::new(SET_LINK, 0, &link_header(index, flags, flags), action)
+    Message::new(rtm::SET_LINK, 0, &link_header(index, flags, flags), action)
 }
 
 /// Keeps the kernel from creating IPv6 addresses on the link by itself.
@@ -143,7 +137,7 @@ pub(crate) fn up(index: u32) -> Message {
 
 /// Deletes a link, with its other end and its routes.
 pub(crate) fn delete(index: u32) -> Message {
-    Message::new(DELETE_LINK, 0, &link_header(index, 0, 0), "delete a link")
+    Message::new(rtm::DELETE_LINK, 0, &link_header(index, 0, 0), "delete a link")
 }
 
 /// Gives a link a single-host address with global scope.
@@ -170,8 +164,12 @@ fn scoped_address(index: u32, address: IpAddr, scope: u8) -> Message {
     let flags = if address.is_ipv6() { 2 } else { 0 };
     let mut header = [family.number(), family.bits(), flags, scope, 0, 0, 0, 0];
     header[4..8].copy_from_slice(&index.to_ne_bytes());
-    let mut message =
-        Message::new(NEW_ADDRESS, CREATE | REPLACE, &header, format!("give a link the address {address}"));
+    let mut message = Message::new(
+        rtm::NEW_ADDRESS,
+        CREATE | REPLACE,
+        &header,
+        format!("give a link the address {address}"),
+    );
     message.address(2, address).address(1, address);
     message
 }
@@ -182,7 +180,7 @@ pub(crate) fn neighbour(index: u32, address: impl Into<IpAddr>, mac: [u8; 6]) ->
     let mut header = [Family::of(address).number(), 0, 0, 0, 0, 0, 0, 0, 0x80, 0, 0, 0];
     header[4..8].copy_from_slice(&index.to_ne_bytes());
     let mut message =
-        Message::new(NEW_NEIGHBOUR, CREATE | REPLACE, &header, format!("fix the neighbour {address}"));
+        Message::new(rtm::NEW_NEIGHBOUR, CREATE | REPLACE, &header, format!("fix the neighbour {address}"));
     message.address(1, address).bytes(2, &mac);
     message
 }
@@ -218,7 +216,7 @@ fn route_message(kind: u16, flags: u16, index: u32, route: &Route, action: Strin
 /// Adds or replaces a route.
 pub(crate) fn route(index: u32, route: &Route) -> Message {
     let action = format!("add the route to {}/{}", route.destination, route.bits);
-    route_message(NEW_ROUTE, CREATE | REPLACE, index, route, action)
+    route_message(rtm::NEW_ROUTE, CREATE | REPLACE, index, route, action)
 }
 
 /// The host's route to a container's address.
@@ -235,7 +233,7 @@ pub(super) fn loopback_route(index: u32) -> Message {
     // link's.
     let header = [Family::V6.number(), 128, 0, 0, 255, ROUTE_PROTOCOL, 0, 2, 0, 0, 0, 0];
     let action = "let replies for ::1 come in by a link";
-    let mut message = Message::new(NEW_ROUTE, CREATE | REPLACE, &header, action);
+    let mut message = Message::new(rtm::NEW_ROUTE, CREATE | REPLACE, &header, action);
     message.address(1, Ipv6Addr::LOCALHOST).ne32(4, index).ne32(6, LOOPBACK_METRIC.saturating_add(index));
     message
 }
@@ -243,12 +241,12 @@ pub(super) fn loopback_route(index: u32) -> Message {
 /// Deletes a container's host route.
 pub(crate) fn delete_route(index: u32, destination: IpAddr) -> Message {
     let action = format!("delete the route to {destination}");
-    route_message(DELETE_ROUTE, 0, index, &host_route(destination), action)
+    route_message(rtm::DELETE_ROUTE, 0, index, &host_route(destination), action)
 }
 
 /// Finds a link by name.
 pub(crate) fn find(socket: &mut NetlinkSocket, name: &str) -> Result<Option<u32>> {
-    let mut message = Message::new(GET_LINK, 0, &link_header(0, 0, 0), format!("find the link {name}"));
+    let mut message = Message::new(rtm::GET_LINK, 0, &link_header(0, 0, 0), format!("find the link {name}"));
     message.text(3, name);
     match socket.ask(message) {
         Ok(answers) => Ok(answers.first().and_then(|body| read_u32(body, 4))),
@@ -260,7 +258,7 @@ pub(crate) fn find(socket: &mut NetlinkSocket, name: &str) -> Result<Option<u32>
 /// The number of packets that a link has received.
 pub(super) fn packets_received(socket: &mut NetlinkSocket, name: &str) -> Result<u64> {
     let action = format!("read the counters of the link {name}");
-    let mut message = Message::new(GET_LINK, 0, &link_header(0, 0, 0), &action);
+    let mut message = Message::new(rtm::GET_LINK, 0, &link_header(0, 0, 0), &action);
     message.text(3, name);
     // The first field of IFLA_STATS64.
     let count =
@@ -270,7 +268,7 @@ pub(super) fn packets_received(socket: &mut NetlinkSocket, name: &str) -> Result
 
 /// All our links on this host.
 pub(crate) fn ours(socket: &mut NetlinkSocket) -> Result<Vec<Link>> {
-    let answers = socket.dump(Message::new(GET_LINK, 0, &link_header(0, 0, 0), "list the links"))?;
+    let answers = socket.dump(Message::new(rtm::GET_LINK, 0, &link_header(0, 0, 0), "list the links"))?;
     let links = answers.iter().filter_map(|body| {
         let attributes = body.get(16..)?;
         let name = text(first_attribute(attributes, 3)?);
@@ -280,9 +278,18 @@ pub(crate) fn ours(socket: &mut NetlinkSocket) -> Result<Vec<Link>> {
     Ok(links.filter(|link| link.group == LINK_GROUP && link.name.starts_with("sk")).collect())
 }
 
+/// The names of other programs' links that begin as ours do, so that the pattern `sk+` of a firewall matches them.
+pub(crate) fn namesakes(socket: &mut NetlinkSocket) -> Result<Vec<String>> {
+    let answers = socket.dump(Message::new(rtm::GET_LINK, 0, &link_header(0, 0, 0), "list the links"))?;
+    let names = answers.iter().filter_map(|body| first_attribute(body.get(16..)?, 3).map(text));
+    Ok(names
+        .filter(|name| name.starts_with("sk") && !name.starts_with("skep") && !is_container_link(name))
+        .collect())
+}
+
 /// The names of the host's bridges.
 pub(crate) fn bridges(socket: &mut NetlinkSocket) -> Result<Vec<String>> {
-    let answers = socket.dump(Message::new(GET_LINK, 0, &link_header(0, 0, 0), "list the links"))?;
+    let answers = socket.dump(Message::new(rtm::GET_LINK, 0, &link_header(0, 0, 0), "list the links"))?;
     let name = |body: &Vec<u8>| {
         let attributes = body.get(16..)?;
         // IFLA_INFO_KIND in IFLA_LINKINFO, and IFLA_IFNAME.
@@ -297,7 +304,7 @@ pub(crate) type LinkRoute = (u32, IpAddr);
 
 /// The links that are up, and the routes to single addresses.
 pub(crate) fn state(socket: &mut NetlinkSocket) -> Result<(BTreeSet<u32>, BTreeSet<LinkRoute>)> {
-    let links = socket.dump(Message::new(GET_LINK, 0, &link_header(0, 0, 0), "list the links"))?;
+    let links = socket.dump(Message::new(rtm::GET_LINK, 0, &link_header(0, 0, 0), "list the links"))?;
     let index_if_up = |body: &Vec<u8>| {
         // `ifi_flags` of linux/rtnetlink.h.
         let up = read_u32(body, 8)? & UP != 0;
@@ -315,7 +322,7 @@ pub(crate) fn state(socket: &mut NetlinkSocket) -> Result<(BTreeSet<u32>, BTreeS
             main.then_some((link, address))
         };
         let header = [family.number(), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
-        match socket.dump(Message::new(GET_ROUTE, 0, &header, "list the routes")) {
+        match socket.dump(Message::new(rtm::GET_ROUTE, 0, &header, "list the routes")) {
             Ok(routes) => led.extend(routes.iter().filter_map(to_one)),
             // A kernel without IPv6 has no IPv6 routes.
             Err(NetworkError::Refused { .. }) if family == Family::V6 => {}
@@ -381,7 +388,7 @@ pub(crate) fn change_container(
     });
     let routes = subnets.map(|(destination, bits)| {
         let route = Route { destination, bits, gateway: None, source: None };
-        route_message(DELETE_ROUTE, 0, eth0, &route, format!("delete the route to {destination}/{bits}"))
+        route_message(rtm::DELETE_ROUTE, 0, eth0, &route, format!("delete the route to {destination}/{bits}"))
     });
     socket.all(&routes.collect::<Vec<_>>(), &[Errno::ESRCH])?;
     let gone: Vec<_> =
@@ -394,7 +401,7 @@ fn delete_address(index: u32, address: IpAddr) -> Message {
     let mut header = [family.number(), family.bits(), 0, 0, 0, 0, 0, 0];
     header[4..8].copy_from_slice(&index.to_ne_bytes());
     let mut message =
-        Message::new(DELETE_ADDRESS, 0, &header, format!("take the address {address} from a link"));
+        Message::new(rtm::DELETE_ADDRESS, 0, &header, format!("take the address {address} from a link"));
     message.address(2, address).address(1, address);
     message
 }

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 
 use super::{Lab, Node, inside};
 use crate::host::links;
-use crate::netlink::{Message, NetlinkSocket};
+use crate::netlink::{Message, NetlinkSocket, rtm};
 
 /// `IFLA_MTU`.
 const MTU: u16 = 4;
@@ -18,8 +18,7 @@ impl Lab {
         let set = |name: &str| {
             let mut socket = NetlinkSocket::route().unwrap();
             let index = links::find(&mut socket, name).unwrap().unwrap();
-            let mut message =
-                Message::new(links::NEW_LINK, 0, &links::link_header(index, 0, 0), "set an MTU");
+            let mut message = Message::new(rtm::NEW_LINK, 0, &links::link_header(index, 0, 0), "set an MTU");
             message.ne32(MTU, mtu);
             socket.all(&[message], &[]).unwrap();
         };

@@ -5,6 +5,7 @@
 
 mod message;
 mod received;
+pub(crate) mod rtm;
 mod socket;
 
 pub(crate) use message::{Message, attributes, first_attribute, read_be32, read_u32, text};

@@ -3,17 +3,8 @@
 use crate::firewall::is_known_table;
 use crate::host::tunnel::Kind;
 use crate::host::{LINK_GROUP, ROUTE_PROTOCOL};
-use crate::netlink::{Received, first_attribute, read_u32, text};
+use crate::netlink::{Received, first_attribute, read_u32, rtm, text};
 
-// Messages of linux/rtnetlink.h.
-const NEW_LINK: u16 = 16;
-const DELETE_LINK: u16 = 17;
-const DELETE_ADDRESS: u16 = 21;
-const DELETE_ROUTE: u16 = 25;
-const NEW_NEIGHBOUR: u16 = 28;
-const DELETE_NEIGHBOUR: u16 = 29;
-const DELETE_RULE: u16 = 33;
-const NEW_SETTING: u16 = 80;
 /// `NFT_MSG_NEWGEN`, which ends a transaction and names no table.
 const NEW_GENERATION: u16 = 15;
 
@@ -37,11 +28,15 @@ impl Change {
         // `struct ifinfomsg`, `ifaddrmsg` and `ndmsg` have the link's index at the same place.
         let link = read_u32(body, 4).map(Self::Link);
         match message.kind {
-            NEW_LINK | DELETE_LINK => link.filter(|_| is_link_damage(message.kind, body).unwrap_or(false)),
-            DELETE_ADDRESS | NEW_NEIGHBOUR | DELETE_NEIGHBOUR if by_program => link,
-            DELETE_ROUTE => (by_program && body.get(5) == Some(&ROUTE_PROTOCOL)).then_some(Self::Network),
-            DELETE_RULE => Some(Self::Network),
-            NEW_SETTING => Self::of_setting(body.get(4..)?),
+            rtm::NEW_LINK | rtm::DELETE_LINK => {
+                link.filter(|_| is_link_damage(message.kind, body).unwrap_or(false))
+            }
+            rtm::DELETE_ADDRESS | rtm::NEW_NEIGHBOUR | rtm::DELETE_NEIGHBOUR if by_program => link,
+            rtm::DELETE_ROUTE => {
+                (by_program && body.get(5) == Some(&ROUTE_PROTOCOL)).then_some(Self::Network)
+            }
+            rtm::DELETE_RULE => Some(Self::Network),
+            rtm::NEW_SETTING => Self::of_setting(body.get(4..)?),
             _ => None,
         }
     }
@@ -74,6 +69,6 @@ fn is_link_damage(kind: u16, body: &[u8]) -> Option<bool> {
     // `IFLA_GROUP`, `ifi_flags` and `ifi_change`; the last has all bits set for a new link.
     let group = read_u32(first_attribute(body.get(16..)?, 27)?, 0)?;
     let (flags, changed) = (read_u32(body, 8)?, read_u32(body, 12)?);
-    let went_down = kind == NEW_LINK && changed != u32::MAX && changed & !flags & 1 != 0;
+    let went_down = kind == rtm::NEW_LINK && changed != u32::MAX && changed & !flags & 1 != 0;
     Some((group == LINK_GROUP && went_down) || Kind::ALL.iter().any(|kind| kind.group() == group))
 }

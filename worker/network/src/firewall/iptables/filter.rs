@@ -113,9 +113,17 @@ impl Filter {
 
     /// What the rules say about a port of the host.
     pub(crate) fn listing(&self, port: (Protocol, u16)) -> Listing {
+        self.listing_in(Builtin::Input, port)
+    }
+
+    /// Whether the rules keep the host from sending to this port of any other host.
+    pub(crate) fn blocks_outgoing(&self, port: (Protocol, u16)) -> bool {
+        self.listing_in(Builtin::Output, port).is_closed()
+    }
+
+    fn listing_in(&self, chain: Builtin, port: (Protocol, u16)) -> Listing {
         let mut otherwise = Listing::Unlisted { for_some: false };
-        for Decision { rule, accepts, for_port, for_some } in
-            self.decisions(Builtin::Input, &|rule| rule.covers(port))
+        for Decision { rule, accepts, for_port, for_some } in self.decisions(chain, &|rule| rule.covers(port))
         {
             match (accepts, for_some) {
                 (true, false) => return Listing::Allowed,
@@ -134,7 +142,7 @@ impl Filter {
                 _ => {}
             }
         }
-        if self.refuses(Builtin::Input) { otherwise } else { Listing::Allowed }
+        if self.refuses(chain) { otherwise } else { Listing::Allowed }
     }
 
     pub(super) fn rules(&self, chain: &str) -> &[Rule] {

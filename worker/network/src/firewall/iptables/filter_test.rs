@@ -137,3 +137,11 @@ fn odd_text_is_read_without_a_panic_or_an_endless_walk() {
     assert!(!table.refuses(Builtin::Input) && mirror(&table).is_empty());
     assert_eq!(table.listing((Protocol::Tcp, 80)), Listing::Allowed);
 }
+
+#[test]
+fn a_policy_for_outgoing_packets_blocks_the_ports_without_a_rule() {
+    let table =
+        filter(&[":OUTPUT DROP [0:0]", "-A OUTPUT -d 192.0.2.0/24 -p tcp -m tcp --dport 2377 -j ACCEPT"]);
+    assert!(table.blocks_outgoing((Protocol::Udp, 4789)) && !table.blocks_outgoing((Protocol::Tcp, 2377)));
+    assert!(!filter(&[":INPUT DROP [0:0]"]).blocks_outgoing((Protocol::Udp, 4789)));
+}

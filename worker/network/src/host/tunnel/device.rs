@@ -4,10 +4,9 @@ use nix::errno::Errno;
 
 use super::{ExistingLink, Kind, Number, OuterAddress};
 use crate::host::links::{
-    CREATE, EXCLUSIVE, NEW_LINK, UP, delete, hidden_address, link_header, loopback_route, set_link,
-    without_own_ipv6,
+    CREATE, EXCLUSIVE, UP, delete, hidden_address, link_header, loopback_route, set_link, without_own_ipv6,
 };
-use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32, text};
+use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm, text};
 use crate::seal::Tap;
 use crate::sysctl::source_check_of_tunnel;
 use crate::{NetworkError, Result};
@@ -100,7 +99,7 @@ impl Device {
     fn message(&self, flags: u16) -> Message {
         let name = self.kind.name();
         let action = format!("make the link {name} to other nodes");
-        let mut message = Message::new(NEW_LINK, flags, &link_header(0, 0, 0), action);
+        let mut message = Message::new(rtm::NEW_LINK, flags, &link_header(0, 0, 0), action);
         message.text(IFNAME, name).bytes(ADDRESS, &self.number.mac(self.kind));
         message.ne32(MTU, self.mtu).ne32(GROUP, self.kind.group());
         message

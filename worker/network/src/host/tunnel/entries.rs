@@ -10,13 +10,9 @@ use super::entry::{
 use super::local_rule::is_local_rule;
 use super::{Entry, Kind, Number};
 use crate::family::{Family, from_octets};
-use crate::host::links::{GET_ROUTE, ROUTE_PROTOCOL};
-use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32};
+use crate::host::links::ROUTE_PROTOCOL;
+use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm};
 use crate::{NetworkError, Result};
-
-// Of linux/rtnetlink.h.
-const GET_NEIGHBOUR: u16 = 30;
-const GET_RULE: u16 = 34;
 
 /// Our routing rules for a link, whether or not the link exists.
 pub(crate) fn rules(socket: &mut NetlinkSocket, kind: Kind) -> Result<BTreeSet<Entry>> {
@@ -34,7 +30,7 @@ pub(crate) fn rules(socket: &mut NetlinkSocket, kind: Kind) -> Result<BTreeSet<E
 
 /// The host's routing rules of a family, in order.
 pub(super) fn list_rules(socket: &mut NetlinkSocket, family: Family) -> Result<Vec<Vec<u8>>> {
-    list(socket, GET_RULE, family, "list the routing rules")
+    list(socket, rtm::GET_RULE, family, "list the routing rules")
 }
 
 /// Whether a rule is one of our gates, for either link.
@@ -48,12 +44,13 @@ pub(super) fn is_gate(body: &[u8]) -> bool {
 pub(crate) fn read(socket: &mut NetlinkSocket, kind: Kind, index: u32) -> Result<BTreeSet<Entry>> {
     let mut entries = rules(socket, kind)?;
     let bridge = [FAMILY_BRIDGE, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
-    let forwards = socket.dump(Message::new(GET_NEIGHBOUR, 0, &bridge, "list the forwarding entries"))?;
+    let forwards =
+        socket.dump(Message::new(rtm::GET_NEIGHBOUR, 0, &bridge, "list the forwarding entries"))?;
     entries.extend(forwards.iter().filter_map(|body| neighbour(body, kind, index)));
     for family in Family::ALL {
-        let answers = list(socket, GET_NEIGHBOUR, family, "list the neighbours")?;
+        let answers = list(socket, rtm::GET_NEIGHBOUR, family, "list the neighbours")?;
         entries.extend(answers.iter().filter_map(|body| neighbour(body, kind, index)));
-        let answers = list(socket, GET_ROUTE, family, "list the routes")?;
+        let answers = list(socket, rtm::GET_ROUTE, family, "list the routes")?;
         entries.extend(answers.iter().filter_map(|body| route(body, kind, index)));
     }
     Ok(entries)

@@ -6,17 +6,12 @@ use std::ops::RangeInclusive;
 
 use super::{Kind, Number};
 use crate::family::Family;
-use crate::host::links::{
-    CREATE, DELETE_ROUTE, EXCLUSIVE, NEW_NEIGHBOUR, NEW_ROUTE, REPLACE, ROUTE_PROTOCOL,
-};
-use crate::netlink::Message;
+use crate::host::links::{CREATE, EXCLUSIVE, REPLACE, ROUTE_PROTOCOL};
+use crate::netlink::{Message, rtm};
 
-// Messages and attributes of linux/rtnetlink.h, linux/neighbour.h and linux/fib_rules.h.
-const DELETE_NEIGHBOUR: u16 = 29;
-const NEW_RULE: u16 = 32;
-pub(super) const DELETE_RULE: u16 = 33;
+// Attributes of linux/rtnetlink.h, linux/neighbour.h and linux/fib_rules.h.
 /// The message that creates a rule, even if an identical one exists.
-pub(super) const CREATE_RULE: (u16, u16) = (NEW_RULE, CREATE);
+pub(super) const CREATE_RULE: (u16, u16) = (rtm::NEW_RULE, CREATE);
 pub(super) const FAMILY_BRIDGE: u8 = 7;
 /// `NUD_PERMANENT`.
 pub(super) const PERMANENT: u16 = 0x80;
@@ -185,7 +180,7 @@ fn neighbour((link, index): (Kind, u32), number: Number, (family, to): (u8, IpAd
     header[4..8].copy_from_slice(&index.to_ne_bytes());
     header[8..10].copy_from_slice(&PERMANENT.to_ne_bytes());
     let action = format!("change how node {} is reached at {to}", number.value());
-    let (kind, flags) = if add { (NEW_NEIGHBOUR, CREATE | REPLACE) } else { (DELETE_NEIGHBOUR, 0) };
+    let (kind, flags) = if add { (rtm::NEW_NEIGHBOUR, CREATE | REPLACE) } else { (rtm::DELETE_NEIGHBOUR, 0) };
     let mut message = Message::new(kind, flags, &header, action);
     message.address(NEIGHBOUR_TO, to).bytes(NEIGHBOUR_MAC, &number.mac(link));
     message
@@ -206,7 +201,7 @@ fn route(
     }
     let shown = only.map_or_else(|| "what goes back".into(), |address| address.to_string());
     let action = format!("change the route by {} to node {} for {shown}", link.name(), number.value());
-    let (kind, flags) = if add { (NEW_ROUTE, CREATE | REPLACE) } else { (DELETE_ROUTE, 0) };
+    let (kind, flags) = if add { (rtm::NEW_ROUTE, CREATE | REPLACE) } else { (rtm::DELETE_ROUTE, 0) };
     let mut message = Message::new(kind, flags, &header, action);
     if let Some(address) = only {
         message.address(ROUTE_TO, address);
@@ -224,7 +219,7 @@ fn route(
 /// Builds `struct fib_rule_hdr` with its attributes.
 fn any_rule(family: Family, action: u8, priority: u32, add: bool) -> Message {
     let header = [family.number(), 0, 0, 0, 0, 0, 0, action, 0, 0, 0, 0];
-    let (kind, flags) = if add { (NEW_RULE, CREATE | EXCLUSIVE) } else { (DELETE_RULE, 0) };
+    let (kind, flags) = if add { (rtm::NEW_RULE, CREATE | EXCLUSIVE) } else { (rtm::DELETE_RULE, 0) };
     let mut message = Message::new(kind, flags, &header, "change the rule for what goes back");
     message.ne32(RULE_PRIORITY, priority);
     // Without a protocol, a deletion also finds the rules of earlier versions, which have that of our routes.

@@ -4,8 +4,8 @@ use nix::errno::Errno;
 
 use super::device::{GROUP, IFNAME};
 use super::{Device, Kind};
-use crate::host::links::{GET_LINK, UP, link_header};
-use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32};
+use crate::host::links::{UP, link_header};
+use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm};
 use crate::{NetworkError, Result};
 
 /// A link to other nodes that exists in the kernel.
@@ -20,7 +20,8 @@ impl ExistingLink {
     /// Finds the link. Another program's link with the same name does not count.
     pub(crate) fn look(socket: &mut NetlinkSocket, kind: Kind) -> Result<Option<Self>> {
         let name = kind.name();
-        let mut message = Message::new(GET_LINK, 0, &link_header(0, 0, 0), format!("find the link {name}"));
+        let mut message =
+            Message::new(rtm::GET_LINK, 0, &link_header(0, 0, 0), format!("find the link {name}"));
         message.text(IFNAME, name);
         let answers = match socket.ask(message) {
             Err(NetworkError::Refused { source: Errno::ENODEV, .. }) => return Ok(None),

@@ -10,12 +10,10 @@
 //! Without this rule the host has no IPv6 at all, not even ::1.
 
 use super::entries::{is_gate, list_rules};
-use super::entry::{
-    CREATE_RULE, DELETE_RULE, OF_KERNEL, RULE_MARK, RULE_PRIORITY, RULE_PROTOCOL, RULE_TABLE, TO_TABLE,
-};
+use super::entry::{CREATE_RULE, OF_KERNEL, RULE_MARK, RULE_PRIORITY, RULE_PROTOCOL, RULE_TABLE, TO_TABLE};
 use crate::Result;
 use crate::family::Family;
-use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32};
+use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm};
 
 /// `RT_TABLE_LOCAL`.
 const LOCAL: u8 = 255;
@@ -68,7 +66,10 @@ fn ipv6_rules(socket: &mut NetlinkSocket) -> Result<Vec<Vec<u8>>> {
 
 /// Creates a second rule before it removes the first one, so that there is always one.
 fn replace(socket: &mut NetlinkSocket) -> Result<()> {
-    socket.all(&[creation(), message(DELETE_RULE, 0, "remove the first rule for packets to this host")], &[])
+    socket.all(
+        &[creation(), message(rtm::DELETE_RULE, 0, "remove the first rule for packets to this host")],
+        &[],
+    )
 }
 
 fn creation() -> Message {
