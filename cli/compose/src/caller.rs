@@ -3,7 +3,9 @@
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
-use crate::interpolate::Variables;
+use skep_model::Budget;
+
+use crate::interpolate::{Variables, metered};
 
 /// One of the files that make up a stack.
 #[derive(Clone, Copy, Debug)]
@@ -34,6 +36,18 @@ impl std::fmt::Debug for Caller<'_> {
 }
 
 impl Caller<'_> {
+    /// Does work with a caller whose variables and files draw on a budget each time they are read. Once it is
+    /// exceeded, there are none.
+    pub(crate) fn metered<T>(self, budget: &Budget, work: impl FnOnce(Caller<'_>) -> T) -> T {
+        let read = |path: &Path, bytes_max: u64| {
+            budget.check().map_err(io::Error::other)?;
+            let bytes = (self.read)(path, bytes_max)?;
+            budget.spend(1, bytes.len()).map_err(io::Error::other)?;
+            Ok(bytes)
+        };
+        work(Caller { variable: &metered(self.variable, budget), read: &read, ..self })
+    }
+
     /// The full name in the swarm of something that belongs to the stack.
     pub(crate) fn full_name(&self, name: &str) -> String {
         format!("{}_{name}", self.project)

@@ -1,7 +1,11 @@
 //! Reads files of variables in Compose's syntax: `NAME=value` on each line, `#` for comments, quotes, and
 //! `$NAME` except in single quotes.
 
-use crate::interpolate::{Variables, interpolate_lone};
+use std::collections::BTreeMap;
+
+use skep_model::Budget;
+
+use crate::interpolate::{Variables, interpolate_lone, metered};
 
 /// A variable of a file. Without a value, the caller's value is used.
 pub(crate) type Variable = (String, Option<String>);
@@ -12,16 +16,24 @@ pub(crate) type Variable = (String, Option<String>);
 /// # Errors
 /// The line number, from 1, and what is wrong with it.
 pub fn read_variables(text: &str, env: Variables<'_>) -> Result<Vec<(String, String)>, (usize, String)> {
-    let found = read(text, false, env)?;
+    let budget = Budget::default();
+    let found = read(text, false, &metered(env, &budget), &budget)?;
     Ok(found.into_iter().filter_map(|(name, value)| Some((name, value?))).collect())
 }
 
-/// Reads a file's variables in order. `raw` leaves values unchanged.
+/// Reads a file's variables in order. `raw` leaves values unchanged. `env` must be [`metered`] with the budget.
 ///
 /// # Errors
 /// The line number, from 1, and what is wrong with it.
-pub(crate) fn read(text: &str, raw: bool, env: Variables<'_>) -> Result<Vec<Variable>, (usize, String)> {
+pub(crate) fn read(
+    text: &str,
+    raw: bool,
+    env: Variables<'_>,
+    budget: &Budget,
+) -> Result<Vec<Variable>, (usize, String)> {
     let mut found: Vec<Variable> = Vec::new();
+    // The index of the last variable with each name.
+    let mut places: BTreeMap<&str, usize> = BTreeMap::new();
     let mut rest = text;
     let mut line = 1;
     while !rest.is_empty() {
@@ -38,7 +50,9 @@ pub(crate) fn read(text: &str, raw: bool, env: Variables<'_>) -> Result<Vec<Vari
         if name.is_empty() || name.contains(char::is_whitespace) {
             return Err((line, format!("'{name}' is not a valid variable name: use NAME=value")));
         }
+        budget.spend(1, 0).map_err(|over| (line, format!("the file {over}")))?;
         let Some(value) = value.get(1..) else {
+            places.insert(name, found.len());
             found.push((name.to_owned(), None));
             (rest, line) = (after, line + 1);
             continue;
@@ -58,16 +72,15 @@ pub(crate) fn read(text: &str, raw: bool, env: Variables<'_>) -> Result<Vec<Vari
             None if raw => (value.trim_start().to_owned(), before),
             None => (without_comment(value).trim().to_owned(), before),
         };
-        let known = |wanted: &str| {
-            let own = found.iter().rev().find(|(name, _)| name == wanted);
-            own.and_then(|(_, value)| value.clone()).or_else(|| env(wanted))
-        };
+        let own = |wanted: &str| found.get(*places.get(wanted)?)?.1.clone();
+        let known = |wanted: &str| metered(&own, budget)(wanted).or_else(|| env(wanted));
         let value = match quote {
             Some('\'') => Ok(text),
-            Some(_) => interpolate_lone(&unescaped(&text), &known),
+            Some(_) => interpolate_lone(&unescaped(&text), &known, budget),
             None if raw => Ok(text),
-            None => interpolate_lone(&text, &known),
+            None => interpolate_lone(&text, &known, budget),
         };
+        places.insert(name, found.len());
         found.push((name.to_owned(), Some(value.map_err(|message| (line, format!("{name}: {message}")))?)));
         let (passed, left) = rest.split_at(used.min(rest.len()));
         line += passed.matches('\n').count().max(1);
@@ -141,7 +154,7 @@ mod tests {
     #[test]
     fn variables_are_read_as_compose_reads_them() {
         let text = "# a comment\nA=1\nexport B = two words # more\n\nC='$HOME #'\nD=\"$HOME\\n\\$x\"\nE=$A/${B:-x}#y\nF\nG=\nH=\"two\nlines\" # c\nI: 5\r\nJ=a$\n";
-        let found = read(text, false, &env).unwrap();
+        let found = read(text, false, &env, &Budget::default()).unwrap();
         let found: Vec<(&str, Option<&str>)> =
             found.iter().map(|(name, value)| (name.as_str(), value.as_deref())).collect();
         let wanted = [
@@ -157,21 +170,21 @@ mod tests {
             ("J", Some("a$")),
         ];
         assert_eq!(found, wanted);
-        let raw = read("A=\"$x\" # y\n", true, &env).unwrap();
+        let raw = read("A=\"$x\" # y\n", true, &env, &Budget::default()).unwrap();
         assert_eq!(raw, [("A".to_owned(), Some("\"$x\" # y".to_owned()))]);
     }
 
     #[test]
     fn what_cannot_be_read_is_told_with_its_line() {
         for (text, line) in [("\n=1", 2), ("A=1\nB='x", 2), ("A='1\n2'\nb c=1", 3), ("A=${x", 1)] {
-            assert_eq!(read(text, false, &env).unwrap_err().0, line, "{text}");
+            assert_eq!(read(text, false, &env, &Budget::default()).unwrap_err().0, line, "{text}");
         }
     }
 
     proptest! {
         #[test]
         fn no_text_panics(text in "[A='\"$\\\\{}# \n:]{0,40}|.{0,40}") {
-            let _ = read(&text, false, &env);
+            let _ = read(&text, false, &env, &Budget::default());
         }
     }
 }

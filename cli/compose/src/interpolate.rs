@@ -3,6 +3,7 @@
 
 use std::cell::RefCell;
 
+use skep_model::Budget;
 use skep_model::limits::{STACK_VALUE_BYTES_MAX, VARIABLE_DEPTH_MAX};
 
 use crate::problem::Findings;
@@ -11,22 +12,37 @@ use crate::yaml::{Kind, Node, join};
 /// Looks up the value of a variable.
 pub(crate) type Variables<'a> = &'a dyn Fn(&str) -> Option<String>;
 
-/// The names of variables that have no value and no default.
-type Unset = RefCell<Vec<String>>;
+/// The replacement of the variables in one text.
+struct Expansion<'a> {
+    /// Draws on the budget: see [`metered`].
+    env: Variables<'a>,
+    budget: &'a Budget,
+    /// The names of variables that have no value and no default.
+    unset: RefCell<Vec<String>>,
+}
+
+/// Variables whose values draw on a budget each time they are looked up. Once it is exceeded, none is set.
+pub(crate) fn metered<'a>(env: Variables<'a>, budget: &'a Budget) -> impl Fn(&str) -> Option<String> + 'a {
+    move |name| {
+        budget.spend(1, 0).ok()?;
+        env(name).filter(|value| budget.spend(0, value.len()).is_ok())
+    }
+}
 
 /// Replaces the variables in all values below a node. Keys are not changed.
 pub(crate) fn interpolate_all(node: &mut Node, path: &str, env: Variables<'_>, out: &mut Findings) {
     match &mut node.kind {
         Kind::Scalar(scalar) if scalar.text.contains('$') => {
-            let unset = Unset::default();
-            match expand(&scalar.text, env, 0, &unset) {
+            let expansion = Expansion::new(env, &out.budget);
+            let (expanded, unset) = (expansion.expand(&scalar.text, 0), expansion.unset.into_inner());
+            match expanded {
                 Ok(text) => {
                     scalar.text = text;
                     scalar.plain = false;
                 }
                 Err(message) => out.refuse(node.at, path, message),
             }
-            for name in unset.into_inner() {
+            for name in unset {
                 out.warn(node.at, path, format!("the variable {name} is not set, so it is empty"));
             }
         }
@@ -44,55 +60,113 @@ pub(crate) fn interpolate_all(node: &mut Node, path: &str, env: Variables<'_>, o
     }
 }
 
-/// Replaces the variables in a text.
-pub(crate) fn interpolate(text: &str, env: Variables<'_>) -> Result<String, String> {
-    expand(text, env, 0, &Unset::default())
+/// Replaces the variables in a text. `env` must be [`metered`] with the budget.
+pub(crate) fn interpolate(text: &str, env: Variables<'_>, budget: &Budget) -> Result<String, String> {
+    Expansion::new(env, budget).expand(text, 0)
 }
 
-/// Replaces the variables in a text in which a single dollar sign is allowed.
-pub(crate) fn interpolate_lone(text: &str, env: Variables<'_>) -> Result<String, String> {
-    expand(text, env, 1, &Unset::default())
+/// The same for a text in which a single dollar sign is allowed.
+pub(crate) fn interpolate_lone(text: &str, env: Variables<'_>, budget: &Budget) -> Result<String, String> {
+    Expansion::new(env, budget).expand(text, 1)
 }
 
-fn expand(text: &str, env: Variables<'_>, depth: usize, unset: &Unset) -> Result<String, String> {
-    if depth > VARIABLE_DEPTH_MAX {
-        return Err(format!("variables nested more than {VARIABLE_DEPTH_MAX} levels deep"));
+impl<'a> Expansion<'a> {
+    fn new(env: Variables<'a>, budget: &'a Budget) -> Self {
+        Self { env, budget, unset: RefCell::default() }
     }
-    let mut out = String::new();
-    let mut rest = text;
-    while let Some((before, after)) = rest.split_once('$') {
-        out.push_str(before);
-        if let Some(after) = after.strip_prefix('$') {
-            out.push('$');
-            rest = after;
-        } else if let Some(after) = after.strip_prefix('{') {
-            let (inner, after) =
-                closing(after).ok_or_else(|| format!("'{text}': ${{ is never closed by }}"))?;
-            out.push_str(&braced(inner, env, depth, unset)?);
-            rest = after;
-        } else {
-            let (name, after) = split_name(after);
-            if !name.is_empty() {
-                out.push_str(&known(name, env, unset));
-            } else if depth > 0 {
+
+    fn expand(&self, text: &str, depth: usize) -> Result<String, String> {
+        if depth > VARIABLE_DEPTH_MAX {
+            return Err(format!("variables nested more than {VARIABLE_DEPTH_MAX} levels deep"));
+        }
+        let mut out = String::new();
+        let mut rest = text;
+        while let Some((before, after)) = rest.split_once('$') {
+            out.push_str(before);
+            if let Some(after) = after.strip_prefix('$') {
                 out.push('$');
+                rest = after;
+            } else if let Some(after) = after.strip_prefix('{') {
+                let (inner, after) =
+                    self.closing(after).ok_or_else(|| format!("'{text}': ${{ is never closed by }}"))?;
+                out.push_str(&self.braced(inner, depth)?);
+                rest = after;
             } else {
-                return Err(format!("'{text}': there is no variable name after $; use $$ for a dollar sign"));
+                let (name, after) = split_name(after);
+                if !name.is_empty() {
+                    out.push_str(&self.or_empty(name, (self.env)(name)));
+                } else if depth > 0 {
+                    out.push('$');
+                } else {
+                    return Err(format!(
+                        "'{text}': there is no variable name after $; use $$ for a dollar sign"
+                    ));
+                }
+                rest = after;
             }
-            rest = after;
+            self.budget.check().map_err(|over| format!("the file {over}"))?;
+            if out.len() > STACK_VALUE_BYTES_MAX {
+                let limit = STACK_VALUE_BYTES_MAX >> 20;
+                return Err(format!(
+                    "is longer than the limit of {limit} MiB after its variables are replaced"
+                ));
+            }
         }
-        if out.len() > STACK_VALUE_BYTES_MAX {
-            return Err("is too long after its variables are replaced".to_owned());
+        out.push_str(rest);
+        Ok(out)
+    }
+
+    /// Splits a text at the brace that closes an already opened one. Inner braces are counted as pairs, unless
+    /// one of them is never closed.
+    fn closing<'t>(&self, text: &'t str) -> Option<(&'t str, &'t str)> {
+        closing_of(text, true).or_else(|| {
+            // The search has read all the rest in vain. The caller checks the budget.
+            let _ = self.budget.spend(1, text.len());
+            closing_of(text, false)
+        })
+    }
+
+    /// The value of a variable without a default.
+    fn or_empty(&self, name: &str, value: Option<String>) -> String {
+        value.unwrap_or_else(|| {
+            self.unset.borrow_mut().push(name.to_owned());
+            String::new()
+        })
+    }
+
+    fn braced(&self, inner: &str, depth: usize) -> Result<String, String> {
+        let (name, operation) = split_name(inner);
+        if name.is_empty() {
+            return Err(format!("'${{{inner}}}' names no variable; use $$ for a dollar sign"));
+        }
+        let value = (self.env)(name);
+        self.budget.check().map_err(|over| format!("the file {over}"))?;
+        let filled = value.clone().filter(|value| !value.is_empty());
+        let more = |rest: &str| self.expand(rest, depth + 1);
+        let required = |rest: &str| {
+            let why = if rest.is_empty() { "it is required".to_owned() } else { more(rest)? };
+            Err(format!("the variable {name} is not set: {why}"))
+        };
+        if operation.is_empty() {
+            Ok(self.or_empty(name, value))
+        } else if let Some(rest) = operation.strip_prefix(":-") {
+            filled.map_or_else(|| more(rest), Ok)
+        } else if let Some(rest) = operation.strip_prefix('-') {
+            value.map_or_else(|| more(rest), Ok)
+        } else if let Some(rest) = operation.strip_prefix(":?") {
+            filled.map_or_else(|| required(rest), Ok)
+        } else if let Some(rest) = operation.strip_prefix('?') {
+            value.map_or_else(|| required(rest), Ok)
+        } else if let Some(rest) = operation.strip_prefix(":+") {
+            filled.map_or_else(|| Ok(String::new()), |_| more(rest))
+        } else if let Some(rest) = operation.strip_prefix('+') {
+            value.map_or_else(|| Ok(String::new()), |_| more(rest))
+        } else {
+            Err(format!(
+                "'${{{inner}}}' is not known: use ${{NAME}}, ${{NAME:-default}}, ${{NAME:?text}} or ${{NAME:+text}}"
+            ))
         }
     }
-    out.push_str(rest);
-    Ok(out)
-}
-
-/// Splits a text at the brace that closes an already opened one. Inner braces are counted as pairs, unless
-/// one of them is never closed.
-fn closing(text: &str) -> Option<(&str, &str)> {
-    closing_of(text, true).or_else(|| closing_of(text, false))
 }
 
 fn closing_of(text: &str, every: bool) -> Option<(&str, &str)> {
@@ -117,47 +191,6 @@ fn split_name(text: &str) -> (&str, &str) {
         |(index, c): (usize, char)| c == '_' || c.is_ascii_alphabetic() || (index > 0 && c.is_ascii_digit());
     let end = text.char_indices().find(|&place| !known(place)).map_or(text.len(), |(index, _)| index);
     text.split_at(end)
-}
-
-/// The value of a variable without a default.
-fn known(name: &str, env: Variables<'_>, unset: &Unset) -> String {
-    env(name).unwrap_or_else(|| {
-        unset.borrow_mut().push(name.to_owned());
-        String::new()
-    })
-}
-
-fn braced(inner: &str, env: Variables<'_>, depth: usize, unset: &Unset) -> Result<String, String> {
-    let (name, operation) = split_name(inner);
-    if name.is_empty() {
-        return Err(format!("'${{{inner}}}' names no variable; use $$ for a dollar sign"));
-    }
-    let value = env(name);
-    let filled = value.clone().filter(|value| !value.is_empty());
-    let more = |rest: &str| expand(rest, env, depth + 1, unset);
-    let required = |rest: &str| {
-        let why = if rest.is_empty() { "it is required".to_owned() } else { more(rest)? };
-        Err(format!("the variable {name} is not set: {why}"))
-    };
-    if operation.is_empty() {
-        Ok(known(name, env, unset))
-    } else if let Some(rest) = operation.strip_prefix(":-") {
-        filled.map_or_else(|| more(rest), Ok)
-    } else if let Some(rest) = operation.strip_prefix('-') {
-        value.map_or_else(|| more(rest), Ok)
-    } else if let Some(rest) = operation.strip_prefix(":?") {
-        filled.map_or_else(|| required(rest), Ok)
-    } else if let Some(rest) = operation.strip_prefix('?') {
-        value.map_or_else(|| required(rest), Ok)
-    } else if let Some(rest) = operation.strip_prefix(":+") {
-        filled.map_or_else(|| Ok(String::new()), |_| more(rest))
-    } else if let Some(rest) = operation.strip_prefix('+') {
-        value.map_or_else(|| Ok(String::new()), |_| more(rest))
-    } else {
-        Err(format!(
-            "'${{{inner}}}' is not known: use ${{NAME}}, ${{NAME:-default}}, ${{NAME:?text}} or ${{NAME:+text}}"
-        ))
-    }
 }
 
 #[cfg(test)]
@@ -194,7 +227,7 @@ mod tests {
             ("${NO:-{a}", "{a"),
         ];
         for (text, wanted) in cases {
-            assert_eq!(interpolate(text, &env).as_deref(), Ok(wanted), "{text}");
+            assert_eq!(interpolate(text, &env, &Budget::default()).as_deref(), Ok(wanted), "{text}");
         }
     }
 
@@ -209,7 +242,7 @@ mod tests {
             ("${}", "names no variable"),
             ("${SET!x}", "is not known"),
         ] {
-            let message = interpolate(text, &env).unwrap_err();
+            let message = interpolate(text, &env, &Budget::default()).unwrap_err();
             assert!(message.contains(word), "{text}: {message}");
         }
     }
@@ -217,7 +250,7 @@ mod tests {
     proptest! {
         #[test]
         fn no_text_panics(text in "[${}:?+A-Z-]{0,40}|.{0,40}") {
-            let _ = interpolate(&text, &env);
+            let _ = interpolate(&text, &env, &Budget::default());
         }
     }
 }

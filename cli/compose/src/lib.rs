@@ -12,7 +12,6 @@
 mod caller;
 mod convert;
 mod dotenv;
-mod encoding;
 mod import;
 mod interpolate;
 mod keys;
@@ -30,7 +29,6 @@ mod yaml;
 pub use caller::{Caller, Source};
 pub use convert::StackBuild;
 pub use dotenv::read_variables;
-pub use encoding::{NotText, decode};
 pub use import::{StackFile, SwarmObjects, stack_files};
 pub use load::{Loaded, builds, config, declared_name, declared_services, load, normalise_project};
 pub use look_alike::variable_warnings;

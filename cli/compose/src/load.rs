@@ -1,17 +1,21 @@
 //! Loads stack files.
 
-use skep_model::StackSpec;
+use std::rc::Rc;
+
+use skep_model::{Budget, StackSpec};
 
 use crate::Problem;
 use crate::caller::{Caller, Source};
 use crate::convert::{StackBuild, convert};
-use crate::interpolate::{Variables, interpolate, interpolate_all};
+use crate::interpolate::{Variables, interpolate, interpolate_all, metered};
 use crate::keys::{FILE, check, settle};
 use crate::long_form::{Spelling, spell_out};
 use crate::look_alike::warn_of_quotes;
 use crate::overlay::overlay;
-use crate::problem::{Finding, Findings};
-use crate::yaml::{Kind, Node, parse, write};
+use crate::problem::{Finding, Findings, Position};
+use crate::yaml::{Kind, Node, parse, parse_within, write};
+
+const START: Position = Position { file: 0, line: 1, column: 1 };
 
 /// The result of loading files, with warnings.
 #[derive(Clone, Debug, PartialEq)]
@@ -27,8 +31,7 @@ pub struct Loaded<T = StackSpec> {
 /// # Errors
 /// All mistakes in the files, in order: invalid syntax, unknown keys, wrong types and invalid values.
 pub fn load(sources: &[Source<'_>], caller: Caller<'_>) -> Result<Loaded, Vec<Problem>> {
-    let (spec, _, warnings) = read(sources, caller)?;
-    Ok(Loaded { spec, warnings })
+    read(sources, Spelling { caller, variables_stay: false }, |tree, caller, out| convert(&tree, caller, out))
 }
 
 /// The images that the files build for their services. [`load`] gives the warnings.
@@ -36,11 +39,8 @@ pub fn load(sources: &[Source<'_>], caller: Caller<'_>) -> Result<Loaded, Vec<Pr
 /// # Errors
 /// See [`load`].
 pub fn builds(sources: &[Source<'_>], caller: Caller<'_>) -> Result<Vec<StackBuild>, Vec<Problem>> {
-    let mut out = Findings::default();
-    let tree = tree_of(sources, Spelling { caller, variables_stay: false }, &mut out);
-    let found = crate::convert::builds(&tree, caller, &mut out);
-    finish(sources, out)?;
-    Ok(found)
+    let spelling = Spelling { caller, variables_stay: false };
+    Ok(read(sources, spelling, |tree, caller, out| crate::convert::builds(&tree, caller, out))?.spec)
 }
 
 /// Merges files into the text of one equivalent file. With `variables_stay`, variables are not replaced and
@@ -53,29 +53,35 @@ pub fn config(
     caller: Caller<'_>,
     variables_stay: bool,
 ) -> Result<Loaded<String>, Vec<Problem>> {
-    if variables_stay {
-        let mut out = Findings::default();
-        let tree = tree_of(sources, Spelling { caller, variables_stay }, &mut out);
-        let warnings = finish(sources, out)?;
-        return Ok(Loaded { spec: write(&tree), warnings });
-    }
-    let (_, mut tree, warnings) = read(sources, caller)?;
-    escape(&mut tree);
-    Ok(Loaded { spec: write(&tree), warnings })
+    read(sources, Spelling { caller, variables_stay }, |mut tree, caller, out| {
+        if !variables_stay {
+            convert(&tree, caller, out);
+            escape(&mut tree);
+        }
+        write(&tree)
+    })
 }
 
-fn read(sources: &[Source<'_>], caller: Caller<'_>) -> Result<(StackSpec, Node, Vec<Problem>), Vec<Problem>> {
+/// Merges the files and makes something of their tree, all within one budget.
+fn read<T: Default>(
+    sources: &[Source<'_>],
+    spelling: Spelling<'_>,
+    make: impl FnOnce(Node, Caller<'_>, &mut Findings) -> T,
+) -> Result<Loaded<T>, Vec<Problem>> {
     let mut out = Findings::default();
-    let tree = tree_of(sources, Spelling { caller, variables_stay: false }, &mut out);
-    let spec = convert(&tree, caller, &mut out);
-    Ok((spec, tree, finish(sources, out)?))
+    let budget = Rc::clone(&out.budget);
+    let spec = spelling.caller.metered(&budget, |caller| {
+        let tree = tree_of(sources, Spelling { caller, ..spelling }, &mut out);
+        if budget.check().is_ok() { make(tree, caller, &mut out) } else { T::default() }
+    });
+    Ok(Loaded { spec, warnings: finish(sources, out)? })
 }
 
 /// Merges all files into one tree, with short forms expanded.
 fn tree_of(sources: &[Source<'_>], spelling: Spelling<'_>, out: &mut Findings) -> Node {
-    let mut all = Node::plain(crate::problem::Position { file: 0, line: 1, column: 1 }, "");
+    let mut all = Node::plain(START, "");
     for (index, source) in sources.iter().enumerate() {
-        match parse(source.text, index) {
+        match parse_within(source.text, index, &out.budget) {
             Ok(mut tree) => {
                 warn_of_quotes(&tree, "", out);
                 if !spelling.variables_stay {
@@ -86,6 +92,9 @@ fn tree_of(sources: &[Source<'_>], spelling: Spelling<'_>, out: &mut Findings) -
                 spell_out(&mut tree, spelling, out);
                 overlay(&mut all, tree);
             }
+            Err(findings) if out.budget.check().is_err() => {
+                out.over_budget = out.over_budget.take().or(findings.into_iter().next());
+            }
             Err(findings) => out.all.extend(findings),
         }
     }
@@ -93,13 +102,16 @@ fn tree_of(sources: &[Source<'_>], spelling: Spelling<'_>, out: &mut Findings) -
 }
 
 /// Returns the warnings, or the errors if there are any.
-fn finish(sources: &[Source<'_>], out: Findings) -> Result<Vec<Problem>, Vec<Problem>> {
+fn finish(sources: &[Source<'_>], mut out: Findings) -> Result<Vec<Problem>, Vec<Problem>> {
     let names: Vec<&str> = sources.iter().map(|source| source.shown).collect();
     let told = |mut findings: Vec<Finding>| {
         findings.sort();
         findings.dedup();
         findings.into_iter().map(|finding| finding.in_files(&names)).collect()
     };
+    if !out.is_within_budget(START, "") {
+        return Err(told(Vec::from_iter(out.over_budget)));
+    }
     if out.all.is_empty() { Ok(told(out.warnings)) } else { Err(told(out.all)) }
 }
 
@@ -134,8 +146,11 @@ pub(crate) fn escape(tree: &mut Node) {
 pub fn declared_name(sources: &[Source<'_>], env: &dyn Fn(&str) -> Option<String>) -> Option<String> {
     let name = |source: &Source<'_>| {
         let tree = parse(source.text, 0).ok()?;
+        let budget = Budget::default();
         // An empty name, for example from an unset variable, is ignored.
-        interpolate(tree.text_at("name")?, env).ok().filter(|name| !name.is_empty())
+        interpolate(tree.text_at("name")?, &metered(env, &budget), &budget)
+            .ok()
+            .filter(|name| !name.is_empty())
     };
     sources.iter().rev().find_map(name)
 }

@@ -59,18 +59,24 @@ pub(crate) fn likely_cause(text: &str, line: usize) -> Option<String> {
 fn odd(line: &str) -> Option<&'static str> {
     let body = line.trim_start();
     let indent = line.get(..line.len() - body.len()).unwrap_or_default();
-    let starts_value = |at: usize| {
-        let before = line.get(..at).unwrap_or_default();
-        before.trim_end().is_empty() || before.trim_end().ends_with([':', '-', '[', ',', '{'])
+    let starts_value = |wanted: &[char]| {
+        // The last character before the current one that is not white space.
+        let mut before = None;
+        line.chars().any(|character| {
+            let starts = matches!(before, None | Some(':' | '-' | '[' | ',' | '{'));
+            if !character.is_whitespace() {
+                before = Some(character);
+            }
+            starts && wanted.contains(&character)
+        })
     };
     if indent.contains('\t') {
         return Some("is indented with a tab: use spaces");
     }
-    if line.char_indices().any(|(at, character)| SPACES.contains(&character) && starts_value(at)) {
+    if starts_value(&SPACES) {
         return Some("has a no-break space: write a normal one");
     }
-    let quoted = line.char_indices().any(|(at, character)| QUOTES.contains(&character) && starts_value(at));
-    quoted.then_some("has curly quotes: write \" or ' instead")
+    starts_value(&QUOTES).then_some("has curly quotes: write \" or ' instead")
 }
 
 #[cfg(test)]

@@ -1,5 +1,7 @@
 //! Merges several files into one. Later files override earlier ones, key by key, as in Docker's client.
 
+use std::collections::BTreeMap;
+
 use crate::yaml::{Entry, Kind, Node};
 
 /// Merges a later file into the earlier ones. Short forms must be expanded in both.
@@ -21,8 +23,10 @@ fn merge(base: &mut Node, over: Node, path: &mut Vec<String>) {
     }
     match (&mut base.kind, over.kind) {
         (Kind::Mapping(entries), Kind::Mapping(new)) => {
+            let mut places = first_places(entries.iter().map(|known| known.key.clone()));
             for entry in new {
-                match entries.iter_mut().find(|known| known.key == entry.key) {
+                let place = *places.entry(entry.key.clone()).or_insert(entries.len());
+                match entries.get_mut(place) {
                     Some(known) => {
                         path.push(entry.key);
                         merge(&mut known.value, entry.value, path);
@@ -34,8 +38,10 @@ fn merge(base: &mut Node, over: Node, path: &mut Vec<String>) {
         }
         (Kind::Sequence(items), Kind::Sequence(new)) => {
             let identity = identity(&words);
+            let mut places = first_places(items.iter().map(identity));
             for item in new {
-                match items.iter_mut().find(|known| identity(known) == identity(&item)) {
+                let place = *places.entry(identity(&item)).or_insert(items.len());
+                match items.get_mut(place) {
                     Some(known) => *known = item,
                     None => items.push(item),
                 }
@@ -46,6 +52,15 @@ fn merge(base: &mut Node, over: Node, path: &mut Vec<String>) {
             base.at = over.at;
         }
     }
+}
+
+/// The index at which each name first occurs.
+fn first_places(names: impl Iterator<Item = String>) -> BTreeMap<String, usize> {
+    let mut places = BTreeMap::new();
+    for (index, name) in names.enumerate() {
+        places.entry(name).or_insert(index);
+    }
+    places
 }
 
 /// Whether a later value replaces the earlier one completely instead of being merged.
@@ -88,12 +103,19 @@ fn words(item: &Node, keys: &[&str], first: &str) -> String {
 fn shown(node: &Node) -> String {
     match &node.kind {
         Kind::Scalar(scalar) => scalar.text.clone(),
-        Kind::Sequence(items) => format!("{:?}", items.iter().map(shown).collect::<Vec<_>>()),
+        // Lengths keep the parts apart. Quotes would not do: their escapes double with each level of nesting.
+        Kind::Sequence(items) => {
+            format!("[{}]", items.iter().map(|item| sized(&shown(item))).collect::<String>())
+        }
         Kind::Mapping(entries) => {
-            let entry = |entry: &Entry| (entry.key.clone(), shown(&entry.value));
-            format!("{:?}", entries.iter().map(entry).collect::<Vec<_>>())
+            let entry = |entry: &Entry| sized(&entry.key) + &sized(&shown(&entry.value));
+            format!("{{{}}}", entries.iter().map(entry).collect::<String>())
         }
     }
+}
+
+fn sized(text: &str) -> String {
+    format!("{}:{text}", text.len())
 }
 
 #[cfg(test)]

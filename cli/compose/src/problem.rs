@@ -1,6 +1,9 @@
 //! Errors and warnings with their place in a file.
 
 use std::fmt;
+use std::rc::Rc;
+
+use skep_model::Budget;
 
 /// A position in one of the files that are read together.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -72,14 +75,38 @@ pub(crate) struct Findings {
     pub(crate) all: Vec<Finding>,
     /// Warnings about things that have no effect.
     pub(crate) warnings: Vec<Finding>,
+    /// What the files may expand to, all together.
+    pub(crate) budget: Rc<Budget>,
+    /// Where the budget was first found to be exceeded. Work is skipped from there on, so other findings may be wrong.
+    pub(crate) over_budget: Option<Finding>,
 }
 
 impl Findings {
     pub(crate) fn refuse(&mut self, at: Position, path: &str, message: impl Into<String>) {
-        self.all.push(Finding::new(at, path, message));
+        let finding = self.paid(Finding::new(at, path, message));
+        self.all.extend(finding);
     }
 
     pub(crate) fn warn(&mut self, at: Position, path: &str, message: impl Into<String>) {
-        self.warnings.push(Finding::new(at, path, message));
+        let finding = self.paid(Finding::new(at, path, message));
+        self.warnings.extend(finding);
+    }
+
+    /// Draws on the budget for the value at this place. Returns false if it is exceeded.
+    pub(crate) fn spend(&mut self, at: Position, path: &str, steps: usize, bytes: usize) -> bool {
+        let Err(over) = self.budget.spend(steps, bytes) else { return true };
+        self.over_budget.get_or_insert_with(|| Finding::new(at, path, format!("the stack {over}")));
+        false
+    }
+
+    /// Whether the budget still holds after the work for the value at this place.
+    pub(crate) fn is_within_budget(&mut self, at: Position, path: &str) -> bool {
+        self.spend(at, path, 0, 0)
+    }
+
+    /// Findings draw on the budget, too: aliases can repeat a mistake any number of times.
+    fn paid(&mut self, finding: Finding) -> Option<Finding> {
+        let bytes = finding.path.len() + finding.message.len();
+        self.spend(finding.at, &finding.path, 1, bytes).then_some(finding)
     }
 }

@@ -36,6 +36,11 @@ impl<'n> Field<'n> {
         out.warn(self.at, &self.path, message);
     }
 
+    /// Draws on the budget for something that is copied to this place. Returns false if it is exceeded.
+    pub(crate) fn spend(&self, out: &mut Findings, steps: usize, bytes: usize) -> bool {
+        out.spend(self.at, &self.path, steps, bytes)
+    }
+
     fn wanted(&self, out: &mut Findings, what: &str) {
         let space = self.scalar().is_some_and(|scalar| has_odd_space(&scalar.text));
         let hint = if space { ": it has a no-break space, so write a normal one" } else { "" };

@@ -1,15 +1,13 @@
 //! The API's call that builds images.
 
-use std::path::Path;
-
 use async_trait::async_trait;
 use futures::{StreamExt, TryStreamExt, stream};
 use skep_api::{BuildHost, BuildLines, HostError, HostErrorKind, ImageBuild, Upload};
-use skep_build::{BuildError, BuildRequest, Built, Network, Output, Progress, Secret};
+use skep_build::{BuildError, BuildRequest, Built, Network, Output, Progress, Secret, read_dockerfile};
 use skep_engine::BuildMachine;
 use skep_image::UnpackedFolder;
 use skep_rest::{BuiltImage, ProgressLine};
-use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
+use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
 use super::container::refused;
@@ -17,8 +15,8 @@ use super::image::{announce, blocking};
 use super::standalone::engine;
 use crate::node::Node;
 
-/// The longest Dockerfile that is read, in bytes.
-const DOCKERFILE_BYTES_MAX: u64 = 1024 * 1024;
+/// How many lines of progress may wait for a slow client. Beyond that, the build waits.
+const LINES_WAITING: usize = 64;
 
 #[async_trait]
 impl BuildHost for Node {
@@ -35,10 +33,13 @@ impl BuildHost for Node {
 async fn start(node: &Node, build: ImageBuild, context: Upload) -> Result<BuildLines, HostError> {
     let engine = engine(node).await?;
     let archive = Box::pin(StreamReader::new(context.into_stream()));
-    let folder = blocking(node, move |images| images.unpack_folder(SyncIoBridge::new(archive))).await?;
-    let request = request(&build, &folder)?;
+    let unpacked = blocking(node, move |images| {
+        let folder = images.unpack_folder(SyncIoBridge::new(archive))?;
+        Ok(request(&build, &folder).map(|request| (request, folder)))
+    });
+    let (request, folder) = unpacked.await??;
     let machine = BuildMachine::open(engine, folder).await.map_err(refused)?;
-    let (sender, receiver) = unbounded_channel();
+    let (sender, receiver) = channel(LINES_WAITING);
     let lines = Lines(sender.clone());
     let own = node.own();
     let building = async move {
@@ -53,24 +54,23 @@ async fn start(node: &Node, build: ImageBuild, context: Upload) -> Result<BuildL
         }
         for line in last_lines(outcome, &names) {
             // Fails if the client has disconnected.
-            let _ = sender.send(line);
+            let _ = sender.send(line).await;
         }
     };
     node.env.spawn("build", building).detach();
-    let next = |mut receiver: tokio::sync::mpsc::UnboundedReceiver<_>| async {
-        receiver.recv().await.map(|line| (line, receiver))
-    };
+    let next = |mut receiver: Receiver<_>| async { receiver.recv().await.map(|line| (line, receiver)) };
     Ok(stream::unfold(receiver, next).boxed())
 }
 
+/// Blocks.
 fn request(build: &ImageBuild, folder: &UnpackedFolder) -> Result<BuildRequest, HostError> {
     let invalid = |text: String| HostError::new(HostErrorKind::Invalid, text);
-    let dockerfile = read_inside(folder.path(), &build.dockerfile)
-        .ok_or_else(|| invalid(format!("the build context has no file {}", build.dockerfile)))?;
+    let (dockerfile, ignore) =
+        read_dockerfile(folder.path(), &build.dockerfile).map_err(|error| invalid(error.to_string()))?;
     Ok(BuildRequest {
         context: folder.path().to_owned(),
         dockerfile,
-        ignore: read_inside(folder.path(), &format!("{}.dockerignore", build.dockerfile)),
+        ignore,
         target: build.target.clone(),
         args: build.args.clone(),
         labels: build.labels.clone(),
@@ -93,22 +93,12 @@ fn request(build: &ImageBuild, folder: &UnpackedFolder) -> Result<BuildRequest, 
     })
 }
 
-/// The text of a file below a folder. Links do not lead out of it.
-fn read_inside(folder: &Path, name: &str) -> Option<String> {
-    let root = folder.canonicalize().ok()?;
-    let path = root.join(name.trim_start_matches('/')).canonicalize().ok()?;
-    let size = path.metadata().ok()?.len();
-    if !path.starts_with(&root) || size > DOCKERFILE_BYTES_MAX {
-        return None;
-    }
-    std::fs::read(path).ok().map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
-}
-
 /// Sends the progress to the client as lines of text.
-struct Lines(UnboundedSender<ProgressLine>);
+struct Lines(Sender<ProgressLine>);
 
+#[async_trait]
 impl Output for Lines {
-    fn report(&self, progress: Progress<'_>) {
+    async fn report(&self, progress: Progress<'_>) {
         let text = match progress {
             Progress::Started(step) => format!("#{} {step}\n", step.id),
             Progress::Cached { id } => format!("#{id} CACHED\n"),
@@ -117,7 +107,7 @@ impl Output for Lines {
             Progress::Warning(text) => format!("WARNING: {text}\n"),
         };
         // Fails if the client has disconnected; the build ends then.
-        let _ = self.0.send(line(text));
+        let _ = self.0.send(line(text)).await;
     }
 }
 
@@ -138,4 +128,21 @@ fn last_lines(outcome: Result<Built, BuildError>, names: &[String]) -> Vec<Progr
     ];
     lines.extend(names.iter().map(|name| line(format!("Successfully tagged {name}\n"))));
     lines
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt;
+
+    use super::*;
+
+    #[test]
+    fn a_build_waits_for_a_client_that_does_not_read() {
+        let (sender, mut receiver) = channel(LINES_WAITING);
+        let lines = Lines(sender);
+        let is_taken = || lines.report(Progress::Finished { id: 1 }).now_or_never().is_some();
+        assert!((0..LINES_WAITING).all(|_| is_taken()) && !is_taken());
+        assert_eq!(receiver.try_recv().unwrap().stream.unwrap(), "#1 DONE\n");
+        assert!(is_taken());
+    }
 }

@@ -8,9 +8,11 @@ mod assigned_content;
 mod assignment;
 mod attachment_request;
 mod backend_changes;
+mod budget;
 mod change;
 pub mod deadlines;
 mod doctor;
+mod encoding;
 mod endpoint;
 mod endpoint_merge;
 mod error;
@@ -37,10 +39,12 @@ pub use assigned_content::{AssignedContent, ContentKey};
 pub use assignment::{NODE_ID_LABEL, SERVICE_ID_LABEL, TASK_ID_LABEL, TaskAssignment, TaskReport};
 pub use attachment_request::AttachmentRequest;
 pub use backend_changes::{BackendChanges, KnownServices};
+pub use budget::{Budget, OverBudget};
 pub use change::{Change, Transaction};
 pub use doctor::{
     Check, Checkup, Diagnosis, Finding, Inquiry, ManagerReport, NodeReport, PathReport, Severity,
 };
+pub use encoding::{NotText, decode};
 pub use endpoint::{
     Backend, EndpointNetwork, EndpointService, EndpointTable, Peer, PublishedPort, Subnet, Vip,
 };

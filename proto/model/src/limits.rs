@@ -33,6 +33,36 @@ pub const STACK_VALUE_BYTES_MAX: usize = 1024 * 1024;
 pub const VARIABLE_DEPTH_MAX: usize = 8;
 /// Largest file of variables (`env_file`), in bytes.
 pub const VARIABLE_FILE_BYTES_MAX: u64 = 1024 * 1024;
+/// Most bytes to which one input may expand: a stack, a build, the manifests of an image archive, or the secrets and
+/// configs of a task. Readers keep a few copies of the result, and stay well below 1 GB.
+pub const EXPANSION_BYTES_MAX: usize = 64 * 1024 * 1024;
+/// Most values to which one input may expand. Each takes a few hundred bytes of memory.
+pub const EXPANSION_STEPS_MAX: usize = 1_000_000;
+/// Most bytes that templates may insert into the hostname, environment and mounts of one task.
+pub const TASK_TEMPLATE_BYTES_MAX: usize = 1024 * 1024;
+/// Largest Dockerfile or `.dockerignore` file, in bytes.
+pub const DOCKERFILE_BYTES_MAX: usize = 1024 * 1024;
+/// Maximum number of instructions in a Dockerfile.
+pub const DOCKERFILE_INSTRUCTIONS_MAX: usize = 10_000;
+/// Maximum number of flags of one instruction.
+pub const DOCKERFILE_FLAGS_MAX: usize = 256;
+/// Largest value in a Dockerfile after replacing its variables, in bytes.
+pub const DOCKERFILE_VALUE_BYTES_MAX: usize = 1024 * 1024;
+/// Longest pattern for paths or in `${name#pattern}`, in characters.
+pub const DOCKERFILE_PATTERN_CHARACTERS_MAX: usize = 4096;
+/// Maximum nesting of variables in a Dockerfile.
+pub const DOCKERFILE_VARIABLE_DEPTH_MAX: usize = 32;
+/// Maximum number of stages that are built only because an `ONBUILD` trigger needs them. They are found while
+/// building, so each can add a level of recursion.
+pub const TRIGGERED_STAGES_MAX: usize = 16;
+/// Maximum number of layers of an image: what overlayfs can stack.
+pub const IMAGE_LAYERS_MAX: usize = 500;
+/// Largest manifest or configuration of an image that is built or loaded, in bytes. Registries allow 4 MiB.
+pub const IMAGE_DOCUMENT_BYTES_MAX: usize = 16 * 1024 * 1024;
+/// Maximum nesting of indexes in an image archive.
+pub const IMAGE_INDEX_DEPTH_MAX: usize = 4;
+/// Maximum nesting of directories that are copied, exported or compared. Each level takes a file descriptor.
+pub const DIRECTORY_DEPTH_MAX: usize = 500;
 /// Number of ended tasks kept per slot as history.
 pub const TASK_HISTORY_PER_SLOT_DEFAULT: u64 = 5;
 /// Number of earlier revisions kept per stack.

@@ -1,7 +1,7 @@
 //! Fills in templates such as `{{.Service.Name}}` in a task's spec.
 
 use crate::template::{self, TemplateError, Term};
-use crate::{Labels, TaskAssignment};
+use crate::{Budget, Labels, TaskAssignment, limits};
 
 /// The values for templates in a task's hostname, environment and mounts.
 #[derive(Clone, Copy, Debug)]
@@ -34,12 +34,26 @@ impl TaskTemplate<'_> {
     /// Returns the text with all templates filled in.
     ///
     /// # Errors
-    /// If a template is malformed, or names an unknown field or a label that the service does not have.
+    /// If a template is malformed, names an unknown field or a label that the service does not have, or inserts
+    /// too much.
     pub fn expand(&self, text: &str) -> Result<String, TemplateError> {
+        self.expand_within(text, &Self::budget())
+    }
+
+    /// The budget that all templates in the spec of one task share.
+    pub fn budget() -> Budget {
+        Budget::of_bytes(limits::TASK_TEMPLATE_BYTES_MAX)
+    }
+
+    /// Like [`Self::expand`], for one of several texts that share a [`Self::budget`].
+    ///
+    /// # Errors
+    /// As for [`Self::expand`].
+    pub fn expand_within(&self, text: &str, budget: &Budget) -> Result<String, TemplateError> {
         if !template::is_template(text) {
             return Ok(text.to_owned());
         }
-        template::expand(text, &|term| self.value(term))
+        template::expand_within(text, &|term| self.value(term), budget)
     }
 
     /// The value of a term; none if it does not exist.
@@ -70,12 +84,15 @@ impl TaskTemplate<'_> {
 ///
 /// # Errors
 /// As for [`TaskTemplate::expand`].
-pub(crate) fn check_task_template(text: &str, labels: &Labels) -> Result<(), TemplateError> {
+pub(crate) fn check_task_template(text: &str, labels: &Labels, budget: &Budget) -> Result<(), TemplateError> {
+    if !template::is_template(text) {
+        return Ok(());
+    }
     let known = |term: &Term<'_>| match term {
         Term::Field(field) if FIELDS.contains(field) => Some(String::new()),
         term => label(labels, term),
     };
-    template::expand(text, &known).map(drop)
+    template::expand_within(text, &known, budget).map(drop)
 }
 
 fn label(labels: &Labels, term: &Term<'_>) -> Option<String> {
@@ -122,7 +139,7 @@ mod tests {
         for field in FIELDS {
             let text = format!("{{{{{field}}}}}");
             assert!(!known.expand(&text).unwrap().is_empty(), "{field}");
-            assert_eq!(check_task_template(&text, &labels), Ok(()), "{field}");
+            assert_eq!(check_task_template(&text, &labels, &Budget::default()), Ok(()), "{field}");
         }
         let text = r#"{{.Node.Hostname}}-{{.Task.Slot}}-{{index .Service.Labels "tier"}}-{{.Service.Labels.tier}} {{.Service.Labels}}"#;
         assert_eq!(known.expand(text).unwrap(), "box-3-front-front map[tier:front]");
@@ -130,7 +147,8 @@ mod tests {
         let known = TaskTemplate { task: &global, ..known };
         assert_eq!(known.expand("{{.Task.Slot}}").unwrap(), NodeId::new(9).to_string());
         for wrong in ["{{.Task.Nam}}", "{{.Service.Labels.x}}", r#"{{secret "x"}}"#] {
-            assert_eq!(known.expand(wrong).unwrap_err(), check_task_template(wrong, &labels).unwrap_err());
+            let checked = check_task_template(wrong, &labels, &Budget::default());
+            assert_eq!(known.expand(wrong).unwrap_err(), checked.unwrap_err());
         }
     }
 }

@@ -14,6 +14,9 @@
 
 use thiserror::Error;
 
+use crate::limits::CONFIG_BYTES_MAX;
+use crate::{Budget, OverBudget};
+
 /// The value that an action asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Term<'a> {
@@ -64,16 +67,38 @@ pub enum TemplateError {
     /// A term has no value.
     #[error("template: there is no {0}")]
     Unknown(String),
+    /// The result is larger than a config may be.
+    #[error("template: the result has more than the limit of {CONFIG_BYTES_MAX} bytes")]
+    TooLong,
+    /// The values that are inserted exceed the budget.
+    #[error("template: together with the task's other templates and files, it {0}")]
+    OverBudget(#[from] OverBudget),
 }
 
 /// Returns the text with every action replaced by the value that `value` returns for its term.
 ///
 /// # Errors
-/// If an action is malformed, or `value` returns none for its term.
+/// If an action is malformed, `value` returns none for its term, or the result is too large.
 pub fn expand(text: &str, value: &dyn Fn(&Term<'_>) -> Option<String>) -> Result<String, TemplateError> {
+    expand_within(text, value, &Budget::default())
+}
+
+/// Like [`expand`], for one of several texts that share a budget. Every value that is looked up draws on it.
+///
+/// # Errors
+/// As for [`expand`], or if the budget is exceeded.
+pub fn expand_within(
+    text: &str,
+    value: &dyn Fn(&Term<'_>) -> Option<String>,
+    budget: &Budget,
+) -> Result<String, TemplateError> {
     let (mut out, mut rest) = (String::with_capacity(text.len()), text);
     let mut choices: Vec<Choice> = Vec::new();
-    let looked_up = |term: &Term<'_>| value(term).ok_or_else(|| TemplateError::Unknown(term.to_string()));
+    let looked_up = |term: &Term<'_>| {
+        let found = value(term).ok_or_else(|| TemplateError::Unknown(term.to_string()))?;
+        budget.spend(1, found.len())?;
+        Ok(found)
+    };
     while let Some((before, inside)) = rest.split_once("{{") {
         let (action, after) =
             inside.split_once("}}").ok_or_else(|| TemplateError::Open(inside.chars().take(40).collect()))?;
@@ -85,7 +110,7 @@ pub fn expand(text: &str, value: &dyn Fn(&Term<'_>) -> Option<String>) -> Result
             Some(action) => (action, true),
             None => (action, false),
         };
-        let shown = choices.iter().all(|choice| choice.shown);
+        let shown = is_shown(&choices);
         if shown {
             out.push_str(if trims_before { before.trim_end() } else { before });
         }
@@ -93,20 +118,30 @@ pub fn expand(text: &str, value: &dyn Fn(&Term<'_>) -> Option<String>) -> Result
             let found = looked_up(&parse(action.trim())?)?;
             out.push_str(if shown { &found } else { "" });
         }
+        check_length(&out)?;
         rest = if trims_after { after.trim_start() } else { after };
     }
     if !choices.is_empty() {
         return Err(TemplateError::Choice);
     }
     out.push_str(rest);
+    check_length(&out)?;
     Ok(out)
+}
+
+fn check_length(result: &str) -> Result<(), TemplateError> {
+    if result.len() > CONFIG_BYTES_MAX { Err(TemplateError::TooLong) } else { Ok(()) }
+}
+
+fn is_shown(choices: &[Choice]) -> bool {
+    choices.last().is_none_or(|choice| choice.shown)
 }
 
 /// An `if` that has not reached its `end` yet.
 struct Choice {
     /// Whether the text that follows is part of the output.
     shown: bool,
-    /// Whether a branch has already been chosen.
+    /// Whether a branch has already been chosen, or none can be because the whole `if` is not shown.
     done: bool,
     /// Whether the final `else` has been read.
     last: bool,
@@ -118,8 +153,8 @@ type LookUp<'a> = &'a dyn Fn(&Term<'_>) -> Result<String, TemplateError>;
 /// Processes an action that belongs to an `if`. Returns false if the action is something else.
 fn choose(action: &str, choices: &mut Vec<Choice>, value: LookUp<'_>) -> Result<bool, TemplateError> {
     if let Some(condition) = action.strip_prefix("if ") {
-        let shown = holds(condition.trim(), value)?;
-        choices.push(Choice { shown, done: shown, last: false });
+        let (holds, outer) = (holds(condition.trim(), value)?, is_shown(choices));
+        choices.push(Choice { shown: holds && outer, done: holds || !outer, last: false });
         return Ok(true);
     }
     if action == "end" {
@@ -240,6 +275,7 @@ mod tests {
             (r#"{{if ne "a b" .Service.Name}}a{{if eq .Service.Name "x"}}n{{end}}{{end}}"#, "a"),
             (r#"{{if eq .Service.Name "x"}}a{{else if .Service.Name}}b{{else}}c{{end}}"#, "b"),
             (r#"{{if eq .Service.Name "x"}}{{.Service.Name}}{{end}}"#, ""),
+            ("{{if eq 1 2}}{{if eq 1 1}}a{{end}}{{if eq 1 2}}b{{else}}c{{end}}{{else}}d{{end}}", "d"),
         ] {
             assert_eq!(filled(text).as_deref(), Ok(wanted), "{text}");
         }
@@ -263,5 +299,21 @@ mod tests {
             let error = filled(text).unwrap_err();
             assert!(error.starts_with(told), "{text}: {error}");
         }
+    }
+
+    #[test]
+    fn a_long_value_cannot_be_repeated_without_end() {
+        let long = |_: &Term<'_>| Some("x".repeat(1_000_000));
+        assert_eq!(expand(r#"{{config "big"}}"#, &long).unwrap().len(), 1_000_000);
+        let error = expand(&r#"{{config "big"}}"#.repeat(3000), &long).unwrap_err();
+        assert_eq!(error.to_string(), "template: the result has more than the limit of 1023999 bytes");
+        let unseen = expand(&r#"{{if config "big"}}{{end}}"#.repeat(3000), &long).unwrap_err();
+        assert!(unseen.to_string().ends_with("the limit of 64 MiB"), "{unseen}");
+    }
+
+    #[test]
+    fn conditions_nest_to_any_depth() {
+        let text = format!("{}x{}", "{{if eq 1 1}}".repeat(50_000), "{{end}}".repeat(50_000));
+        assert_eq!(filled(&text).as_deref(), Ok("x"));
     }
 }

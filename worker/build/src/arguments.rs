@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use skep_dockerfile::{Argument, ExpandError, expand};
+use skep_model::Budget;
 
-use crate::image::Settings;
+use crate::environment::Environment;
 
 /// Arguments and their values.
 pub(crate) type Arguments = BTreeMap<String, String>;
@@ -12,8 +13,9 @@ pub(crate) type Arguments = BTreeMap<String, String>;
 /// What the values of arguments come from.
 pub(crate) struct Scope<'a> {
     pub(crate) escape: char,
+    pub(crate) budget: &'a Budget,
     /// The variables that go before arguments.
-    pub(crate) env: Option<&'a Settings>,
+    pub(crate) env: Option<&'a Environment>,
     /// What the user set.
     pub(crate) given: &'a BTreeMap<String, Option<String>>,
     /// The values of arguments that have neither a value from the user nor a default.
@@ -23,8 +25,8 @@ pub(crate) struct Scope<'a> {
 impl Scope<'_> {
     /// Expands a text with the variables and these arguments.
     pub(crate) fn expand(&self, text: &str, arguments: &Arguments) -> Result<String, ExpandError> {
-        let fixed = |name: &str| Some(self.env?.variable(name)?.to_owned());
-        expand(text, self.escape, &|name| fixed(name).or_else(|| arguments.get(name).cloned()))
+        let fixed = |name: &str| Some(self.env?.get(name)?.to_owned());
+        expand(text, self.escape, &|name| fixed(name).or_else(|| arguments.get(name).cloned()), self.budget)
     }
 
     /// Gives an argument its value, if there is one, and returns its name.

@@ -1,19 +1,21 @@
 //! Builds the stages that a target needs.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
-use std::io::ErrorKind;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use futures::future::{BoxFuture, FutureExt};
 use futures::stream::{FuturesUnordered, TryStreamExt};
 use skep_dockerfile::{Dockerfile, Ignore, Kind, Stage, is_predefined};
+use skep_model::Budget;
+use skep_model::limits::{IMAGE_DOCUMENT_BYTES_MAX, TRIGGERED_STAGES_MAX};
 use tokio::sync::OnceCell;
 
 use crate::arguments::{Arguments, Scope};
 use crate::cache::Cache;
+use crate::context_file::read_text;
 use crate::digest::Digest;
+use crate::origin::blocking;
 use crate::scratch::Scratch;
 use crate::state::State;
 use crate::tree::Tree;
@@ -29,11 +31,17 @@ pub(crate) struct Build<'a> {
     pub(crate) cache: Cache<'a>,
     pub(crate) context: Tree,
     pub(crate) scratch: Scratch,
+    /// What variables, port ranges and inherited settings may add up to.
+    pub(crate) budget: Arc<Budget>,
     /// The arguments from before the first `FROM`, and those that the platform sets.
     pub(crate) globals: Arguments,
     /// What each stage starts from.
     pub(crate) images: Vec<String>,
     stages: Vec<OnceCell<State>>,
+    /// The sorted indexes of the stages that the target is known to need from the start.
+    needed: Vec<usize>,
+    /// How many other stages were started.
+    triggered: AtomicUsize,
     /// The images by their names. One name means one image in the whole build.
     bases: Mutex<BTreeMap<String, Arc<OnceCell<Base>>>>,
     steps: AtomicUsize,
@@ -51,23 +59,29 @@ pub async fn build(
     workshop: &dyn Workshop,
     output: &dyn Output,
 ) -> Result<Built, BuildError> {
-    let file = skep_dockerfile::parse(&request.dockerfile)
-        .map_err(|problems| BuildError::Text { file: "Dockerfile", problems })?;
+    let (request, file, ignore) = blocking(move || {
+        let file = skep_dockerfile::parse(&request.dockerfile)
+            .map_err(|problems| BuildError::Text { file: "Dockerfile", problems })?;
+        ignore(&request).map(|ignore| (request, file, ignore))
+    })
+    .await?;
     let mut warnings: Vec<String> = file
         .warnings
         .iter()
         .map(|warning| format!("Dockerfile:{}: {}", warning.line, warning.message))
         .collect();
-    warnings.iter().for_each(|warning| output.report(Progress::Warning(warning)));
-    let build = Build::new(&request, &file, workshop, output)?;
+    for warning in &warnings {
+        output.report(Progress::Warning(warning)).await;
+    }
+    let mut build = Build::new(&request, &file, ignore, workshop, output)?;
     let target = build.target()?;
     let needed = file.needed_stages(target, &build.images);
-    let needed =
+    build.needed =
         needed.map_err(|problem| BuildError::Text { file: "Dockerfile", problems: vec![problem] })?;
-    let stages: FuturesUnordered<_> = needed.into_iter().map(|index| build.stage(index)).collect();
+    let stages: FuturesUnordered<_> = build.needed.iter().map(|index| build.stage(*index)).collect();
     stages.try_for_each(|_| async { Ok(()) }).await?;
     if let Some(warning) = build.undeclared() {
-        output.report(Progress::Warning(&warning));
+        output.report(Progress::Warning(&warning)).await;
         warnings.push(warning);
     }
     let id = build.finish(build.stage(target).await?.clone()).await?;
@@ -78,6 +92,7 @@ impl<'a> Build<'a> {
     fn new(
         request: &'a BuildRequest,
         file: &'a Dockerfile,
+        ignore: Ignore,
         workshop: &'a dyn Workshop,
         output: &'a dyn Output,
     ) -> Result<Self, BuildError> {
@@ -88,7 +103,9 @@ impl<'a> Build<'a> {
                 value.clone_from(given);
             }
         }
-        let scope = Scope { escape: file.escape, env: None, given: &request.args, outer: None };
+        let budget = Arc::new(Budget::default());
+        let scope =
+            Scope { escape: file.escape, budget: &budget, env: None, given: &request.args, outer: None };
         for argument in &file.global_args {
             declared.insert(scope.set(&mut globals, argument)?);
         }
@@ -100,14 +117,17 @@ impl<'a> Build<'a> {
             images: file.stages.iter().map(image).collect::<Result<_, _>>()?,
             stages: file.stages.iter().map(|_| OnceCell::new()).collect(),
             cache: Cache::new(workshop, output, !request.no_cache),
-            context: Tree::context(request.context.clone(), ignore(request)?),
+            context: Tree::context(request.context.clone(), ignore),
             scratch: Scratch::new(&workshop.scratch())?,
+            needed: Vec::new(),
+            triggered: AtomicUsize::new(0),
             bases: Mutex::default(),
             steps: AtomicUsize::new(0),
             declared: Mutex::new(declared),
             request,
             file,
             globals,
+            budget,
         })
     }
 
@@ -128,9 +148,21 @@ impl<'a> Build<'a> {
         async move {
             let missing = || BuildError::Refused(format!("there is no stage {index}"));
             let cell = self.stages.get(index).ok_or_else(missing)?;
-            cell.get_or_try_init(|| stage::run(self, index)).await
+            cell.get_or_try_init(|| self.start(index)).await
         }
         .boxed()
+    }
+
+    async fn start(&self, index: usize) -> Result<State, BuildError> {
+        // Such a stage runs inside the step that asks for it, so a long chain of them would overflow the stack.
+        if self.needed.binary_search(&index).is_err()
+            && self.triggered.fetch_add(1, Ordering::Relaxed) >= TRIGGERED_STAGES_MAX
+        {
+            return Err(BuildError::Refused(format!(
+                "ONBUILD triggers need more than the limit of {TRIGGERED_STAGES_MAX} additional stages"
+            )));
+        }
+        stage::run(self, index).await
     }
 
     pub(crate) async fn base(&self, name: &str, output: &StepOutput<'_>) -> Result<Base, BuildError> {
@@ -177,6 +209,12 @@ impl<'a> Build<'a> {
         image.config.labels.extend(self.request.labels.clone());
         // The same image keeps its time, so that it has the same id again.
         let config = serde_json::to_string(&image).map_err(BuildError::workshop)?;
+        if config.len() > IMAGE_DOCUMENT_BYTES_MAX {
+            let limit = IMAGE_DOCUMENT_BYTES_MAX >> 20;
+            return Err(BuildError::Refused(format!(
+                "the image's settings and history have more than the limit of {limit} MiB"
+            )));
+        }
         let key = Digest::new("image").with_all(layers.iter().map(|layer| &layer.0)).with(config).finish();
         let known = self.cache.workshop.remembered(&key).filter(|_| self.cache.used);
         let created = known.unwrap_or_else(clock::now);
@@ -186,24 +224,12 @@ impl<'a> Build<'a> {
     }
 }
 
-/// The rules for files that stay out of the context.
+/// The rules for files that stay out of the context. Blocks.
 fn ignore(request: &BuildRequest) -> Result<Ignore, BuildError> {
     let path = request.context.join(".dockerignore");
     let text = match &request.ignore {
         Some(text) => text.clone(),
-        None => match fs::symlink_metadata(&path) {
-            // A link could lead out of the context.
-            Ok(metadata) if metadata.is_file() => {
-                fs::read_to_string(&path).map_err(BuildError::file("read", &path))?
-            }
-            Ok(_) => {
-                return Err(BuildError::Refused(
-                    ".dockerignore must be a plain file, not a link or folder".into(),
-                ));
-            }
-            Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
-            Err(error) => return Err(BuildError::file("read", &path)(error)),
-        },
+        None => read_text(&path, ".dockerignore")?.unwrap_or_default(),
     };
     Ignore::parse(&text).map_err(|problems| BuildError::Text { file: ".dockerignore", problems })
 }

@@ -37,7 +37,7 @@ impl<'a> Cache<'a> {
         if (self.used || *done)
             && let Some(layer) = self.find(key).await
         {
-            self.output.report(Progress::Cached { id: step });
+            self.output.report(Progress::Cached { id: step }).await;
             return Ok(layer);
         }
         let layer = make.await?;

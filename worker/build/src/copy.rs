@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use futures::future::{join, try_join_all};
 use skep_dockerfile::{Add, Copy, Ignore, InlineFile, Instruction, expand_document};
+use tokio::sync::Semaphore;
 
 use crate::build::Build;
 use crate::digest::Digest;
@@ -18,6 +19,10 @@ use crate::state::State;
 use crate::transfer::Transfer;
 use crate::tree::Tree;
 use crate::{BuildError, LayerId};
+
+/// Limits the layers that all builds write at the same time. Each takes one blocking thread that writes a pipe and one
+/// that reads it. If writers took all threads of the pool, no reader could start, and they would wait forever.
+static WRITING: Semaphore = Semaphore::const_new(4);
 
 /// The parts that `COPY` and `ADD` have in common, as written.
 struct Written<'a> {
@@ -41,7 +46,10 @@ pub(crate) async fn copy(
         Written { sources, files, destination, chown: chown.as_ref(), chmod: chmod.as_ref(), exclude };
     let transfer = Transfer { parents: copy.parents, ..written.expand(state)? };
     if let Some(url) = transfer.sources.iter().find(|source| remote::is_url(source)) {
-        return Err(BuildError::Refused(format!("COPY downloads nothing: use ADD for {url}")));
+        return Err(BuildError::Refused(format!(
+            "COPY downloads nothing: use ADD for {}",
+            remote::without_logins(url)
+        )));
     }
     let output = build.step_output(place.step);
     let origin = Origin::find(build, copy.from.as_deref(), place.stage, instruction.at, &output).await?;
@@ -85,7 +93,11 @@ impl Written<'_> {
         }
         let lookup = |name: &str| state.variable(name);
         let content = |file: &InlineFile| {
-            let text = if file.expand { expand_document(&file.text, &lookup)? } else { file.text.clone() };
+            let text = if file.expand {
+                expand_document(&file.text, &lookup, &state.budget)?
+            } else {
+                file.text.clone()
+            };
             Ok((file.name.clone(), text))
         };
         let mode = self.chmod.map(|mode| Mode::read(&state.expand(mode)?)).transpose()?;
@@ -149,7 +161,8 @@ async fn transfer_files(
     let layer = build.cache.layer(step, &key, make).await?;
     state.add(layer);
     let names = transfer.files.iter().map(|(name, _)| format!("<<{name}"));
-    let sources: Vec<String> = transfer.sources.iter().cloned().chain(names).collect();
+    let sources: Vec<String> =
+        transfer.sources.iter().map(|source| remote::without_logins(source)).chain(names).collect();
     Ok(format!("{name} {} {}", sources.join(" "), transfer.destination.display()))
 }
 
@@ -159,6 +172,7 @@ pub(crate) async fn write(
     layers: &[LayerId],
     work: impl FnOnce(Option<PathBuf>, PipeWriter) -> Result<(), BuildError> + Send + 'static,
 ) -> Result<Option<LayerId>, BuildError> {
+    let _turn = WRITING.acquire().await.map_err(BuildError::workshop)?;
     let workshop = build.cache.workshop;
     let target = if layers.is_empty() { None } else { Some(Tree::of_view(workshop.view(layers).await?)) };
     let (mut reader, writer) = io::pipe().map_err(BuildError::file("open", Path::new("a pipe")))?;

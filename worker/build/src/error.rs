@@ -4,6 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use skep_dockerfile::{ExpandError, Position, Problem};
+use skep_model::OverBudget;
 
 /// Why a build failed.
 #[derive(Debug, thiserror::Error)]
@@ -32,6 +33,9 @@ pub enum BuildError {
     /// The request or an instruction asks for something that can't be done. The text says what to do.
     #[error("{0}")]
     Refused(String),
+    /// Variables, port ranges and inherited settings add up to too much.
+    #[error("the build {0}")]
+    OverBudget(#[from] OverBudget),
     /// A file of this machine can't be used.
     #[error("can't {action} {}: {source}", path.display())]
     File {

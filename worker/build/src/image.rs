@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value, json};
 
+use crate::environment::Environment;
 use crate::{BuildError, Platform};
 
 /// Where programs are searched if an image does not say it.
@@ -36,9 +37,8 @@ pub(crate) struct Settings {
     pub(crate) user: String,
     #[serde(deserialize_with = "nullable", skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) exposed_ports: BTreeMap<String, Value>,
-    /// Each is `NAME=VALUE`.
     #[serde(deserialize_with = "nullable")]
-    pub(crate) env: Vec<String>,
+    pub(crate) env: Environment,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) entrypoint: Option<Vec<String>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -84,7 +84,7 @@ impl Image {
     /// An image without files.
     pub(crate) fn scratch(platform: &Platform) -> Self {
         let Platform { os, architecture, variant } = platform.clone();
-        let env = vec![format!("PATH={DEFAULT_PATH}")];
+        let env = Environment::from(vec![format!("PATH={DEFAULT_PATH}")]);
         let config = Settings { env, working_dir: "/".to_owned(), ..Settings::default() };
         Self { architecture, os, variant, config, ..Self::default() }
     }
@@ -96,8 +96,8 @@ impl Image {
         })?;
         // Some builders write no history, but readers expect an entry for every layer.
         let known = image.history.iter().filter(|entry| !entry.empty_layer).count();
-        if image.config.variable("PATH").is_none() {
-            image.config.set_variable("PATH", DEFAULT_PATH);
+        if image.config.env.get("PATH").is_none() {
+            image.config.env.set("PATH", DEFAULT_PATH);
         }
         image.history.resize_with(image.history.len() + layers.saturating_sub(known), History::default);
         Ok(image)
@@ -122,19 +122,6 @@ impl Image {
 }
 
 impl Settings {
-    pub(crate) fn variable(&self, name: &str) -> Option<&str> {
-        self.env.iter().find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
-    }
-
-    pub(crate) fn set_variable(&mut self, name: &str, value: &str) {
-        let pair = format!("{name}={value}");
-        let old = self.env.iter_mut().find(|old| old.split('=').next() == Some(name));
-        match old {
-            Some(old) => *old = pair,
-            None => self.env.push(pair),
-        }
-    }
-
     /// The arguments that run a text in the current shell.
     pub(crate) fn in_shell(&self, text: &str) -> Vec<String> {
         let default = || vec!["/bin/sh".to_owned(), "-c".to_owned()];

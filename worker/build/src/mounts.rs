@@ -46,7 +46,7 @@ impl Mounts {
     ) -> Result<Self, BuildError> {
         let mut all = Vec::new();
         for flag in &run.mounts {
-            let mount = flag.read(state.escape, &|name| state.variable(name))?;
+            let mount = flag.read(state.escape, &|name| state.variable(name), &state.budget)?;
             let files = match &mount.kind {
                 MountKind::Bind { from, source } => Some((from.as_deref(), source)),
                 MountKind::Cache { from: Some(from), source, .. } => Some((Some(from.as_str()), source)),
@@ -67,6 +67,7 @@ impl Mounts {
                 }
             };
             let target = mount.target.as_deref().map_or_else(String::new, |target| state.absolute(target));
+            state.budget.spend(1, target.len())?;
             all.push(Planned { mount, target, files });
         }
         Ok(Self(all))

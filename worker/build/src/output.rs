@@ -2,10 +2,13 @@
 
 use std::fmt::{self, Debug, Display, Formatter};
 
+use async_trait::async_trait;
+
 /// Receives the progress of a build, from several stages at once.
+#[async_trait]
 pub trait Output: Send + Sync {
-    /// Takes note of something. Must not block for long.
-    fn report(&self, progress: Progress<'_>);
+    /// Takes note of something. The step waits meanwhile, so a slow reader slows the build.
+    async fn report(&self, progress: Progress<'_>);
 }
 
 /// Something that happened in a build. `id` is that of the [`Step`].
@@ -81,9 +84,9 @@ impl<'a> StepOutput<'a> {
         Self { output, id }
     }
 
-    /// Passes a line on, without its end.
-    pub fn line(&self, channel: Channel, text: &str) {
-        self.output.report(Progress::Line { id: self.id, channel, text });
+    /// Passes a line on, without its end. Waits until the reader has room for it.
+    pub async fn line(&self, channel: Channel, text: &str) {
+        self.output.report(Progress::Line { id: self.id, channel, text }).await;
     }
 }
 

@@ -30,19 +30,35 @@ pub(crate) fn is_url(source: &str) -> bool {
     source.starts_with("http://") || source.starts_with("https://")
 }
 
+/// Masks the user name and password of every URL in a text. The name alone may be a token.
+pub(crate) fn without_logins(text: &str) -> String {
+    let mut parts = text.split("://");
+    let mut masked = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let authority =
+            part.split(|c: char| c.is_whitespace() || "/?#".contains(c)).next().unwrap_or_default();
+        match authority.rfind('@') {
+            Some(at) => masked.extend(["://********", part.split_at(at).1]),
+            None => masked.extend(["://", part]),
+        }
+    }
+    masked
+}
+
 /// Refuses addresses of what can't be fetched.
 pub(crate) fn check(source: &str) -> Result<(), BuildError> {
     let address = source.split(['#', '?']).next().unwrap_or_default();
     let is_git = ["git@", "git://", "ssh://"].iter().any(|start| source.starts_with(start))
         || (is_url(source) && address.trim_end_matches('/').ends_with(".git"));
+    let shown = without_logins(source);
     if is_git {
         return Err(BuildError::Refused(format!(
-            "ADD can't clone git repositories: add the archive of a release with --unpack=true, or clone {source} with \
+            "ADD can't clone git repositories: add the archive of a release with --unpack=true, or clone {shown} with \
              RUN git clone"
         )));
     }
     if source.starts_with("ftp://") {
-        return Err(BuildError::Refused(format!("ADD takes http and https addresses, not {source}")));
+        return Err(BuildError::Refused(format!("ADD takes http and https addresses, not {shown}")));
     }
     Ok(())
 }
@@ -96,11 +112,13 @@ impl Remote {
             Some(file) => file,
             None => {
                 let path = build.scratch.path();
-                let changed = || BuildError::Refused(format!("{url} changed during the build: build again"));
+                let shown = without_logins(&url);
+                let changed =
+                    || BuildError::Refused(format!("{shown} changed during the build: build again"));
                 let download = build.cache.workshop.download(&url, None, &path, output).await?;
                 let (file, found) = received(path, download.ok_or_else(changed)?.modified).await?;
                 if found != digest && checked {
-                    let message = format!("{url} has the checksum sha256:{found}, not sha256:{digest}");
+                    let message = format!("{shown} has the checksum sha256:{found}, not sha256:{digest}");
                     return Err(BuildError::Refused(message));
                 }
                 if found == digest { file } else { return Err(changed()) }

@@ -27,6 +27,7 @@ pub(crate) async fn run(
         Command::Exec(args) => args.clone(),
     };
     let env = environment(state);
+    state.budget.spend(env.len(), env.iter().map(|(name, value)| name.len() + value.len()).sum())?;
     let network = if run.network == Network::Default { build.request.network } else { run.network };
     let output = build.step_output(place.step);
     let mounts = Mounts::read(build, state, run, at, (place.stage, &output)).await?;
@@ -79,12 +80,9 @@ pub(crate) async fn run(
 /// All variables of a command, except those for proxies and secrets, which make no difference to the cache.
 fn environment(state: &State) -> Vec<(String, String)> {
     let config = &state.image.config;
-    let args = state.args.iter().filter(|(name, _)| config.variable(name).is_none());
+    let args = state.args.iter().filter(|(name, _)| config.env.get(name).is_none());
     let args = args.map(|(name, value)| (name.clone(), value.clone()));
-    let fixed = config.env.iter().map(|pair| {
-        let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-        (name.to_owned(), value.to_owned())
-    });
+    let fixed = config.env.pairs().map(|(name, value)| (name.to_owned(), value.to_owned()));
     args.chain(fixed).collect()
 }
 

@@ -85,7 +85,7 @@ fn env(state: &mut State, pairs: &[(String, String)]) -> Result<String, BuildErr
                 "{name:?} can't be the name of a variable with this value"
             )));
         }
-        state.image.config.set_variable(name, value);
+        state.image.config.env.set(name, value);
     }
     Ok(joined(&pairs))
 }
@@ -109,8 +109,10 @@ fn arguments(state: &State, command: &Command) -> Vec<String> {
 fn expose(state: &mut State, texts: &[String]) -> Result<String, BuildError> {
     let mut ports = Vec::new();
     for text in texts {
-        for word in expand_words(text, state.escape, &|name| state.variable(name))? {
-            ports.extend(ports::read(&word)?);
+        for word in expand_words(text, state.escape, &|name| state.variable(name), &state.budget)? {
+            let range = ports::read(&word)?;
+            state.budget.spend(range.len(), 0)?;
+            ports.extend(range);
         }
     }
     let text = format!("EXPOSE {}", ports.join(" "));

@@ -1,10 +1,12 @@
 //! Builds one stage.
 
 use skep_dockerfile::{Argument, Instruction, Kind, Stage, expand, parse_instruction};
+use skep_model::limits::IMAGE_LAYERS_MAX;
 
 use crate::arguments::Scope;
 use crate::build::Build;
 use crate::image::Image;
+use crate::remote::without_logins;
 use crate::state::State;
 use crate::workdir::workdir;
 use crate::{BuildError, Platform, Progress, Step, copy, run as command, settings};
@@ -30,20 +32,24 @@ pub(crate) async fn run(build: &Build<'_>, index: usize) -> Result<State, BuildE
     let text = format!("FROM {image}");
     let total = 1 + stage.instructions.len();
     let first = Step { id: build.next_step(), stage: name.clone(), number: 1, total, text: text.clone() };
-    build.cache.output.report(Progress::Started(&first));
+    build.cache.output.report(Progress::Started(&first)).await;
     let place = Place { stage: index, step: first.id };
     let base = base(build, stage, image, place).await;
+    let base = base.and_then(|state| state.pay_for_copy().map(|()| state));
     let mut state = base.map_err(|error| error.at(stage.at, &text))?;
     let triggers = triggers(&mut state, stage)?;
-    build.cache.output.report(Progress::Finished { id: first.id });
+    build.cache.output.report(Progress::Finished { id: first.id }).await;
     let total = total + triggers.len();
     for (number, instruction) in triggers.iter().chain(&stage.instructions).enumerate() {
-        let text = instruction.text.clone();
+        let text = match instruction.kind {
+            Kind::Add(_) => without_logins(&instruction.text),
+            _ => instruction.text.clone(),
+        };
         let step = Step { id: build.next_step(), stage: name.clone(), number: number + 2, total, text };
-        build.cache.output.report(Progress::Started(&step));
+        build.cache.output.report(Progress::Started(&step)).await;
         let done = perform(build, &mut state, instruction, &step, index).await;
-        done.map_err(|error| error.at(instruction.at, &instruction.text))?;
-        build.cache.output.report(Progress::Finished { id: step.id });
+        done.map_err(|error| error.at(instruction.at, &step.text))?;
+        build.cache.output.report(Progress::Finished { id: step.id }).await;
     }
     Ok(state)
 }
@@ -62,18 +68,17 @@ async fn base(build: &Build<'_>, stage: &Stage, image: &str, place: Place) -> Re
         // The command of another stage counts as inherited.
         return Ok(State { has_command: false, ..build.stage(index).await?.clone() });
     }
-    let escape = build.file.escape;
     if image == "scratch" {
-        return Ok(State::new(Vec::new(), Image::scratch(&build.request.platform), escape));
+        return Ok(State::new(Vec::new(), Image::scratch(&build.request.platform), build));
     }
     let base = build.base(image, &build.step_output(place.step)).await?;
     let image = Image::read(image, base.config, base.layers.len())?;
-    Ok(State::new(base.layers, image, escape))
+    Ok(State::new(base.layers, image, build))
 }
 
 /// Refuses what this node can't run.
 fn check_platform(build: &Build<'_>, text: &str) -> Result<(), BuildError> {
-    let wanted = expand(text, build.file.escape, &|name| build.globals.get(name).cloned())?;
+    let wanted = expand(text, build.file.escape, &|name| build.globals.get(name).cloned(), &build.budget)?;
     let Platform { os, architecture, variant } = &build.request.platform;
     let mut parts = wanted.split('/');
     let (wanted_os, wanted_architecture) = (parts.next().unwrap_or_default(), parts.next());
@@ -122,6 +127,12 @@ async fn perform(
         Kind::Arg(arguments) => declare(build, state, arguments)?,
         other => settings::apply(state, other)?.unwrap_or_default(),
     };
+    state.budget.spend(1, text.len())?;
+    if state.layers.len() > IMAGE_LAYERS_MAX {
+        return Err(BuildError::Refused(format!(
+            "the image has more than the limit of {IMAGE_LAYERS_MAX} layers: combine RUN and COPY instructions"
+        )));
+    }
     state.image.note(text, state.layers.len() == before);
     Ok(())
 }
@@ -130,13 +141,15 @@ async fn perform(
 fn declare(build: &Build<'_>, state: &mut State, arguments: &[Argument]) -> Result<String, BuildError> {
     let mut text = "ARG".to_owned();
     let outer = Some(&build.globals);
-    let env = Some(&state.image.config);
-    let scope = Scope { escape: state.escape, env, given: &build.request.args, outer };
+    let env = Some(&state.image.config.env);
+    let scope = Scope { escape: state.escape, budget: &build.budget, env, given: &build.request.args, outer };
     for argument in arguments {
         let name = scope.set(&mut state.args, argument)?;
         text.push(' ');
         text.push_str(&name);
         if let Some(value) = state.args.get(&name) {
+            // One instruction can name the same argument any number of times.
+            build.budget.spend(1, value.len())?;
             text.push('=');
             text.push_str(value);
         }

@@ -1,11 +1,15 @@
 //! How far a stage has come.
 
-use skep_dockerfile::{ExpandError, expand};
+use std::sync::Arc;
 
-use crate::LayerId;
+use skep_dockerfile::{ExpandError, expand};
+use skep_model::Budget;
+
 use crate::arguments::Arguments;
+use crate::build::Build;
 use crate::digest::Digest;
 use crate::image::Image;
+use crate::{BuildError, LayerId};
 
 /// A stage after some of its instructions.
 #[derive(Debug, Clone)]
@@ -19,12 +23,22 @@ pub(crate) struct State {
     /// Whether this stage has its own `CMD`.
     pub(crate) has_command: bool,
     pub(crate) escape: char,
+    /// That of the whole build.
+    pub(crate) budget: Arc<Budget>,
 }
 
 impl State {
-    pub(crate) fn new(layers: Vec<LayerId>, image: Image, escape: char) -> Self {
+    pub(crate) fn new(layers: Vec<LayerId>, image: Image, build: &Build<'_>) -> Self {
         let key = Digest::new("base").with_all(layers.iter().map(|layer| &layer.0)).finish();
-        Self { layers, key, image, args: Arguments::new(), has_command: false, escape }
+        let (escape, budget) = (build.file.escape, Arc::clone(&build.budget));
+        Self { layers, key, image, args: Arguments::new(), has_command: false, escape, budget }
+    }
+
+    /// Draws on the budget for what a new stage has copied from its base. Any number of stages can copy the same.
+    pub(crate) fn pay_for_copy(&self) -> Result<(), BuildError> {
+        let json = serde_json::to_string(&(&self.image, &self.args)).map_err(BuildError::workshop)?;
+        // Commas separate the values.
+        Ok(self.budget.spend(json.matches(',').count() + self.layers.len(), json.len())?)
     }
 
     /// Takes over the files that a step made, if it made any.
@@ -36,12 +50,12 @@ impl State {
 
     /// The value of a variable. `ENV` goes before `ARG`.
     pub(crate) fn variable(&self, name: &str) -> Option<String> {
-        let fixed = self.image.config.variable(name).map(str::to_owned);
+        let fixed = self.image.config.env.get(name).map(str::to_owned);
         fixed.or_else(|| self.args.get(name).cloned())
     }
 
     pub(crate) fn expand(&self, text: &str) -> Result<String, ExpandError> {
-        expand(text, self.escape, &|name| self.variable(name))
+        expand(text, self.escape, &|name| self.variable(name), &self.budget)
     }
 
     pub(crate) fn expand_all(&self, texts: &[String]) -> Result<Vec<String>, ExpandError> {

@@ -19,7 +19,7 @@ struct Opener {
 #[derive(Debug)]
 pub(crate) struct Document {
     pub(crate) name: String,
-    /// The content as it stands in the file.
+    /// The content as it stands in the file, but with LF line endings.
     pub(crate) raw: String,
     expand: bool,
     tabs: bool,
@@ -81,7 +81,11 @@ fn body(start: Opener, word: Span<'_>, lines: &mut Lines<'_>) -> Result<Document
         if end == start.name {
             return Ok(Document { name: start.name, raw, expand: start.expand, tabs: start.tabs });
         }
-        raw.push_str(line);
+        // A shell would take the CR for a part of the line's last word.
+        match line.strip_suffix("\r\n").filter(|_| lines.crlf) {
+            Some(text) => raw.extend([text, "\n"]),
+            None => raw.push_str(line),
+        }
     }
     Err(word.fault(format!("the here-document has no end: a line with only {} is missing", start.name)))
 }

@@ -1,11 +1,10 @@
 //! Replaces variables in texts, and takes off quotes and escape characters.
 
+use skep_model::Budget;
+
 use crate::span::is_blank;
 use crate::substitution::{Glob, Side};
 use crate::{MAX_EXPANDED, MAX_NESTING, work};
-
-/// The most work for one text: characters of values, times the length of the pattern that searches them.
-const MAX_WORK: usize = 1 << 28;
 
 /// A text whose variables can't be expanded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -18,18 +17,19 @@ pub struct ExpandError {
 }
 
 /// Expands a text to one text: variables such as `$A` and `${A:-x}` get their values, quotes and escape characters go
-/// away. What is not set is empty.
+/// away. What is not set is empty. Each value that is looked up, searched or replaced draws on the budget of the build.
 ///
 /// # Errors
 ///
-/// An open quote or brace, an unknown form of `${...}`, a variable that `${A:?...}` requires, or a result above
-/// [`MAX_EXPANDED`].
+/// An open quote or brace, an unknown form of `${...}`, a variable that `${A:?...}` requires, a result above
+/// [`MAX_EXPANDED`], or an exceeded budget.
 pub fn expand(
     text: &str,
     escape: char,
     lookup: &dyn Fn(&str) -> Option<String>,
+    budget: &Budget,
 ) -> Result<String, ExpandError> {
-    Expander::new(text, escape, true, lookup).until(None, false).map(|output| output.text)
+    Expander::new(text, escape, true, lookup, budget).until(None, false).map(|output| output.text)
 }
 
 /// Expands a text like [`expand`], then splits it at the blanks that stood outside quotes, in the text or in a value.
@@ -41,8 +41,9 @@ pub fn expand_words(
     text: &str,
     escape: char,
     lookup: &dyn Fn(&str) -> Option<String>,
+    budget: &Budget,
 ) -> Result<Vec<String>, ExpandError> {
-    Expander::new(text, escape, true, lookup).until(None, false).map(|output| output.words())
+    Expander::new(text, escape, true, lookup, budget).until(None, false).map(|output| output.words())
 }
 
 /// Expands the content of an [`crate::InlineFile`]. Quotes stay; the escape character is always `\`, and goes away.
@@ -50,8 +51,12 @@ pub fn expand_words(
 /// # Errors
 ///
 /// As for [`expand`].
-pub fn expand_document(text: &str, lookup: &dyn Fn(&str) -> Option<String>) -> Result<String, ExpandError> {
-    Expander::new(text, '\\', false, lookup).until(None, false).map(|output| output.text)
+pub fn expand_document(
+    text: &str,
+    lookup: &dyn Fn(&str) -> Option<String>,
+    budget: &Budget,
+) -> Result<String, ExpandError> {
+    Expander::new(text, '\\', false, lookup, budget).until(None, false).map(|output| output.text)
 }
 
 /// Finds what is written wrongly, whatever the values are.
@@ -59,7 +64,7 @@ pub(crate) fn check(text: &str, escape: char) -> Result<(), ExpandError> {
     if !text.contains(['$', '"', '\'']) {
         return Ok(());
     }
-    expand(text, escape, &|_| Some("x".to_owned())).map(|_| ())
+    expand(text, escape, &|_| Some("x".to_owned()), &Budget::default()).map(|_| ())
 }
 
 /// A text that grows, and the places at which it can be split into words.
@@ -97,12 +102,18 @@ struct Expander<'a> {
     quotes: bool,
     lookup: &'a dyn Fn(&str) -> Option<String>,
     depth: usize,
-    work: usize,
+    budget: &'a Budget,
 }
 
 impl<'a> Expander<'a> {
-    fn new(text: &'a str, escape: char, quotes: bool, lookup: &'a dyn Fn(&str) -> Option<String>) -> Self {
-        Self { text, at: 0, escape, quotes, lookup, depth: 0, work: 0 }
+    fn new(
+        text: &'a str,
+        escape: char,
+        quotes: bool,
+        lookup: &'a dyn Fn(&str) -> Option<String>,
+        budget: &'a Budget,
+    ) -> Self {
+        Self { text, at: 0, escape, quotes, lookup, depth: 0, budget }
     }
 
     fn peek(&self) -> Option<char> {
@@ -224,13 +235,12 @@ impl<'a> Expander<'a> {
 
     fn value(&mut self, name: &str) -> Result<Option<String>, ExpandError> {
         let value = (self.lookup)(name);
-        self.spend(value.as_ref().map_or(1, String::len), 1)?;
+        self.spend(value.as_ref().map_or(0, String::len))?;
         Ok(value)
     }
 
-    fn spend(&mut self, length: usize, times: usize) -> Result<(), ExpandError> {
-        self.work = self.work.saturating_add(length.saturating_mul(times));
-        if self.work > MAX_WORK { self.fail("the variables are too long for so many uses") } else { Ok(()) }
+    fn spend(&self, bytes: usize) -> Result<(), ExpandError> {
+        self.budget.spend(1, bytes).or_else(|over| self.fail(format!("the build {over}")))
     }
 
     /// Reads what follows the name in `${...}`.
@@ -280,11 +290,13 @@ impl<'a> Expander<'a> {
         }
         let pattern = self.until(Some('/'), true)?.text;
         let replacement = self.until(Some('}'), true)?.text;
-        Ok(self.glob(&pattern, value)?.replace(value, &replacement, all))
+        let replaced = self.glob(&pattern, value)?.replace(value, &replacement, all);
+        self.spend(replaced.len())?;
+        Ok(replaced)
     }
 
     fn glob(&mut self, pattern: &str, value: &str) -> Result<Glob, ExpandError> {
-        self.spend(value.len(), pattern.len() + 1)?;
+        self.spend(value.len().saturating_mul(pattern.len() + 1))?;
         match Glob::new(pattern, self.escape) {
             Some(glob) => Ok(glob),
             None => self.fail(format!("the pattern has more than {} characters", crate::MAX_PATTERN)),

@@ -31,6 +31,8 @@ mod work;
 #[cfg(test)]
 mod tests;
 
+use skep_model::limits;
+
 pub use arguments::{PLATFORM_ARGS, PROXY_ARGS, is_predefined};
 pub use expand::{ExpandError, expand, expand_document, expand_words};
 pub use ignore::Ignore;
@@ -44,17 +46,17 @@ pub use tree::{
 };
 
 /// The most bytes of a Dockerfile or a `.dockerignore` file.
-pub const MAX_FILE: usize = 1 << 20;
+pub const MAX_FILE: usize = limits::DOCKERFILE_BYTES_MAX;
 /// The most instructions of a Dockerfile.
-pub const MAX_INSTRUCTIONS: usize = 10_000;
+pub const MAX_INSTRUCTIONS: usize = limits::DOCKERFILE_INSTRUCTIONS_MAX;
 /// The most flags of one instruction.
-pub const MAX_FLAGS: usize = 256;
+pub const MAX_FLAGS: usize = limits::DOCKERFILE_FLAGS_MAX;
 /// The most bytes that a text may have after its variables were expanded.
-pub const MAX_EXPANDED: usize = 1 << 20;
+pub const MAX_EXPANDED: usize = limits::DOCKERFILE_VALUE_BYTES_MAX;
 /// The most characters of a pattern for paths or in a variable's `${name#pattern}`.
-pub const MAX_PATTERN: usize = 4096;
+pub const MAX_PATTERN: usize = limits::DOCKERFILE_PATTERN_CHARACTERS_MAX;
 /// How many `${...}` may stand inside each other.
-pub const MAX_NESTING: usize = 32;
+pub const MAX_NESTING: usize = limits::DOCKERFILE_VARIABLE_DEPTH_MAX;
 /// The most problems that one call reports.
 pub const MAX_PROBLEMS: usize = 100;
 /// The directory of the container in which a [`Run::script`] must appear.

@@ -43,11 +43,14 @@ pub(crate) struct Lines<'a> {
     /// The number of lines read.
     number: usize,
     pub(crate) escape: char,
+    /// Whether the file was saved with CRLF line endings, judging by its first line.
+    pub(crate) crlf: bool,
 }
 
 impl<'a> Lines<'a> {
     pub(crate) fn new(text: &'a str) -> Self {
-        Self { rest: text.strip_prefix('\u{feff}').unwrap_or(text), number: 0, escape: '\\' }
+        let crlf = text.split_once('\n').is_some_and(|(first, _)| first.ends_with('\r'));
+        Self { rest: text.strip_prefix('\u{feff}').unwrap_or(text), number: 0, escape: '\\', crlf }
     }
 
     /// The next line as it is, with its end.

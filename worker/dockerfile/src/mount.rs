@@ -1,5 +1,7 @@
 //! The mounts of `RUN --mount=...`.
 
+use skep_model::Budget;
+
 use crate::expand::{ExpandError, expand};
 use crate::problem::Fault;
 use crate::span::Span;
@@ -140,11 +142,16 @@ impl MountFlag {
     /// # Errors
     ///
     /// A wrong use of a variable, or a value that does not fit its option.
-    pub fn read(&self, escape: char, lookup: &dyn Fn(&str) -> Option<String>) -> Result<Mount, ExpandError> {
+    pub fn read(
+        &self,
+        escape: char,
+        lookup: &dyn Fn(&str) -> Option<String>,
+        budget: &Budget,
+    ) -> Result<Mount, ExpandError> {
         let fail = |message| ExpandError { offset: 0, message };
         let mut options = Options::split(&self.text).map_err(fail)?;
         for (_, value) in &mut options.0 {
-            *value = expand(value, escape, lookup)?;
+            *value = expand(value, escape, lookup, budget)?;
         }
         options.mount().map_err(fail)
     }

@@ -124,12 +124,13 @@ impl Parts {
             self.problems.push(Problem::new(START, message));
         }
         let Self { global_args, stages, warnings, mut problems, .. } = self;
+        let names = stages::Names::new(&stages);
         // With a wrong FROM the stages are not all there, and references would seem wrong.
         if problems.is_empty() {
-            problems = stages::check(&stages);
+            problems = stages::check(&stages, &names);
         }
         if problems.is_empty() {
-            Ok(Dockerfile { escape, global_args, stages, warnings })
+            Ok(Dockerfile { escape, global_args, stages, warnings, names })
         } else {
             Err(problems)
         }

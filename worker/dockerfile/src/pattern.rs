@@ -75,7 +75,10 @@ impl Pattern {
         let path = clean(&format!("/{pattern}"));
         let fail = |message: &str| PatternError { pattern: pattern.to_owned(), message: message.to_owned() };
         if path.chars().count() > MAX_PATTERN {
-            return Err(PatternError { pattern: "...".to_owned(), message: "it is too long".to_owned() });
+            return Err(PatternError {
+                pattern: "...".to_owned(),
+                message: format!("it is too long: the limit is {MAX_PATTERN} characters"),
+            });
         }
         if !path.contains(['*', '?', '[', '\\']) {
             return Ok(Self { tokens: Vec::new(), literal: Some(path) });

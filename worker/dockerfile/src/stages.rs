@@ -7,12 +7,13 @@ use crate::problem::{Position, Problem};
 use crate::tree::{Dockerfile, Instruction, Kind, Stage};
 
 /// The indexes of the stages that have names.
-struct Names<'a>(BTreeMap<&'a str, usize>);
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Names(BTreeMap<String, usize>);
 
-impl<'a> Names<'a> {
-    fn new(stages: &'a [Stage]) -> Self {
+impl Names {
+    pub(crate) fn new(stages: &[Stage]) -> Self {
         let named = stages.iter().enumerate();
-        Self(named.filter_map(|(index, stage)| Some((stage.name.as_deref()?, index))).collect())
+        Self(named.filter_map(|(index, stage)| Some((stage.name.clone()?, index))).collect())
     }
 
     fn get(&self, name: &str) -> Option<usize> {
@@ -52,8 +53,7 @@ fn sources(instruction: &Instruction) -> impl Iterator<Item = &str> {
 }
 
 /// Finds names that stand twice and references to later stages.
-pub(crate) fn check(stages: &[Stage]) -> Vec<Problem> {
-    let names = Names::new(stages);
+pub(crate) fn check(stages: &[Stage], names: &Names) -> Vec<Problem> {
     let mut problems = Vec::new();
     let mut seen = BTreeSet::new();
     for (index, stage) in stages.iter().enumerate() {
@@ -79,7 +79,7 @@ impl Dockerfile {
     /// The name is that of a later stage.
     pub fn base_stage(&self, image: &str, user: usize) -> Result<Option<usize>, Problem> {
         let at = self.stages.get(user).map_or(Position { line: 1, column: 1 }, |stage| stage.at);
-        Names::new(&self.stages).base(image, user).map_err(|text| Problem::new(at, text))
+        self.names.base(image, user).map_err(|text| Problem::new(at, text))
     }
 
     /// The stage that `--from` or a mount's `from` means in the stage number `user`, by name or index, or `None` for
@@ -89,13 +89,13 @@ impl Dockerfile {
     ///
     /// The name or index is that of `user` or of a later stage.
     pub fn source_stage(&self, from: &str, user: usize, at: Position) -> Result<Option<usize>, Problem> {
-        Names::new(&self.stages).source(from, user).map_err(|text| Problem::new(at, text))
+        self.names.source(from, user).map_err(|text| Problem::new(at, text))
     }
 
     /// The stage that `--target` means, by name or index.
     pub fn target_stage(&self, target: &str) -> Option<usize> {
         let number = || target.parse().ok().filter(|index| *index < self.stages.len());
-        Names::new(&self.stages).get(target).or_else(number)
+        self.names.get(target).or_else(number)
     }
 
     /// The stages that a target needs, itself included, in the order to build them. `images` holds the expanded image
@@ -106,7 +106,7 @@ impl Dockerfile {
     ///
     /// An expanded image is the name of a later stage.
     pub fn needed_stages(&self, target: usize, images: &[String]) -> Result<Vec<usize>, Problem> {
-        let names = Names::new(&self.stages);
+        let names = &self.names;
         let mut needed = BTreeSet::new();
         let mut open = vec![target];
         while let Some(index) = open.pop() {

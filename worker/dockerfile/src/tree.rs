@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::mount::MountFlag;
 use crate::problem::{Position, Problem};
+use crate::stages::Names;
 
 /// A whole Dockerfile.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -17,6 +18,7 @@ pub struct Dockerfile {
     pub stages: Vec<Stage>,
     /// What works, but is probably not meant so.
     pub warnings: Vec<Problem>,
+    pub(crate) names: Names,
 }
 
 /// One build stage: a `FROM` and what follows it.

@@ -14,7 +14,8 @@ const RESOURCE_PREFIX: &str = "DOCKER_RESOURCE_";
 /// The container's spec, as used on this node.
 pub(crate) fn on_node(assignment: &TaskAssignment, node: &HostFacts) -> Result<ContainerSpec, TemplateError> {
     let template = template_of(assignment, node);
-    let fill = |text: &String| template.expand(text);
+    let budget = TaskTemplate::budget();
+    let fill = |text: &String| template.expand_within(text, &budget);
     let mut spec = assignment.spec.task.container.clone();
     spec.hostname = fill(&spec.hostname)?;
     spec.environment = spec.environment.iter().map(fill).collect::<Result<_, _>>()?;

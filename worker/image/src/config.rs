@@ -1,8 +1,9 @@
 //! An image's configuration file (<https://github.com/opencontainers/image-spec>, config.md).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
+use skep_model::limits::IMAGE_LAYERS_MAX;
 
 use crate::platform::Platform;
 use crate::{Config, Error, Healthcheck};
@@ -77,7 +78,7 @@ impl ConfigFile {
     /// The digests of the layers' archives, the lowest first, after checking that there are `count` of them.
     ///
     /// # Errors
-    /// When there are more, fewer, or none.
+    /// When there are more, fewer or none, or more than overlayfs can stack.
     pub(crate) fn checked_diff_ids(&self, count: usize) -> Result<&[String], Error> {
         let diff_ids = self.diff_ids();
         if diff_ids.len() != count {
@@ -87,6 +88,12 @@ impl ConfigFile {
         }
         if diff_ids.is_empty() {
             return Err(Error::Archive("the image has no layers: there is nothing to run".to_owned()));
+        }
+        // A layer that is repeated is mounted only once.
+        let distinct = diff_ids.iter().collect::<BTreeSet<_>>().len();
+        if distinct > IMAGE_LAYERS_MAX {
+            let text = format!("the image has {distinct} layers, more than the limit of {IMAGE_LAYERS_MAX}");
+            return Err(Error::Archive(text));
         }
         Ok(diff_ids)
     }

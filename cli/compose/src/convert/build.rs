@@ -116,6 +116,7 @@ fn secret(item: &Field<'_>, declared: Option<&Node>, out: &mut Findings) -> Opti
     };
     let (file, variable) = (declared.value.text_at("file"), declared.value.text_at("environment"));
     match (file, variable) {
+        _ if !item.spend(out, 1, file.or(variable).map_or(0, str::len)) => None,
         (Some(file), _) => Some(format!("id={id},src={}", Path::new(file).display())),
         (None, Some(variable)) => Some(format!("id={id},env={variable}")),
         (None, None) => {

@@ -45,6 +45,7 @@ impl Contents {
             let (source, file) = reference(&item, out);
             let Some(source) = source else { continue };
             match self.names.get(&source) {
+                Some(name) if !item.spend(out, 1, name.len()) => break,
                 Some(name) => {
                     found.push(ContentReference { id: None, name: name.clone(), version: 0, file });
                 }

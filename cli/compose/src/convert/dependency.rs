@@ -1,11 +1,14 @@
 //! Converts `depends_on`.
 
-use skep_model::Dependency;
+use std::collections::BTreeSet;
+
+use skep_model::{Dependency, DependencyCondition, RestartCondition, ServiceSpec};
 
 use crate::caller::Caller;
+use crate::keys::nearest;
 use crate::reader::{Field, Findings};
 
-/// Reads `depends_on`. A service that is not in the stack is ignored, as in Docker's client.
+/// Reads `depends_on`. `names` are the sorted keys of all services in the file.
 pub(super) fn dependencies(
     field: &Field<'_>,
     caller: Caller<'_>,
@@ -26,11 +29,52 @@ pub(super) fn dependencies(
                 _ => {}
             }
         }
-        if names.contains(&entry.key) {
+        if names.binary_search(&entry.key).is_ok() {
             found.push(dependency);
-        } else if dependency.required {
-            entry.warn(out, format!("has no effect: there is no service '{}' in the stack", entry.key));
+        } else if dependency.required && entry.spend(out, names.len(), 0) {
+            missing(&entry, dependency.condition, names, out);
         }
     }
     found
+}
+
+/// Reports a required service that is not in the stack. Docker's client deploys a plain list of names without
+/// checking it, so what such a list can say is only a warning.
+fn missing(entry: &Field<'_>, condition: DependencyCondition, names: &[&str], out: &mut Findings) {
+    let fact = format!("there is no service '{}' in the stack", entry.key);
+    let hint = nearest(entry.key, names).map(|near| format!(": did you mean '{near}'?"));
+    if condition == DependencyCondition::Started && entry.node.entry("required").is_none() {
+        entry.warn(out, format!("has no effect: {fact}{}", hint.unwrap_or_default()));
+    } else {
+        let hint = hint.as_deref().unwrap_or(": add it, or set 'required: false'");
+        entry.refuse_key(out, format!("{fact}{hint}"));
+    }
+}
+
+/// Makes services run once if others wait for them to complete. Swarm's default of always restarting would run them
+/// again and again, and they would never count as complete.
+pub(super) fn run_awaited_once(services: &mut [(&Field<'_>, ServiceSpec)], out: &mut Findings) {
+    let all = services.iter().flat_map(|(_, spec)| &spec.depends_on);
+    let awaited = all.filter(|dependency| dependency.condition == DependencyCondition::CompletedSuccessfully);
+    let awaited: BTreeSet<String> = awaited.map(|dependency| dependency.service.clone()).collect();
+    for (field, spec) in services {
+        let restart = &mut spec.task.restart.condition;
+        if *restart != RestartCondition::Any || !awaited.contains(&spec.name) {
+            continue;
+        }
+        let policy = field.node.entry("deploy").and_then(|deploy| deploy.value.entry("restart_policy"));
+        let policy = policy.map(|entry| &entry.value);
+        let stated =
+            policy.map_or_else(|| field.node.text_at("restart"), |policy| policy.text_at("condition"));
+        if stated.is_some() {
+            let message = "another service waits for it to complete, but it is always restarted: set the restart \
+                           condition to none or on-failure";
+            field.warn(out, message);
+        } else if policy.is_some_and(|policy| !policy.is_empty()) {
+            // A delay or a number of attempts asks for retries.
+            *restart = RestartCondition::OnFailure;
+        } else {
+            *restart = RestartCondition::None;
+        }
+    }
 }

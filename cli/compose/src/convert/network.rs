@@ -1,6 +1,6 @@
 //! Converts networks and the services' connections to them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use skep_model::{NetworkAttachment, NetworkMode, NetworkSpec, NetworkTarget, STACK_LABEL};
 
@@ -51,7 +51,12 @@ impl Networks {
         let mut only_bridge = true;
         let fields = field.map(|field| field.entries(out)).unwrap_or_default();
         let mut attachments: Vec<NetworkAttachment> = Vec::new();
+        let mut attached = BTreeSet::new();
         for entry in &fields {
+            let name_bytes = self.declared.get(entry.key).map_or(0, |network| network.spec.name.len());
+            if !entry.spend(out, 1, service.len() + name_bytes) {
+                break;
+            }
             let mut aliases = vec![service.to_owned()];
             read_aliases(entry, &mut aliases, out);
             let Some(network) = self.declared.get_mut(entry.key) else {
@@ -65,7 +70,7 @@ impl Networks {
                 (true, "host") => *mode = NetworkMode::Host,
                 (true, "none") => *mode = NetworkMode::None,
                 (true, "bridge") => continue,
-                _ if attachments.iter().any(|other| other.target == target) => {
+                (_, name) if !attached.insert(name.to_owned()) => {
                     entry.refuse_key(out, "is the same network as another one here: remove one of them");
                 }
                 _ => attachments.push(NetworkAttachment { target, aliases }),
@@ -73,7 +78,9 @@ impl Networks {
             only_bridge = false;
         }
         let asked_none = only_bridge && out.all.len() == before;
-        if let Some(network) = self.declared.get_mut(DEFAULT).filter(|_| asked_none) {
+        if let Some(network) = self.declared.get_mut(DEFAULT).filter(|_| asked_none)
+            && out.budget.spend(1, network.spec.name.len()).is_ok()
+        {
             network.used = true;
             let target = NetworkTarget::Name(network.spec.name.clone());
             attachments.push(NetworkAttachment { target, aliases: vec![service.to_owned()] });
@@ -130,11 +137,12 @@ fn driver(field: &Field<'_>, out: &mut Findings) {
 fn read_aliases(field: &Field<'_>, aliases: &mut Vec<String>, out: &mut Findings) {
     let entries = field.entries(out);
     let listed = entries.iter().find(|entry| entry.key == "aliases").map(|entry| entry.items(out));
+    let mut seen: BTreeSet<String> = aliases.iter().cloned().collect();
     for item in listed.unwrap_or_default() {
         let Some(alias) = item.text(out) else { continue };
         if let Err(error) = skep_model::validate_name("", &alias.replace('.', "-")) {
             item.refuse(out, error.reason);
-        } else if !aliases.contains(&alias) {
+        } else if seen.insert(alias.clone()) {
             aliases.push(alias);
         }
     }

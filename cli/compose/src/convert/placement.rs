@@ -10,10 +10,7 @@ pub(super) fn placement(field: &Field<'_>, out: &mut Findings) -> Placement {
         match entry.key {
             "constraints" => {
                 for item in entry.items(out) {
-                    let read = |text: &str| {
-                        text.parse::<Constraint>().map(|_| text.to_owned()).map_err(|error| error.reason)
-                    };
-                    placement.constraints.extend(item.parsed(out, read));
+                    placement.constraints.extend(constraint(&item, out));
                 }
             }
             "preferences" => {
@@ -28,6 +25,18 @@ pub(super) fn placement(field: &Field<'_>, out: &mut Findings) -> Placement {
         }
     }
     placement
+}
+
+fn constraint(item: &Field<'_>, out: &mut Findings) -> Option<String> {
+    let read = |text: &str| {
+        let constraint = text.parse::<Constraint>().map_err(|error| error.reason)?;
+        Ok((text.to_owned(), constraint.warning()))
+    };
+    let (text, warning) = item.parsed(out, read)?;
+    if let Some(warning) = warning {
+        item.warn(out, warning);
+    }
+    Some(text)
 }
 
 /// Reads a preference. One that names no property of nodes has no effect, as in Docker Swarm.

@@ -22,7 +22,7 @@ use crate::words::{parse_duration, split_command};
 /// Label in which Docker's tools keep the image's name as written in the file.
 const IMAGE_LABEL: &str = "com.docker.stack.image";
 
-/// Reads one service. `names` are the keys of all services in the file.
+/// Reads one service. `names` are the sorted keys of all services in the file.
 pub(super) fn service(
     field: &Field<'_>,
     caller: Caller<'_>,

@@ -5,6 +5,7 @@ use skep_model::StackSpec;
 use super::build::{StackBuild, build};
 use super::content::Contents;
 use super::declared::Declared;
+use super::dependency::run_awaited_once;
 use super::network::Networks;
 use super::service::service;
 use super::validate;
@@ -32,17 +33,23 @@ pub(crate) fn convert(root: &Node, caller: Caller<'_>, out: &mut Findings) -> St
         let message = "no services: a stack file needs 'services:' with at least one service";
         Field::root(root).refuse(out, message);
     }
-    let names: Vec<&str> = services.iter().map(|field| field.key).collect();
+    let mut names: Vec<&str> = services.iter().map(|field| field.key).collect();
+    names.sort_unstable();
+    let mut wanted = Vec::new();
     for field in &services {
         if is_wanted(field, caller, out) {
-            spec.services.push(service(field, caller, (&mut declared, &names), out));
+            wanted.push((field, service(field, caller, (&mut declared, &names), out)));
         }
     }
+    run_awaited_once(&mut wanted, out);
+    spec.services = wanted.into_iter().map(|(_, service)| service).collect();
     spec.services.sort_by(|one, other| one.name.cmp(&other.name));
     spec.networks = declared.networks.into_specs();
     spec.secrets = declared.secrets.into_specs();
     spec.configs = declared.configs.into_specs();
-    validate::validate(&spec, root, caller, out);
+    if out.over_budget.is_none() {
+        validate::validate(&spec, root, caller, out);
+    }
     spec
 }
 

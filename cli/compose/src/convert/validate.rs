@@ -12,6 +12,9 @@ use crate::problem::Finding;
 use crate::reader::Findings;
 use crate::yaml::{Kind, Node};
 
+/// No more errors are looked for after this many: finding the place of one searches the file and the other errors.
+const ERRORS_MAX: usize = 200;
+
 /// Validates the spec with the model's rules.
 pub(crate) fn validate(spec: &StackSpec, root: &Node, caller: Caller<'_>, out: &mut Findings) {
     if let Err(error) = validate_stack_name(caller.project) {
@@ -26,7 +29,9 @@ pub(crate) fn validate(spec: &StackSpec, root: &Node, caller: Caller<'_>, out: &
         }
     }
     for network in &spec.networks {
-        if let Err(error) = validate_network(network) {
+        if out.all.len() < ERRORS_MAX
+            && let Err(error) = validate_network(network)
+        {
             let name = declared_as(root, "networks", &network.name, caller);
             let inner: &[&str] = match error.path.as_str() {
                 "subnet" | "ip-range" | "gateway" => &["ipam", "config"],
@@ -54,13 +59,18 @@ fn validate_content(
     caller: Caller<'_>,
     out: &mut Findings,
 ) {
-    if let Err(error) = validate_content_spec(&content.spec) {
+    if out.all.len() < ERRORS_MAX
+        && let Err(error) = validate_content_spec(&content.spec)
+    {
         let name = declared_as(root, section, &content.spec.name, caller);
         tell(root, &[section, &name], error.reason, out);
     }
 }
 
 fn tell(root: &Node, path: &[&str], message: String, out: &mut Findings) {
+    if out.all.len() >= ERRORS_MAX {
+        return;
+    }
     let at = root.locate(path);
     let path = path.join(".");
     // Errors of single values were already reported when they were read.
@@ -122,15 +132,19 @@ fn twice_published(spec: &StackSpec, root: &Node, caller: Caller<'_>, out: &mut 
     let mut owners: BTreeMap<_, &str> = BTreeMap::new();
     for service in &spec.services {
         let name = short(&service.name, caller);
+        let mut clash = None;
         for port in service.endpoint.ports.iter().filter(|port| port.published != 0) {
             let owner = owners.entry((port.protocol, port.published)).or_insert(name);
-            if *owner != name {
+            if *owner != name && clash.is_none() {
                 let message = format!(
                     "the port {}/{} is also published by the service '{owner}': choose another",
                     port.published, port.protocol
                 );
-                tell(root, &["services", name, "ports"], message, out);
+                clash = Some(message);
             }
+        }
+        if let Some(message) = clash {
+            tell(root, &["services", name, "ports"], message, out);
         }
     }
 }

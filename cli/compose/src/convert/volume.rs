@@ -44,7 +44,8 @@ fn volume(item: &Field<'_>, names: &VolumeNames, out: &mut Findings) -> Option<M
             _ => {}
         }
     }
-    if out.all.len() > before {
+    let (values, bytes) = parts.source.as_deref().map(|name| names.size(name)).unwrap_or_default();
+    if out.all.len() > before || !item.spend(out, values, bytes) {
         return None;
     }
     mount(parts, names).map_err(|message| item.refuse(out, message)).ok()

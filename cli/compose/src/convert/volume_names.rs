@@ -13,14 +13,21 @@ use crate::reader::{Field, Findings};
 #[derive(Default)]
 pub(super) struct VolumeNames {
     declared: BTreeMap<String, VolumeMount>,
+    sizes: BTreeMap<String, (usize, usize)>,
 }
 
 impl VolumeNames {
     pub(super) fn read(field: Option<&Field<'_>>, caller: Caller<'_>, out: &mut Findings) -> Self {
         let entries = field.map(|field| field.entries(out)).unwrap_or_default();
-        let declared =
+        let declared: BTreeMap<String, VolumeMount> =
             entries.iter().map(|entry| (entry.key.to_owned(), declared(entry, caller, out))).collect();
-        Self { declared }
+        let sizes = declared.iter().map(|(key, volume)| (key.clone(), size(volume))).collect();
+        Self { declared, sizes }
+    }
+
+    /// The values and bytes that each mount of the volume with this key copies.
+    pub(super) fn size(&self, name: &str) -> (usize, usize) {
+        self.sizes.get(name).copied().unwrap_or_default()
     }
 
     /// Finds a volume by its key.
@@ -33,6 +40,12 @@ impl VolumeNames {
             format!("volume '{name}' is not declared: add '{name}:' under 'volumes:' of the file")
         })
     }
+}
+
+fn size(volume: &VolumeMount) -> (usize, usize) {
+    let pairs = volume.labels.iter().chain(&volume.options);
+    let own = (1, volume.name.len() + volume.driver.len());
+    pairs.fold(own, |(values, bytes), (key, value)| (values + 1, bytes + key.len() + value.len()))
 }
 
 fn declared(field: &Field<'_>, caller: Caller<'_>, out: &mut Findings) -> VolumeMount {

@@ -1,9 +1,13 @@
 //! Finds the key that the user probably meant.
 
+/// Longer words get no suggestion.
+const WORD_BYTES_MAX: usize = 64;
+
 /// The most similar word, if at most two characters differ.
-pub(super) fn nearest<'a>(word: &str, words: &[&'a str]) -> Option<&'a str> {
+pub(crate) fn nearest<'a>(word: &str, words: &[&'a str]) -> Option<&'a str> {
     let near = words
         .iter()
+        .filter(|known| word.len() <= WORD_BYTES_MAX && known.len().abs_diff(word.chars().count()) <= 2)
         .map(|known| (distance(word, known), *known))
         .filter(|(changes, known)| *changes <= 2 && *changes < known.len().div_ceil(2));
     near.min().map(|(_, known)| known)
@@ -13,7 +17,7 @@ pub(super) fn nearest<'a>(word: &str, words: &[&'a str]) -> Option<&'a str> {
 /// distance).
 fn distance(one: &str, other: &str) -> usize {
     let mut row: Vec<usize> = (0..=other.chars().count()).collect();
-    for (line, a) in one.chars().enumerate().take(64) {
+    for (line, a) in one.chars().enumerate() {
         let mut diagonal = line;
         let mut left = line + 1;
         let mut next = vec![left];

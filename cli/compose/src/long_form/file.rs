@@ -13,6 +13,9 @@ pub(crate) fn spell_out(root: &mut Node, spelling: Spelling<'_>, out: &mut Findi
     for section in root.entries_mut() {
         for entry in section.value.entries_mut() {
             let path = join(&section.key, &entry.key);
+            if out.over_budget.is_some() {
+                return;
+            }
             match section.key.as_str() {
                 "services" => service(&mut entry.value, spelling, &path, out),
                 "networks" | "volumes" | "secrets" | "configs" => declared(&mut entry.value, spelling),
@@ -43,6 +46,7 @@ fn service(node: &mut Node, spelling: Spelling<'_>, path: &str, out: &mut Findin
         }
     }
     variables(node, spelling, path, out);
+    out.is_within_budget(node.at, path);
 }
 
 /// Expands `PATH` to `{context: PATH}`, and makes the path absolute.

@@ -1,17 +1,14 @@
 //! Expands lists and mappings that can be written in several ways.
 
+use std::collections::BTreeSet;
+
 use crate::yaml::{Entry, Kind, Node, Scalar};
 
 /// Expands `[A=1, B]` to `{A: "1", B: null}`, and converts all values to texts.
 pub(super) fn pairs(node: &mut Node) {
     if let Kind::Sequence(items) = &node.kind {
         let Some(entries) = items.iter().map(pair).collect::<Option<Vec<Entry>>>() else { return };
-        let mut last: Vec<Entry> = Vec::new();
-        for entry in entries {
-            last.retain(|other| other.key != entry.key);
-            last.push(entry);
-        }
-        node.kind = Kind::Mapping(last);
+        node.kind = Kind::Mapping(last_of_each(entries));
     }
     for entry in node.entries_mut() {
         if let Kind::Scalar(scalar) = &mut entry.value.kind
@@ -20,6 +17,15 @@ pub(super) fn pairs(node: &mut Node) {
             text_of(scalar);
         }
     }
+}
+
+/// Keeps only the last entry with each key.
+pub(super) fn last_of_each(mut entries: Vec<Entry>) -> Vec<Entry> {
+    let mut seen = BTreeSet::new();
+    entries.reverse();
+    entries.retain(|entry| seen.insert(entry.key.clone()));
+    entries.reverse();
+    entries
 }
 
 fn pair(item: &Node) -> Option<Entry> {

@@ -7,6 +7,9 @@ use crate::problem::Findings;
 use crate::words::parse_ports;
 use crate::yaml::{Kind, Node, Scalar};
 
+/// The most values in the long form of one port.
+const VALUES_PER_PORT: usize = 5;
+
 /// Expands short items of `ports`. A range becomes one item for each port.
 pub(super) fn ports(node: &mut Node, spelling: Spelling<'_>, path: &str, out: &mut Findings) {
     let Kind::Sequence(items) = &mut node.kind else { return };
@@ -15,7 +18,12 @@ pub(super) fn ports(node: &mut Node, spelling: Spelling<'_>, path: &str, out: &m
         let text = item.scalar().map(Scalar::in_decimal);
         match text.filter(|text| !spelling.is_open(text)).map(|text| parse_ports(&text)) {
             None => all.push(item),
-            Some(Ok(ports)) => all.extend(ports.iter().map(|port| long(&item, port))),
+            Some(Ok(ports)) => {
+                if !out.spend(item.at, path, ports.len() * VALUES_PER_PORT, 0) {
+                    return;
+                }
+                all.extend(ports.iter().map(|port| long(&item, port)));
+            }
             Some(Err(message)) => out.refuse(item.at, &format!("{path}[{index}]"), message),
         }
     }

@@ -1,13 +1,14 @@
 //! Expands `environment` and `env_file`.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
+use skep_model::decode;
 use skep_model::limits::VARIABLE_FILE_BYTES_MAX;
 
 use super::Spelling;
-use super::lists::list;
+use super::lists::{last_of_each, list};
 use crate::dotenv;
-use crate::encoding::decode;
 use crate::look_alike::variable_warnings;
 use crate::problem::Findings;
 use crate::yaml::{Entry, Kind, Node, Scalar};
@@ -23,8 +24,8 @@ pub(super) fn variables(service: &mut Node, spelling: Spelling<'_>, path: &str, 
             let value = Node { at, kind: Kind::Mapping(Vec::new()) };
             entries.push(Entry { key: "environment".to_owned(), at, value });
         }
-        for entry in entries.iter_mut().filter(|entry| entry.key == "environment") {
-            below(&mut entry.value, known.clone());
+        if let Some(entry) = entries.iter_mut().find(|entry| entry.key == "environment") {
+            below(&mut entry.value, known);
         }
     }
     for entry in entries.iter_mut().filter(|entry| entry.key == "environment") {
@@ -48,8 +49,8 @@ fn below(environment: &mut Node, known: Vec<Entry>) {
         environment.kind = Kind::Mapping(Vec::new());
     }
     if let Kind::Mapping(own) = &mut environment.kind {
-        let new = |entry: &Entry| !own.iter().any(|other| other.key == entry.key);
-        let new: Vec<Entry> = known.into_iter().filter(new).collect();
+        let set: BTreeSet<&str> = own.iter().map(|entry| entry.key.as_str()).collect();
+        let new: Vec<Entry> = known.into_iter().filter(|entry| !set.contains(entry.key.as_str())).collect();
         own.extend(new);
     }
 }
@@ -64,7 +65,6 @@ fn from_files(files: &Entry, spelling: Spelling<'_>, path: &str, out: &mut Findi
     for (index, item) in value.items().iter().enumerate() {
         let path = format!("{path}.env_file[{index}]");
         for (name, value) in from_file(item, spelling, &path, out) {
-            known.retain(|entry| entry.key != name);
             let text = value.map(|value| Scalar { text: spelling.literal(&value), plain: false });
             let text = text.unwrap_or(Scalar { text: "null".to_owned(), plain: true });
             known.push(Entry {
@@ -74,7 +74,7 @@ fn from_files(files: &Entry, spelling: Spelling<'_>, path: &str, out: &mut Findi
             });
         }
     }
-    known
+    last_of_each(known)
 }
 
 fn from_file(item: &Node, spelling: Spelling<'_>, path: &str, out: &mut Findings) -> Vec<dotenv::Variable> {
@@ -108,7 +108,7 @@ fn from_file(item: &Node, spelling: Spelling<'_>, path: &str, out: &mut Findings
         out.warn(item.at, path, format!("{file}, {warning}"));
     }
     let raw = item.text_at("format") == Some("raw");
-    dotenv::read(&text, raw, caller.variable).unwrap_or_else(|(line, message)| {
+    dotenv::read(&text, raw, caller.variable, &out.budget).unwrap_or_else(|(line, message)| {
         out.refuse(item.at, path, format!("{file}, line {line}: {message}"));
         Vec::new()
     })

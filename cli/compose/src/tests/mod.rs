@@ -3,7 +3,9 @@
 mod build_test;
 mod config_test;
 mod content_test;
+mod dependency_test;
 mod import_test;
+mod limits_test;
 mod node_access_test;
 mod services_test;
 mod whole_file_test;

@@ -3,23 +3,31 @@
 use std::collections::BTreeMap;
 
 use saphyr_parser::{Event, Marker, Parser, ScalarStyle, ScanError};
+use skep_model::Budget;
 use skep_model::limits::{STACK_FILE_BYTES_MAX, STACK_FILE_DEPTH_MAX, STACK_FILE_VALUES_MAX};
 
-use super::merge::apply_merges;
+use super::merge::merge;
 use super::{Entry, Kind, Node, Scalar};
 use crate::look_alike::likely_cause;
 use crate::problem::{Finding, Position};
+
+/// The length at which a path is cut, in bytes. Every value has a path, so a long key must not be copied into each.
+const PATH_BYTES_MAX: usize = 512;
 
 /// Parses a text with one document, and expands aliases and merges. `file` is the file's index.
 ///
 /// # Errors
 /// The first syntax error, or all duplicate keys.
 pub(crate) fn parse(text: &str, file: usize) -> Result<Node, Vec<Finding>> {
-    let mut builder = Builder { file, ..Builder::default() };
+    parse_within(text, file, &Budget::default())
+}
+
+/// Like [`parse`], for one of several files that share a budget.
+pub(crate) fn parse_within(text: &str, file: usize, budget: &Budget) -> Result<Node, Vec<Finding>> {
+    let mut builder = Builder::new(file, budget);
     builder.run(text).map_err(|finding| vec![finding])?;
-    let mut findings = builder.findings;
-    let mut root = builder.root.unwrap_or_else(|| empty(Position { file, line: 1, column: 1 }));
-    apply_merges(&mut root, &mut findings);
+    let findings = builder.findings;
+    let root = builder.root.unwrap_or_else(|| empty(Position { file, line: 1, column: 1 }));
     if findings.is_empty() { Ok(root) } else { Err(findings) }
 }
 
@@ -39,21 +47,37 @@ struct OpenMapping {
     at: Position,
     entries: Vec<Entry>,
     seen: BTreeMap<String, Position>,
-    key: Option<(String, Position)>,
+    key: Option<(Scalar, Position)>,
+    /// The values of its merge keys.
+    merged: Vec<Node>,
 }
 
-#[derive(Default)]
-struct Builder {
+/// What a copy of a value costs.
+#[derive(Clone, Copy)]
+struct Size {
+    values: usize,
+    bytes: usize,
+    /// Levels of lists and mappings.
+    depth: usize,
+}
+
+struct Builder<'a> {
     file: usize,
+    budget: &'a Budget,
     open: Vec<Open>,
     root: Option<Node>,
     documents: usize,
-    anchors: BTreeMap<usize, (Node, usize)>,
+    anchors: BTreeMap<usize, (Node, Size)>,
     nodes: usize,
     findings: Vec<Finding>,
 }
 
-impl Builder {
+impl<'a> Builder<'a> {
+    fn new(file: usize, budget: &'a Budget) -> Self {
+        let (open, anchors, findings) = Default::default();
+        Self { file, budget, open, root: None, documents: 0, anchors, nodes: 0, findings }
+    }
+
     fn run(&mut self, text: &str) -> Result<(), Finding> {
         let start = Position { file: self.file, line: 1, column: 1 };
         if text.len() > STACK_FILE_BYTES_MAX {
@@ -104,7 +128,7 @@ impl Builder {
             return Err(Finding::new(at, &self.path(), "a key must be a text, not a list or mapping"));
         }
         if self.open.len() >= STACK_FILE_DEPTH_MAX {
-            return Err(Finding::new(at, "", format!("nested more than {STACK_FILE_DEPTH_MAX} levels deep")));
+            return Err(too_deep(at));
         }
         self.open.push(open);
         Ok(())
@@ -115,7 +139,8 @@ impl Builder {
             Some(Open::Sequence { anchor, at, items }) => {
                 self.close(Node { at, kind: Kind::Sequence(items) }, anchor, 1)
             }
-            Some(Open::Mapping(OpenMapping { anchor, at, entries, .. })) => {
+            Some(Open::Mapping(OpenMapping { anchor, at, mut entries, merged, .. })) => {
+                merge(&mut entries, merged, &mut self.findings);
                 self.close(Node { at, kind: Kind::Mapping(entries) }, anchor, 1)
             }
             None => Ok(()),
@@ -123,16 +148,25 @@ impl Builder {
     }
 
     fn alias(&mut self, anchor: usize, at: Position) -> Result<(), Finding> {
-        match self.anchors.get(&anchor) {
-            Some((node, size)) if self.nodes + size <= STACK_FILE_VALUES_MAX => {
-                let (node, size) = (node.clone(), *size);
-                // The copies keep the positions of the anchor, because that is where a mistake has to be
-                // fixed.
-                self.close(node, 0, size)
-            }
-            Some(_) => Err(Finding::new(at, &self.path(), too_large())),
-            None => Err(Finding::new(at, &self.path(), "an anchor cannot be used inside itself")),
+        let Some((node, size)) = self.anchors.get(&anchor) else {
+            return Err(Finding::new(at, &self.path(), "an anchor cannot be used inside itself"));
+        };
+        if self.open.len() + size.depth > STACK_FILE_DEPTH_MAX {
+            return Err(too_deep(at));
         }
+        // The copies keep the positions of the anchor, because that is where a mistake has to be fixed.
+        let (node, values) = (self.copy(node, *size, at)?, size.values);
+        self.close(node, 0, values)
+    }
+
+    /// Copies a value, if the limits allow it.
+    fn copy(&self, node: &Node, size: Size, at: Position) -> Result<Node, Finding> {
+        if self.nodes + size.values > STACK_FILE_VALUES_MAX {
+            return Err(Finding::new(at, &self.path(), too_large()));
+        }
+        let spent = self.budget.spend(size.values, size.bytes);
+        spent.map_err(|over| Finding::new(at, &self.path(), format!("the stack {over}")))?;
+        Ok(node.clone())
     }
 
     /// Adds a complete value to the list or mapping that contains it. `added` is the number of new values in
@@ -143,18 +177,34 @@ impl Builder {
             return Err(Finding::new(node.at, "", too_large()));
         }
         if anchor != 0 {
-            let size = count(&node);
-            self.anchors.insert(anchor, (node.clone(), size));
-            self.nodes += size;
+            let size = size(&node);
+            self.anchors.insert(anchor, (self.copy(&node, size, node.at)?, size));
+            self.nodes += size.values;
         }
-        let path = self.path();
         match self.open.last_mut() {
             None => self.root = Some(node),
             Some(Open::Sequence { items, .. }) => items.push(node),
             Some(Open::Mapping(mapping)) => match mapping.key.take() {
-                Some((key, at)) => mapping.entries.push(Entry { key, at, value: node }),
-                None => mapping.start_entry(node, &path, &mut self.findings)?,
+                Some((key, _)) if is_merge(&key, &node) => mapping.merged.push(node),
+                Some((key, at)) => mapping.entries.push(Entry { key: key.text, at, value: node }),
+                None => return self.start_entry(node),
             },
+        }
+        Ok(())
+    }
+
+    /// Starts an entry of the innermost mapping with this key. A duplicate key is reported, but parsing continues.
+    fn start_entry(&mut self, key: Node) -> Result<(), Finding> {
+        let Kind::Scalar(scalar) = key.kind else {
+            return Err(Finding::new(key.at, &self.path(), "a key must be a text"));
+        };
+        let Some(Open::Mapping(mapping)) = self.open.last_mut() else { return Ok(()) };
+        let first = mapping.seen.get(&scalar.text).copied().filter(|_| scalar.text != "<<");
+        mapping.seen.entry(scalar.text.clone()).or_insert(key.at);
+        mapping.key = Some((scalar, key.at));
+        if let Some(first) = first {
+            let message = format!("duplicate key, first used in line {}: remove one of them", first.line);
+            self.findings.push(Finding::new(key.at, &self.path(), message));
         }
         Ok(())
     }
@@ -167,7 +217,7 @@ impl Builder {
                 Open::Sequence { items, .. } => path.push_str(&format!("[{}]", items.len())),
                 Open::Mapping(mapping) => {
                     if let Some((key, _)) = &mapping.key {
-                        path = join(&path, key);
+                        path = join(&path, &key.text);
                     }
                 }
             }
@@ -176,36 +226,42 @@ impl Builder {
     }
 }
 
-impl OpenMapping {
-    /// Starts an entry with this key. A duplicate key is reported, but parsing continues.
-    fn start_entry(&mut self, key: Node, path: &str, findings: &mut Vec<Finding>) -> Result<(), Finding> {
-        let Kind::Scalar(scalar) = key.kind else {
-            return Err(Finding::new(key.at, path, "a key must be a text"));
-        };
-        if let Some(first) = self.seen.get(&scalar.text).filter(|_| scalar.text != "<<") {
-            let message = format!("duplicate key, first used in line {}: remove one of them", first.line);
-            findings.push(Finding::new(key.at, &join(path, &scalar.text), message));
-        }
-        self.seen.entry(scalar.text.clone()).or_insert(key.at);
-        self.key = Some((scalar.text, key.at));
-        Ok(())
-    }
+/// Whether an entry merges other mappings into its own. With quotes and a single value, `<<` is an ordinary key.
+fn is_merge(key: &Scalar, value: &Node) -> bool {
+    key.text == "<<" && (key.plain || !matches!(value.kind, Kind::Scalar(_)))
 }
 
-/// Appends a key to a path.
+/// Appends a key to a path. A very long path is cut.
 pub(crate) fn join(path: &str, key: &str) -> String {
-    if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") }
+    if path.len() >= PATH_BYTES_MAX {
+        return path.to_owned();
+    }
+    let (kept, rest) = key.split_at(key.floor_char_boundary(PATH_BYTES_MAX));
+    let (dot, cut) = (if path.is_empty() { "" } else { "." }, if rest.is_empty() { "" } else { "..." });
+    format!("{path}{dot}{kept}{cut}")
 }
 
 fn too_large() -> String {
     format!("the file expands to more than {STACK_FILE_VALUES_MAX} values: use fewer aliases (*name)")
 }
 
-fn count(node: &Node) -> usize {
-    1 + match &node.kind {
-        Kind::Scalar(_) => 0,
-        Kind::Sequence(items) => items.iter().map(count).sum(),
-        Kind::Mapping(entries) => entries.iter().map(|entry| count(&entry.value)).sum(),
+fn too_deep(at: Position) -> Finding {
+    Finding::new(at, "", format!("nested more than {STACK_FILE_DEPTH_MAX} levels deep"))
+}
+
+fn size(node: &Node) -> Size {
+    let add = |all: Size, (key, value): (&str, &Node)| {
+        let inner = size(value);
+        let (values, bytes) = (all.values + inner.values, all.bytes + key.len() + inner.bytes);
+        Size { values, bytes, depth: all.depth.max(inner.depth + 1) }
+    };
+    let empty = Size { values: 1, bytes: 0, depth: 1 };
+    match &node.kind {
+        Kind::Scalar(scalar) => Size { values: 1, bytes: scalar.text.len(), depth: 0 },
+        Kind::Sequence(items) => items.iter().map(|item| ("", item)).fold(empty, add),
+        Kind::Mapping(entries) => {
+            entries.iter().map(|entry| (entry.key.as_str(), &entry.value)).fold(empty, add)
+        }
     }
 }
 

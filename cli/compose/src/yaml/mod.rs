@@ -5,6 +5,6 @@ mod merge;
 mod node;
 mod write;
 
-pub(crate) use build::{join, parse};
+pub(crate) use build::{join, parse, parse_within};
 pub(crate) use node::{Entry, Kind, Node, Scalar};
 pub(crate) use write::write;

@@ -80,6 +80,17 @@ impl Subject {
 }
 
 impl Constraint {
+    /// A warning for a constraint that no node can meet because its key is unknown. Docker Swarm accepts these.
+    pub fn warning(&self) -> Option<String> {
+        (self.subject == Subject::Unknown).then(|| {
+            format!(
+                "no node can meet the constraint '{self}', so the tasks will stay pending: use node.id, \
+                 node.hostname, node.ip, node.role, node.platform.os, node.platform.arch, node.labels.NAME or \
+                 engine.labels.NAME"
+            )
+        })
+    }
+
     /// Whether the node meets the constraint.
     pub fn is_met_by(&self, node: &Node) -> bool {
         let same = |text: &str| text.eq_ignore_ascii_case(&self.value);

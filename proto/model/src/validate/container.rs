@@ -7,7 +7,7 @@ use super::mount::validate_mounts;
 use super::process::validate_process;
 use crate::task_template::check_task_template;
 use crate::template::is_template;
-use crate::{ContainerSpec, Invalid, Labels, MountKind, limits};
+use crate::{ContainerSpec, Invalid, Labels, MountKind, TaskTemplate, limits};
 
 /// Checks a container's spec. Pass the service's labels if it belongs to a service, because its spec may then
 /// contain templates.
@@ -34,8 +34,9 @@ pub(crate) fn validate_container(spec: &ContainerSpec, service: Option<&Labels>)
 
 /// Checks all fields in which nodes fill in templates.
 fn validate_templates(spec: &ContainerSpec, labels: &Labels) -> Result<(), Invalid> {
+    let budget = TaskTemplate::budget();
     let check = |path: &str, text: &str| {
-        check_task_template(text, labels).map_err(|error| Invalid::new(path, error.to_string()))
+        check_task_template(text, labels, &budget).map_err(|error| Invalid::new(path, error.to_string()))
     };
     check("hostname", &spec.hostname)?;
     if !is_template(&spec.hostname) {

@@ -1,5 +1,6 @@
 //! Validation of the secrets and configs that a container uses.
 
+use std::collections::BTreeMap;
 use std::path::{Component, Path};
 
 use crate::{ContainerSpec, FileTarget, Invalid};
@@ -11,14 +12,14 @@ const MODE_MAX: u32 = 0o7777;
 pub(super) fn validate_contents(spec: &ContainerSpec) -> Result<(), Invalid> {
     let secrets = spec.secrets.iter().map(|own| ("secret", &own.name, &own.file, own.path()));
     let configs = spec.configs.iter().map(|own| ("config", &own.name, &own.file, own.path()));
-    let all: Vec<_> = secrets.chain(configs).collect();
-    for (index, (kind, name, file, path)) in all.iter().enumerate() {
+    let mut taken = BTreeMap::new();
+    for (kind, name, file, path) in secrets.chain(configs) {
         let field = || format!("{kind}s.{name}");
         if name.is_empty() {
             return Err(Invalid::new(field(), format!("the {kind}'s name is missing")));
         }
-        validate_file(file, path).map_err(|error| error.within(&field()))?;
-        if let Some((_, other, ..)) = all.iter().take(index).find(|(.., taken)| taken == path) {
+        validate_file(file, &path).map_err(|error| error.within(&field()))?;
+        if let Some(other) = taken.insert(path, name) {
             let target = &file.path;
             let reason =
                 format!("'{other}' and '{name}' have a conflicting target: '{target}'; change one of them");

@@ -1,9 +1,12 @@
 //! Validation of `depends_on`.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use crate::{Dependency, Invalid, ServiceSpec};
 
 /// Checks the services that a service depends on. They need not exist yet: tasks wait until they do.
 pub(super) fn validate_dependencies(spec: &ServiceSpec) -> Result<(), Invalid> {
+    let mut listed = BTreeSet::new();
     for (index, Dependency { service, .. }) in spec.depends_on.iter().enumerate() {
         let wrong = |reason: String| Err(Invalid::new(format!("depends_on[{index}]"), reason));
         if service.is_empty() {
@@ -12,7 +15,7 @@ pub(super) fn validate_dependencies(spec: &ServiceSpec) -> Result<(), Invalid> {
         if *service == spec.name {
             return wrong(format!("'{service}' cannot depend on itself"));
         }
-        if spec.depends_on.iter().take(index).any(|other| other.service == *service) {
+        if !listed.insert(service) {
             return wrong(format!("'{service}' is listed twice"));
         }
     }
@@ -21,29 +24,28 @@ pub(super) fn validate_dependencies(spec: &ServiceSpec) -> Result<(), Invalid> {
 
 /// Checks that no services of a stack wait for each other, which would keep all of them from starting.
 pub(super) fn validate_no_cycle(services: &[ServiceSpec]) -> Result<(), Invalid> {
-    let needs = |name: &str| {
-        let service = services.iter().find(|service| service.name == name);
-        service.into_iter().flat_map(|service| &service.depends_on).map(|it| it.service.as_str())
-    };
-    let mut done: Vec<&str> = Vec::new();
-    for service in services {
-        // The current path of dependencies. Each entry has the names that are still to be followed from
-        // there.
-        let mut way = vec![(service.name.as_str(), needs(&service.name).collect::<Vec<_>>())];
+    // A service is taken out of this when it is first reached, so each dependency is followed once.
+    let mut unseen: BTreeMap<&str, &[Dependency]> =
+        services.iter().map(|service| (service.name.as_str(), service.depends_on.as_slice())).collect();
+    while let Some((first, needs)) = unseen.pop_first() {
+        // The current path of dependencies. Each entry has those that are still to be followed from there.
+        let mut way = vec![(first, needs.iter())];
+        let mut on_way = BTreeSet::from([first]);
         while let Some((name, rest)) = way.last_mut() {
-            let name = *name;
-            let Some(next) = rest.pop() else {
-                done.push(name);
+            let Some(next) = rest.next().map(|dependency| dependency.service.as_str()) else {
+                on_way.remove(*name);
                 way.pop();
                 continue;
             };
-            if let Some(start) = way.iter().position(|(passed, _)| *passed == next) {
-                let circle: Vec<&str> = way.iter().skip(start).map(|(name, _)| *name).collect();
+            if on_way.contains(next) {
+                let names = way.iter().map(|(name, _)| *name);
+                let circle: Vec<&str> = names.skip_while(|name| *name != next).collect();
                 let reason = format!("these services wait for each other: {} -> {next}", circle.join(" -> "));
                 return Err(Invalid::new("depends_on", reason));
             }
-            if !done.contains(&next) {
-                way.push((next, needs(next).collect()));
+            if let Some(needs) = unseen.remove(next) {
+                on_way.insert(next);
+                way.push((next, needs.iter()));
             }
         }
     }

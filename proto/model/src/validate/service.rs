@@ -1,5 +1,6 @@
 //! Validation of service specs.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use super::container::validate_container;
@@ -133,6 +134,8 @@ fn validate_endpoint(endpoint: &EndpointSpec) -> Result<(), Invalid> {
 
 /// Checks each published port, and that no two clash.
 pub(super) fn validate_ports(ports: &[PortConfig]) -> Result<(), Invalid> {
+    // The addresses on which each port is published so far; none stands for all of them.
+    let mut taken: BTreeMap<_, BTreeSet<Option<IpAddr>>> = BTreeMap::new();
     for (index, port) in ports.iter().enumerate() {
         if port.target == 0 {
             return Err(Invalid::new(format!("ports[{index}].target"), "a port is 1 to 65535"));
@@ -141,7 +144,11 @@ pub(super) fn validate_ports(ports: &[PortConfig]) -> Result<(), Invalid> {
             let reason = "this cannot be the address of a node; leave it out to publish on all addresses";
             return Err(Invalid::new(format!("ports[{index}].address"), reason));
         }
-        if ports.iter().take(index).any(|before| before.clashes(port)) {
+        if port.published == 0 {
+            continue;
+        }
+        let addresses = taken.entry((port.protocol, port.published)).or_default();
+        if !addresses.insert(port.address) || (addresses.len() > 1 && addresses.contains(&None)) {
             let reason = format!("{}/{} is published twice", port.published, port.protocol);
             return Err(Invalid::new(format!("ports[{index}].published"), reason));
         }
@@ -229,5 +236,36 @@ mod tests {
 
         bad.labels.insert(crate::BALANCE_LABEL.into(), "x".into());
         assert_eq!(validate_service(&bad).unwrap_err().path, "labels.skep.balance");
+    }
+
+    #[test]
+    fn all_templates_of_a_service_share_one_limit() {
+        let mut bad = spec();
+        bad.labels.insert("a".into(), "x".repeat(100_000));
+        let uses = |count: usize| format!("A={}", "{{.Service.Labels.a}}".repeat(count));
+        bad.task.container.environment = vec![uses(20_000)];
+        let told = validate_service(&bad).unwrap_err().to_string();
+        assert!(
+            told.starts_with("task.container.environment[0]: ") && told.contains("the limit of"),
+            "{told}"
+        );
+        bad.task.container.environment = vec![uses(1); 20_000];
+        let told = validate_service(&bad).unwrap_err().to_string();
+        assert!(told.starts_with("task.container.environment[10]: ") && told.ends_with("1 MiB"), "{told}");
+    }
+
+    #[test]
+    fn every_port_can_be_published_once() {
+        let port = |published| PortConfig {
+            protocol: Protocol::Udp,
+            target: published,
+            published,
+            mode: PortMode::Host,
+            address: None,
+        };
+        let mut ports: Vec<PortConfig> = (1..=u16::MAX).map(port).collect();
+        assert_eq!(validate_ports(&ports), Ok(()));
+        ports.push(port(7));
+        assert_eq!(validate_ports(&ports).unwrap_err().reason, "7/udp is published twice");
     }
 }

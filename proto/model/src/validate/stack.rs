@@ -65,12 +65,17 @@ fn no_overlap_within(networks: &[NetworkSpec]) -> Result<(), Invalid> {
     })
 }
 
-fn none_twice<'a, T: Display>(
-    asked: impl Iterator<Item = (&'a String, T)> + Clone,
+fn none_twice<'a, T: Display + Ord>(
+    asked: impl Iterator<Item = (&'a String, T)>,
     overlap: impl Fn(&T, &T) -> bool,
 ) -> Result<(), Invalid> {
-    for (index, (name, subnet)) in asked.clone().enumerate() {
-        if let Some((other, taken)) = asked.clone().take(index).find(|(_, taken)| overlap(taken, &subnet)) {
+    let mut sorted: Vec<_> = asked.enumerate().collect();
+    // Of two subnets that overlap, one contains the other, and also all that are sorted between them.
+    sorted.sort_by(|(_, (_, one)), (_, (_, other))| one.cmp(other));
+    for (one, next) in sorted.iter().zip(sorted.iter().skip(1)) {
+        let ((_, (other, taken)), (_, (name, subnet))) =
+            if one.0 < next.0 { (one, next) } else { (next, one) };
+        if overlap(taken, subnet) {
             let reason =
                 format!("{subnet} shares addresses with {taken} of network {other}: choose another subnet");
             return Err(Invalid::new(format!("networks.{name}.subnet"), reason));

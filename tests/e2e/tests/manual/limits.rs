@@ -91,9 +91,72 @@ fn contents() -> Rows {
         ("config", format!("at most {}", size(own::CONFIG_BYTES_MAX))),
         ("stack file", format!("at most {}", size(own::STACK_FILE_BYTES_MAX))),
         ("values in a stack file", format!("at most {}", number(own::STACK_FILE_VALUES_MAX))),
+        ("nesting in a stack file", format!("at most {} levels", own::STACK_FILE_DEPTH_MAX)),
+        (
+            "value in a stack file, with its variables",
+            format!("at most {}", size(own::STACK_VALUE_BYTES_MAX)),
+        ),
+        ("nesting of variables, as in `${A:-${B}}`", format!("at most {} levels", own::VARIABLE_DEPTH_MAX)),
+        ("file of variables (`env_file`)", format!("at most {}", bytes(own::VARIABLE_FILE_BYTES_MAX))),
+        (
+            "other text files that commands read, such as `.env`",
+            format!("at most {}", size(own::REQUEST_BYTES_MAX)),
+        ),
         ("all changes of one deployment", format!("at most {}", size(own::TRANSACTION_BYTES_MAX))),
         ("earlier revisions kept for each stack", own::STACK_REVISIONS_KEPT.to_string()),
         ("body of an API request in JSON", format!("at most {}", size(own::REQUEST_BYTES_MAX))),
+    ]
+}
+
+fn expansion() -> Rows {
+    vec![
+        (
+            "text of one stack, build or image archive, or the secrets and configs of one task",
+            format!("at most {}", size(own::EXPANSION_BYTES_MAX)),
+        ),
+        (
+            "values in it; a port in a stack file counts as five",
+            format!("at most {}", number(own::EXPANSION_STEPS_MAX)),
+        ),
+        (
+            "what templates insert into the hostname, environment and mounts of one task",
+            format!("at most {}", size(own::TASK_TEMPLATE_BYTES_MAX)),
+        ),
+        (
+            "result of one template, such as a secret or config",
+            format!("at most {}", size(own::CONFIG_BYTES_MAX)),
+        ),
+    ]
+}
+
+fn images() -> Rows {
+    vec![
+        ("Dockerfile or `.dockerignore`", format!("at most {}", size(own::DOCKERFILE_BYTES_MAX))),
+        ("instructions in a Dockerfile", format!("at most {}", number(own::DOCKERFILE_INSTRUCTIONS_MAX))),
+        ("flags of one instruction", format!("at most {}", own::DOCKERFILE_FLAGS_MAX)),
+        (
+            "value in a Dockerfile, with its variables",
+            format!("at most {}", size(own::DOCKERFILE_VALUE_BYTES_MAX)),
+        ),
+        (
+            "nesting of variables in a Dockerfile",
+            format!("at most {} levels", own::DOCKERFILE_VARIABLE_DEPTH_MAX),
+        ),
+        (
+            "pattern for paths or variables",
+            format!("at most {} characters", number(own::DOCKERFILE_PATTERN_CHARACTERS_MAX)),
+        ),
+        ("stages that only `ONBUILD` triggers need", format!("at most {}", own::TRIGGERED_STAGES_MAX)),
+        ("layers of an image", format!("at most {}; about 200 before Linux 6.8", own::IMAGE_LAYERS_MAX)),
+        (
+            "manifest or configuration of an image that is built or loaded",
+            format!("at most {}", size(own::IMAGE_DOCUMENT_BYTES_MAX)),
+        ),
+        ("nesting of indexes in an image archive", format!("at most {} levels", own::IMAGE_INDEX_DEPTH_MAX)),
+        (
+            "nesting of directories for `cp`, `export` and `diff`",
+            format!("at most {} levels", own::DIRECTORY_DEPTH_MAX),
+        ),
     ]
 }
 
@@ -163,6 +226,8 @@ fn the_document_shows_the_limits() {
     let tables = [
         ("Services and tasks", services()),
         ("Secrets, configs and stack files", contents()),
+        ("Expansion", expansion()),
+        ("Images and builds", images()),
         ("Networks", networks()),
         ("Nodes and managers", nodes()),
     ];

@@ -3,11 +3,13 @@
 
 use skep_dockerfile::{Ignore, expand_words, matches, parse, parse_instruction};
 use skep_fuzz::fuzz_target;
+use skep_model::Budget;
 
 fuzz_target!(|text: &str| {
     let _ = parse(text);
     let _ = parse_instruction(text);
-    let _ = expand_words(text, '\\', &|name| (name.len() < 3).then(|| format!("a {name}*b")));
+    let _ =
+        expand_words(text, '\\', &|name| (name.len() < 3).then(|| format!("a {name}*b")), &Budget::default());
     if let Ok(ignore) = Ignore::parse(text) {
         let _ = ignore.excludes("src/main/deep/file.txt");
     }

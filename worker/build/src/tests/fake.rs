@@ -107,7 +107,7 @@ impl Fake {
         layer
     }
 
-    fn shell(
+    async fn shell(
         &self,
         line: &str,
         command: &RunRequest,
@@ -126,7 +126,7 @@ impl Fake {
                     MountSource::File { content, .. } => String::from_utf8(content.0.clone()).unwrap(),
                     MountSource::Tmpfs { size } => format!("{size:?}"),
                 };
-                output.line(Channel::Stdout, &text);
+                output.line(Channel::Stdout, &text).await;
                 Ok(None)
             }
             ["fail", code] => Err(BuildError::Exit(code.parse().unwrap())),
@@ -172,7 +172,7 @@ impl Workshop for Fake {
         if line == "meet" {
             self.meeting.wait().await;
         }
-        self.shell(line, &command, output)
+        self.shell(line, &command, output).await
     }
 
     /// The mark of a version is its text.
@@ -194,8 +194,12 @@ impl Workshop for Fake {
     }
 
     async fn store(&self, mut archive: Box<dyn Read + Send>) -> Result<LayerId, BuildError> {
-        let mut bytes = Vec::new();
-        archive.read_to_end(&mut bytes).unwrap();
+        // On a blocking thread, as the engine does it.
+        let read = tokio::task::spawn_blocking(move || {
+            let mut bytes = Vec::new();
+            archive.read_to_end(&mut bytes).map(|_| bytes)
+        });
+        let bytes = read.await.unwrap().unwrap();
         Ok(self.keep(&bytes))
     }
 

@@ -73,3 +73,18 @@ async fn archives_stay_packed_unless_asked() {
     site.build(&format!("FROM base\nADD --unpack=true {URL} /a/")).await;
     assert_eq!(site.files(), ["755 0:0 a", "640 7:8 a/new n"]);
 }
+
+#[tokio::test]
+async fn a_login_is_neither_shown_nor_kept() {
+    let site = site("");
+    let url = "https://ann:s3@cret@example.com/a@1";
+    site.fake.notes.lock().unwrap().pages.insert(url.to_owned(), "text".to_owned());
+    site.build(&format!("FROM base\nADD {url} /a")).await;
+    let history = site.config()["history"].to_string();
+    assert!(history.contains("ADD https://********@example.com/a@1 /a"), "{history}");
+    let log = site.log.0.lock().unwrap().join("\n");
+    let error = site.error(&format!("FROM base\nADD --checksum=sha256:{} {url} /a", "0".repeat(64))).await;
+    for shown in [site.config().to_string(), log, error] {
+        assert!(shown.contains("example.com") && !shown.contains("cret"), "{shown}");
+    }
+}

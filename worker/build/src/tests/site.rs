@@ -6,6 +6,7 @@ use std::io::Read;
 use std::os::unix::fs::PermissionsExt;
 use std::sync::Mutex;
 
+use async_trait::async_trait;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -22,8 +23,9 @@ pub(crate) struct Site {
 #[derive(Default)]
 pub(crate) struct Log(pub(crate) Mutex<Vec<String>>);
 
+#[async_trait]
 impl Output for Log {
-    fn report(&self, progress: Progress<'_>) {
+    async fn report(&self, progress: Progress<'_>) {
         let line = match progress {
             Progress::Started(step) => step.to_string(),
             Progress::Cached { .. } => "cached".to_owned(),

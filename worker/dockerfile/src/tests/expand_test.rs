@@ -1,6 +1,6 @@
 //! Variables in texts.
 
-use crate::{expand, expand_document, expand_words};
+use super::reading::{expand, expand_document, expand_words};
 
 fn lookup(name: &str) -> Option<String> {
     let values = [
@@ -103,7 +103,7 @@ fn results_have_a_limit() {
     let many = "${A##*}".repeat(10_000);
     assert_eq!(
         expand(&many, '\\', &long).unwrap_err().message,
-        "the variables are too long for so many uses"
+        "the build expands to more than the limit of 64 MiB"
     );
     let pattern = format!("${{A#{}}}", "a".repeat(5000));
     assert!(expand(&pattern, '\\', &|_| Some("a".to_owned())).is_err());

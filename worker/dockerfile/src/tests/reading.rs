@@ -1,6 +1,25 @@
 //! Reads files for the tests.
 
-use crate::{Dockerfile, Kind, parse};
+use skep_model::Budget;
+
+use crate::{Dockerfile, ExpandError, Kind, parse};
+
+type Lookup<'a> = &'a dyn Fn(&str) -> Option<String>;
+
+/// [`crate::expand`] with a budget of its own.
+pub(super) fn expand(text: &str, escape: char, lookup: Lookup<'_>) -> Result<String, ExpandError> {
+    crate::expand(text, escape, lookup, &Budget::default())
+}
+
+/// [`crate::expand_words`] with a budget of its own.
+pub(super) fn expand_words(text: &str, escape: char, lookup: Lookup<'_>) -> Result<Vec<String>, ExpandError> {
+    crate::expand_words(text, escape, lookup, &Budget::default())
+}
+
+/// [`crate::expand_document`] with a budget of its own.
+pub(super) fn expand_document(text: &str, lookup: Lookup<'_>) -> Result<String, ExpandError> {
+    crate::expand_document(text, lookup, &Budget::default())
+}
 
 /// Reads a file that must be right.
 pub(super) fn read(text: &str) -> Dockerfile {

@@ -1,7 +1,7 @@
 //! Cases that Docker's reference and BuildKit's own tests describe, in our words.
 
-use super::reading::{kind, problems, read};
-use crate::{Command, Ignore, Kind, expand, expand_words, matches};
+use super::reading::{expand, expand_words, kind, problems, read};
+use crate::{Command, Ignore, Kind, matches};
 
 fn lookup<'a>(values: &'a [(&str, &str)]) -> impl Fn(&str) -> Option<String> + 'a {
     |name| values.iter().find(|(known, _)| *known == name).map(|(_, value)| (*value).to_owned())

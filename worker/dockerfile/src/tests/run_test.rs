@@ -1,6 +1,8 @@
 //! `RUN`: its here-documents, flags and mounts.
 
-use super::reading::{kind, kinds, strings};
+use skep_model::Budget;
+
+use super::reading::{kind, kinds, read, strings};
 use crate::{Access, Command, InlineFile, Kind, Mount, MountKind, Network, Run, Security, Sharing};
 
 fn run(text: &str) -> Run {
@@ -54,7 +56,7 @@ fn flags() {
 
 fn mount(options: &str) -> Mount {
     let run = run(&format!("RUN --mount={options} a"));
-    run.mounts[0].read('\\', &|name| (name == "U").then(|| "7".to_owned())).unwrap()
+    run.mounts[0].read('\\', &|name| (name == "U").then(|| "7".to_owned()), &Budget::default()).unwrap()
 }
 
 #[test]
@@ -120,6 +122,14 @@ fn mounts() {
 #[test]
 fn a_value_that_does_not_fit_is_found_while_building() {
     let run = run("RUN --mount=type=cache,target=/a,uid=$U b");
-    let error = run.mounts[0].read('\\', &|_| Some("x".to_owned())).unwrap_err();
+    let error = run.mounts[0].read('\\', &|_| Some("x".to_owned()), &Budget::default()).unwrap_err();
     assert_eq!(error.to_string(), "the option uid must be a number, not \"x\"");
+}
+
+#[test]
+fn here_documents_lose_the_carriage_returns_of_a_crlf_file() {
+    let text = "FROM a\nRUN <<EOF\necho three > /three\nEOF\nCOPY <<A /a\none\nA\nRUN <<B\n#!/bin/sh\nB\n";
+    assert_eq!(read(&text.replace('\n', "\r\n")), read(text));
+    let Kind::Run(run) = kind("RUN <<EOF\na\r\nEOF") else { panic!("not a RUN") };
+    assert_eq!(run.command, Command::Shell("a\r\n".to_owned()), "in a file with LF, a CR is content");
 }

@@ -1,9 +1,9 @@
 //! Lines, comments, directives and limits.
 
-use super::reading::{kind, problems, read};
+use super::reading::{expand, expand_document, expand_words, kind, problems, read};
 use crate::work::count;
 use crate::{Command, Ignore, Kind, MAX_FILE, MAX_INSTRUCTIONS, MAX_NESTING, Pattern, Position};
-use crate::{expand, expand_document, expand_words, parse, parse_instruction};
+use crate::{parse, parse_instruction};
 
 fn shell(text: &str) -> String {
     match kind(text) {

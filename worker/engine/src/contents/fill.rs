@@ -1,9 +1,12 @@
 //! Makes a container's secret and config files from its spec and from what the node holds. Does no I/O.
 
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
-use skep_model::template::{TemplateError, Term, expand};
-use skep_model::{AssignedContent, ContainerSpec, ContentKey, ContentReference, FileTarget, TaskTemplate};
+use skep_model::template::{Term, expand_within};
+use skep_model::{
+    AssignedContent, Budget, ContainerSpec, ContentKey, ContentReference, FileTarget, TaskTemplate,
+};
 use thiserror::Error;
 
 use super::file::ContentFile;
@@ -19,7 +22,7 @@ pub(crate) enum ContentError {
         /// Its name.
         name: String,
     },
-    /// It is a template that cannot be filled in.
+    /// It is a template that cannot be filled in, or the files of the task are too large together.
     #[error("{kind} '{name}': {reason}")]
     Template {
         /// `secret` or `config`.
@@ -50,7 +53,7 @@ pub(super) fn fill(
     spec: &ContainerSpec,
     template: &TaskTemplate<'_>,
 ) -> Result<Vec<ContentFile>, ContentError> {
-    let filling = Filling { received, spec, template };
+    let filling = Filling { received, spec, template, budget: Budget::default(), calls: OnceCell::new() };
     let secrets = spec.secrets.iter().map(|own| filling.file("secret", own, secret_key(own), own.path()));
     let configs = spec.configs.iter().map(|own| filling.file("config", own, config_key(own), own.path()));
     secrets.chain(configs).collect()
@@ -68,9 +71,15 @@ struct Filling<'a> {
     received: &'a ReceivedContents,
     spec: &'a ContainerSpec,
     template: &'a TaskTemplate<'a>,
+    /// Shared by all files: one config can be mounted, or inserted, any number of times.
+    budget: Budget,
+    calls: OnceCell<Calls<'a>>,
 }
 
-impl Filling<'_> {
+/// The results of the functions `env`, `secret` and `config`, by function and argument.
+type Calls<'a> = BTreeMap<(&'a str, &'a str), &'a [u8]>;
+
+impl<'a> Filling<'a> {
     fn file<I>(
         &self,
         kind: &'static str,
@@ -99,13 +108,15 @@ impl Filling<'_> {
     }
 
     fn bytes(&self, content: &AssignedContent) -> Result<Vec<u8>, String> {
+        let spent = self.budget.spend(1, content.content.0.len());
+        spent.map_err(|over| format!("together with the task's other secrets and configs, it {over}"))?;
         if !content.templated {
             return Ok(content.content.0.clone());
         }
         let text = std::str::from_utf8(&content.content.0)
             .map_err(|_| "a template must be UTF-8 text".to_owned())?;
-        let filled = expand(text, &|term| self.value(term)).map_err(|error: TemplateError| error.to_string());
-        Ok(filled?.into_bytes())
+        let filled = expand_within(text, &|term| self.value(term), &self.budget);
+        filled.map(String::into_bytes).map_err(|error| error.to_string())
     }
 
     /// The value of a template term: all terms of a task's templates, and `env`, `secret` and `config` of the
@@ -113,30 +124,25 @@ impl Filling<'_> {
     /// are not filled in here.
     fn value(&self, term: &Term<'_>) -> Option<String> {
         let Term::Call { function, argument } = term else { return self.template.value(term) };
-        match *function {
-            "env" => {
-                let value = |variable: &String| {
-                    let (name, value) = variable.split_once('=')?;
-                    (name == argument).then(|| value.to_owned())
-                };
-                // As in Docker, an unset variable is empty.
-                Some(self.spec.environment.iter().rev().find_map(value).unwrap_or_default())
-            }
-            "secret" => {
-                let own = self.spec.secrets.iter().find(|own| own.file.path == *argument)?;
-                self.text(secret_key(own))
-            }
-            "config" => {
-                let own = self.spec.configs.iter().find(|own| own.file.path == *argument)?;
-                self.text(config_key(own))
-            }
-            _ => None,
-        }
+        let found = self.calls.get_or_init(|| self.calls()).get(&(*function, argument.as_str()));
+        let text = found.map(|bytes| String::from_utf8_lossy(bytes).into_owned());
+        // As in Docker, an unset variable is empty.
+        text.or_else(|| (*function == "env").then(String::new))
     }
 
-    fn text(&self, key: Option<ContentKey>) -> Option<String> {
-        let content = self.received.get(&key?)?;
-        Some(String::from_utf8_lossy(&content.content.0).into_owned())
+    fn calls(&self) -> Calls<'a> {
+        let Self { spec, received, .. } = *self;
+        let variables = spec.environment.iter().filter_map(|variable| variable.split_once('='));
+        let variables = variables.map(|(name, value)| (("env", name), value.as_bytes()));
+        let secrets = spec.secrets.iter().map(|own| ("secret", &own.file, secret_key(own)));
+        let configs = spec.configs.iter().map(|own| ("config", &own.file, config_key(own)));
+        let files = secrets.chain(configs).filter_map(|(function, file, key)| {
+            Some(((function, file.path.as_str()), received.get(&key?)?.content.0.as_slice()))
+        });
+        let mut calls = Calls::new();
+        // Of several variables with one name, the last counts.
+        calls.extend(variables.chain(files));
+        calls
     }
 }
 
@@ -221,5 +227,17 @@ mod tests {
         assert_eq!(error("x", &other), "config 'site' has not come from a manager yet");
         let unknown = error("{{secret \"none\"}}", &spec());
         assert_eq!(unknown, "config 'site': template: there is no secret \"none\"");
+    }
+
+    #[test]
+    fn a_large_content_cannot_be_repeated_without_end() {
+        let mut large = received(&r#"{{secret "key"}}"#.repeat(3000));
+        large.get_mut(&ContentKey::Secret(SecretId::new(1), 1)).unwrap().content.0 = vec![b'x'; 500_000];
+        let inserted = filled(&large, &spec()).unwrap_err().to_string();
+        assert_eq!(inserted, "config 'site': template: the result has more than the limit of 1023999 bytes");
+        let mut many = spec();
+        many.secrets = vec![many.secrets[0].clone(); 3000];
+        let mounted = filled(&large, &many).map(drop).unwrap_err().to_string();
+        assert!(mounted.starts_with("secret 'key': ") && mounted.ends_with("64 MiB"), "{mounted}");
     }
 }

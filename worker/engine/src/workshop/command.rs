@@ -73,7 +73,7 @@ impl BuildMachine {
         match self.engine.start_standalone(&id, &NoNetworks).await {
             Ok(_) => {}
             Err(EngineError::Start { reason, exit_code }) => {
-                output.line(Channel::Stderr, &reason);
+                output.line(Channel::Stderr, &reason).await;
                 return Err(BuildError::Exit(exit_code));
             }
             Err(error) => return Err(BuildError::workshop(error)),
@@ -101,7 +101,7 @@ impl BuildMachine {
         let mut lines = self.engine.logs(id, LogRequest { follow: true, ..LogRequest::default() }).await?;
         while let Some(line) = lines.next().await? {
             let channel = if line.stream == Stream::Stderr { Channel::Stderr } else { Channel::Stdout };
-            output.line(channel, String::from_utf8_lossy(&line.bytes).trim_end_matches(['\n', '\r']));
+            output.line(channel, String::from_utf8_lossy(&line.bytes).trim_end_matches(['\n', '\r'])).await;
         }
         Ok(self.engine.wait(id, WaitCondition::NotRunning)?.await)
     }

@@ -29,7 +29,7 @@ impl BuildMachine {
             received += bytes.len() as u64;
             if self.engine.env.uptime() >= told + PROGRESS_PAUSE {
                 told = self.engine.env.uptime();
-                output.line(Channel::Stderr, &progress(received, total));
+                output.line(Channel::Stderr, &progress(received, total)).await;
             }
         }
         file.flush().await.map_err(failed)?;

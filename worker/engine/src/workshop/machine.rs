@@ -63,20 +63,25 @@ impl BuildMachine {
             _running: running,
             engine,
         };
-        for folder in [&machine.steps, &machine.caches] {
+        tokio::task::spawn_blocking(move || machine.tidied()).await.map_err(|_| EngineError::Stopped)?
+    }
+
+    /// Makes the folders, and removes old results from them. Blocks.
+    fn tidied(self) -> Result<Self, EngineError> {
+        for folder in [&self.steps, &self.caches] {
             fs::create_dir_all(folder).map_err(EngineError::file(format!("create {}", folder.display())))?;
         }
-        if let Err(error) = forget_old(&machine.steps, SystemTime::now()) {
+        if let Err(error) = forget_old(&self.steps, SystemTime::now()) {
             tracing::warn!(%error, "cannot remove old results of builds");
         }
-        Ok(machine)
+        Ok(self)
     }
 
     /// Ends the build. Its layers are kept for later ones, also if it failed.
     pub async fn close(self) {
         // Removing files may take long.
         let kept = tokio::task::spawn_blocking(move || {
-            self.drop_context();
+            drop(self.take_context());
             self.layers.remember()
         });
         if let Ok(Err(error)) = kept.await {
@@ -84,8 +89,9 @@ impl BuildMachine {
         }
     }
 
-    fn drop_context(&self) {
-        drop(self.context.lock().unwrap_or_else(PoisonError::into_inner).take());
+    /// Dropping it removes its files, which blocks.
+    fn take_context(&self) -> Option<UnpackedFolder> {
+        self.context.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
     /// Works with the layers in a thread.
@@ -112,7 +118,7 @@ impl Workshop for BuildMachine {
                 image = &mut obtained => break image.map_err(BuildError::workshop)?,
                 (version, text) = progress.changed(seen) => {
                     seen = version;
-                    output.line(Channel::Stderr, &text);
+                    output.line(Channel::Stderr, &text).await;
                 }
             }
         };
@@ -167,8 +173,12 @@ impl Workshop for BuildMachine {
         let names = names.iter().map(|name| name.parse::<Reference>()).collect::<Result<Vec<_>, _>>();
         let names = names.map_err(BuildError::workshop)?;
         let layers: Vec<String> = image.layers.into_iter().map(|layer| layer.0).collect();
-        self.drop_context();
-        let id = self.keep(move |kept| kept.compose(image.config, &layers, &names)).await?;
+        let context = self.take_context();
+        let compose = move |kept: &BuildLayers| {
+            drop(context);
+            kept.compose(image.config, &layers, &names)
+        };
+        let id = self.keep(compose).await?;
         Ok(id.to_string())
     }
 

@@ -1,6 +1,8 @@
 //! Reads archives in the format of `docker save`: `manifest.json` names the files of each image
 //! (<https://github.com/moby/docker-image-spec>, "Combined Image JSON + Filesystem Changeset Format").
 
+use std::collections::BTreeMap;
+
 use serde::Deserialize;
 
 use super::spool::{Spool, json};
@@ -23,7 +25,20 @@ struct Item {
 /// The images in the archive.
 pub(super) fn images(spool: &Spool) -> Result<Vec<Archived>, Error> {
     let items: Vec<Item> = json(MANIFEST, &spool.bytes(MANIFEST)?)?;
-    items.into_iter().map(|item| image(spool, item)).collect()
+    // Items with the same configuration are one image.
+    let mut places = BTreeMap::new();
+    let mut distinct: Vec<Item> = Vec::new();
+    for item in items {
+        spool.spend(1 + item.repo_tags.iter().chain(&item.layers).map(Vec::len).sum::<usize>(), 0)?;
+        let place = *places.entry(spool.get(&item.config)?).or_insert(distinct.len());
+        match distinct.get_mut(place) {
+            Some(first) => {
+                first.repo_tags.get_or_insert_default().extend(item.repo_tags.into_iter().flatten())
+            }
+            None => distinct.push(item),
+        }
+    }
+    distinct.into_iter().map(|item| image(spool, item)).collect()
 }
 
 fn image(spool: &Spool, item: Item) -> Result<Archived, Error> {

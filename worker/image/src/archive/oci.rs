@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
+use skep_model::limits::IMAGE_INDEX_DEPTH_MAX;
 
 use super::spool::{Spool, json};
 use super::{Archived, ArchivedLayer};
@@ -23,8 +24,6 @@ const ABOUT: &str = "vnd.docker.reference.type";
 const LAYER_TYPES: &[&str] = &["application/vnd.oci.image.layer.", "application/vnd.docker.image.rootfs."];
 /// The type that some tools state for everything.
 const ANY_TYPE: &str = "application/octet-stream";
-/// How deep indexes may be nested.
-const DEPTH_MAX: usize = 4;
 
 #[derive(Clone, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -99,8 +98,10 @@ impl Search<'_> {
             self.others.insert(platform.to_string());
             return Ok(false);
         }
-        if depth > DEPTH_MAX {
-            return Err(Error::Archive("its indexes are nested too deeply".to_owned()));
+        if depth > IMAGE_INDEX_DEPTH_MAX {
+            return Err(Error::Archive(format!(
+                "its indexes are nested more than {IMAGE_INDEX_DEPTH_MAX} levels deep"
+            )));
         }
         let whole = |text: &&String| text.contains(['/', ':']);
         let own = noted(NAME).or_else(|| noted(REF_NAME).filter(whole));

@@ -7,12 +7,14 @@ use std::os::unix::fs::FileExt;
 use std::path::Path;
 
 use serde::de::DeserializeOwned;
+use skep_model::Budget;
+use skep_model::limits::IMAGE_DOCUMENT_BYTES_MAX;
 
 use crate::Error;
 use crate::tar_reader::{Entry, Kind, TarReader};
 
-/// Largest manifest or configuration that is read into memory. Registries allow 4 MiB.
-const METADATA_MAX_BYTES: u64 = 16 * 1024 * 1024;
+/// Entries with longer names or link targets are left out, so that following a link is cheap.
+const PATH_BYTES_MAX: usize = 4096;
 /// Most links that are followed from one name.
 const LINKS_MAX: usize = 10;
 const BUFFER_BYTES: usize = 256 * 1024;
@@ -21,6 +23,8 @@ const BUFFER_BYTES: usize = 256 * 1024;
 pub(crate) struct Spool {
     file: File,
     parts: BTreeMap<String, Part>,
+    /// For manifests and configurations, which can name each other any number of times.
+    budget: Budget,
 }
 
 enum Part {
@@ -29,7 +33,7 @@ enum Part {
 }
 
 /// The position and size of a part.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Stored {
     offset: u64,
     pub(crate) size: u64,
@@ -47,7 +51,7 @@ impl Spool {
         let mut file = File::options().read(true).write(true).create_new(true).open(path).map_err(failed())?;
         copy(&mut plain, &mut file)?;
         let size = file.metadata().map_err(failed())?.len();
-        let mut spool = Self { file, parts: BTreeMap::new() };
+        let mut spool = Self { file, parts: BTreeMap::new(), budget: Budget::default() };
         let whole = Stored { offset: 0, size };
         let mut tar_reader = TarReader::new(BufReader::with_capacity(BUFFER_BYTES, spool.reader(whole)));
         let mut parts = BTreeMap::new();
@@ -87,14 +91,23 @@ impl Spool {
     /// The content of a manifest or configuration.
     pub(crate) fn bytes(&self, name: &str) -> Result<Vec<u8>, Error> {
         let place = self.get(name)?;
-        if place.size > METADATA_MAX_BYTES {
-            return Err(Error::Archive(format!("'{name}' is longer than 16 MiB")));
+        let size = usize::try_from(place.size).unwrap_or(usize::MAX);
+        if size > IMAGE_DOCUMENT_BYTES_MAX {
+            let limit = IMAGE_DOCUMENT_BYTES_MAX >> 20;
+            return Err(Error::Archive(format!("'{name}' is longer than the limit of {limit} MiB")));
         }
+        self.spend(1, size)?;
         let mut bytes = Vec::new();
         self.reader(place)
             .read_to_end(&mut bytes)
             .map_err(Error::file(format!("read '{name}' of the archive")))?;
         Ok(bytes)
+    }
+
+    /// Draws on the archive's budget.
+    pub(crate) fn spend(&self, steps: usize, bytes: usize) -> Result<(), Error> {
+        let spent = self.budget.spend(steps, bytes);
+        spent.map_err(|over| Error::Archive(format!("its list of images {over}")))
     }
 }
 
@@ -104,6 +117,9 @@ pub(crate) fn json<T: DeserializeOwned>(name: &str, bytes: &[u8]) -> Result<T, E
 }
 
 fn part(entry: &Entry, offset: u64) -> Option<(String, Part)> {
+    if entry.path.len().max(entry.link.len()) > PATH_BYTES_MAX {
+        return None;
+    }
     let name = normal(str::from_utf8(&entry.path).ok()?);
     let link = || str::from_utf8(&entry.link).ok();
     let part = match entry.kind {

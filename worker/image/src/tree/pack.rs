@@ -19,7 +19,7 @@ use crate::extract::reopen;
 use crate::outline::decimal;
 
 /// Most directories inside each other. Each one takes a descriptor.
-pub(super) const DEPTH_MAX: usize = 500;
+pub(super) const DEPTH_MAX: usize = skep_model::limits::DIRECTORY_DEPTH_MAX;
 /// Longest name that fits into a header (tar(5)).
 const NAME_BYTES: usize = 100;
 /// The kernel's limit for the names of all attributes of a file, and for the value of one.

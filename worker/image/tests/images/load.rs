@@ -191,3 +191,37 @@ fn a_process_that_cannot_unpack_is_said() {
         assert_empty(directory.path());
     }
 }
+
+#[test]
+fn a_configuration_that_is_named_again_and_again_is_read_once() {
+    let layer = tar(&[("a", b"a")]);
+    let config = config(&"x".repeat(1_000_000), architecture(), &[&layer]);
+    let item = |tags: &[&str]| serde_json::json!({"Config": "c", "RepoTags": tags, "Layers": ["l"]});
+    let items = [vec![item(&["web:1"])], vec![item(&[]); 3000], vec![item(&["web:2"])]].concat();
+    let manifest = serde_json::to_vec(&items).unwrap();
+    let (_directory, store) = store();
+    let archive = tar(&[("c", &config), ("l", &layer), ("manifest.json", &manifest)]);
+    assert_eq!(store.load(archive.as_slice()).unwrap().len(), 2);
+    assert_eq!(store.find("web:1").unwrap().id, store.find("web:2").unwrap().id);
+}
+
+#[test]
+fn indexes_that_name_each_other_again_and_again_are_refused() {
+    let mut layout = Layout::default();
+    // The padding makes each visit expensive for the budget, and cheap for the test.
+    let mut inner = layout.blob(format!(r#"{{"manifests": [], "x": "{}"}}"#, "x".repeat(100_000)).as_bytes());
+    for _ in 0..4 {
+        inner = layout.index(vec![(inner, architecture()); 40]);
+    }
+    layout.manifests = vec![inner; 40];
+    let text = refused(&layout.bytes());
+    assert!(text.ends_with("its list of images expands to more than the limit of 64 MiB"), "{text}");
+}
+
+#[test]
+fn more_layers_than_a_container_can_have_are_refused() {
+    let layers: Vec<Vec<u8>> = (0..601).map(|index| index.to_string().into_bytes()).collect();
+    let layers: Vec<&[u8]> = layers.iter().map(Vec::as_slice).collect();
+    let text = refused(&docker_archive(&["web"], &config("run", architecture(), &layers), &layers));
+    assert!(text.ends_with("the image has 601 layers, more than the limit of 500"), "{text}");
+}
