@@ -8,13 +8,18 @@ use std::path::PathBuf;
 use clap::Args;
 use http_body_util::BodyExt;
 
-use crate::client::Client;
+use super::service_images::{ServiceImages, Whereabouts};
+use crate::client::{Client, Query};
+use crate::commands::saved::write_archive;
 use crate::failure::Failure;
 use crate::output;
 
 /// Save the swarm's complete state to a file. The file contains secrets: keep it safe.
 #[derive(Debug, Args)]
 pub(crate) struct Backup {
+    /// Also save the images that services use and no registry has, if there are any, to this archive for "skep load".
+    #[arg(long, value_name = "FILE")]
+    images: Option<PathBuf>,
     /// File to create; only its owner can read it.
     file: PathBuf,
 }
@@ -31,6 +36,37 @@ impl Backup {
         let mut file =
             OpenOptions::new().write(true).create_new(true).mode(0o600).open(&self.file).map_err(failed)?;
         file.write_all(&bytes).and_then(|()| file.sync_all()).map_err(failed)?;
-        output::line(format!("Saved the swarm ({} bytes) to {}", bytes.len(), self.file.display()))
+        output::line(format!("Saved the swarm ({} bytes) to {}", bytes.len(), self.file.display()))?;
+        match self.save_images(client).await {
+            // Nobody asked for the images, and the backup itself is complete.
+            Err(failure) if self.images.is_none() => {
+                output::warning(&format!("WARNING: cannot check the images of services: {failure}"));
+                Ok(())
+            }
+            saved => saved,
+        }
+    }
+
+    /// Saves the images that no registry has, or names them.
+    async fn save_images(&self, client: &Client) -> Result<(), Failure> {
+        let images = ServiceImages::find(client).await?;
+        images.warn(
+            Whereabouts::OtherNodes,
+            "these images are in no registry and not in the backup; run \"skep save\" on a node that has them",
+        );
+        let Some(path) = &self.images else {
+            images.warn(
+                Whereabouts::ThisNode,
+                "these images are in no registry and not in the backup; add --images FILE to save them",
+            );
+            return Ok(());
+        };
+        let names = images.named(Whereabouts::ThisNode);
+        if names.is_empty() {
+            return Ok(());
+        }
+        let query = names.iter().fold(Query::new("/images/get"), |query, name| query.with("names", name));
+        write_archive(client.stream(query.as_str()).await?, Some(path)).await?;
+        output::line(format!("Saved these images to {}:\n  {}", path.display(), names.join("\n  ")))
     }
 }

@@ -10,6 +10,7 @@ mod leave;
 mod node_flags;
 mod restore;
 pub(super) mod secret_input;
+mod service_images;
 mod settings;
 mod unlock;
 mod unlock_key;

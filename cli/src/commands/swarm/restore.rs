@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use http_body_util::BodyExt;
 
+use super::service_images::{ServiceImages, Whereabouts};
 use crate::client::{Client, Query, body_from};
 use crate::failure::Failure;
 use crate::output;
@@ -31,6 +32,15 @@ impl Restore {
         output::line(
             "If this host has the address of a former manager, the other nodes reconnect by themselves.",
         )?;
-        output::line("Otherwise run \"skep swarm leave --force\" on each of them and join them again.")
+        output::line("Otherwise run \"skep swarm leave --force\" on each of them and join them again.")?;
+        match ServiceImages::find(client).await {
+            Ok(images) => images.warn(
+                Whereabouts::Unknown,
+                "these images were found neither here nor in a registry; their services cannot start until you \
+                 load them with \"skep load\", or a node that has them reconnects",
+            ),
+            Err(failure) => output::warning(&format!("WARNING: cannot check the images of services: {failure}")),
+        }
+        Ok(())
     }
 }
