@@ -16,6 +16,8 @@ use crate::text_file::read_text;
 
 /// The configuration file that is read if it exists and no other one is given.
 const CONFIG_FILE: &str = "/etc/skep/daemon.json";
+/// How messages call it, before its path.
+const FILE_WORDS: &str = "the configuration file";
 const DATA_ROOT: &str = "/var/lib/skep";
 const EXEC_ROOT: &str = "/run/skep";
 /// Directories with certificates for registries, one subdirectory for each registry: Skep's own, then
@@ -159,7 +161,13 @@ impl Daemon {
             self.config_file = Some(CONFIG_FILE.into());
         }
         let file = self.config_file.as_deref().map(read).transpose()?;
-        self.options(file.unwrap_or_default())
+        self.clone().options(file.unwrap_or_default()).map_err(|failure| {
+            let flags_are_valid = self.clone().options(ConfigFile::default()).is_ok();
+            match self.config_file.as_deref().filter(|_| flags_are_valid) {
+                Some(path) if !failure.to_string().contains(FILE_WORDS) => in_file(path, failure),
+                _ => failure,
+            }
+        })
     }
 
     fn options(self, file: ConfigFile) -> Result<DaemonOptions, Failure> {
@@ -216,10 +224,11 @@ impl Daemon {
             transfers,
             image_budget: self.image_budget.or(budget).unwrap_or_default(),
             log_level: known(
+                "log-level",
                 self.log_level.or(file.log_level),
                 &["info", "debug", "warn", "error", "fatal"],
             )?,
-            log_json: known(Some(log_format), &["text", "json"])? == "json",
+            log_json: known("log-format", Some(log_format), &["text", "json"])? == "json",
             debug: self.debug || file.debug.unwrap_or_default(),
         })
     }
@@ -263,7 +272,7 @@ impl Daemon {
         }
         let file = self.config_file.as_deref().unwrap_or_else(|| Path::new("")).display();
         Err(Failure::Invalid(format!(
-            "the following are given both as a flag and in the configuration file {file}: {}; remove one of each",
+            "the following are given both as a flag and in {FILE_WORDS} {file}: {}; remove one of each",
             names.join(", ")
         )))
     }
@@ -294,12 +303,13 @@ fn firewall(mode: Option<String>) -> Result<Option<FirewallMode>, Failure> {
         .map_err(|reason| Failure::Invalid(format!("firewall: {reason}")))
 }
 
-fn known(word: Option<String>, known: &[&str]) -> Result<String, Failure> {
+/// A setting that is one of a few words, ignoring case. The first is the default.
+fn known(key: &str, word: Option<String>, known: &[&str]) -> Result<String, Failure> {
     let word = word.unwrap_or_else(|| known.first().copied().unwrap_or_default().to_owned());
-    if known.contains(&word.as_str()) {
-        return Ok(word);
+    if let Some(found) = known.iter().find(|known| known.eq_ignore_ascii_case(&word)) {
+        return Ok((*found).to_owned());
     }
-    Err(Failure::Invalid(format!("'{word}' is not one of {}", known.join(", "))))
+    Err(Failure::Invalid(format!("{key}: '{word}' is not one of {}", known.join(", "))))
 }
 
 fn read(path: &Path) -> Result<ConfigFile, Failure> {
@@ -307,8 +317,18 @@ fn read(path: &Path) -> Result<ConfigFile, Failure> {
     if text.trim().is_empty() {
         return Ok(ConfigFile::default());
     }
-    serde_json::from_str(&text)
-        .map_err(|error| Failure::Invalid(format!("the configuration file {}: {error}", path.display())))
+    let mut json = serde_json::Deserializer::from_str(&text);
+    let file = serde_path_to_error::deserialize(&mut json).map_err(|error| {
+        let told = if error.inner().is_data() { error.to_string() } else { error.inner().to_string() };
+        let whole = "expected a whole number";
+        in_file(path, told.replace("expected usize", whole).replace("expected i64", whole))
+    })?;
+    json.end().map_err(|error| in_file(path, error))?;
+    Ok(file)
+}
+
+fn in_file(path: &Path, reason: impl std::fmt::Display) -> Failure {
+    Failure::Invalid(format!("{FILE_WORDS} {}: {reason}", path.display()))
 }
 
 #[cfg(test)]

@@ -110,3 +110,27 @@ fn default_ulimits_are_set_as_with_dockerd() {
     let unknown = options(&[], r#"{"default-ulimits": {"files": {"soft": 1, "hard": 1}}}"#).unwrap_err();
     assert!(unknown.to_string().starts_with("default-ulimits: 'files' is not one of"), "{unknown}");
 }
+
+#[test]
+fn errors_name_the_file_and_the_key() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let path = file.path().to_str().unwrap();
+    let read = |flags: &[&str], text: &str| {
+        std::fs::write(path, text).unwrap();
+        let line = Line::try_parse_from(["daemon", "--config-file", path].iter().chain(flags)).unwrap();
+        line.daemon.read().map_err(|failure| failure.to_string())
+    };
+    assert_eq!(read(&[], r#"{"log-level": "INFO"}"#).unwrap().log_level, "info");
+    for (text, told) in [
+        (r#"{"log-level": "loud"}"#, "log-level: 'loud' is not one of info"),
+        (
+            r#"{"max-concurrent-uploads": 4.0}"#,
+            "max-concurrent-uploads: invalid type: floating point `4.0`, expected a whole",
+        ),
+        ("{} {}", "trailing characters"),
+    ] {
+        let error = read(&[], text).unwrap_err();
+        assert!(error.starts_with(&format!("the configuration file {path}: {told}")), "{error}");
+    }
+    assert!(read(&["-l", "loud"], "{}").unwrap_err().starts_with("log-level: 'loud'"));
+}
