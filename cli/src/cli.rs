@@ -6,7 +6,7 @@ use clap::Parser;
 use clap::error::ErrorKind;
 
 use crate::client::TlsFlags;
-use crate::commands::Command;
+use crate::commands::{Command, refuse_other_daemon};
 use crate::contexts::Choice;
 use crate::failure::Failure;
 use crate::{missing, output};
@@ -64,6 +64,9 @@ impl Cli {
             Command::Local(local) => local.run(&choice),
             command => {
                 let client = choice.client(&self.tls, debug)?;
+                if command.acts_on_this_host() && choice.names_a_daemon()? {
+                    refuse_other_daemon(client.host())?;
+                }
                 let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
                 let runtime = runtime.map_err(|error| Failure::operation("cannot start", error))?;
                 runtime.block_on(Box::pin(command.run(&client)))

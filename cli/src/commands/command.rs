@@ -79,6 +79,11 @@ pub(crate) enum Command {
 }
 
 impl Command {
+    /// Whether it changes this host directly, instead of calling the daemon that the command line names.
+    pub(crate) fn acts_on_this_host(&self) -> bool {
+        matches!(self, Self::System(system::Command::Purge(_)))
+    }
+
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         match self {
             Self::Up(up) => up.run(client).await,

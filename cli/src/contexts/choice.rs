@@ -42,6 +42,14 @@ impl Choice {
         }
     }
 
+    /// Whether a flag, a variable or the current context names a daemon.
+    ///
+    /// # Errors
+    /// If the contexts cannot be read.
+    pub(crate) fn names_a_daemon(&self) -> Result<bool, Failure> {
+        Ok(self.typed_host.is_some() || self.host.is_some() || self.name(&Contexts::read()?) != DEFAULT)
+    }
+
     /// A client for the chosen daemon.
     ///
     /// # Errors
