@@ -8,6 +8,11 @@ pub(super) fn escaped(text: &str) -> Cow<'_, str> {
     written(text, |character| character == '\n' || character == '\t')
 }
 
+/// Escapes control characters except tabs.
+pub(super) fn with_tabs(text: &str) -> Cow<'_, str> {
+    written(text, |character| character == '\t')
+}
+
 /// Escapes all control characters. Use this for texts that other people chose: a newline in them could fake a
 /// line of our own output.
 pub(crate) fn one_line(text: &str) -> Cow<'_, str> {
@@ -50,6 +55,7 @@ mod tests {
         ] {
             assert_eq!((&*escaped(text), &*one_line(text)), (lines, one), "{text:?}");
         }
+        assert_eq!(with_tabs("Env:\tA=1\nPorts:"), "Env:\tA=1\\nPorts:");
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Makes a table fit a terminal. What programs read is never changed.
 
-use super::ellipsis;
+use super::{ellipsis, padded};
 
 /// Spaces between the columns of a table that would be too wide otherwise.
 const NARROW_GAP: usize = 2;
@@ -50,8 +50,7 @@ pub(super) fn fitted(mut lines: Vec<Vec<String>>, width: usize) -> Vec<String> {
         headers.get(column).is_some_and(|header| header == CUT_LAST)
     });
     let show = |cells: Vec<String>| {
-        let cells =
-            cells.iter().zip(&widths).map(|(cell, width)| format!("{:<width$}", ellipsis(cell, *width)));
+        let cells = cells.iter().zip(&widths).map(|(cell, width)| padded(&ellipsis(cell, *width), *width));
         cells.collect::<Vec<_>>().join(&" ".repeat(NARROW_GAP)).trim_end().to_owned()
     };
     lines.into_iter().map(show).collect()

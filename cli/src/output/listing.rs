@@ -3,10 +3,10 @@
 use clap::Args;
 use serde_json::{Map, Value};
 
-use super::Template;
 use super::escape::one_line;
 use super::fit::fitted;
 use super::print::line;
+use super::{Template, padded};
 use crate::failure::Failure;
 
 /// Minimum width of a column, as in Docker's tables.
@@ -124,10 +124,11 @@ fn aligned(lines: &[Vec<String>]) -> Vec<String> {
     let widths: Vec<usize> = (0..columns).map(width).collect();
     let show = |cells: &Vec<String>| {
         let last = cells.len().saturating_sub(1);
-        let padded = cells.iter().zip(&widths).enumerate().map(|(index, (cell, width))| {
-            if index == last { cell.clone() } else { format!("{cell:<width$}", width = *width) }
-        });
-        padded.collect::<String>()
+        let cells =
+            cells.iter().zip(&widths).enumerate().map(|(index, (cell, width))| {
+                if index == last { cell.clone() } else { padded(cell, *width) }
+            });
+        cells.collect::<String>()
     };
     lines.iter().map(show).collect()
 }
@@ -174,5 +175,15 @@ mod tests {
         assert!(failure.contains("Nmae") && failure.contains("Ports"), "{failure}");
         let empty = Listing { rows: Vec::new(), ..listing() };
         assert_eq!(empty.through("{{.More}}").unwrap(), Vec::<String>::new());
+    }
+
+    #[test]
+    fn a_column_can_have_any_width() {
+        let mut wide = listing();
+        wide.rows[0][1].1 = "x".repeat(70_000);
+        for width in [None, Some(80)] {
+            let lines = wide.lines(width);
+            assert!(lines[2].len() > 70_000 && lines[2].ends_with(" *:80->80/tcp"));
+        }
     }
 }

@@ -1,5 +1,7 @@
 //! Formats ports for tables.
 
+use std::collections::BTreeMap;
+
 use skep_rest::{PortConfig, PortSummary};
 
 /// Formats a service's published ports as `*:8080->80/tcp`. Consecutive ports are joined to a range. Ports in
@@ -58,11 +60,34 @@ fn span(first: u16, length: u16) -> String {
     if length == 1 { first.to_string() } else { format!("{first}-{}", first.saturating_add(length - 1)) }
 }
 
-/// Formats a container's ports: `0.0.0.0:8080->80/tcp`, or `80/tcp` if the port is not published.
+/// Formats a container's ports: `0.0.0.0:8080->80/tcp`, or `80/tcp` if the port is not published. As in Docker,
+/// consecutive ports are joined to a range if they have the same numbers on the host, or are not published.
 pub(crate) fn container_ports(ports: &[PortSummary]) -> String {
-    let shown = ports.iter().map(|port| match port.public_port {
-        Some(public) => format!("{}:{public}->{}/{}", port.ip, port.private_port, port.kind),
-        None => format!("{}/{}", port.private_port, port.kind),
+    let mut sorted: Vec<&PortSummary> = ports.iter().collect();
+    sorted.sort_by_key(|port| port.private_port);
+    let mut ranges: Vec<(&PortSummary, u16)> = Vec::new();
+    // The ranges that can grow, by the port that would continue them.
+    let mut open: BTreeMap<_, usize> = BTreeMap::new();
+    for port in sorted {
+        if port.public_port.is_some_and(|public| public != port.private_port) {
+            ranges.push((port, 1));
+            continue;
+        }
+        let key =
+            |ahead| (&port.ip, &port.kind, port.public_port.is_some(), u32::from(port.private_port) + ahead);
+        let index = open.remove(&key(0)).unwrap_or(ranges.len());
+        match ranges.get_mut(index) {
+            Some((_, length)) => *length = length.saturating_add(1),
+            None => ranges.push((port, 1)),
+        }
+        open.insert(key(1), index);
+    }
+    let shown = ranges.into_iter().map(|(port, length)| {
+        let inner = format!("{}/{}", span(port.private_port, length), port.kind);
+        match port.public_port {
+            Some(public) => format!("{}:{}->{inner}", shown_address(&port.ip, ""), span(public, length)),
+            None => inner,
+        }
     });
     shown.collect::<Vec<_>>().join(", ")
 }
@@ -93,6 +118,25 @@ mod tests {
         assert_eq!(
             service_ports(&[port(65535, 65535, ""), port(65534, 65534, "")]),
             "*:65534-65535->65534-65535/tcp"
+        );
+    }
+
+    #[test]
+    fn ranges_of_a_container_are_folded() {
+        let port = |ip: &str, public_port, private_port, kind: &str| PortSummary {
+            ip: ip.into(),
+            public_port,
+            private_port,
+            kind: kind.into(),
+        };
+        let both = |number| ["udp", "tcp"].map(|kind| port("0.0.0.0", Some(number), number, kind));
+        let mut ports: Vec<PortSummary> = (10_000..=u16::MAX).flat_map(both).collect();
+        ports.extend([port("::1", Some(8080), 80, "tcp"), port("::1", Some(8081), 81, "tcp")]);
+        ports.extend([90, 91, 93].map(|number| port("", None, number, "tcp")));
+        assert_eq!(
+            container_ports(&ports),
+            "[::1]:8080->80/tcp, [::1]:8081->81/tcp, 90-91/tcp, 93/tcp, 0.0.0.0:10000-65535->10000-65535/udp, \
+             0.0.0.0:10000-65535->10000-65535/tcp"
         );
     }
 }

@@ -3,13 +3,18 @@
 use std::io::{ErrorKind, IsTerminal, Write};
 
 use super::colour::{self, Colour};
-use super::escape::escaped;
+use super::escape::{escaped, with_tabs};
 use crate::failure::Failure;
 
 /// Prints text with a newline to standard output. Control characters are escaped.
 pub(crate) fn line(text: impl AsRef<str>) -> Result<(), Failure> {
     let mut out = std::io::stdout().lock();
     written(writeln!(out, "{}", escaped(text.as_ref())))
+}
+
+/// Like [`line`], but escapes newlines, too: a value in the text cannot pose as further lines.
+pub(crate) fn single_line(text: impl AsRef<str>) -> Result<(), Failure> {
+    line(with_tabs(text.as_ref()))
 }
 
 /// Prints text without a newline to standard output. Control characters are escaped.

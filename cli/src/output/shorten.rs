@@ -31,6 +31,11 @@ pub(crate) fn image_name(image: &str) -> String {
     }
 }
 
+/// Adds spaces up to a width in characters. `format!` panics at widths above 65,535.
+pub(crate) fn padded(text: &str, width: usize) -> String {
+    format!("{text}{}", " ".repeat(width.saturating_sub(text.chars().count())))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

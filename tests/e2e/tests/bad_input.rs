@@ -123,4 +123,48 @@ mod tests {
         assert!(second.contains("another") && second.contains("--exec-root"), "{second}");
         host.skep(&["version"]).ok();
     }
+
+    #[test]
+    fn purge_refuses_another_daemon() {
+        let host = Host::started();
+        let other = format!("unix://{}", host.path("other.sock").display());
+        let purge = |before: &[&str], variable: Option<&str>| {
+            let mut command = host.command();
+            command
+                .env("XDG_CONFIG_HOME", host.path("settings"))
+                .args(before)
+                .args(["system", "purge", "-f"]);
+            let ended = command.env("SKEP_HOST", variable.unwrap_or_default()).output().unwrap();
+            let told = String::from_utf8_lossy(&ended.stderr);
+            assert!(!ended.status.success() && told.contains("nothing was changed"), "{told}");
+        };
+        purge(&["-H", &other], None);
+        purge(&[], Some(&other));
+        for words in [&["create", "other", "--docker", &format!("host={other}")][..], &["use", "other"]] {
+            let done = host
+                .command()
+                .env("XDG_CONFIG_HOME", host.path("settings"))
+                .arg("context")
+                .args(words)
+                .output();
+            assert!(done.as_ref().unwrap().status.success(), "{done:?}");
+        }
+        purge(&[], None);
+        host.skep(&["info"]).ok();
+    }
+
+    #[test]
+    fn names_and_values_stay_text() {
+        let host = Host::started();
+        host.skep(&["swarm", "init"]).ok();
+        let create =
+            ["service", "create", "-d", "--name", "web", "--replicas", "0", "--label", "a=1\nPorts:"];
+        let made = host.skep(&[&create[..], &["--constraint", "node.lable.x==1", "skep/whoami"]].concat());
+        assert!(made.err.contains("no node can meet the constraint 'node.lable.x == 1'"), "{made:?}");
+        let shown = host.skep(&["service", "inspect", "--pretty", "web"]).ok();
+        assert!(shown.contains(" a=1\\nPorts:\n"), "{shown}");
+        std::fs::write(host.path("a;b c"), "").unwrap();
+        let line = format!("skep up {}", host.path("a").display());
+        assert!(host.skep(&["complete", "bash", &line]).ok().contains("/a\\;b\\ c\n"));
+    }
 }

@@ -7,6 +7,7 @@ use clap_complete::engine::{self, CompletionCandidate};
 
 use super::names::Names;
 use super::places;
+use super::quote::{for_bash, is_plain};
 use super::script::Shell;
 use crate::cli::Cli;
 use crate::failure::Failure;
@@ -33,10 +34,12 @@ impl Complete {
         let replaced = replaced_from(&last, &self.breaks);
         for candidate in candidates(words) {
             let value = candidate.get_value().to_string_lossy().into_owned();
-            let Some(value) = value.get(replaced..) else { continue };
+            // A line break or tab in a file's name would start another candidate, or its description.
+            let whole = |value: &&str| !value.contains(char::is_control);
+            let Some(value) = value.get(replaced..).filter(whole) else { continue };
             let about = candidate.get_help().map(|help| help.to_string()).unwrap_or_default();
             match self.shell {
-                Shell::Bash => output::line(value)?,
+                Shell::Bash => output::line(for_bash(value))?,
                 Shell::Zsh | Shell::Fish => {
                     output::line(format!("{value}\t{}", about.lines().next().unwrap_or_default()))?;
                 }
@@ -55,9 +58,11 @@ fn words(line: &str) -> Option<Vec<String>> {
     Some(words)
 }
 
-/// Where the part of the word begins that the shell replaces.
+/// Where the part of the word begins that the shell replaces. Special characters are only in a word if they were
+/// quoted, and then they do not split it.
 fn replaced_from(word: &str, breaks: &str) -> usize {
-    word.rfind(|character| breaks.contains(character)).map_or(0, |at| at + 1)
+    word.rfind(|character: char| character.is_ascii() && is_plain(character) && breaks.contains(character))
+        .map_or(0, |at| at + 1)
 }
 
 fn candidates(words: Vec<String>) -> Vec<CompletionCandidate> {
@@ -110,6 +115,7 @@ mod tests {
     fn bash_replaces_what_follows_its_word_breaks() {
         assert_eq!(replaced_from("--resolve-image=ch", "\"'><=;|&(:"), "--resolve-image=".len());
         assert_eq!(replaced_from("skep/whoami:la", " :="), "skep/whoami:".len());
+        assert_eq!(replaced_from("my files;old/a", " ;:="), 0);
         assert_eq!(replaced_from("--name=a", ""), 0);
         assert_eq!(words("skep 'a b").map(drop), None);
     }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use clap_complete::engine::{CompletionCandidate, ValueCompleter};
 use serde_json::Value;
 
+use super::quote::is_plain;
 use crate::client::{Client, TlsFlags};
 use crate::contexts::{Choice, Contexts, DEFAULT};
 
@@ -136,7 +137,9 @@ fn read(answer: &Value, list: &str, name: &str) -> Vec<String> {
         Value::Array(names) => names.iter().filter_map(Value::as_str).collect(),
         one => Vec::from_iter(one.as_str()),
     });
-    let named = names.map(|name| name.trim_start_matches('/')).filter(|name| !name.contains("<none>"));
+    let named = names.map(|name| name.trim_start_matches('/'));
+    // Other hosts choose some of these names. This also leaves out `<none>:<none>`.
+    let named = named.filter(|name| name.chars().all(is_plain));
     named.map(str::to_owned).collect()
 }
 
@@ -162,6 +165,8 @@ mod tests {
         let images = json!([{ "RepoTags": ["a:1", "<none>:<none>"] }]);
         assert_eq!(read(&images, "", "/RepoTags"), ["a:1"]);
         assert_eq!(read(&json!({ "Volumes": [{ "Name": "data" }] }), "/Volumes", "/Name"), ["data"]);
+        let chosen = json!([{ "Name": "w;touch${IFS}ran" }, { "Name": "a\nb" }, { "Name": "w.lan" }]);
+        assert_eq!(read(&chosen, "", "/Name"), ["w.lan"]);
         assert!(read(&Value::Null, "", "/Name").is_empty());
     }
 }

@@ -32,7 +32,7 @@ impl Top {
         let widths: Vec<usize> = (0..found.titles.len().saturating_sub(1)).map(width).collect();
         for row in rows {
             let cell = |(index, text): (usize, &String)| {
-                format!("{text:<0$}", widths.get(index).copied().unwrap_or(0))
+                output::padded(text, widths.get(index).copied().unwrap_or(0))
             };
             output::line(row.iter().enumerate().map(cell).collect::<Vec<_>>().join("   "))?;
         }

@@ -69,5 +69,5 @@ fn pretty(node: &Node) -> Result<(), Failure> {
     lines.push(format!(" CPUs:\t\t\t{}", description.resources.nano_cpus as f64 / 1e9));
     lines.push(format!(" Memory:\t\t{}", binary_size(description.resources.memory_bytes)));
     lines.push(format!("Engine Version:\t\t{}", description.engine.engine_version));
-    lines.into_iter().try_for_each(output::line)
+    lines.into_iter().try_for_each(output::single_line)
 }

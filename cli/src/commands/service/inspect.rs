@@ -28,7 +28,7 @@ impl Inspect {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         if self.pretty {
             for name in &self.services {
-                pretty::lines(&one(client, name).await?).into_iter().try_for_each(output::line)?;
+                pretty::lines(&one(client, name).await?).into_iter().try_for_each(output::single_line)?;
             }
             return Ok(());
         }

@@ -2,7 +2,7 @@
 
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use futures::TryStreamExt;
 use http::Response;
@@ -56,9 +56,8 @@ impl Copy<'_> {
     pub(super) async fn local_out(&self, name: &str, path: &str, local: &OsStr) -> Result<u64, Failure> {
         let (stat, response) = self.read(name, path).await?;
         let text = local.to_string_lossy();
-        let (there, real) = local_place(local)?;
-        let target =
-            Target::of(Source { is_directory: stat.is_directory() }, &real.to_string_lossy(), there)?;
+        let there = local_place(local)?;
+        let target = Target::of(Source { is_directory: stat.is_directory() }, &text, there)?;
         let folder = fs::canonicalize(&target.folder).map_err(|error| {
             Failure::operation(format!("cannot copy to {text}: {}", target.folder), error)
         })?;
@@ -163,18 +162,43 @@ fn stat_of<T>(response: &Response<T>) -> Result<PathStat, Failure> {
     })
 }
 
-/// What is at a local path, and where a link there leads.
-fn local_place(local: &OsStr) -> Result<(There, PathBuf), Failure> {
+/// What is at a local path. A link there may be from an earlier copy out of a container, which must not get to choose
+/// the file that is overwritten.
+fn local_place(local: &OsStr) -> Result<There, Failure> {
     let path = Path::new(local);
-    match fs::metadata(path) {
-        Ok(found) if found.is_dir() => Ok((There::Directory, path.to_owned())),
-        // A '/' at the end counts, and is lost here otherwise.
-        Ok(_) => Ok((There::File, fs::canonicalize(path).map_err(|error| Failure::file(path, error))?)),
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok((There::Nothing, path.to_owned())),
-        Err(error) => Err(Failure::file(path, error)),
+    let is_directory = match fs::metadata(path) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(There::Nothing),
+        found => found.map_err(|error| Failure::file(path, error))?.is_dir(),
+    };
+    // A path that ends with '/' is never a link itself.
+    if let Ok(target) = fs::read_link(path) {
+        let link = format!("{} is a symbolic link to {}", path.display(), target.display());
+        if !is_directory {
+            return Err(Failure::Invalid(format!("{link}: remove the link, or copy to the file's own path")));
+        }
+        output::warning(&format!("WARNING: {link}, so the files go there"));
     }
+    Ok(if is_directory { There::Directory } else { There::File })
 }
 
 fn interrupted(error: impl std::fmt::Display) -> Failure {
     Failure::operation("the copy was interrupted", error)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_file_is_overwritten_through_a_link() {
+        let folder = tempfile::tempdir().unwrap();
+        fs::write(folder.path().join("file"), "").unwrap();
+        for (link, target) in [("to-file", "file"), ("to-folder", "."), ("to-nothing", "none")] {
+            std::os::unix::fs::symlink(target, folder.path().join(link)).unwrap();
+        }
+        let there = |name: &str| local_place(folder.path().join(name).as_os_str());
+        assert!(there("to-file").unwrap_err().to_string().contains("to-file is a symbolic link to file"));
+        let others = ["file", "to-folder/", "to-nothing"].map(|name| there(name).unwrap());
+        assert_eq!(others, [There::File, There::Directory, There::Nothing]);
+    }
 }

@@ -1,10 +1,11 @@
 //! Service flags for placement.
 
 use clap::Args;
-use skep_model::ServiceSpec;
+use skep_model::{Constraint, ServiceSpec};
 
 use super::lists::{add_words, remove_items, remove_words};
 use super::process::set;
+use crate::output;
 
 /// Placement of a new service's tasks.
 #[derive(Debug, Args)]
@@ -43,7 +44,7 @@ pub(crate) struct PlacementChanges {
 impl PlacementFlags {
     pub(crate) fn apply(&self, spec: &mut ServiceSpec) {
         let placement = &mut spec.task.placement;
-        add_words(&mut placement.constraints, &self.constraint);
+        add_constraints(&mut placement.constraints, &self.constraint);
         add_words(&mut placement.spread, &self.placement_pref);
         set(&mut placement.max_replicas_per_node, self.replicas_max_per_node.as_ref());
     }
@@ -56,11 +57,19 @@ impl PlacementChanges {
         remove_items("--constraint-rm", &mut placement.constraints, &self.constraint_rm, |own, gone| {
             same(own, gone)
         });
-        add_words(&mut placement.constraints, &self.constraint_add);
+        add_constraints(&mut placement.constraints, &self.constraint_add);
         remove_words("--placement-pref-rm", &mut placement.spread, &self.placement_pref_rm);
         add_words(&mut placement.spread, &self.placement_pref_add);
         set(&mut placement.max_replicas_per_node, self.replicas_max_per_node.as_ref());
     }
+}
+
+/// Adds constraints, with a warning for those that no node can meet. The daemon refuses malformed ones.
+fn add_constraints(constraints: &mut Vec<String>, new: &[String]) {
+    for warning in new.iter().filter_map(|text| text.parse::<Constraint>().ok()?.warning()) {
+        output::warning(&format!("WARNING: {warning}"));
+    }
+    add_words(constraints, new);
 }
 
 /// Removes spaces, which mean nothing in a constraint.
