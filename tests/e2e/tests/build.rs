@@ -267,4 +267,17 @@ CMD [\"cat\", \"/usr/share/tool/version\"]
         let again = host.skep(&["build", "-t", "met", host.path("context").to_str().unwrap()]).ok();
         assert_eq!(again.matches("CACHED").count(), 1, "what was built before counts: {again}");
     }
+
+    #[test]
+    fn a_dockerfile_that_is_a_pipe_is_refused() {
+        let host = Host::started();
+        let folder = host.path("context");
+        fs::create_dir(&folder).unwrap();
+        let script = "mkfifo Dockerfile && tar -cf - Dockerfile";
+        let archive = Command::new("sh").args(["-c", script]).current_dir(&folder).output().unwrap().stdout;
+        let api = skep_harness::Api::new(host.socket());
+        let answer = api.answer("POST", "/build", "application/x-tar", &archive).unwrap();
+        assert!(answer.status == 400 && answer.body.contains("must be a plain file"), "{}", answer.body);
+        assert!(api.answers());
+    }
 }
