@@ -154,13 +154,9 @@ async fn assemble(
 
 /// Removes the logs and snapshots of previous swarms.
 pub(crate) fn remove_raft(setup: &MemberSetup) -> Result<(), HostError> {
-    match fs::remove_dir_all(&setup.raft) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-            Err(internal(format!("remove {}: {error}", setup.raft.display())))
-        }
-        _ => fs::create_dir_all(&setup.raft)
-            .map_err(|error| internal(format!("create {}: {error}", setup.raft.display()))),
-    }
+    let failed = |what: &str, error| internal(format!("{what} {}: {error}", setup.raft.display()));
+    skep_trees::remove(&setup.raft).map_err(|error| failed("remove", error))?;
+    fs::create_dir_all(&setup.raft).map_err(|error| failed("create", error))
 }
 
 /// The error for a node that is already in a swarm.

@@ -15,7 +15,7 @@ pub(crate) fn remove(node: &Node, membership: &Membership, raft_id: u64) {
     if membership.lost_raft_id() == Some(raft_id) {
         return;
     }
-    if let Err(error) = fs::remove_dir_all(raft_directory(&node.setup.raft, raft_id)) {
+    if let Err(error) = skep_trees::remove(raft_directory(&node.setup.raft, raft_id)) {
         tracing::warn!(%error, "cannot remove the log of this node's former manager");
     }
 }
@@ -24,10 +24,8 @@ pub(crate) fn remove(node: &Node, membership: &Membership, raft_id: u64) {
 /// the latest one is kept.
 pub(crate) fn set_aside(node: &Node, raft_id: u64) {
     let lost = node.setup.raft.join("lost");
-    let moved = match fs::remove_dir_all(&lost) {
-        Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
-        _ => fs::rename(raft_directory(&node.setup.raft, raft_id), &lost),
-    };
+    let moved =
+        skep_trees::remove(&lost).and_then(|()| fs::rename(raft_directory(&node.setup.raft, raft_id), &lost));
     match moved {
         Ok(()) => {
             tracing::warn!(kept = %lost.display(), "this node has joined again as a new manager; its old log is kept")

@@ -199,7 +199,7 @@ async fn fill(
             if folder.exists() { Ok(()) } else { renamed.map_err(BuildError::file("make", &folder)) }
         });
         // Nothing is left there if all went well.
-        let _ = fs::remove_dir_all(&new);
+        let _ = skep_trees::remove(&new);
         done
     })
     .await

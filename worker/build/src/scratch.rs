@@ -5,6 +5,8 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use tokio::runtime::{Handle, RuntimeFlavor};
+
 use crate::BuildError;
 
 /// A folder that is removed with the value.
@@ -42,6 +44,11 @@ impl Scratch {
 impl Drop for Scratch {
     fn drop(&mut self) {
         // What can't be removed is only in the way.
-        let _ = fs::remove_dir_all(&self.folder);
+        let remove = || drop(skep_trees::remove(&self.folder));
+        // Commands may have left many files, so the runtime's other tasks move to another thread meanwhile.
+        match Handle::try_current().map(|runtime| runtime.runtime_flavor()) {
+            Ok(RuntimeFlavor::MultiThread) => tokio::task::block_in_place(remove),
+            _ => remove(),
+        }
     }
 }

@@ -95,6 +95,22 @@ impl ImageStore {
         self.images().values().cloned().collect()
     }
 
+    /// What `pick` makes of each image, without copying the images. `pick` must not call the store.
+    pub fn select<T>(&self, pick: impl FnMut(&Image) -> Option<T>) -> Vec<T> {
+        self.images().values().filter_map(pick).collect()
+    }
+
+    /// Checks that an image is still there, after any removal that is under way. A caller that has registered as the
+    /// image's user before is safe afterwards: later removals see it.
+    ///
+    /// # Errors
+    /// [`Error::NotFound`] with `name` if the image is gone.
+    pub fn confirm(&self, id: &str, name: &str) -> Result<(), Error> {
+        let _change = self.change();
+        let is_there = self.images().contains_key(&ImageId(id.to_owned()));
+        if is_there { Ok(()) } else { Err(Error::NotFound(name.to_owned())) }
+    }
+
     /// Finds an image by name, id or unique prefix of its id.
     ///
     /// # Errors
@@ -109,7 +125,10 @@ impl ImageStore {
                     // Services name an image that no registry has by its id.
                     named.or_else(|| images.get(&ImageId::in_name(&reference)?))
                 }
-                None => images.values().find(|image| image.references.contains(&reference.canonical())),
+                None => {
+                    let name = reference.canonical();
+                    images.values().find(|image| image.references.contains(&name))
+                }
             };
             if let Some(image) = found {
                 return Ok(image.clone());
@@ -187,14 +206,14 @@ impl ImageStore {
         add(&mut image.repository_digests, &digests);
         let id = image.id.clone();
         self.write(image)?;
-        let others: Vec<Image> = self.images().values().filter(|other| other.id != id).cloned().collect();
-        for mut other in others {
-            let before = (other.references.len(), other.repository_digests.len());
+        let has_one = |other: &Image| {
+            other.references.iter().any(|name| tags.contains(name))
+                || other.repository_digests.iter().any(|name| digests.contains(name))
+        };
+        for mut other in self.select(|other| (has_one(other) && other.id != id).then(|| other.clone())) {
             other.references.retain(|name| !tags.contains(name));
             other.repository_digests.retain(|name| !digests.contains(name));
-            if (other.references.len(), other.repository_digests.len()) != before {
-                self.write(other)?;
-            }
+            self.write(other)?;
         }
         Ok(())
     }

@@ -98,24 +98,21 @@ pub(crate) fn forget(root: &Path, id: &ImageId) -> Result<(), Error> {
 /// Reads the records, and removes files that belong to no image. Files that may belong to an image with an
 /// unreadable record are kept.
 pub(crate) fn recover(root: &Path) -> Result<Recovered, Error> {
-    let making = making(root);
-    if making.exists() {
-        fs::remove_dir_all(&making).map_err(Error::file(format!("remove {}", making.display())))?;
-    }
     let (mut images, unreadable) = read(root)?;
-    settle_names(root, &mut images)?;
+    settle_names(root, &mut images);
     let images: BTreeMap<ImageId, Image> =
         images.into_iter().map(|(_, image)| (image.id.clone(), image)).collect();
     let of_unreadable = unreadable.iter().filter_map(|one| one.layers.as_ref()).flatten();
     let layers = images.values().flat_map(|image| image.layers.iter().cloned());
     let layers = layers.chain(of_unreadable.map(|layer| layer.name.clone())).collect();
     if unreadable.iter().all(|one| one.layers.is_some()) {
-        keep_only(&root.join("layers"), &layers)?;
-        keep_only(&root.join("archives"), &layers)?;
+        keep_only(root, "layers", &layers)?;
+        keep_only(root, "archives", &layers)?;
     }
     let of_unreadable = unreadable.iter().filter_map(|one| one.path.file_name()?.to_str().map(str::to_owned));
     let configs = images.keys().map(|id| format!("{}.json", id.digits()));
-    keep_only(&root.join("configs"), &configs.chain(of_unreadable).collect())?;
+    keep_only(root, "configs", &configs.chain(of_unreadable).collect())?;
+    remove_leftover(&making(root));
     Ok(Recovered { images, unreadable })
 }
 
@@ -136,7 +133,7 @@ fn read(root: &Path) -> Result<Records, Error> {
                 Err(damaged) => unreadable.push(damaged),
             },
             // The machine stopped while it was being written.
-            Some("new") => fs::remove_file(&path).map_err(failed())?,
+            Some("new") => remove_leftover(&path),
             // Not one of our files.
             _ => {}
         }
@@ -146,7 +143,7 @@ fn read(root: &Path) -> Result<Records, Error> {
 }
 
 /// After a crash while a name was moved, two images have it. The newer one keeps it.
-fn settle_names(root: &Path, images: &mut [(SystemTime, Image)]) -> Result<(), Error> {
+fn settle_names(root: &Path, images: &mut [(SystemTime, Image)]) {
     let mut taken = BTreeSet::new();
     for (_, image) in images {
         let count = |image: &Image| image.references.len() + image.repository_digests.len();
@@ -154,25 +151,35 @@ fn settle_names(root: &Path, images: &mut [(SystemTime, Image)]) -> Result<(), E
         image.references.retain(|name| taken.insert(name.clone()));
         image.repository_digests.retain(|name| taken.insert(name.clone()));
         if count(image) != before {
-            write(root, image)?;
+            // The next start comes to the same result.
+            if let Err(error) = write(root, image) {
+                tracing::warn!(%error, "cannot record that an image has lost a name");
+            }
+        }
+    }
+}
+
+/// Removes everything else from one of the store's folders.
+fn keep_only(root: &Path, folder: &str, names: &BTreeSet<String>) -> Result<(), Error> {
+    let directory = root.join(folder);
+    let failed = || Error::file(format!("tidy {}", directory.display()));
+    for entry in fs::read_dir(&directory).map_err(failed())? {
+        let entry = entry.map_err(failed())?;
+        if entry.file_name().to_str().is_some_and(|name| names.contains(name)) {
+            continue;
+        }
+        // It is moved first, so that a half-removed layer is not taken for a whole one. A full disk may not allow that.
+        let aside = TemporaryDirectory::new(&making(root));
+        if !aside.is_ok_and(|aside| fs::rename(entry.path(), aside.join("left")).is_ok()) {
+            remove_leftover(&entry.path());
         }
     }
     Ok(())
 }
 
-fn keep_only(directory: &Path, names: &BTreeSet<String>) -> Result<(), Error> {
-    let failed = || Error::file(format!("tidy {}", directory.display()));
-    for entry in fs::read_dir(directory).map_err(failed())? {
-        let entry = entry.map_err(failed())?;
-        if entry.file_name().to_str().is_some_and(|name| names.contains(name)) {
-            continue;
-        }
-        let path = entry.path();
-        let removed = match entry.file_type().map_err(failed())?.is_dir() {
-            true => fs::remove_dir_all(&path),
-            false => fs::remove_file(&path),
-        };
-        removed.map_err(Error::file(format!("remove {}", path.display())))?;
+/// What cannot be removed does not keep the store from opening. The next start tries again.
+fn remove_leftover(path: &Path) {
+    if let Err(error) = skep_trees::remove(path) {
+        tracing::warn!(%error, path = %path.display(), "cannot remove leftover files of the image store");
     }
-    Ok(())
 }

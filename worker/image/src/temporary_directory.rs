@@ -1,6 +1,7 @@
 //! Temporary directories for things that are not part of the store yet.
 
 use std::fs;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -17,9 +18,16 @@ impl TemporaryDirectory {
     /// Creates a new empty directory in `parent`.
     pub(crate) fn new(parent: &Path) -> Result<Self, Error> {
         static NUMBER: AtomicU64 = AtomicU64::new(0);
-        let path = parent.join(NUMBER.fetch_add(1, Ordering::Relaxed).to_string());
-        fs::create_dir_all(&path).map_err(Error::file(format!("create {}", path.display())))?;
-        Ok(Self { path })
+        fs::create_dir_all(parent).map_err(Error::file(format!("create {}", parent.display())))?;
+        loop {
+            let path = parent.join(NUMBER.fetch_add(1, Ordering::Relaxed).to_string());
+            match fs::create_dir(&path) {
+                Ok(()) => return Ok(Self { path }),
+                // An earlier daemon left it, and it could not be removed.
+                Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
+                Err(error) => return Err(Error::file(format!("create {}", path.display()))(error)),
+            }
+        }
     }
 
     /// A path in this directory.
@@ -38,6 +46,6 @@ impl TemporaryDirectory {
 impl Drop for TemporaryDirectory {
     fn drop(&mut self) {
         // What cannot be removed now is removed when the store is opened again.
-        let _ = fs::remove_dir_all(&self.path);
+        let _ = skep_trees::remove(&self.path);
     }
 }

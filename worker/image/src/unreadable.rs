@@ -65,17 +65,7 @@ fn layers_of_record(root: &Path, record: &Path) -> Option<Vec<Layer>> {
 
 fn there(root: &Path, name: String) -> Option<Layer> {
     let path = store_files::layer(root, &name);
-    path.is_dir().then(|| Layer { name, bytes: size_bytes(&path) })
-}
-
-fn size_bytes(path: &Path) -> u64 {
-    let entries = fs::read_dir(path).into_iter().flatten().flatten();
-    let size = |entry: fs::DirEntry| match entry.metadata() {
-        Ok(found) if found.is_dir() => size_bytes(&entry.path()),
-        Ok(found) if found.is_file() => found.len(),
-        _ => 0,
-    };
-    entries.map(size).sum()
+    path.is_dir().then(|| Layer { name, bytes: skep_trees::size_bytes(&path) })
 }
 
 impl ImageStore {

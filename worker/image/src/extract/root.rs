@@ -5,11 +5,9 @@ use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
-use std::os::unix::ffi::{OsStrExt, OsStringExt};
+use std::os::unix::ffi::OsStrExt;
 
-use rustix::fs::{
-    AtFlags, Dir, FileType, Mode, OFlags, ResolveFlags, Stat, mkdirat, openat, openat2, statat, unlinkat,
-};
+use rustix::fs::{AtFlags, FileType, Mode, OFlags, ResolveFlags, Stat, mkdirat, openat, openat2, statat};
 use rustix::io::{Errno, Result};
 
 /// The kernel gives up resolving a path if anything is renamed meanwhile. This is the number of attempts.
@@ -114,27 +112,7 @@ pub(super) fn look(folder: impl AsFd, name: &OsStr) -> Result<Option<Stat>> {
 
 /// Removes this name with everything below it.
 pub(super) fn remove(folder: impl AsFd, name: &OsStr) -> Result<()> {
-    match unlinkat(&folder, name, AtFlags::empty()) {
-        Err(Errno::ISDIR) => {}
-        removed => return removed,
-    }
-    let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
-    let directory = openat(&folder, name, flags, Mode::empty())?;
-    for entry in names(&directory)? {
-        remove(&directory, &entry)?;
-    }
-    unlinkat(&folder, name, AtFlags::REMOVEDIR)
-}
-
-fn names(directory: &OwnedFd) -> Result<Vec<OsString>> {
-    let mut names = Vec::new();
-    for entry in Dir::read_from(directory)? {
-        let name = entry?.file_name().to_bytes().to_vec();
-        if name != b"." && name != b".." {
-            names.push(OsString::from_vec(name));
-        }
-    }
-    Ok(names)
+    skep_trees::remove_at(folder, name).map_err(|error| Errno::from_io_error(&error).unwrap_or(Errno::IO))
 }
 
 /// The parts of an archive's path. As usual in archives, a leading slash means the root.

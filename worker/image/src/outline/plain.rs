@@ -28,7 +28,7 @@ const XATTR_MAX_BYTES: usize = 64 * 1024;
 pub(crate) fn write_plain(directory: &Path, out: impl Write) -> io::Result<()> {
     let mut archive = Plain { root: directory, builder: Builder::new(out), linked: HashMap::new() };
     archive.entry(Path::new("."), &fs::symlink_metadata(directory)?)?;
-    archive.folder(Path::new(""))?;
+    archive.contents()?;
     archive.builder.into_inner()?.flush()
 }
 
@@ -41,25 +41,32 @@ struct Plain<'a, W: Write> {
 }
 
 impl<W: Write> Plain<'_, W> {
-    fn folder(&mut self, folder: &Path) -> io::Result<()> {
-        let names = fs::read_dir(self.root.join(folder))?.map(|entry| Ok(entry?.file_name()));
-        let mut names = names.collect::<io::Result<Vec<OsString>>>()?;
-        names.sort_unstable();
-        for name in names {
-            let path = folder.join(&name);
+    /// Writes everything below the root, each folder followed by its contents.
+    fn contents(&mut self) -> io::Result<()> {
+        let mut waiting = self.paths_in(Path::new(""))?;
+        while let Some(path) = waiting.pop() {
             let found = fs::symlink_metadata(self.root.join(&path))?;
             let kind = found.file_type();
             if kind.is_char_device() && found.rdev() == 0 {
-                self.mark(folder, &[OsStr::new(REMOVED_MARK), &name])?;
+                let (folder, name) = (path.parent(), path.file_name().unwrap_or_default());
+                self.mark(folder.unwrap_or(Path::new("")), &[OsStr::new(REMOVED_MARK), name])?;
             } else if !kind.is_socket() {
                 // A socket is useless without the process that created it, and archives cannot contain one.
                 self.entry(&path, &found)?;
             }
             if kind.is_dir() {
-                self.folder(&path)?;
+                waiting.extend(self.paths_in(&path)?);
             }
         }
         Ok(())
+    }
+
+    /// The paths of a folder's entries, in descending order.
+    fn paths_in(&self, folder: &Path) -> io::Result<Vec<PathBuf>> {
+        let names = fs::read_dir(self.root.join(folder))?.map(|entry| Ok(entry?.file_name()));
+        let mut names = names.collect::<io::Result<Vec<OsString>>>()?;
+        names.sort_unstable();
+        Ok(names.into_iter().rev().map(|name| folder.join(name)).collect())
     }
 
     fn entry(&mut self, path: &Path, found: &Metadata) -> io::Result<()> {

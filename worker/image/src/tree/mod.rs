@@ -10,5 +10,5 @@ mod unpack;
 
 pub use compare::{Difference, compare};
 pub use found::{FoundFile, find};
-pub use pack::{pack, pack_folder};
+pub use pack::{check_packable, pack, pack_folder};
 pub use unpack::unpack;

@@ -12,6 +12,7 @@ use rustix::fs::{
     readlinkat,
 };
 use rustix::io::Errno;
+use skep_trees::{Cursor, Step, Walk};
 use tar::{Builder, EntryType, Header};
 
 use super::FoundFile;
@@ -48,9 +49,7 @@ const MADE_UP: [u64; 10] = [
 /// If it cannot be read, or `out` fails.
 pub fn pack(found: FoundFile, name: &OsStr, out: impl Write) -> io::Result<u64> {
     let FoundFile { file, stat, .. } = found;
-    if is_made_up(&file)? {
-        return Err(io::Error::other("the kernel makes it up while it is read, so it cannot be copied"));
-    }
+    refuse_made_up(&file)?;
     let mut packer = Packer::new(out, &stat);
     let name = if name == "/" { b"" } else { name.as_bytes() };
     packer.put(&file, name, 0)?;
@@ -67,6 +66,26 @@ pub fn pack_folder(folder: impl AsFd, out: impl Write) -> io::Result<()> {
     let mut packer = Packer::new(out, &fstat(&folder)?);
     packer.folder(&folder, None, 0)?;
     packer.builder.into_inner()?.flush()
+}
+
+/// Checks that a file or directory can be packed, while the reason can still be told: once an archive is being sent, it
+/// can only break off.
+///
+/// # Errors
+/// If the kernel makes it up, or directories are nested too deeply.
+pub fn check_packable(file: impl AsFd) -> io::Result<()> {
+    refuse_made_up(&file)?;
+    // Packing reports what cannot be read.
+    let Ok(mut walk) = Cursor::open(file, ".").and_then(Walk::new) else { return Ok(()) };
+    while let Some(step) = walk.step().transpose() {
+        let Ok(Step::Entered(_)) = step else { continue };
+        if is_made_up(walk.here())? {
+            walk.skip();
+        } else if walk.here().depth() > DEPTH_MAX {
+            return Err(io::Error::other(format!("more than {DEPTH_MAX} directories are inside each other")));
+        }
+    }
+    Ok(())
 }
 
 struct Packer<W: Write> {
@@ -213,13 +232,20 @@ impl<W: Write> Packer<W> {
     }
 }
 
+fn refuse_made_up(file: impl AsFd) -> io::Result<()> {
+    if is_made_up(file)? {
+        return Err(io::Error::other("the kernel makes it up while it is read, so it cannot be copied"));
+    }
+    Ok(())
+}
+
 /// Whether it is on one of the kernel's own file systems.
-fn is_made_up(file: &OwnedFd) -> io::Result<bool> {
+fn is_made_up(file: impl AsFd) -> io::Result<bool> {
     Ok(MADE_UP.contains(&file_system(file)?))
 }
 
 /// The number of a file's file system.
-fn file_system(file: &OwnedFd) -> io::Result<u64> {
+fn file_system(file: impl AsFd) -> io::Result<u64> {
     Ok(u64::try_from(fstatfs(file)?.f_type).unwrap_or_default())
 }
 

@@ -194,3 +194,45 @@ fn many_can_use_the_store_at_once() {
     });
     assert_eq!((store.list().len(), count(directory.path(), "layers")), (4, 5));
 }
+
+#[test]
+fn leftovers_that_cannot_be_removed_do_not_keep_the_store_from_working() {
+    use rustix::fs::{IFlags, ioctl_getflags, ioctl_setflags};
+
+    let directory = tempfile::tempdir().unwrap();
+    let stuck = ["making/0", "making/1", "layers/orphan"].map(|folder| {
+        let folder = directory.path().join(folder);
+        fs::create_dir_all(&folder).unwrap();
+        fs::File::create(folder.join("stuck")).unwrap()
+    });
+    let set_immutable = |immutable| {
+        for file in &stuck {
+            let mut flags = ioctl_getflags(file).unwrap();
+            flags.set(IFlags::IMMUTABLE, immutable);
+            ioctl_setflags(file, flags).unwrap();
+        }
+    };
+    set_immutable(true);
+    let imported = ImageStore::open(directory.path())
+        .and_then(|store| store.import(tar(&[("file", b"new")]).as_slice(), None, &[]));
+    set_immutable(false);
+    imported.unwrap();
+    assert_eq!(count(directory.path(), "layers"), 1, "half a layer is not left among the whole ones");
+    ImageStore::open(directory.path()).unwrap();
+    assert_eq!(count(directory.path(), "making"), 0);
+}
+
+#[test]
+fn a_new_user_learns_that_its_image_was_just_removed() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = ImageStore::open(directory.path()).unwrap();
+    let id = store.import(tar(&[("file", b"x")]).as_slice(), None, &[]).unwrap().to_string();
+    store.confirm(&id, "web").unwrap();
+    let (says_unused, unused) = std::sync::mpsc::channel();
+    thread::scope(|scope| {
+        // The removal has found no user, but has not removed anything yet.
+        scope.spawn(|| store.prune(std::slice::from_ref(&id), |_| says_unused.send(()).is_err()).unwrap());
+        unused.recv().unwrap();
+        assert!(matches!(store.confirm(&id, "web"), Err(Error::NotFound(name)) if name == "web"));
+    });
+}
