@@ -130,19 +130,20 @@ impl TaskStorage for DurableStorage {
         forgotten: &[TaskId],
         endpoints: Option<&EndpointTable>,
     ) -> Result<(), StorageError> {
-        let mut assignments = Batch::new();
-        for assignment in assigned {
-            // The registry login is not written to disk. Managers send it again in the next session.
-            let kept = TaskAssignment { registry_login: Content::default(), ..assignment.clone() };
-            assignments.put(&key(assignment.id), &encode(&kept));
-        }
-        let mut ended = Batch::new();
-        for task in forgotten {
-            assignments.remove(&key(*task));
-            ended.remove(&key(*task));
-        }
-        let table = endpoints.cloned();
+        // The registry login is not written to disk. Managers send it again in the next session.
+        let kept =
+            |one: &TaskAssignment| TaskAssignment { registry_login: Content::default(), ..one.clone() };
+        let assigned: Vec<_> = assigned.iter().map(kept).collect();
+        let (forgotten, table) = (forgotten.to_vec(), endpoints.cloned());
         self.run(move |own| {
+            let (mut assignments, mut ended) = (Batch::new(), Batch::new());
+            for assignment in &assigned {
+                assignments.put(&key(assignment.id), &encode(assignment));
+            }
+            for task in forgotten {
+                assignments.remove(&key(task));
+                ended.remove(&key(task));
+            }
             if let Some(table) = table {
                 own.keep_table(table)?;
             }

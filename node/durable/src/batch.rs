@@ -1,19 +1,12 @@
 //! Several changes to one tree that are applied together or not at all.
 
-use crate::error::Error;
+use std::collections::BTreeMap;
 
-/// Values must be shorter than this, in bytes. sled writes longer ones to separate files, which are not
-/// synced with the database.
-pub const MAX_VALUE_BYTES: usize = 256 * 1024;
-
-/// Changes for [`crate::Tree::apply`].
+/// Changes for [`crate::Tree::apply`]. Of several changes to one key, the last counts.
 #[derive(Debug, Default)]
 pub struct Batch {
-    pub(crate) inner: sled::Batch,
-    too_large: Option<usize>,
-    changes: usize,
-    /// Total length of all keys and values.
-    pub(crate) bytes: usize,
+    /// The new value of each key; none to remove it.
+    pub(crate) changes: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
 }
 
 impl Batch {
@@ -23,34 +16,24 @@ impl Batch {
         Self::default()
     }
 
-    /// Stores a value under a key. If a value is too large, [`crate::Tree::apply`] refuses the whole batch.
+    /// Stores a value of any size under a key.
     pub fn put(&mut self, key: &[u8], value: &[u8]) {
-        self.changes += 1;
-        if value.len() >= MAX_VALUE_BYTES {
-            self.too_large = Some(value.len());
-            return;
-        }
-        self.bytes += key.len() + value.len();
-        self.inner.insert(key, value);
+        self.changes.insert(key.to_vec(), Some(value.to_vec()));
     }
 
     /// Removes a key. A missing key is no error.
     pub fn remove(&mut self, key: &[u8]) {
-        self.changes += 1;
-        self.bytes += key.len();
-        self.inner.remove(key);
+        self.changes.insert(key.to_vec(), None);
     }
 
     /// Whether the batch contains no changes.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.changes == 0
+        self.changes.is_empty()
     }
 
-    pub(crate) fn checked(self) -> Result<sled::Batch, Error> {
-        match self.too_large {
-            Some(bytes) => Err(Error::TooLarge { bytes, limit: MAX_VALUE_BYTES }),
-            None => Ok(self.inner),
-        }
+    /// Total length of all keys and values.
+    pub(crate) fn bytes(&self) -> usize {
+        self.changes.iter().map(|(key, value)| key.len() + value.as_ref().map_or(0, Vec::len)).sum()
     }
 }

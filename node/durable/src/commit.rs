@@ -5,6 +5,7 @@ use std::fs::File;
 use std::path::PathBuf;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 
+use crate::blobs::Blobs;
 use crate::error::Error;
 use crate::guard;
 use crate::preallocation::Preallocation;
@@ -15,6 +16,7 @@ pub(crate) struct Store {
     pub(crate) sled: sled::Db,
     /// A second descriptor of sled's file. Syncing it writes the whole file to disk, whoever wrote the data.
     file: File,
+    blobs: Mutex<Blobs>,
     progress: Mutex<Progress>,
     synced: Condvar,
 }
@@ -34,7 +36,8 @@ struct Progress {
 
 impl Store {
     pub(crate) fn new(directory: PathBuf, sled: sled::Db, file: File) -> Self {
-        Self { directory, sled, file, progress: Mutex::default(), synced: Condvar::new() }
+        let blobs = Mutex::new(Blobs::new(&directory));
+        Self { directory, sled, file, blobs, progress: Mutex::default(), synced: Condvar::new() }
     }
 
     /// Runs `work`, which writes about `bytes` bytes, and returns when the data is durable. On a full disk it
@@ -71,10 +74,19 @@ impl Store {
         Ok(value)
     }
 
-    /// sled's flush only starts writing to the disk. The data is durable only after the sync of the file.
+    /// Runs `work` between writes, so that it sees all pieces of a value in the same version.
+    pub(crate) fn read<T>(&self, work: impl FnOnce() -> sled::Result<T>) -> Result<T, Error> {
+        let _no_write = self.lock();
+        guard::call(&self.directory, work)
+    }
+
+    /// sled's flush only starts writing to the disk. The data is durable only after the sync of the files.
     pub(crate) fn sync(&self) -> Result<(), Error> {
+        let failed = |source| Error::Io { directory: self.directory.clone(), source };
+        let mut blobs = self.blobs.lock().unwrap_or_else(PoisonError::into_inner);
+        let listed = blobs.list().map_err(failed)?;
         guard::call(&self.directory, || self.sled.flush())?;
-        self.file.sync_data().map_err(|source| Error::Io { directory: self.directory.clone(), source })
+        blobs.sync(listed).and_then(|()| self.file.sync_data()).map_err(failed)
     }
 
     fn check(&self, progress: &Progress) -> Result<(), Error> {

@@ -5,7 +5,7 @@ mod tests {
     use std::path::Path;
     use std::process::Command;
 
-    use crate::{Batch, Database, Error, MAX_VALUE_BYTES};
+    use crate::{Batch, Database, Error};
 
     #[test]
     fn what_is_stored_is_there_after_a_reopen() {
@@ -42,17 +42,29 @@ mod tests {
     }
 
     #[test]
-    fn large_values_are_refused_whole() {
+    fn large_values_are_stored_replaced_and_removed_whole() {
         let directory = tempfile::tempdir().unwrap();
-        let tree = Database::open(directory.path()).unwrap().tree("t").unwrap();
-        let large = vec![1; MAX_VALUE_BYTES];
-        assert!(matches!(tree.put(b"k", &large), Err(Error::TooLarge { bytes: MAX_VALUE_BYTES, .. })));
+        let open = || Database::open(directory.path()).unwrap().tree("t").unwrap();
+        let value = |bytes: usize| (0..bytes).map(|at| (at % 251) as u8).collect::<Vec<u8>>();
+        let tree = open();
         let mut batch = Batch::new();
-        batch.put(b"small", b"1");
-        batch.put(b"large", &large);
-        assert!(matches!(tree.apply(batch), Err(Error::TooLarge { .. })));
-        assert!(tree.iter().unwrap().is_empty());
-        tree.put(b"k", &large[1..]).unwrap();
+        batch.put(b"k", &value(600_001));
+        batch.put(b"k2", b"small");
+        tree.apply(batch).unwrap();
+        drop(tree);
+        let tree = open();
+        let small = (b"k2".to_vec(), b"small".to_vec());
+        assert!(tree.iter().unwrap() == [(b"k".to_vec(), value(600_001)), small.clone()]);
+        // 4096 bytes look like a first piece, so pieces that were left behind would show.
+        for bytes in [300_000, 4096, 256 << 10] {
+            tree.put(b"k", &value(bytes)).unwrap();
+            assert!(tree.get(b"k").unwrap() == Some(value(bytes)), "{bytes}");
+        }
+        assert!(tree.remove(b"k").unwrap());
+        assert_eq!(tree.iter().unwrap(), [small]);
+        tree.put(b"k", &value(4096)).unwrap();
+        assert_eq!(tree.get(b"k").unwrap().map(|found| found.len()), Some(4096));
+        assert_eq!(std::fs::read_dir(directory.path().join("blobs")).unwrap().count(), 0);
     }
 
     #[test]

@@ -46,14 +46,6 @@ pub enum Error {
         /// The first failure.
         cause: String,
     },
-    /// The value is too long for sled's main file.
-    #[error("a value of {bytes} bytes is too large for the database, which accepts fewer than {limit}")]
-    TooLarge {
-        /// The value's length in bytes.
-        bytes: usize,
-        /// The shortest length that is refused, in bytes.
-        limit: usize,
-    },
     /// Any other error that sled reported.
     #[error("the database in {} reported an error: {reason}", directory.display())]
     Refused {

@@ -13,10 +13,12 @@
 //! All calls block: make them on threads that may block.
 
 mod batch;
+mod blobs;
 mod commit;
 mod database;
 mod error;
 mod guard;
+mod pieces;
 mod preallocation;
 mod reserve;
 mod tree;
@@ -27,7 +29,7 @@ pub mod testing;
 #[cfg(test)]
 mod database_test;
 
-pub use batch::{Batch, MAX_VALUE_BYTES};
+pub use batch::Batch;
 pub use database::Database;
 pub use error::Error;
 pub use tree::{Pair, Tree};

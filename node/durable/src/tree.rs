@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use crate::batch::{Batch, MAX_VALUE_BYTES};
+use crate::batch::Batch;
 use crate::commit::Store;
 use crate::error::Error;
-use crate::guard;
+use crate::pieces;
 
 /// A key with its value.
 pub type Pair = (Vec<u8>, Vec<u8>);
@@ -36,20 +36,17 @@ impl Tree {
     /// # Errors
     /// When sled cannot read its files.
     pub fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
-        guard::call(&self.store.directory, || Ok(self.inner.get(key)?.map(|value| value.to_vec())))
+        self.store
+            .read(|| self.inner.get(key)?.map(|first| pieces::whole(&self.inner, key, &first)).transpose())
     }
 
-    /// Stores a value under a key.
+    /// Stores a value of any size under a key.
     ///
     /// # Errors
-    /// [`Error::TooLarge`] for a value of [`MAX_VALUE_BYTES`] or more, before anything is written. On a full
-    /// disk nothing is written either, and later writes may succeed. After any other error the database
+    /// On a full disk nothing is written, and later writes may succeed. After any other error the database
     /// refuses all writes until it is opened again.
     pub fn put(&self, key: &[u8], value: &[u8]) -> Result<(), Error> {
-        if value.len() >= MAX_VALUE_BYTES {
-            return Err(Error::TooLarge { bytes: value.len(), limit: MAX_VALUE_BYTES });
-        }
-        self.store.write(key.len() + value.len(), || self.inner.insert(key, value).map(drop))
+        self.store.write(key.len() + value.len(), || self.change([(key, Some(value))]))
     }
 
     /// Removes a key. Returns whether it existed.
@@ -57,7 +54,10 @@ impl Tree {
     /// # Errors
     /// As for [`Tree::put`].
     pub fn remove(&self, key: &[u8]) -> Result<bool, Error> {
-        self.store.write(key.len(), || Ok(self.inner.remove(key)?.is_some()))
+        self.store.write(key.len(), || {
+            let existed = self.inner.contains_key(key)?;
+            self.change([(key, None)]).map(|()| existed)
+        })
     }
 
     /// Applies all changes of a batch, or none of them.
@@ -68,9 +68,8 @@ impl Tree {
         if batch.is_empty() {
             return Ok(());
         }
-        let bytes = batch.bytes;
-        let batch = batch.checked()?;
-        self.store.write(bytes, || self.inner.apply_batch(batch))
+        let changes = batch.changes.iter().map(|(key, value)| (key.as_slice(), value.as_deref()));
+        self.store.write(batch.bytes(), || self.change(changes))
     }
 
     /// All pairs, in the order of their keys.
@@ -86,9 +85,26 @@ impl Tree {
     /// # Errors
     /// When sled cannot read its files.
     pub fn scan_prefix(&self, prefix: &[u8]) -> Result<Vec<Pair>, Error> {
-        guard::call(&self.store.directory, || {
-            let pairs = self.inner.scan_prefix(prefix);
-            pairs.map(|pair| pair.map(|(key, value)| (key.to_vec(), value.to_vec()))).collect()
+        self.store.read(|| {
+            let mut pairs = Vec::new();
+            for pair in self.inner.scan_prefix(prefix) {
+                let (key, first) = pair?;
+                if !pieces::is_piece(&key) {
+                    pairs.push((key.to_vec(), pieces::whole(&self.inner, &key, &first)?));
+                }
+            }
+            Ok(pairs)
         })
+    }
+
+    fn change<'a>(
+        &self,
+        changes: impl IntoIterator<Item = (&'a [u8], Option<&'a [u8]>)>,
+    ) -> sled::Result<()> {
+        let mut batch = sled::Batch::default();
+        for (key, value) in changes {
+            pieces::change(&self.inner, &mut batch, key, value)?;
+        }
+        self.inner.apply_batch(batch)
     }
 }

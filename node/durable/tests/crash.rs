@@ -75,4 +75,34 @@ mod tests {
         let longest = Duration::from_millis(600);
         Trial { test: "tests::power_cut", rounds: 10, longest, ..TRIAL }.power_cut();
     }
+
+    /// A page of such values is too large for sled's main file, and every tenth value is stored in pieces.
+    fn large(number: u64) -> Vec<u8> {
+        vec![number as u8; if number.is_multiple_of(10) { 300_000 } else { 21_000 }]
+    }
+
+    fn write_large(directory: &Path, acks: Acks) {
+        let tree = Database::open(directory).unwrap().tree("large").unwrap();
+        for number in 1..=KEPT {
+            tree.put(&key(0, number), &large(number)).unwrap();
+        }
+        assert!(std::fs::read_dir(directory.join("blobs")).unwrap().count() > 0);
+        acks.tell(0, KEPT);
+        loop {
+            std::thread::park();
+        }
+    }
+
+    fn check_large(directory: &Path, _acked: &BTreeMap<u64, u64>) {
+        let tree = Database::open(directory).unwrap().tree("large").unwrap();
+        for number in 1..=KEPT {
+            assert!(tree.get(&key(0, number)).unwrap() == Some(large(number)), "value {number} is lost");
+        }
+    }
+
+    #[test]
+    fn power_cut_after_large_values() {
+        let test = "tests::power_cut_after_large_values";
+        Trial { test, write: write_large, check: check_large, rounds: 1, ..TRIAL }.power_cut();
+    }
 }
