@@ -12,7 +12,7 @@ use futures::{Stream, StreamExt, stream};
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::raft::AppendEntriesRequest;
 use openraft::type_config::TypeConfigExt;
-use tokio::sync::mpsc::UnboundedReceiver;
+use tokio::sync::mpsc::Receiver;
 
 use crate::node::Inner;
 use crate::types::{LogId, TypeConfig, Vote};
@@ -39,7 +39,7 @@ pub(crate) fn thinned(
 }
 
 /// Tells this member's Raft of committed entries, each given by term and index. Ends with the node.
-pub(crate) async fn follow(node: Weak<Inner>, mut news: UnboundedReceiver<(u64, u64)>) {
+pub(crate) async fn follow(node: Weak<Inner>, mut news: Receiver<(u64, u64)>) {
     let mut all = Vec::new();
     while news.recv_many(&mut all, usize::MAX).await > 0 {
         let (Some(inner), Some(committed)) = (node.upgrade(), all.drain(..).max()) else { return };

@@ -31,6 +31,8 @@ const PIECE_BYTES: u64 = 1 << 20;
 /// flushed when a sync has made them durable; all waiting entries share one sync.
 #[derive(Clone, Debug)]
 pub(crate) struct LogStore {
+    /// Needs no bound of its own: appended entries belong to proposals and messages that wait for them, and all other
+    /// jobs are awaited.
     jobs: UnboundedSender<Job>,
     state: Arc<Mutex<State>>,
     /// The index after the last synced entry.

@@ -78,7 +78,8 @@ pub(crate) async fn run(mut log: SegmentedLog, mut jobs: UnboundedReceiver<Job>,
         for job in waiting.drain(..) {
             perform(&mut log, job, &mut appended, &durable);
         }
-        flush(&mut log, appended, &durable);
+        // Those who wait have been told of a failure.
+        drop(flush(&mut log, &mut appended, &durable));
     }
 }
 
@@ -91,8 +92,11 @@ fn perform(log: &mut SegmentedLog, job: Job, appended: &mut Vec<IOFlushed<TypeCo
                 done.io_completed(Err(error.into()));
             }
         },
-        // Named values have their own file, which is durable when this returns.
-        Job::Put { name, bytes, done } => answer(done, log.put_meta(name, &bytes)),
+        // Named values have their own file, which is durable when this returns. Earlier entries are synced first:
+        // openraft takes a stored vote as proof that they are durable, and acknowledges them.
+        Job::Put { name, bytes, done } => {
+            answer(done, flush(log, appended, durable).and_then(|()| log.put_meta(name, &bytes)));
+        }
         Job::Truncate { last, done } => {
             // Lowered before the cut, so that removed entries never count as durable.
             durable.fetch_min(last.map_or(0, |last| last + 1), Ordering::AcqRel);
@@ -111,23 +115,50 @@ fn perform(log: &mut SegmentedLog, job: Job, appended: &mut Vec<IOFlushed<TypeCo
     }
 }
 
-fn flush(log: &mut SegmentedLog, appended: Vec<IOFlushed<TypeConfig>>, durable: &AtomicU64) {
+/// Syncs the appended entries, and tells those who wait for them.
+fn flush(
+    log: &mut SegmentedLog,
+    appended: &mut Vec<IOFlushed<TypeConfig>>,
+    durable: &AtomicU64,
+) -> Result<(), skep_log::Error> {
     if appended.is_empty() {
-        return;
+        return Ok(());
     }
     let result = log.sync().inspect_err(|error| tracing::error!(%error, "entries could not be synced"));
     if result.is_ok() {
         durable.store(log.next(), Ordering::Release);
     }
     // An io::Error cannot be cloned, so every waiter gets a new one with the same text.
-    let cause = result.err().map(|error| error.to_string());
-    for done in appended {
-        done.io_completed(cause.as_ref().map_or(Ok(()), |cause| Err(io::Error::other(cause.clone()))));
+    for done in appended.drain(..) {
+        done.io_completed(result.as_ref().copied().map_err(|error| io::Error::other(error.to_string())));
     }
+    result
 }
 
 fn answer<T>(done: Sender<io::Result<T>>, result: Result<T, skep_log::Error>) {
     if done.send(result.map_err(io::Error::from)).is_err() {
         tracing::debug!("nobody waits for the log any more");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_log::{Key, MemoryDisk, Options};
+
+    use super::*;
+
+    #[test]
+    fn a_vote_is_stored_only_after_the_entries_before_it() {
+        let disk = MemoryDisk::default();
+        let open = |disk| SegmentedLog::open(disk, Key::new(1, [1; 32]), Options::default()).unwrap().0;
+        let (mut log, mut appended, durable) = (open(disk.clone()), Vec::new(), AtomicU64::new(0));
+        let records = vec![Record { kind: 1, index: log.next(), payload: vec![7; 100] }];
+        perform(&mut log, Job::Append { records, done: IOFlushed::noop() }, &mut appended, &durable);
+        let (done, mut stored) = tokio::sync::oneshot::channel();
+        perform(&mut log, Job::Put { name: VOTE, bytes: vec![1], done }, &mut appended, &durable);
+        stored.try_recv().unwrap().unwrap();
+        for seed in 0..20 {
+            assert_eq!(open(disk.crash(seed)).next(), log.next(), "power cut {seed}");
+        }
     }
 }

@@ -10,7 +10,7 @@ use openraft::errors::{Fatal, ForwardToLeader, LinearizableReadError, RaftError}
 use openraft::metrics::WaitError;
 use openraft::type_config::TypeConfigExt;
 use skep_log::{Disk, Key, SegmentedLog};
-use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
+use tokio::sync::mpsc::{Sender, channel};
 use tokio::sync::oneshot;
 
 use crate::change::{ChangeError, Changes};
@@ -26,7 +26,7 @@ use crate::message_receiver::MessageReceiver;
 use crate::metrics::{self, Metrics};
 use crate::network::{Network, Peers};
 use crate::options::Options;
-use crate::proposals::{self, Proposal};
+use crate::proposals::{self, Proposal, QUEUED_MAX};
 use crate::rekey::Rekeying;
 use crate::snapshots::Snapshots;
 use crate::spare::Spare;
@@ -56,8 +56,8 @@ pub struct RaftNode {
 pub(crate) struct Inner {
     id: u64,
     raft: Raft,
-    proposals: UnboundedSender<Proposal>,
-    commit_news: UnboundedSender<(u64, u64)>,
+    proposals: Sender<Proposal>,
+    commit_news: Sender<(u64, u64)>,
     pub(crate) message_receiver: MessageReceiver,
     fence: Fence,
     pub(crate) spare: Arc<Spare>,
@@ -140,7 +140,7 @@ impl RaftNode {
         let raft =
             started(runtime.clone(), Box::pin(Raft::new(id, config, Peers(network), log, machine))).await?;
         let message_receiver = MessageReceiver::new(id, cluster, fence.clone(), witness.clone(), snapshots);
-        let ((commit_news, news), (proposals, proposed)) = (unbounded_channel(), unbounded_channel());
+        let ((commit_news, news), (proposals, proposed)) = (channel(QUEUED_MAX), channel(QUEUED_MAX));
         let inner = Inner {
             id,
             raft,
@@ -208,18 +208,22 @@ impl RaftNode {
             return Err(ProposeError::TooLarge { bytes, max });
         }
         let (done, write) = oneshot::channel();
-        self.inner.proposals.send((Command::new(command), done)).map_err(|_| ProposeError::Stopped)?;
-        match TypeConfig::timeout(limit, write).await {
+        let written = async {
+            let queued = self.inner.proposals.send((Command::new(command), done)).await;
+            queued.map_err(|_| ProposeError::Stopped)?;
+            write.await.unwrap_or(Err(ProposeError::Unknown))
+        };
+        match TypeConfig::timeout(limit, written).await {
             Err(_) => Err(self.inner.disk.trouble().map_or(ProposeError::Unknown, ProposeError::Storage)),
-            Ok(result) => result.unwrap_or(Err(ProposeError::Unknown)),
+            Ok(result) => result,
         }
     }
 
     /// Takes the leader's answer to a forwarded command, so that this member applies the command without
     /// waiting for the leader's next message.
     pub fn note_committed(&self, proposed: &Proposed) {
-        // An error means that Raft has stopped.
-        let _ = self.inner.commit_news.send((proposed.term, proposed.index));
+        // If Raft is behind, the leader's next message says the same.
+        let _ = self.inner.commit_news.try_send((proposed.term, proposed.index));
     }
 
     /// Waits until this member's state holds everything that any member had acknowledged before the call.

@@ -19,6 +19,8 @@ use crate::types::{Command, TypeConfig};
 
 /// Maximum number of commands in a group.
 const GROUP_MAX: usize = 1024;
+/// Maximum number of commands that wait for their group. Further callers wait for room.
+pub(crate) const QUEUED_MAX: usize = 4 * GROUP_MAX;
 /// Longest time that a group waits for the one before it.
 const WAIT_MAX: Duration = Duration::from_millis(5);
 
@@ -29,7 +31,7 @@ type Written = Result<WriteResult<TypeConfig>, Fatal<TypeConfig>>;
 pub(crate) type Proposal = (Command, Done);
 
 /// Runs until the node is dropped.
-pub(crate) async fn run(node: Weak<Inner>, mut proposals: mpsc::UnboundedReceiver<Proposal>) {
+pub(crate) async fn run(node: Weak<Inner>, mut proposals: mpsc::Receiver<Proposal>) {
     let mut group = Vec::new();
     while proposals.recv_many(&mut group, GROUP_MAX).await > 0 {
         let Some(raft) = node.upgrade().map(|inner| inner.raft().clone()) else { return };
