@@ -65,6 +65,10 @@ fn damages(one: &Node) -> Vec<(String, String)> {
         ("ip rule del priority 115", "the first IPv4 routing rule for replies is missing on skep-vx"),
         ("sysctl -qw net.ipv4.ip_forward=0", "the setting net/ipv4/ip_forward is 0"),
         ("sysctl -qw net.ipv4.conf.skep-vx.rp_filter=1", "rp_filter is strict on skep-vx"),
+        (
+            "sysctl -qw net.ipv4.conf.skep-vx.rp_filter=0 net.ipv4.conf.all.rp_filter=1",
+            "rp_filter is strict on skep-vx",
+        ),
         ("ip -6 rule del table local", "the IPv6 routing rule for the table local is missing"),
     ];
     damages.map(|(line, what)| (line.to_owned(), what.to_owned())).to_vec()

@@ -52,6 +52,8 @@ mod audit_test;
 #[cfg(test)]
 mod change_test;
 #[cfg(test)]
+mod closed_test;
+#[cfg(test)]
 mod firewall_test;
 #[cfg(test)]
 mod ipv6_test;

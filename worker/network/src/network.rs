@@ -391,6 +391,7 @@ impl Network {
         let failure = |source| NetworkError::Listener { container: container.clone(), source };
         let asker = Asker {
             networks: places.iter().map(|place| place.network).collect(),
+            addresses: places.iter().map(|place| place.address).collect(),
             egress: inside.egress_source.is_some(),
             ipv6: inside.addresses.iter().any(|entry| entry.subnet6.is_some()),
             links: inside.links.iter().map(|(name, of)| (name.to_lowercase(), of.to_lowercase())).collect(),

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use skep_model::{Protocol, PublishedPort};
 
 use crate::lab::{
-    CLIENT, Cell, HOST, Line, Load, ask, ask_datagram, datagrams_to, echo, exchange, greet, in_lab, inside,
-    on, published, refused, service, table, until_answer,
+    CLIENT, Cell, HOST, Line, Load, ask, ask_datagram, datagrams_to, echo, eventually, exchange, greet,
+    in_lab, inside, on, published, refused, service, table, until_answer,
 };
 
 const VIP: Ipv4Addr = Ipv4Addr::new(10, 0, 1, 100);
@@ -213,6 +213,34 @@ fn a_udp_client_is_led_to_another_backend() {
         assert_eq!(question(), "first");
         network.detach("first").await.unwrap();
         until_answer(&socket, "second");
+    });
+}
+
+#[test]
+fn a_steady_udp_sender_is_answered_whenever_its_port_leads_somewhere() {
+    in_lab(|lab| async move {
+        let network = lab.open().await;
+        let port =
+            |published| PublishedPort { protocol: Protocol::Udp, published, target: 53, address: None };
+        let socket = datagrams_to(&lab.client, HOST, 5353).unwrap();
+        for (id, part) in [("first", 5), ("second", 6)] {
+            eventually(async || refused(&exchange(&socket))).await;
+            let mut cell = Cell::new(id, vec![on(1, part)]);
+            cell.published.push(port(5353));
+            echo(&cell.namespace, 53, id);
+            network.attach(cell.attachment()).await.unwrap();
+            until_answer(&socket, id);
+            network.detach(id).await.unwrap();
+        }
+        // The first table after a reboot.
+        let socket = datagrams_to(&lab.client, HOST, 5354).unwrap();
+        assert!(refused(&exchange(&socket)));
+        let task = Cell::attached(&network, "task", vec![on(1, 7)]).await;
+        echo(&task.namespace, 53, "task");
+        let mut dns = service("dns", 100, &[&task]);
+        dns.published.push(port(5354));
+        network.apply(&table(1, vec![dns])).await.unwrap();
+        until_answer(&socket, "task");
     });
 }
 

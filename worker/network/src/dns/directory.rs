@@ -16,6 +16,8 @@ use super::zones::Zones;
 pub(crate) struct Asker {
     /// Its networks; names on other networks are hidden from it.
     pub(crate) networks: Vec<NetworkId>,
+    /// Its own addresses on them.
+    pub(crate) addresses: Vec<Ipv4Addr>,
     /// Whether its other queries are forwarded to the upstream servers.
     pub(crate) egress: bool,
     /// Whether it has IPv6 addresses.
@@ -135,8 +137,22 @@ impl Directory {
         };
         let of_containers = || {
             let local = self.local.read().unwrap_or_else(PoisonError::into_inner);
-            let mut mine = asker.networks.iter().filter_map(|network| local.get(network)?.get(name));
-            mine.next().map(|owners| owners.iter().map(|(address, beside)| (*address, *beside)).collect())
+            let on = |network: &NetworkId| {
+                let owners =
+                    local.get(network)?.get(name)?.iter().map(|(address, beside)| (*address, *beside));
+                // On the ingress network, a container reaches only itself.
+                let is_open = Some(*network) != zones.ingress;
+                let reached: Vec<_> =
+                    owners.filter(|(address, _)| is_open || asker.addresses.contains(address)).collect();
+                (!reached.is_empty()).then_some((is_open, reached))
+            };
+            // Of its own addresses, one that others reach comes first.
+            asker
+                .networks
+                .iter()
+                .filter_map(on)
+                .min_by_key(|(is_open, _)| !is_open)
+                .map(|(_, reached)| reached)
         };
         let mut found: Vec<_> = asker.networks.iter().find_map(of_services).or_else(of_containers)?;
         let turn = self.turn.fetch_add(1, Ordering::Relaxed);

@@ -3,12 +3,15 @@
 use std::collections::{BTreeMap, HashMap};
 use std::net::{Ipv4Addr, Ipv6Addr};
 
+use skep_model::limits::INGRESS_NAME;
 use skep_model::{Backend, EndpointService, EndpointTable, NetworkId, ServiceId, Subnet, Subnet6};
 
 /// The names from the endpoint table, network by network.
 #[derive(Debug, Default)]
 pub(crate) struct Zones {
     zones: BTreeMap<NetworkId, Zone>,
+    /// The ingress network, on which containers cannot reach each other.
+    pub(super) ingress: Option<NetworkId>,
 }
 
 /// The names on one network in lower case, each with the services that have it: several services may share an
@@ -27,6 +30,9 @@ impl Zones {
         for network in &table.networks {
             let zone = self.zones.entry(network.id).or_default();
             (zone.subnet, zone.subnet6) = (Some(network.subnet), network.subnet6);
+            if network.name == INGRESS_NAME {
+                self.ingress = Some(network.id);
+            }
         }
         for service in &table.services {
             self.each(service, Zone::add);

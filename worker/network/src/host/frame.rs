@@ -6,8 +6,8 @@ use std::net::Ipv4Addr;
 use super::own_address::own_address;
 use super::range::Range;
 use super::ruleset::{
-    BACK, HOPS, SAME, SEALED, SUBNETS, install, peer_elements, peer_of_hop, peer_of_pair, range_elements,
-    range_of_element,
+    BACK, HOPS, INGRESS, SAME, SEALED, SUBNETS, install, peer_elements, peer_of_hop, peer_of_pair,
+    range_elements, range_of_element,
 };
 use super::tunnel::{Number, TunnelEnd};
 use crate::family::Family;
@@ -22,6 +22,8 @@ pub(super) struct Frame {
     pub(super) subnets: BTreeSet<Range>,
     /// The subnets of encrypted networks.
     pub(super) sealed: BTreeSet<Range>,
+    /// The subnet of the ingress network, if there is one.
+    pub(super) ingress: BTreeSet<Range>,
     /// The other nodes: their numbers and addresses.
     pub(super) peers: BTreeMap<Number, Ipv4Addr>,
 }
@@ -46,6 +48,7 @@ impl Frame {
             end,
             subnets: elements(&SAME).iter().filter_map(range_of_element).collect(),
             sealed: elements(&SEALED).iter().filter_map(range_of_element).collect(),
+            ingress: elements(&INGRESS).iter().filter_map(range_of_element).collect(),
             peers,
         }
     }
@@ -93,7 +96,11 @@ impl Frame {
         let (plain, pairs) = range_elements(self.subnets.difference(&before.subnets));
         batch.add(&SUBNETS, &plain);
         batch.add(&SAME, &pairs);
-        batch.remove(&SEALED, &range_elements(before.sealed.difference(&self.sealed)).1);
-        batch.add(&SEALED, &range_elements(self.sealed.difference(&before.sealed)).1);
+        for (set, old, new) in
+            [(&SEALED, &before.sealed, &self.sealed), (&INGRESS, &before.ingress, &self.ingress)]
+        {
+            batch.remove(set, &range_elements(old.difference(new)).1);
+            batch.add(set, &range_elements(new.difference(old)).1);
+        }
     }
 }

@@ -3,37 +3,39 @@
 use skep_model::{EndpointTable, Protocol};
 
 use super::Host;
-use super::services::{Key, Part};
+use super::services::Key;
 use crate::conntrack::{Stale, forget};
+use crate::family::Family;
+
+/// The flows that began while these virtual addresses and ports led nowhere.
+pub(super) fn leading_anew(family: Family, keys: impl Iterator<Item = Key>) -> Stale {
+    let mut stale = Stale::default();
+    for key in keys {
+        match key {
+            Key::Vip(vip) => {
+                stale.vips.insert(vip);
+            }
+            Key::Port(Protocol::Udp, port, _) => {
+                stale.ports.insert((family, port));
+            }
+            Key::Port(Protocol::Tcp, ..) => {}
+        }
+    }
+    stale
+}
 
 impl Host {
-    /// The flows that a change of the table makes stale. `before` contains the changed services in their
-    /// former state; `parts` are the new parts of the plans, which the tables do not contain yet.
-    pub(super) fn stale(&self, before: &EndpointTable, parts: &[Part]) -> Stale {
+    /// Notes the flows to tasks that a change of the table has removed. `before` contains the changed services in their
+    /// former state.
+    pub(super) fn note_gone_targets(&mut self, before: &EndpointTable) {
         // A local task that is being drained answers until it is detached.
         let local = self.local();
         let backends = before.services.iter().flat_map(|service| &service.backends);
         let addresses = backends.flat_map(|backend| backend.addresses.iter()).map(|(_, address)| *address);
         let gone = addresses.filter(|it| !self.owners.has(*it) && !local.contains(it));
         let address_pairs = self.address_pairs();
-        let mut stale = Stale {
-            targets: gone.flat_map(|address| address_pairs.both(address)).collect(),
-            ..Stale::default()
-        };
-        for (table, part) in self.tables.iter().zip(parts) {
-            for key in part.plan.keys().filter(|key| !table.plan.contains(*key)) {
-                match key {
-                    Key::Vip(vip) => {
-                        stale.vips.insert(vip);
-                    }
-                    Key::Port(Protocol::Udp, port, _) => {
-                        stale.ports.insert((table.family, port));
-                    }
-                    Key::Port(Protocol::Tcp, ..) => {}
-                }
-            }
-        }
-        stale
+        let targets = gone.flat_map(|address| address_pairs.both(address)).collect();
+        self.stale.extend(Stale { targets, ..Stale::default() });
     }
 
     /// Whether there are stale flows to delete.

@@ -5,6 +5,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 use std::time::Duration;
 
+use skep_model::limits::INGRESS_NAME;
 use skep_model::{EndpointNetwork, EndpointTable};
 
 use super::Applied;
@@ -19,6 +20,7 @@ use super::reserved_ports::ReservedPorts;
 use super::ruleset;
 use super::scope::Scope;
 use super::services::{Difference, Key, Part, Plan};
+use super::stale::leading_anew;
 use super::tunnel::{Number, Route, TunnelPlan, restore_local_rule};
 use super::tunnels::Tunnels;
 use crate::conntrack::Stale;
@@ -164,17 +166,13 @@ impl Host {
             }
         };
         let refused = refused.into_iter().chain(self.ports_of_containers(&undo)).collect();
-        let stale = self.stale(&undo, &parts);
-        let first = self.applied.is_none();
+        self.note_gone_targets(&undo);
         self.adopted = false;
         self.replace(parts);
         self.applied = Some(self.table.version);
         self.release_ports();
         if let Err(error) = self.trim_tunnel_of(addresses.as_ref()) {
             tracing::warn!(%error, "cannot remove an old route to another node; trying again with the next table");
-        }
-        if !first {
-            self.stale.extend(stale);
         }
         Ok((Applied { version: self.table.version, ports_in_use: refused }, undo))
     }
@@ -292,6 +290,8 @@ impl Host {
     /// Records the parts as the new targets of the tables.
     fn replace(&mut self, parts: Vec<Part>) {
         for (table, Part { keys, plan }) in self.tables.iter_mut().zip(parts) {
+            self.stale
+                .extend(leading_anew(table.family, plan.keys().filter(|key| !table.plan.contains(*key))));
             table.plan.replace(keys.as_ref(), plan);
         }
     }
@@ -326,6 +326,11 @@ impl Host {
             end: self.tunnel_plan.end(),
             subnets: networks.iter().filter_map(range).collect(),
             sealed: networks.iter().filter(|network| network.encrypted).filter_map(range).collect(),
+            ingress: networks
+                .iter()
+                .filter(|network| network.name == INGRESS_NAME)
+                .filter_map(range)
+                .collect(),
             peers: self.tunnel_plan.peers.clone(),
         };
         frame.add_subnets(attached.collect::<BTreeSet<_>>());
@@ -353,6 +358,10 @@ impl Host {
             batches.push(batch);
         }
         Batch::commit_all(batches, &mut self.filter)?;
+        // Nothing may have led anywhere until now.
+        for (table, part) in self.tables.iter().zip(parts) {
+            self.stale.extend(leading_anew(table.family, part.plan.keys()));
+        }
         self.committed(parts, self.tables.iter().map(|table| self.frame(table.family)).collect());
         Ok(())
     }

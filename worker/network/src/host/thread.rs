@@ -1,10 +1,11 @@
 //! The thread that owns a [`Host`] and makes all changes, one after the other.
 
+use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread::{Builder, JoinHandle};
 use std::time::{Duration, Instant};
 
-use tokio::sync::oneshot;
+use tokio::sync::{Semaphore, oneshot};
 
 use super::Host;
 use crate::{NetworkError, Result};
@@ -18,12 +19,17 @@ const CARE_PERIOD: Duration = Duration::from_secs(5);
 /// then stops an old task.
 const STALE_PERIOD: Duration = Duration::from_millis(5);
 
+/// Most jobs that wait for the thread.
+const JOBS_MAX: usize = 4096;
+
 type Job = Box<dyn FnOnce(&mut Host) + Send>;
 
 /// Sends work to the thread. When this is dropped, the thread finishes and is waited for.
 #[derive(Debug)]
 pub(crate) struct HostThread {
     jobs: Option<mpsc::Sender<Job>>,
+    /// A permit for each job that may still be queued. Callers wait for one without blocking their thread.
+    room: Arc<Semaphore>,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -53,7 +59,7 @@ impl HostThread {
             .spawn(work)
             .map_err(|source| NetworkError::Namespace { source })?;
         receiver.await.map_err(|_| NetworkError::Closed)??;
-        Ok(Self { jobs: Some(jobs), thread: Some(thread) })
+        Ok(Self { jobs: Some(jobs), room: Arc::new(Semaphore::new(JOBS_MAX)), thread: Some(thread) })
     }
 
     /// Runs `work` on the thread.
@@ -63,7 +69,9 @@ impl HostThread {
         F: FnOnce(&mut Host) -> Result<T> + Send + 'static,
     {
         let (sender, receiver) = oneshot::channel();
+        let place = Arc::clone(&self.room).acquire_owned().await.map_err(|_| NetworkError::Closed)?;
         let job: Job = Box::new(move |host| {
+            drop(place);
             // The caller may be gone; the work is done anyway.
             let _ = sender.send(work(host));
         });
@@ -72,11 +80,14 @@ impl HostThread {
         receiver.await.map_err(|_| NetworkError::Closed)?
     }
 
-    /// Has the thread run `work`, without waiting for it.
+    /// Has the thread run `work`, without waiting for it. The work is dropped if the queue is full.
     pub(crate) fn post(&self, work: impl FnOnce(&mut Host) + Send + 'static) {
-        if let Some(jobs) = &self.jobs {
+        if let (Some(jobs), Ok(place)) = (&self.jobs, Arc::clone(&self.room).try_acquire_owned()) {
             // If the thread has ended, there is nothing to do.
-            let _ = jobs.send(Box::new(work));
+            let _ = jobs.send(Box::new(move |host| {
+                drop(place);
+                work(host);
+            }));
         }
     }
 }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use skep_model::limits::PROBE_PORT;
 use tokio::net::UdpSocket;
-use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
+use tokio::sync::mpsc::{Sender, channel};
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
@@ -56,7 +56,7 @@ struct Shared {
     sender: Mutex<std::net::UdpSocket>,
     /// The same socket outside the tunnel, for sending.
     echoes: std::net::UdpSocket,
-    waiting: Mutex<HashMap<u64, UnboundedSender<ReceivedAnswer>>>,
+    waiting: Mutex<HashMap<u64, Sender<ReceivedAnswer>>>,
     heard: Mutex<HashMap<Ipv4Addr, Instant>>,
     /// When the last question or answer of any node arrived.
     received: Mutex<Option<Instant>>,
@@ -154,7 +154,8 @@ impl ProbeSockets {
         id: impl Fn(&T) -> u64,
         patience: Duration,
     ) -> Vec<Option<(ReceivedAnswer, Duration)>> {
-        let (sender, mut answers) = unbounded_channel();
+        // Each packet is answered at most once.
+        let (sender, mut answers) = channel(sent.len().max(1));
         self.shared.waiting().extend(sent.iter().map(|packet| (id(packet), sender.clone())));
         drop(sender);
         let began: Vec<Instant> = sent
@@ -185,7 +186,7 @@ impl ProbeSockets {
 }
 
 impl Shared {
-    fn waiting(&self) -> MutexGuard<'_, HashMap<u64, UnboundedSender<ReceivedAnswer>>> {
+    fn waiting(&self) -> MutexGuard<'_, HashMap<u64, Sender<ReceivedAnswer>>> {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -208,7 +209,7 @@ impl Shared {
     fn take(&self, id: u64, digest: Option<u64>) {
         if let Some(waiting) = self.waiting().remove(&id) {
             // The receiver may be gone.
-            let _ = waiting.send(ReceivedAnswer { id, digest, at: Instant::now() });
+            let _ = waiting.try_send(ReceivedAnswer { id, digest, at: Instant::now() });
         }
     }
 }

@@ -2,10 +2,10 @@
 
 use std::net::IpAddr;
 
-use super::sets::{EGRESS, HOPS, OWN, SAME, SOURCES, SUBNETS};
+use super::sets::{EGRESS, HOPS, INGRESS, OWN, SAME, SOURCES, SUBNETS};
 use super::terms::{
-    ORIGINAL, R0, R1, accept, container, destination, direction, drop, local, loopback, member, outside,
-    protocol, refuse, rule, source, source_and_destination,
+    ORIGINAL, R0, R1, accept, container, destination, destination_twice, direction, drop, local, loopback,
+    member, outside, protocol, refuse, rule, source, source_and_destination,
 };
 use super::{sets, terms, tunnel};
 use crate::family::{Family, octets};
@@ -21,6 +21,9 @@ pub(crate) fn table(family: Family) -> Table {
 
 /// The chain that refuses packets: with a reset for TCP, with port unreachable for other protocols.
 pub(crate) const REFUSE: &str = "refuse";
+
+/// The index of the link `lo` in every network namespace (`LOOPBACK_IFINDEX` of the kernel's net/flow.h).
+const LOOPBACK_INDEX: u32 = 1;
 
 const HOOKS: [(&str, Hook); 13] = [
     ("spoof", Hook { kind: "filter", number: 0, priority: -300 }),
@@ -67,7 +70,12 @@ fn spoof(batch: &mut Batch) {
     let from_us = container(MetaKey::GroupIn, true);
     let index = Expression::Meta { key: MetaKey::InterfaceIn, to: R0 };
     batch.rule("spoof", &rule([&from_us, &[index, source(family, R1), member(&SOURCES, true), drop()]]));
-    batch.rule("spoof", &rule([&from_us, &loopback(family, destination(family, R0)), &[drop()]]));
+    // The kernel would drop these only after translation, when a port on 127.0.0.1 has already led them to a container.
+    let not_lo = [
+        Expression::Meta { key: MetaKey::InterfaceIn, to: R0 },
+        Expression::Compare { from: R0, equal: false, value: LOOPBACK_INDEX.to_ne_bytes().to_vec() },
+    ];
+    batch.rule("spoof", &rule([&not_lo, &loopback(family, destination(family, R0)), &[drop()]]));
 }
 
 fn isolate(batch: &mut Batch) {
@@ -86,6 +94,7 @@ fn isolate(batch: &mut Batch) {
     if family == Family::V6 {
         discovery(batch);
     }
+    batch.rule("isolate", &rule([&destination_twice(family), &[member(&INGRESS, false), refuse()]]));
     batch.rule("isolate", &rule([&source_and_destination(family), &[member(&SAME, false), accept()]]));
     batch.rule("isolate", &[destination(family, R0), member(&SUBNETS, false), refuse()]);
     batch.rule("isolate", &[source(family, R0), member(&EGRESS, false), accept()]);

@@ -2,10 +2,10 @@
 //!
 //! | chain       | hook, priority   | purpose |
 //! |-------------|------------------|---|
-//! | `spoof`     | prerouting -300  | drops packets with a foreign source address, or to 127.0.0.0/8 or ::1 |
+//! | `spoof`     | prerouting -300  | drops packets with a foreign source address, or from a link to 127.0.0.0/8 or ::1 |
 //! | `apart`     | prerouting -300  | tracks connections per sending node; outer tunnel packets untracked |
 //! | `arrive`    | prerouting -150  | admits tunnel packets to containers and nodes' probes; stores the sender |
-//! | `isolate`   | prerouting -150  | lets a container reach its networks, and the outside if allowed |
+//! | `isolate`   | prerouting -150  | lets a container reach its networks but ingress, and the outside if allowed |
 //! | `translate` | prerouting -100  | translates virtual addresses (from containers) and published ports |
 //! | `strangers` | input -150       | accepts outer tunnel packets only from other nodes of the swarm |
 //! | `guard`     | forward 0        | lets the outside reach containers only through published ports |
@@ -23,7 +23,8 @@
 //!
 //! Isolation checks the destination before translation. This is enough: a virtual address and its backends
 //! are always on the same network, and everybody who reaches the host may use a published port. The sending
-//! node isolates, so packets that arrive through the tunnel have been checked there.
+//! node isolates, so packets that arrive through the tunnel have been checked there. So no container may connect to an
+//! address on the ingress network: published ports lead there only after the check.
 
 mod chains;
 mod sets;
@@ -32,7 +33,7 @@ mod tunnel;
 
 pub(crate) use chains::{REFUSE, install, table};
 pub(crate) use sets::{
-    BACK, EGRESS, HOPS, OWN, PUBLISHED, PUBLISHED_AT, PUBLISHED_AT_TARGETS, PUBLISHED_AT_TURNS,
+    BACK, EGRESS, HOPS, INGRESS, OWN, PUBLISHED, PUBLISHED_AT, PUBLISHED_AT_TARGETS, PUBLISHED_AT_TURNS,
     PUBLISHED_TARGETS, PUBLISHED_TURNS, SAME, SEALED, SETS, SOURCES, SUBNETS, VIP_TARGETS, VIP_TURNS, VIPS,
     peer_elements, peer_of_hop, peer_of_pair, range_elements, range_of_element,
 };

@@ -37,6 +37,8 @@ pub(crate) const SAME: Set = Set { ranges: true, ..pairs("same") };
 pub(crate) const SUBNETS: Set = Set { ranges: true, ..addresses("subnets") };
 /// (subnet . the same subnet) of each network that is encrypted between nodes.
 pub(crate) const SEALED: Set = Set { ranges: true, ..pairs("sealed") };
+/// (subnet . the same subnet) of the ingress network.
+pub(crate) const INGRESS: Set = Set { ranges: true, ..pairs("ingress") };
 /// Services have no chains of their own but elements in maps. When an element changes, the kernel checks only
 /// that element. For each new rule or jump to a chain it checks all jumps again.
 const ADDRESS: Value = Value::Data(&[Field::Address]);
@@ -71,13 +73,14 @@ pub(crate) const HOPS: Set = addresses("hops");
 /// (a node's address . its address inside the tunnel) of each other node.
 pub(crate) const BACK: Set = pairs("back");
 
-pub(crate) const SETS: [&Set; 18] = [
+pub(crate) const SETS: [&Set; 19] = [
     &SOURCES,
     &OWN,
     &EGRESS,
     &SAME,
     &SUBNETS,
     &SEALED,
+    &INGRESS,
     &VIPS,
     &VIP_TARGETS,
     &PUBLISHED,
@@ -92,7 +95,7 @@ pub(crate) const SETS: [&Set; 18] = [
     &BACK,
 ];
 
-/// The elements of [`SUBNETS`] and of [`SAME`] or [`SEALED`] for these ranges, which do not overlap.
+/// The elements of [`SUBNETS`] and of a set of pairs like [`SAME`] for these ranges, which do not overlap.
 pub(crate) fn range_elements<'a>(ranges: impl Iterator<Item = &'a Range>) -> (Vec<Element>, Vec<Element>) {
     let mut plain = Vec::new();
     let mut pairs = Vec::new();
@@ -106,7 +109,7 @@ pub(crate) fn range_elements<'a>(ranges: impl Iterator<Item = &'a Range>) -> (Ve
     (plain, pairs)
 }
 
-/// Reads the range from an element of [`SAME`] or [`SEALED`].
+/// Reads the range from an element of a set of pairs like [`SAME`].
 pub(crate) fn range_of_element(element: &Element) -> Option<Range> {
     let Element::Range { first, last } = element else { return None };
     let half = |bytes: &[u8]| from_octets(bytes.get(..bytes.len() / 2)?);
