@@ -9,15 +9,14 @@ use super::Hierarchies;
 
 /// Directories below `path`, children before parents, `path` last.
 pub(super) fn depth_first(path: &Path) -> Vec<PathBuf> {
-    let mut list = Vec::new();
-    if let Ok(entries) = fs::read_dir(path) {
-        for entry in entries.flatten() {
-            if entry.file_type().is_ok_and(|t| t.is_dir()) {
-                list.extend(depth_first(&entry.path()));
-            }
-        }
-        list.push(path.to_owned());
+    let (mut list, mut waiting) = (Vec::new(), vec![path.to_owned()]);
+    while let Some(group) = waiting.pop() {
+        let Ok(entries) = fs::read_dir(&group) else { continue };
+        let children = entries.flatten().filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
+        waiting.extend(children.map(|entry| entry.path()));
+        list.push(group);
     }
+    list.reverse();
     list
 }
 

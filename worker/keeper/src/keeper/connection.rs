@@ -40,6 +40,8 @@ pub(super) enum Mode {
     Subscribed,
     /// Output and input of a container.
     Attached(String),
+    /// It was attached to a container that has ended; the client reads the rest of the output.
+    Finished,
 }
 
 impl Connection {
@@ -159,6 +161,10 @@ impl Keeper {
             connection.wants_room = wants_room;
             self.sources.change(&connection.stream, connection.interest(), connection.token);
         }
+        if let Mode::Attached(id) = &connection.mode {
+            let id = id.clone();
+            self.pace_output(&id);
+        }
     }
 
     /// Stops reading input from a connection, or continues.
@@ -175,6 +181,9 @@ impl Keeper {
     pub(super) fn close(&mut self, number: u64) {
         if let Some(connection) = self.connections.remove(&number) {
             self.sources.remove(&connection.stream, connection.token);
+            if let Mode::Attached(id) = &connection.mode {
+                self.pace_output(id);
+            }
         }
     }
 }

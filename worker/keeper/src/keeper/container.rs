@@ -43,7 +43,8 @@ pub(super) struct Container {
 #[derive(Debug)]
 pub(super) struct Output {
     pub(super) fd: OwnedFd,
-    pub(super) token: u64,
+    /// None while it is not read, because an attached client is behind.
+    pub(super) token: Option<u64>,
     pub(super) splitter: Splitter,
 }
 

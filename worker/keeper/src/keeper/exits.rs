@@ -84,6 +84,7 @@ impl Keeper {
             Mode::Attached(attached) => attached == id,
             _ => false,
         });
+        self.finish_attached(id);
         if deleting {
             self.delete(id);
         }

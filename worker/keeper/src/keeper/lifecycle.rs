@@ -86,7 +86,7 @@ impl Keeper {
     ) -> io::Result<Option<Output>> {
         let Some(fd) = fd else { return Ok(None) };
         let token = self.sources.add(&fd, EpollFlags::EPOLLIN, Source::Output(id.to_owned(), stream))?;
-        Ok(Some(Output { fd, token, splitter: Splitter::default() }))
+        Ok(Some(Output { fd, token: Some(token), splitter: Splitter::default() }))
     }
 
     /// Tells the first process to run the command; connection `number` gets the answer when it runs.

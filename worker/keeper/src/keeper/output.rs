@@ -12,6 +12,8 @@ use crate::time::now_ns;
 
 /// Bytes of input that may wait for a container. A client that sends more has to wait.
 const INPUT_MAX: usize = 256 << 10;
+/// Bytes of output that may wait for an attached client. With more, the container has to wait.
+const OUTPUT_MAX: usize = 256 << 10;
 
 /// Result of one read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -44,6 +46,32 @@ impl Keeper {
         self.close_output(id, stream);
     }
 
+    /// Stops reading a container's output while an attached client is behind, and continues when none is. The container
+    /// then blocks on its full pipe.
+    pub(super) fn pace_output(&mut self, id: &str) {
+        let behind = self.connections.values().any(|c| attached_to(&c.mode, id) && c.out.len() > OUTPUT_MAX);
+        let Some(container) = self.containers.get_mut(id) else { return };
+        for (stream, output) in
+            [(Stream::Stdout, &mut container.stdout), (Stream::Stderr, &mut container.stderr)]
+        {
+            let Some(output) = output else { continue };
+            // It has to leave the epoll set, which always reports a pipe whose writers are gone.
+            if let Some(token) = output.token.take_if(|_| behind) {
+                self.sources.remove(&output.fd, token);
+            } else if !behind && output.token.is_none() {
+                let source = Source::Output(id.to_owned(), stream);
+                output.token = self.sources.add(&output.fd, EpollFlags::EPOLLIN, source).ok();
+            }
+        }
+    }
+
+    /// Parts the attached clients from a container that has ended, so that they do not hold up its next run.
+    pub(super) fn finish_attached(&mut self, id: &str) {
+        for connection in self.connections.values_mut().filter(|c| attached_to(&c.mode, id)) {
+            connection.mode = Mode::Finished;
+        }
+    }
+
     /// Reads once.
     fn pump(&mut self, id: &str, stream: Stream) -> Pumped {
         let Some(container) = self.containers.get_mut(id) else { return Pumped::End };
@@ -60,12 +88,12 @@ impl Keeper {
             Ok(length) => length,
         };
         let bytes = self.buffer.get(..length).unwrap_or_default();
-        let mut batch = Vec::with_capacity(length + 64);
-        let now = now_ns();
-        output
-            .splitter
-            .push(bytes, |line, partial| LogWriter::format(&mut batch, now, stream, line, partial));
-        if !batch.is_empty() {
+        if container.log.is_kept() {
+            let mut batch = Vec::with_capacity(length + 64);
+            let now = now_ns();
+            output
+                .splitter
+                .push(bytes, |line, partial| LogWriter::format(&mut batch, now, stream, line, partial));
             container.log.write(&batch);
         }
         if self.connections.values().any(|c| attached_to(&c.mode, id)) {
@@ -82,7 +110,9 @@ impl Keeper {
             Stream::Stderr => container.stderr.take(),
         };
         let Some(mut output) = output else { return };
-        self.sources.remove(&output.fd, output.token);
+        if let Some(token) = output.token {
+            self.sources.remove(&output.fd, token);
+        }
         let mut batch = Vec::new();
         output.splitter.finish(|rest| LogWriter::format(&mut batch, now_ns(), stream, rest, true));
         if !batch.is_empty() {

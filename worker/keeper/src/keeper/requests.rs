@@ -35,6 +35,10 @@ impl Keeper {
                 return self.on_input(number, &id, &bytes, false);
             }
             (Some(Mode::Attached(id)), Request::CloseInput) => return self.on_input(number, &id, &[], true),
+            // Closing the connection would lose the output that the client has not read yet.
+            (Some(Mode::Finished), Request::Input(_) | Request::CloseInput) => {
+                return self.await_next(number);
+            }
             (Some(Mode::Requests), Request::TakeDescriptors { name }) => {
                 return self.take_descriptors(number, &name);
             }
@@ -228,11 +232,16 @@ impl Keeper {
     }
 
     fn on_input(&mut self, number: u64, id: &str, bytes: &[u8], close: bool) {
-        if let Some(connection) = self.connections.get_mut(&number) {
-            connection.busy = false;
-        }
+        self.await_next(number);
         if !self.input(id, bytes, close) {
             self.set_paused_input(number, true);
+        }
+    }
+
+    /// Ends a request that has no answer.
+    fn await_next(&mut self, number: u64) {
+        if let Some(connection) = self.connections.get_mut(&number) {
+            connection.busy = false;
         }
     }
 

@@ -9,5 +9,5 @@ mod writer;
 
 pub use line::{LogLine, Stream};
 pub use reader::{LogOptions, LogReader, Position};
-pub(crate) use splitter::Splitter;
+pub use splitter::Splitter;
 pub(crate) use writer::LogWriter;

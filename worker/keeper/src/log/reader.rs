@@ -6,8 +6,11 @@ use std::io::{self, BufRead, BufReader, Seek, SeekFrom};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use super::files::existing;
-use super::line::LogLine;
+use super::files::{existing, serial};
+use super::line::{LogLine, Stream};
+
+/// The line that stands for those that a reader has missed.
+const MISSED: &str = "skep: lines are missing here: the log was rotated before they were read";
 
 /// Which lines to read.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -29,13 +32,18 @@ pub struct Position {
     pub offset: u64,
 }
 
-/// Reads lines in order. At the end, `next_line` returns `None`, but may return more lines later.
+/// Reads lines in order. At the end, `next_line` returns `None`, but may return more lines later. If files are
+/// deleted before it comes to them, a line on standard error says so.
 #[derive(Debug)]
 pub struct LogReader {
     path: PathBuf,
     options: LogOptions,
     file: Option<BufReader<File>>,
     position: Position,
+    /// Whether lines are missing before the next one.
+    missed: bool,
+    /// The line that comes after the one that said so.
+    held: Option<LogLine>,
 }
 
 impl LogReader {
@@ -58,7 +66,8 @@ impl LogReader {
     /// # Errors
     /// If a file cannot be read.
     pub fn open_at(path: &Path, options: LogOptions, position: Position) -> io::Result<Self> {
-        let mut reader = Self { path: path.to_owned(), options, file: None, position };
+        let mut reader =
+            Self { path: path.to_owned(), options, file: None, position, missed: false, held: None };
         for candidate in existing(path) {
             let Some(file) = open_existing(&candidate)? else { continue };
             if file.metadata()?.ino() == position.inode {
@@ -81,6 +90,18 @@ impl LogReader {
     /// # Errors
     /// If a file cannot be read.
     pub fn next_line(&mut self) -> io::Result<Option<LogLine>> {
+        if let Some(line) = self.held.take() {
+            return Ok(Some(line));
+        }
+        let Some(line) = self.next_wanted()? else { return Ok(None) };
+        if !std::mem::take(&mut self.missed) {
+            return Ok(Some(line));
+        }
+        let timestamp_ns = self.held.insert(line).timestamp_ns;
+        Ok(Some(LogLine { timestamp_ns, stream: Stream::Stderr, bytes: MISSED.into(), partial: false }))
+    }
+
+    fn next_wanted(&mut self) -> io::Result<Option<LogLine>> {
         loop {
             let Some(text) = self.next_text()? else { return Ok(None) };
             let Some(line) = LogLine::parse(&text) else { continue };
@@ -104,6 +125,7 @@ impl LogReader {
             if let Some(text) = self.read_text()? {
                 return Ok(Some(text));
             }
+            self.missed |= self.serial().is_some_and(|own| serial(&next) > own.saturating_add(1));
             self.take(next, 0)?;
         }
     }
@@ -133,7 +155,17 @@ impl LogReader {
             inodes.push(file.metadata()?.ino());
         }
         let present = self.file.as_ref().and(inodes.iter().position(|inode| *inode == self.position.inode));
-        Ok(files.into_iter().nth(present.map_or(0, |at| at + 1)))
+        let mut later = files.into_iter().skip(present.map_or(0, |at| at + 1));
+        let Some(own) = self.serial() else { return Ok(later.next()) };
+        // A rotation while the files were opened can hide the current one, so that older ones seem to follow it. An empty
+        // file may not have its number yet.
+        let is_older = |file: &File| (1..own).contains(&serial(file));
+        Ok(later.find(|file| file.metadata().is_ok_and(|found| found.len() > 0) && !is_older(file)))
+    }
+
+    /// The serial number of the current file.
+    fn serial(&self) -> Option<u64> {
+        self.file.as_ref().map(|file| serial(file.get_ref()))
     }
 
     fn take(&mut self, file: File, offset: u64) -> io::Result<()> {

@@ -111,3 +111,39 @@ fn one_batch_is_spread_over_files_by_whole_lines() {
     let all = log.read(LogOptions::default());
     assert_eq!((all.len(), all[9].len()), (10, 200));
 }
+
+#[test]
+fn a_follower_is_told_of_missed_lines_and_of_no_others() {
+    for files in [1, 3] {
+        // Each file takes one line.
+        let mut log = Log::new(50, files);
+        log.write(0, "first");
+        let mut reader = LogReader::open(&log.path(), LogOptions::default()).unwrap();
+        assert_eq!(rest(&mut reader), ["first"]);
+        let kept = vec!["kept"; files as usize];
+        kept.iter().for_each(|text| log.write(1, text));
+        assert_eq!(rest(&mut reader), kept, "its own file is gone, but it has read that");
+        log.write(2, "lost");
+        kept.iter().for_each(|text| log.write(3, text));
+        assert_eq!(rest(&mut reader), [&[MISSED], kept.as_slice()].concat());
+    }
+}
+
+#[test]
+fn the_log_says_where_it_could_not_be_written() {
+    let mut log = Log::new(0, 1);
+    let lead_to = |log: &mut Log, target: &str| {
+        std::fs::remove_file(log.path()).unwrap();
+        std::os::unix::fs::symlink(target, log.path()).unwrap();
+        log.writer.reopen().unwrap();
+    };
+    lead_to(&mut log, "/dev/full");
+    log.write(0, "lost");
+    lead_to(&mut log, "room");
+    log.write(1, "a");
+    log.write(2, "b");
+    assert_eq!(
+        log.read(LogOptions::default()),
+        ["skep: lines are missing here: the log could not be written", "a", "b"]
+    );
+}

@@ -1,20 +1,22 @@
 //! Splits a stream of bytes into lines, and long lines into parts.
 
+use std::io::BufRead;
+
 /// Longest part of a line in bytes, the usual value for the CRI format.
 pub(crate) const PART_MAX: usize = 16 * 1024;
 
 /// Holds the start of a line until its end arrives.
 #[derive(Debug, Default)]
-pub(crate) struct Splitter {
+pub struct Splitter {
     pending: Vec<u8>,
 }
 
 impl Splitter {
     /// Adds bytes. Calls `line` for every line (`false`) or part of a long line (`true`) that they complete.
-    pub(crate) fn push(&mut self, mut bytes: &[u8], mut line: impl FnMut(&[u8], bool)) {
+    pub fn push(&mut self, mut bytes: &[u8], mut line: impl FnMut(&[u8], bool)) {
         while !bytes.is_empty() {
             let room = PART_MAX - self.pending.len();
-            let newline = bytes.iter().take(room + 1).position(|c| *c == b'\n');
+            let newline = find_newline(bytes.get(..=room).unwrap_or(bytes));
             let (end, skip, partial) = match newline {
                 Some(at) => (at, 1, false),
                 None if bytes.len() > room => (room, 0, true),
@@ -36,7 +38,7 @@ impl Splitter {
     }
 
     /// Passes on what is left when the stream has ended.
-    pub(crate) fn finish(&mut self, line: impl FnOnce(&[u8])) {
+    pub fn finish(&mut self, line: impl FnOnce(&[u8])) {
         if !self.pending.is_empty() {
             line(&std::mem::take(&mut self.pending));
         }
@@ -51,6 +53,13 @@ impl Splitter {
     pub(crate) fn with_pending(pending: Vec<u8>) -> Self {
         Self { pending }
     }
+}
+
+/// The standard library searches a word at a time, which an iterator over bytes does not.
+fn find_newline(bytes: &[u8]) -> Option<usize> {
+    let mut rest = bytes;
+    let last = rest.skip_until(b'\n').ok()?.checked_sub(1)?;
+    (bytes.get(last) == Some(&b'\n')).then_some(last)
 }
 
 #[cfg(test)]

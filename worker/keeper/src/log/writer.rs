@@ -4,24 +4,27 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::Path;
 
-use super::files::numbered;
+use super::files::{numbered, serial, set_serial};
 use super::line::{Stream, write_line};
 use crate::config::LogConfig;
+use crate::time::now_ns;
 
 /// Writes the current log file. It never blocks the container's output: bytes that cannot be written are
-/// counted and dropped.
+/// counted and dropped, and a line in the log says so as soon as one can be written.
 #[derive(Debug)]
 pub(crate) struct LogWriter {
     config: LogConfig,
     file: Option<File>,
     size: u64,
     lost: u64,
+    /// How many of the lost bytes the log has mentioned.
+    told: u64,
 }
 
 impl LogWriter {
     /// Opens or creates the file; for `/dev/null` nothing is written.
     pub(crate) fn open(config: LogConfig) -> io::Result<Self> {
-        let mut writer = Self { config, file: None, size: 0, lost: 0 };
+        let mut writer = Self { config, file: None, size: 0, lost: 0, told: 0 };
         writer.reopen()?;
         Ok(writer)
     }
@@ -36,8 +39,16 @@ impl LogWriter {
         }
         let file = File::options().append(true).create(true).open(&self.config.path)?;
         self.size = file.metadata()?.len();
+        if let Some(before) = self.file.as_ref().filter(|_| self.size == 0) {
+            set_serial(&file, serial(before).saturating_add(1));
+        }
         self.file = Some(file);
         Ok(())
+    }
+
+    /// Whether anything is written at all.
+    pub(crate) fn is_kept(&self) -> bool {
+        self.file.is_some()
     }
 
     /// The log's path and limits.
@@ -69,12 +80,30 @@ impl LogWriter {
             }
             let (now, later) = batch.split_at(fitting);
             batch = later;
-            let Some(file) = &mut self.file else { return };
-            match file.write_all(now) {
-                Ok(()) => self.size += now.len() as u64,
-                Err(_) => self.lost += now.len() as u64,
+            if self.tell_loss().and_then(|()| self.append(now)).is_err() {
+                self.lost += now.len() as u64;
             }
         }
+    }
+
+    fn tell_loss(&mut self) -> io::Result<()> {
+        if self.told == self.lost {
+            return Ok(());
+        }
+        // The failed write may have left half a line.
+        let mut line = vec![b'\n'];
+        let text = b"skep: lines are missing here: the log could not be written";
+        write_line(now_ns(), Stream::Stderr, text, false, &mut line);
+        self.append(&line)?;
+        self.told = self.lost;
+        Ok(())
+    }
+
+    fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+        let Some(file) = &mut self.file else { return Ok(()) };
+        file.write_all(bytes)?;
+        self.size += bytes.len() as u64;
+        Ok(())
     }
 
     /// Number of bytes, in complete lines, that fit into the current file; an empty file takes at least one

@@ -115,12 +115,13 @@ pub enum Request {
         id: String,
     },
     /// Turns this connection into one for a container's output (as events) and input (`Input`, `CloseInput`).
+    /// The container waits for a client that reads slowly.
     Attach {
         /// Container.
         id: String,
     },
     /// Bytes for the standard input of the attached container; no answer.
-    Input(Vec<u8>),
+    Input(#[serde(with = "super::bytes")] Vec<u8>),
     /// End of the attached container's standard input; no answer.
     CloseInput,
     /// Replaces the keeper by the program at this path; containers and all state are kept.
@@ -208,6 +209,7 @@ pub enum Event {
         /// Which output.
         stream: Stream,
         /// The bytes written.
+        #[serde(with = "super::bytes")]
         bytes: Vec<u8>,
     },
 }

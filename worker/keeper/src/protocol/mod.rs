@@ -2,6 +2,7 @@
 //! little-endian) and a postcard message; descriptors travel by SCM_RIGHTS with the frame that needs them. A
 //! connection processes one request at a time, and answers come in order.
 
+mod bytes;
 mod frame;
 #[doc(hidden)]
 pub mod fuzzing;

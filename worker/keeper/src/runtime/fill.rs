@@ -1,5 +1,10 @@
 //! Fills a new volume with the image's files at the place where the volume is mounted.
+//!
+//! A crash or a power cut must not leave half the files, because a volume that is not empty is never filled again. So
+//! they are copied to the directory [`COPYING`] in the volume, which is renamed to [`COPIED`] once they are on disk.
+//! From there they move to their places. The next container discards the first directory, or finishes the second.
 
+use std::ffi::{CStr, CString};
 use std::fs::File;
 use std::io;
 use std::os::fd::{AsFd, OwnedFd};
@@ -7,25 +12,35 @@ use std::path::Path;
 
 use rustix::fs::{
     AtFlags, Dir, FileType, FlockOperation, Gid, Mode, OFlags, Stat, Timespec, Timestamps, Uid, XattrFlags,
-    chownat, fchmod, fgetxattr, flistxattr, flock, fsetxattr, fstat, futimens, mkdirat, mknodat, openat,
-    readlinkat, statat, symlinkat, utimensat,
+    chownat, fchmod, fgetxattr, flistxattr, flock, fsetxattr, fstat, fsync, futimens, mkdirat, mknodat,
+    openat, readlinkat, renameat, statat, symlinkat, syncfs, utimensat,
 };
 use rustix::io::Errno;
-use std::ffi::{CStr, CString};
+use skep_trees::{Cursor, Step, Walk};
 
 use super::root::Root;
 
+/// The directory with files that may be incomplete.
+const COPYING: &str = ".skep-copying";
+/// The directory with complete files that are not in their places yet.
+const COPIED: &str = ".skep-copied";
 /// Longest value of an extended attribute in bytes, the kernel's limit.
 const VALUE_MAX: usize = 64 << 10;
 
 /// Copies what is at `target` in `root` to the directory `tree`, if that is empty. A lock makes other
 /// containers that want to fill the same volume wait.
 pub(super) fn fill(root: &Root, target: &Path, tree: &OwnedFd) -> io::Result<()> {
-    let to = match directory(tree, c".") {
+    let to = match directory(tree, ".") {
         Err(Errno::NOTDIR) => return Ok(()),
         answer => answer?,
     };
     flock(&to, FlockOperation::LockExclusive)?;
+    if directory(&to, COPYING).is_ok() {
+        skep_trees::remove_at(&to, COPYING)?;
+    }
+    if let Ok(copied) = directory(&to, COPIED) {
+        return move_up(&copied, &to);
+    }
     let from = match root.open(target, OFlags::RDONLY | OFlags::DIRECTORY) {
         Err(Errno::NOENT | Errno::NOTDIR) => return Ok(()),
         answer => answer?,
@@ -33,34 +48,70 @@ pub(super) fn fill(root: &Root, target: &Path, tree: &OwnedFd) -> io::Result<()>
     if entries(&to)?.next().is_some() {
         return Ok(());
     }
-    copy_directory(&from, &to)
+    if entries(&from)?.next().is_some() {
+        // The error of the copy says more than one of the cleanup.
+        copy_aside(&from, &to).inspect_err(|_| drop(skep_trees::remove_at(&to, COPYING)))?;
+        move_up(&directory(&to, COPIED)?, &to)?;
+    }
+    like(&from, &to)
 }
 
-fn copy_directory(from: &OwnedFd, to: &OwnedFd) -> io::Result<()> {
-    for name in entries(from)? {
-        let name = name?;
-        let found = statat(from, &name, AtFlags::SYMLINK_NOFOLLOW)?;
-        match FileType::from_raw_mode(found.st_mode) {
-            FileType::Directory => {
-                mkdirat(to, &name, Mode::RWXU)?;
-                copy_directory(&directory(from, &name)?, &directory(to, &name)?)?;
+/// Copies everything to [`COPIED`], and returns when it is on disk.
+fn copy_aside(from: &OwnedFd, to: &OwnedFd) -> io::Result<()> {
+    mkdirat(to, COPYING, Mode::RWXU)?;
+    copy_tree(Walk::new(Cursor::open(from, ".")?)?, Cursor::open(to, COPYING)?)?;
+    like(from, to)?;
+    syncfs(to)?;
+    renameat(to, COPYING, to, COPIED)?;
+    Ok(fsync(to)?)
+}
+
+/// Moves the copies to their places. What a container has put there meanwhile stays.
+fn move_up(copied: &OwnedFd, to: &OwnedFd) -> io::Result<()> {
+    for name in entries(copied)?.collect::<io::Result<Vec<_>>>()? {
+        if matches!(statat(to, &name, AtFlags::SYMLINK_NOFOLLOW), Err(Errno::NOENT)) {
+            renameat(copied, &name, to, &name)?;
+        }
+    }
+    skep_trees::remove_at(to, COPIED)?;
+    Ok(fsync(to)?)
+}
+
+fn copy_tree(mut from: Walk, mut to: Cursor) -> io::Result<()> {
+    while let Some(step) = from.step()? {
+        match step {
+            Step::File(name) => copy_entry(from.here(), &to, &name)?,
+            Step::Entered(name) => {
+                mkdirat(&to, &name, Mode::RWXU)?;
+                to.enter(&name)?;
             }
-            FileType::RegularFile => copy_file(from, to, &name)?,
-            FileType::Symlink => {
-                symlinkat(readlinkat(from, &name, Vec::new())?, to, &name)?;
-                own(to, &name, &found)?;
-                utimensat(to, &name, &times(&found), AtFlags::SYMLINK_NOFOLLOW)?;
-            }
-            kind => {
-                mknodat(to, &name, kind, Mode::from_raw_mode(found.st_mode), found.st_rdev)?;
-                own(to, &name, &found)?;
+            Step::Left(name) => {
+                like(directory(from.here(), &name)?, &to)?;
+                to.leave()?;
             }
         }
     }
-    like(from, to)
+    Ok(())
 }
 
-fn copy_file(from: &OwnedFd, to: &OwnedFd, name: &CStr) -> io::Result<()> {
+/// Copies anything but a directory.
+fn copy_entry(from: &Cursor, to: &Cursor, name: &CStr) -> io::Result<()> {
+    let found = statat(from, name, AtFlags::SYMLINK_NOFOLLOW)?;
+    match FileType::from_raw_mode(found.st_mode) {
+        FileType::RegularFile => copy_file(from, to, name),
+        FileType::Symlink => {
+            symlinkat(readlinkat(from, name, Vec::new())?, to, name)?;
+            own(to, name, &found)?;
+            Ok(utimensat(to, name, &times(&found), AtFlags::SYMLINK_NOFOLLOW)?)
+        }
+        kind => {
+            mknodat(to, name, kind, Mode::from_raw_mode(found.st_mode), found.st_rdev)?;
+            own(to, name, &found)
+        }
+    }
+}
+
+fn copy_file(from: &Cursor, to: &Cursor, name: &CStr) -> io::Result<()> {
     let read = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
     let mut source = File::from(openat(from, name, read, Mode::empty())?);
     let write = OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
@@ -95,7 +146,7 @@ fn like(from: impl AsFd, to: impl AsFd) -> io::Result<()> {
     Ok(futimens(to, &times(&found))?)
 }
 
-fn own(directory: &OwnedFd, name: &CStr, found: &Stat) -> io::Result<()> {
+fn own(directory: &Cursor, name: &CStr, found: &Stat) -> io::Result<()> {
     let (uid, gid) = (Uid::from_raw(found.st_uid), Gid::from_raw(found.st_gid));
     Ok(chownat(directory, name, Some(uid), Some(gid), AtFlags::SYMLINK_NOFOLLOW)?)
 }
@@ -108,7 +159,7 @@ fn times(found: &Stat) -> Timestamps {
     }
 }
 
-fn directory(parent: &OwnedFd, name: &CStr) -> rustix::io::Result<OwnedFd> {
+fn directory(parent: impl AsFd, name: impl rustix::path::Arg) -> rustix::io::Result<OwnedFd> {
     let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
     openat(parent, name, flags, Mode::empty())
 }

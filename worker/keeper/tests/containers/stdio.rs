@@ -5,6 +5,7 @@ mod tests {
     use std::fs::File;
     use std::io::{Read, Write};
     use std::os::fd::OwnedFd;
+    use std::time::Duration;
 
     use skep_keeper::client::AttachedEvent;
     use skep_keeper::config::ProcessConfig;
@@ -104,6 +105,34 @@ mod tests {
         }
         assert_eq!(seen, b"hello there\n");
         assert_eq!(text(&config, Stream::Stdout), "hello there\n");
+    }
+
+    #[test]
+    fn a_container_waits_for_a_slow_client_but_not_for_one_that_has_gone() {
+        // More than the keeper would hold for a client.
+        const BYTES: usize = 80 << 20;
+        let mut world = World::new();
+        let mut events = world.client.subscribe().unwrap();
+        let mut config =
+            world.sh(&format!("busybox dd if=/dev/zero bs=1M count={} 2>/dev/null", BYTES >> 20));
+        config.log.path = "/dev/null".into();
+        world.client.create(&config).unwrap();
+        let (mut slow, mut gone) =
+            (world.client.attach(&config.id).unwrap(), world.client.attach(&config.id).unwrap());
+        world.client.start(&config.id).unwrap();
+        gone.next_event(Some(PATIENCE)).unwrap().unwrap();
+        let mut bytes = 0;
+        while let Some(AttachedEvent::Output(_, piece)) =
+            slow.next_event(Some(Duration::from_millis(300))).unwrap()
+        {
+            bytes += piece.len();
+        }
+        assert!(bytes < 4 << 20, "{bytes} bytes were written although one client does not read");
+        drop(gone);
+        while let Some(AttachedEvent::Output(_, piece)) = slow.next_event(Some(PATIENCE)).unwrap() {
+            bytes += piece.len();
+        }
+        assert_eq!((bytes, exited(&mut events, &config.id).exit_code), (BYTES, Some(0)));
     }
 
     #[test]

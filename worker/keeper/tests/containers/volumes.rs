@@ -5,6 +5,7 @@ mod tests {
     use std::fs;
     use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
     use std::path::{Path, PathBuf};
+    use std::process::Command;
 
     use skep_keeper::config::{Bind, Mount, Recursion};
     use skep_keeper::{Error, FailureKind};
@@ -100,5 +101,58 @@ mod tests {
         }
         rustix::mount::unmount(&sub, rustix::mount::UnmountFlags::DETACH).unwrap();
         assert_eq!(seen, ["ro\nro\n", "there\nro\n", "there\nro\nro\n"]);
+    }
+
+    #[test]
+    fn an_interrupted_filling_is_repeated_or_finished() {
+        let mut world = World::new();
+        seed(&world);
+        let (copying, copied) = (volume(&world, "copying"), volume(&world, "copied"));
+        fs::create_dir_all(copying.join(".skep-copying/deep/er")).unwrap();
+        fs::write(copying.join(".skep-copying/deep/er/file"), "").unwrap();
+        let mut config = world.sh("cat /seed/deep/er/file; ls -A /seed");
+        config.mounts = vec![fill(&copying)];
+        assert_eq!(world.output(&config), (0, "seeded\ndeep\nlink\npipe\nscript\n".into()));
+        fs::create_dir(copied.join(".skep-copied")).unwrap();
+        for (name, text) in [(".skep-copied/a", "image "), (".skep-copied/b", "image "), ("b", "mine ")] {
+            fs::write(copied.join(name), text).unwrap();
+        }
+        let mut config = world.sh("cat /seed/a /seed/b; ls -A /seed");
+        config.mounts = vec![fill(&copied)];
+        assert_eq!(world.output(&config), (0, "image mine a\nb\n".into()));
+    }
+
+    /// A mounted file system image, which is unmounted when this is dropped.
+    struct Disk(PathBuf);
+
+    impl Disk {
+        fn mount(image: &Path, place: PathBuf) -> Self {
+            assert!(Command::new("mount").arg("-oloop").args([image, &place]).status().unwrap().success());
+            Self(place)
+        }
+    }
+
+    impl Drop for Disk {
+        fn drop(&mut self) {
+            let _ = rustix::mount::unmount(&self.0, rustix::mount::UnmountFlags::DETACH);
+        }
+    }
+
+    #[test]
+    fn a_filled_volume_survives_a_power_cut() {
+        let mut world = World::new();
+        seed(&world);
+        let (image, copy) = (world.dir.path().join("disk"), world.dir.path().join("copy"));
+        fs::File::create(&image).unwrap().set_len(8 << 20).unwrap();
+        assert!(Command::new("mkfs.ext4").arg("-qF").arg(&image).status().unwrap().success());
+        let disk = Disk::mount(&image, volume(&world, "before"));
+        fs::create_dir(disk.0.join("data")).unwrap();
+        let mut config = world.config(&["true"]);
+        config.mounts = vec![fill(&disk.0.join("data"))];
+        world.run(&config);
+        // The copy has only what has reached the disk.
+        fs::copy(&image, &copy).unwrap();
+        let after = Disk::mount(&copy, volume(&world, "after"));
+        assert_eq!(fs::read_to_string(after.0.join("data/deep/er/file")).unwrap(), "seeded\n");
     }
 }
