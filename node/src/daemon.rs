@@ -25,6 +25,8 @@ use crate::{process, reload, service_manager, tls_ports, usage};
 const WORKER_THREADS: usize = 2;
 /// Largest number of threads for blocking calls. Each costs memory once it has been used.
 const BLOCKING_THREADS_MAX: usize = 16;
+/// Sockets for containers that may wait for the API to start. An engine opens one.
+const LISTENERS_QUEUED: usize = 16;
 
 /// Runs a daemon until SIGTERM or SIGINT. Containers keep running afterwards. On SIGHUP, `reread` returns the options
 /// as they are now, and the daemon applies what can change while it runs.
@@ -59,7 +61,7 @@ async fn serve(
     let mut signals = Signals::listen()?;
     let _pidfile = PidFile::take(&options.pidfile)?;
     let directories = Directories::open(&options.data_root, &options.exec_root)?;
-    let (api_listeners, of_containers) = tokio::sync::mpsc::unbounded_channel();
+    let (api_listeners, of_containers) = tokio::sync::mpsc::channel(LISTENERS_QUEUED);
     let node = Node::open(options, directories, api_listeners)?;
     let (sockets, listeners) = Sockets::listen(&options.hosts)?;
     let listeners = stream::iter(listeners).chain(sockets::of_containers(of_containers));

@@ -39,15 +39,10 @@ async fn tidy(node: &Arc<Node>, budget_bytes: u64) {
     // Images that services name may be needed on this node at any moment, so nothing is removed if no manager
     // answers.
     let Some(named) = named(node).await else { return };
-    let engine = node.engine();
-    let used: BTreeSet<String> = images
-        .into_iter()
-        .filter(|image| is_used(image, &named, engine.as_deref()))
-        .map(|image| image.id.to_string())
-        .collect();
-    let store = node.images.clone();
+    let own = Arc::clone(node);
+    // Asked under the store's lock, so that a container that has just been created counts.
     let collected = node.env.spawn_blocking("image budget", move || {
-        store.collect(budget_bytes, |image| used.contains(&image.id.to_string()))
+        own.images.collect(budget_bytes, |image| is_used(image, &named, own.engine().as_deref()))
     });
     match collected.await {
         Ok(Ok(removed)) if !removed.is_empty() => {

@@ -26,6 +26,9 @@ use crate::options::DaemonOptions;
 use crate::reload::Settings;
 use crate::restart::Successor;
 
+/// Calls for reports that may wait for the API. Further callers wait for room.
+const REPORTS_QUEUED: usize = 64;
+
 /// This node: outside a swarm, or a member of one.
 #[derive(Debug)]
 pub(crate) struct Node {
@@ -44,7 +47,7 @@ pub(crate) struct Node {
     /// The program that replaces the daemon on request.
     pub(crate) successor: Successor,
     /// The calls of managers for reports, until the API takes them.
-    pub(crate) report_calls: tokio::sync::Mutex<mpsc::UnboundedReceiver<(String, Duplex<CallPiece>)>>,
+    pub(crate) report_calls: tokio::sync::Mutex<mpsc::Receiver<(String, Duplex<CallPiece>)>>,
     /// A reference to this node for background tasks.
     own: Weak<Self>,
     /// Held while the node enters or leaves a swarm, so that only one such change runs at a time.
@@ -87,7 +90,7 @@ impl Node {
         images.on_change(move || changes.update(|count| *count += 1));
         let registries = Registries::new(options.registries.clone())?;
         let transfers = Transfers::new(images.clone(), registries, options.transfers);
-        let (reports, report_calls) = mpsc::unbounded_channel();
+        let (reports, report_calls) = mpsc::channel(REPORTS_QUEUED);
         let engine = EngineOptions {
             env: env.clone(),
             transfers: transfers.clone(),

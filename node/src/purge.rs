@@ -71,7 +71,7 @@ async fn end_daemon(options: &DaemonOptions) -> Result<PidFile, DaemonError> {
 }
 
 async fn end_containers(options: &DaemonOptions, directories: Directories) -> Result<(), DaemonError> {
-    let (api_listeners, _none) = tokio::sync::mpsc::unbounded_channel();
+    let (api_listeners, _none) = tokio::sync::mpsc::channel(1);
     let node = Node::open(options, directories, api_listeners)?;
     let engine = Engine::open(node.setup.engine.clone()).await?;
     Ok(engine.end_all().await?)
@@ -80,7 +80,7 @@ async fn end_containers(options: &DaemonOptions, directories: Directories) -> Re
 /// Removes a directory with all mounts in it.
 pub(crate) fn remove(directory: &Path) -> Result<(), DaemonError> {
     unmount(directory)
-        .and_then(|()| ignore_missing(fs::remove_dir_all(directory)))
+        .and_then(|()| skep_trees::remove(directory))
         .map_err(DaemonError::file("remove", directory))
 }
 

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use futures::{Stream, stream};
 use nix::unistd::{Gid, chown};
 use tokio::net::UnixListener;
-use tokio::sync::mpsc::UnboundedReceiver;
+use tokio::sync::mpsc::Receiver;
 
 use crate::error::DaemonError;
 use crate::tls_ports;
@@ -49,7 +49,7 @@ impl Sockets {
 
 /// The sockets on which containers reach the API, as they are created.
 pub(crate) fn of_containers(
-    listeners: UnboundedReceiver<std::os::unix::net::UnixListener>,
+    listeners: Receiver<std::os::unix::net::UnixListener>,
 ) -> impl Stream<Item = UnixListener> {
     stream::unfold(listeners, |mut listeners| async {
         loop {

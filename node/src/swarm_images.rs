@@ -72,8 +72,7 @@ impl MemberImages {
 
     /// Reports the images and returns when to do so again. `unfit` are nodes that could not take a copy.
     async fn tell(&self, unfit: &mut Vec<NodeId>) -> Result<Duration, skep_manager::NoLeader> {
-        let held: Vec<HeldImage> =
-            self.images.list().iter().filter(|image| is_offered(image)).map(held).collect();
+        let held: Vec<HeldImage> = self.images.select(|image| is_offered(image).then(|| held(image)));
         let duties = images::report(&self.contacts(), self.exchange.port(), &held, unfit).await?;
         unfit.clear();
         for copy in duties.copies {

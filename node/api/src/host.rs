@@ -187,12 +187,12 @@ pub trait Host:
         condition: WaitCondition,
     ) -> Result<BoxFuture<'static, i32>, HostError>;
 
-    /// Attaches to a container that has a terminal or an open standard input. If it is not running, the
-    /// connection waits for its next start.
+    /// Attaches to a container. If it is not running, the connection waits for its next start. `types` tells that the
+    /// caller provides the container's input.
     ///
     /// # Errors
-    /// If there is no such container, or it has neither.
-    async fn container_console(&self, reference: &str) -> Result<Console, HostError>;
+    /// If there is no such container, or the caller wants to type into a task.
+    async fn container_console(&self, reference: &str, types: bool) -> Result<Console, HostError>;
 
     /// Sets the size of a container's terminal, in characters.
     ///
@@ -304,9 +304,10 @@ pub trait Host:
 
 /// A connection to a container's input and output.
 pub struct Console {
-    /// The container's output. Ends when the container ends.
-    pub output: BoxStream<'static, (LogOrigin, Bytes)>,
-    /// The container's input. Dropping it closes the container's standard input, unless that stays open.
+    /// The container's output. Ends when the container ends, or with the reason why the rest is missing.
+    pub output: BoxStream<'static, Result<(LogOrigin, Bytes), HostError>>,
+    /// The container's input. If the caller types, dropping it closes the container's standard input, unless that stays
+    /// open.
     pub input: tokio::sync::mpsc::Sender<Vec<u8>>,
 }
 

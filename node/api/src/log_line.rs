@@ -13,8 +13,6 @@ pub struct LogOptions {
     pub tail: Option<u64>,
     /// Wait for new lines while the container is running.
     pub follow: bool,
-    /// With `follow`: if the container is not running, wait for its next run and follow that.
-    pub next_run: bool,
 }
 
 /// The output stream that a line was written to.

@@ -280,13 +280,21 @@ impl Host for FakeHost {
         Ok(Box::pin(std::future::ready(7)))
     }
 
-    async fn container_console(&self, reference: &str) -> Result<Console, HostError> {
-        self.container(reference)?;
-        // The fake container writes back its input.
+    async fn container_console(&self, reference: &str, types: bool) -> Result<Console, HostError> {
+        let id = self.container(reference)?.id;
+        // The fake container writes back its input, or else writes what is added to its log.
         let (input, typed) = tokio::sync::mpsc::channel::<Vec<u8>>(4);
         let echo = |mut typed: tokio::sync::mpsc::Receiver<Vec<u8>>| async move {
-            typed.recv().await.map(|bytes| ((LogOrigin::Stdout, Bytes::from(bytes)), typed))
+            typed.recv().await.map(|bytes| (Ok((LogOrigin::Stdout, Bytes::from(bytes))), typed))
         };
+        if !types {
+            let later = LogOptions { tail: Some(0), follow: true, ..LogOptions::default() };
+            let lines = self.container_logs(&id, later).await?;
+            return Ok(Console {
+                output: lines.map(|line| line.map(|line| (line.origin, line.text))).boxed(),
+                input,
+            });
+        }
         Ok(Console { output: stream::unfold(typed, echo).boxed(), input })
     }
 

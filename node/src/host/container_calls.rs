@@ -25,7 +25,7 @@ impl ContainerCalls for Node {
     }
 
     async fn container_processes(&self, reference: &str) -> Result<Processes, HostError> {
-        let rows = known(self, reference)?.processes(reference).map_err(refused)?;
+        let rows = known(self, reference)?.processes(reference).await.map_err(refused)?;
         Ok(Processes { titles: PROCESS_TITLES.map(str::to_owned).to_vec(), rows })
     }
 

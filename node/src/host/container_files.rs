@@ -31,7 +31,7 @@ impl ContainerFiles for Node {
         path: &str,
     ) -> Result<(PathStat, Download), HostError> {
         let engine = known(self, reference)?;
-        let file = engine.file(reference, path).await.map_err(refused)?;
+        let file = engine.packable_file(reference, path).await.map_err(refused)?;
         engine.announce_copy(reference);
         let stat = described(&file);
         Ok((stat, download(&self.env, "copying files", move |out| file.pack(out))))

@@ -1,10 +1,10 @@
 //! The API's calls for images.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::Weak;
 
 use skep_api::{HostError, HostErrorKind};
-use skep_engine::{Engine, EngineEvent, EngineEvents};
+use skep_engine::{EngineEvent, EngineEvents};
 use skep_image::{Error, Image, ImageStore, Reference, Removed};
 use skep_model::Timestamp;
 use skep_rest::{DeletedImage, ImageInspect, ImageStep, ImageSummary};
@@ -66,10 +66,10 @@ pub(super) async fn remove(
     force: bool,
 ) -> Result<Vec<DeletedImage>, HostError> {
     let reference = reference.to_owned();
-    let engine = node.engine();
+    let own = node.own();
     let removed = blocking(node, move |images| {
         let image = images.find(&reference)?;
-        Ok((image.id, images.remove_unused(&reference, force, |image| user(engine.as_ref(), image))?))
+        Ok((image.id, images.remove_unused(&reference, force, |image| user(&own, image))?))
     });
     let (id, removed) = removed.await?;
     Ok(told(node, &id.to_string(), removed))
@@ -78,12 +78,12 @@ pub(super) async fn remove(
 /// Removes those of these images that no container uses. Images that services need and no registry has are kept,
 /// and if no manager says which ones these are, all that no registry has.
 pub(super) async fn prune(node: &Node, wanted: Vec<String>) -> Result<(Vec<DeletedImage>, u64), HostError> {
-    let engine = node.engine();
+    let own = node.own();
     let named = image_budget::named(node).await;
     let is_needed = move |image: &Image| {
         image.is_local() && named.as_ref().is_none_or(|named| image_budget::is_named(image, named))
     };
-    let in_use = move |image: &Image| user(engine.as_ref(), image).is_some() || is_needed(image);
+    let in_use = move |image: &Image| user(&own, image).is_some() || is_needed(image);
     let pruned = blocking(node, move |images| images.prune(&wanted, in_use)).await?;
     let mut deleted = Vec::new();
     let mut untagged = Vec::new();
@@ -101,9 +101,9 @@ pub(super) async fn prune(node: &Node, wanted: Vec<String>) -> Result<(Vec<Delet
     Ok((deleted, pruned.freed_bytes))
 }
 
-/// The id of a container that uses the image, if any.
-fn user(engine: Option<&Arc<Engine>>, image: &Image) -> Option<String> {
-    engine?.image_user(&image.id.to_string())
+/// The id of a container that uses the image, if any. The engine may have started a moment ago, with its first container.
+fn user(node: &Weak<Node>, image: &Image) -> Option<String> {
+    node.upgrade()?.engine()?.image_user(&image.id.to_string())
 }
 
 /// Reports the removed names and images as events, and converts them for the answer.

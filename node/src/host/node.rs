@@ -137,8 +137,8 @@ impl Host for Node {
         standalone::wait(self, reference, condition)
     }
 
-    async fn container_console(&self, reference: &str) -> Result<Console, HostError> {
-        standalone::console(self, reference).await
+    async fn container_console(&self, reference: &str, types: bool) -> Result<Console, HostError> {
+        standalone::console(self, reference, types).await
     }
 
     async fn container_resize(&self, reference: &str, rows: u16, columns: u16) -> Result<(), HostError> {

@@ -71,12 +71,12 @@ pub(super) fn wait(
 }
 
 /// Attaches to a container.
-pub(super) async fn console(node: &Node, reference: &str) -> Result<Console, HostError> {
+pub(super) async fn console(node: &Node, reference: &str, types: bool) -> Result<Console, HostError> {
     let skep_engine::Console { output, input } =
-        known(node, reference)?.console(reference).await.map_err(refused)?;
+        known(node, reference)?.console(reference, types).await.map_err(refused)?;
     let output = futures::stream::unfold(output, |mut output| async move {
-        let (stream, bytes) = output.recv().await?;
-        Some(((log::origin(stream), bytes.into()), output))
+        let piece = output.recv().await?.map_err(refused);
+        Some((piece.map(|(stream, bytes)| (log::origin(stream), bytes.into())), output))
     });
     Ok(Console { output: output.boxed(), input })
 }

@@ -13,7 +13,7 @@ use crate::damage::{Damage, rescue};
 use crate::directory::{FoundContainer, StoredContainer};
 use crate::engine::Engine;
 use crate::error::EngineError;
-use crate::network_connections;
+use crate::{network_connections, workshop};
 
 impl Engine {
     /// Registers the containers that a previous daemon left, and restores their networks.
@@ -24,7 +24,9 @@ impl Engine {
         }
         let (mut live, mut rest) = (BTreeSet::new(), Vec::new());
         let now = self.env.now().as_nanos();
-        for FoundContainer { stored: StoredContainer { info, ended }, damage } in self.all_found(records)? {
+        let (engine, known) = (Arc::clone(self), records.to_vec());
+        let all = self.env.spawn_blocking("containers", move || engine.all_found(&known)).await??;
+        for FoundContainer { stored: StoredContainer { info, ended }, damage } in all {
             let record = records.iter().find(|record| record.id == info.id);
             let (state, end) = found(&info, ended, record, now);
             if let Some(Damage { reason, .. }) = &damage {
@@ -44,6 +46,7 @@ impl Engine {
             if pid.is_some() || container.info.standalone.is_none() {
                 self.local_networks.hold(&container.info.networks);
             }
+            self.thaw_after_commit(&container).await;
             let Some(pid) = pid else {
                 rest.push(container);
                 continue;
@@ -64,7 +67,15 @@ impl Engine {
         for container in rest.iter().filter(|container| container.info.standalone.is_some()) {
             self.settle_standalone(container).await;
         }
-        Ok(())
+        let engine = Arc::clone(self);
+        Ok(self.env.spawn_blocking("leftovers", move || engine.sweep()).await?)
+    }
+
+    /// Removes the mounts that belong to no container, and takes over the containers' API socket. Blocks.
+    fn sweep(&self) {
+        self.contents.sweep(&self.registry.all().iter().map(|container| container.info.id.clone()).collect());
+        workshop::sweep(&self.exec_root.join("builds"));
+        self.resume_api_socket();
     }
 
     /// Containers with a directory, and those that the keeper runs without one: the disk may not be mounted

@@ -12,7 +12,7 @@ use std::{fs, io};
 
 use skep_model::{ContainerSpec, MountKind};
 use skep_network::DescriptorStore;
-use tokio::sync::mpsc::UnboundedSender;
+use tokio::sync::mpsc::Sender;
 
 use crate::descriptors::KeeperStore;
 use crate::engine::Engine;
@@ -24,7 +24,7 @@ const DOCKER: [&str; 2] = ["/var/run/docker.sock", "/run/docker.sock"];
 const HELD_AS: &str = "api socket";
 
 /// Hands the daemon the sockets on which it has to serve the API.
-pub type ApiListeners = UnboundedSender<UnixListener>;
+pub type ApiListeners = Sender<UnixListener>;
 
 impl Engine {
     /// Returns the container's spec, with Docker's socket replaced by ours if the node has no Docker.
@@ -77,7 +77,7 @@ impl Engine {
     }
 
     fn answer_on(&self, listener: UnixListener) {
-        if self.api_listeners.send(listener).is_err() {
+        if self.api_listeners.try_send(listener).is_err() {
             tracing::warn!("the API does not answer on the containers' socket: the daemon is shutting down");
         }
     }

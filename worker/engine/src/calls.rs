@@ -11,7 +11,7 @@ use crate::logs::LogRequest;
 use crate::recipe;
 
 /// Takes the calls for reports, which the node's API answers: the path, and the line to the caller.
-pub type ReportCalls = tokio::sync::mpsc::UnboundedSender<(String, Duplex<CallPiece>)>;
+pub type ReportCalls = tokio::sync::mpsc::Sender<(String, Duplex<CallPiece>)>;
 
 impl Engine {
     /// Serves a call until it is done or the caller has gone.
@@ -20,7 +20,7 @@ impl Engine {
             NodeCall::Logs(task, query) => self.serve_logs(task, query, &line).await,
             NodeCall::Exec(task, spec) => self.serve_exec(task, &spec, &mut line).await,
             // If the API has stopped, the line closes.
-            NodeCall::Report(path) => return drop(self.reports.send((path, line))),
+            NodeCall::Report(path) => return drop(self.reports.send((path, line)).await),
         };
         if let Err(error) = done {
             let missing = matches!(error, EngineError::NoContainer(_));
@@ -38,7 +38,7 @@ impl Engine {
         line: &Duplex<CallPiece>,
     ) -> Result<(), EngineError> {
         let LogQuery { since_ns, until_ns, tail, follow } = query;
-        let request = LogRequest { since_ns, until_ns, tail, follow, next_run: false };
+        let request = LogRequest { since_ns, until_ns, tail, follow };
         let mut lines = self.logs(&recipe::container_id(task), request).await?;
         if line.outgoing.send(CallPiece::Begun).await.is_err() {
             return Ok(());

@@ -4,10 +4,13 @@ use std::sync::Arc;
 
 use skep_image::{Commit, Config, Image, ImageId, Reference};
 
-use crate::container::ContainerInfo;
+use crate::container::{Container, ContainerInfo};
 use crate::container_state::Phase;
 use crate::engine::Engine;
 use crate::error::EngineError;
+
+/// Marks a container that a commit has paused, and not a user.
+const COMMITTING: &str = "committing";
 
 impl Engine {
     /// Makes an image of a container's files and settings. The container is paused meanwhile, if `still`.
@@ -26,7 +29,11 @@ impl Engine {
         let state = container.state.get();
         let pauses = still && state.phase == Phase::Running && !state.paused;
         if pauses {
-            self.pause(&id, true).await?;
+            self.set_committing(&id, true).await?;
+            if let Err(error) = self.pause(&id, true).await {
+                self.set_committing(&id, false).await?;
+                return Err(error);
+            }
         }
         let (engine, info) = (Arc::clone(self), container.info.clone());
         let made = tokio::task::spawn_blocking(move || {
@@ -37,9 +44,29 @@ impl Engine {
         });
         let made = made.await;
         if pauses {
-            self.pause(&id, false).await?;
+            let thawed = self.pause(&id, false).await;
+            thawed.and(self.set_committing(&id, false).await)?;
         }
         Ok(made.map_err(|_| EngineError::Stopped)??)
+    }
+
+    /// Thaws a container if the previous daemon ended while it was making an image of it.
+    pub(crate) async fn thaw_after_commit(self: &Arc<Self>, container: &Container) {
+        let id = &container.info.id;
+        if !self.directories.of(id).is_marked(COMMITTING) {
+            return;
+        }
+        let thawed = if container.state.get().paused { self.pause(id, false).await } else { Ok(()) };
+        if let Err(error) = thawed.and(self.set_committing(id, false).await) {
+            tracing::warn!(container = id, %error, "cannot unpause a container after an interrupted commit");
+        }
+    }
+
+    async fn set_committing(&self, id: &str, committing: bool) -> Result<(), EngineError> {
+        let directory = self.directories.of(id);
+        let change =
+            move || if committing { directory.mark(COMMITTING) } else { directory.unmark(COMMITTING) };
+        self.env.spawn_blocking("commit", change).await?
     }
 }
 

@@ -138,7 +138,7 @@ pub struct Container {
     /// Held while a standalone container is started, cleaned up or removed: only one of these happens at a
     /// time. Holds the time of the last end after which it was cleaned up.
     pub(crate) turn: Arc<tokio::sync::Mutex<Option<u64>>>,
-    /// Clients waiting to attach to a standalone container's next run.
+    /// Clients waiting to attach to the container's next run.
     pub(crate) waiting: Arc<Waiting>,
 }
 

@@ -155,6 +155,7 @@ impl ContainerController {
     }
 
     fn requested<'a>(&'a self, spec: &'a ContainerSpec) -> Result<RequestedContainer<'a>, ControllerError> {
+        task_spec::check_hostname(&spec.hostname).map_err(ControllerError::Rejected)?;
         let task = &self.assignment.spec.task;
         let log = task.log_driver.as_ref().map_or(Ok(LogFiles::default()), LogFiles::of);
         Ok(RequestedContainer {
@@ -178,6 +179,8 @@ impl ContainerController {
         let created = tokio::task::spawn_blocking(move || {
             let info = &container.info;
             let directory = engine.directories.of(&info.id);
+            // If the image was pruned a moment ago, the next attempt gets it again.
+            engine.images.confirm(&info.image_id, &info.image)?;
             // An earlier attempt may have left parts of the container.
             let deleted = engine.keeper.blocking(|client| client.delete(&info.id, true));
             ignore_missing(deleted.map_err(EngineError::from))?;

@@ -139,6 +139,12 @@ impl Directory {
         fs::write(&path, "").map_err(EngineError::file(format!("write {}", path.display())))
     }
 
+    /// Removes a marker.
+    pub(crate) fn unmark(&self, name: &str) -> Result<(), EngineError> {
+        let path = self.path(name);
+        skep_trees::remove(&path).map_err(EngineError::file(format!("remove {}", path.display())))
+    }
+
     /// Whether a daemon left this marker.
     pub(crate) fn is_marked(&self, name: &str) -> bool {
         self.path(name).exists()
@@ -262,12 +268,9 @@ impl LeftFiles {
 }
 
 fn remove_all(path: &Path) -> io::Result<()> {
-    if !path.is_dir() {
-        return fs::remove_file(path);
-    }
     let mut tries = 1;
     loop {
-        match fs::remove_dir_all(path) {
+        match skep_trees::remove(path) {
             // The container's final record was written at the same time.
             Err(error) if error.kind() == io::ErrorKind::DirectoryNotEmpty && tries < REMOVE_TRIES => {
                 tries += 1

@@ -140,10 +140,13 @@ impl Engine {
             descriptors: store,
             firewall: options.firewall,
         };
+        let network = Network::open(network).await?;
+        let root = data_root.join("volumes");
+        let volumes = env.spawn_blocking("volumes", move || Volumes::open(root, &database)).await??;
         let engine = Arc::new(Self {
-            network: Network::open(network).await?,
+            network,
             directories: Directories::open(data_root.join("containers"))?,
-            volumes: Volumes::open(data_root.join("volumes"), &database)?,
+            volumes,
             local_networks: LocalNetworks::open(data_root.join("networks"))?,
             contents: Contents::new(exec_root.join("contents")),
             data_root,
@@ -174,11 +177,6 @@ impl Engine {
             default_ulimits: options.default_ulimits,
         });
         engine.adopt(&records).await?;
-        let there = engine.registry.all().iter().map(|container| container.info.id.clone()).collect();
-        engine.contents.sweep(&there)?;
-        let views = engine.exec_root.join("builds");
-        workshop::sweep(&views).map_err(EngineError::file(format!("clean up {}", views.display())))?;
-        engine.resume_api_socket();
         exits::start(&engine, Arc::clone(&engine.keeper)).map_err(EngineError::file("start a thread"))?;
         workshop::remove_left(&engine).await;
         Ok(engine)

@@ -28,8 +28,6 @@ pub struct LogRequest {
     pub tail: Option<u64>,
     /// Wait for more while the container runs.
     pub follow: bool,
-    /// With `follow`, for a container that does not run: wait for its next run and follow that.
-    pub next_run: bool,
 }
 
 /// A log that is being read.
@@ -38,8 +36,6 @@ pub struct LogLines {
     waiting: std::collections::VecDeque<LogLine>,
     container: Arc<Container>,
     request: LogRequest,
-    /// End time of the container's last run when reading began; 0 if it had not ended.
-    ended_before_ns: u64,
     ended: bool,
 }
 
@@ -60,7 +56,6 @@ impl LogLines {
             until_ns: (request.until_ns != 0).then_some(request.until_ns),
             tail: request.tail.map(|lines| usize::try_from(lines).unwrap_or(usize::MAX)),
         };
-        let ended_before_ns = container.state.get().finished_ns;
         let opened = tokio::task::spawn_blocking(move || LogReader::open(&path, options));
         let reader = match opened.await.map_err(|_| EngineError::Stopped)? {
             Ok(reader) => Some(reader),
@@ -69,14 +64,7 @@ impl LogLines {
             Err(error) => return Err(EngineError::file("open the log")(error)),
         };
         let ended = reader.is_none();
-        Ok(Self {
-            reader,
-            waiting: std::collections::VecDeque::new(),
-            container,
-            request,
-            ended_before_ns,
-            ended,
-        })
+        Ok(Self { reader, waiting: std::collections::VecDeque::new(), container, request, ended })
     }
 
     /// The next line; none at the end.
@@ -107,8 +95,7 @@ impl LogLines {
     /// Whether no more of the requested lines will be written, with the version of the state that says so.
     fn is_over(&self) -> (u64, bool) {
         let (version, state) = self.container.state.get_versioned();
-        let later = !self.request.next_run || state.finished_ns != self.ended_before_ns;
-        let ended = state.removed || (state.phase == Phase::Exited && later);
+        let ended = state.removed || state.phase == Phase::Exited;
         (version, !self.request.follow || ended)
     }
 

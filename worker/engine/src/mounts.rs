@@ -18,6 +18,9 @@ pub struct StoredMount {
     pub name: String,
     /// The path on the host, if there is one; else empty.
     pub source: String,
+    /// The part of the volume that is mounted; empty for all of it.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub subpath: String,
     /// The path in the container.
     pub target: String,
     /// True if the container may not write.
@@ -44,6 +47,7 @@ pub(crate) fn stored(container: &str, mount: &Mount, volumes: &Path) -> StoredMo
             StoredMount {
                 kind: "volume".into(),
                 source: data_of(volumes, &name).display().to_string(),
+                subpath: volume.subpath.clone(),
                 anonymous: volume.name.is_empty(),
                 name,
                 ..common

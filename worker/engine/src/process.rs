@@ -49,6 +49,7 @@ impl Engine {
     pub(crate) async fn run_process(self: &Arc<Self>, container: &Arc<Container>) -> Result<(), EngineError> {
         let _turn = self.making.acquire().await.map_err(|_| EngineError::Stopped)?;
         let id = container.info.id.clone();
+        self.attach_waiting(&container.waiting, &id).await?;
         self.keeper.call(move |client| client.start(&id)).await?;
         let now = self.env.now().as_nanos();
         container.state.update(|state| {

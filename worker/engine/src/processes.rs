@@ -17,21 +17,26 @@ impl Engine {
     ///
     /// # Errors
     /// When there is no such container, or it does not run.
-    pub fn processes(&self, reference: &str) -> Result<Vec<Vec<String>>, EngineError> {
+    pub async fn processes(&self, reference: &str) -> Result<Vec<Vec<String>>, EngineError> {
         let container = self.registry.find(reference)?;
         let id = &container.info.id;
         if container.state.get().phase != Phase::Running {
             return Err(EngineError::State(format!("container {id} is not running")));
         }
-        let all = fs::read_dir("/proc").map_err(EngineError::file("read /proc"))?;
-        let mut rows: Vec<(u32, Vec<String>)> = all
-            .flatten()
-            .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
-            .filter_map(|pid: u32| Some((pid, row(pid, id)?)))
-            .collect();
-        rows.sort_by_key(|(pid, _)| *pid);
-        Ok(rows.into_iter().map(|(_, row)| row).collect())
+        let id = id.clone();
+        self.env.spawn_blocking("processes", move || rows(&id)).await?
     }
+}
+
+fn rows(container: &str) -> Result<Vec<Vec<String>>, EngineError> {
+    let all = fs::read_dir("/proc").map_err(EngineError::file("read /proc"))?;
+    let mut rows: Vec<(u32, Vec<String>)> = all
+        .flatten()
+        .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
+        .filter_map(|pid: u32| Some((pid, row(pid, container)?)))
+        .collect();
+    rows.sort_by_key(|(pid, _)| *pid);
+    Ok(rows.into_iter().map(|(_, row)| row).collect())
 }
 
 /// A process, if it belongs to the container. One that ends meanwhile is left out.

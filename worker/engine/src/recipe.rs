@@ -1,5 +1,6 @@
 //! Makes the keeper's configuration for a container from its spec and its image. Does no I/O.
 
+use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -176,7 +177,9 @@ pub(crate) fn etc_files(info: &ContainerInfo, search: &str) -> Vec<(&'static str
     }
     let mut hosts = String::from("127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n");
     let own = own_names(info);
-    for network in &info.networks {
+    // Programs tell their peers the address of their own name, and nobody reaches them on the ingress network.
+    let is_alone = info.networks.len() == 1;
+    for network in info.networks.iter().filter(|network| is_alone || network.name != limits::INGRESS_NAME) {
         hosts.push_str(&format!("{}\t{own}\n", network.address));
         if let Some(address) = network.address6() {
             hosts.push_str(&format!("{address}\t{own}\n"));
@@ -249,15 +252,12 @@ fn command(spec: &ContainerSpec, image: &Image) -> Vec<String> {
 }
 
 fn environment(own: Option<&String>, spec: &ContainerSpec, image: &Image) -> Vec<String> {
-    let mut entries: Vec<String> = Vec::new();
-    for entry in image.config.env.iter().chain(own).chain(&spec.environment) {
-        let name = entry.split('=').next().unwrap_or_default();
-        entries.retain(|known| known.split('=').next() != Some(name));
-        // A name alone removes the variable of the image, as in Docker.
-        if entry.contains('=') {
-            entries.push(entry.clone());
-        }
-    }
+    let mut seen = HashSet::new();
+    let last_first = image.config.env.iter().chain(own).chain(&spec.environment).rev();
+    // The last entry with a name counts. A name alone removes the variable of the image, as in Docker.
+    let kept = last_first.filter(|entry| seen.insert(entry.split('=').next()) && entry.contains('='));
+    let mut entries: Vec<String> = kept.cloned().collect();
+    entries.reverse();
     entries
 }
 
@@ -370,5 +370,35 @@ mod tests {
         let none = DnsConfig { search: vec![".".into()], ..DnsConfig::default() };
         let none = ContainerSpec { dns: none, ..ContainerSpec::default() };
         assert_eq!(file(&none, "resolv.conf"), "nameserver 127.0.0.11\noptions ndots:0\n");
+    }
+
+    #[test]
+    fn the_last_variable_with_a_name_counts() {
+        let texts = |all: &[&str]| all.iter().map(|text| (*text).to_owned()).collect();
+        let mut image = Image::default();
+        image.config.env = texts(&["A=image", "B=image", "C=image"]);
+        let spec =
+            ContainerSpec { environment: texts(&["A=1", "B", "D=1", "A=2"]), ..ContainerSpec::default() };
+        assert_eq!(environment(None, &spec, &image), ["C=image", "D=1", "A=2"]);
+    }
+
+    #[test]
+    fn the_own_name_leads_to_the_ingress_network_only_if_there_is_no_other() {
+        let hosts = |names: &[&str]| {
+            let on = |name: &&str| NetworkConnection {
+                name: (*name).into(),
+                address: format!("on-{name}"),
+                ..NetworkConnection::default()
+            };
+            etc_files(
+                &ContainerInfo { networks: names.iter().map(on).collect(), ..ContainerInfo::default() },
+                "",
+            )
+            .remove(0)
+            .1
+        };
+        assert!(hosts(&["ingress"]).contains("on-ingress"));
+        let both = hosts(&["ingress", "shop"]);
+        assert!(both.contains("on-shop") && !both.contains("on-ingress"), "{both}");
     }
 }

@@ -37,6 +37,17 @@ pub(crate) fn template_of<'a>(task: &'a TaskAssignment, node: &'a HostFacts) -> 
     }
 }
 
+/// Checks a hostname after its template is filled in, because it becomes part of a line in /etc/hosts. This allows more
+/// than a literal hostname does: the names of services in stacks have underscores.
+pub(crate) fn check_hostname(hostname: &str) -> Result<(), String> {
+    if hostname.contains(|letter: char| letter.is_whitespace() || letter.is_control()) {
+        return Err(format!(
+            "hostname: the template gives {hostname:?}, which has spaces or control characters"
+        ));
+    }
+    Ok(())
+}
+
 fn fill_mount(
     mount: &mut Mount,
     fill: &dyn Fn(&String) -> Result<String, TemplateError>,
@@ -115,5 +126,13 @@ mod tests {
         assert_eq!((made.mounts[0].target.as_str(), volume.name.as_str()), ("/web", "data-3"));
         assert_eq!(volume.options["o"], "uid=3");
         assert_eq!(made.mounts[1].kind, MountKind::bind("/x/3"));
+    }
+
+    #[test]
+    fn a_filled_hostname_stays_one_word() {
+        assert_eq!(check_hostname("shop_web-1.example"), Ok(()));
+        for wrong in ["a\n192.0.2.66\tbank", "a bank", "a\0"] {
+            assert!(check_hostname(wrong).unwrap_err().starts_with("hostname: "), "{wrong}");
+        }
     }
 }

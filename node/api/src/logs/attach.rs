@@ -12,12 +12,13 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::mpsc::Sender;
 
 use super::answer::LogForm;
-use super::frame::framed;
+use super::frame::{failure, framed};
 use super::merge::{Merge, Source};
 use super::request::LogRequest;
 use crate::api::Api;
 use crate::body::streamed;
 use crate::host::Console;
+use crate::log_line::LogOptions;
 use crate::params::Params;
 use crate::refusal::Refusal;
 use crate::taken_over::{switching, taken_over};
@@ -41,18 +42,24 @@ pub(crate) async fn attach(
     // Input travels only over an upgraded connection, and only to a container that reads it. Other clients get
     // the output alone, as in Docker.
     let (terminal, types) = (has("Tty"), params.flag("stdin") && upgrades && has("OpenStdin"));
-    let wanted = LogRequest::attached(&params, api.env.now(), params.flag("logs"))?;
-    let form = LogForm { request: wanted, version, terminal };
-    let (pieces, input) = if terminal || types {
+    let form = LogForm { request: LogRequest::attached(&params, api.env.now())?, version, terminal };
+    if terminal || types {
         params
             .refuse("logs", "what a container with a terminal or a standard input wrote before (logs=1)")?;
-        let Console { output, input } = api.host.container_console(&container.id).await?;
-        let output = output.filter(move |(origin, _)| std::future::ready(wanted.wants_origin(*origin)));
-        let shown = output.map(move |(origin, bytes)| if terminal { bytes } else { framed(origin, &bytes) });
-        (shown.boxed(), types.then_some(input))
-    } else {
-        let lines = api.host.container_logs(&container.id, wanted.options).await?;
-        (form.pieces(&api, Merge::ending(vec![Source::new("", lines)])).boxed(), None)
+    }
+    let runs = matches!(container.state.status.as_str(), "running" | "paused");
+    let (pieces, input) = match params.flag("logs") {
+        false => live(&api, &container.id, form, types).await?,
+        // Only the log knows exactly where its past ends while the container writes.
+        true if runs => (
+            logged(&api, &container.id, form, LogOptions { follow: true, ..LogOptions::default() }).await?,
+            None,
+        ),
+        true => {
+            let past = LogOptions { until_ns: api.env.now().as_nanos(), ..LogOptions::default() };
+            let (later, _) = live(&api, &container.id, form, false).await?;
+            (logged(&api, &container.id, form, past).await?.chain(later).boxed(), None)
+        }
     };
     if !upgrades {
         return Ok(streamed(form.content_type(), pieces));
@@ -73,6 +80,35 @@ pub(crate) async fn attach(
     };
     api.env.spawn("attached", copying).detach();
     Ok(switching(form.content_type()))
+}
+
+/// The container's output from now on, which does not pass through its log, and with `types` its input.
+async fn live(
+    api: &Api,
+    container: &str,
+    form: LogForm,
+    types: bool,
+) -> Result<(BoxStream<'static, Bytes>, Option<Sender<Vec<u8>>>), Refusal> {
+    let Console { output, input } = api.host.container_console(container, types).await?;
+    let shown = output.filter_map(move |piece| {
+        std::future::ready(match piece {
+            Ok((origin, _)) if !form.request.wants_origin(origin) => None,
+            Ok((origin, bytes)) => Some(if form.terminal { bytes } else { framed(origin, &bytes) }),
+            Err(error) => Some(failure(&error)),
+        })
+    });
+    Ok((shown.take_until(api.shutdown.clone().cancelled_owned()).boxed(), types.then_some(input)))
+}
+
+/// Lines of the container's log.
+async fn logged(
+    api: &Api,
+    container: &str,
+    form: LogForm,
+    options: LogOptions,
+) -> Result<BoxStream<'static, Bytes>, Refusal> {
+    let lines = api.host.container_logs(container, options).await?;
+    Ok(form.pieces(api, Merge::ending(vec![Source::new("", lines)])).boxed())
 }
 
 /// Copies data until the output ends or the client stops reading. The end of the client's input does not end

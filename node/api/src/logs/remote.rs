@@ -21,7 +21,7 @@ pub(super) fn open(api: &Api, view: &View, task: &Task, options: LogOptions) -> 
         let marker = marker(&api, &format!("node {name} is down, and its lines are missing"));
         return Some(stream::iter([Ok(marker)]).boxed());
     }
-    let LogOptions { since_ns, until_ns, tail, follow, .. } = options;
+    let LogOptions { since_ns, until_ns, tail, follow } = options;
     let call = NodeCall::Logs(task.id, LogQuery { since_ns, until_ns, tail, follow });
     let lines = async move {
         match api.host.node_call(id, call).await {

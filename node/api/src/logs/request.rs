@@ -38,19 +38,15 @@ impl LogRequest {
             until_ns: moment("until")?,
             tail: tail(params)?,
             follow: params.flag("follow"),
-            next_run: false,
         };
         let (timestamps, details) = (params.flag("timestamps"), params.flag("details"));
         Ok(Self { options, timestamps, details, stdout, stderr })
     }
 
-    /// Parses the parameters of a request to attach: output from now on, until the current run of the
-    /// container ends or, if it is not running, its next run. With `past`, also the earlier output.
-    pub(crate) fn attached(params: &Params, now: Timestamp, past: bool) -> Result<Self, Refusal> {
+    /// Parses the parameters of a request to attach, which only chooses streams.
+    pub(crate) fn attached(params: &Params, now: Timestamp) -> Result<Self, Refusal> {
         let request = Self::new(params, now)?;
-        let tail = if past { None } else { Some(0) };
-        let options = LogOptions { tail, follow: true, next_run: true, ..LogOptions::default() };
-        Ok(Self { options, timestamps: false, details: false, ..request })
+        Ok(Self { options: LogOptions::default(), timestamps: false, details: false, ..request })
     }
 
     /// Whether the client wants lines of this output stream.

@@ -1,6 +1,7 @@
 //! Answers `GET /metrics`. Whoever reaches the port may ask, so connections are few and short.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use axum::http::{Method, Request, StatusCode, header};
@@ -8,7 +9,7 @@ use axum::response::{IntoResponse, Response};
 use futures::StreamExt;
 use hyper::server::conn::http1;
 use hyper_util::rt::TokioIo;
-use skep_runtime::Env;
+use skep_runtime::{Env, Latest};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Mutex;
 use tokio_stream::wrappers::TcpListenerStream;
@@ -18,7 +19,12 @@ use super::{node, swarm};
 use crate::host::Host;
 use crate::majority::is_led;
 
-const CONNECTIONS_MAX: usize = 32;
+const CONNECTIONS_MAX: usize = 64;
+/// A connection that has sent no request gives way when this many newer ones have come, so that idle connections cannot
+/// take all places.
+const OVERTAKEN_BY: u64 = 32;
+/// How long it may still send its request then.
+const LAST_CHANCE: Duration = Duration::from_millis(200);
 /// Time for a request and its answer. It is also how long Prometheus waits by default.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// Pause after a connection could not be accepted.
@@ -29,17 +35,36 @@ const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset
 pub async fn serve_metrics(host: Arc<dyn Host>, env: Env, listener: TcpListener) {
     // One answer is made at a time, so that callers cannot take all threads of the daemon.
     let turn = Mutex::new(());
+    let count = Latest::new(0_u64);
     let serve = |accepted| async {
-        match accepted {
-            Ok(stream) => drop(env.timeout(PATIENCE, connection(&*host, &env, &turn, stream)).await),
-            Err(_) => env.sleep(ACCEPT_PAUSE).await,
+        let Ok(stream) = accepted else { return env.sleep(ACCEPT_PAUSE).await };
+        count.update(|count| *count += 1);
+        let (own, asked) = (count.get(), AtomicBool::new(false));
+        let gives_way = async {
+            count.until(|count| *count >= own + OVERTAKEN_BY).await;
+            env.sleep(LAST_CHANCE).await;
+            if asked.load(Ordering::Relaxed) {
+                std::future::pending::<()>().await;
+            }
+        };
+        tokio::select! {
+            biased;
+            _ = env.timeout(PATIENCE, connection(&*host, &env, (&turn, &asked), stream)) => {}
+            () = gives_way => {}
         }
     };
     TcpListenerStream::new(listener).for_each_concurrent(CONNECTIONS_MAX, serve).await;
 }
 
-async fn connection(host: &dyn Host, env: &Env, turn: &Mutex<()>, stream: TcpStream) -> hyper::Result<()> {
+/// Answers one request. `asked` is set when it has arrived.
+async fn connection(
+    host: &dyn Host,
+    env: &Env,
+    (turn, asked): (&Mutex<()>, &AtomicBool),
+    stream: TcpStream,
+) -> hyper::Result<()> {
     let service = hyper::service::service_fn(|request: Request<_>| async move {
+        asked.store(true, Ordering::Relaxed);
         match (request.method(), request.uri().path()) {
             (&Method::GET | &Method::HEAD, "/metrics") => {
                 let led = is_led(host, env).await;

@@ -60,11 +60,13 @@ impl Contents {
         tmpfs::remove(&self.root.join(container))
     }
 
-    /// Removes the files of containers that no longer exist.
-    pub(crate) fn sweep(&self, there: &BTreeSet<String>) -> Result<(), EngineError> {
-        let Ok(entries) = std::fs::read_dir(&self.root) else { return Ok(()) };
+    /// Removes the files of containers that no longer exist, as far as possible.
+    pub(crate) fn sweep(&self, there: &BTreeSet<String>) {
+        let Ok(entries) = std::fs::read_dir(&self.root) else { return };
         let gone = entries.flatten().filter(|entry| !there.contains(&*entry.file_name().to_string_lossy()));
-        gone.map(|entry| entry.path()).try_for_each(|folder| tmpfs::remove(&folder))
+        for error in gone.filter_map(|entry| tmpfs::remove(&entry.path()).err()) {
+            tracing::warn!(%error, "cannot remove the secrets of a container that is gone");
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<ContentKey, AssignedContent>> {

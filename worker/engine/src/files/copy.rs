@@ -57,6 +57,21 @@ impl Engine {
         found.await.map_err(|_| EngineError::Stopped)?
     }
 
+    /// The same for what is to be packed.
+    ///
+    /// # Errors
+    /// As for [`Self::file`], and if it cannot be packed.
+    pub async fn packable_file(
+        self: &Arc<Self>,
+        reference: &str,
+        path: &str,
+    ) -> Result<ContainerFile, EngineError> {
+        let file = self.file(reference, path).await?;
+        let checked =
+            self.env.spawn_blocking("files", move || tree::check_packable(file.found.file()).map(|()| file));
+        checked.await?.map_err(|error| EngineError::Invalid(format!("cannot copy {path}: {error}")))
+    }
+
     /// Unpacks an archive into a directory of a container. One that does not run cannot be started meanwhile.
     ///
     /// # Errors

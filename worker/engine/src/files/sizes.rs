@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use futures::{StreamExt, TryStreamExt, stream};
+use skep_trees::size_bytes;
 
 use crate::engine::Engine;
 use crate::error::EngineError;
-use crate::volumes::size_bytes;
 
 /// Number of folders measured at the same time.
 const AT_ONCE: usize = 4;

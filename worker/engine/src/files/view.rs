@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use skep_keeper::FailureKind;
 use skep_keeper::config::{Bind, Mount, RootFs};
 use skep_keeper::runtime::FileView;
 
@@ -63,7 +64,7 @@ impl Engine {
         let of_node = info.mounts.iter().filter(|mount| !mount.source.is_empty());
         let mounts = of_node.map(|mount| {
             let bind = Bind::new(PathBuf::from(&mount.source), PathBuf::from(&mount.target));
-            Mount::Bind(Bind { readonly: mount.read_only, ..bind })
+            Mount::Bind(Bind { readonly: mount.read_only, within: PathBuf::from(&mount.subpath), ..bind })
         });
         Ok((rootfs, mounts.collect()))
     }
@@ -75,5 +76,8 @@ fn running(container: &Container, mounts: bool) -> Option<FileView> {
 }
 
 fn refused(failure: skep_keeper::Failure) -> EngineError {
-    skep_keeper::Error::from(failure).into()
+    match failure.kind {
+        FailureKind::MountSource => EngineError::State(failure.message),
+        _ => skep_keeper::Error::from(failure).into(),
+    }
 }

@@ -32,11 +32,14 @@ impl Engine {
     /// Opens a container's root file system.
     ///
     /// # Errors
-    /// If there is no such container, or its layers cannot be mounted.
+    /// If there is no such container, its layers cannot be mounted, or its files cannot be packed.
     pub async fn root_files(self: &Arc<Self>, reference: &str) -> Result<RootFiles, EngineError> {
         let (engine, container) = (Arc::clone(self), self.registry.find(reference)?);
         let opened = tokio::task::spawn_blocking(move || {
             let view = engine.root_alone(&container)?;
+            tree::check_packable(&view).map_err(|error| {
+                EngineError::Invalid(format!("cannot export container {}: {error}", container.info.name))
+            })?;
             engine.announce("export", &container);
             Ok(RootFiles(view))
         });

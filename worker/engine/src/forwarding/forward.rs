@@ -31,7 +31,7 @@ impl Engine {
         let log = self.log_path(&container.info.id);
         let (env, container) = (self.env.clone(), Arc::clone(container));
         let forwarding = async move {
-            let sent_ns = read(&position);
+            let sent_ns = read(&position).await;
             let request = LogRequest { since_ns: sent_ns + 1, follow: true, ..LogRequest::default() };
             let lines = LogLines::open(log, Arc::clone(&container), request).await;
             let forwarded = match lines {
@@ -66,11 +66,11 @@ async fn run(
         newest = line.timestamp_ns;
         if env.now().since(noted) >= NOTED_EVERY {
             noted = env.now();
-            write(position, newest);
+            write(position, newest).await;
         }
     }
     if newest != 0 {
-        write(position, newest);
+        write(position, newest).await;
     }
     Ok(())
 }
@@ -111,11 +111,11 @@ fn parts(
     }
 }
 
-fn read(position: &Path) -> u64 {
-    std::fs::read_to_string(position).ok().and_then(|text| text.parse().ok()).unwrap_or_default()
+async fn read(position: &Path) -> u64 {
+    tokio::fs::read_to_string(position).await.ok().and_then(|text| text.parse().ok()).unwrap_or_default()
 }
 
-fn write(position: &Path, sent_ns: u64) {
+async fn write(position: &Path, sent_ns: u64) {
     // If this fails, lines are sent twice after a restart, nothing worse.
-    let _ = std::fs::write(position, sent_ns.to_string());
+    let _ = tokio::fs::write(position, sent_ns.to_string()).await;
 }

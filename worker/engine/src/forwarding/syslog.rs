@@ -27,7 +27,8 @@ pub(super) fn message(target: &SyslogTarget, host: &str, line: (u64, Stream, &[u
     let (at_ns, stream, text) = line;
     let severity = if stream == Stream::Stderr { ERROR } else { INFO };
     let priority = u16::from(target.facility) * 8 + u16::from(severity);
-    let (tag, pid) = (&target.tag, std::process::id());
+    // A line break would end the record.
+    let (tag, pid) = (target.tag.replace(char::is_control, "_"), std::process::id());
     let time = Timestamp::from_nanosecond(i128::from(at_ns)).unwrap_or_default();
     let short = || time.to_zoned(TimeZone::UTC).strftime("%b %e %H:%M:%S").to_string();
     let start = match target.format {
@@ -66,5 +67,12 @@ mod tests {
     fn facilities_have_names_and_numbers() {
         assert_eq!((facility("daemon"), facility("local7"), facility("5")), (Some(3), Some(23), Some(5)));
         assert_eq!((facility("none"), facility("24"), facility("")), (None, None, None));
+    }
+
+    #[test]
+    fn a_tag_does_not_split_the_record() {
+        let target = SyslogTarget { tag: "a\n<0>b".into(), ..SyslogTarget::default() };
+        let text = String::from_utf8(message(&target, "box", (0, Stream::Stdout, b"hello"))).unwrap();
+        assert!(text.contains(" a_<0>b[") && !text.contains('\n'), "{text}");
     }
 }

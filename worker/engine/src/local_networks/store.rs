@@ -64,7 +64,7 @@ impl LocalNetworks {
             if path.extension().is_none_or(|extension| extension != "json") {
                 continue;
             }
-            let bytes = fs::read(&path).map_err(EngineError::file(format!("read {}", path.display())))?;
+            let bytes = fs::read(&path).unwrap_or_default();
             let record =
                 serde_json::from_slice::<NetworkRecord>(&bytes).ok().and_then(NetworkRecord::network);
             match record {

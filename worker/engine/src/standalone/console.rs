@@ -1,4 +1,5 @@
-//! Live input and output of a container with a terminal or an open standard input.
+//! Live input and output of a container. The output does not pass through the log: every byte arrives, and the container
+//! waits for a reader that is slow.
 
 use std::io;
 use std::os::fd::AsFd;
@@ -6,26 +7,30 @@ use std::os::unix::net::UnixStream as StdStream;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use skep_keeper::client::{Attached, AttachedEvent};
+use skep_keeper::FailureKind;
+use skep_keeper::client::{Attached, AttachedEvent, AttachedInput};
 use skep_keeper::log::Stream;
 use tokio::io::Interest;
 use tokio::net::UnixStream;
 use tokio::sync::{mpsc, oneshot};
 
+use crate::container_state::Phase;
 use crate::engine::Engine;
 use crate::error::EngineError;
 
 /// Number of pieces queued in each direction.
 const PIECES_QUEUED: usize = 16;
-/// Pieces of output that are read before input is checked again.
-const OUTPUT_AT_ONCE: usize = 32;
+
+/// A piece of output, or the reason why the rest is missing.
+type Piece = Result<(Stream, Vec<u8>), EngineError>;
 
 /// Live connection to a container's input and output, from before its start to its end.
 #[derive(Debug)]
 pub struct Console {
     /// The container's output; closed when the container ends.
-    pub output: mpsc::Receiver<(Stream, Vec<u8>)>,
-    /// The container's input. Dropping it closes the container's standard input, unless that stays open.
+    pub output: mpsc::Receiver<Piece>,
+    /// The container's input. If the console was opened for typing, dropping it closes the container's standard input,
+    /// unless that stays open.
     pub input: mpsc::Sender<Vec<u8>>,
 }
 
@@ -40,28 +45,22 @@ impl Waiting {
 }
 
 impl Engine {
-    /// Attaches to a standalone container with a terminal or an open standard input: at once if it runs, else
-    /// at its next start.
+    /// Attaches to a container: at once if it runs, else at its next start. `types` tells that the caller provides the
+    /// container's input.
     ///
     /// # Errors
-    /// When there is no such container, or it has neither.
-    pub async fn console(self: &Arc<Self>, reference: &str) -> Result<Console, EngineError> {
-        let container = self.standalone(reference, "attach to")?;
-        let record = container.info.standalone.as_ref();
-        let process = record.map(|record| &record.config.process);
-        if !process.is_some_and(|process| process.terminal || process.stdin_open) {
-            return Err(EngineError::State(format!(
-                "container {} has no standard input and no terminal: create it with -i or -t",
-                container.info.name
-            )));
-        }
-        let stays_open = record.is_some_and(|record| record.stdin_stays_open);
+    /// When there is no such container, or the caller wants to type into a task.
+    pub async fn console(self: &Arc<Self>, reference: &str, types: bool) -> Result<Console, EngineError> {
+        let container =
+            if types { self.standalone(reference, "attach to")? } else { self.registry.find(reference)? };
+        let closes = types && container.info.standalone.as_ref().is_some_and(|own| !own.stdin_stays_open);
+        let (state, ended_ns) = (container.state.clone(), container.state.get().finished_ns);
         let (sender, attached) = oneshot::channel();
         let made = {
             let mut waiting = container.waiting.lock();
             waiting.retain(|sender| !sender.is_closed());
             // A start first records the process's PID and then looks for waiting clients, so none is missed.
-            match container.state.get().pid {
+            match state.get().pid {
                 Some(_) => Some(sender),
                 None => {
                     waiting.push(sender);
@@ -70,20 +69,27 @@ impl Engine {
             }
         };
         if let Some(sender) = made {
-            let id = container.info.id.clone();
-            // Sending fails if the client gave up meanwhile.
-            drop(sender.send(self.keeper.call(move |client| client.attach(&id)).await?));
+            self.attach_one(sender, &container.info.id).await?;
         }
-        let (output, lines) = mpsc::channel(PIECES_QUEUED);
+        let (output, pieces) = mpsc::channel(PIECES_QUEUED);
         let (typed, input) = mpsc::channel(PIECES_QUEUED);
         let pumping = async move {
-            let Ok(attached) = attached.await else { return };
-            if let Err(error) = pump(attached, output, input, stays_open).await {
+            let never_runs =
+                state.until(|now| now.removed || (now.phase == Phase::Exited && now.finished_ns != ended_ns));
+            let attached = tokio::select! {
+                biased;
+                attached = attached => attached,
+                () = never_runs => return,
+                () = output.closed() => return,
+            };
+            let Ok(attached) = attached else { return };
+            if let Err(error) = pump(attached, &output, input, closes).await {
                 tracing::warn!(%error, "lost the connection to a container's input and output");
+                drop(output.send(Err(error)).await);
             }
         };
         self.env.spawn("console", pumping).detach();
-        Ok(Console { output: lines, input: typed })
+        Ok(Console { output: pieces, input: typed })
     }
 
     /// Sets the size of a container's terminal.
@@ -98,103 +104,92 @@ impl Engine {
     }
 
     /// Attaches the waiting clients to a container that is created but not started.
-    pub(super) async fn attach_waiting(&self, waiting: &Waiting, id: &str) -> Result<(), EngineError> {
+    pub(crate) async fn attach_waiting(&self, waiting: &Waiting, id: &str) -> Result<(), EngineError> {
         let all = std::mem::take(&mut *waiting.lock());
         for sender in all.into_iter().filter(|sender| !sender.is_closed()) {
-            let id = id.to_owned();
-            drop(sender.send(self.keeper.call(move |client| client.attach(&id)).await?));
+            self.attach_one(sender, id).await?;
+        }
+        Ok(())
+    }
+
+    /// Gives a client its connection. If the container has just ended, it gets none, and so no output.
+    async fn attach_one(&self, sender: oneshot::Sender<Attached>, id: &str) -> Result<(), EngineError> {
+        let id = id.to_owned();
+        match self.keeper.call(move |client| client.attach(&id)).await {
+            // Sending fails if the client gave up meanwhile.
+            Ok(attached) => drop(sender.send(attached)),
+            Err(EngineError::Keeper(skep_keeper::Error::Refused(failure)))
+                if matches!(failure.kind, FailureKind::NotFound | FailureKind::WrongState) => {}
+            Err(error) => return Err(error),
         }
         Ok(())
     }
 }
 
-/// Carries input and output until the container has ended or nobody listens. The end of `input` closes the
-/// container's standard input, unless that `stays_open`.
+/// Carries input and output until the container has ended, or the client has gone and its input is delivered. With
+/// `closes`, the end of `input` closes the container's standard input.
 async fn pump(
     mut attached: Attached,
-    output: mpsc::Sender<(Stream, Vec<u8>)>,
-    mut input: mpsc::Receiver<Vec<u8>>,
-    stays_open: bool,
+    output: &mpsc::Sender<Piece>,
+    input: mpsc::Receiver<Vec<u8>>,
+    closes: bool,
 ) -> Result<(), EngineError> {
-    let mut hand = attached.input()?;
-    let failed = || EngineError::file("wait for the keeper");
+    let failed = || EngineError::file("talk to the keeper");
+    let hand = attached.input()?;
     // A duplicate of the keeper client's descriptor, used only to wait for readiness.
-    let watched = || {
-        let copy = attached.as_fd().try_clone_to_owned();
-        copy.and_then(|fd| UnixStream::from_std(StdStream::from(fd))).map_err(failed())
+    let copy = attached.as_fd().try_clone_to_owned();
+    let watched = copy.and_then(|fd| UnixStream::from_std(StdStream::from(fd))).map_err(failed())?;
+    let typing = async {
+        // A broken connection also ends the output, after what has already arrived.
+        drop(type_in(hand, &watched, input, closes).await);
+        output.closed().await;
     };
-    let (readable, writable) = (watched()?, watched()?);
-    let (mut open, mut sent) = (true, true);
+    tokio::select! {
+        biased;
+        () = typing => Ok(()),
+        shown = show(&mut attached, &watched, output) => shown.map_err(failed()),
+    }
+}
+
+async fn type_in(
+    mut hand: AttachedInput,
+    watched: &UnixStream,
+    mut input: mpsc::Receiver<Vec<u8>>,
+    closes: bool,
+) -> io::Result<()> {
+    while let Some(bytes) = input.recv().await {
+        hand.push(&bytes).map_err(io::Error::other)?;
+        flush(&mut hand, watched).await?;
+    }
+    if closes {
+        hand.push_end().map_err(io::Error::other)?;
+        flush(&mut hand, watched).await?;
+    }
+    Ok(())
+}
+
+async fn flush(hand: &mut AttachedInput, watched: &UnixStream) -> io::Result<()> {
+    let send = || hand.flush().map_err(io::Error::other)?.then_some(()).ok_or_else(later);
+    watched.async_io(Interest::WRITABLE, send).await
+}
+
+/// Sends the output on until the container has ended. What nobody listens to is discarded, so that the container gets
+/// on to the rest of its input.
+async fn show(attached: &mut Attached, watched: &UnixStream, output: &mpsc::Sender<Piece>) -> io::Result<()> {
+    let mut next = || attached.next_event(Some(Duration::ZERO)).map_err(io::Error::other);
     loop {
-        tokio::select! {
-            biased;
-            () = output.closed() => {
-                // The client that sent the input is gone, too.
-                if !stays_open {
-                    hand.push_end()?;
-                }
-                hand.flush()?;
-                return Ok(());
-            }
-            bytes = input.recv(), if open && sent => {
-                match bytes {
-                    Some(bytes) => hand.push(&bytes)?,
-                    None => {
-                        open = false;
-                        if !stays_open {
-                            hand.push_end()?;
-                        }
-                    }
-                }
-                sent = hand.flush()?;
-            }
-            ready = writable.writable(), if !sent => {
-                ready.map_err(failed())?;
-                let flush = || hand.flush().map_err(io::Error::other).and_then(some_or_later);
-                sent = unless_later(writable.try_io(Interest::WRITABLE, flush))?.is_some();
-            }
-            ready = readable.readable() => {
-                ready.map_err(failed())?;
-                if !deliver(&mut attached, &readable, &output).await? {
-                    return Ok(());
-                }
-            }
-        }
-    }
-}
-
-/// Sends on the output that has arrived. Returns false when no more will come or nobody listens.
-async fn deliver(
-    attached: &mut Attached,
-    readable: &UnixStream,
-    output: &mpsc::Sender<(Stream, Vec<u8>)>,
-) -> Result<bool, EngineError> {
-    for _ in 0..OUTPUT_AT_ONCE {
-        let next = || {
-            let event = attached.next_event(Some(Duration::ZERO)).map_err(io::Error::other)?;
-            event.ok_or_else(|| io::ErrorKind::WouldBlock.into())
+        // The client may hold events that it has received with earlier ones, while the socket has nothing.
+        let event = match next()? {
+            Some(event) => event,
+            None => watched.async_io(Interest::READABLE, || next()?.ok_or_else(later)).await?,
         };
-        match unless_later(readable.try_io(Interest::READABLE, next))? {
-            Some(AttachedEvent::Output(stream, bytes)) => {
-                if output.send((stream, bytes)).await.is_err() {
-                    return Ok(false);
-                }
-            }
-            Some(AttachedEvent::Exited(_)) => return Ok(false),
-            None => break,
+        let AttachedEvent::Output(stream, bytes) = event else { return Ok(()) };
+        if output.send(Ok((stream, bytes))).await.is_err() {
+            tokio::task::yield_now().await;
         }
     }
-    Ok(true)
 }
 
-fn some_or_later(done: bool) -> io::Result<()> {
-    if done { Ok(()) } else { Err(io::ErrorKind::WouldBlock.into()) }
-}
-
-fn unless_later<T>(result: io::Result<T>) -> Result<Option<T>, EngineError> {
-    match result {
-        Ok(value) => Ok(Some(value)),
-        Err(error) if error.kind() == io::ErrorKind::WouldBlock => Ok(None),
-        Err(error) => Err(EngineError::file("talk to the keeper")(error)),
-    }
+fn later() -> io::Error {
+    io::ErrorKind::WouldBlock.into()
 }

@@ -45,7 +45,8 @@ impl Engine {
     ) -> Result<String, EngineError> {
         check(name, spec)?;
         let image = self.image(&spec.container.image).await?;
-        let layers = self.images.layers(&image);
+        let (images, found) = (self.images.clone(), image.clone());
+        let layers = self.env.spawn_blocking("layers", move || images.layers(&found)).await?;
         self.create_of(name, spec, (&image, layers), |info| info).await
     }
 
@@ -134,6 +135,10 @@ impl Engine {
     ) -> Result<(), EngineError> {
         let (engine, info, spec) = (Arc::clone(self), container.info.clone(), spec.container.clone());
         let written = tokio::task::spawn_blocking(move || {
+            // A build holds its layers itself.
+            if !info.of_build {
+                engine.images.confirm(&info.image_id, &info.image)?;
+            }
             engine.ready_volumes(&info.id, &spec)?;
             let directory = engine.directories.of(&info.id);
             let stored = StoredContainer { info, ended: None };

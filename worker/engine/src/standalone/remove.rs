@@ -3,12 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use skep_trees::size_bytes;
+
 use crate::container::Container;
 
 use crate::container_state::Phase;
 use crate::engine::Engine;
 use crate::error::EngineError;
-use crate::volumes::size_bytes;
 
 impl Engine {
     /// Removes a standalone container with its files, and with `volumes` also its anonymous volumes. With

@@ -1,13 +1,13 @@
 //! Starts standalone containers again, as their restart policies say.
 
-use std::collections::HashMap;
-use std::sync::Arc;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use skep_model::RestartMode;
-use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+use tokio::sync::Notify;
 
 use super::attachments::Attachments;
 use super::record::StandaloneRecord;
@@ -80,27 +80,34 @@ impl Container {
 }
 
 /// The containers that have ended and wait for their next start.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct RestartQueue {
-    sender: UnboundedSender<String>,
+    /// Their ids.
+    due: Mutex<BTreeSet<String>>,
+    offered: Notify,
     /// Whether this daemon has looked for containers from before its start.
     begun: AtomicBool,
-    receiver: tokio::sync::Mutex<UnboundedReceiver<String>>,
-}
-
-impl Default for RestartQueue {
-    fn default() -> Self {
-        let (sender, receiver) = unbounded_channel();
-        Self { sender, begun: AtomicBool::new(false), receiver: tokio::sync::Mutex::new(receiver) }
-    }
+    /// Held by the task that starts them.
+    taking: tokio::sync::Mutex<()>,
 }
 
 impl RestartQueue {
     /// Adds a container, if it is to be started again.
     pub(crate) fn offer(&self, container: &Container) {
         if container.waits_for_restart() {
-            // The receiver lives as long as the sender.
-            drop(self.sender.send(container.info.id.clone()));
+            self.due.lock().unwrap_or_else(PoisonError::into_inner).insert(container.info.id.clone());
+            self.offered.notify_one();
+        }
+    }
+
+    /// Waits for a container, and takes it out.
+    async fn next(&self) -> String {
+        loop {
+            let first = self.due.lock().unwrap_or_else(PoisonError::into_inner).pop_first();
+            match first {
+                Some(id) => return id,
+                None => self.offered.notified().await,
+            }
         }
     }
 }
@@ -109,7 +116,7 @@ impl Engine {
     /// Starts containers again when they have ended, until this is dropped. At first it starts those that should
     /// run but do not, as after a restart of the host.
     pub async fn keep_restarting(self: Arc<Self>, attachments: Arc<dyn Attachments>) {
-        let mut due = self.restarts.receiver.lock().await;
+        let _alone = self.restarts.taking.lock().await;
         let mut delays = HashMap::new();
         let is_first = !self.restarts.begun.swap(true, Ordering::Relaxed);
         for container in self.registry.all() {
@@ -118,7 +125,8 @@ impl Engine {
             }
             self.restarts.offer(&self.registry.get(&container.info.id).unwrap_or(container));
         }
-        while let Some(id) = due.recv().await {
+        loop {
+            let id = self.restarts.next().await;
             let Some(container) = self.registry.get(&id) else {
                 delays.remove(&id);
                 continue;

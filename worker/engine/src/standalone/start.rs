@@ -106,7 +106,6 @@ impl Engine {
         let container = self.registry.find(&container.info.id)?;
         container.state.set(ContainerState { phase: Phase::Created, ..ContainerState::default() });
         self.make_connected(&container, early).await?;
-        self.attach_waiting(&container.waiting, &container.info.id).await?;
         self.run_process(&container).await.map_err(EngineError::of_start)
     }
 

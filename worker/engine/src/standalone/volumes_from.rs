@@ -41,7 +41,7 @@ fn taken_over(other: &ContainerInfo, mount: &StoredMount) -> Option<MountKind> {
     match mount.kind.as_str() {
         "volume" => Some(MountKind::Volume(VolumeMount {
             name: mount.name.clone(),
-            subpath: within(other, &mount.target),
+            subpath: within(other, mount),
             ..VolumeMount::default()
         })),
         "bind" => {
@@ -52,12 +52,13 @@ fn taken_over(other: &ContainerInfo, mount: &StoredMount) -> Option<MountKind> {
     }
 }
 
-/// The part of a volume that the other container has mounted; empty for all of it.
-fn within(other: &ContainerInfo, target: &str) -> String {
+/// The part of a volume that the other container has mounted; empty for all of it. Records of earlier versions
+/// have it only in the keeper's configuration.
+fn within(other: &ContainerInfo, stored: &StoredMount) -> String {
     let mounts = other.standalone.iter().flat_map(|standalone| &standalone.config.mounts);
     let part = mounts.into_iter().find_map(|mount| match mount {
-        KeeperMount::Bind(Bind { within, target: at, .. }) if at == Path::new(target) => Some(within),
+        KeeperMount::Bind(Bind { within, target: at, .. }) if at == Path::new(&stored.target) => Some(within),
         _ => None,
     });
-    part.map(|part| part.display().to_string()).unwrap_or_default()
+    part.map_or_else(|| stored.subpath.clone(), |part| part.display().to_string())
 }

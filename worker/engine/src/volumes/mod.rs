@@ -24,6 +24,6 @@ mod operations;
 mod store;
 mod volume;
 
-pub(crate) use store::{Volumes, size_bytes};
+pub(crate) use store::Volumes;
 pub use volume::Volume;
 pub(crate) use volume::data_of;

@@ -31,6 +31,9 @@ const FLAGS: [(&str, MsFlags, bool); 17] = [
     ("rbind", MsFlags::MS_BIND.union(MsFlags::MS_REC), true),
 ];
 
+/// What messages show in place of a password.
+const HIDDEN: &str = "********";
+
 /// Mounts the file system that a volume's options name at its data folder, unless it is mounted already.
 pub(super) fn mount(volume: &Volume, data: &Path) -> Result<(), EngineError> {
     if volume.options.is_empty() || is_mounted(data)? {
@@ -42,8 +45,9 @@ pub(super) fn mount(volume: &Volume, data: &Path) -> Result<(), EngineError> {
     let rest = if kind.starts_with("nfs") { with_address(&rest) } else { rest };
     let failed = || {
         EngineError::file(format!(
-            "mount {device} (type {kind}, o {}) for volume {}",
-            option("o"),
+            "mount {} (type {kind}, o {}) for volume {}",
+            without_login(device),
+            without_secrets(option("o")),
             volume.name
         ))
     };
@@ -90,6 +94,30 @@ fn parse(options: &str) -> (MsFlags, String) {
     (flags, rest.join(","))
 }
 
+/// The options for messages. mount.cifs(8) takes `pass`, `password`, `password2` and `user=NAME%PASSWORD`, and two commas
+/// for one in a password; mount.ceph(8) takes `secret`.
+fn without_secrets(options: &str) -> String {
+    let shown = |option: &str| match option.split_once('=') {
+        Some((key, _)) if ["pass", "secret"].iter().any(|word| key.to_lowercase().contains(word)) => {
+            format!("{key}={HIDDEN}")
+        }
+        Some((key, value)) if key.starts_with("user") && value.contains('%') => {
+            format!("{key}={}%{HIDDEN}", value.split('%').next().unwrap_or_default())
+        }
+        _ => option.replace('\0', ",,"),
+    };
+    options.replace(",,", "\0").split(',').map(shown).collect::<Vec<_>>().join(",")
+}
+
+/// The device for messages, without the password of `//NAME:PASSWORD@HOST/SHARE`.
+fn without_login(device: &str) -> String {
+    let hidden = device.rsplit_once('@').and_then(|(login, place)| {
+        let (scheme, login) = login.split_once("//")?;
+        Some(format!("{scheme}//{}:{HIDDEN}@{place}", login.split_once(':')?.0))
+    });
+    hidden.unwrap_or_else(|| device.to_owned())
+}
+
 /// The kernel's NFS client needs the server's address instead of its name.
 fn with_address(options: &str) -> String {
     let looked_up = |word: &str| {
@@ -134,5 +162,17 @@ mod tests {
         let wrong = Volume { options: wrong.into(), ..volume };
         let told = mount(&wrong, home.path()).unwrap_err().to_string();
         assert!(told.starts_with("mount x (type nothing, o ) for volume t: "), "{told}");
+    }
+
+    #[test]
+    fn no_password_is_in_an_error() {
+        let home = tempfile::tempdir().unwrap();
+        let o = "username=ann%pw1,password=pw2,,pw3,ro,secret=pw4";
+        let options = [("type", "nothing"), ("device", "//ann:pw5@server/share"), ("o", o)];
+        let options = options.map(|(key, value)| (key.to_owned(), value.to_owned())).into();
+        let told = mount(&Volume { options, ..Volume::default() }, home.path()).unwrap_err().to_string();
+        let shown = "mount //ann:********@server/share (type nothing, o username=ann%********,password=********,ro,\
+                     secret=********)";
+        assert!(told.starts_with(shown) && !told.contains("pw"), "{told}");
     }
 }

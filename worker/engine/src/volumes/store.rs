@@ -1,9 +1,8 @@
 //! The node's volumes on disk and in the database.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs;
 use std::io;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -96,9 +95,8 @@ impl Volumes {
             Some(there) => Ok((there, false)),
             None => {
                 self.make(&wanted)?;
-                let mut known = self.lock();
-                known.insert(wanted.name.clone(), wanted.clone());
-                self.note(&known);
+                self.lock().insert(wanted.name.clone(), wanted.clone());
+                self.note(&wanted, true);
                 Ok((wanted, true))
             }
         }
@@ -123,10 +121,9 @@ impl Volumes {
         // On a full disk there may be no space for another name.
         let moved = fs::rename(&folder, &going);
         delete(if moved.is_ok() { &going } else { &folder })?;
-        {
-            let mut known = self.lock();
-            known.remove(name);
-            self.note(&known);
+        let removed = self.lock().remove(name);
+        if let Some(volume) = removed {
+            self.note(&volume, false);
         }
         // The entry is removed last: on a full disk, only the deletion makes space for the change.
         if let Err(error) = self.tree.remove(name.as_bytes()) {
@@ -147,7 +144,7 @@ impl Volumes {
 
     /// Size of a volume's data folder in bytes. A file system that is not mounted does not count.
     pub(crate) fn size_bytes(&self, name: &str) -> u64 {
-        size_bytes(&data_of(&self.root, name))
+        skep_trees::size_bytes(&data_of(&self.root, name))
     }
 
     fn make(&self, volume: &Volume) -> Result<(), EngineError> {
@@ -166,26 +163,34 @@ impl Volumes {
             let entry = entry.map_err(failed())?;
             let Ok(name) = entry.file_name().into_string() else { continue };
             if name.starts_with(GOING) {
-                delete(&entry.path())?;
+                if let Err(error) = delete(&entry.path()) {
+                    tracing::warn!(%error, "cannot remove the rest of a removed volume; the next start tries again");
+                }
             } else if !known.contains_key(&name) && entry.path().join("_data").is_dir() {
                 tracing::warn!(volume = name, "found a volume without a record; its data is kept");
                 known.insert(name.clone(), Volume { name, ..Volume::default() });
             }
         }
         for name in known.keys() {
-            let data = data_of(&self.root, name);
-            fs::create_dir_all(&data).map_err(EngineError::file(format!("create {}", data.display())))?;
+            if let Err(error) = fs::create_dir_all(data_of(&self.root, name)) {
+                tracing::warn!(volume = name, %error, "cannot create the missing folder of a volume");
+            }
         }
-        self.note(&known);
+        let named = known.values().filter(|volume| !volume.is_anonymous());
+        self.named.set(named.map(|volume| volume.name.clone()).collect());
         Ok(())
     }
 
-    fn note(&self, known: &BTreeMap<String, Volume>) {
-        let named = known.values().filter(|volume| !volume.is_anonymous());
-        let names: Vec<String> = named.map(|volume| volume.name.clone()).collect();
-        if self.named.get() != names {
-            self.named.set(names);
+    /// Adds a volume to the sorted names, or removes it.
+    fn note(&self, volume: &Volume, exists: bool) {
+        if volume.is_anonymous() {
+            return;
         }
+        self.named.update(|names| match (names.binary_search(&volume.name), exists) {
+            (Err(at), true) => names.insert(at, volume.name.clone()),
+            (Ok(at), false) => drop(names.remove(at)),
+            _ => {}
+        });
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Volume>> {
@@ -194,27 +199,7 @@ impl Volumes {
 }
 
 fn delete(path: &Path) -> Result<(), EngineError> {
-    match fs::remove_dir_all(path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        removed => removed.map_err(EngineError::file(format!("remove {}", path.display()))),
-    }
-}
-
-/// Size of the files in a folder, in bytes.
-pub(crate) fn size_bytes(path: &Path) -> u64 {
-    size_without(path, &mut BTreeSet::new())
-}
-
-/// The same. Files with several names count once, so those that were counted are remembered.
-fn size_without(path: &Path, counted: &mut BTreeSet<(u64, u64)>) -> u64 {
-    let entries = fs::read_dir(path).into_iter().flatten().flatten();
-    let size = |entry: fs::DirEntry| match entry.metadata() {
-        Ok(found) if found.is_dir() => size_without(&entry.path(), counted),
-        Ok(found) if found.nlink() > 1 && !counted.insert((found.dev(), found.ino())) => 0,
-        Ok(found) => found.len(),
-        Err(_) => 0,
-    };
-    entries.map(size).sum()
+    skep_trees::remove(path).map_err(EngineError::file(format!("remove {}", path.display())))
 }
 
 #[cfg(test)]
@@ -253,5 +238,18 @@ mod tests {
         assert!(volumes.remove("data", Vec::new).unwrap());
         assert!(!root.join("data").exists() && !volumes.remove("data", Vec::new).unwrap());
         assert_eq!(Volumes::open(root, &database).unwrap().named().get(), ["lost"]);
+    }
+
+    #[test]
+    fn damaged_folders_do_not_keep_the_others_from_opening() {
+        let home = tempfile::tempdir().unwrap();
+        let database = Database::open(home.path().join("db")).unwrap();
+        let root = home.path().join("volumes");
+        Volumes::open(root.clone(), &database).unwrap().ensure(named("data"), false).unwrap();
+        skep_trees::remove(root.join("data")).unwrap();
+        for name in ["data", ".going-x"] {
+            fs::write(root.join(name), "a file in place of the folder").unwrap();
+        }
+        assert_eq!(Volumes::open(root, &database).unwrap().named().get(), ["data"]);
     }
 }

@@ -8,9 +8,10 @@ use async_trait::async_trait;
 use skep_build::{BuildError, Channel, LayerId, MountSource, Network, RunMount, RunRequest, StepOutput};
 use skep_image::Image;
 use skep_keeper::config::{Bind, Mount as KeeperMount};
-use skep_keeper::log::Stream;
+use skep_keeper::log::{Splitter, Stream};
 use skep_model::{
-    AttachmentRequest, ContainerSpec, Mount, MountKind, StandaloneNetwork, StandaloneSpec, WaitCondition,
+    AttachmentRequest, ContainerSpec, LogDriver, Mount, MountKind, StandaloneNetwork, StandaloneSpec,
+    WaitCondition,
 };
 
 use super::machine::BuildMachine;
@@ -19,8 +20,7 @@ use crate::container::{ContainerInfo, HiddenVariables};
 use crate::contents::ContentFile;
 use crate::engine::Engine;
 use crate::error::EngineError;
-use crate::logs::LogRequest;
-use crate::standalone::{AssignedAddresses, AttachError, Attachments, StandaloneRecord};
+use crate::standalone::{AssignedAddresses, AttachError, Attachments, Console, StandaloneRecord};
 
 /// The name that such containers show as their image.
 const IMAGE: &str = "skep-build";
@@ -63,13 +63,14 @@ impl BuildMachine {
         output: &StepOutput<'_>,
     ) -> Result<Option<LayerId>, BuildError> {
         let targets: Vec<PathBuf> = command.mounts.iter().map(|mount| relative(&mount.target)).collect();
-        let (image, folders) = (Image::default(), self.folders(layers));
+        let (image, folders) = (Image::default(), self.folders(layers).await?);
         let hidden = HiddenVariables(command.secrets.iter().map(variable).collect());
         let complete = |info| ContainerInfo { of_build: true, hidden, ..info };
-        let created = self.engine.create_of(None, &spec(&command), (&image, folders), complete).await;
+        let created = self.engine.create_of(None, &spec(&command), (&image, folders.clone()), complete).await;
         let id = created.map_err(BuildError::workshop)?;
         let container = Passing { engine: Arc::clone(&self.engine), id: id.clone() };
         self.add_files(&id, &command.mounts).await.map_err(BuildError::workshop)?;
+        let console = self.engine.console(&id, false).await.map_err(BuildError::workshop)?;
         match self.engine.start_standalone(&id, &NoNetworks).await {
             Ok(_) => {}
             Err(EngineError::Start { reason, exit_code }) => {
@@ -78,18 +79,19 @@ impl BuildMachine {
             }
             Err(error) => return Err(BuildError::workshop(error)),
         }
-        let code = self.follow(&id, output).await.map_err(BuildError::workshop)?;
+        let code = self.follow(&id, console, output).await.map_err(BuildError::workshop)?;
         if code != 0 {
             return Err(BuildError::Exit(code));
         }
         let written = self.engine.directories.of(&id).path("upper");
-        let folders = self.folders(layers);
-        for target in targets.iter().map(PathBuf::as_path).chain(OWN_TARGETS.iter().map(Path::new)) {
-            targets::remove(&folders, &written, target);
-        }
-        let layer = self.keep(move |layers| match fs::read_dir(&written).map(|mut entries| entries.next()) {
-            Ok(None) => Ok(None),
-            _ => layers.take(&written).map(Some),
+        let layer = self.keep(move |layers| {
+            for target in targets.iter().map(PathBuf::as_path).chain(OWN_TARGETS.iter().map(Path::new)) {
+                targets::remove(&folders, &written, target);
+            }
+            match fs::read_dir(&written).map(|mut entries| entries.next()) {
+                Ok(None) => Ok(None),
+                _ => layers.take(&written).map(Some),
+            }
         });
         let layer = layer.await?;
         drop(container);
@@ -97,34 +99,39 @@ impl BuildMachine {
     }
 
     /// Passes the output on until the command ends, and returns its exit code.
-    async fn follow(&self, id: &str, output: &StepOutput<'_>) -> Result<i32, EngineError> {
-        let mut lines = self.engine.logs(id, LogRequest { follow: true, ..LogRequest::default() }).await?;
-        while let Some(line) = lines.next().await? {
-            let channel = if line.stream == Stream::Stderr { Channel::Stderr } else { Channel::Stdout };
-            output.line(channel, String::from_utf8_lossy(&line.bytes).trim_end_matches(['\n', '\r'])).await;
+    async fn follow(
+        &self,
+        id: &str,
+        mut console: Console,
+        output: &StepOutput<'_>,
+    ) -> Result<i32, EngineError> {
+        let (mut out, mut errors) = (Splitter::default(), Splitter::default());
+        let mut ended = false;
+        while !ended {
+            let mut lines = Vec::new();
+            let mut add =
+                |channel, line: &[u8]| lines.push((channel, String::from_utf8_lossy(line).into_owned()));
+            match console.output.recv().await.transpose()? {
+                Some((Stream::Stdout, bytes)) => out.push(&bytes, |line, _| add(Channel::Stdout, line)),
+                Some((Stream::Stderr, bytes)) => errors.push(&bytes, |line, _| add(Channel::Stderr, line)),
+                None => {
+                    out.finish(|line| add(Channel::Stdout, line));
+                    errors.finish(|line| add(Channel::Stderr, line));
+                    ended = true;
+                }
+            }
+            for (channel, line) in lines {
+                output.line(channel, line.trim_end_matches('\r')).await;
+            }
         }
         Ok(self.engine.wait(id, WaitCondition::NotRunning)?.await)
     }
 
     /// Mounts secrets from memory, and scripts from the container's folder.
     async fn add_files(&self, id: &str, mounts: &[RunMount]) -> Result<(), EngineError> {
-        let (mut secrets, mut binds) = (Vec::new(), Vec::new());
-        for (index, mount) in mounts.iter().enumerate() {
-            let MountSource::File { content, mode, uid, gid } = &mount.source else { continue };
-            if mode & 0o111 == 0 {
-                secrets.push(ContentFile::new(&mount.target, (*uid, *gid), *mode, content.0.clone()));
-                continue;
-            }
-            // A file system for secrets runs no programs, and a script is no secret.
-            let path = self.engine.directories.of(id).path(&format!("script{index}"));
-            fs::write(&path, &content.0)
-                .and_then(|()| {
-                    fs::set_permissions(&path, std::os::unix::fs::PermissionsExt::from_mode(*mode))
-                })
-                .map_err(EngineError::file(format!("write {}", path.display())))?;
-            binds.push(Bind { readonly: true, ..Bind::new(path, &mount.target) });
-        }
-        binds.extend(self.engine.contents.write(id, &secrets)?);
+        let (engine, name, mounts) = (Arc::clone(&self.engine), id.to_owned(), mounts.to_vec());
+        let binds = tokio::task::spawn_blocking(move || write_files(&engine, &name, &mounts));
+        let binds = binds.await.map_err(|_| EngineError::Stopped)??;
         if binds.is_empty() {
             return Ok(());
         }
@@ -136,6 +143,26 @@ impl BuildMachine {
             .renote(ContainerInfo { standalone: Some(standalone), ..container.info.clone() }, None)
             .await
     }
+}
+
+/// Writes a command's secrets and scripts, and returns their mounts. Blocks.
+fn write_files(engine: &Engine, id: &str, mounts: &[RunMount]) -> Result<Vec<Bind>, EngineError> {
+    let (mut secrets, mut binds) = (Vec::new(), Vec::new());
+    for (index, mount) in mounts.iter().enumerate() {
+        let MountSource::File { content, mode, uid, gid } = &mount.source else { continue };
+        if mode & 0o111 == 0 {
+            secrets.push(ContentFile::new(&mount.target, (*uid, *gid), *mode, content.0.clone()));
+            continue;
+        }
+        // A file system for secrets runs no programs, and a script is no secret.
+        let path = engine.directories.of(id).path(&format!("script{index}"));
+        fs::write(&path, &content.0)
+            .and_then(|()| fs::set_permissions(&path, std::os::unix::fs::PermissionsExt::from_mode(*mode)))
+            .map_err(EngineError::file(format!("write {}", path.display())))?;
+        binds.push(Bind { readonly: true, ..Bind::new(path, &mount.target) });
+    }
+    binds.extend(engine.contents.write(id, &secrets)?);
+    Ok(binds)
 }
 
 fn variable((name, value): &(String, String)) -> String {
@@ -170,7 +197,8 @@ fn spec(command: &RunRequest) -> StandaloneSpec {
         Network::None => StandaloneNetwork::None,
         Network::Host => StandaloneNetwork::Host,
     };
-    StandaloneSpec { container, network, ..StandaloneSpec::default() }
+    let log = LogDriver { name: "none".into(), ..LogDriver::default() };
+    StandaloneSpec { container, network, log, ..StandaloneSpec::default() }
 }
 
 fn mount(mount: &RunMount) -> Option<Mount> {

@@ -122,7 +122,8 @@ impl Workshop for BuildMachine {
                 }
             }
         };
-        let config = self.engine.images.raw_config(&image.id).map_err(BuildError::workshop)?;
+        let (images, id) = (self.engine.images.clone(), image.id);
+        let config = self.keep(move |_| images.raw_config(&id)).await?;
         let config = serde_json::from_slice(&config).map_err(BuildError::workshop)?;
         let layers: Vec<LayerId> = image.layers.into_iter().map(LayerId).collect();
         if !self.has(&layers).await {
@@ -134,7 +135,7 @@ impl Workshop for BuildMachine {
     }
 
     async fn view(&self, layers: &[LayerId]) -> Result<Box<dyn View>, BuildError> {
-        let folders = self.folders(layers);
+        let folders = self.folders(layers).await?;
         let place =
             self.engine.exec_root.join("builds").join(format!("{:016x}", self.engine.env.random().id()));
         let made = tokio::task::spawn_blocking(move || view(&folders, &place)).await;
@@ -206,14 +207,15 @@ impl Workshop for BuildMachine {
 
 impl BuildMachine {
     /// The folders of layers, the topmost first and each once, as overlayfs needs them.
-    pub(super) fn folders(&self, layers: &[LayerId]) -> Vec<PathBuf> {
+    pub(super) async fn folders(&self, layers: &[LayerId]) -> Result<Vec<PathBuf>, BuildError> {
         let mut folders: Vec<PathBuf> = Vec::new();
         for folder in layers.iter().rev().map(|layer| self.layers.folder(&layer.0)) {
             if !folders.contains(&folder) {
                 folders.push(folder);
             }
         }
-        self.engine.images.stack(folders)
+        let images = self.engine.images.clone();
+        self.keep(move |_| Ok(images.stack(folders))).await
     }
 }
 

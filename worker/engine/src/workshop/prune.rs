@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use skep_image::{Image, Removed};
+use skep_trees::size_bytes;
 
 use super::machine::{caches, steps};
 use crate::engine::Engine;
 use crate::error::EngineError;
-use crate::volumes::size_bytes;
 
 impl Engine {
     /// Removes layers that only later builds would use, and the folders of cache mounts. The folders stay while a build
@@ -47,8 +47,7 @@ fn empty(folder: &PathBuf) -> Result<Vec<(String, u64)>, EngineError> {
     for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
         let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
         let size = size_bytes(&path);
-        let done = if path.is_dir() { fs::remove_dir_all(&path) } else { fs::remove_file(&path) };
-        done.map_err(EngineError::file(format!("remove {}", path.display())))?;
+        skep_trees::remove(&path).map_err(EngineError::file(format!("remove {}", path.display())))?;
         removed.push((name, size));
     }
     Ok(removed)

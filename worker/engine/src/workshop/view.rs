@@ -23,16 +23,15 @@ pub(super) struct MergedView {
     mounted: bool,
 }
 
-/// Unmounts what builds of a previous daemon have left in a folder.
-pub(crate) fn sweep(folder: &Path) -> io::Result<()> {
-    let Ok(entries) = fs::read_dir(folder) else { return Ok(()) };
-    for entry in entries {
-        let path = entry?.path();
+/// Unmounts what builds of a previous daemon have left in a folder, as far as possible.
+pub(crate) fn sweep(folder: &Path) {
+    for path in fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()) {
         // Fails if nothing is mounted there.
         let _ = umount2(&path, MntFlags::MNT_DETACH);
-        fs::remove_dir(&path)?;
+        if let Err(error) = fs::remove_dir(&path) {
+            tracing::warn!(%error, path = %path.display(), "cannot remove what an interrupted build left");
+        }
     }
-    Ok(())
 }
 
 /// Mounts layers, the topmost first, at `place`. A single layer is its own folder.

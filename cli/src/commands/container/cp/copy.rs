@@ -135,7 +135,9 @@ impl Copy<'_> {
                 Query::new(format!("/containers/{}/archive", Query::segment(&name))).with("path", &path);
             let stat = match self.client.head(query.as_str()).await {
                 Err(failure) if failure.is_not_found() => return Ok((There::Nothing, path)),
-                response => stat_of(&response?)?,
+                // The answer to HEAD has no body, and so no reason.
+                Err(_) => stat_of(&self.client.describe(query.as_str()).await?)?,
+                Ok(response) => stat_of(&response)?,
             };
             if !stat.is_link() {
                 return Ok((if stat.is_directory() { There::Directory } else { There::File }, path));
