@@ -36,12 +36,12 @@ mod tests {
     #[test]
     fn deep_directories_are_refused_with_a_reason_and_removed() {
         let mut host = Host::new();
-        // Fewer descriptors than levels.
-        host.limit_files(256);
+        // So many directories are made and removed much faster in memory.
+        host.limit_disk(256);
         host.start();
         host.import_busybox(IMAGE);
         let id = skep(&host, &format!("create --name deep -v deep:/data {IMAGE} true")).ok();
-        nest(&host, &format!("data/containers/{}/upper/tmp", id.trim()), 1000);
+        nest(&host, &format!("data/containers/{}/upper/tmp", id.trim()), 25_000);
         nest(&host, "data/volumes/deep/_data", 1000);
         let out = host.path("out").display().to_string();
         for line in [format!("cp deep:/data {out}"), format!("export -o {out} deep")] {
