@@ -21,8 +21,7 @@ use crate::programs::hook_process;
 
 /// Number of pieces queued in each direction.
 const PIECES_QUEUED: usize = 16;
-/// Timeout of one call to the keeper that waits for the end; it is then repeated. Each call holds a thread,
-/// and the daemon's shutdown would wait for it.
+/// Timeout of one call to the keeper that waits for the end. It is repeated as long as somebody wants the result.
 const WAIT_AT_ONCE: Duration = Duration::from_secs(2);
 /// How long to wait for more output after the command has ended: processes that it started may keep its
 /// outputs open.
@@ -114,13 +113,22 @@ impl Engine {
         let _ = outgoing.send(last).await;
     }
 
+    /// Waits in a thread of its own: a few open shells would use up the runtime's threads for blocking calls.
     async fn exec_ended(&self, exec: u64) -> Result<i32, EngineError> {
-        loop {
-            match self.keeper.call(move |client| client.wait_exec(exec, WAIT_AT_ONCE)).await {
-                Err(EngineError::Keeper(skep_keeper::Error::Timeout { .. })) => {}
-                ended => return ended,
+        let (keeper, (sender, ended)) = (Arc::clone(&self.keeper), oneshot::channel());
+        let wait = move || {
+            while !sender.is_closed() {
+                match keeper.blocking(|client| client.wait_exec(exec, WAIT_AT_ONCE)) {
+                    Err(skep_keeper::Error::Timeout { .. }) => {}
+                    ended => return drop(sender.send(ended)),
+                }
             }
-        }
+        };
+        std::thread::Builder::new()
+            .name("exec".into())
+            .spawn(wait)
+            .map_err(EngineError::file("start a thread"))?;
+        Ok(ended.await.map_err(|_| EngineError::Stopped)??)
     }
 }
 

@@ -27,6 +27,9 @@ use crate::version::ApiVersion;
 /// Bytes of input read at once.
 const TYPED_BYTES: usize = 16 * 1024;
 
+/// Takes a container's input.
+type Input = Sender<Vec<u8>>;
+
 /// `POST /containers/{id}/attach`. Docker's clients upgrade the connection (status 101) and send input over
 /// it. Other clients read the output as a streamed body.
 pub(crate) async fn attach(
@@ -88,7 +91,7 @@ async fn live(
     container: &str,
     form: LogForm,
     types: bool,
-) -> Result<(BoxStream<'static, Bytes>, Option<Sender<Vec<u8>>>), Refusal> {
+) -> Result<(BoxStream<'static, Bytes>, Option<Input>), Refusal> {
     let Console { output, input } = api.host.container_console(container, types).await?;
     let shown = output.filter_map(move |piece| {
         std::future::ready(match piece {
@@ -116,7 +119,7 @@ async fn logged(
 async fn carry(
     connection: impl AsyncRead + AsyncWrite,
     pieces: BoxStream<'static, Bytes>,
-    input: Option<Sender<Vec<u8>>>,
+    input: Option<Input>,
 ) {
     let (reading, writing) = tokio::io::split(connection);
     let typing = async {
@@ -130,7 +133,7 @@ async fn carry(
     }
 }
 
-async fn type_in(mut reading: impl AsyncRead + Unpin, input: Option<Sender<Vec<u8>>>) {
+async fn type_in(mut reading: impl AsyncRead + Unpin, input: Option<Input>) {
     let Some(input) = input else { return };
     let mut buffer = vec![0; TYPED_BYTES];
     while let Ok(length @ 1..) = reading.read(&mut buffer).await {
