@@ -87,7 +87,7 @@ mod tests {
             }
             other => panic!("{other:?}"),
         }
-        assert!(world.cgroups().is_empty());
+        eventually("its control groups are removed", || world.cgroups().is_empty());
     }
 
     #[test]
