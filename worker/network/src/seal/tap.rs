@@ -25,7 +25,8 @@ mod calls {
         // SAFETY: the fields are numbers and arrays of numbers, for which zero is valid.
         let mut request: libc::ifreq = unsafe { std::mem::zeroed() };
         for (to, from) in request.ifr_name.iter_mut().take(libc::IFNAMSIZ - 1).zip(name.bytes()) {
-            *to = from.cast_signed();
+            // A C character is signed on x86-64 and unsigned on arm64.
+            *to = libc::c_char::from_ne_bytes([from]);
         }
         request.ifr_ifru.ifru_flags = i16::try_from(flags).unwrap_or_default();
         request
