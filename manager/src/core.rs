@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_model::{ClusterId, Transaction};
-use skep_raft::{Leadership, Metrics, OpenError, Options, RaftNode, Stopped, Transport};
+use skep_model::{ClusterId, Transaction, deadlines};
+use skep_raft::{Leadership, Metrics, OpenError, Options, RaftNode, ReadError, Stopped, Transport};
 use skep_runtime::{Env, Task, TimedOut};
 use skep_store::{Store, StoreWriter, WriteError};
 use thiserror::Error;
@@ -119,8 +119,9 @@ impl Core {
     pub async fn bootstrap(&self, address: &str, transaction: Transaction) -> Result<(), BootstrapError> {
         self.raft.bootstrap(address).await?;
         self.env.timeout(BOOTSTRAP_TIMEOUT, self.leads()).await??;
-        if self.writer.view().cluster().is_none() {
-            self.writer.write(transaction).await?;
+        let draft = self.writer.draft(false).await;
+        if draft.view().cluster().is_none() {
+            draft.commit(transaction).await?;
         }
         Ok(())
     }
@@ -240,19 +241,35 @@ async fn follow_leadership(
         if !leadership.is_self {
             continue;
         }
-        if caught_up(&env, &raft, &leadership).await {
+        while caught_up(&env, &raft, &leadership).await {
             tracing::info!(term = leadership.term, "leading the swarm");
             slot.set(Some(Leader::start(&env, &writer, &raft, &calls)));
+            tokio::select! {
+                biased;
+                _ = raft.leadership_changed(&leadership) => break,
+                () = until_cut_off(&env, &raft) => slot.set(None),
+            }
+            tracing::warn!("a majority of managers does not answer this leader, so it lets its agents go");
         }
+    }
+}
+
+/// Waits until the leader's lease for its agents has run out. A leader that is cut off never hears of its successor.
+async fn until_cut_off(env: &Env, raft: &RaftNode) {
+    while let Some(left) = deadlines::AGENTS_LEASE.checked_sub(raft.unconfirmed_for()) {
+        env.sleep(left.max(CATCH_UP_RETRY)).await;
     }
 }
 
 /// Waits until a new leader has applied everything that was committed before its term. Planning earlier would
 /// only lead to conflicts. Returns false if it loses leadership first.
 async fn caught_up(env: &Env, raft: &RaftNode, leadership: &Leadership) -> bool {
+    let mut is_logged = false;
     while raft.leadership() == *leadership {
         match raft.linearizable(CATCH_UP_TIMEOUT).await {
             Ok(()) => return true,
+            Err(ReadError::Stopped) => return false,
+            Err(_) if std::mem::replace(&mut is_logged, true) => {}
             Err(error) => tracing::warn!(%error, "this manager was elected, but cannot lead yet"),
         }
         env.sleep(CATCH_UP_RETRY).await;

@@ -65,7 +65,7 @@ pub use controlapi::{
     ServiceRequest, StackDeployed, StackRequest, is_leaving,
 };
 pub use core::{BootstrapError, Core};
-pub use dispatcher::{Arrival, DispatchError, Dispatcher, attachments, named_images};
+pub use dispatcher::{Arrival, DispatchError, Dispatcher, Needed, attachments, needed};
 pub use leader_calls::LeaderCalls;
 pub use locking::{LockSetting, Locking};
 pub use manager::{Manager, ManagerError, ManagerOptions, raft_directory};

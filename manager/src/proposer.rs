@@ -11,7 +11,7 @@ use async_trait::async_trait;
 use skep_model::{Timestamp, deadlines};
 use skep_raft::{Proposed, RaftNode, ReadError};
 use skep_runtime::Env;
-use skep_store::{Command, ProposeError, Proposer, Store};
+use skep_store::{Command, ProposeError, Proposer, Reads, Store};
 use skep_wire::too_new;
 
 use crate::leader_calls::LeaderCalls;
@@ -38,13 +38,17 @@ impl RaftProposer {
 }
 
 /// The encoded command, if every manager can read it.
-fn encoded(store: &Store, command: &Command) -> Result<Vec<u8>, ProposeError> {
+fn encoded(store: &Store, mut command: Command) -> Result<Vec<u8>, ProposeError> {
     let view = store.view();
+    // Older managers would apply what the others refuse.
+    if !view.cluster().is_some_and(|cluster| cluster.records_volumes()) {
+        command.reads = Reads::default();
+    }
     let newer = view.cluster().and_then(|cluster| too_new(&command.transaction, cluster.format));
     if let Some(what) = newer {
         return Err(ProposeError::OlderManagers { what: what.to_owned() });
     }
-    let (bytes, bytes_max) = (encode_command(command), skep_model::limits::TRANSACTION_BYTES_MAX);
+    let (bytes, bytes_max) = (encode_command(&command), skep_model::limits::TRANSACTION_BYTES_MAX);
     // A follower does not send the leader what it would refuse.
     if bytes.len() > bytes_max {
         return Err(ProposeError::TooLarge { bytes: bytes.len(), bytes_max });
@@ -55,7 +59,7 @@ fn encoded(store: &Store, command: &Command) -> Result<Vec<u8>, ProposeError> {
 #[async_trait]
 impl Proposer for RaftProposer {
     async fn propose(&self, command: Command) -> Result<u64, ProposeError> {
-        let bytes = encoded(&self.store, &command)?;
+        let bytes = encoded(&self.store, command)?;
         outcome(self.raft.propose(&bytes, deadlines::WRITE).await.map_err(propose_error)?)
     }
 
@@ -130,8 +134,7 @@ impl ForwardingProposer {
 #[async_trait]
 impl Proposer for ForwardingProposer {
     async fn propose(&self, command: Command) -> Result<u64, ProposeError> {
-        let bytes = encoded(&self.store, &command)?;
-        drop(command);
+        let bytes = encoded(&self.store, command)?;
         let until = self.env.now().plus(deadlines::LEADER_WAIT);
         // The rare cases are boxed, so that each write allocates and moves less.
         loop {

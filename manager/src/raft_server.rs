@@ -3,6 +3,7 @@
 use futures::future::join_all;
 use skep_model::{NodeRole, deadlines};
 use skep_raft::{Proposed, RaftMessage, RaftNode};
+use skep_store::StoreWriter;
 use skep_wire::v1::raft_server::Raft;
 use skep_wire::v1::{
     NumberedCall, PingRequest, PingResponse, ProposeAllRequest, ProposeAllResponse, ProposeRequest,
@@ -18,12 +19,13 @@ use crate::status::{of_propose, of_read};
 #[derive(Clone, Debug)]
 pub(crate) struct RaftServer {
     raft: RaftNode,
+    writer: StoreWriter,
     authorizer: Authorizer,
 }
 
 impl RaftServer {
-    pub(crate) fn new(raft: RaftNode, authorizer: Authorizer) -> Self {
-        Self { raft, authorizer }
+    pub(crate) fn new(raft: RaftNode, writer: StoreWriter, authorizer: Authorizer) -> Self {
+        Self { raft, writer, authorizer }
     }
 
     /// Checks a call that a follower makes for a user, who then waits for that follower's state.
@@ -70,6 +72,7 @@ impl Raft for RaftServer {
 
     async fn propose(&self, request: Request<ProposeRequest>) -> Result<Response<ProposeResponse>, Status> {
         self.for_user(&request)?;
+        let _turn = self.writer.turn().await;
         let proposed = self.raft.propose(&request.into_inner().command, deadlines::FORWARDED_WRITE).await;
         let proposed = proposed.map_err(|error| of_propose(&error))?;
         Ok(Response::new(response(proposed)))
@@ -80,6 +83,7 @@ impl Raft for RaftServer {
         request: Request<ProposeAllRequest>,
     ) -> Result<Response<ProposeAllResponse>, Status> {
         self.for_user(&request)?;
+        let _turn = self.writer.turn().await;
         let commands = request.into_inner().commands;
         let all = commands.iter().map(|command| self.raft.propose(command, deadlines::FORWARDED_WRITE));
         let results = join_all(all).await.into_iter().map(|proposed| match proposed {

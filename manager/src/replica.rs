@@ -4,9 +4,9 @@ use std::io::{self, Read, Write};
 use std::sync::Arc;
 
 use prost::Message;
-use skep_model::{Kind, Object, ObjectKey, Timestamp, Transaction};
+use skep_model::{Cluster, Kind, Object, ObjectKey, Timestamp, Transaction};
 use skep_raft::{Committed, SnapshotWriter, StateMachine};
-use skep_store::{Command, Refused, Store, View};
+use skep_store::{Command, Reads, Refused, Store, View};
 use skep_wire::{FORMAT, Wire, WireError, needed, v1};
 
 /// Maximum size of a message in a snapshot. A larger length means damaged data.
@@ -27,7 +27,7 @@ impl Replica {
 impl StateMachine for Replica {
     fn apply(&self, index: u64, _term: u64, command: &[u8]) -> io::Result<Vec<u8>> {
         let command = decode_command(command).map_err(damaged)?;
-        Ok(encode_outcome(&self.store.apply(index, command.at, command.transaction)))
+        Ok(encode_outcome(&self.store.apply_all([(index, command)]).into_iter().collect()))
     }
 
     fn apply_all(&self, all: &[Committed<'_>]) -> io::Result<Vec<Vec<u8>>> {
@@ -76,7 +76,19 @@ pub(crate) fn read_state(store: &Store, reader: &mut dyn Read) -> io::Result<()>
 pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
     let (format, _) = needed(&command.transaction);
     let changes = command.transaction.to_wire();
-    v1::Command { at: command.at.to_wire(), changes, format }.encode_to_vec()
+    let Reads { kinds, objects, names, digest } = &command.reads;
+    let reads = (command.reads != Reads::default()).then(|| {
+        let names =
+            names.iter().map(|(kind, name)| v1::reads::Name { kind: *kind as u32, name: name.clone() });
+        v1::Reads { kinds: *kinds, objects: objects.to_wire(), names: names.collect(), digest: *digest }
+    });
+    let format = if reads.is_some() { format.max(Cluster::FORMAT_VOLUMES) } else { format };
+    v1::Command { at: command.at.to_wire(), changes, format, reads }.encode_to_vec()
+}
+
+fn kind_of(number: u32) -> Result<Kind, WireError> {
+    let kind = Kind::ALL.iter().find(|kind| **kind as u32 == number);
+    kind.copied().ok_or_else(|| WireError::Value { field: "kind", value: number.to_string() })
 }
 
 /// Refuses data in a newer format, because fields unknown to this version would be lost.
@@ -89,13 +101,18 @@ fn decode_command(bytes: &[u8]) -> Result<Command, WireError> {
         v1::Command::decode(bytes).map_err(|source| WireError::Malformed { message: "Command", source })?;
     readable(form.format)?;
     let transaction = Transaction::from_wire(form.changes)?;
-    Ok(Command { at: Timestamp::from_wire(form.at)?, transaction })
+    let v1::Reads { kinds, objects, names, digest } = form.reads.unwrap_or_default();
+    let names =
+        names.into_iter().map(|it| Ok((kind_of(it.kind)?, it.name))).collect::<Result<_, WireError>>()?;
+    let reads = Reads { kinds, objects: Wire::from_wire(objects)?, names, digest };
+    Ok(Command { at: Timestamp::from_wire(form.at)?, transaction, reads })
 }
 
 fn encode_outcome(outcome: &Result<(), Refused>) -> Vec<u8> {
     use v1::outcome::{NameTaken, Refused as Form};
     let refused = outcome.as_ref().err().map(|refused| match refused {
         Refused::Conflict { key } => Form::Conflict(key.to_wire()),
+        Refused::Outdated => Form::Outdated(true),
         Refused::Missing { key } => Form::Missing(key.to_wire()),
         Refused::NameTaken { kind, name } => {
             Form::NameTaken(NameTaken { kind: *kind as u32, name: name.clone() })
@@ -114,10 +131,9 @@ pub(crate) fn decode_outcome(bytes: &[u8]) -> Result<Result<(), Refused>, WireEr
         Some(Form::Conflict(key)) => Err(Refused::Conflict { key: ObjectKey::from_wire(key)? }),
         Some(Form::Missing(key)) => Err(Refused::Missing { key: ObjectKey::from_wire(key)? }),
         Some(Form::NameTaken(taken)) => {
-            let kind = Kind::ALL.iter().find(|kind| **kind as u32 == taken.kind);
-            let kind = kind.copied().unwrap_or(Kind::Service);
-            Err(Refused::NameTaken { kind, name: taken.name })
+            Err(Refused::NameTaken { kind: kind_of(taken.kind)?, name: taken.name })
         }
+        Some(Form::Outdated(_)) => Err(Refused::Outdated),
     })
 }
 
@@ -156,7 +172,7 @@ fn read_length(reader: &mut dyn Read) -> io::Result<Option<usize>> {
 mod tests {
     use super::*;
     use crate::ca::{FirstNode, new_swarm};
-    use skep_model::{Change, Cluster, Meta, Network, NetworkId, NetworkSpec};
+    use skep_model::{Change, Meta, Network, NetworkId, NetworkSpec};
 
     fn network(id: u128, name: &str) -> Network {
         let spec = NetworkSpec { name: name.into(), ..NetworkSpec::default() };
@@ -184,7 +200,7 @@ mod tests {
 
     fn create(network: Network) -> Vec<u8> {
         let transaction = Transaction { changes: vec![Change::Create(network.into())] };
-        encode_command(&Command { at: Timestamp::from_nanos(5), transaction })
+        encode_command(&Command { at: Timestamp::from_nanos(5), transaction, reads: Reads::default() })
     }
 
     #[test]
@@ -215,7 +231,18 @@ mod tests {
     }
 
     #[test]
-    fn a_snapshot_restores_everything() {
+    fn what_was_read_travels_with_a_command() {
+        let replica = Replica::new(Arc::new(Store::default()));
+        let (objects, names) =
+            (vec![ObjectKey::Network(NetworkId::new(1))], vec![(Kind::Volume, "a".into())]);
+        let command = Command { reads: Reads { kinds: 5, objects, names, digest: 7 }, ..Command::default() };
+        let bytes = encode_command(&command);
+        assert_eq!(decode_command(&bytes).unwrap(), command);
+        assert_eq!(decode_outcome(&replica.apply(1, 1, &bytes).unwrap()).unwrap(), Err(Refused::Outdated));
+    }
+
+    #[test]
+    fn a_snapshot_restores_objects_and_released_addresses() {
         let replica = Replica::new(Arc::new(Store::default()));
         for id in 1..50 {
             replica.apply(id, 1, &create(network(u128::from(id), &format!("n{id}")))).unwrap();
@@ -225,7 +252,7 @@ mod tests {
         replica.apply(50, 1, &create(Network { subnet, ..network(50, "gone") })).unwrap();
         let gone = Change::Remove { key: ObjectKey::Network(NetworkId::new(50)), version: 50 };
         let transaction = Transaction { changes: vec![gone] };
-        let removal = Command { at: Timestamp::from_nanos(6), transaction };
+        let removal = Command { at: Timestamp::from_nanos(6), transaction, reads: Reads::default() };
         replica.apply(51, 1, &encode_command(&removal)).unwrap();
         let mut bytes = Vec::new();
         replica.snapshot()(&mut bytes).unwrap();

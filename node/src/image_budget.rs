@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use skep_engine::Engine;
 use skep_image::{Image, Reference};
-use skep_manager::named_images;
+use skep_manager::needed;
 
 use crate::member::Member;
 use crate::node::Node;
@@ -59,10 +59,10 @@ async fn tidy(node: &Arc<Node>, budget_bytes: u64) {
 /// manager answers.
 pub(crate) async fn named(node: &Node) -> Option<BTreeSet<String>> {
     let Some(contacts) = node.member(Member::contacts) else { return Some(BTreeSet::new()) };
-    let names = named_images(&contacts).await.inspect_err(|error| {
+    let names = needed(&contacts).await.inspect_err(|error| {
         tracing::debug!(%error, "no manager could return the images used by services");
     });
-    let names = names.ok()?;
+    let names = names.ok()?.images;
     let read = names.iter().filter_map(|name| name.parse::<Reference>().ok());
     Some(read.flat_map(|name| names_of(&name)).collect())
 }

@@ -42,12 +42,15 @@ pub(crate) fn assess(service: &Service, tasks: &[Task], baseline: &Baseline) -> 
     let update = baseline.update_of(service);
     let is_under_way = update.is_some_and(|update| update.is_under_way());
     let ended = update.and_then(|update| Ending::of_update(service, update, &mine, baseline));
-    let converged = ended.is_none() && !is_under_way && count.is_full(service) && !left_over(service, &mine);
+    let stopping = if count.wanted == 0 { mine.iter().filter(|task| may_write(task)).count() } else { 0 };
+    let is_full = count.is_full(service) && !left_over(service, &mine) && stopping == 0;
+    let converged = ended.is_none() && !is_under_way && is_full;
     // A running update decides by itself how many failures are too many.
     let ending = ended.or_else(|| if converged || is_under_way { None } else { hopeless(service, &new) });
     let phase = match &ending {
         Some(ending) => ending.phase().to_owned(),
         None if converged => if count.is_job { "complete" } else { "running" }.to_owned(),
+        None if stopping > 0 => format!("{stopping} stopping"),
         None => phase(count, update, &mine, &new),
     };
     let good = mine.iter().filter(|task| is_good(service, task)).map(|task| task.id.clone()).collect();
@@ -62,9 +65,20 @@ fn no_node(service: &Service, count: Count, mine: &[&Task]) -> Option<String> {
     }
     let is_wanted = |task: &&&Task| matches!(task.desired_state.as_str(), "running" | "complete");
     let mut missing = mine.iter().filter(is_wanted).filter(|task| !is_good(service, task));
-    let is_refused = |task: &&Task| task.status.known_state() == "pending" && !task.status.err.is_empty();
+    // A task that waits for another one to stop needs nobody's help.
+    let is_refused = |task: &&Task| {
+        let status = &task.status;
+        status.known_state() == "pending"
+            && !status.err.is_empty()
+            && !status.err.starts_with("waiting for task ")
+    };
     let first = missing.next().filter(|task| is_refused(task))?;
     missing.all(is_refused).then(|| first.status.err.clone())
+}
+
+/// Whether the task's program may be running on a node that can report its end.
+fn may_write(task: &Task) -> bool {
+    matches!(task.status.known_state(), "starting" | "running") && task.status.contact_lost_at.is_empty()
 }
 
 /// Whether a task with an older spec is still running.

@@ -24,6 +24,7 @@ use crate::root_rotation::RootRotations;
 use crate::round::Round;
 use crate::scheduler::Scheduler;
 use crate::update::Updater;
+use crate::volumes::VolumeRecords;
 
 /// Delay before the first retry after a failed write. Conflicts are retried at once.
 const RETRY_FIRST: Duration = Duration::from_millis(50);
@@ -45,6 +46,7 @@ pub fn planners() -> Vec<Box<dyn Reconciler>> {
         Box::new(Restart),
         Box::new(Allocator),
         Box::new(Scheduler),
+        Box::new(VolumeRecords),
         Box::new(Orphans),
         Box::new(Reaper),
         Box::new(RootRotations),
@@ -81,30 +83,29 @@ impl Driver {
     pub async fn run(self) {
         let mut backoff = Backoff::new(RETRY_FIRST, RETRY_LONGEST);
         let mut room = ROUND_OBJECTS_MAX;
-        let mut settled = Vec::new();
+        let (mut settled, mut alone) = (Vec::new(), false);
         loop {
             let began = self.env.uptime();
             self.writer.until_calm().await;
-            let view = self.writer.view();
-            let round = Round::plan(&self.planners, &view, self.env.now(), room, &settled);
-            let (seen, wake_at) = (view.version(), round.wake_at);
+            let draft = self.writer.draft(std::mem::take(&mut alone)).await;
+            let round = Round::plan(&self.planners, draft.view(), self.env.now(), room, &settled);
+            let (seen, wake_at) = (draft.view().version(), round.wake_at);
             let transaction = round.scratch.into_transaction();
-            // An old view keeps what later commits replace in memory.
-            drop(view);
             if transaction.changes.is_empty() {
+                drop(draft);
                 settled = round.settled;
                 self.wait(seen, wake_at).await;
                 continue;
             }
             let planned = transaction.changes.len();
-            match self.writer.write(transaction).await {
+            match draft.commit(transaction).await {
                 Ok(_) => {
                     self.delays.update(|delays| delays.add(self.env.uptime().saturating_sub(began)));
                     settled = round.settled;
                     backoff.reset();
                     room = (room * 2).min(ROUND_OBJECTS_MAX);
                 }
-                Err(error) if error.is_conflict() => {}
+                Err(error) if error.is_conflict() => alone = error.is_outdated(),
                 // The transaction is too large, for example because many failed tasks carry their last lines
                 // of output. Plan less.
                 Err(WriteError::Propose(ProposeError::TooLarge { .. })) if planned > 1 && room > 1 => {

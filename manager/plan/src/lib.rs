@@ -21,6 +21,9 @@
 //! rebalance/       spreads services evenly again
 //! allocator/       subnets, addresses, ports
 //! scheduler/       which node gets a task, or why none does
+//! volumes/         where each slot has its data, and who still writes to it
+//! take_back.rs     tasks that a returning node keeps
+//! obstacles.rs     what keeps a spec from running
 //! removed_services.rs, orphans.rs   tasks of removed services, and of lost nodes
 //! reaper/          deletes what is no longer needed
 //! root_rotation.rs certificates from a new root
@@ -34,6 +37,7 @@ mod global;
 mod jobs;
 mod new_task;
 mod node_matcher;
+mod obstacles;
 mod orphans;
 mod readdress;
 mod reaper;
@@ -46,7 +50,9 @@ mod root_rotation;
 mod round;
 mod scheduler;
 mod slots;
+mod take_back;
 mod update;
+mod volumes;
 
 #[cfg(test)]
 mod world;
@@ -58,6 +64,7 @@ pub use enforcer::Enforcer;
 pub use global::Global;
 pub use jobs::Jobs;
 pub use node_matcher::NodeMatcher;
+pub use obstacles::{missing, taken_port};
 pub use orphans::Orphans;
 pub use readdress::Readdress;
 pub use reaper::Reaper;
@@ -65,7 +72,9 @@ pub use rebalance::{Move, Rebalance, moves};
 pub use reconciler::{Plan, Reconciler};
 pub use removed_services::RemovedServices;
 pub use replicated::Replicated;
-pub use restart::{Restart, should_restart};
+pub use restart::{Restart, has_failed_for_good, should_restart};
 pub use root_rotation::RootRotations;
 pub use scheduler::{Filter, MissingResource, NodeUsage, Refusal, Refusals, Scheduler, Verdict, explain};
+pub use take_back::taken_back;
 pub use update::{Staleness, Updater};
+pub use volumes::VolumeRecords;

@@ -58,7 +58,12 @@ fn plan_service(view: &View, now: Timestamp, service: &Service, replicas: usize,
         }
     } else {
         let why = format!("the service was scaled to {replicas}");
-        for slot in surplus_slots(view, service.id, count) {
+        let surplus = match service.spec.binding_volumes(service.id, 1).is_empty() {
+            true => surplus_slots(view, service.id, count),
+            // Slots are filled from 1, so after a stop these would come back with other data.
+            false => view.wanted_slots(service.id, 1).skip(slots - count).collect(),
+        };
+        for slot in surplus {
             let tasks = view.wanted_in_slot(service.id, slot);
             plan.group(tasks.filter_map(|task| dismiss(task, TaskState::Remove, now, &why)));
         }

@@ -13,6 +13,7 @@ use crate::new_task::{dismiss, goal, replacement};
 use crate::reconciler::{Plan, Reconciler, services_to_check};
 use crate::slots::{emptied_because, node_lost};
 use crate::update::holds_spec;
+use crate::volumes::stopping_writer;
 
 /// Creates replacements (with desired state `Ready`) for tasks that ended or lost their node. Lets them start
 /// when the restart delay is over and the old task has ended. Everything it needs to remember is stored in
@@ -48,7 +49,11 @@ impl Reconciler for Restart {
         }
         let mut services = view.unsettled_services();
         let changed = services_to_check(view, settled);
-        services.retain(|each| changed.as_ref().is_none_or(|changed| changed.contains(&each.0)));
+        // A task with a volume may wait for one of another service.
+        let shares = |id| view.service(id).is_some_and(|service| service.spec.has_named_volumes());
+        services.retain(|each| {
+            changed.as_ref().is_none_or(|changed| changed.contains(&each.0)) || shares(each.0)
+        });
         services.sort_by_key(|each| each.1);
         for (id, _) in services {
             let Some(service) = view.service(id) else { continue };
@@ -101,6 +106,12 @@ pub(crate) fn gave_up(view: &View, task: &Task) -> bool {
     let policy = view.task_spec(task).map(|spec| spec.task.restart).unwrap_or_default();
     let frees_itself = wants_restart(&policy, task) && !policy.window.is_zero();
     task.status.state.is_ended() && !frees_itself && !should_restart(&policy, task, Timestamp::NEVER)
+}
+
+/// Whether a task of the service has failed and will not be replaced unless something changes.
+pub fn has_failed_for_good(view: &View, service: &Service) -> bool {
+    view.service_unsettled(service.id)
+        .any(|task| task.status.state != TaskState::Complete && gave_up(view, task))
 }
 
 /// Whether the policy replaces a task after this outcome, ignoring the maximum. For jobs this is not called
@@ -183,7 +194,13 @@ fn start(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan:
         // The old task is still wanted. The updater dismisses it when it is this slot's turn.
         return;
     }
-    let give_up = not_before.plus(limits::RESTART_OLD_TASK_WAIT_MAX);
+    if task.node.filter(|_| task.is_given()).is_some_and(|node| stopping_writer(view, task, node).is_some()) {
+        return;
+    }
+    let grace = replaced.and_then(|old| view.task_spec(old)).and_then(|spec| spec.task.container.stop_grace);
+    let stopped_at =
+        replaced.and_then(|old| old.dismissed.as_ref()).map_or(not_before, |it| it.at.max(not_before));
+    let give_up = stopped_at.plus(limits::RESTART_OLD_TASK_WAIT_MAX.max(2 * grace.unwrap_or_default()));
     let free = replaced.filter(runs_on).is_none();
     if free || now >= give_up {
         let started = Task { desired: goal(service), ..Task::clone(task) };

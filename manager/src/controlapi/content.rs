@@ -125,8 +125,7 @@ impl ControlApi {
         self.writer
             .change(|view| {
                 let held = I::find(view, reference)?;
-                let users: Vec<&str> =
-                    users(view, held.id).map(|service| service.spec.name.as_str()).collect();
+                let users = users(view, held.id);
                 if !users.is_empty() {
                     let (kind, name, users) = (I::KIND.word(), &held.spec.name, users.join(", "));
                     let text = format!("{kind} '{name}' is in use by the following service(s): {users}");
@@ -260,9 +259,11 @@ fn resolve<I: ContentKind>(view: &View, spec: &mut ServiceSpec) -> Result<(), Co
     Ok(())
 }
 
-pub(super) fn users<I: ContentKind>(view: &View, id: I) -> impl Iterator<Item = &Service> {
-    let uses = move |spec: &ServiceSpec| I::references(spec).iter().any(|reference| reference.id == Some(id));
-    view.services().map(|service| &**service).filter(move |service| uses(&service.spec))
+/// The names of the services that use a secret or config, sorted.
+fn users<I: ContentKind>(view: &View, id: I) -> Vec<&str> {
+    let uses = |spec: &ServiceSpec| I::references(spec).iter().any(|reference| reference.id == Some(id));
+    let using = view.references().filter(|it| it.is_in_use() && uses(it.spec));
+    using.map(|it| it.spec.name.as_str()).collect::<BTreeSet<_>>().into_iter().collect()
 }
 
 /// The service's spec with this version of the content; none if the service does not use it or already has
@@ -281,7 +282,5 @@ fn repointed<I: ContentKind>(service: &Service, id: I, number: u64) -> Option<Se
 
 /// All content versions that services, their previous specs or tasks refer to.
 pub(super) fn named_contents(view: &View) -> BTreeSet<ContentKey> {
-    let former = view.services().filter_map(|service| service.previous_spec.as_deref());
-    let running = view.revisions().map(|revision| &*revision.spec);
-    former.chain(running).flat_map(ServiceSpec::contents).collect()
+    view.references().flat_map(|it| it.spec.contents()).collect()
 }

@@ -71,6 +71,7 @@ impl From<WriteError> for ControlError {
                 Self::Precondition(error.to_string())
             }
             WriteError::Propose(ProposeError::Refused(refused)) => match refused {
+                Refused::Outdated => Self::Unavailable(refused.into()),
                 Refused::NameTaken { kind, name } => Self::NameTaken { kind, name },
                 Refused::Conflict { .. } | Refused::Missing { .. } => Self::OutOfSequence,
             },

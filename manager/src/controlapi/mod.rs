@@ -10,6 +10,8 @@ mod content_kind;
 #[cfg(test)]
 mod controlapi_test;
 mod error;
+#[cfg(test)]
+mod history_test;
 mod network;
 mod node;
 mod pools;

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Change, Kind, Meta, Network, NetworkId, NetworkSpec, ObjectKey, STACK_LABEL, Service, Task, Transaction,
-    validate_ipv6_in_swarm, validate_network, validate_no_overlap,
+    Change, Kind, Meta, Network, NetworkId, NetworkSpec, NetworkTarget, ObjectKey, STACK_LABEL, ServiceSpec,
+    Task, Transaction, validate_ipv6_in_swarm, validate_network, validate_no_overlap,
 };
-use skep_store::View;
+use skep_store::{Hold, View};
 
 use super::{ControlApi, ControlError};
 
@@ -61,7 +61,7 @@ impl ControlApi {
     }
 
     /// Removes the unused networks for which `wanted` is true, and returns their names. Networks of stacks
-    /// are skipped, because they are created and removed with their stack.
+    /// are skipped, because they are created and removed with their stack. So are those that a rollback would need.
     ///
     /// # Errors
     /// If the store cannot be written.
@@ -74,9 +74,14 @@ impl ControlApi {
                 let own = |network: &Network| {
                     network.spec.ingress || network.removing || network.spec.labels.contains_key(STACK_LABEL)
                 };
-                let unused = view
-                    .networks()
-                    .filter(|network| !own(network) && wanted(network) && user_of(view, network).is_none());
+                let is_needed =
+                    |network| view.references().any(|it| it.is_needed() && is_attached(it.spec, network));
+                let unused = view.networks().filter(|network| {
+                    !own(network)
+                        && wanted(network)
+                        && !is_needed(network)
+                        && user_of(view, network).is_none()
+                });
                 let (names, changes) =
                     unused.map(|network| (network.spec.name.clone(), leaving(view, network))).unzip();
                 Ok((Transaction { changes }, names))
@@ -124,19 +129,20 @@ pub(super) fn still_leaving(name: &str) -> String {
 
 /// What prevents a network from being removed, for messages. Stopping tasks do not count.
 fn user_of(view: &View, network: &Network) -> Option<String> {
-    let attached = |service: &Service| {
-        service.spec.task.networks.iter().any(|place| place.target.id() == Some(network.id))
-    };
-    if let Some(service) = view.services().find(|service| attached(service)) {
-        return Some(format!("service {}", service.spec.name));
-    }
-    let mut staying = tasks_on(view, network).filter(|task| task.is_wanted());
-    if let Some((task, service)) = staying.find_map(|task| Some((task, view.service(task.service)?))) {
-        return Some(format!("task {} of service {}", task.id, service.spec.name));
+    if let Some(user) = view.references().find(|it| it.is_in_use() && is_attached(it.spec, network)) {
+        let whose = if user.hold == Hold::Current { "service" } else { "tasks of service" };
+        return Some(format!("{whose} {}", user.spec.name));
     }
     let attachment = view.attachments().find(|attachment| attachment.is_on(network.id))?;
     let node = view.node(attachment.node).map(|node| node.description.hostname.clone()).unwrap_or_default();
     Some(format!("container {} on node {node}", attachment.name))
+}
+
+fn is_attached(spec: &ServiceSpec, network: &Network) -> bool {
+    spec.task.networks.iter().any(|place| match &place.target {
+        NetworkTarget::Id(id) => *id == network.id,
+        NetworkTarget::Name(name) => *name == network.spec.name,
+    })
 }
 
 /// The tasks on a network that have not ended.

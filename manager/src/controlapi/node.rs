@@ -1,6 +1,8 @@
 //! Updates and removes nodes.
 
-use skep_model::{Change, Node, NodeId, NodeRole, NodeSpec, NodeState, ObjectKey, Transaction, deadlines};
+use skep_model::{
+    Availability, Change, Node, NodeId, NodeRole, NodeSpec, NodeState, ObjectKey, Transaction, deadlines,
+};
 
 use super::{ControlApi, ControlError, quorum_guard};
 
@@ -29,7 +31,9 @@ impl ControlApi {
                 if node.spec.role == NodeRole::Manager && spec.role == NodeRole::Worker {
                     quorum_guard::check(view, node.id)?;
                 }
-                let next = Node { spec: spec.clone(), ..Node::clone(node) };
+                let mut next = Node { spec: spec.clone(), ..Node::clone(node) };
+                next.status.given_up =
+                    gives_up(node, &spec) && view.cluster().is_some_and(|own| own.records_volumes());
                 Ok((Transaction { changes: vec![Change::Update(next.into())] }, ()))
             })
             .await
@@ -82,4 +86,10 @@ impl ControlApi {
     pub fn leave_warning(&self, node: NodeId) -> Option<String> {
         quorum_guard::warning(&self.view(), node)
     }
+}
+
+/// Whether this spec drains a node that is down, or says so again. A new label for a drained node does not.
+fn gives_up(node: &Node, spec: &NodeSpec) -> bool {
+    let is_said = node.status.given_up || node.spec.availability != Availability::Drain || node.spec == *spec;
+    is_said && spec.availability == Availability::Drain && node.status.state == NodeState::Down
 }

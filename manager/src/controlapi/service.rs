@@ -102,18 +102,28 @@ impl ControlApi {
     /// that was read; with none, the current one is rolled back.
     ///
     /// # Errors
-    /// If the service does not exist or has no previous spec, somebody else changed it since, or a port or
-    /// secret of the previous spec is no longer available.
+    /// If the service does not exist or has no previous spec, somebody else changed it since, or a port,
+    /// network or secret of the previous spec is no longer available.
     pub async fn rollback_service(&self, reference: &str, version: Option<u64>) -> Result<(), ControlError> {
         let now = self.env.now();
         self.writer
             .change(|view| {
                 let service = read(view, reference, version)?;
-                let Some(before) = service.previous_spec.as_deref() else {
+                let scale_before = || service.previous_spec.as_deref().cloned();
+                let Some(before) =
+                    service.rollback_spec().filter(|_| has_other_version(service)).or_else(scale_before)
+                else {
                     let text = format!("service {} does not have a previous spec", service.spec.name);
                     return Err(ControlError::Precondition(text));
                 };
-                let spec = resolve_networks(view, before.clone())?;
+                let spec = resolve_networks(view, before)?;
+                if let Some(gone) = skep_plan::missing(view, &spec) {
+                    let text = format!(
+                        "service {} cannot be rolled back, because its previous spec's {gone}",
+                        spec.name
+                    );
+                    return Err(ControlError::Precondition(text));
+                }
                 check_ports(view, Some(service.id), &spec)?;
                 let (next, revision) = service.with_spec(Arc::new(spec), now);
                 let rollback = UpdateStatus {
@@ -240,9 +250,21 @@ pub(super) fn created_with_login(
     vec![Change::Create(service.into()), Change::Create(revision.into())]
 }
 
+/// Whether a rollback changes more than the number of replicas. If not, it undoes the last scaling, as scripts for Docker
+/// expect.
+fn has_other_version(service: &Service) -> bool {
+    service.rollback_spec().is_some_and(|before| before != *service.spec)
+}
+
 /// The changes that give a service a new spec. None if the spec stays the same, unless there is a paused
 /// update, which then continues.
 pub(super) fn updated(service: &Service, spec: ServiceSpec, now: Timestamp) -> Vec<Change> {
+    if let Some(mut scaled) = service.scaled_to(&spec) {
+        if !has_other_version(service) && service.spec.mode.replicas() != Some(0) {
+            scaled.previous_spec = Some(Arc::clone(&service.spec));
+        }
+        return vec![Change::Update(scaled.into())];
+    }
     let paused = service.update.as_ref().is_some_and(|update| update.state.is_paused());
     if spec == *service.spec && !paused {
         return Vec::new();

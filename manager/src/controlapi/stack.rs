@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use skep_model::{
-    Change, ConfigId, Content, Meta, NetworkId, NetworkTarget, ObjectKey, SecretId, Service, ServiceId,
-    ServiceSpec, Stack, StackId, StackRevision, StackSpec, Timestamp, Transaction, limits, validate_stack,
+    Change, ConfigId, Content, Dependency, DependencyCondition, Meta, NetworkId, NetworkTarget, ObjectKey,
+    SecretId, Service, ServiceId, ServiceSpec, Stack, StackId, StackRevision, StackSpec, Timestamp,
+    Transaction, limits, validate_stack,
 };
+use skep_plan::has_failed_for_good;
 use skep_store::{Scratch, View};
 
 use super::network::{check_place, given_up, is_leaving, kept, known_network, new_network, still_leaving};
@@ -280,14 +282,25 @@ impl<'a> Deploy<'a> {
         let login = self.registry_logins.get(&spec.name);
         match known {
             Some(service) => {
-                // Only a forced update of a single service changes this counter. A deployment keeps it.
+                // Only a forced update of a single service changes this counter. A deployment keeps it, but tries a failed
+                // step again.
+                let is_step = self.runs_once(&spec);
                 let mut spec = spec;
                 spec.task.force_update = service.spec.task.force_update;
+                spec.task.force_update += u64::from(is_step && has_failed_for_good(self.view, service));
                 keep_spelling(&mut spec, &service.spec);
                 updated_with_login(service, spec, login, self.now)
             }
             None => created_with_login(id, spec, login.cloned().unwrap_or_default(), self.now),
         }
+    }
+
+    /// Whether the service is a job, or a step that another one waits for.
+    fn runs_once(&self, spec: &ServiceSpec) -> bool {
+        let awaits = |it: &Dependency| {
+            it.service == spec.name && it.condition == DependencyCondition::CompletedSuccessfully
+        };
+        spec.mode.is_job() || self.spec.services.iter().flat_map(|other| &other.depends_on).any(awaits)
     }
 
     fn stack(&mut self, id: StackId) {

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use skep_model::{
-    Change, Content, ContentKey, ContentObject, STACK_LABEL, Service, StackContent, StackSpec, Timestamp,
+    Change, Content, ContentKey, ContentObject, STACK_LABEL, Service, ServiceSpec, StackContent, StackSpec,
+    Timestamp,
 };
 use skep_store::{Scratch, View};
 
@@ -73,10 +74,9 @@ pub(super) fn prune_contents<I: ContentKind>(
 
 /// Those of a stack that no service outside it uses, with the changes that remove them.
 pub(super) fn unused_contents<I: ContentKind>(view: &View, stack: &str) -> (Vec<String>, Vec<Change>) {
-    let outside = |service: &Service| service.spec.labels.get(STACK_LABEL).map(String::as_str) != Some(stack);
-    let services = view.services().filter(|service| outside(service));
-    let specs = services.flat_map(|service| [Some(&service.spec), service.previous_spec.as_ref()]);
-    let named: BTreeSet<ContentKey> = specs.flatten().flat_map(|spec| spec.contents()).collect();
+    let is_outside = |spec: &ServiceSpec| spec.labels.get(STACK_LABEL).map(String::as_str) != Some(stack);
+    let outside = view.references().filter(|it| it.is_needed() && is_outside(it.spec));
+    let named: BTreeSet<ContentKey> = outside.flat_map(|it| it.spec.contents()).collect();
     of_stack::<I>(view, stack)
         .filter(|held| !is_named(held, &named))
         .map(|held| (held.spec.name.clone(), removal(held)))

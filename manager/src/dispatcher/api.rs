@@ -21,7 +21,7 @@ use super::error::DispatchError;
 use super::host_notes::{HostNotes, storable};
 use super::session::Sessions;
 use super::status::StatusWriter;
-use super::{announce, assignments, clock, liveness, named_images};
+use super::{announce, assignments, clock, liveness, needed};
 use crate::doctor::Checkups;
 use crate::images::ImageCatalogue;
 use crate::relay::Exchange;
@@ -157,7 +157,12 @@ impl Dispatcher {
 
     /// The images used by services.
     pub(crate) fn named_images(&self) -> Vec<String> {
-        named_images::gather(&self.writer.view())
+        needed::images(&self.writer.view())
+    }
+
+    /// The volumes of a node that services need.
+    pub(crate) fn named_volumes(&self, node: NodeId) -> Vec<String> {
+        needed::volumes(&self.writer.view(), node)
     }
 
     /// Keeps a session alive. Returns the time until the next heartbeat.
@@ -229,7 +234,12 @@ impl Dispatcher {
                     next.status = NodeStatus { state, message, address, since: now, ..next.status };
                 }
                 next.status.clock_ahead_ms = clock_ahead_ms;
-                let changes = if next == **known { Vec::new() } else { vec![Change::Update(next.into())] };
+                next.status.given_up &= arrival.leaving;
+                // A node that said that it stops was told to stop its tasks.
+                let was_cut_off = known.status.message == liveness::SILENT && !arrival.leaving;
+                let mut changes =
+                    if was_cut_off { skep_plan::taken_back(view, known, now) } else { Vec::new() };
+                changes.extend((next != **known).then(|| Change::Update(next.into())));
                 Ok((Transaction { changes }, ()))
             })
             .await

@@ -223,7 +223,7 @@ async fn nobody_is_down_because_the_leader_was_held_up_or_its_clock_was_set() {
     env.sleep(Duration::from_millis(1)).await;
     assert_eq!(state(), NodeState::Ready);
     dispatcher.heartbeat(NODE, session, 0).unwrap();
-    env.sleep(Duration::from_secs(8)).await;
+    env.sleep(Duration::from_secs(14)).await;
     assert_eq!(state(), NodeState::Down, "from then on silence counts");
 }
 

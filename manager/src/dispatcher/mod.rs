@@ -10,7 +10,7 @@
 //! endpoints/       what a node's network must know
 //! status.rs        task states that agents report
 //! clock.rs         nodes with a wrong clock
-//! liveness.rs      nodes without heartbeats
+//! liveness/        nodes without heartbeats
 //! host_notes.rs    new routes of nodes, and nodes that others cannot reach
 //! attachments/     standalone containers on swarm networks
 //! diagnosis.rs     measurements for `skep doctor`
@@ -40,7 +40,7 @@ mod host_notes;
 mod host_notes_test;
 mod images;
 mod liveness;
-mod named_images;
+mod needed;
 #[cfg(test)]
 mod pace_test;
 mod server;
@@ -53,5 +53,5 @@ pub(crate) use clock::ahead_ms;
 pub(crate) use endpoints::is_reached;
 pub use error::DispatchError;
 pub(crate) use host_notes::storable;
-pub use named_images::named_images;
+pub use needed::{Needed, needed};
 pub(crate) use server::DispatcherServer;

@@ -94,7 +94,8 @@ async fn no_node_is_down_while_a_crowd_is_still_coming_in() {
         env.sleep(Duration::from_millis(50)).await;
     }
     assert_eq!(down(), 0);
-    env.sleep(Duration::from_secs(15)).await;
+    // All of them fall silent, so the leader first suspects itself.
+    env.sleep(Duration::from_secs(75)).await;
     assert_eq!(down(), 400, "afterwards silence counts again");
 }
 
@@ -173,7 +174,7 @@ async fn no_node_is_down_while_agents_wait_for_their_turn() {
     let crowd = futures::future::join_all(crowd.into_iter().map(again_and_again));
     assert!(env.timeout(Duration::from_secs(20), crowd).await.is_err());
     assert_eq!(state(), NodeState::Ready);
-    env.sleep(Duration::from_secs(15)).await;
+    env.sleep(Duration::from_secs(75)).await;
     assert_eq!(state(), NodeState::Down);
 }
 

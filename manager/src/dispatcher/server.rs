@@ -176,7 +176,8 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
         &self,
         request: Request<v1::NamedImagesRequest>,
     ) -> Result<Response<v1::NamedImagesResponse>, Status> {
-        self.authorizer.member(&request)?;
-        Ok(Response::new(v1::NamedImagesResponse { images: self.dispatcher()?.named_images() }))
+        let (peer, dispatcher) = (self.authorizer.member(&request)?, self.dispatcher()?);
+        let (images, volumes) = (dispatcher.named_images(), dispatcher.named_volumes(peer.node));
+        Ok(Response::new(v1::NamedImagesResponse { images, volumes }))
     }
 }

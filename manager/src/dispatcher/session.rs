@@ -11,6 +11,7 @@ use tokio::sync::Notify;
 use super::admission::Unanswered;
 use super::concerned::{Concerned, News};
 use super::endpoints::EndpointIndex;
+use super::liveness::Heard;
 
 /// How long a session that has just sent an update waits before it sends more of what is not urgent, for each open
 /// session. With a thousand nodes, each would otherwise get an update for every task of a large service, and for
@@ -190,10 +191,13 @@ impl Sessions {
         self.lock().open.values().filter(|open| open.sent != NOTHING_SENT).count()
     }
 
-    /// Whether the node's agent still waits for its first update at this uptime.
-    pub(super) fn is_opening(&self, node: NodeId, now: Duration) -> bool {
-        let waits = |open: &Open| open.sent == NOTHING_SENT && now < open.seen + deadlines::SESSION_OPENED;
-        self.lock().open.get(&node).is_some_and(waits)
+    /// What is known of each session at this uptime.
+    pub(super) fn heard(&self, now: Duration) -> BTreeMap<NodeId, Heard> {
+        let heard = |open: &Open| {
+            let opening = open.sent == NOTHING_SENT && now < open.seen + deadlines::SESSION_OPENED;
+            Heard { at: open.seen, leaving: open.leaving, opening }
+        };
+        self.lock().open.iter().map(|(node, open)| (*node, heard(open))).collect()
     }
 
     /// Whether this is the node's current session.
@@ -224,16 +228,6 @@ impl Sessions {
     /// The leader's uptime when the node last gave a sign of life in its session.
     pub(super) fn last_seen(&self, node: NodeId) -> Option<Duration> {
         self.lock().open.get(&node).map(|open| open.seen)
-    }
-
-    /// Whether the node has a session and is about to stop.
-    pub(super) fn is_leaving(&self, node: NodeId) -> bool {
-        self.lock().open.get(&node).is_some_and(|open| open.leaving)
-    }
-
-    /// Treats all nodes as seen at `now`, because this leader did not run for a while.
-    pub(super) fn forgive(&self, now: Duration) {
-        self.lock().open.values_mut().for_each(|open| open.seen = now);
     }
 
     /// Closes the session of a node.

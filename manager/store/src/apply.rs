@@ -98,9 +98,14 @@ fn node_of(object: &Object) -> Option<NodeId> {
 /// See [`Meta::user_version`].
 fn user_version(index: u64, before: Option<&Object>, after: &Object) -> u64 {
     match (after, before) {
-        (Object::Task(_) | Object::TaskRecord(_) | Object::Attachment(_) | Object::ServiceRevision(_), _) => {
-            0
-        }
+        (
+            Object::Task(_)
+            | Object::TaskRecord(_)
+            | Object::Attachment(_)
+            | Object::ServiceRevision(_)
+            | Object::Volume(_),
+            _,
+        ) => 0,
         (_, Some(before)) if !is_by_user(before, after) => match before.meta().user_version {
             // An older manager wrote the object, without a user version. The last user change was at this
             // version or earlier.

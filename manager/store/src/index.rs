@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 
 use imbl::{OrdMap, OrdSet};
-use skep_model::{AttachmentId, NetworkId, NodeId, Object, ObjectKey, STACK_LABEL};
+use skep_model::{AttachmentId, Kind, NetworkId, NodeId, Object, ObjectKey, STACK_LABEL, VolumeId};
 
 use crate::name_key::NameKey;
 use crate::node_index::NodeIndexes;
@@ -22,6 +22,8 @@ pub(crate) struct Indexes {
     pub(crate) nodes: NodeIndexes,
     /// Attachments by node.
     pub(crate) node_attachments: OrdSet<(NodeId, AttachmentId)>,
+    /// Records of volumes by name and node.
+    pub(crate) volumes: OrdSet<(String, NodeId, VolumeId)>,
     /// Addresses in use, with the number of objects that use them. An old and a new object may share an
     /// address for a moment.
     pub(crate) addresses: OrdMap<(NetworkId, Ipv4Addr), u32>,
@@ -30,6 +32,15 @@ pub(crate) struct Indexes {
 }
 
 impl Indexes {
+    /// The object with this unique name. For a node, that is the digest of its key.
+    pub(crate) fn named(&self, kind: Kind, name: &str) -> Option<ObjectKey> {
+        if kind == Kind::Node {
+            let next = self.nodes.keys.get_next(&(name.into(), NodeId::new(0)));
+            return next.filter(|next| *next.0 == *name).map(|next| ObjectKey::Node(next.1));
+        }
+        self.names.get(&NameKey::new(kind, name)).copied()
+    }
+
     /// Updates the indexes after a change of one object. It writes only entries that differ, since most
     /// changes affect only a few indexes.
     pub(crate) fn change(&mut self, before: Option<&Object>, after: Option<&Object>) {
@@ -66,6 +77,11 @@ impl Indexes {
             _ => None,
         });
         rekey(&mut self.node_attachments, old_place, new_place);
+        let [old_volume, new_volume] = [before, after].map(|object| match object {
+            Some(Object::Volume(own)) => Some((own.name.clone(), own.node, own.id)),
+            _ => None,
+        });
+        rekey(&mut self.volumes, old_volume, new_volume);
         let nodes = [before, after].map(|object| match object {
             Some(Object::Node(node)) => Some(&**node),
             _ => None,
@@ -119,7 +135,8 @@ pub(crate) fn name_of(object: &Object) -> Option<&str> {
         | Object::ServiceRevision(_)
         | Object::Task(_)
         | Object::TaskRecord(_)
-        | Object::Attachment(_) => None,
+        | Object::Attachment(_)
+        | Object::Volume(_) => None,
     }
 }
 

@@ -7,6 +7,8 @@
 //!
 //! ```text
 //! writer.rs              checks a change, has it replicated, tries again after a conflict
+//! draft.rs               one attempt at a write; reads.rs, mark.rs: what it has read, and whether that still holds
+//! references.rs          the specs that keep secrets, networks, images and volumes in use
 //! apply.rs               applies a replicated transaction to the tables, the same everywhere
 //! tables.rs              all objects; *index.rs, task_counts.rs: how they are found and counted
 //! view*.rs               queries on a snapshot; visits.rs counts them for tests
@@ -17,11 +19,15 @@
 //! ```
 
 mod apply;
+mod draft;
 mod index;
+mod mark;
 mod name_key;
 mod node_index;
 mod proposer;
+mod reads;
 mod recent;
+mod references;
 mod refused;
 mod released_addresses;
 mod scratch;
@@ -34,22 +40,28 @@ mod view;
 mod view_contents;
 mod view_nodes;
 mod view_tasks;
+mod view_volumes;
 mod visits;
 mod watch;
 mod writer;
 
 #[cfg(test)]
 mod store_test;
+#[cfg(test)]
+mod writer_test;
 
 #[cfg(feature = "testing")]
 pub mod testing;
 
+pub use draft::{Draft, Turn};
 pub use proposer::{Command, ProposeError, Proposer};
+pub use reads::{Reads, View};
+pub use references::{Hold, Reference};
 pub use refused::Refused;
 pub use scratch::Scratch;
 pub use store::Store;
 pub use task_counts::{TaskCounts, place_mark};
 pub use task_index::waiting_mark;
-pub use view::{FindError, View};
+pub use view::FindError;
 pub use watch::{Commit, Event, Watch, WatcherBehind};
 pub use writer::{StoreWriter, WriteError};

@@ -4,6 +4,7 @@ use async_trait::async_trait;
 use skep_model::{Timestamp, Transaction};
 use thiserror::Error;
 
+use crate::reads::Reads;
 use crate::refused::Refused;
 
 /// An entry of the replicated log.
@@ -14,6 +15,8 @@ pub struct Command {
     pub at: Timestamp,
     /// The changes.
     pub transaction: Transaction,
+    /// What they were decided on.
+    pub reads: Reads,
 }
 
 /// Replicates commands to all managers.

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use imbl::{OrdMap, OrdSet};
-use skep_model::{NodeId, Object, Service, ServiceId};
+use skep_model::{Kind, NodeId, Object, Service, ServiceId};
 
 use crate::index::rekey;
-use crate::view::View;
+use crate::reads::View;
 use crate::visits::visit;
 
 /// Maximum number of nodes, and of services, that are remembered. Removed ones would pile up otherwise.
@@ -33,12 +33,14 @@ impl View {
     /// The nodes that were added, changed or removed after this version, and those on which a task of a global
     /// service was. None if the store does not remember that far back, and for version 0.
     pub fn nodes_changed_since(&self, version: u64) -> Option<BTreeSet<NodeId>> {
-        self.tables().recent.nodes.since(version, self.tables().restored)
+        let tables = self.reading(&[Kind::Node, Kind::Task]);
+        tables.recent.nodes.since(version, tables.restored)
     }
 
     /// The same for services. A change of a task or of a spec version counts as one of its service.
     pub fn services_changed_since(&self, version: u64) -> Option<BTreeSet<ServiceId>> {
-        self.tables().recent.services.since(version, self.tables().restored)
+        let tables = self.reading(&[Kind::Service, Kind::ServiceRevision, Kind::Task]);
+        tables.recent.services.since(version, tables.restored)
     }
 
     /// Those of these services that exist, by id; all services if the store does not remember.

@@ -12,6 +12,9 @@ pub enum Refused {
         /// The object.
         key: ObjectKey,
     },
+    /// Something else that the decision has read was changed since. Decide again.
+    #[error("other changes to the swarm kept coming in between: try again")]
+    Outdated,
     /// The object to change was removed.
     #[error("the {} no longer exists", key.kind().word())]
     Missing {

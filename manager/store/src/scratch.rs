@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use skep_model::{Change, ObjectKey, Transaction};
 
+use crate::reads::View;
 use crate::tables::Tables;
-use crate::view::View;
 
 /// A view with changes applied on top. Planners work on it one after another, each seeing the decisions of
 /// those before it. In the end all changes are written as one transaction.
@@ -20,13 +20,13 @@ pub struct Scratch {
 impl Scratch {
     /// Starts from this view, without changes.
     pub fn new(base: View) -> Self {
-        let tables = Arc::clone(base.tables());
+        let tables = Arc::clone(base.reading(&[]));
         Self { base, tables, touched: BTreeSet::new() }
     }
 
     /// The state including the changes so far. Objects keep the versions that they have in the base view.
     pub fn view(&self) -> View {
-        View::new(Arc::clone(&self.tables))
+        self.base.showing(Arc::clone(&self.tables))
     }
 
     /// Applies changes.

@@ -5,12 +5,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 use arc_swap::ArcSwap;
 use skep_model::{Object, Subnet, Timestamp, Transaction};
 use skep_runtime::Latest;
+use tokio::sync::RwLock;
 
 use crate::apply;
 use crate::proposer::Command;
+use crate::reads::View;
 use crate::refused::Refused;
 use crate::tables::Tables;
-use crate::view::View;
 use crate::watch::{Commit, Hub, Watch};
 
 /// One replica of the cluster's state.
@@ -20,11 +21,18 @@ pub struct Store {
     /// Held while changes are applied. Readers never wait for it.
     writer: Mutex<()>,
     hub: Arc<Hub>,
+    /// Writes of this manager share it, unless one needs to be alone ([`crate::Turn`]).
+    pub(crate) turns: Arc<RwLock<()>>,
 }
 
 impl Default for Store {
     fn default() -> Self {
-        Self { tables: ArcSwap::default(), writer: Mutex::default(), hub: Arc::new(Hub::new()) }
+        Self {
+            tables: ArcSwap::default(),
+            writer: Mutex::default(),
+            hub: Arc::new(Hub::new()),
+            turns: Arc::default(),
+        }
     }
 }
 
@@ -51,7 +59,7 @@ impl Store {
     /// # Errors
     /// If it does not fit the state. Then only the version advances.
     pub fn apply(&self, index: u64, at: Timestamp, transaction: Transaction) -> Result<(), Refused> {
-        self.apply_all([(index, Command { at, transaction })]).into_iter().collect()
+        self.apply_all([(index, Command { at, transaction, ..Command::default() })]).into_iter().collect()
     }
 
     /// Applies commands in order, each with its position in the log, and returns their results. Readers see all
@@ -60,7 +68,10 @@ impl Store {
         let _writing = self.writer.lock().unwrap_or_else(PoisonError::into_inner);
         let mut tables = Tables::clone(&self.tables.load());
         let applied = commands.into_iter().map(|(version, command)| {
-            let result = apply::apply(&mut tables, version, command.at, command.transaction);
+            let result = match command.reads.hold_in(&tables) {
+                true => apply::apply(&mut tables, version, command.at, command.transaction),
+                false => Err(Refused::Outdated),
+            };
             tables.version = version;
             match result {
                 Ok(events) => (Commit { version, events }, Ok(())),

@@ -60,7 +60,14 @@ fn commands_that_are_applied_together_succeed_and_fail_one_by_one() {
     let results = all.clone().map(|changes| apply(&single, changes));
     assert_eq!(results.each_ref().map(Result::is_ok), [true, false, false, true]);
     let commands = (1..).zip(all).map(|(index, changes)| {
-        (index, Command { at: Timestamp::from_nanos(index), transaction: Transaction { changes } })
+        (
+            index,
+            Command {
+                at: Timestamp::from_nanos(index),
+                transaction: Transaction { changes },
+                ..Command::default()
+            },
+        )
     });
     assert_eq!(together.apply_all(commands), results);
     assert!(together.view().objects().eq(single.view().objects()));
@@ -231,7 +238,7 @@ proptest! {
         restored.restore(view.version(), view.objects(), view.resting());
         let again = restored.view();
         prop_assert_eq!(again.indexes(), view.indexes());
-        prop_assert_eq!(again.tables().resting.clone(), view.tables().resting.clone());
+        prop_assert_eq!(again.reading(&[]).resting.clone(), view.reading(&[]).resting.clone());
     }
 }
 

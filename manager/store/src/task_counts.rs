@@ -65,9 +65,5 @@ fn shares(task: &Task) -> [u32; 4] {
 /// 2^-64. This allows checking that a global service runs on the right nodes without looking at its tasks.
 pub fn place_mark(node: NodeId) -> u64 {
     let id = node.value();
-    // The finalizer of splitmix64 (Steele, Lea, Flood 2014): every input bit affects every output bit.
-    let mut mark = (id as u64 ^ (id >> 64) as u64).wrapping_add(0x9e37_79b9_7f4a_7c15);
-    mark = (mark ^ (mark >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    mark = (mark ^ (mark >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    mark ^ (mark >> 31)
+    crate::mark::mix(id as u64 ^ (id >> 64) as u64)
 }

@@ -31,7 +31,7 @@ impl Proposer for DirectProposer {
     async fn propose(&self, command: Command) -> Result<u64, ProposeError> {
         let mut index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
         *index += 1;
-        self.store.apply(*index, command.at, command.transaction)?;
+        self.store.apply_all([(*index, command)]).into_iter().collect::<Result<(), _>>()?;
         Ok(*index)
     }
 

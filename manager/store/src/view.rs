@@ -1,4 +1,4 @@
-//! Views: immutable snapshots of the whole state.
+//! The general queries on a view.
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -10,17 +10,11 @@ use skep_model::{
 use thiserror::Error;
 
 use crate::apply;
-use crate::name_key::NameKey;
+use crate::reads::{Reads, View};
 use crate::refused::Refused;
 use crate::released_addresses;
 use crate::tables::Tables;
 use crate::visits::visit;
-
-/// The state at one point in time. Taking and cloning a view is cheap.
-#[derive(Clone, Debug)]
-pub struct View {
-    tables: Arc<Tables>,
-}
 
 /// A name, id or prefix does not identify exactly one object.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -47,48 +41,46 @@ pub enum FindError {
     },
 }
 
+/// The kinds that use addresses.
+const ADDRESSED: &[Kind] = &[Kind::Network, Kind::Service, Kind::Task, Kind::Attachment];
+/// The kinds that can belong to a stack.
+const STACKED: &[Kind] = &[Kind::Network, Kind::Service, Kind::Secret, Kind::Config];
+
 /// Number of matches that an error lists.
 const MATCHES_SHOWN: usize = 5;
 
 impl View {
-    pub(crate) fn new(tables: Arc<Tables>) -> Self {
-        Self { tables }
-    }
-
-    pub(crate) fn tables(&self) -> &Arc<Tables> {
-        &self.tables
-    }
-
     /// Index of the last log entry that is included.
     pub fn version(&self) -> u64 {
-        self.tables.version
+        self.reading(&[]).version
     }
 
     /// The version at which an object of the kind was last changed.
     pub fn changed_at(&self, kind: Kind) -> u64 {
-        self.tables.changed[kind as usize]
+        self.reading(&[kind]).changed[kind as usize]
     }
 
     /// The version at which a task or attachment of the node last changed. It may be too high, but never too
     /// low.
     pub fn node_changed_at(&self, node: NodeId) -> u64 {
-        self.tables.node_changed.get(&node).copied().unwrap_or(self.tables.restored)
+        let tables = self.reading(&[Kind::Task, Kind::Attachment]);
+        tables.node_changed.get(&node).copied().unwrap_or(tables.restored)
     }
 
     /// All objects.
     pub fn objects(&self) -> impl Iterator<Item = Object> + '_ {
-        self.tables.objects()
+        self.reading(Kind::ALL).objects()
     }
 
     /// Number of objects of the kinds of which there can be many.
     pub fn size(&self) -> usize {
-        let Tables { nodes, services, tasks, secrets, configs, .. } = &*self.tables;
+        let Tables { nodes, services, tasks, secrets, configs, .. } = &**self.reading(Kind::ALL);
         nodes.len() + services.len() + tasks.len() + secrets.len() + configs.len()
     }
 
     /// One object.
     pub fn get(&self, key: ObjectKey) -> Option<Object> {
-        self.tables.get(key)
+        self.reading_one(key).get(key)
     }
 
     /// Whether the transaction would be applied to this state. Names are not checked.
@@ -96,17 +88,23 @@ impl View {
     /// # Errors
     /// The reason why it would be refused.
     pub fn check(&self, transaction: &Transaction) -> Result<(), Refused> {
-        apply::check(&self.tables, transaction)
+        apply::check(self.reading(&[]), transaction)
+    }
+
+    /// The same for a transaction that was decided on these reads.
+    pub(crate) fn check_with(&self, transaction: &Transaction, reads: &Reads) -> Result<(), Refused> {
+        self.check(transaction)?;
+        if reads.hold_in(self.reading(&[])) { Ok(()) } else { Err(Refused::Outdated) }
     }
 
     /// The swarm, once it is initialised.
     pub fn cluster(&self) -> Option<&Arc<Cluster>> {
-        self.tables.clusters.values().next()
+        self.reading(&[Kind::Cluster]).clusters.values().next()
     }
 
     /// One stack.
     pub fn stack(&self, id: StackId) -> Option<&Arc<Stack>> {
-        self.tables.stacks.get(&id)
+        self.reading_one(ObjectKey::Stack(id)).stacks.get(&id)
     }
 
     /// The stack of this name.
@@ -119,12 +117,12 @@ impl View {
 
     /// All stacks, by id.
     pub fn stacks(&self) -> impl Iterator<Item = &Arc<Stack>> {
-        self.tables.stacks.values()
+        self.reading(&[Kind::Stack]).stacks.values()
     }
 
     /// One network.
     pub fn network(&self, id: NetworkId) -> Option<&Arc<Network>> {
-        self.tables.networks.get(&id)
+        self.reading_one(ObjectKey::Network(id)).networks.get(&id)
     }
 
     /// The network of this name.
@@ -137,7 +135,7 @@ impl View {
 
     /// All networks, by id.
     pub fn networks(&self) -> impl Iterator<Item = &Arc<Network>> {
-        self.tables.networks.values()
+        self.reading(&[Kind::Network]).networks.values()
     }
 
     /// The network that carries the traffic of published ports.
@@ -147,7 +145,7 @@ impl View {
 
     /// One service.
     pub fn service(&self, id: ServiceId) -> Option<&Arc<Service>> {
-        self.tables.services.get(&id)
+        self.reading_one(ObjectKey::Service(id)).services.get(&id)
     }
 
     /// The service of this name.
@@ -160,22 +158,27 @@ impl View {
 
     /// All services, by id.
     pub fn services(&self) -> impl Iterator<Item = &Arc<Service>> {
-        self.tables.services.values()
+        self.reading(&[Kind::Service]).services.values()
     }
 
     /// One version of a service's spec that tasks refer to.
     pub fn revision(&self, service: ServiceId, spec_version: u64) -> Option<&Arc<ServiceRevision>> {
-        self.tables.revisions.get(&(service, spec_version))
+        self.reading_one(ObjectKey::ServiceRevision((service, spec_version)))
+            .revisions
+            .get(&(service, spec_version))
     }
 
     /// All spec versions that tasks may refer to.
     pub fn revisions(&self) -> impl Iterator<Item = &Arc<ServiceRevision>> {
-        self.tables.revisions.values()
+        self.reading(&[Kind::ServiceRevision]).revisions.values()
     }
 
     /// Those of one service, even if it was removed.
     pub fn service_revisions(&self, service: ServiceId) -> impl Iterator<Item = &Arc<ServiceRevision>> {
-        self.tables.revisions.range((service, 0)..=(service, u64::MAX)).map(|entry| entry.1)
+        self.reading(&[Kind::ServiceRevision])
+            .revisions
+            .range((service, 0)..=(service, u64::MAX))
+            .map(|entry| entry.1)
     }
 
     /// The spec that a task runs.
@@ -185,27 +188,28 @@ impl View {
 
     /// One task.
     pub fn task(&self, id: TaskId) -> Option<&Arc<Task>> {
-        visit(self.tables.tasks.get(&id))
+        visit(self.reading_one(ObjectKey::Task(id)).tasks.get(&id))
     }
 
     /// All tasks, by id.
     pub fn tasks(&self) -> impl Iterator<Item = &Arc<Task>> {
-        self.tables.tasks.values().map(visit)
+        self.reading(&[Kind::Task]).tasks.values().map(visit)
     }
 
     /// One attachment.
     pub fn attachment(&self, id: AttachmentId) -> Option<&Arc<Attachment>> {
-        self.tables.attachments.get(&id)
+        self.reading_one(ObjectKey::Attachment(id)).attachments.get(&id)
     }
 
     /// All attachments, by id.
     pub fn attachments(&self) -> impl Iterator<Item = &Arc<Attachment>> {
-        self.tables.attachments.values()
+        self.reading(&[Kind::Attachment]).attachments.values()
     }
 
     /// A node's attachments.
     pub fn node_attachments(&self, node: NodeId) -> impl Iterator<Item = &Arc<Attachment>> {
-        let all = self.tables.indexes.node_attachments.range((node, AttachmentId::new(0))..);
+        let all =
+            self.reading(&[Kind::Attachment]).indexes.node_attachments.range((node, AttachmentId::new(0))..);
         all.take_while(move |entry| entry.0 == node).filter_map(|entry| self.attachment(entry.1))
     }
 
@@ -225,24 +229,25 @@ impl View {
 
     /// The names of all stacks that appear in labels.
     pub fn stack_names(&self) -> Vec<String> {
-        let mut names: Vec<String> = self.tables.indexes.stacks.iter().map(|entry| entry.0.clone()).collect();
+        let mut names: Vec<String> =
+            self.reading(STACKED).indexes.stacks.iter().map(|entry| entry.0.clone()).collect();
         names.dedup();
         names
     }
 
     /// Whether any object uses the address.
     pub fn address_in_use(&self, network: NetworkId, address: Ipv4Addr) -> bool {
-        self.tables.indexes.addresses.contains_key(&(network, address))
+        self.reading(ADDRESSED).indexes.addresses.contains_key(&(network, address))
     }
 
     /// Number of addresses that objects use on a network.
     pub fn address_count(&self, network: NetworkId) -> u32 {
-        self.tables.indexes.address_counts.get(&network).copied().unwrap_or(0)
+        self.reading(ADDRESSED).indexes.address_counts.get(&network).copied().unwrap_or(0)
     }
 
     /// The used addresses of a network in order, starting from `first`.
     pub fn addresses_in_use(&self, network: NetworkId, first: Ipv4Addr) -> impl Iterator<Item = Ipv4Addr> {
-        let from_first = self.tables.indexes.addresses.range((network, first)..);
+        let from_first = self.reading(ADDRESSED).indexes.addresses.range((network, first)..);
         from_first.take_while(move |(held, _)| held.0 == network).map(|(held, _)| held.1)
     }
 
@@ -253,7 +258,7 @@ impl View {
 
     /// The time until which a released subnet must not be given out again; none if it is available.
     pub fn subnet_rests_until(&self, subnet: Subnet, now: Timestamp) -> Option<Timestamp> {
-        self.tables.resting.released_at(subnet).and_then(|at| released_addresses::end(at, now))
+        self.reading(ADDRESSED).resting.released_at(subnet).and_then(|at| released_addresses::end(at, now))
     }
 
     /// Recently released addresses and subnets in this range, each with the time when it becomes available.
@@ -263,7 +268,7 @@ impl View {
         range: Subnet,
         now: Timestamp,
     ) -> impl Iterator<Item = (Subnet, Timestamp)> + '_ {
-        self.tables
+        self.reading(ADDRESSED)
             .resting
             .within(range)
             .filter_map(move |(each, at)| Some((each, released_addresses::end(at, now)?)))
@@ -275,13 +280,16 @@ impl View {
         range: Subnet,
         now: Timestamp,
     ) -> impl Iterator<Item = (Subnet, Timestamp)> + '_ {
-        self.tables.resting.within(range).filter(move |(_, at)| released_addresses::end(*at, now).is_some())
+        self.reading(ADDRESSED)
+            .resting
+            .within(range)
+            .filter(move |(_, at)| released_addresses::end(*at, now).is_some())
     }
 
     /// All recently released addresses and subnets with their time of release, as stored in a snapshot.
     /// Addresses are given as subnets with one address.
     pub fn resting(&self) -> impl Iterator<Item = (Subnet, Timestamp)> + '_ {
-        self.tables.resting.iter()
+        self.reading(ADDRESSED).resting.iter()
     }
 
     /// Finds a service by id, name or unique prefix of its id, in this order.
@@ -373,17 +381,13 @@ impl View {
 
     #[cfg(test)]
     pub(crate) fn indexes(&self) -> &crate::index::Indexes {
-        &self.tables.indexes
-    }
-
-    pub(crate) fn named(&self, kind: Kind, name: &str) -> Option<ObjectKey> {
-        self.tables.indexes.names.get(&NameKey::new(kind, name)).copied()
+        &self.reading(Kind::ALL).indexes
     }
 
     fn stack_keys(&self, stack: &str) -> impl Iterator<Item = ObjectKey> + '_ {
         let stack = stack.to_owned();
         let first = (stack.clone(), ObjectKey::Cluster(skep_model::ClusterId::new(0)));
-        let all = self.tables.indexes.stacks.range(first..);
+        let all = self.reading(STACKED).indexes.stacks.range(first..);
         all.take_while(move |entry| entry.0 == stack).map(|entry| entry.1)
     }
 }

@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use skep_model::{Config, ConfigId, Kind, ObjectKey, Secret, SecretId, TaskId, TaskRecord};
 
-use crate::view::{FindError, View, by_prefix};
+use crate::reads::View;
+use crate::view::{FindError, by_prefix};
 
 impl View {
     /// One secret.
     pub fn secret(&self, id: SecretId) -> Option<&Arc<Secret>> {
-        self.tables().secrets.get(&id)
+        self.reading_one(ObjectKey::Secret(id)).secrets.get(&id)
     }
 
     /// The secret of this name.
@@ -22,7 +23,7 @@ impl View {
 
     /// All secrets, by id.
     pub fn secrets(&self) -> impl Iterator<Item = &Arc<Secret>> {
-        self.tables().secrets.values()
+        self.reading(&[Kind::Secret]).secrets.values()
     }
 
     /// Finds a secret by id, name or unique prefix of its id, in this order.
@@ -48,7 +49,7 @@ impl View {
 
     /// One config.
     pub fn config(&self, id: ConfigId) -> Option<&Arc<Config>> {
-        self.tables().configs.get(&id)
+        self.reading_one(ObjectKey::Config(id)).configs.get(&id)
     }
 
     /// The config of this name.
@@ -61,7 +62,7 @@ impl View {
 
     /// All configs, by id.
     pub fn configs(&self) -> impl Iterator<Item = &Arc<Config>> {
-        self.tables().configs.values()
+        self.reading(&[Kind::Config]).configs.values()
     }
 
     /// Finds a config by id, name or unique prefix of its id, in this order.
@@ -87,16 +88,16 @@ impl View {
 
     /// The record of a deleted task.
     pub fn task_record(&self, id: TaskId) -> Option<&Arc<TaskRecord>> {
-        self.tables().records.get(&id)
+        self.reading_one(ObjectKey::TaskRecord(id)).records.get(&id)
     }
 
     /// Number of records of deleted tasks.
     pub fn task_record_count(&self) -> usize {
-        self.tables().records.len()
+        self.reading(&[Kind::TaskRecord]).records.len()
     }
 
     /// All records of deleted tasks, sorted by task id.
     pub fn task_records(&self) -> impl Iterator<Item = &Arc<TaskRecord>> {
-        self.tables().records.values()
+        self.reading(&[Kind::TaskRecord]).records.values()
     }
 }

@@ -2,31 +2,31 @@
 
 use std::sync::Arc;
 
-use skep_model::{Node, NodeId, Subnet};
+use skep_model::{Kind, Node, NodeId, ObjectKey, Subnet};
 
-use crate::view::View;
+use crate::reads::View;
 use crate::visits::visit;
 
 impl View {
     /// One node.
     pub fn node(&self, id: NodeId) -> Option<&Arc<Node>> {
-        visit(self.tables().nodes.get(&id))
+        visit(self.reading_one(ObjectKey::Node(id)).nodes.get(&id))
     }
 
     /// All nodes, by id.
     pub fn nodes(&self) -> impl Iterator<Item = &Arc<Node>> {
-        self.tables().nodes.values().map(visit)
+        self.reading(&[Kind::Node]).nodes.values().map(visit)
     }
 
     /// Number of nodes.
     pub fn node_count(&self) -> usize {
-        self.tables().nodes.len()
+        self.reading(&[Kind::Node]).nodes.len()
     }
 
     /// All nodes by id, each with the number of tasks that use it ([`Self::active_on_node`]).
     pub fn nodes_with_load(&self) -> impl Iterator<Item = (NodeId, &Arc<Node>, u32)> {
-        let mut loads = self.tables().indexes.tasks.node_active.iter().peekable();
-        self.tables().nodes.iter().map(move |(id, node)| {
+        let mut loads = self.reading(&[Kind::Task]).indexes.tasks.node_active.iter().peekable();
+        self.reading(&[Kind::Node]).nodes.iter().map(move |(id, node)| {
             while loads.next_if(|load| load.0 < id).is_some() {}
             (*id, visit(node), loads.next_if(|load| load.0 == id).map_or(0, |load| *load.1))
         })
@@ -34,7 +34,7 @@ impl View {
 
     /// The nodes that are managers, by id.
     pub fn managers(&self) -> impl Iterator<Item = &Arc<Node>> {
-        self.tables().indexes.nodes.managers.iter().filter_map(|id| self.node(*id))
+        self.reading(&[Kind::Node]).indexes.nodes.managers.iter().filter_map(|id| self.node(*id))
     }
 
     /// The manager with this Raft id.
@@ -44,20 +44,22 @@ impl View {
 
     /// The node whose key has this digest.
     pub fn node_with_key(&self, digest: &str) -> Option<&Arc<Node>> {
-        let next = self.tables().indexes.nodes.keys.get_next(&(digest.into(), NodeId::new(0)));
-        self.node(next.filter(|next| *next.0 == *digest)?.1)
+        match self.named(Kind::Node, digest)? {
+            ObjectKey::Node(id) => self.node(id),
+            _ => None,
+        }
     }
 
     /// The nodes with this number in the tunnel, by id. Those that have none yet have 0.
     pub fn nodes_numbered(&self, number: u16) -> impl Iterator<Item = &Arc<Node>> {
-        let all = self.tables().indexes.nodes.numbers.range((number, NodeId::new(0))..);
+        let all = self.reading(&[Kind::Node]).indexes.nodes.numbers.range((number, NodeId::new(0))..);
         all.take_while(move |entry| entry.0 == number).filter_map(|entry| self.node(entry.1))
     }
 
     /// The addresses and routes of nodes that share an address with the subnet: first those that contain it,
     /// then those inside it. The cost does not grow with the number of nodes.
     pub fn host_ranges_in(&self, subnet: Subnet) -> impl Iterator<Item = Subnet> + '_ {
-        let (all, subnet) = (&self.tables().indexes.nodes.ranges, subnet.widened(32));
+        let (all, subnet) = (&self.reading(&[Kind::Node]).indexes.nodes.ranges, subnet.widened(32));
         let inside = all.range(subnet..=Subnet::single(subnet.last())).map(|(range, _)| *range);
         let mut below = subnet;
         let around = std::iter::from_fn(move || {
@@ -75,6 +77,6 @@ impl View {
 
     /// The nodes that are down, drained or removed, and still have tasks in any state.
     pub fn emptied_nodes(&self) -> impl Iterator<Item = NodeId> + '_ {
-        self.tables().indexes.nodes.emptied.iter().copied().map(visit)
+        self.reading(&[Kind::Node, Kind::Task]).indexes.nodes.emptied.iter().copied().map(visit)
     }
 }

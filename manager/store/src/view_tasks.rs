@@ -4,40 +4,45 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use skep_model::{NetworkId, NodeId, ServiceId, Task, TaskId, Timestamp};
+use skep_model::{Kind, NetworkId, NodeId, ServiceId, Task, TaskId, Timestamp};
 
+use crate::reads::View;
 use crate::task_counts::TaskCounts;
-use crate::view::View;
+use crate::task_index::TaskIndexes;
 
 impl View {
+    fn task_index(&self) -> &TaskIndexes {
+        &self.reading(&[Kind::Task]).indexes.tasks
+    }
+
     /// A service's tasks sorted by slot, even if the service was removed.
     pub fn service_tasks(&self, service: ServiceId) -> impl Iterator<Item = &Arc<Task>> {
         let first = (service, 0, TaskId::new(0));
-        let all = self.tables().indexes.tasks.by_service.range(first..);
+        let all = self.task_index().by_service.range(first..);
         all.take_while(move |entry| entry.0 == service).filter_map(|entry| self.task(entry.2))
     }
 
     /// The tasks in a slot of a service. All tasks of a global service are in slot 0.
     pub fn slot_tasks(&self, service: ServiceId, slot: u32) -> impl Iterator<Item = &Arc<Task>> {
-        let all = self.tables().indexes.tasks.by_service.range((service, slot, TaskId::new(0))..);
+        let all = self.task_index().by_service.range((service, slot, TaskId::new(0))..);
         let of_slot = all.take_while(move |entry| (entry.0, entry.1) == (service, slot));
         of_slot.filter_map(|entry| self.task(entry.2))
     }
 
     /// All services that have tasks, including removed services.
     pub fn services_with_tasks(&self) -> impl Iterator<Item = ServiceId> + '_ {
-        self.tables().indexes.tasks.counts.keys().copied()
+        self.task_index().counts.keys().copied()
     }
 
     /// A node's tasks.
     pub fn node_tasks(&self, node: NodeId) -> impl Iterator<Item = &Arc<Task>> {
-        let all = self.tables().indexes.tasks.by_node.range((node, TaskId::new(0))..);
+        let all = self.task_index().by_node.range((node, TaskId::new(0))..);
         all.take_while(move |entry| entry.0 == node).filter_map(|entry| self.task(entry.1))
     }
 
     /// The networks of a node's tasks that have not ended.
     pub fn node_networks(&self, node: NodeId) -> impl Iterator<Item = NetworkId> + '_ {
-        let all = self.tables().indexes.tasks.node_networks.range((node, NetworkId::new(0))..);
+        let all = self.task_index().node_networks.range((node, NetworkId::new(0))..);
         all.take_while(move |(key, _)| key.0 == node).map(|(key, _)| key.1)
     }
 
@@ -50,7 +55,7 @@ impl View {
                 Some((service, version)) => (service, version, u32::MAX, u32::MAX, TaskId::new(u128::MAX)),
                 None => (ServiceId::new(0), 0, 0, 0, TaskId::new(0)),
             };
-            let mut after = self.tables().indexes.tasks.waiting.range(from..);
+            let mut after = self.task_index().waiting.range(from..);
             last = after.next().map(|entry| (entry.0, entry.1));
             last
         })
@@ -63,7 +68,7 @@ impl View {
         let mut from = Some(0);
         std::iter::from_fn(move || {
             let first = (service, spec_version, from?, 0, TaskId::new(0));
-            let found = self.tables().indexes.tasks.waiting.range(first..).next()?;
+            let found = self.task_index().waiting.range(first..).next()?;
             let mark = ((found.0, found.1) == (service, spec_version)).then_some(found.2)?;
             from = mark.checked_add(1);
             Some(mark)
@@ -78,14 +83,14 @@ impl View {
         mark: u32,
     ) -> impl Iterator<Item = &Arc<Task>> {
         let first = (service, spec_version, mark, 0, TaskId::new(0));
-        let all = self.tables().indexes.tasks.waiting.range(first..);
+        let all = self.task_index().waiting.range(first..);
         all.take_while(move |entry| (entry.0, entry.1, entry.2) == (service, spec_version, mark))
             .filter_map(|entry| self.task(entry.4))
     }
 
     /// The wanted tasks of a service, including ended ones, sorted by slot and then by node.
     pub fn wanted_tasks(&self, service: ServiceId) -> impl Iterator<Item = &Arc<Task>> {
-        let all = self.tables().indexes.tasks.wanted.range((service, 0, None, TaskId::new(0))..);
+        let all = self.task_index().wanted.range((service, 0, None, TaskId::new(0))..);
         all.take_while(move |entry| entry.0 == service).filter_map(|entry| self.task(entry.3))
     }
 
@@ -94,13 +99,13 @@ impl View {
         &self,
         service: ServiceId,
     ) -> impl Iterator<Item = (u32, Option<NodeId>, TaskId)> + '_ {
-        let all = self.tables().indexes.tasks.wanted.range((service, 0, None, TaskId::new(0))..);
+        let all = self.task_index().wanted.range((service, 0, None, TaskId::new(0))..);
         all.take_while(move |entry| entry.0 == service).map(|entry| (entry.1, entry.2, entry.3))
     }
 
     /// The wanted tasks in one slot.
     pub fn wanted_in_slot(&self, service: ServiceId, slot: u32) -> impl Iterator<Item = &Arc<Task>> {
-        let all = self.tables().indexes.tasks.wanted.range((service, slot, None, TaskId::new(0))..);
+        let all = self.task_index().wanted.range((service, slot, None, TaskId::new(0))..);
         let there = all.take_while(move |entry| (entry.0, entry.1) == (service, slot));
         there.filter_map(|entry| self.task(entry.3))
     }
@@ -109,12 +114,12 @@ impl View {
     pub fn last_wanted_slot(&self, service: ServiceId) -> u32 {
         let first = (service, 0, None, TaskId::new(0));
         let last = (service, u32::MAX, Some(NodeId::new(u128::MAX)), TaskId::new(u128::MAX));
-        self.tables().indexes.tasks.wanted.range(first..=last).next_back().map_or(0, |entry| entry.1)
+        self.task_index().wanted.range(first..=last).next_back().map_or(0, |entry| entry.1)
     }
 
     /// The slot numbers of a service with a wanted task, in order, starting from `first`.
     pub fn wanted_slots(&self, service: ServiceId, first: u32) -> impl Iterator<Item = u32> + '_ {
-        let all = self.tables().indexes.tasks.wanted.range((service, first, None, TaskId::new(0))..);
+        let all = self.task_index().wanted.range((service, first, None, TaskId::new(0))..);
         let mut last = None;
         let slots = all.take_while(move |entry| entry.0 == service).map(|entry| entry.1);
         slots.filter(move |&slot| last.replace(slot) != Some(slot))
@@ -122,46 +127,46 @@ impl View {
 
     /// The nodes and ids of a global service's wanted tasks, sorted by node.
     pub fn wanted_places(&self, service: ServiceId) -> impl Iterator<Item = (NodeId, TaskId)> + '_ {
-        let all = self.tables().indexes.tasks.wanted.range((service, 0, None, TaskId::new(0))..);
+        let all = self.task_index().wanted.range((service, 0, None, TaskId::new(0))..);
         let placed = all.take_while(move |entry| (entry.0, entry.1) == (service, 0));
         placed.filter_map(|entry| Some((entry.2?, entry.3)))
     }
 
     /// The wanted tasks on a node.
     pub fn node_wanted(&self, node: NodeId) -> impl Iterator<Item = &Arc<Task>> {
-        let all = self.tables().indexes.tasks.wanted_by_node.range((node, TaskId::new(0))..);
+        let all = self.task_index().wanted_by_node.range((node, TaskId::new(0))..);
         all.take_while(move |entry| entry.0 == node).filter_map(|entry| self.task(entry.1))
     }
 
     /// The wanted tasks of a global service on a node.
     pub fn wanted_on_node(&self, service: ServiceId, node: NodeId) -> impl Iterator<Item = &Arc<Task>> {
-        let all = self.tables().indexes.tasks.wanted.range((service, 0, Some(node), TaskId::new(0))..);
+        let all = self.task_index().wanted.range((service, 0, Some(node), TaskId::new(0))..);
         let there = all.take_while(move |entry| (entry.0, entry.1, entry.2) == (service, 0, Some(node)));
         there.filter_map(|entry| self.task(entry.3))
     }
 
     /// The spec versions of a service's wanted tasks, each with the number of tasks.
     pub fn wanted_versions(&self, service: ServiceId) -> impl Iterator<Item = (u64, u32)> + '_ {
-        let all = self.tables().indexes.tasks.wanted_versions.range((service, 0)..);
+        let all = self.task_index().wanted_versions.range((service, 0)..);
         all.take_while(move |(key, _)| key.0 == service).map(|(key, count)| (key.1, *count))
     }
 
     /// The oldest spec version that a task of the service has, wanted or not.
     pub fn oldest_version(&self, service: ServiceId) -> Option<u64> {
-        let (key, _) = self.tables().indexes.tasks.versions.range((service, 0)..).next()?;
+        let (key, _) = self.task_index().versions.range((service, 0)..).next()?;
         (key.0 == service).then_some(key.1)
     }
 
     /// Whether any task has this spec version, wanted or not.
     pub fn names_version(&self, service: ServiceId, spec_version: u64) -> bool {
-        self.tables().indexes.tasks.versions.contains_key(&(service, spec_version))
+        self.task_index().versions.contains_key(&(service, spec_version))
     }
 
     /// The services that have wanted tasks for the restart supervisor, each with their number. These are
     /// tasks that ended without completing, or that wait to be started.
     pub fn unsettled_services(&self) -> Vec<(ServiceId, usize)> {
         let mut services: Vec<(ServiceId, usize)> = Vec::new();
-        for &(service, _) in &self.tables().indexes.tasks.unsettled {
+        for &(service, _) in &self.task_index().unsettled {
             match services.last_mut() {
                 Some((last, count)) if *last == service => *count += 1,
                 _ => services.push((service, 1)),
@@ -172,7 +177,7 @@ impl View {
 
     /// These tasks of one service.
     pub fn service_unsettled(&self, service: ServiceId) -> impl Iterator<Item = &Arc<Task>> {
-        let all = self.tables().indexes.tasks.unsettled.range((service, TaskId::new(0))..);
+        let all = self.task_index().unsettled.range((service, TaskId::new(0))..);
         all.take_while(move |entry| entry.0 == service).filter_map(|entry| self.task(entry.1))
     }
 
@@ -183,50 +188,50 @@ impl View {
 
     /// The same, but only failures after this time.
     pub fn failed_after(&self, service: ServiceId, after: Timestamp) -> impl Iterator<Item = &Arc<Task>> {
-        let all = self.tables().indexes.tasks.failed.range((service, after, TaskId::new(u128::MAX))..);
+        let all = self.task_index().failed.range((service, after, TaskId::new(u128::MAX))..);
         all.take_while(move |entry| entry.0 == service).filter_map(|entry| self.task(entry.2))
     }
 
     /// The tasks of a service with desired state `Shutdown`.
     pub fn retired_tasks(&self, service: ServiceId) -> impl Iterator<Item = &Arc<Task>> {
-        let all = self.tables().indexes.tasks.retired.range((service, TaskId::new(0))..);
+        let all = self.task_index().retired.range((service, TaskId::new(0))..);
         all.take_while(move |entry| entry.0 == service).filter_map(|entry| self.task(entry.1))
     }
 
     /// Tasks that can be deleted: removed tasks that have ended, and tasks that were dismissed before they
     /// were handed to a node.
     pub fn doomed_tasks(&self) -> impl Iterator<Item = &Arc<Task>> {
-        self.tables().indexes.tasks.doomed.iter().filter_map(|entry| self.task(entry.1))
+        self.task_index().doomed.iter().filter_map(|entry| self.task(entry.1))
     }
 
     /// The slots with more ended tasks than `limit`, fullest first: the service, the slot number and, for a
     /// global service, the node.
     pub fn crowded_slots(&self, limit: u32) -> impl Iterator<Item = (ServiceId, u32, Option<NodeId>)> + '_ {
-        let all = self.tables().indexes.tasks.history_order.iter();
+        let all = self.task_index().history_order.iter();
         all.take_while(move |(Reverse(count), _)| *count > limit).map(|(_, slot)| *slot)
     }
 
     /// Number of tasks that use a node: they were assigned to it and have not ended, wanted or not.
     pub fn active_on_node(&self, node: NodeId) -> u32 {
-        self.tables().indexes.tasks.node_active.get(&node).copied().unwrap_or(0)
+        self.task_index().node_active.get(&node).copied().unwrap_or(0)
     }
 
     /// The tasks that use a node's resources, from `Assigned` until they end: service, spec version and
     /// number of tasks.
     pub fn specs_on_node(&self, node: NodeId) -> impl Iterator<Item = (ServiceId, u64, u32)> + '_ {
-        let all = self.tables().indexes.tasks.on_node.range((node, ServiceId::new(0), 0)..);
+        let all = self.task_index().on_node.range((node, ServiceId::new(0), 0)..);
         let there = all.take_while(move |(key, _)| key.0 == node);
         there.map(|(key, count)| (key.1, key.2, *count))
     }
 
     /// The nodes that a service's tasks use, each with the number of tasks.
     pub fn service_on_nodes(&self, service: ServiceId) -> impl Iterator<Item = (NodeId, u32)> + '_ {
-        let all = self.tables().indexes.tasks.service_on_node.range((service, NodeId::new(0))..);
+        let all = self.task_index().service_on_node.range((service, NodeId::new(0))..);
         all.take_while(move |(key, _)| key.0 == service).map(|(key, count)| (key.1, *count))
     }
 
     /// Numbers of a service's tasks in different states.
     pub fn task_counts(&self, service: ServiceId) -> TaskCounts {
-        self.tables().indexes.tasks.counts.get(&service).copied().unwrap_or_default()
+        self.task_index().counts.get(&service).copied().unwrap_or_default()
     }
 }

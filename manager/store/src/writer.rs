@@ -7,13 +7,13 @@ use skep_model::{Transaction, limits};
 use skep_runtime::Env;
 use thiserror::Error;
 
-use crate::proposer::{Command, ProposeError, Proposer};
+use crate::proposer::{ProposeError, Proposer};
+use crate::reads::View;
 use crate::refused::Refused;
 use crate::store::Store;
-use crate::view::View;
 
 /// Maximum number of attempts of [`StoreWriter::change`] when other writes conflict.
-const ATTEMPTS_MAX: u32 = 10;
+const ATTEMPTS_MAX: u32 = 100;
 /// Time between two checks in [`StoreWriter::until_calm`].
 const CALM_LOOK: Duration = Duration::from_millis(50);
 /// Maximum number of these checks, so that work goes on slowly if the strain lasts.
@@ -23,13 +23,13 @@ const CALM_LOOKS_MAX: u32 = 20;
 #[derive(Clone)]
 pub struct StoreWriter {
     store: Arc<Store>,
-    proposer: Arc<dyn Proposer>,
-    env: Env,
+    pub(crate) proposer: Arc<dyn Proposer>,
+    pub(crate) env: Env,
 }
 
 impl std::fmt::Debug for StoreWriter {
     fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        out.debug_struct("Door").finish_non_exhaustive()
+        out.debug_struct("StoreWriter").finish_non_exhaustive()
     }
 }
 
@@ -61,8 +61,15 @@ impl WriteError {
     pub fn is_conflict(&self) -> bool {
         matches!(
             self,
-            Self::Propose(ProposeError::Refused(Refused::Conflict { .. } | Refused::Missing { .. }))
+            Self::Propose(ProposeError::Refused(
+                Refused::Conflict { .. } | Refused::Missing { .. } | Refused::Outdated
+            ))
         )
+    }
+
+    /// Whether that write changed something that was only read.
+    pub fn is_outdated(&self) -> bool {
+        matches!(self, Self::Propose(ProposeError::Refused(Refused::Outdated)))
     }
 }
 
@@ -90,28 +97,17 @@ impl StoreWriter {
         }
     }
 
-    /// Writes a transaction and returns the version at which it was applied. An empty transaction returns at
-    /// once.
+    /// Writes a transaction that depends on nothing but the objects that it changes.
     ///
     /// # Errors
-    /// If the transaction conflicts, is too large, or could not be replicated.
+    /// As for [`crate::Draft::commit`].
+    #[cfg(any(test, feature = "testing"))]
     pub async fn write(&self, transaction: Transaction) -> Result<u64, WriteError> {
-        let view = self.store.view();
-        if transaction.changes.is_empty() {
-            return Ok(view.version());
-        }
-        let count = transaction.changes.len();
-        if count > limits::TRANSACTION_CHANGES_MAX {
-            return Err(WriteError::TooMany { count });
-        }
-        // Do not send a transaction through the log if it already conflicts here.
-        view.check(&transaction)?;
-        let command = Command { at: self.env.now(), transaction };
-        Ok(self.proposer.propose(command).await?)
+        self.draft(false).await.commit(transaction).await
     }
 
-    /// Calls `decide` on the current state and writes the result. If another write came in between, it
-    /// decides again.
+    /// Calls `decide` on the current state and writes the result. If another write has changed something that
+    /// it read, it decides again.
     ///
     /// Before it returns that nothing has to change, or an error from `decide`, it confirms that this store
     /// is up to date. Otherwise a manager that lags behind could answer from outdated state.
@@ -122,20 +118,24 @@ impl StoreWriter {
         &self,
         mut decide: impl FnMut(&View) -> Result<(Transaction, T), E>,
     ) -> Result<T, E> {
-        let mut attempt = 1;
-        let mut confirmed = false;
+        let (mut attempt, mut confirmed, mut alone) = (1, false, false);
         loop {
-            let decided = decide(&self.store.view());
+            let draft = self.draft(alone).await;
+            let decided = decide(draft.view());
             let writes = matches!(&decided, Ok((transaction, _)) if !transaction.changes.is_empty());
             if !writes && !confirmed {
+                drop(draft);
                 self.proposer.confirm().await.map_err(WriteError::from)?;
                 confirmed = true;
                 continue;
             }
             let (transaction, outcome) = decided?;
-            match self.write(transaction).await {
+            match draft.commit(transaction).await {
                 Ok(_) => return Ok(outcome),
-                Err(error) if error.is_conflict() && attempt < ATTEMPTS_MAX => attempt += 1,
+                Err(error) if error.is_conflict() && attempt < ATTEMPTS_MAX => {
+                    attempt += 1;
+                    alone |= error.is_outdated();
+                }
                 Err(error) => return Err(error.into()),
             }
         }

@@ -236,6 +236,12 @@ pub trait Host:
     /// If one of them cannot be removed completely.
     async fn volumes_prune(&self, wanted: Vec<String>) -> Result<(Vec<String>, u64), HostError>;
 
+    /// The names of the volumes that services need, running or not.
+    ///
+    /// # Errors
+    /// If the node is in a swarm and no manager answers.
+    async fn volumes_needed(&self) -> Result<std::collections::BTreeSet<String>, HostError>;
+
     /// The node's images, newest first.
     ///
     /// # Errors

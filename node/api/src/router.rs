@@ -13,7 +13,7 @@ use crate::resources::content::ContentJson;
 use crate::resources::{
     build, container, container_calls, container_change, container_files, container_stats, content, daemon,
     disk_usage, doctor, exec, image, image_archive, image_transfer, network, node, service, service_change,
-    service_rebalance, stack, swarm, system, task, unsupported, usage, volume, why,
+    service_rebalance, stack, swarm, swarm_volumes, system, task, unsupported, usage, volume, why,
 };
 use crate::version::negotiate;
 use crate::{events, logs, overview};
@@ -134,6 +134,7 @@ fn swarm_calls() -> Router<Api> {
         .route("/networks/{id}", get(network::inspect).delete(network::remove))
         .route("/networks/{id}/connect", post(network::connect))
         .route("/networks/{id}/disconnect", post(network::disconnect))
+        .route("/swarm/volumes", get(swarm_volumes::list))
         .route("/why/{name}", get(why::why))
         .route("/overview", get(overview::follow))
         .route("/stacks", get(stack::list))

@@ -67,6 +67,17 @@ async fn follow(history: &EventHistory, host: &dyn Host, env: &Env, own: &Arc<St
 
 /// The event for a change; `None` if users neither made nor notice it.
 fn event(change: &Change, now: Timestamp) -> Option<Event> {
+    if let Some(Object::Volume(volume)) = &change.after {
+        let is_known = matches!(&change.before, Some(Object::Volume(before)) if before.left == volume.left);
+        let mut attributes = Attributes::named(&volume.name).0;
+        attributes.insert("warning".into(), volume.warning().filter(|_| !is_known)?);
+        attributes.insert("service".into(), volume.service.clone());
+        return Some(of_swarm(
+            ("volume", "relocate"),
+            EventActor { id: volume.name.clone(), attributes },
+            now,
+        ));
+    }
     let (kind, id, attributes) = match change.after.as_ref().or(change.before.as_ref())? {
         Object::Node(node) => ("node", node.id.to_string(), node_attributes(node, before(change))),
         Object::Service(service) => {
@@ -85,11 +96,14 @@ fn event(change: &Change, now: Timestamp) -> Option<Event> {
         (Some(old), Some(new)) if attributes.len() < 2 && !asked_for(old, new) => return None,
         (Some(_), Some(_)) => "update",
     };
+    Some(of_swarm((kind, action), EventActor { id, attributes }, now))
+}
+
+fn of_swarm((kind, action): (&str, &str), actor: EventActor, now: Timestamp) -> Event {
     let at = now.as_nanos();
-    let actor = EventActor { id, attributes };
     let (kind, action) = (kind.to_owned(), action.to_owned());
     let time = at / 1_000_000_000;
-    Some(Event { kind, action, actor, scope: "swarm".into(), time, time_nano: at, ..Event::default() })
+    Event { kind, action, actor, scope: "swarm".into(), time, time_nano: at, ..Event::default() }
 }
 
 /// Whether a user requested the change. Some changes, such as new labels, have no attribute in the event.

@@ -343,6 +343,10 @@ impl Host for FakeHost {
         }
     }
 
+    async fn volumes_needed(&self) -> Result<std::collections::BTreeSet<String>, HostError> {
+        Ok(std::collections::BTreeSet::new())
+    }
+
     async fn volumes_prune(&self, wanted: Vec<String>) -> Result<(Vec<String>, u64), HostError> {
         self.node().volumes.retain(|(volume, _)| !wanted.contains(&volume.name));
         Ok((wanted, 5))

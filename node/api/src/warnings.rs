@@ -4,7 +4,7 @@ use std::io::ErrorKind;
 use std::net::{IpAddr, UdpSocket};
 
 use skep_manager::doctor::pool_warning;
-use skep_model::{HostFacts, HostRanges, NodeRole, Subnet};
+use skep_model::{HostFacts, HostRanges, NodeRole, ServiceId, ServiceSpec, Subnet, UpdateOrder};
 use skep_rest::{HostConfig, Node};
 use skep_store::View;
 
@@ -42,6 +42,18 @@ pub(crate) fn of(view: &View) -> Vec<String> {
     let disks =
         full.map(|node| format!("the disk of {} is full: it gets no new tasks", node.description.hostname));
     even(managers).into_iter().chain(clocks).chain(disks).chain(pool_warning(view)).collect()
+}
+
+/// Warns if an update of the service would start a task on a volume that its predecessor still writes.
+pub(crate) fn of_service(spec: &ServiceSpec) -> Option<String> {
+    let overlaps =
+        [spec.update, spec.rollback].into_iter().flatten().any(|it| it.order == UpdateOrder::StartFirst);
+    let volume = spec.written_volumes(ServiceId::new(0), 1).into_iter().next().filter(|_| overlaps)?;
+    Some(format!(
+        "service {} is updated start-first, so an old and a new task write to volume {volume} at the same time; use \
+         stop-first for a database",
+        spec.name
+    ))
 }
 
 /// Warns if the subnet for a network of this host overlaps one of the host's addresses or routes.

@@ -165,6 +165,10 @@ impl Host for Node {
         volume::remove(self, name, force).await
     }
 
+    async fn volumes_needed(&self) -> Result<std::collections::BTreeSet<String>, HostError> {
+        volume::needed(self).await
+    }
+
     async fn volumes_prune(&self, wanted: Vec<String>) -> Result<(Vec<String>, u64), HostError> {
         volume::prune(self, wanted).await
     }

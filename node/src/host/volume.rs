@@ -1,12 +1,15 @@
 //! The API's calls for volumes.
 
-use skep_api::HostError;
+use std::collections::BTreeSet;
+
+use skep_api::{HostError, HostErrorKind};
 use skep_engine::Engine;
 use skep_model::Timestamp;
 use skep_rest::{Volume, VolumeCreate, rfc3339};
 
 use super::container::refused;
 use super::standalone::{engine, through};
+use crate::member::Member;
 use crate::node::Node;
 
 /// All volumes, each with whether a container uses it. The engine is started for them if it has to be.
@@ -20,6 +23,18 @@ pub(super) async fn all(node: &Node) -> Vec<(Volume, bool)> {
         (shown(&engine, volume), used)
     };
     engine.volumes().into_iter().map(with_use).collect()
+}
+
+/// The volumes of this node that services need, running or not.
+pub(super) async fn needed(node: &Node) -> Result<BTreeSet<String>, HostError> {
+    let Some(contacts) = node.member(Member::contacts) else { return Ok(BTreeSet::new()) };
+    let needed = skep_manager::needed(&contacts).await.map_err(|error| {
+        HostError::new(
+            HostErrorKind::Unavailable,
+            format!("no manager can say which volumes services need, so none is removed: {error}"),
+        )
+    })?;
+    Ok(needed.volumes.into_iter().collect())
 }
 
 /// Creates a volume.

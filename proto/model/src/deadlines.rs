@@ -62,6 +62,8 @@ pub const SESSION_QUEUED: Duration = Duration::from_secs(3);
 /// Longest delay before an agent connects again. Swarm's agent uses 8 s; ours is shorter so that a new leader
 /// soon hears from its nodes.
 pub const RECONNECT_LONGEST: Duration = Duration::from_secs(2);
+/// How long a leader keeps its agents while no majority of managers answers it.
+pub const AGENTS_LEASE: Duration = Duration::from_secs(2);
 /// How long managers may be silent before a node checks whether they still accept its certificate.
 pub const MANAGERS_SILENT: Duration = Duration::from_secs(5);
 /// How long the other managers may take to connect to a new leader before they count as lost.
@@ -74,6 +76,11 @@ pub const AGENT_STOPPED: Duration = Duration::from_secs(8);
 // A lost heartbeat must end before the node counts as down, so that the agent can connect again.
 const _: () =
     assert!(AGENT_CALL.as_millis() < HEARTBEAT_PERIOD_DEFAULT.as_millis() * HEARTBEATS_MISSED_MAX as u128);
+// Agents of a leader that is cut off notice it at their next heartbeat, and reach the new one before that counts them as down.
+const _: () = assert!(
+    AGENTS_LEASE.as_millis() + HEARTBEAT_PERIOD_DEFAULT.as_millis() + RECONNECT_LONGEST.as_millis()
+        < 2 * HEARTBEAT_PERIOD_DEFAULT.as_millis() * HEARTBEATS_MISSED_MAX as u128
+);
 // A report waits for the write before it, and then for its own.
 const _: () = assert!(2 * WRITE.as_millis() < REPORT_STORED.as_millis());
 // The leader writes that the node is ready before it sends the first update.

@@ -111,6 +111,8 @@ id_types! {
     SecretId,
     /// A config.
     ConfigId,
+    /// The record of a volume in one slot of a service.
+    VolumeId,
     /// A call to one node that lasts as long as the user watches, such as following a log.
     CallId,
     /// The session of one agent with one dispatcher.

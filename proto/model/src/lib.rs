@@ -24,6 +24,7 @@ pub mod limits;
 mod local_image;
 mod node_call;
 mod object;
+mod slot_volume;
 mod spec;
 mod subnet6;
 mod swarm_view;
@@ -54,17 +55,18 @@ pub use host_facts::HostFacts;
 pub use host_ranges::HostRanges;
 pub use ids::{
     AttachmentId, CallId, ClusterId, ConfigId, ID_DIGITS, NetworkId, NodeId, SecretId, ServiceId, SessionId,
-    StackId, TaskId, from_base36, to_base36,
+    StackId, TaskId, VolumeId, from_base36, to_base36,
 };
 pub use local_image::{FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder};
 pub use node_call::{CallPiece, ExecSpec, LogQuery, NodeCall, RelayedCall};
 pub use object::{
     AttachedNetwork, Attachment, CertIssuer, Cluster, Config, ContainerStatus, Content, ContentObject,
-    ContentVersion, Dismissal, JobRun, JoinTokens, Kind, ManagerStatus, Meta, Network, Node, NodeCertificate,
-    NodeDescription, NodeRole, NodeState, NodeStatus, Object, ObjectKey, RestartHistory, RootCa,
-    RootRotation, Secret, Service, ServiceEndpoint, ServiceRevision, Stack, StackRevision, Task, TaskNetwork,
-    TaskRecord, TaskStatus, UnlockKey, UpdateFailure, UpdateState, UpdateStatus,
+    ContentVersion, Dismissal, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus, Meta, Network, Node,
+    NodeCertificate, NodeDescription, NodeRole, NodeState, NodeStatus, Object, ObjectKey, RestartHistory,
+    RootCa, RootRotation, Secret, Service, ServiceEndpoint, ServiceRevision, Stack, StackRevision, Task,
+    TaskNetwork, TaskRecord, TaskStatus, UnlockKey, UpdateFailure, UpdateState, UpdateStatus, Volume,
 };
+pub use slot_volume::SlotVolume;
 pub use spec::{
     Availability, BALANCE_LABEL, Balance, ClusterSpec, ConfigReference, Constraint, ContainerSpec,
     ContentReference, ContentSpec, Dependency, DependencyCondition, Device, DeviceKind, DeviceRule,
@@ -73,9 +75,9 @@ pub use spec::{
     MountKind, NamedNetwork, NamespaceMode, NetworkAttachment, NetworkMode, NetworkSpec, NetworkTarget,
     NodeSpec, PREFER_LOCAL_LABEL, Placement, Platform, PortConfig, PortMode, Propagation, Protocol,
     PullPolicy, Recursion, RequestedNetwork, Reservations, Resources, RestartCondition, RestartMode,
-    RestartPolicy, STACK_LABEL, SeccompMode, SecretReference, ServiceMode, ServiceSpec, SharedMemory, Shares,
-    StackContent, StackSpec, StandaloneNetwork, StandaloneSpec, Subject, Surroundings, TaskSpec, Ulimit,
-    UpdateConfig, UpdateOrder, VendorDevice, VolumeMount, VolumesFrom, parse_size,
+    RestartPolicy, STACK_LABEL, STOPPED_LABEL, SeccompMode, SecretReference, ServiceMode, ServiceSpec,
+    SharedMemory, Shares, StackContent, StackSpec, StandaloneNetwork, StandaloneSpec, Subject, Surroundings,
+    TaskSpec, Ulimit, UpdateConfig, UpdateOrder, VendorDevice, VolumeMount, VolumesFrom, parse_size,
 };
 pub use subnet6::Subnet6;
 pub use swarm_view::SwarmView;

@@ -73,7 +73,8 @@ pub const RESTART_DELAY_DEFAULT: Duration = Duration::from_secs(5);
 pub const STOP_GRACE_DEFAULT: Duration = Duration::from_secs(10);
 /// Longest accepted stop grace period. A longer one is a typing error or a wish to never stop.
 pub const STOP_GRACE_MAX: Duration = Duration::from_secs(86_400);
-/// How long a replacement waits for the old task to end before it starts anyway.
+/// How long a replacement waits for the old task to end before it starts anyway, if that task's grace period is short
+/// and the two share no volume.
 pub const RESTART_OLD_TASK_WAIT_MAX: Duration = Duration::from_secs(60);
 /// Smallest CPU limit or reservation, in billionths of a CPU.
 pub const NANO_CPUS_MIN: u64 = 1_000_000;

@@ -95,7 +95,7 @@ pub(crate) fn check_task_template(text: &str, labels: &Labels, budget: &Budget) 
     template::expand_within(text, &known, budget).map(drop)
 }
 
-fn label(labels: &Labels, term: &Term<'_>) -> Option<String> {
+pub(crate) fn label(labels: &Labels, term: &Term<'_>) -> Option<String> {
     match term {
         // The format in which Go prints a map.
         Term::Field(LABELS) => {

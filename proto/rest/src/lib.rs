@@ -114,7 +114,7 @@ pub use transfer::{
 };
 pub use update_status::{JobStatus, UpdateFailure, UpdateStatus};
 pub use usage::{Load, NodeUsage, UsageHistory};
-pub use volume::{Volume, VolumeCreate, VolumeUsage, Volumes, VolumesPruned};
+pub use volume::{SwarmVolume, Volume, VolumeCreate, VolumeUsage, Volumes, VolumesPruned};
 pub use why::{Why, WhyLink, WhyNode};
 
 /// The newest supported version of the API.

@@ -90,3 +90,30 @@ impl VolumeCreate {
         Ok(())
     }
 }
+
+/// Where one slot of a service has the data of a volume: an entry of the answer to `GET /swarm/volumes`. A volume that
+/// no service has used has no service, slot and task.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct SwarmVolume {
+    /// The volume's name.
+    pub name: String,
+    /// The node with the data.
+    #[serde(rename = "NodeID")]
+    pub node_id: String,
+    /// Its hostname.
+    pub hostname: String,
+    /// Its state, or `removed`.
+    pub node_state: String,
+    /// The name of the service.
+    pub service: String,
+    /// Whether that service still exists.
+    pub in_use: bool,
+    /// The slot.
+    pub slot: u32,
+    /// The last task that was given the volume.
+    #[serde(rename = "TaskID")]
+    pub task_id: String,
+    /// Set if the slot has left newer data on another node.
+    pub warning: String,
+}

@@ -6,12 +6,19 @@
 //! instead of ignoring it.
 
 use skep_model::{
-    Change, ContainerSpec, NamespaceMode, NetworkMode, Object, PullPolicy, SeccompMode, Service, Transaction,
+    Change, Cluster, ContainerSpec, NamespaceMode, NetworkMode, Object, PullPolicy, SeccompMode, Service,
+    Transaction,
 };
 
 /// The newest format that this version reads and writes. Increase it when adding the first field or message
 /// that released versions do not know, and extend [`needed`] accordingly.
-pub const FORMAT: u32 = 3;
+pub const FORMAT: u32 = 4;
+/// The number of fields and enum values in `store.proto` and the files that it imports.
+const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
+const _: () = assert!(
+    STORED_FIELDS == 545,
+    "a stored field was added: raise FORMAT if it is released, let `of_object` name the field, then correct this number"
+);
 /// The first format with the addresses and routes of hosts, unreachable nodes, and pools that can be changed.
 pub const FORMAT_RANGES: u32 = 3;
 
@@ -52,6 +59,7 @@ fn of_object(object: &Object) -> (u32, &'static str) {
             (3, "an option for AppArmor")
         }
         Object::Service(service) => second(service).map_or((1, ""), |what| (2, what)),
+        Object::Node(node) if node.status.given_up => (Cluster::FORMAT_VOLUMES, "giving up a node's volumes"),
         Object::Node(node) if node.description.ranges.is_some() => (FORMAT_RANGES, "a node's routes"),
         Object::Node(node) if node.status.unreachable => (FORMAT_RANGES, "an unreachable node"),
         Object::Node(node) if node.description.disk_full => (2, "a node's full disk"),
@@ -59,7 +67,17 @@ fn of_object(object: &Object) -> (u32, &'static str) {
             (FORMAT_RANGES, "a change of the address pools")
         }
         Object::Cluster(cluster) => (received_format(cluster.format), "the swarm's new format"),
-        _ => (1, ""),
+        Object::Volume(_) => (Cluster::FORMAT_VOLUMES, "the record of a volume"),
+        // The specs in stacks and revisions are written together with their services.
+        Object::Node(_)
+        | Object::Stack(_)
+        | Object::Network(_)
+        | Object::ServiceRevision(_)
+        | Object::Task(_)
+        | Object::Attachment(_)
+        | Object::Secret(_)
+        | Object::Config(_)
+        | Object::TaskRecord(_) => (1, ""),
     }
 }
 

@@ -103,7 +103,7 @@ async fn write(world: &World, index: usize, change: impl FnOnce(&mut Node)) {
 pub(crate) async fn propose(core: &Core, transaction: Transaction) {
     let at = core.control().view().cluster().map(|cluster| cluster.meta.updated_at).unwrap_or_default();
     let (format, _) = skep_wire::needed(&transaction);
-    let command = v1::Command { at: at.to_wire(), changes: transaction.to_wire(), format };
+    let command = v1::Command { at: at.to_wire(), changes: transaction.to_wire(), format, reads: None };
     drop(core.raft().propose(&prost::Message::encode_to_vec(&command), LIMIT).await);
 }
 

@@ -15,6 +15,7 @@ use crate::storage::{StorageError, TaskStorage};
 use crate::table_writer::TableWriter;
 use crate::task_manager::Shared;
 use crate::tasks::Tasks;
+use crate::writers::Stopping;
 
 /// Delay before the first reconnect after a failed session (as in Swarm's agent).
 const RECONNECT_FIRST: Duration = Duration::from_millis(100);
@@ -62,7 +63,16 @@ impl Agent {
         let tables = TableWriter::new();
         let writing = tables.clone().write(env.clone(), Arc::clone(&storage));
         let _writing = env.spawn("endpoint tables", writing);
-        let shared = Shared { env, executor, storage, outbox: Outbox::new(), swarm, tables, checkup };
+        let shared = Shared {
+            env,
+            executor,
+            storage,
+            outbox: Outbox::new(),
+            swarm,
+            tables,
+            checkup,
+            stopping: Stopping::new(),
+        };
         let mut tasks = Tasks::new(shared.clone());
         resume(&shared, &mut tasks).await?;
         tokio::select! {
@@ -77,13 +87,14 @@ impl Agent {
 
 /// Restores the network and the tasks from disk, whether or not a manager can be reached.
 async fn resume(shared: &Shared, tasks: &mut Tasks) -> Result<(), StorageError> {
-    let stored = shared.storage.load().await?;
+    let mut stored = shared.storage.load().await?;
     if let Some(table) = stored.endpoints {
         match shared.executor.apply_endpoints(&table).await {
             Ok(()) => shared.outbox.applied(table.version, true),
             Err(error) => tracing::error!(%error, "the last known network configuration cannot be restored"),
         }
     }
+    stored.tasks.sort_by_key(|(assignment, _)| assignment.desired <= skep_model::TaskState::Complete);
     for (assignment, ended) in stored.tasks {
         tasks.assign(assignment, ended);
     }

@@ -28,6 +28,7 @@ mod storage;
 mod table_writer;
 mod task_manager;
 mod tasks;
+mod writers;
 
 #[cfg(test)]
 mod agent_test;

@@ -134,7 +134,7 @@ async fn next_update(
 /// Applies an update in this order: network, disk, tasks. A task that stops must not get new connections, and
 /// one that starts needs its networks. Only tasks wait for the disk, otherwise endpoint tables in quick
 /// succession would queue behind it.
-async fn apply(shared: &Shared, tasks: &mut Tasks, update: SessionUpdate) -> Result<(), ControllerError> {
+async fn apply(shared: &Shared, tasks: &mut Tasks, mut update: SessionUpdate) -> Result<(), ControllerError> {
     if let Some(view) = update.swarm {
         shared.swarm.set(Some(view));
     }
@@ -160,6 +160,8 @@ async fn apply(shared: &Shared, tasks: &mut Tasks, update: SessionUpdate) -> Res
         tracing::error!(%error, "task assignments cannot be written to disk, so this node starts no new tasks");
     }
     tasks.forget(forgotten);
+    // Tasks that have to stop come first, so that those that start know of them.
+    update.assign.sort_by_key(|assignment| assignment.desired <= TaskState::Complete);
     for assignment in update.assign {
         let new = !tasks.has(assignment.id);
         let refused =

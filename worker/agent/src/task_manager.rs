@@ -10,6 +10,7 @@ use skep_runtime::{Backoff, Env, Latest};
 use crate::reporter::Outbox;
 use crate::storage::TaskStorage;
 use crate::table_writer::TableWriter;
+use crate::writers::Stopping;
 
 /// Delay before the first retry after a temporary error.
 const RETRY_FIRST: Duration = Duration::from_millis(200);
@@ -28,6 +29,7 @@ pub(crate) struct Shared {
     pub(crate) tables: TableWriter,
     /// The latest checkup requested by managers.
     pub(crate) checkup: Latest<Option<Checkup>>,
+    pub(crate) stopping: Stopping,
 }
 
 /// Takes one task through all its states, step by step.
@@ -61,6 +63,9 @@ impl TaskManager {
         let latest = self.assignment.clone();
         loop {
             let (seen, assignment) = latest.get_versioned();
+            if self.status.state.is_ended() {
+                self.shared.stopping.remove(assignment.id);
+            }
             let step = next_step(self.status.state, assignment.desired);
             let done = tokio::select! {
                 biased;
@@ -130,6 +135,7 @@ impl TaskManager {
 
     async fn start(&mut self) -> Result<TaskStatus, ControllerError> {
         if self.status.state < TaskState::Starting {
+            self.until_volumes_are_free().await;
             let starting = self.next(TaskState::Starting, "starting");
             self.set(starting).await;
         }
@@ -140,6 +146,15 @@ impl TaskManager {
             }
             Err(error) if error.is_temporary() => Err(error),
             Err(error) => Ok(self.failed(TaskState::Failed, "starting", &error).await),
+        }
+    }
+
+    async fn until_volumes_are_free(&self) {
+        let task = self.assignment.get();
+        // After a restart of the daemon, the container may be running already.
+        if task.spec.has_named_volumes() && self.controller.status().await.is_none_or(|it| it.pid.is_none()) {
+            let report = |why: String| TaskStatus { message: why.into(), ..self.status.clone() };
+            self.shared.stopping.until_free(&task, |why| self.shared.outbox.put(task.id, report(why))).await;
         }
     }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use skep_model::{TaskAssignment, TaskId, TaskStatus};
+use skep_model::{TaskAssignment, TaskId, TaskState, TaskStatus};
 use skep_runtime::{Latest, Task};
 
 use crate::records::Records;
@@ -33,20 +33,29 @@ impl Tasks {
 
     /// Starts managing a task, or passes the changed assignment to its task manager.
     pub(crate) fn assign(&mut self, assignment: TaskAssignment, ended: Option<TaskStatus>) {
+        let note = |assignment: &TaskAssignment| {
+            if assignment.desired > TaskState::Complete {
+                self.shared.stopping.add(assignment);
+            }
+        };
         if let Some((latest, _)) = self.running.get(&assignment.id) {
             if latest.get() != assignment {
+                note(&assignment);
                 latest.set(assignment);
             }
             return;
         }
+        note(&assignment);
         let id = assignment.id;
         let latest = Latest::new(assignment);
         let (shared, own) = (self.shared.clone(), latest.clone());
         let driver = self.shared.env.spawn("task", async move {
+            let stopping = shared.stopping.clone();
             match TaskManager::new(shared, own, ended).await {
                 Ok(manager) => manager.run().await,
                 Err(error) => tracing::error!(task = %id, %error, "the task cannot be managed"),
             }
+            stopping.remove(id);
         });
         self.running.insert(id, (latest, driver));
     }
@@ -57,6 +66,7 @@ impl Tasks {
             self.shared.outbox.forget(id);
             let Some((latest, driver)) = self.running.remove(&id) else { continue };
             drop(driver);
+            self.shared.stopping.add(&latest.get());
             let shared = self.shared.clone();
             self.shared.env.spawn("forget", async move { remove(&shared, &latest.get()).await }).detach();
         }
@@ -73,4 +83,5 @@ async fn remove(shared: &Shared, assignment: &TaskAssignment) {
         // The next complete assignment removes it together with all other unknown containers.
         tracing::warn!(task = %assignment.id, %error, "the deleted task's container could not be removed");
     }
+    shared.stopping.remove(assignment.id);
 }

@@ -8,6 +8,7 @@ mod ps;
 mod rm;
 mod role;
 mod update;
+mod volumes;
 
 pub(super) use change::change;
 use change::resolve;

@@ -2,6 +2,8 @@
 
 use clap::Args;
 
+use super::change::resolve;
+use super::volumes;
 use crate::client::{Client, Nothing, Query};
 use crate::commands::each;
 use crate::failure::Failure;
@@ -21,8 +23,11 @@ pub(crate) struct Rm {
 impl Rm {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         each(&self.nodes, async |name| {
+            // If there is no such node, the removal says so.
+            let held = volumes::on(client, &resolve(client, name).await.unwrap_or_default()).await;
             let path = format!("/nodes/{}", Query::segment(name));
             let _: Nothing = client.delete(Query::new(path).with_flag("force", self.force).as_str()).await?;
+            volumes::warn(&held, true);
             output::line(name)
         })
         .await

@@ -2,7 +2,8 @@
 
 use clap::Args;
 
-use super::change;
+use super::change::{change, resolve};
+use super::volumes;
 use crate::client::Client;
 use crate::commands::swarm_warnings;
 use crate::failure::Failure;
@@ -35,6 +36,9 @@ impl Update {
             None => Ok((text.clone(), String::new())),
         });
         let labels = labels.collect::<Result<Vec<_>, _>>()?;
+        let drains = self.availability.as_deref().is_some_and(|word| word.eq_ignore_ascii_case("drain"));
+        let held =
+            if drains { volumes::on(client, &resolve(client, &self.node).await?).await } else { Vec::new() };
         let role_changes = self.role.is_some();
         change(client, &self.node, |spec| {
             spec.labels.retain(|key, _| !self.label_rm.contains(key));
@@ -48,6 +52,7 @@ impl Update {
         })
         .await?;
         output::line(self.node)?;
+        volumes::warn(&held, false);
         if role_changes { swarm_warnings::warn(client).await } else { Ok(()) }
     }
 }

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use skep_model::STOPPED_LABEL;
 use skep_rest::{Service, ServiceSpec, ServiceUpdated};
 
 use super::flags::Waiting;
@@ -12,8 +13,6 @@ use crate::failure::Failure;
 use crate::output;
 use crate::progress::{Goal, converge};
 
-/// The label of a stopped service with the number of tasks that it had.
-const STOPPED_LABEL: &str = "skep.stopped-replicas";
 /// How long to wait for each service.
 const TIMEOUT: Duration = Duration::from_secs(300);
 
@@ -40,12 +39,22 @@ pub(crate) async fn change(
 ) -> Result<(), Failure> {
     let services = match names::find(client, name).await {
         Ok(Named::Service(service)) => vec![*service],
-        Ok(Named::Stack(services)) => services,
+        Ok(Named::Stack(services)) => {
+            services.into_iter().filter(|service| takes_part(service, change)).collect()
+        }
         Ok(Named::Container(_) | Named::Task(_)) | Err(_) => return Err(missing),
     };
+    // Services that start may wait for each other, so all are changed before any is waited for.
+    let waiting = Waiting { detach: false, quiet: true, timeout: TIMEOUT };
+    let mut goals = Vec::new();
     for service in services {
-        change_one(client, service, change, &Waiting { detach: false, quiet: true, timeout: TIMEOUT })
-            .await?;
+        goals.extend(begin(client, service, change, &waiting).await?);
+        if let Some(goal) = goals.pop_if(|_| change == Change::Restart) {
+            converge(client, &goal).await?;
+        }
+    }
+    for goal in goals {
+        converge(client, &goal).await?;
     }
     output::line(name)
 }
@@ -57,15 +66,41 @@ pub(super) async fn change_one(
     change: Change,
     waiting: &Waiting,
 ) -> Result<(), Failure> {
+    match begin(client, service, change, waiting).await? {
+        Some(goal) if !waiting.detach => converge(client, &goal).await,
+        _ => Ok(()),
+    }
+}
+
+/// Changes one service, and returns what to wait for.
+async fn begin(
+    client: &Client,
+    service: Service,
+    change: Change,
+    waiting: &Waiting,
+) -> Result<Option<Goal>, Failure> {
     let mut spec = service.spec;
-    if !apply(&mut spec, change)? {
-        return Ok(());
+    let is_changed = apply(&mut spec, change)?;
+    // The programs of a service that is stopped already may not have ended yet.
+    if !is_changed && change != Change::Stop {
+        return Ok(None);
     }
     let goal = Goal::service(client, &service.id, waiting.timeout, waiting.quiet).await?;
-    let path = Query::new(format!("/services/{}/update", service.id));
-    let path = path.with("version", service.version.index.to_string());
-    let _: ServiceUpdated = client.post(path.as_str(), &spec).await?;
-    if waiting.detach { Ok(()) } else { converge(client, &goal).await }
+    if is_changed {
+        let path = Query::new(format!("/services/{}/update", service.id));
+        let path = path.with("version", service.version.index.to_string());
+        let _: ServiceUpdated = client.post(path.as_str(), &spec).await?;
+    }
+    Ok(Some(goal))
+}
+
+/// Whether a service is changed with its stack. Jobs end by themselves, and a global service has no replicas.
+fn takes_part(service: &Service, change: Change) -> bool {
+    let mode = service.spec.mode.clone().unwrap_or_default();
+    if mode.global.is_some() && change == Change::Stop {
+        output::warning(&format!("WARNING: service {} is global, so it keeps running", service.spec.name));
+    }
+    change == Change::Restart || mode.replicated.is_some()
 }
 
 /// Changes the spec; returns false if the service is already as it should be.
@@ -78,8 +113,8 @@ fn apply(spec: &mut ServiceSpec, change: Change) -> Result<bool, Failure> {
     let replicated = spec.mode.get_or_insert_default().replicated.as_mut();
     let Some(replicated) = replicated else {
         return Err(Failure::Invalid(format!(
-            "service {} runs on every node, so it has no number of tasks to change: remove it with \"skep service rm\", or drain \
-             nodes",
+            "service {} is a job or runs on every node, so it has no number of tasks to change: remove it with \"skep service \
+             rm\", or drain nodes",
             spec.name
         )));
     };

@@ -4,13 +4,14 @@ use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use skep_model::{Change, Kind, NodeId, Platform, Service, TaskState, Timestamp};
+use skep_model::{Change, Kind, NodeId, Platform, Service, Task, TaskState, Timestamp};
 use skep_store::View;
 
 use super::target::Target;
 use crate::new_task::{dismiss, new_task};
 use crate::node_matcher::NodeMatcher;
 use crate::reconciler::{Plan, Reconciler, SINGLE_NODES_MAX};
+use crate::restart::gave_up;
 use crate::slots::{SlotKey, emptied_because, takes_tasks};
 
 /// Creates a task on every suitable node without one. Shuts down tasks whose node is no longer suitable, is
@@ -70,10 +71,17 @@ fn plan_nodes(view: &View, now: Timestamp, service: &Service, nodes: &BTreeSet<N
                 plan.group([Change::Create(new_task(view, now, service, SlotKey::node(id)).into())]);
             }
             Some(_) => {}
-            None => tasks.filter(|task| !task.is_done()).for_each(|task| {
+            None => tasks.filter(|task| !task.is_done() && !has_run_once(view, task, id)).for_each(|task| {
                 let why = node.map_or_else(|| emptied_because(view, id), |node| fits.unmet_words(node));
                 plan.group(dismiss(task, TaskState::Shutdown, now, &why));
             }),
         }
     }
+}
+
+/// Whether the task has completed and is not to be restarted. It keeps its place while the node is away, or it would run
+/// again each time that the node returns.
+fn has_run_once(view: &View, task: &Task, node: NodeId) -> bool {
+    let is_away = view.node(node).is_some_and(|node| !node.keeps_tasks());
+    is_away && task.status.state == TaskState::Complete && gave_up(view, task)
 }

@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 
 use skep_model::{Attachment, Change, Kind, ObjectKey, ServiceSpec, Timestamp};
-use skep_store::View;
+use skep_store::{Hold, View};
 
 use super::{records, tasks};
 use crate::reconciler::{Plan, Reconciler};
@@ -72,7 +72,7 @@ fn reap_networks(view: &View, plan: &mut Plan) {
         let attached = |spec: &ServiceSpec| {
             spec.task.networks.iter().any(|attachment| attachment.target.id() == Some(network.id))
         };
-        let in_use = view.services().any(|service| attached(&service.spec))
+        let in_use = view.references().any(|it| it.hold <= Hold::Fallback && attached(it.spec))
             || view.addresses_in_use(network.id, Ipv4Addr::UNSPECIFIED).next().is_some()
             || view.attachments().any(|attachment| attachment.is_on(network.id));
         if !in_use {

@@ -1,22 +1,29 @@
 //! Checks whether the services that a service depends on are ready (`depends_on`). Until then, the scheduler
 //! gives the service's tasks no node.
 
+use std::sync::Arc;
+
 use skep_model::{Dependency, DependencyCondition, ServiceId, ServiceMode, ServiceSpec, Task, TaskState};
 use skep_store::View;
 
 use super::group::Text;
+use crate::update::{Staleness, is_interchangeable};
 
 /// The reason why tasks of this spec must not start yet; none if they may.
 ///
-/// Once a task of the spec has run, dependencies are no longer checked. Otherwise a restart could fail
+/// Once a task like these has run, dependencies are no longer checked. Otherwise a restart could fail
 /// because of another service that has a problem at that moment, and one failure could spread to all
 /// dependent services.
-pub(super) fn unmet(view: &View, service: ServiceId, version: u64, spec: &ServiceSpec) -> Option<Text> {
+pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &ServiceSpec) -> Option<Text> {
     if spec.depends_on.is_empty() {
         return None;
     }
-    let of_spec = |task: &&std::sync::Arc<Task>| task.spec_version == version;
-    if view.service_tasks(service).filter(of_spec).any(|task| has_run(task)) {
+    let is_alike = |other: &ServiceSpec| is_interchangeable(other, spec);
+    let alike = view
+        .service_revisions(service)
+        .filter(|other| other.spec_version == version || is_alike(&other.spec));
+    let alike: Vec<u64> = alike.map(|other| other.spec_version).collect();
+    if view.service_tasks(service).any(|task| alike.contains(&task.spec_version) && has_run(task)) {
         return None;
     }
     let text = spec.depends_on.iter().find_map(|dependency| missing(view, dependency))?;
@@ -41,7 +48,12 @@ fn missing(view: &View, dependency: &Dependency) -> Option<String> {
                 ServiceMode::ReplicatedJob { total_completions, .. } => total_completions,
                 _ => u64::from(counts.slots).max(1),
             };
-            (u64::from(counts.complete) >= wanted, "complete successfully")
+            // What a task of the version before has completed is not what is awaited.
+            let staleness = Staleness::new(view, service);
+            let is_done =
+                |task: &&Arc<Task>| task.status.state == TaskState::Complete && !staleness.is_stale(task);
+            let done = || view.wanted_tasks(service.id).filter(is_done).count() as u64;
+            (u64::from(counts.complete) >= wanted && done() >= wanted, "complete successfully")
         }
     };
     (!ready).then(|| format!("waiting for service {name} to {what}"))
@@ -51,7 +63,7 @@ fn has_started(task: &Task) -> bool {
     task.status.state == TaskState::Starting || has_run(task)
 }
 
-fn has_run(task: &Task) -> bool {
+pub(crate) fn has_run(task: &Task) -> bool {
     task.status.state == TaskState::Running
         || task.timeline.iter().any(|(state, _)| *state == TaskState::Running)
 }

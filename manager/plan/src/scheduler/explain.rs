@@ -52,6 +52,7 @@ pub fn explain(view: &View, service: ServiceId, now: Timestamp) -> Vec<Verdict> 
     let order = group.tree(&mut nodes).order();
     let fitting = order.into_iter().filter(|&position| matches!(judged.get(position), Some(None)));
     let ranks: BTreeMap<usize, usize> = fitting.zip(1..).collect();
+    let volumes = service.spec.binding_volumes(service.id, 1);
     let all = nodes.all.iter_mut().zip(&group.node_loads).zip(judged).enumerate();
     all.map(|(position, ((counted, node_load), refusal))| {
         let free = counted.free(view);
@@ -63,7 +64,7 @@ pub fn explain(view: &View, service: ServiceId, now: Timestamp) -> Vec<Verdict> 
             recent_failures: node_load.failures,
             nano_cpus,
             memory_bytes,
-            volumes: group.requirements.volumes.iter().filter(has).cloned().collect(),
+            volumes: volumes.iter().filter(has).cloned().collect(),
         };
         let rank = refusal.map_or_else(|| Ok(ranks.get(&position).copied().unwrap_or_default()), Err);
         Verdict { node: counted.node.id, hostname: counted.node.description.hostname.clone(), rank, usage }

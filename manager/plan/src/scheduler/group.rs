@@ -11,7 +11,7 @@ use super::node_set::NodeSet;
 use super::refusal::Refusal;
 use super::refusals::Refusals;
 use super::requirements::Requirements;
-use super::volumes;
+use super::volumes::Copies;
 
 /// What the scheduler knows about the tasks of one service and spec.
 #[derive(Debug)]
@@ -20,8 +20,7 @@ pub(crate) struct Group {
     pub(crate) requirements: Requirements,
     /// The state of each node, by position.
     pub(crate) node_loads: Vec<NodeLoad>,
-    /// Nodes that have the tasks' volumes and may still receive a task because of them; none until needed.
-    homes: Option<Vec<usize>>,
+    pub(super) with_copy: Copies,
     /// The tree of nodes; none until a task without a fixed node needs it.
     tree: Option<Branch>,
     /// Why no node is left for tasks that may run anywhere; none while there may be one.
@@ -73,8 +72,16 @@ impl Group {
         now: Timestamp,
     ) -> Self {
         let node_loads = node_loads(nodes, service, spec_version, now);
-        let requirements = Requirements::of(spec);
-        Self { service, requirements, node_loads, homes: None, tree: None, refused: None, blocked: None }
+        let requirements = Requirements::of(service, spec);
+        Self {
+            service,
+            requirements,
+            node_loads,
+            with_copy: Copies::default(),
+            tree: None,
+            refused: None,
+            blocked: None,
+        }
     }
 
     /// Why no further task without a fixed node can be placed; none while this is not known.
@@ -107,24 +114,8 @@ impl Group {
         }
     }
 
-    /// Checks the node that has the task's volumes, and returns its position.
-    pub(crate) fn send_home(&mut self, nodes: &mut NodeSet<'_>, home: NodeId) -> Result<usize, Text> {
-        let Some(position) = nodes.position(home) else { return Err(Refusals::default().into()) };
-        self.homes(nodes).retain(|&other| other != position);
-        match self.refusal(nodes, position) {
-            None => Ok(position),
-            Some(refusal) => Err(self.bound(nodes, position, &refusal)),
-        }
-    }
-
     /// Returns the position of the best node for one more task.
     pub(crate) fn choose(&mut self, nodes: &mut NodeSet<'_>) -> Result<usize, Text> {
-        if let Some((position, refusal)) = self.next_home(nodes) {
-            return match refusal {
-                None => Ok(position),
-                Some(refusal) => Err(self.bound(nodes, position, &refusal)),
-            };
-        }
         let mut tree = self.tree.take().unwrap_or_else(|| self.tree(nodes));
         let (view, requirements) = (nodes.view, &self.requirements);
         let mut has_room = |(_, active, _, position): Rank| {
@@ -183,42 +174,6 @@ impl Group {
         self.node_loads.get_mut(position)?.active += 1;
         Some((counted.node.id, counted.take(view, self.service, &self.requirements)))
     }
-
-    /// The node that should get the next task because it has the volumes, and the reason against it, if any.
-    /// Nodes that can take the task come first.
-    fn next_home(&mut self, nodes: &mut NodeSet<'_>) -> Option<(usize, Option<Refusal>)> {
-        if self.requirements.volumes.is_empty() {
-            return None;
-        }
-        let homes = self.homes(nodes).clone();
-        let judged = homes.into_iter().map(|position| (position, self.refusal(nodes, position)));
-        let mut judged: Vec<(usize, Option<Refusal>)> = judged.collect();
-        judged.sort_by_key(|(position, refusal)| (refusal.is_some(), *position));
-        let best = judged.into_iter().next()?;
-        self.homes(nodes).retain(|&other| other != best.0);
-        Some(best)
-    }
-
-    /// The nodes that have the largest number of the volumes and no active task of the service.
-    fn homes(&mut self, nodes: &NodeSet<'_>) -> &mut Vec<usize> {
-        let (volumes, node_loads) = (&self.requirements.volumes, &self.node_loads);
-        self.homes.get_or_insert_with(|| {
-            let all = nodes.all.iter().map(|counted| counted.node).zip(node_loads).enumerate();
-            let free = all.filter(|(_, (node, node_load))| volumes::binds(node) && node_load.active == 0);
-            let held: Vec<(usize, usize)> =
-                free.map(|(position, (node, _))| (position, volumes::held(node, volumes))).collect();
-            let most = held.iter().map(|each| each.1).max().unwrap_or(0);
-            held.into_iter().filter(|each| most > 0 && each.1 == most).map(|each| each.0).collect()
-        })
-    }
-
-    fn bound(&self, nodes: &NodeSet<'_>, position: usize, refusal: &Refusal) -> Text {
-        let node = nodes.all.get(position).map(|counted| counted.node);
-        let volume = node.map_or("", |node| volumes::named(node, &self.requirements.volumes));
-        let host = hostname(nodes, position);
-        let whole = format!("no suitable node (volume {volume} is on {host}, which {refusal})");
-        whole.into()
-    }
 }
 
 impl NodeLoad {
@@ -262,10 +217,4 @@ fn node_loads(nodes: &NodeSet<'_>, service: ServiceId, spec_version: u64, now: T
         }
     }
     node_loads
-}
-
-/// The node to which the task must return because of its volumes, if any.
-pub(crate) fn home_of(nodes: &NodeSet<'_>, group: &Group, task: &Task, now: Timestamp) -> Option<NodeId> {
-    let volumes = &group.requirements.volumes;
-    if volumes.is_empty() { None } else { volumes::home_of(nodes.view, task, volumes, now) }
 }

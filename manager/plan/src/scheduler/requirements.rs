@@ -1,6 +1,6 @@
 //! The requirements of a spec on the node of its tasks.
 
-use skep_model::{MountKind, PortConfig, Reservations, ServiceSpec, Subject};
+use skep_model::{MountKind, PortConfig, Reservations, ServiceId, ServiceSpec, Subject};
 
 use crate::node_matcher::NodeMatcher;
 use crate::slots::is_reached;
@@ -25,14 +25,14 @@ pub(crate) struct Requirements {
     pub(crate) replicas_max: u64,
     /// The labels over whose values tasks are spread, outermost first.
     pub(crate) spread: Vec<Subject>,
-    /// The named volumes whose data exists only on one node.
+    /// The named volumes whose data exists only on one node, as a slot that no service has would name them.
     pub(crate) volumes: Vec<String>,
     /// Whether others connect to its tasks, over a network or a published port.
     pub(crate) is_reached: bool,
 }
 
 impl Requirements {
-    pub(crate) fn of(spec: &ServiceSpec) -> Self {
+    pub(crate) fn of(service: ServiceId, spec: &ServiceSpec) -> Self {
         let placement = &spec.task.placement;
         let labels = placement.spread.iter().map(|key| Subject::of(key));
         let labels = labels.filter(|key| matches!(key, Subject::NodeLabel(_) | Subject::EngineLabel(_)));
@@ -43,7 +43,7 @@ impl Requirements {
             missing_driver: missing_driver(spec),
             replicas_max: placement.max_replicas_per_node,
             spread: labels.take(SPREAD_LEVELS_MAX).collect(),
-            volumes: own_volumes(spec),
+            volumes: spec.binding_volumes(service, u32::MAX),
             is_reached: is_reached(spec),
         }
     }
@@ -62,17 +62,6 @@ impl Requirements {
 /// The host-mode ports with a fixed number, which only one task per node can use.
 pub(crate) fn fixed_ports(spec: &ServiceSpec) -> impl Iterator<Item = &PortConfig> {
     spec.endpoint.host_ports().filter(|port| port.published != 0)
-}
-
-/// The named volumes of a spec whose data is on one node. Volumes with options (such as an NFS export or a
-/// device) have their data elsewhere.
-pub(crate) fn own_volumes(spec: &ServiceSpec) -> Vec<String> {
-    let mounts = spec.task.container.mounts.iter().filter_map(|mount| match &mount.kind {
-        MountKind::Volume(volume) => Some(volume),
-        MountKind::Bind { .. } | MountKind::Tmpfs { .. } => None,
-    });
-    let own = mounts.filter(|volume| !volume.name.is_empty() && volume.options.is_empty());
-    own.map(|volume| volume.name.clone()).collect()
 }
 
 fn missing_driver(spec: &ServiceSpec) -> Option<String> {

@@ -1,5 +1,6 @@
 //! Collects the decisions of one run of the scheduler.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use skep_model::{
@@ -9,11 +10,12 @@ use skep_model::{
 use skep_store::View;
 
 use super::dependencies;
-use super::group::{Group, Text, home_of};
+use super::group::{Group, Text};
 use super::node_set::{Counted, NodeSet};
 use crate::allocator::Addresses;
 use crate::reconciler::Plan;
 use crate::reconciler::ROUND_OBJECTS_MAX;
+use crate::volumes::stopping_writer;
 
 /// One version of a service's spec for which tasks are waiting.
 pub(super) struct WaitingSpec<'v> {
@@ -29,6 +31,8 @@ pub(super) struct Round<'v> {
     now: Timestamp,
     placed: Vec<Change>,
     refused: Vec<Change>,
+    /// The volumes of the tasks in `placed`.
+    volumes: BTreeSet<String>,
     /// Holds the time of the next plan.
     plan: Plan,
 }
@@ -41,6 +45,7 @@ impl<'v> Round<'v> {
             now,
             placed: Vec::new(),
             refused: Vec::new(),
+            volumes: BTreeSet::new(),
             plan: Plan::default(),
         }
     }
@@ -59,12 +64,20 @@ impl<'v> Round<'v> {
         let marks = view.waiting_marks(waiting.service, waiting.version);
         let of_mark = |mark| view.waiting_for(waiting.service, waiting.version, mark);
         if group.requirements.holds_to_nodes() && group.blocked().is_none() {
+            // The next round has the record of where a shared volume is.
+            if group.requirements.volumes.iter().any(|name| self.volumes.contains(name)) {
+                return;
+            }
             // Tasks whose volume already exists on a node come first, so that no other task takes their
             // place. Each has its own reason for waiting.
             let (homed, new): (Vec<&Arc<Task>>, Vec<&Arc<Task>>) = marks
                 .flat_map(of_mark)
-                .partition(|task| home_of(&self.nodes, &group, task, self.now).is_some());
+                .partition(|task| group.home(&self.nodes, task, &volumes_of(view, task), self.now).is_some());
+            let before = self.placed.len();
             self.place_all(&mut group, &networks, None, homed.into_iter().chain(new));
+            if self.placed.len() > before {
+                self.volumes.extend(group.requirements.volumes);
+            }
             return;
         }
         marks.for_each(|mark| self.place_all(&mut group, &networks, Some(mark), of_mark(mark)));
@@ -94,6 +107,11 @@ impl<'v> Round<'v> {
 
     fn place(&mut self, group: &mut Group, networks: &[NetworkId], task: &Task) -> Result<Change, Text> {
         let position = self.position(group, task)?;
+        // A task that is only to get ready is held back by the restart supervisor.
+        let node = self.nodes.all.get(position).filter(|_| task.desired > TaskState::Ready);
+        if let Some(reason) = node.and_then(|node| stopping_writer(self.nodes.view, task, node.id)) {
+            return Err(reason.into());
+        }
         // Older managers allocated addresses before there was a node. Such a task keeps its addresses.
         let places = match task.networks.is_empty() {
             true if self.stays_local(group, networks, position) => Box::default(),
@@ -120,8 +138,16 @@ impl<'v> Round<'v> {
         if let Some(node) = task.node {
             return group.check(&mut self.nodes, node);
         }
-        if let Some(home) = home_of(&self.nodes, group, task, self.now) {
-            return group.send_home(&mut self.nodes, home);
+        if group.requirements.holds_to_nodes() {
+            let volumes = volumes_of(self.nodes.view, task);
+            let home = group.home(&self.nodes, task, &volumes, self.now);
+            if let Some(node) =
+                home.map(|home| home.node).or_else(|| group.next_copy(&mut self.nodes, &volumes, self.now))
+            {
+                let wake =
+                    |_: &Text| home.and_then(|home| home.until).into_iter().for_each(|at| self.plan.wake(at));
+                return group.send_home(&mut self.nodes, node, &volumes).inspect_err(wake);
+            }
         }
         // If one task without a fixed node could not be placed, the same is true for the others.
         match group.refused() {
@@ -160,6 +186,11 @@ impl<'v> Round<'v> {
         plan.begin_with(self.addresses.into_changes());
         plan
     }
+}
+
+/// The volumes that hold the task's slot to a node.
+pub(super) fn volumes_of(view: &View, task: &Task) -> Vec<String> {
+    view.task_spec(task).map(|spec| spec.binding_volumes(task.service, task.slot)).unwrap_or_default()
 }
 
 /// The networks on which tasks of this spec need an address.

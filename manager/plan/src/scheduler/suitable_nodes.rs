@@ -5,8 +5,9 @@ use skep_store::View;
 
 use super::dependencies;
 use super::generic::FreeGenericResources;
-use super::group::{Group, home_of};
+use super::group::Group;
 use super::node_set::{Counted, NodeSet};
+use super::round::volumes_of;
 
 /// The nodes that could run tasks with the service's current spec if nothing else ran there. If there is
 /// none, stopping the old task would only interrupt the service.
@@ -33,7 +34,8 @@ impl<'v> SuitableNodes<'v> {
 
     /// Whether there is a suitable node for this task. The task need not exist yet.
     pub(crate) fn has_one_for(&self, task: &Task) -> bool {
-        let only = task.node.or_else(|| home_of(&self.nodes, &self.group, task, self.now));
+        let home = || self.group.home(&self.nodes, task, &volumes_of(self.nodes.view, task), self.now);
+        let only = task.node.or_else(|| Some(home()?.node));
         let is_open = |position: usize| self.open.get(position).copied().unwrap_or(false);
         match only {
             Some(node) => self.nodes.position(node).is_some_and(is_open),

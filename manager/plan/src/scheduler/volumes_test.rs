@@ -41,7 +41,7 @@ fn a_volume_whose_data_is_elsewhere_binds_nobody() {
 }
 
 #[test]
-fn a_task_waits_for_the_node_with_its_volume_until_that_is_drained() {
+fn a_task_waits_for_the_node_with_its_volume_until_that_is_drained_and_down() {
     let mut spec = with_volume(&[]);
     spec.task.resources.reservations.memory_bytes = 1 << 30;
     let mut world = Fixture::new(2, spec);
@@ -58,8 +58,11 @@ fn a_task_waits_for_the_node_with_its_volume_until_that_is_drained() {
     let text = "no suitable node (volume data is on host2, which does not have enough free resources (memory: 1 GiB asked, at most 512 MiB free))";
     assert_eq!(world.error(task), text);
     world.change_node(2, |node| node.spec.availability = Availability::Drain);
+    assert_eq!(world.schedule(), 0);
+    // Without a swarm that records volumes, it does not matter which came first.
+    world.change_node(2, |node| node.status.state = NodeState::Down);
     assert_eq!(world.schedule(), 1);
-    assert_eq!(world.node_of(task), Some(1), "a drained node's data does not matter");
+    assert_eq!(world.node_of(task), Some(1));
 }
 
 #[test]

@@ -8,10 +8,13 @@
 //! are stored, in `Service.update`. If too many tasks fail, the update pauses or the previous spec comes back
 //! (`verdict.rs`).
 //!
+//! An old task stays for as long as the new one may still prove useless (`overlap.rs`).
+//!
 //! A task that is restarted or moved keeps its spec while its slot waits for its turn, or while the update is
 //! paused. A service without an update costs only a look at the spec versions that its tasks have. While an
 //! update runs, each of its tasks is looked at.
 
+mod overlap;
 mod planner;
 mod slot;
 mod slot_result;
@@ -21,4 +24,4 @@ mod verdict;
 
 pub use planner::Updater;
 pub use staleness::Staleness;
-pub(crate) use staleness::holds_spec;
+pub(crate) use staleness::{holds_spec, is_interchangeable};

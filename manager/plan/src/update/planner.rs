@@ -1,9 +1,9 @@
 //! The planner that starts, continues and ends updates.
 
-use skep_model::{Kind, Timestamp};
+use skep_model::{Kind, Timestamp, UpdateState};
 use skep_store::View;
 
-use super::step::{catch_up, plan_service};
+use super::step::{catch_up, plan_service, restore};
 use crate::reconciler::{Plan, Reconciler, services_to_check};
 
 /// Replaces tasks that differ from their service's spec. The progress is stored in the service and its tasks,
@@ -31,11 +31,12 @@ impl Reconciler for Updater {
         for service in view.services() {
             let state = service.update.as_ref().map(|update| update.state);
             // An update that has begun may also wait for other services.
-            let is_settled =
-                state.is_none() && changed.as_ref().is_some_and(|ids| !ids.contains(&service.id));
+            let is_settled = state.is_none_or(UpdateState::is_paused)
+                && changed.as_ref().is_some_and(|ids| !ids.contains(&service.id));
             match state {
                 _ if is_settled || service.spec.mode.is_job() => {}
-                Some(state) if state.is_paused() => {}
+                Some(UpdateState::Paused) => restore(view, now, service, &mut plan),
+                Some(UpdateState::RollbackPaused) => {}
                 Some(state) if !state.is_running() => catch_up(view, now, service, &mut plan),
                 _ => plan_service(view, now, service, &mut plan),
             }

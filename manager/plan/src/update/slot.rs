@@ -5,6 +5,7 @@ use std::sync::Arc;
 use skep_model::{Availability, Change, Service, Task, TaskState, Timestamp, UpdateOrder};
 use skep_store::View;
 
+use super::overlap::Overlap;
 use super::staleness::Staleness;
 use crate::new_task::{dismiss, goal, replacement};
 use crate::reconciler::Plan;
@@ -42,6 +43,7 @@ pub(super) struct Replacer<'a> {
     pub(super) now: Timestamp,
     pub(super) service: &'a Service,
     pub(super) order: UpdateOrder,
+    pub(super) overlap: Overlap,
     pub(super) suitable_nodes: SuitableNodes<'a>,
 }
 
@@ -123,10 +125,20 @@ impl<'a> Slot<'a> {
         if self.stale.iter().any(stands_in) { Urgency::First } else { Urgency::Now }
     }
 
-    /// Dismisses old tasks that have ended, or that a running new task has replaced.
-    pub(super) fn retire(&self, now: Timestamp, plan: &mut Plan) {
-        let served = self.fresh.iter().any(|task| runs(task));
-        let gone = self.stale.iter().filter(|task| served || task.status.state.is_ended());
+    /// Whether a new task has shown that it serves, or is all that the slot has.
+    fn is_served(&self, now: Timestamp, overlap: Overlap, plan: &mut Plan) -> bool {
+        let Some(since) = self.fresh.iter().filter(|task| runs(task)).map(|task| task.status.at).min() else {
+            return false;
+        };
+        let until = since.wait_end(overlap.proof, now).filter(|_| self.stale.iter().any(|task| runs(task)));
+        until.inspect(|until| plan.wake(*until)).is_none()
+    }
+
+    /// Dismisses old tasks that have ended, or that a new task has replaced.
+    pub(super) fn retire(&self, now: Timestamp, overlap: Overlap, plan: &mut Plan) {
+        let served = self.is_served(now, overlap, plan);
+        let gone =
+            self.stale.iter().filter(|task| served || (task.status.state.is_ended() && !overlap.heals));
         let why = || match self.newest() {
             Some(next) => format!("a task of version {} of the service took its place", next.spec_version),
             None => "it had ended when the service was updated".to_owned(),
@@ -134,11 +146,11 @@ impl<'a> Slot<'a> {
         gone.for_each(|task| plan.group(dismiss(task, TaskState::Shutdown, now, &why())));
     }
 
-    /// Leaves the slot with one task when its update is called off: the new task if it runs, otherwise the
+    /// Leaves the slot with one task when its update is called off: the new task if it serves, otherwise the
     /// old one. The old one is also kept if it is not running at the moment because its node was lost.
-    pub(super) fn call_off(&self, now: Timestamp, why: &str, plan: &mut Plan) {
-        self.retire(now, plan);
-        let begun = !self.fresh.iter().any(|task| runs(task));
+    pub(super) fn call_off(&self, now: Timestamp, overlap: Overlap, why: &str, plan: &mut Plan) {
+        self.retire(now, overlap, plan);
+        let begun = !self.is_served(now, overlap, plan);
         if begun && self.stale.iter().any(|task| !task.status.state.is_ended()) {
             self.fresh.iter().for_each(|task| plan.group(dismiss(task, TaskState::Shutdown, now, why)));
         }
@@ -156,7 +168,7 @@ impl<'a> Slot<'a> {
             next.desired = goal(by.service);
         }
         let goes_on = start_first || (running.is_some() && !by.suitable_nodes.has_one_for(&next));
-        let stays = running.filter(|_| goes_on).map(|task| task.id);
+        let stays = (goes_on || by.overlap.heals).then_some(old.id);
         let others = self.stale.iter().chain(&self.fresh).filter(|task| Some(task.id) != stays);
         let why = updated(by.service);
         let retired = others.filter_map(|task| dismiss(task, TaskState::Shutdown, by.now, &why));
@@ -170,7 +182,7 @@ impl<'a> Slot<'a> {
         let Some(newest) = self.newest().filter(|_| !self.fresh.iter().any(|task| runs(task))) else {
             return;
         };
-        if !self.stale.iter().any(|task| runs(task)) {
+        if self.stale.iter().all(|task| task.status.state.is_ended()) {
             return;
         }
         let waits_for_old = newest.desired == TaskState::Ready;

@@ -19,6 +19,8 @@ pub(super) struct SlotResult<'a> {
     /// Whether the update waits for this slot before it continues with others. It does not if the previous
     /// task was not running either.
     pub(super) holds_up: bool,
+    /// The last task with an older spec, if it still exists.
+    pub(super) before: Option<&'a Arc<Task>>,
 }
 
 impl<'a> SlotResult<'a> {
@@ -34,7 +36,7 @@ impl<'a> SlotResult<'a> {
         newest: &'a Arc<Task>,
         monitor: Duration,
     ) -> Option<Self> {
-        let mut result = Self { failure: None, settled_at: None, holds_up: true };
+        let mut result = Self { failure: None, settled_at: None, holds_up: true, before: None };
         let mut task = newest;
         loop {
             let ended_at = task.status.state.is_ended().then_some(task.status.at);
@@ -46,6 +48,7 @@ impl<'a> SlotResult<'a> {
             match view.task(replaced) {
                 Some(before) if !staleness.is_stale(before) => task = before,
                 Some(before) => {
+                    result.before = Some(before);
                     result.holds_up = ran_until(&before.status, &before.timeline, task.meta.created_at);
                     return Some(result);
                 }

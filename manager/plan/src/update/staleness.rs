@@ -76,6 +76,11 @@ fn difference(view: &View, service: &Service, version: u64) -> Difference {
     view.revision(service.id, version).map_or(Difference::Task, |old| compare(&old.spec, &service.spec))
 }
 
+/// Whether a task of one spec would do for the other, apart from its node.
+pub(crate) fn is_interchangeable(one: &ServiceSpec, other: &ServiceSpec) -> bool {
+    !matches!(compare(one, other), Difference::Task)
+}
+
 fn compare(old: &ServiceSpec, new: &ServiceSpec) -> Difference {
     let TaskSpec {
         container,

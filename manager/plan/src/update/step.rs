@@ -1,14 +1,21 @@
 //! Decides the next steps of an update.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use skep_model::{Change, Service, ServiceMode, Timestamp, UpdateConfig, UpdateState, UpdateStatus};
+use skep_model::{
+    Change, Service, ServiceMode, Task, TaskState, Timestamp, UpdateConfig, UpdateOrder, UpdateState,
+    UpdateStatus,
+};
 use skep_store::View;
 
+use super::overlap::Overlap;
 use super::slot::{Readiness, Replacer, Slot, Urgency, slots};
 use super::slot_result::SlotResult;
 use super::staleness::{Staleness, is_possible};
 use super::verdict;
+use crate::new_task::{dismiss, replacement};
+use crate::obstacles::missing;
 use crate::reconciler::Plan;
 use crate::scheduler::SuitableNodes;
 
@@ -38,9 +45,10 @@ pub(super) fn plan_service(view: &View, now: Timestamp, service: &Service, plan:
     let config = config_of(service, status.state);
     let results = results(view, service, (&staleness, &slots), watch_time(&config));
     if let Some(failed) = verdict::tally(&mut status, &config, &results) {
-        plan.group(verdict::act(service, status, &config, failed, now));
-        let why = "the update stopped before this task ran, so the previous task stays";
-        slots.iter().for_each(|slot| slot.call_off(now, why, plan));
+        plan.group(verdict::act(view, service, status, &config, failed, now));
+        let why = "the update stopped before this task took over, so the previous task stays";
+        let overlap = Overlap::of(view, service, &config);
+        slots.iter().for_each(|slot| slot.call_off(now, overlap, why, plan));
         return;
     }
     if stale == 0 {
@@ -68,6 +76,32 @@ pub(super) fn catch_up(view: &View, now: Timestamp, service: &Service, plan: &mu
     }
 }
 
+/// Gives the old spec back to the slots in which a paused start-first update has failed after their old task was stopped.
+pub(super) fn restore(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
+    let config = config_of(service, UpdateState::Paused);
+    if config.order != UpdateOrder::StartFirst {
+        return;
+    }
+    let staleness = Staleness::new(view, service);
+    for slot in slots(view, service, &staleness).iter().filter(|slot| slot.stale.is_empty()) {
+        let Some(newest) = slot.newest().filter(|task| task.status.state != TaskState::Running) else {
+            continue;
+        };
+        let result = SlotResult::of(view, service, &staleness, newest, watch_time(&config));
+        let served = result
+            .filter(|result| result.failure.is_some() && result.holds_up)
+            .and_then(|result| result.before);
+        let can_run =
+            |before: &&Arc<Task>| view.task_spec(before).is_some_and(|spec| missing(view, spec).is_none());
+        if let Some(before) = served.filter(can_run) {
+            let why = "the update failed, so the slot returns to the previous version";
+            let failed = slot.fresh.iter().filter_map(|task| dismiss(task, TaskState::Shutdown, now, why));
+            let next = replacement(view, now, service, newest, before.spec_version, now);
+            plan.group(failed.chain([Change::Create(next.into())]));
+        }
+    }
+}
+
 /// The state of the new spec in each slot that has it.
 fn results<'a>(
     view: &'a View,
@@ -90,8 +124,10 @@ fn go_on(
     results: &[SlotResult<'_>],
     plan: &mut Plan,
 ) {
-    let workers = free_workers(config, results, now, plan);
-    slots.iter().for_each(|slot| slot.retire(now, plan));
+    let overlap = Overlap::of(view, service, config);
+    let workers =
+        free_workers(&UpdateConfig { delay: config.delay.max(overlap.proof), ..*config }, results, now, plan);
+    slots.iter().for_each(|slot| slot.retire(now, overlap, plan));
     let mut due: Vec<(Urgency, &Slot<'_>)> =
         slots.iter().filter(|slot| slot.is_due()).map(|slot| (slot.urgency(), slot)).collect();
     let beside = slots.iter().any(|slot| !slot.stale.is_empty() && !slot.fresh.is_empty());
@@ -103,6 +139,7 @@ fn go_on(
         now,
         service,
         order: config.order,
+        overlap,
         suitable_nodes: SuitableNodes::new(view, service, now),
     };
     let begun = slots.iter().filter(|slot| slot.is_begun()).count();
@@ -110,14 +147,14 @@ fn go_on(
     for slot in slots.iter().filter(|slot| !slot.stale.is_empty() && !slot.fresh.is_empty()) {
         let waits = slot.waits();
         if waits && (may_wait == 0 || slot.readiness == Readiness::Paused) {
-            slot.call_off(now, "its slot is updated later, so the previous task stays", plan);
+            slot.call_off(now, overlap, "its slot is updated later, so the previous task stays", plan);
             continue;
         }
         may_wait -= usize::from(waits);
         slot.follow(&by, plan);
     }
     due.sort_by_key(|(urgency, _)| *urgency);
-    let at_once = due.iter().filter(|(urgency, _)| *urgency == Urgency::Now).count();
+    let at_once = due.iter().filter(|(urgency, _)| *urgency == Urgency::Now && !overlap.heals).count();
     for (_, slot) in due.into_iter().take(at_once.saturating_add(workers)) {
         slot.replace(&by, plan);
     }

@@ -6,7 +6,10 @@ use skep_model::{
     Change, FailureAction, Service, Task, Timestamp, UpdateConfig, UpdateFailure, UpdateState, UpdateStatus,
 };
 
+use skep_store::View;
+
 use super::slot_result::SlotResult;
+use crate::obstacles::{missing, taken_port};
 
 /// Counts the failures. If there are too many to continue, returns the first failed task.
 pub(super) fn tally<'a>(
@@ -29,17 +32,24 @@ pub(super) fn tally<'a>(
 
 /// Returns the changes that pause the update or start a rollback to the previous spec.
 pub(super) fn act(
+    view: &View,
     service: &Service,
     mut status: UpdateStatus,
     config: &UpdateConfig,
     task: &Task,
     now: Timestamp,
 ) -> Vec<Change> {
-    let because = format!("due to failure or early termination of task {}: {}", task.id, reason(task));
+    let mut because = format!("due to failure or early termination of task {}: {}", task.id, reason(task));
     // A rollback is never rolled back.
     let back = config.failure_action == FailureAction::Rollback && !status.state.is_rollback();
-    if let Some(spec) = service.previous_spec.clone().filter(|_| back) {
-        let (next, revision) = service.with_spec(spec, now);
+    let previous = service.rollback_spec().filter(|_| back);
+    let obstacle = previous
+        .as_ref()
+        .and_then(|spec| missing(view, spec).or_else(|| taken_port(view, Some(service.id), spec)));
+    if let Some(obstacle) = obstacle {
+        because += &format!("; it cannot be rolled back, because {obstacle}");
+    } else if let Some(spec) = previous {
+        let (next, revision) = service.with_spec(Arc::new(spec), now);
         let update = UpdateStatus {
             state: UpdateState::RollbackStarted,
             started_at: now,

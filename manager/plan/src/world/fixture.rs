@@ -39,7 +39,7 @@ impl World {
             join_tokens: JoinTokens::default(),
             epoch: 0,
             unlock_key: skep_model::UnlockKey::default(),
-            format: 0,
+            format: Cluster::FORMAT_VOLUMES,
         };
         // Large enough for many tasks, as in a real swarm.
         let subnet = "10.255.0.0/16".parse().ok();

@@ -203,6 +203,8 @@ fn updater_order_start_first() {
     assert_eq!(world.runs(1), 2);
     assert_eq!(world.count(|task| task.desired == TaskState::Running), 3, "one beside the old ones");
     world.report(TaskState::Running, is_to_run);
+    assert_eq!(world.runs(1), 2, "the new one may still crash");
+    world.wait(5 * SECOND);
     assert_eq!(world.count(|task| task.desired == TaskState::Shutdown), 1, "now the old one may go");
     world.finish();
     assert_eq!((world.runs(1), world.runs(2)), (0, 2));

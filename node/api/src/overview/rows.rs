@@ -13,7 +13,7 @@ use skep_store::View;
 
 use crate::resources::service::status;
 use crate::resources::task::lost_node;
-use crate::why::{changes, state_of};
+use crate::why::{changes, left_behind, state_of};
 
 /// How long a failed task counts against its service.
 const FAILURE_COUNTS: Duration = Duration::from_secs(60);
@@ -62,6 +62,12 @@ pub(super) fn service(view: &View, service: &Service, tasks: &Tasks, now: Timest
     let state = if state == "rolled back" && !had_failure && running >= desired { "ok" } else { state };
     let (state, reason) =
         crashes(view, service, state, now).map_or((state, reason), |reason| ("failing", reason));
+    let (state, reason) = match left_behind(view, service, now) {
+        Some(warning) => {
+            (if state == "ok" { "data left behind" } else { state }, format!("{reason}; {warning}"))
+        }
+        None => (state, reason),
+    };
     let port = |port: &PortConfig| format!("{}:{}/{}", port.published, port.target, port.protocol);
     let update = spec.update.unwrap_or_default();
     ServiceOverview {
@@ -77,7 +83,7 @@ pub(super) fn service(view: &View, service: &Service, tasks: &Tasks, now: Timest
         up_to_date: tasks.values().filter(|task| task.state == "running" && !task.outdated).count() as u64,
         parallelism: update.parallelism,
         start_first: update.order == UpdateOrder::StartFirst,
-        rollback: service.previous_spec.as_ref().map(|before| changes(spec, before)).unwrap_or_default(),
+        rollback: service.rollback_spec().map(|before| changes(spec, &before)).unwrap_or_default(),
     }
 }
 

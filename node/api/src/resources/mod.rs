@@ -25,6 +25,7 @@ pub(crate) mod service_change;
 pub(crate) mod service_rebalance;
 pub(crate) mod stack;
 pub(crate) mod swarm;
+pub(crate) mod swarm_volumes;
 pub(crate) mod system;
 pub(crate) mod task;
 pub(crate) mod unsupported;

@@ -7,8 +7,9 @@ use skep_store::View;
 use crate::host::Host;
 use crate::host_check::HostCheck;
 use crate::refusal::Refusal;
+use crate::warnings;
 
-/// Fails if this host cannot publish a port of these services, and otherwise returns warnings about its firewall. Skips
+/// Fails if this host cannot publish a port of these services, and otherwise returns warnings about them. Skips
 /// ports that a service already publishes: the control API checks for conflicts between services.
 pub(crate) async fn check_ports(
     host: &dyn Host,
@@ -29,7 +30,7 @@ pub(crate) async fn check_ports(
             new.push(*port);
         }
     }
-    Ok(firewall_warnings(host, &new).await)
+    Ok(specs.iter().filter_map(warnings::of_service).chain(firewall_warnings(host, &new).await).collect())
 }
 
 /// Warnings about ports that this host's firewall keeps closed, or that open although it does not list them.

@@ -1,5 +1,7 @@
 //! Lists, creates and removes volumes of this node.
 
+use std::collections::BTreeSet;
+
 use axum::Json;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
@@ -21,8 +23,14 @@ pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<
     let filters = params.filters(FILTERS)?;
     filters.plain("name")?;
     let dangling = filters.switch("dangling")?;
+    // Without a manager, only containers count.
+    let needed = if dangling.is_some() {
+        api.host.volumes_needed().await.unwrap_or_default()
+    } else {
+        BTreeSet::new()
+    };
     let fits = |(volume, used): &(Volume, bool)| {
-        dangling.is_none_or(|dangling| dangling != *used)
+        dangling.is_none_or(|dangling| dangling != (*used || needed.contains(&volume.name)))
             && filters.any("driver", |driver| driver == volume.driver)
             && filters.any("name", |name| fits_part(name, &volume.name))
             && filters.labels("label", &volume.labels.clone().unwrap_or_default())
@@ -61,11 +69,13 @@ pub(crate) async fn remove(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// `POST /volumes/prune`: removes unused anonymous volumes, and with the filter `all` also named ones.
+/// `POST /volumes/prune`: removes unused anonymous volumes, and with the filter `all` also named ones that no service needs.
 pub(crate) async fn prune(State(api): State<Api>, params: Params) -> Result<Json<VolumesPruned>, Refusal> {
     let filters = params.filters(PRUNE_FILTERS)?;
     let all = filters.switch("all")?.unwrap_or_default();
-    let unused = api.host.volumes().await.into_iter().filter(|(_, used)| !used);
+    let needed = if all { api.host.volumes_needed().await? } else { BTreeSet::new() };
+    let unused =
+        api.host.volumes().await.into_iter().filter(|(volume, used)| !used && !needed.contains(&volume.name));
     let wanted = unused.filter(|(volume, _)| goes(volume, all, &filters)).map(|(volume, _)| volume.name);
     let (names, space_reclaimed) = api.host.volumes_prune(wanted.collect()).await?;
     Ok(Json(VolumesPruned { volumes_deleted: Some(names), space_reclaimed }))

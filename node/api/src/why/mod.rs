@@ -7,7 +7,9 @@ mod service;
 mod spec_change;
 mod stack;
 mod task;
+mod volumes;
 
 pub(crate) use explain::explain;
 pub(crate) use service::state_of;
 pub(crate) use spec_change::{changes, differences};
+pub(crate) use volumes::left_behind;

@@ -8,7 +8,7 @@ use skep_rest::{Why, WhyLink, WhyNode, rfc3339};
 use skep_store::View;
 
 use super::history::TaskHistory;
-use super::task;
+use super::{task, volumes};
 
 /// Maximum number of tasks to explain for one service: one for each distinct problem.
 const PARTS_MAX: usize = 5;
@@ -26,6 +26,12 @@ pub(super) fn explain(view: &View, service: &Service, now: Timestamp) -> Why {
     let has_unreachable = view.nodes().any(|node| node.status.unreachable)
         && skep_manager::explain(view, service.id, now).iter().any(is_cut_off);
     let (state, reason) = judged(service, (done, wanted), &problems);
+    let reason = match volumes::left_behind(view, service, now) {
+        Some(warning) => format!("{reason}; {warning}"),
+        None => reason,
+    };
+    let moves = volumes::moves(view, service).into_iter();
+    let moves = moves.map(|(at, what)| WhyLink { at: rfc3339(at), by: "scheduler".into(), what });
     let parts = problems.iter().take(PARTS_MAX).map(|problem| {
         let mut part = task::explain(view, &TaskHistory::of(view, problem.task), now);
         // The verdicts on the nodes are shown once, for the service.
@@ -38,10 +44,10 @@ pub(super) fn explain(view: &View, service: &Service, now: Timestamp) -> Why {
         name: service.spec.name.clone(),
         state: state.into(),
         reason,
-        chain: chain(service),
+        chain: chain(service).into_iter().chain(moves).collect(),
         nodes: if waits || has_unreachable { verdicts(view, service.id, now) } else { Vec::new() },
         log_tail: service.update.as_deref().and_then(first_failure_lines).unwrap_or_default(),
-        next: next(service),
+        next: volumes::way_out(view, service).unwrap_or_else(|| next(service)),
         parts: parts.collect(),
     }
 }

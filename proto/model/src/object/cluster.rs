@@ -46,6 +46,15 @@ impl fmt::Debug for UnlockKey {
 }
 
 impl Cluster {
+    /// The first format with records of volumes, and in which a write says what it has read.
+    pub const FORMAT_VOLUMES: u32 = 4;
+
+    /// Whether all managers know [`crate::Volume`] and [`crate::NodeStatus::given_up`].
+    #[must_use]
+    pub fn records_volumes(&self) -> bool {
+        self.format >= Self::FORMAT_VOLUMES
+    }
+
     /// The root that signs new certificates. During a rotation this is the new root, although members trust
     /// the old one until the rotation ends.
     #[must_use]

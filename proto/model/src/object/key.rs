@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use crate::{
     Attachment, AttachmentId, Cluster, ClusterId, Config, ConfigId, Meta, Network, NetworkId, Node, NodeId,
-    Secret, SecretId, Service, ServiceId, ServiceRevision, Stack, StackId, Task, TaskId, TaskRecord,
+    Secret, SecretId, Service, ServiceId, ServiceRevision, Stack, StackId, Task, TaskId, TaskRecord, Volume,
+    VolumeId,
 };
 
 macro_rules! objects {
@@ -78,6 +79,7 @@ macro_rules! objects {
     };
 }
 
+// The position of a kind is its number in the Raft log, so new ones go last.
 objects! {
     Cluster(Cluster, ClusterId, |object: &Cluster| object.id, "cluster"),
     Node(Node, NodeId, |object: &Node| object.id, "node"),
@@ -95,4 +97,5 @@ objects! {
     Secret(Secret, SecretId, |object: &Secret| object.id, "secret"),
     Config(Config, ConfigId, |object: &Config| object.id, "config"),
     TaskRecord(TaskRecord, TaskId, |object: &TaskRecord| object.id, "task record"),
+    Volume(Volume, VolumeId, |object: &Volume| object.id, "volume"),
 }

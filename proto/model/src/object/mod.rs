@@ -16,6 +16,7 @@ mod stack;
 mod task;
 mod task_record;
 mod update_status;
+mod volume;
 
 pub use attachment::{AttachedNetwork, Attachment};
 pub use certificate::{CertIssuer, NodeCertificate};
@@ -32,3 +33,4 @@ pub use stack::{Stack, StackRevision};
 pub use task::{ContainerStatus, RestartHistory, Task, TaskNetwork, TaskStatus};
 pub use task_record::TaskRecord;
 pub use update_status::{UpdateFailure, UpdateState, UpdateStatus};
+pub use volume::{LeftCopy, Volume};

@@ -159,6 +159,8 @@ pub struct NodeStatus {
     pub clock_ahead_ms: i64,
     /// Whether no other node reaches it through the tunnel. It then gets no new tasks with networks or ports.
     pub unreachable: bool,
+    /// Whether the operator drained it while it was down, and so gave up its volumes. Ends when it is back.
+    pub given_up: bool,
 }
 
 impl NodeStatus {

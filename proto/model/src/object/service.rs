@@ -15,7 +15,7 @@ pub struct Service {
     pub meta: Meta,
     /// The current spec.
     pub spec: Arc<ServiceSpec>,
-    /// Number of the current spec. It grows by one with each new spec, and tasks refer to it.
+    /// Number of the current spec. It grows by one with each change but of the replicas, and tasks refer to it.
     pub spec_version: u64,
     /// The previous spec.
     pub previous_spec: Option<Arc<ServiceSpec>>,
@@ -49,6 +49,22 @@ impl Service {
             registry_login: Content::default(),
         };
         (service, ServiceRevision { service: id, spec_version: 1, meta: Meta::default(), spec })
+    }
+
+    /// The service with this spec, if that changes the number of replicas and nothing else. Scaling is no part of the
+    /// history: the spec's number and the previous spec stay, and so does an update that is not over.
+    #[must_use]
+    pub fn scaled_to(&self, spec: &ServiceSpec) -> Option<Self> {
+        let only_scales = *spec != *self.spec && spec.clone().scaled_like(&self.spec) == *self.spec;
+        // Docker's client takes any update that has ended for the result of its own command.
+        let is_open = |update: &UpdateStatus| update.state.is_running() || update.state.is_paused();
+        let update = self.update.clone().filter(|update| is_open(update) && spec.mode.replicas() != Some(0));
+        only_scales.then(|| Self { spec: Arc::new(spec.clone()), update, ..self.clone() })
+    }
+
+    /// The spec that a rollback returns to: the previous one, with as many replicas as now.
+    pub fn rollback_spec(&self) -> Option<ServiceSpec> {
+        Some(ServiceSpec::clone(self.previous_spec.as_ref()?).scaled_like(&self.spec))
     }
 
     /// The service with a new spec, and the revision that its tasks will refer to. The old spec is kept as
@@ -120,6 +136,6 @@ pub struct ServiceRevision {
     pub spec_version: u64,
     /// Version and times.
     pub meta: Meta,
-    /// The spec.
+    /// The spec. Its number of replicas may be outdated.
     pub spec: Arc<ServiceSpec>,
 }

@@ -17,6 +17,7 @@ fn node() -> Node {
             ..NodeDescription::default()
         },
         status: NodeStatus {
+            given_up: false,
             state: NodeState::Ready,
             message: String::new(),
             address: "10.1.2.3".into(),

@@ -48,7 +48,7 @@ pub use process::{DnsConfig, LogDriver, Ulimit};
 pub use pull_policy::PullPolicy;
 pub use resources::{GenericCount, GenericResource, GenericValue, Limits, Reservations, Resources};
 pub use restart::{RestartCondition, RestartPolicy};
-pub use service::{ServiceSpec, TaskSpec};
+pub use service::{STOPPED_LABEL, ServiceSpec, TaskSpec};
 pub use service_mode::ServiceMode;
 pub use stack::{STACK_LABEL, StackContent, StackSpec};
 pub use standalone::{

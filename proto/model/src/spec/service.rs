@@ -6,6 +6,9 @@ use crate::{
     Placement, Resources, RestartCondition, RestartPolicy, ServiceMode, UpdateConfig,
 };
 
+/// The label of a stopped service, with the number of replicas that it had.
+pub const STOPPED_LABEL: &str = "skep.stopped-replicas";
+
 /// The settings of a service.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
@@ -37,6 +40,19 @@ impl ServiceSpec {
         let configs =
             container.configs.iter().filter_map(|own| Some(ContentKey::Config(own.id?, own.version)));
         secrets.chain(configs)
+    }
+
+    /// The spec with the number of replicas of `other`, and stopped if that is.
+    #[must_use]
+    pub fn scaled_like(mut self, other: &Self) -> Self {
+        if matches!((self.mode, other.mode), (ServiceMode::Replicated { .. }, ServiceMode::Replicated { .. }))
+        {
+            self.mode = other.mode;
+            self.labels.remove(STOPPED_LABEL);
+            self.labels
+                .extend(other.labels.get(STOPPED_LABEL).map(|count| (STOPPED_LABEL.into(), count.clone())));
+        }
+        self
     }
 
     /// The spec with the image's name as Docker's command line writes it: with a tag, and without the default

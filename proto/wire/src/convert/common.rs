@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use skep_model::{
     AttachmentId, CallId, ClusterId, ConfigId, Content, NetworkId, NodeId, SecretId, ServiceId, SessionId,
-    StackId, Subnet, Subnet6, TaskId, TaskNetwork, TaskState, Timestamp, TunnelKey,
+    StackId, Subnet, Subnet6, TaskId, TaskNetwork, TaskState, Timestamp, TunnelKey, VolumeId,
 };
 
 use super::{Wire, required, words};
@@ -65,6 +65,7 @@ macro_rules! ids {
 }
 ids!(
     AttachmentId,
+    VolumeId,
     CallId,
     ClusterId,
     ConfigId,

@@ -30,7 +30,7 @@ message!(NodeDescription {
     ranges,
 });
 message!(HostRanges { addresses, routes });
-message!(NodeStatus { state, message, address, since, clock_ahead_ms, unreachable });
+message!(NodeStatus { state, message, address, since, clock_ahead_ms, unreachable, given_up });
 message!(ManagerStatus { raft_id, address });
 message!(Stack { id, revision, previous } nested { meta, spec });
 message!(StackRevision { revision, deployed_at } nested { spec });
@@ -53,6 +53,8 @@ message!(TaskRecord {
     id, made_at, service, service_name, spec_version, image, slot, node, node_name, desired, timeline,
     dismissed,
 } nested { meta, status });
+message!(Volume { id, name, service, slot, node, hostname, task, since, left } nested { meta });
+message!(LeftCopy { hostname, at, found_another });
 message!(RestartHistory { attempts, recent, replaces, not_before });
 
 impl Wire for RootCa {
@@ -106,6 +108,7 @@ impl Wire for Object {
             Self::Secret(object) => Form::Secret(object.to_wire()),
             Self::Config(object) => Form::Config(object.to_wire()),
             Self::TaskRecord(object) => Form::TaskRecord(object.to_wire().into()),
+            Self::Volume(object) => Form::Volume(object.to_wire().into()),
         };
         v1::Object { object: Some(object) }
     }
@@ -123,6 +126,7 @@ impl Wire for Object {
             Form::Secret(object) => Self::Secret(Wire::from_wire(object)?),
             Form::Config(object) => Self::Config(Wire::from_wire(object)?),
             Form::TaskRecord(object) => Self::TaskRecord(Wire::from_wire(*object)?),
+            Form::Volume(object) => Self::Volume(Wire::from_wire(*object)?),
         })
     }
 }
@@ -146,6 +150,7 @@ impl Wire for ObjectKey {
             Self::Secret(id) => Key::Secret(id.to_wire()),
             Self::Config(id) => Key::Config(id.to_wire()),
             Self::TaskRecord(id) => Key::TaskRecord(id.to_wire()),
+            Self::Volume(id) => Key::Volume(id.to_wire()),
         };
         v1::ObjectKey { key: Some(key) }
     }
@@ -165,6 +170,7 @@ impl Wire for ObjectKey {
             Key::Secret(id) => Self::Secret(Wire::from_wire(id)?),
             Key::Config(id) => Self::Config(Wire::from_wire(id)?),
             Key::TaskRecord(id) => Self::TaskRecord(Wire::from_wire(id)?),
+            Key::Volume(id) => Self::Volume(Wire::from_wire(id)?),
         })
     }
 }

@@ -1,6 +1,6 @@
 //! Invariant: versions and task states only go forward.
 
-use skep_model::{Object, Task};
+use skep_model::{Object, Task, TaskState};
 use skep_store::{Commit, Event};
 
 use crate::managers::Running;
@@ -37,7 +37,11 @@ fn task_goes_forward(before: &Task, after: &Task) -> Result<(), String> {
     if from != to && !from.may_become(to) {
         return Err(format!("task {} goes from {from} to {to}", after.id));
     }
-    if before.desired != after.desired && !before.desired.desired_may_become(after.desired) {
+    // A node that returns keeps the tasks that nobody has replaced.
+    let is_taken_back =
+        before.desired == TaskState::Shutdown && !from.is_ended() && after.dismissed.is_none();
+    if before.desired != after.desired && !is_taken_back && !before.desired.desired_may_become(after.desired)
+    {
         return Err(format!("task {} is wanted {} after {}", after.id, after.desired, before.desired));
     }
     if before.node.is_some() && before.node != after.node {

@@ -6,7 +6,7 @@ import { tasksOf, usage } from './swarm.js';
 
 const TONES = {
   bad: ['failing', 'failed', 'rejected', 'restarting', 'paused', 'down', 'disconnected', 'orphaned'],
-  warn: ['waiting', 'pending', 'unknown', 'rolled back'],
+  warn: ['waiting', 'pending', 'unknown', 'rolled back', 'data left behind'],
   idle: ['drain', 'pause', 'stopping', 'shutdown', 'remove', 'complete'],
   good: ['ok', 'running'],
 };

@@ -1,0 +1,49 @@
+//! Lets a node that was out of contact keep the tasks that nobody has replaced.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use skep_model::{Availability, Change, Node, Task, TaskState, Timestamp, limits};
+use skep_store::View;
+
+use crate::new_task::{dismiss, goal};
+use crate::slots::emptied_because;
+use crate::update::{Staleness, holds_spec};
+
+/// The changes that make these tasks wanted again and remove their successors. They must be written together with the
+/// node's return, before it hears that the tasks were to stop.
+pub fn taken_back(view: &View, node: &Node, now: Timestamp) -> Vec<Change> {
+    if node.spec.availability == Availability::Drain {
+        return Vec::new();
+    }
+    let why = emptied_because(view, node.id);
+    let ran_on = |task: &&Arc<Task>| {
+        let runs = matches!(task.status.state, TaskState::Starting | TaskState::Running);
+        runs && task.desired == TaskState::Shutdown
+            && task.dismissed.as_ref().is_some_and(|it| *it.why == why)
+    };
+    let mut slots = BTreeSet::new();
+    let changes = view.node_tasks(node.id).filter(ran_on).filter_map(|task| {
+        let service = view.service(task.service)?;
+        let successors: Vec<&Arc<Task>> = match task.slot {
+            0 => view.wanted_on_node(service.id, node.id).collect(),
+            slot => view.wanted_in_slot(service.id, slot).collect(),
+        };
+        let is_free = match successors[..] {
+            [] => task.slot == 0,
+            [next] => {
+                !next.is_given() && next.restarts.as_ref().is_some_and(|it| it.replaces == Some(task.id))
+            }
+            _ => false,
+        };
+        let is_right = !Staleness::new(view, service).is_stale(task) || holds_spec(view, service, task);
+        (is_free && is_right && slots.insert((task.service, task.slot))).then(|| {
+            let kept = Task { desired: goal(service), dismissed: None, ..Task::clone(task) };
+            let why = "the task that it was to replace came back with its node";
+            let removed =
+                successors.into_iter().filter_map(move |next| dismiss(next, TaskState::Remove, now, why));
+            removed.chain([Change::Update(kept.into())])
+        })
+    });
+    changes.take(limits::TRANSACTION_CHANGES_MAX / 2 - 1).flatten().collect()
+}

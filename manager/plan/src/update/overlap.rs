@@ -1,0 +1,38 @@
+//! Decides how long old tasks stay beside those of an update.
+
+use std::time::Duration;
+
+use skep_model::{HealthTest, Service, UpdateConfig, UpdateOrder, limits};
+use skep_store::View;
+
+use super::staleness::Staleness;
+use crate::scheduler::{has_run, unmet};
+
+/// When an old task is no longer needed.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Overlap {
+    /// How long a new task must run beside it. A program that crashes at its start is also running for a moment.
+    pub(super) proof: Duration,
+    /// Whether old tasks are restarted as if there were no update, because the new spec waits for another service.
+    pub(super) heals: bool,
+}
+
+impl Overlap {
+    pub(super) fn of(view: &View, service: &Service, config: &UpdateConfig) -> Self {
+        // A task with a health check counts as running only after it has passed.
+        let test = service.spec.task.container.health.as_ref().map(|health| &health.test);
+        let is_checked = matches!(test, Some(HealthTest::Command(_) | HealthTest::Shell(_)));
+        let proof = match config.order {
+            UpdateOrder::StartFirst if !is_checked => config.monitor.min(limits::UPDATE_MONITOR_DEFAULT),
+            _ => Duration::ZERO,
+        };
+        let has_served = || {
+            let staleness = Staleness::new(view, service);
+            view.service_tasks(service.id).any(|task| has_run(task) && staleness.is_stale(task))
+        };
+        Self {
+            proof,
+            heals: unmet(view, service.id, service.spec_version, &service.spec).is_some() && has_served(),
+        }
+    }
+}

@@ -1,0 +1,79 @@
+//! Finds the node that has the data of a slot.
+
+use skep_model::{
+    Availability, Node, NodeId, NodeState, Task, TaskState, TaskStatus, Timestamp, Volume, limits,
+};
+use skep_store::View;
+
+/// The node to which a slot must return.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Home {
+    pub(crate) node: NodeId,
+    /// When it stops counting, unless the node reports one of the volumes by then.
+    pub(crate) until: Option<Timestamp>,
+}
+
+/// Where the task's slot last wrote these volumes; none if it never did, or that node no longer counts.
+pub(crate) fn home_of(view: &View, task: &Task, volumes: &[String], now: Timestamp) -> Option<Home> {
+    // Slot 0 means a global service, whose tasks have a fixed node anyway.
+    let service = &view.task_spec(task).filter(|_| task.slot != 0 && !volumes.is_empty())?.name;
+    let records = volumes.iter().filter_map(|name| view.slot_volume(service, task.slot, name));
+    let (node, status) = match records.filter(|own| holds_data(view, own, now)).max_by_key(|own| own.since) {
+        Some(record) => (view.node(record.node)?, last_status(view, record)),
+        None => from_history(view, task, volumes, now)?,
+    };
+    let is_reported = volumes.iter().any(|name| has(node, name));
+    let until = status.filter(|_| !is_reported).and_then(|status| report_due(status, now));
+    binds(view, node).then_some(Home { node: node.id, until })
+}
+
+/// The node and status of the slot's last task, if that left data there. While some managers run a version without
+/// records, this is all that is known.
+fn from_history<'v>(
+    view: &'v View,
+    task: &Task,
+    volumes: &[String],
+    now: Timestamp,
+) -> Option<(&'v std::sync::Arc<Node>, Option<&'v TaskStatus>)> {
+    let earlier = view.slot_tasks(task.service, task.slot);
+    let begun = earlier.filter(|other| other.id != task.id && other.status.state > TaskState::Accepted);
+    let last = begun.max_by_key(|other| (other.meta.created_at, other.id))?;
+    let (node, mounted) =
+        (view.node(last.node?)?, view.task_spec(last)?.binding_volumes(last.service, last.slot));
+    let is_there = |name: &String| has(node, name) || report_due(&last.status, now).is_some();
+    mounted.iter().any(|name| volumes.contains(name) && is_there(name)).then_some((node, Some(&last.status)))
+}
+
+/// Whether the record's node has the volume, or may have it without having said so.
+pub(crate) fn holds_data(view: &View, record: &Volume, now: Timestamp) -> bool {
+    let Some(node) = view.node(record.node).filter(|node| !has(node, &record.name)) else { return true };
+    last_status(view, record).is_some_and(|status| {
+        let is_live = match node.status.state {
+            NodeState::Ready => !status.state.is_ended(),
+            _ => matches!(status.state, TaskState::Starting | TaskState::Running | TaskState::Orphaned),
+        };
+        is_live || report_due(status, now).is_some()
+    })
+}
+
+fn last_status<'v>(view: &'v View, record: &Volume) -> Option<&'v TaskStatus> {
+    let deleted = || view.task_record(record.task).map(|task| &task.status);
+    view.task(record.task).map(|task| &task.status).or_else(deleted)
+}
+
+/// Nodes report a new volume shortly after they have created it. The time by which the node of a task with this status
+/// must have done so; none if that is over.
+fn report_due(status: &TaskStatus, now: Timestamp) -> Option<Timestamp> {
+    status.at.wait_end(limits::VOLUME_REPORT_WAIT, now).filter(|_| status.state > TaskState::Accepted)
+}
+
+/// Whether volumes on the node hold tasks there. A node that was drained for maintenance and then shut down still does.
+pub(crate) fn binds(view: &View, node: &Node) -> bool {
+    let is_out = node.spec.availability == Availability::Drain && node.status.state == NodeState::Down;
+    !is_out || (!node.status.given_up && view.cluster().is_some_and(|cluster| cluster.records_volumes()))
+}
+
+/// Whether the node has reported a volume of this name.
+pub(crate) fn has(node: &Node, volume: &str) -> bool {
+    node.description.volumes.binary_search_by(|own| own.as_str().cmp(volume)).is_ok()
+}

@@ -1,0 +1,100 @@
+//! The planner that records where each slot has its volumes.
+
+use skep_model::{Change, Kind, LeftCopy, Meta, NodeState, ObjectKey, Service, Task, Timestamp, Volume};
+use skep_store::View;
+
+use super::home::{has, holds_data};
+use crate::reconciler::{Plan, Reconciler};
+use crate::slots::wanted_tasks_by_slot;
+
+/// Writes the record of a volume when a task with it gets a node, also for tasks from before there were records. Deletes
+/// records that say nothing any more.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct VolumeRecords;
+
+impl Reconciler for VolumeRecords {
+    fn name(&self) -> &'static str {
+        "volume records"
+    }
+
+    fn watches(&self) -> &'static [Kind] {
+        &[Kind::Task, Kind::Service, Kind::Node, Kind::Cluster]
+    }
+
+    fn plan(&self, view: &View, now: Timestamp) -> Plan {
+        self.plan_since(view, now, 0)
+    }
+
+    fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
+        let mut plan = Plan::default();
+        if !view.cluster().is_some_and(|cluster| cluster.records_volumes()) {
+            return plan;
+        }
+        for record in view.volumes().filter(|record| is_spent(view, record, now)).take(plan.room()) {
+            plan.group([Change::Remove { key: ObjectKey::Volume(record.id), version: record.meta.version }]);
+        }
+        // The format may just have been raised.
+        let since = if view.changed_at(Kind::Cluster) > settled { 0 } else { settled };
+        let is_bound = |service: &Service| !service.spec.mode.is_global() && service.spec.has_named_volumes();
+        for service in view.services_since(since).into_iter().filter(|service| is_bound(service)) {
+            for tasks in wanted_tasks_by_slot(view, service.id).into_values() {
+                let given = tasks.into_iter().filter(|task| task.is_given());
+                if let Some(task) =
+                    given.max_by_key(|task| (task.meta.created_at, task.id)).filter(|_| !plan.is_full())
+                {
+                    plan.group(recorded(view, task, now));
+                }
+            }
+        }
+        plan
+    }
+}
+
+/// The changes that make this task the last writer of its slot's volumes.
+fn recorded(view: &View, task: &Task, now: Timestamp) -> Vec<Change> {
+    let (Some(spec), Some(node)) = (view.task_spec(task), task.node.and_then(|id| view.node(id))) else {
+        return Vec::new();
+    };
+    let change = |name: String| {
+        let known = view.slot_volume(&spec.name, task.slot, &name);
+        if known.is_some_and(|known| known.task == task.id)
+            || (task.status.state.is_ended() && !has(node, &name))
+        {
+            return None;
+        }
+        let left = known.and_then(|known| match known.node != node.id && holds_data(view, known, now) {
+            true => {
+                Some(LeftCopy { hostname: known.hostname.clone(), at: now, found_another: has(node, &name) })
+            }
+            false => known.left.clone(),
+        });
+        let record = Volume {
+            id: Volume::id_of(&spec.name, task.slot, &name),
+            meta: known.map_or_else(Meta::default, |known| known.meta),
+            name,
+            service: spec.name.clone(),
+            slot: task.slot,
+            node: node.id,
+            hostname: node.description.hostname.clone(),
+            task: task.id,
+            since: now,
+            left,
+        };
+        Some(if known.is_some() { Change::Update(record.into()) } else { Change::Create(record.into()) })
+    };
+    spec.binding_volumes(task.service, task.slot).into_iter().filter_map(change).collect()
+}
+
+/// Whether the volume was removed, or its slot is gone and the data is lost or has a new owner.
+fn is_spent(view: &View, record: &Volume, now: Timestamp) -> bool {
+    let owner = view.service_named(&record.service);
+    let Some(node) = view.node(record.node) else { return owner.is_none() };
+    let is_live = view.task(record.task).is_some_and(|task| task.is_wanted());
+    if !is_live && node.status.state == NodeState::Ready && !holds_data(view, record, now) {
+        return true;
+    }
+    // A stopped service keeps all its slots.
+    let has_slot = |replicas| replicas == 0 || u64::from(record.slot) <= replicas;
+    let is_owned = is_live || owner.is_some_and(|service| service.spec.mode.replicas().is_some_and(has_slot));
+    !is_owned && view.volumes_named(&record.name, Some(node.id)).any(|other| other.since > record.since)
+}

@@ -1,0 +1,113 @@
+//! Tests that the good version stays up when a release is bad.
+
+use std::time::Duration;
+
+use skep_model::{
+    Change, Dependency, DependencyCondition, FailureAction, HealthCheck, HealthTest, NetworkId, ObjectKey,
+    RestartCondition, ServiceId, ServiceSpec, Task, TaskState, UpdateConfig, UpdateOrder, UpdateState,
+};
+
+use super::fixture::{World, spec};
+
+const SECOND: Duration = Duration::from_secs(1);
+
+fn version(tag: u32, failure_action: FailureAction) -> ServiceSpec {
+    let mut spec = spec(1);
+    spec.task.container.image = format!("web:{tag}");
+    spec.task.restart.delay = Duration::ZERO;
+    spec.update =
+        Some(UpdateConfig { order: UpdateOrder::StartFirst, failure_action, ..UpdateConfig::default() });
+    spec
+}
+
+/// Runs one spec, and then lets the task of another one crash a second after its start.
+fn crashed(first: ServiceSpec, second: ServiceSpec) -> World {
+    let mut world = World::new(2);
+    for spec in [first, second] {
+        world.deploy(spec);
+        world.work();
+    }
+    world.wait(SECOND);
+    world.report(TaskState::Failed, |task| task.spec_version == 2);
+    world.finish();
+    world
+}
+
+fn serves(task: &Task) -> bool {
+    task.is_wanted() && task.status.state == TaskState::Running
+}
+
+#[test]
+fn a_version_that_crashes_at_its_start_does_not_stop_the_old_task() {
+    for action in [FailureAction::Pause, FailureAction::Rollback] {
+        let world = crashed(version(1, action), version(2, action));
+        assert_eq!(world.count(|task| task.spec_version == 1), 1, "{action}");
+        assert_eq!(
+            (world.running(), world.count(|task| task.spec_version == 1 && serves(task))),
+            (1, 1),
+            "{action}"
+        );
+    }
+}
+
+#[test]
+fn a_slot_gets_the_old_version_back_if_the_new_one_crashes_after_its_health_check() {
+    let mut checked = version(2, FailureAction::Pause);
+    checked.task.container.health =
+        Some(HealthCheck { test: HealthTest::Shell("true".into()), ..Default::default() });
+    let world = crashed(version(1, FailureAction::Pause), checked);
+    assert_eq!(world.update().state, UpdateState::Paused);
+    assert_eq!((world.running(), world.count(|task| task.spec_version == 1 && serves(task))), (1, 1));
+}
+
+#[test]
+fn an_update_pauses_if_its_rollback_cannot_work() {
+    let mut world = World::new(2);
+    let mut second = version(2, FailureAction::Rollback);
+    second.task.networks.clear();
+    for spec in [version(1, FailureAction::Rollback), second] {
+        world.deploy(spec);
+        world.work();
+    }
+    let network = world.view().network(NetworkId::new(2)).unwrap().clone();
+    world.write(vec![Change::Remove { key: ObjectKey::Network(network.id), version: network.meta.version }]);
+    world.report(TaskState::Failed, |task| task.spec_version == 2);
+    let update = world.update();
+    assert!(
+        update.state == UpdateState::Paused && update.message.contains("cannot be rolled back"),
+        "{update:?}"
+    );
+}
+
+#[test]
+fn the_old_version_serves_and_heals_while_the_new_one_waits_for_a_failed_migration() {
+    let (mut world, migration) = (World::new(2), ServiceId::new(78));
+    let release = |world: &mut World, tag: u32| {
+        let mut step =
+            ServiceSpec { name: "migrate".into(), update: None, ..version(tag, FailureAction::Pause) };
+        step.task.restart.condition = RestartCondition::None;
+        let condition = DependencyCondition::CompletedSuccessfully;
+        let depends_on = vec![Dependency { service: "migrate".into(), condition, required: true }];
+        world.deploy_as(78, step);
+        world.deploy(ServiceSpec { depends_on, update: None, ..version(tag, FailureAction::Pause) });
+        world.work();
+    };
+    let web = |world: &World, version| {
+        world.count(|task| task.service != migration && serves(task) && task.spec_version == version)
+    };
+    release(&mut world, 1);
+    world.report(TaskState::Complete, |task| task.service == migration);
+    world.work();
+    release(&mut world, 2);
+    world.report(TaskState::Failed, |task| task.service == migration && serves(task));
+    for _ in 0..3 {
+        assert_eq!((web(&world, 1), web(&world, 2)), (1, 0));
+        world.wait(SECOND);
+        world.report(TaskState::Failed, serves);
+        world.work();
+    }
+    release(&mut world, 3);
+    world.report(TaskState::Complete, |task| task.service == migration && serves(task));
+    world.finish();
+    assert_eq!((web(&world, 3), world.running()), (1, 1));
+}

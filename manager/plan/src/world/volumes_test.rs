@@ -1,0 +1,178 @@
+//! Tests that a slot stays with its data, and that a volume has one writer.
+
+use std::time::Duration;
+
+use skep_model::{
+    Availability, Change, Mount, MountKind, NodeId, NodeState, ObjectKey, ServiceMode, ServiceSpec,
+    TaskState, VolumeMount,
+};
+
+use super::fixture::{World, is_to_run, spec};
+use crate::taken_back;
+
+fn db(volume: &str, replicas: u64) -> ServiceSpec {
+    let mut spec = spec(replicas);
+    let kind = MountKind::Volume(VolumeMount { name: volume.into(), ..VolumeMount::default() });
+    spec.task.container.mounts = vec![Mount { target: "/data".into(), kind, read_only: false }];
+    spec
+}
+
+impl World {
+    /// Three nodes. The service runs on the last one, which has reported its volume `data`.
+    fn with_data() -> Self {
+        let mut world = Self::new(3);
+        (1..=2).for_each(|id| world.change_node(id, |node| node.spec.availability = Availability::Pause));
+        world.deploy(db("data", 1));
+        world.work();
+        world.has(3, "data");
+        (1..=2).for_each(|id| world.change_node(id, |node| node.spec.availability = Availability::Active));
+        world
+    }
+
+    fn has(&mut self, node: u128, volume: &str) {
+        self.change_node(node, |node| node.description.volumes = vec![volume.into()]);
+    }
+
+    /// The node of each wanted task in the order of slots; 0 while it has none.
+    fn homes(&self) -> Vec<u128> {
+        let view = self.view();
+        let tasks = view.services().flat_map(|service| view.wanted_tasks(service.id));
+        tasks.map(|task| task.node.filter(|_| task.is_given()).map_or(0, NodeId::value)).collect()
+    }
+
+    fn waits_for(&self, text: &str) -> bool {
+        self.count(|task| task.is_wanted() && task.status.error.contains(text)) == 1
+    }
+
+    fn remove_service(&mut self) {
+        let service = self.service();
+        self.write(vec![Change::Remove {
+            key: ObjectKey::Service(service.id),
+            version: service.meta.version,
+        }]);
+        self.settle();
+    }
+
+    fn warnings(&self) -> Vec<String> {
+        self.view().volumes().filter_map(|record| record.warning()).collect()
+    }
+}
+
+#[test]
+fn nothing_starts_on_a_volume_while_its_last_writer_stops() {
+    let ways: [fn(&mut World); 3] = [
+        |world| [0, 1].into_iter().for_each(|count| _ = world.deploy(db("data", count))),
+        |world| {
+            world.remove_service();
+            world.deploy_as(78, ServiceSpec { name: "renamed".into(), ..db("data", 1) });
+        },
+        |world| {
+            for force_update in 1..=2 {
+                let mut spec = db("data", 1);
+                spec.task.force_update = force_update;
+                world.deploy(spec);
+            }
+        },
+    ];
+    for (number, way) in ways.into_iter().enumerate() {
+        let mut world = World::with_data();
+        way(&mut world);
+        world.wait(Duration::from_secs(3600));
+        assert_eq!(world.count(|task| task.is_given() && is_to_run(task)), 0, "way {number}");
+        world.work();
+        assert_eq!((world.running(), world.homes()), (1, vec![3]), "way {number}");
+    }
+}
+
+#[test]
+fn a_service_returns_to_the_copy_that_it_wrote_last_under_any_name() {
+    let mut world = World::with_data();
+    world.has(1, "data");
+    for (id, name) in [(78, "web"), (79, "renamed")] {
+        world.remove_service();
+        world.work();
+        world.wait(Duration::from_secs(3600));
+        world.deploy_as(id, ServiceSpec { name: name.into(), ..db("data", 1) });
+        assert_eq!(world.homes(), [3], "{name}");
+    }
+    assert_eq!(world.view().volumes().count(), 1, "the record of the old name is taken over");
+}
+
+#[test]
+fn volumes_with_a_template_in_their_name_hold_their_slots() {
+    let mut world = World::new(3);
+    world.deploy(db("t-{{.Task.Slot}}", 3));
+    world.work();
+    let before = world.homes();
+    before.iter().zip(1..).for_each(|(node, slot)| world.has(*node, &format!("t-{slot}")));
+    world.deploy(db("t-{{.Task.Slot}}", 0));
+    world.work();
+    world.change_node(before[0], |node| node.status.state = NodeState::Down);
+    world.wait(Duration::from_secs(3600));
+    world.deploy(db("t-{{.Task.Slot}}", 3));
+    assert_eq!(world.homes(), [0, before[1], before[2]]);
+}
+
+#[test]
+fn a_task_waits_for_a_drained_node_until_that_is_given_up() {
+    let mut world = World::with_data();
+    world.change_node(3, |node| node.spec.availability = Availability::Drain);
+    world.work();
+    assert!(world.waits_for("volume data is on host3, which is drained"));
+    world.change_node(3, |node| node.status.state = NodeState::Down);
+    assert_eq!(world.homes(), [0], "it is shut down for maintenance");
+    world.change_node(3, |node| node.status.given_up = true);
+    assert_eq!(world.homes(), [1]);
+    let warning = "web.1 started on host1 with an empty volume data; the data that it wrote last is on host3";
+    assert_eq!(world.warnings(), [warning]);
+}
+
+#[test]
+fn a_constraint_chooses_between_copies_but_makes_no_empty_one() {
+    let mut world = World::with_data();
+    let mut pinned = db("data", 1);
+    pinned.task.placement.constraints = vec!["node.hostname==host2".into()];
+    world.deploy(pinned);
+    world.work();
+    assert!(world.waits_for("volume data is on host3, which does not meet") && world.running() == 1);
+    world.has(2, "data");
+    world.work();
+    assert_eq!(world.homes(), [2]);
+    assert!(world.warnings()[0].contains("with another copy of volume data"));
+}
+
+#[test]
+fn new_services_that_share_a_volume_get_one_node() {
+    let mut world = World::new(3);
+    (1..=3).for_each(|id| world.change_node(id, |node| node.spec.availability = Availability::Pause));
+    world.deploy(db("data", 1));
+    world.deploy_as(78, ServiceSpec { name: "other".into(), ..db("data", 1) });
+    let view = world.view();
+    let active = view.nodes().map(|node| skep_model::Node { spec: Default::default(), ..(**node).clone() });
+    world.write(active.map(|node| Change::Update(node.into())).collect());
+    world.settle();
+    assert_eq!(world.homes(), [1, 1]);
+}
+
+#[test]
+fn a_node_that_returns_keeps_the_tasks_that_nobody_has_replaced() {
+    let mut world = World::with_data();
+    world.deploy_as(78, ServiceSpec { name: "agent".into(), mode: ServiceMode::Global, ..spec(0) });
+    world.deploy_as(79, ServiceSpec { name: "free".into(), ..spec(3) });
+    world.work();
+    let id = NodeId::new(3);
+    world.change_node(3, |node| node.status.state = NodeState::Down);
+    let view = world.view();
+    let mut back = skep_model::Node::clone(view.node(id).unwrap());
+    let mut changes = taken_back(&view, &back, world.now);
+    back.status.state = NodeState::Ready;
+    changes.push(Change::Update(back.into()));
+    world.write(changes);
+    world.settle();
+    let view = world.view();
+    let kept = view.node_wanted(id).map(|task| (task.service.value(), task.status.state));
+    let mut kept: Vec<_> = kept.collect();
+    kept.sort_unstable();
+    assert_eq!(kept, [(77, TaskState::Running), (78, TaskState::Running)]);
+    assert_eq!(world.homes().len(), 7, "no successor is left over");
+}

@@ -1,0 +1,54 @@
+//! The images and volumes that services need. Nodes must not prune these.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use skep_model::{NodeId, ServiceId};
+use skep_store::{Reference, View};
+use skep_wire::v1;
+use skep_wire::v1::dispatcher_client::DispatcherClient;
+use tonic::Request;
+
+use crate::contacts::{Contacts, NoLeader};
+
+/// Time limit for the answer of one manager.
+const CALL_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The images and volumes that a node must keep.
+#[derive(Clone, Debug, Default)]
+pub struct Needed {
+    /// References to images, as specs write them.
+    pub images: Vec<String>,
+    /// Names of volumes.
+    pub volumes: Vec<String>,
+}
+
+/// The images of all specs that may run again.
+pub(super) fn images(view: &View) -> Vec<String> {
+    let images = view.references().filter(Reference::is_needed).map(|it| &it.spec.task.container.image);
+    images.collect::<BTreeSet<_>>().into_iter().cloned().collect()
+}
+
+/// The volumes that these specs name, and those that a slot of a service has on this node.
+pub(super) fn volumes(view: &View, node: NodeId) -> Vec<String> {
+    let specs = view.references().filter(Reference::is_needed);
+    let named = specs.flat_map(|it| it.spec.slot_volumes(it.service.unwrap_or(ServiceId::new(0)), 1));
+    let recorded =
+        view.volumes().filter(|own| own.node == node && view.service_named(&own.service).is_some());
+    let names = named.map(|volume| volume.name).chain(recorded.map(|own| own.name.clone()));
+    names.collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+/// Asks the leader.
+///
+/// # Errors
+/// If no manager leads or answers.
+pub async fn needed(contacts: &Contacts) -> Result<Needed, NoLeader> {
+    let asked = contacts.ask_leader(|channel| async move {
+        let mut request = Request::new(v1::NamedImagesRequest {});
+        request.set_timeout(CALL_TIMEOUT);
+        let answer = DispatcherClient::new(channel).named_images(request).await?.into_inner();
+        Ok(Needed { images: answer.images, volumes: answer.volumes })
+    });
+    asked.await
+}

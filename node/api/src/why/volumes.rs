@@ -1,0 +1,54 @@
+//! Says what a service's volumes have to do with its state.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use skep_model::{Availability, NodeState, Service, Task, Timestamp, Volume};
+use skep_store::View;
+
+/// How long a service is marked after one of its slots has left its data behind.
+const WARNED_FOR: Duration = Duration::from_secs(24 * 3600);
+
+/// The records of the volumes that the service's wanted tasks mount, each with such a task.
+fn records<'a>(
+    view: &'a View,
+    service: &'a Service,
+) -> impl Iterator<Item = (&'a Arc<Task>, &'a Arc<Volume>)> {
+    let tasks = service.spec.has_named_volumes().then(|| view.wanted_tasks(service.id)).into_iter().flatten();
+    tasks.flat_map(move |task| {
+        let names = service.spec.binding_volumes(service.id, task.slot).into_iter();
+        names.filter_map(move |name| Some((task, view.slot_volume(&service.spec.name, task.slot, &name)?)))
+    })
+}
+
+/// When slots of the service left their data behind, and what users are told about it.
+pub(super) fn moves(view: &View, service: &Service) -> Vec<(Timestamp, String)> {
+    let mut all: Vec<_> = records(view, service)
+        .filter_map(|(_, record)| Some((record.left.as_ref()?.at, record.warning()?)))
+        .collect();
+    all.sort();
+    all.dedup();
+    all
+}
+
+/// The latest of these, if it is recent.
+pub(crate) fn left_behind(view: &View, service: &Service, now: Timestamp) -> Option<String> {
+    moves(view, service).pop().filter(|(at, _)| now.since(*at) < WARNED_FOR).map(|(_, warning)| warning)
+}
+
+/// What the operator can do for a task that waits for the node with its data.
+pub(super) fn way_out(view: &View, service: &Service) -> Option<String> {
+    records(view, service).filter(|(task, _)| !task.is_given()).find_map(|(_, record)| {
+        let (node, Volume { name, hostname: host, .. }) = (view.node(record.node)?, &**record);
+        match (node.status.state, node.spec.availability) {
+            (NodeState::Down, _) => Some(format!(
+                "the task starts when {host} is back and active. To start it elsewhere with an empty volume {name}: skep \
+                 node update --availability drain {host}"
+            )),
+            (_, Availability::Drain | Availability::Pause) => Some(format!(
+                "the task waits for volume {name} until you run: skep node update --availability active {host}"
+            )),
+            _ => None,
+        }
+    })
+}

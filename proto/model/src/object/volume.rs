@@ -1,0 +1,63 @@
+//! The record of where a slot of a service has the data of a named volume.
+
+use crate::{Meta, NodeId, TaskId, Timestamp, VolumeId};
+
+/// Says which node holds a volume's data for one slot of a service, and which task wrote it last. It outlives tasks
+/// and services, as the data does.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct Volume {
+    /// Its id, which follows from service, slot and name ([`Self::id_of`]).
+    pub id: VolumeId,
+    /// Version and times.
+    pub meta: Meta,
+    /// The volume's name on the node, with templates filled in.
+    pub name: String,
+    /// The service's name. A service that is removed and deployed again has another id.
+    pub service: String,
+    /// The slot, from 1.
+    pub slot: u32,
+    /// The node with the data. It may have been removed.
+    pub node: NodeId,
+    /// That node's hostname.
+    pub hostname: String,
+    /// The last task that was given the volume.
+    pub task: TaskId,
+    /// When it was given the volume.
+    pub since: Timestamp,
+    /// The data that the slot left behind when it last changed nodes.
+    pub left: Option<LeftCopy>,
+}
+
+/// A copy of a volume that its slot does not use any more.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct LeftCopy {
+    /// The hostname of the node with that copy.
+    pub hostname: String,
+    /// When the slot left it.
+    pub at: Timestamp,
+    /// Whether the new node had a volume of this name. Otherwise the slot started with an empty one.
+    pub found_another: bool,
+}
+
+impl Volume {
+    /// The id of the record for this volume in this slot. Stored records depend on the result.
+    pub fn id_of(service: &str, slot: u32, name: &str) -> VolumeId {
+        // FNV-1a with 128 bits. Names have no NUL byte.
+        const OFFSET: u128 = 0x6c62_272e_07bb_0142_62b8_2175_6295_c58d;
+        const PRIME: u128 = (1 << 88) | 0x13b;
+        let bytes = slot.to_be_bytes().into_iter().chain(service.bytes()).chain([0]).chain(name.bytes());
+        VolumeId::new(bytes.fold(OFFSET, |hash, byte| (hash ^ u128::from(byte)).wrapping_mul(PRIME)))
+    }
+
+    /// Tells users that the slot runs without its latest data; none if it never changed nodes.
+    pub fn warning(&self) -> Option<String> {
+        let (Self { name, service, slot, hostname, .. }, left) = (self, self.left.as_ref()?);
+        let what = if left.found_another { "another copy of" } else { "an empty" };
+        Some(format!(
+            "{service}.{slot} started on {hostname} with {what} volume {name}; the data that it wrote last is on {}",
+            left.hostname
+        ))
+    }
+}

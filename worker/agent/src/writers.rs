@@ -1,0 +1,94 @@
+//! Keeps a task from starting on a volume that a stopping task still writes.
+//!
+//! Managers see to this too, but they may have forgotten a task that this node still runs, for example after a day
+//! without contact.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use skep_model::{TaskAssignment, TaskId};
+use skep_runtime::Latest;
+
+/// The tasks that were told to stop and have not ended, with the volumes that they write.
+#[derive(Clone, Debug)]
+pub(crate) struct Stopping(Latest<Arc<BTreeMap<TaskId, Vec<String>>>>);
+
+fn written(task: &TaskAssignment) -> Vec<String> {
+    task.spec.written_volumes(task.service, task.slot)
+}
+
+impl Stopping {
+    pub(crate) fn new() -> Self {
+        Self(Latest::new(Arc::default()))
+    }
+
+    /// Notes that the task has to stop.
+    pub(crate) fn add(&self, task: &TaskAssignment) {
+        if task.spec.has_named_volumes() {
+            self.0.update(|all| drop(Arc::make_mut(all).insert(task.id, written(task))));
+        }
+    }
+
+    /// Notes that nothing of the task runs.
+    pub(crate) fn remove(&self, task: TaskId) {
+        if self.0.get().contains_key(&task) {
+            self.0.update(|all| drop(Arc::make_mut(all).remove(&task)));
+        }
+    }
+
+    /// Waits until no stopping task writes one of this task's volumes. Tells `waits` of each that it waits for.
+    pub(crate) async fn until_free(&self, task: &TaskAssignment, mut waits: impl FnMut(String)) {
+        let own = written(task);
+        loop {
+            let (seen, all) = self.0.get_versioned();
+            let shared = |(id, theirs): (&TaskId, &Vec<String>)| {
+                Some((*id, own.iter().find(|name| theirs.contains(name))?))
+            };
+            let Some((other, volume)) = all.iter().filter(|other| *other.0 != task.id).find_map(shared)
+            else {
+                return;
+            };
+            waits(format!("waiting for task {other} to stop, which writes to volume {volume}"));
+            self.0.changed(seen).await;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt;
+    use skep_model::{Content, Mount, MountKind, NodeId, ServiceId, ServiceSpec, TaskState, VolumeMount};
+
+    use super::*;
+
+    fn task(id: u128, volume: &str, read_only: bool) -> TaskAssignment {
+        let mut spec = ServiceSpec::default();
+        let kind = MountKind::Volume(VolumeMount { name: volume.into(), ..VolumeMount::default() });
+        spec.task.container.mounts = vec![Mount { target: "/data".into(), kind, read_only }];
+        TaskAssignment {
+            id: TaskId::new(id),
+            service: ServiceId::new(id),
+            slot: 1,
+            node: NodeId::new(1),
+            desired: TaskState::Running,
+            spec: Arc::new(spec),
+            networks: Vec::new(),
+            egress: false,
+            generic: Vec::new(),
+            registry_login: Content::default(),
+        }
+    }
+
+    #[test]
+    fn only_a_writer_of_the_same_volume_waits_and_only_until_the_other_has_ended() {
+        let (stopping, next) = (Stopping::new(), task(2, "data", false));
+        stopping.add(&task(1, "data", false));
+        for free in [task(3, "other", false), task(4, "data", true)] {
+            assert!(stopping.until_free(&free, drop).now_or_never().is_some());
+        }
+        let mut waiting = Box::pin(stopping.until_free(&next, drop));
+        assert!(waiting.as_mut().now_or_never().is_none());
+        stopping.remove(TaskId::new(1));
+        assert!(waiting.now_or_never().is_some());
+    }
+}
