@@ -61,6 +61,7 @@ mod service_manager;
 mod shared_images;
 mod stack_builds;
 mod stack_files;
+mod stateful;
 mod streams;
 mod survival;
 mod tenants;

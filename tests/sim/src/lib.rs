@@ -8,6 +8,7 @@ mod calls;
 mod chance;
 mod client;
 mod clock;
+mod contender;
 mod disk;
 mod drain;
 mod events;

@@ -42,7 +42,8 @@ impl Nemesis {
                 9..=15 => self.crash_leader(),
                 16..=17 => self.crash_all(),
                 18..=24 => self.crash_agent(),
-                25..=34 => self.cut(),
+                25..=31 => self.cut(),
+                32..=34 => self.cut_leader(),
                 35..=42 => self.isolate(),
                 43..=53 => self.worsen(),
                 54..=57 => self.straggle(),
@@ -113,6 +114,15 @@ impl Nemesis {
         let (from, to) = if self.chance.below(2) == 0 { (from, to) } else { (to, from) };
         self.world.events.note(format_args!("cut {from} -> {to}"));
         self.world.network.change(from, to, |link| link.cut = true);
+    }
+
+    /// Agents still reach the leader.
+    fn cut_leader(&self) {
+        let Some(leader) = self.world.managers.leader() else { return };
+        self.world.events.note(format_args!("cut leader {} from the managers", leader.site));
+        for other in (0..self.world.managers.count()).map(Site::Manager) {
+            self.world.network.change(other, leader.site, |link| link.cut = true);
+        }
     }
 
     fn isolate(&self) {

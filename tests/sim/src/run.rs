@@ -7,6 +7,7 @@ use skep_runtime::sim::spawn_outside;
 
 use crate::birth;
 use crate::client::Client;
+use crate::contender::contend;
 use crate::healing;
 use crate::invariants::Always;
 use crate::nemesis::Nemesis;
@@ -56,6 +57,7 @@ async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
     let clients = (0..CLIENTS).map(|number| spawn_outside(Client::new(world, number).run(faults_end)));
     let mut busy: Vec<_> = clients.collect();
     busy.extend((0..RIVALS).map(|number| spawn_outside(Rival::new(world, number).run(faults_end))));
+    busy.push(spawn_outside(contend(Arc::clone(world), faults_end)));
     busy.push(spawn_outside(Nemesis::new(world).run(faults_end)));
     let mut always = Always::default();
     let mut healing = None;

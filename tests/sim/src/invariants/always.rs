@@ -7,8 +7,8 @@ use futures::FutureExt;
 use skep_store::{Commit, View, Watch};
 
 use super::{
-    committed_is_on_a_majority, forward_only, log_matching, nobody_stops_by_itself, one_leader_a_term,
-    replicas_agree,
+    committed_is_on_a_majority, forward_only, log_matching, no_conflicts, nobody_stops_by_itself,
+    one_leader_a_term, replicas_agree,
 };
 use crate::managers::Running;
 use crate::site::Site;
@@ -31,7 +31,11 @@ impl Always {
             nobody_stops_by_itself::check(manager)?;
             self.leaders.check(manager)?;
             self.logs.check(manager)?;
-            for commit in self.commits(manager) {
+            let commits = self.commits(manager);
+            if !commits.is_empty() {
+                no_conflicts::check(&manager.core.control().view())?;
+            }
+            for commit in commits {
                 self.agreement.check(manager, &commit)?;
                 forward_only::check(manager, &commit)?;
             }

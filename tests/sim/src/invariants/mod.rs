@@ -10,6 +10,7 @@ mod forward_only;
 mod linearizable;
 mod log_matching;
 mod managers_are_the_voters;
+mod no_conflicts;
 mod no_task_has_a_nodes_address;
 mod nobody_stops_by_itself;
 mod one_leader_a_term;
