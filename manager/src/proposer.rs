@@ -11,7 +11,7 @@ use async_trait::async_trait;
 use skep_model::{Timestamp, deadlines};
 use skep_raft::{Proposed, RaftNode, ReadError};
 use skep_runtime::Env;
-use skep_store::{Command, ProposeError, Proposer, Reads, Store};
+use skep_store::{Command, ProposeError, Proposer, Reads, Refused, Store};
 use skep_wire::too_new;
 
 use crate::leader_calls::LeaderCalls;
@@ -134,6 +134,13 @@ impl ForwardingProposer {
 #[async_trait]
 impl Proposer for ForwardingProposer {
     async fn propose(&self, command: Command) -> Result<u64, ProposeError> {
+        // A manager that has applied nothing yet does not know the swarm's format, and has decided on an empty state.
+        if self.store.view().cluster().is_none() {
+            Box::pin(self.confirm()).await?;
+            if self.store.view().cluster().is_some() {
+                return Err(Refused::Outdated.into());
+            }
+        }
         let bytes = encoded(&self.store, command)?;
         let until = self.env.now().plus(deadlines::LEADER_WAIT);
         // The rare cases are boxed, so that each write allocates and moves less.

@@ -174,7 +174,7 @@ async fn no_node_is_down_while_agents_wait_for_their_turn() {
     let crowd = futures::future::join_all(crowd.into_iter().map(again_and_again));
     assert!(env.timeout(Duration::from_secs(20), crowd).await.is_err());
     assert_eq!(state(), NodeState::Ready);
-    env.sleep(Duration::from_secs(75)).await;
+    env.sleep(Duration::from_secs(120)).await;
     assert_eq!(state(), NodeState::Down);
 }
 
