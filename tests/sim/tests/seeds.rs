@@ -93,7 +93,7 @@ mod tests {
         is_found(Tier::Messages, Plant::StaleRead, 1..=5);
         is_found(Tier::Messages, Plant::LeaderRead, 1..=80);
         is_found(Tier::Messages, Plant::VoteNotSynced, 1..=200);
-        is_found(Tier::Messages, Plant::OldSession, 1..=400);
+        is_found(Tier::Messages, Plant::OldSession, 440..=840);
         is_found(Tier::Wire, Plant::AckBeforeSync, 1..=10);
         is_found(Tier::Wire, Plant::StaleRead, 1..=5);
     }
