@@ -51,6 +51,17 @@ fn a_version_that_crashes_at_its_start_does_not_stop_the_old_task() {
 }
 
 #[test]
+fn a_second_bad_release_is_rolled_back_to_the_version_that_serves() {
+    let mut world = crashed(version(1, FailureAction::Pause), version(2, FailureAction::Pause));
+    world.deploy(version(3, FailureAction::Rollback));
+    world.work();
+    world.report(TaskState::Failed, |task| task.spec_version == 3);
+    world.finish();
+    assert_eq!(world.update().state, UpdateState::RollbackCompleted);
+    assert_eq!((world.running(), world.count(|task| task.spec_version == 1 && serves(task))), (1, 1));
+}
+
+#[test]
 fn a_slot_gets_the_old_version_back_if_the_new_one_crashes_after_its_health_check() {
     let mut checked = version(2, FailureAction::Pause);
     checked.task.container.health =
