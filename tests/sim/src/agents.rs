@@ -44,7 +44,7 @@ impl Agents {
             life.kill();
             Node {
                 id: NodeId::new(0xA000 + index as u128),
-                machine: FakeExecutor::default(),
+                machine: FakeExecutor::watched(),
                 storage: Arc::default(),
                 clock: SkewedClock::new(),
                 life,

@@ -6,13 +6,14 @@ use std::time::Duration;
 use futures::future::join_all;
 use skep_manager::{ControlApi, ControlError};
 use skep_model::{
-    NetworkAttachment, NetworkSpec, NetworkTarget, PortConfig, PortMode, Protocol, ServiceMode, ServiceSpec,
+    Content, ContentSpec, FileTarget, NetworkAttachment, NetworkSpec, NetworkTarget, PortConfig, PortMode,
+    Protocol, SecretId, SecretReference, ServiceMode, ServiceSpec,
 };
 
 use crate::world::{Stream, World};
 
-/// The network that is created, used and removed.
-const NETWORK: &str = "contested";
+/// The name of the network and of the secret that are created, used and removed.
+const CONTESTED: &str = "contested";
 /// The number of this user's stream of chance among the clients'.
 const NUMBER: u64 = 99;
 
@@ -27,7 +28,7 @@ pub(crate) async fn contend(world: Arc<World>, limit: Duration) {
         let requests = world.managers.all_running().into_iter().map(|manager| {
             manager.life.spawn(request(
                 manager.core.control(),
-                chance.below(8),
+                chance.below(11),
                 format!("x{}", chance.below(3)),
             ))
         });
@@ -44,16 +45,30 @@ async fn request(control: ControlApi, kind: u64, name: String) -> Result<(), Con
     match kind {
         0 => {
             return control
-                .create_network(NetworkSpec { name: NETWORK.into(), ..Default::default() })
+                .create_network(NetworkSpec { name: CONTESTED.into(), ..Default::default() })
                 .await
                 .map(drop);
         }
-        1 => return control.remove_network(NETWORK).await,
+        1 => return control.remove_network(CONTESTED).await,
         2..=4 => return control.remove_service(&spec.name).await.map(drop),
         5 => spec
             .task
             .networks
-            .push(NetworkAttachment { target: NetworkTarget::Name(NETWORK.into()), aliases: Vec::new() }),
+            .push(NetworkAttachment { target: NetworkTarget::Name(CONTESTED.into()), aliases: Vec::new() }),
+        6 => {
+            let secret = ContentSpec { name: CONTESTED.into(), ..ContentSpec::default() };
+            return control.create_content::<SecretId>(secret, Content(b"x".to_vec())).await.map(drop);
+        }
+        7 => return control.remove_content::<SecretId>(CONTESTED).await,
+        8 => {
+            let file = FileTarget { path: CONTESTED.into(), ..FileTarget::default() };
+            spec.task.container.secrets.push(SecretReference {
+                id: None,
+                name: CONTESTED.into(),
+                version: 0,
+                file,
+            });
+        }
         _ => {
             let (protocol, mode) = (Protocol::Tcp, PortMode::Ingress);
             spec.endpoint.ports.push(PortConfig {

@@ -1,6 +1,7 @@
 //! Causes random faults in the cluster.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use skep_executor::fake::FakeContainer;
@@ -37,7 +38,7 @@ impl Nemesis {
             if self.world.events.elapsed() >= limit {
                 return;
             }
-            match self.chance.below(108) {
+            match self.chance.below(111) {
                 0..=8 => self.crash_manager(),
                 9..=15 => self.crash_leader(),
                 16..=17 => self.crash_all(),
@@ -56,6 +57,10 @@ impl Nemesis {
                 90..=94 => self.skew(),
                 95 => self.recover().await,
                 96..=99 => self.end_container(),
+                // Long enough for the node to be marked as down.
+                100..=102 => {
+                    freeze::freeze(&self.world, Site::Agent(self.agent()), self.chance.millis(9_000, 25_000))
+                }
                 _ => self.starve(),
             }
         }
@@ -217,6 +222,7 @@ impl Nemesis {
         self.world.events.note(format_args!("set the clock of {site} by {by} ms, rate {fast} ppm"));
         if let Some(clock) = clock {
             clock.skew(by, fast);
+            self.world.is_skewed.store(true, Ordering::Relaxed);
         }
     }
 

@@ -15,4 +15,10 @@ pub enum Plant {
     LeaderRead,
     /// A manager accepts reports from an old session of a node.
     OldSession,
+    /// The new task of a database starts before the old one has stopped.
+    TwoWriters,
+    /// The swarm does not know that a database's volume is on one node.
+    UnboundVolume,
+    /// With `start-first`, the old task stops as soon as the new one runs.
+    NoProof,
 }

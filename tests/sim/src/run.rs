@@ -13,6 +13,8 @@ use crate::invariants::Always;
 use crate::nemesis::Nemesis;
 use crate::options::{Options, STEP};
 use crate::outcome::Outcome;
+use crate::owner::own;
+use crate::programs::Programs;
 use crate::rival::Rival;
 use crate::world::World;
 
@@ -58,12 +60,14 @@ async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
     let mut busy: Vec<_> = clients.collect();
     busy.extend((0..RIVALS).map(|number| spawn_outside(Rival::new(world, number).run(faults_end))));
     busy.push(spawn_outside(contend(Arc::clone(world), faults_end)));
+    busy.push(spawn_outside(own(Arc::clone(world), faults_end)));
     busy.push(spawn_outside(Nemesis::new(world).run(faults_end)));
-    let mut always = Always::default();
+    let (mut always, mut programs) = (Always::default(), Programs::new(world));
     let mut healing = None;
     loop {
         tokio::time::sleep(STEP).await;
-        always.check(world)?;
+        programs.step(world);
+        always.check(world, &programs)?;
         if let Some(panic) = PANICS.with_borrow(|panics| panics.first().cloned()) {
             return Err(format!("panic: {panic}"));
         }

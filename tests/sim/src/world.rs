@@ -28,6 +28,8 @@ pub(crate) enum Stream {
     AgentLives,
     Nemesis,
     Crashes,
+    Programs,
+    Owner,
     Clients = 100,
     Rivals = 200,
 }
@@ -53,6 +55,8 @@ pub(crate) struct World {
     /// Managers that still have to become other members of Raft, with their new ids.
     owed: Mutex<BTreeMap<usize, u64>>,
     over: AtomicBool,
+    /// Whether a clock has been set.
+    pub(crate) is_skewed: AtomicBool,
 }
 
 impl World {
@@ -76,6 +80,7 @@ impl World {
             held: Mutex::default(),
             owed: Mutex::default(),
             over: AtomicBool::new(false),
+            is_skewed: AtomicBool::new(false),
         })
     }
 

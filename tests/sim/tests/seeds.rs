@@ -94,6 +94,9 @@ mod tests {
         is_found(Tier::Messages, Plant::LeaderRead, 1..=80);
         is_found(Tier::Messages, Plant::VoteNotSynced, 1..=200);
         is_found(Tier::Messages, Plant::OldSession, 440..=840);
+        is_found(Tier::Messages, Plant::TwoWriters, 1..=20);
+        is_found(Tier::Messages, Plant::UnboundVolume, 1..=20);
+        is_found(Tier::Messages, Plant::NoProof, 1..=20);
         is_found(Tier::Wire, Plant::AckBeforeSync, 1..=10);
         is_found(Tier::Wire, Plant::StaleRead, 1..=5);
     }

@@ -22,6 +22,15 @@ pub enum FakeContainer {
     Ended(i32),
 }
 
+/// What an agent did to a container.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FakeEvent {
+    /// It was started.
+    Started,
+    /// It was running, and was told to stop.
+    Stopped,
+}
+
 #[derive(Debug, Default)]
 struct Machine {
     containers: BTreeMap<TaskId, Latest<FakeContainer>>,
@@ -30,6 +39,9 @@ struct Machine {
     output: BTreeMap<TaskId, Vec<String>>,
     endpoints: EndpointTable,
     tunnel_key: Option<TunnelKey>,
+    volumes: BTreeSet<String>,
+    /// Only on a machine that is watched.
+    events: Option<Vec<(FakeEvent, TaskAssignment)>>,
 }
 
 /// An executor that only simulates containers.
@@ -47,6 +59,18 @@ impl Default for FakeExecutor {
 }
 
 impl FakeExecutor {
+    /// A machine that records events. A container with a named volume that is told to stop runs on until [`Self::end`].
+    pub fn watched() -> Self {
+        let watched = Self::default();
+        watched.lock().events = Some(Vec::new());
+        watched
+    }
+
+    /// The events since the last call.
+    pub fn take_events(&self) -> Vec<(FakeEvent, TaskAssignment)> {
+        self.lock().events.as_mut().map(std::mem::take).unwrap_or_default()
+    }
+
     /// Makes the image unavailable from now on.
     pub fn lose_image(&self, image: &str) {
         self.lock().missing_images.insert(image.to_owned());
@@ -78,6 +102,11 @@ impl FakeExecutor {
         self.news.update(|news| *news += 1);
     }
 
+    /// The state of one container.
+    pub fn container(&self, task: TaskId) -> Option<FakeContainer> {
+        self.lock().containers.get(&task).map(Latest::get)
+    }
+
     /// All containers and their states.
     pub fn containers(&self) -> BTreeMap<TaskId, FakeContainer> {
         self.lock().containers.iter().map(|(id, container)| (*id, container.get())).collect()
@@ -97,6 +126,7 @@ impl FakeExecutor {
 impl Executor for FakeExecutor {
     async fn describe(&self) -> Result<NodeDescription, ControllerError> {
         self.news.update(|news| *news = 0);
+        let machine = self.lock();
         Ok(NodeDescription {
             hostname: "fake".into(),
             architecture: "x86_64".into(),
@@ -105,11 +135,11 @@ impl Executor for FakeExecutor {
             memory_bytes: 8 << 30,
             engine_version: "0".into(),
             engine_labels: BTreeMap::new(),
-            tunnel_key: self.lock().tunnel_key,
+            tunnel_key: machine.tunnel_key,
             data_path_address: String::new(),
             ipv6: false,
             generic: Vec::new(),
-            volumes: Vec::new(),
+            volumes: machine.volumes.iter().cloned().collect(),
             disk_full: false,
             ranges: None,
         })
@@ -120,8 +150,7 @@ impl Executor for FakeExecutor {
     }
 
     async fn controller(&self, assignment: &TaskAssignment) -> Result<Arc<dyn Controller>, ControllerError> {
-        let image = assignment.spec.task.container.image.clone();
-        Ok(Arc::new(FakeController { executor: self.clone(), task: assignment.id, image }))
+        Ok(Arc::new(FakeController { executor: self.clone(), task: assignment.clone() }))
     }
 
     async fn apply_endpoints(&self, table: &EndpointTable) -> Result<(), ControllerError> {
@@ -138,13 +167,17 @@ impl Executor for FakeExecutor {
 #[derive(Debug)]
 struct FakeController {
     executor: FakeExecutor,
-    task: TaskId,
-    image: String,
+    task: TaskAssignment,
 }
 
 impl FakeController {
     fn container(&self) -> Option<Latest<FakeContainer>> {
-        self.executor.lock().containers.get(&self.task).cloned()
+        self.executor.lock().containers.get(&self.task.id).cloned()
+    }
+
+    /// Returns whether the machine is watched.
+    fn record(&self, event: FakeEvent) -> bool {
+        self.executor.lock().events.as_mut().map(|events| events.push((event, self.task.clone()))).is_some()
     }
 }
 
@@ -152,10 +185,16 @@ impl FakeController {
 impl Controller for FakeController {
     async fn prepare(&self) -> Result<(), ControllerError> {
         let mut machine = self.executor.lock();
-        if machine.missing_images.contains(&self.image) {
-            return Err(ControllerError::Rejected(format!("No such image: {}", self.image)));
+        let image = &self.task.spec.task.container.image;
+        if machine.missing_images.contains(image) {
+            return Err(ControllerError::Rejected(format!("No such image: {image}")));
         }
-        machine.containers.entry(self.task).or_insert_with(|| Latest::new(FakeContainer::Prepared));
+        for volume in self.task.spec.slot_volumes(self.task.service, self.task.slot) {
+            if machine.volumes.insert(volume.name) {
+                self.executor.news.update(|news| *news += 1);
+            }
+        }
+        machine.containers.entry(self.task.id).or_insert_with(|| Latest::new(FakeContainer::Prepared));
         Ok(())
     }
 
@@ -163,6 +202,7 @@ impl Controller for FakeController {
         let container = self.container().ok_or_else(|| ControllerError::Rejected("not prepared".into()))?;
         if container.get() == FakeContainer::Prepared {
             container.set(FakeContainer::Running);
+            self.record(FakeEvent::Started);
         }
         Ok(())
     }
@@ -184,6 +224,10 @@ impl Controller for FakeController {
 
     async fn shutdown(&self) -> Result<(), ControllerError> {
         if let Some(container) = self.container() {
+            let is_watched = container.get() == FakeContainer::Running && self.record(FakeEvent::Stopped);
+            if is_watched && self.task.spec.has_named_volumes() {
+                container.wait_for(|state| *state != FakeContainer::Running).await;
+            }
             container.update(|state| {
                 if !matches!(state, FakeContainer::Ended(_)) {
                     *state = FakeContainer::Ended(143);
@@ -194,7 +238,7 @@ impl Controller for FakeController {
     }
 
     async fn remove(&self) -> Result<(), ControllerError> {
-        self.executor.lock().containers.remove(&self.task);
+        self.executor.lock().containers.remove(&self.task.id);
         Ok(())
     }
 
@@ -203,6 +247,6 @@ impl Controller for FakeController {
     }
 
     async fn log_tail(&self) -> Vec<String> {
-        self.executor.lock().output.get(&self.task).cloned().unwrap_or_default()
+        self.executor.lock().output.get(&self.task.id).cloned().unwrap_or_default()
     }
 }

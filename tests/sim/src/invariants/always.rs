@@ -2,15 +2,17 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use futures::FutureExt;
 use skep_store::{Commit, View, Watch};
 
 use super::{
-    committed_is_on_a_majority, forward_only, log_matching, no_conflicts, nobody_stops_by_itself,
-    one_leader_a_term, replicas_agree,
+    committed_is_on_a_majority, data_stays, forward_only, good_version_stays, log_matching, no_conflicts,
+    no_needless_restart, nobody_stops_by_itself, one_leader_a_term, one_writer, replicas_agree,
 };
 use crate::managers::Running;
+use crate::programs::Programs;
 use crate::site::Site;
 use crate::world::World;
 
@@ -21,11 +23,15 @@ pub(crate) struct Always {
     logs: log_matching::Logs,
     agreement: replicas_agree::Agreement,
     watches: BTreeMap<Site, (u64, Watch)>,
+    /// The newest state that any manager has shown.
+    newest: Option<View>,
+    data: data_stays::Data,
+    restarts: no_needless_restart::Restarts,
 }
 
 impl Always {
     /// Checks all running managers.
-    pub(crate) fn check(&mut self, world: &World) -> Result<(), String> {
+    pub(crate) fn check(&mut self, world: &World, programs: &Programs) -> Result<(), String> {
         let running = world.managers.all_running();
         for manager in &running {
             nobody_stops_by_itself::check(manager)?;
@@ -43,7 +49,26 @@ impl Always {
         if world.members_settled() {
             committed_is_on_a_majority::check(&running, world.managers.count())?;
         }
-        Ok(())
+        one_writer::check(programs)?;
+        // A recovery may go back to an older state, which lacks what these invariants rely on.
+        if world.managers.epoch() == 0 { self.check_services(world, &running, programs) } else { Ok(()) }
+    }
+
+    fn check_services(
+        &mut self,
+        world: &World,
+        running: &[Running],
+        programs: &Programs,
+    ) -> Result<(), String> {
+        self.restarts.note(programs);
+        let views = running.iter().map(|manager| manager.core.control().view());
+        let is_news = |view: &View| self.newest.as_ref().is_none_or(|known| known.version() < view.version());
+        let Some(view) = views.max_by_key(View::version).filter(is_news) else { return Ok(()) };
+        self.data.check(&view)?;
+        self.restarts.check(&view)?;
+        // The leader measures by the clocks how long a new task has run.
+        let before = self.newest.replace(view.clone()).filter(|_| !world.is_skewed.load(Ordering::Relaxed));
+        before.map_or(Ok(()), |before| good_version_stays::check(&before, &view, programs))
     }
 
     /// The commits that a manager has applied since the last check. Starts again with each of its lives.

@@ -4,17 +4,21 @@
 mod acknowledged_writes_survive;
 mod always;
 mod committed_is_on_a_majority;
+mod data_stays;
 mod desired_equals_observed;
 mod drained_nodes_get_empty;
 mod forward_only;
+mod good_version_stays;
 mod linearizable;
 mod log_matching;
 mod managers_are_the_voters;
 mod no_conflicts;
+mod no_needless_restart;
 mod no_task_has_a_nodes_address;
 mod nobody_stops_by_itself;
 mod one_leader_a_term;
 mod one_task_a_slot;
+mod one_writer;
 mod planners_get_quiet;
 mod replicas_agree;
 

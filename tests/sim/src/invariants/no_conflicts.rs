@@ -1,4 +1,4 @@
-//! Invariant: nothing that is in use is missing, and no port or subnet is there twice.
+//! Invariant: nothing that is in use is missing, and no name, port or subnet is there twice.
 
 use std::collections::BTreeSet;
 
@@ -11,6 +11,17 @@ pub(crate) fn check(view: &View) -> Result<(), String> {
         if let Some(network) = networks.find(|id| view.network(*id).is_none()) {
             return Err(format!("service {} uses network {network}, which is gone", spec.name));
         }
+        let mut secrets = spec.task.container.secrets.iter().filter_map(|secret| secret.id);
+        if let Some(secret) = secrets.find(|id| view.secret(*id).is_none()) {
+            return Err(format!("service {} uses secret {secret}, which is gone", spec.name));
+        }
+    }
+    let services = view.services().map(|own| ("services", &own.spec.name));
+    let networks = view.networks().map(|own| ("networks", &own.spec.name));
+    let secrets = view.secrets().map(|own| ("secrets", &own.spec.name));
+    let mut names = BTreeSet::new();
+    if let Some((kind, name)) = services.chain(networks).chain(secrets).find(|name| !names.insert(*name)) {
+        return Err(format!("two {kind} have the name {name}"));
     }
     let (mut ports, mut subnets) = (BTreeSet::new(), BTreeSet::new());
     let mut published = view.services().flat_map(|service| &service.spec.endpoint.ports);

@@ -14,7 +14,8 @@ pub(crate) fn one_task_a_slot(world: &World, view: &View) -> Result<(), String> 
     for (_, machine) in world.agents.machines() {
         let containers = machine.containers().into_iter();
         for (id, _) in containers.filter(|(_, state)| *state == FakeContainer::Running) {
-            let Some(task) = view.task(id) else { continue };
+            // Slot 0 is that of a global service on every node.
+            let Some(task) = view.task(id).filter(|task| task.slot != 0) else { continue };
             if let Some(other) = slots.insert((task.service, task.slot), id) {
                 return Err(format!("slot {} of {} runs twice: {other} and {id}", task.slot, task.service));
             }

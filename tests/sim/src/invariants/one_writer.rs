@@ -1,0 +1,21 @@
+//! Invariant: a volume of a node has at most one writer.
+
+use std::collections::BTreeMap;
+
+use crate::programs::Programs;
+
+/// Checks the containers that run, whatever managers know of them.
+pub(crate) fn check(programs: &Programs) -> Result<(), String> {
+    let mut written = BTreeMap::new();
+    for task in programs.writers.values() {
+        for volume in task.spec.written_volumes(task.service, task.slot) {
+            if let Some(other) = written.insert((task.node, volume.clone()), task.id) {
+                return Err(format!(
+                    "tasks {other} and {} both write volume {volume} on {}",
+                    task.id, task.node
+                ));
+            }
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,68 @@
+//! The programs in containers: a bad release crashes, and a database takes time to stop.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use skep_executor::fake::{FakeContainer, FakeEvent};
+use skep_model::{TaskAssignment, TaskId};
+
+use crate::chance::Chance;
+use crate::owner::BAD_IMAGE;
+use crate::world::{Stream, World};
+
+/// What runs on all machines.
+#[derive(Debug)]
+pub(crate) struct Programs {
+    chance: Chance,
+    /// The time of the last step.
+    pub(crate) now: Duration,
+    /// What agents did in the last step.
+    pub(crate) events: Vec<(FakeEvent, TaskAssignment)>,
+    /// The running containers that have a named volume.
+    pub(crate) writers: BTreeMap<TaskId, TaskAssignment>,
+    /// When each container of a bad release crashes, or did so.
+    pub(crate) crashes: BTreeMap<TaskId, Duration>,
+    /// When containers end, and with which exit code.
+    ends: BTreeMap<TaskId, (Duration, i32)>,
+}
+
+impl Programs {
+    pub(crate) fn new(world: &World) -> Self {
+        let (writers, crashes, ends) = Default::default();
+        let chance = world.stream(Stream::Programs, 0);
+        Self { chance, now: Duration::ZERO, events: Vec::new(), writers, crashes, ends }
+    }
+
+    /// Takes note of what agents have done, and ends the programs whose time has come.
+    pub(crate) fn step(&mut self, world: &World) {
+        self.now = world.events.elapsed();
+        self.events.clear();
+        let machines = world.agents.machines();
+        for (event, task) in machines.iter().flat_map(|(_, machine)| machine.take_events()) {
+            self.note(world, event, &task);
+            self.events.push((event, task));
+        }
+        let runs = |task| machines.iter().find(|(_, it)| it.container(task) == Some(FakeContainer::Running));
+        self.writers.retain(|task, _| runs(*task).is_some());
+        for (task, (_, code)) in self.ends.extract_if(.., |_, (at, _)| *at <= self.now) {
+            runs(task).into_iter().for_each(|(_, machine)| machine.end(task, code));
+        }
+    }
+
+    fn note(&mut self, world: &World, event: FakeEvent, task: &TaskAssignment) {
+        let TaskAssignment { id, slot, node, spec, .. } = task;
+        world.events.note(format_args!("{event:?} {}.{slot} {id} on {node}", spec.name));
+        match event {
+            FakeEvent::Started if spec.task.container.image == BAD_IMAGE => {
+                let at = self.now + self.chance.millis(50, 1_000);
+                self.crashes.insert(*id, at);
+                self.ends.insert(*id, (at, 1));
+            }
+            FakeEvent::Started if spec.has_named_volumes() => drop(self.writers.insert(*id, task.clone())),
+            FakeEvent::Stopped if spec.has_named_volumes() => {
+                self.ends.entry(*id).or_insert((self.now + self.chance.millis(100, 8_000), 0));
+            }
+            _ => {}
+        }
+    }
+}
