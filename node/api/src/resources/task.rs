@@ -7,7 +7,7 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::{Path, State};
 use skep_manager::Staleness;
-use skep_model::{NodeId, NodeState, Service, ServiceId, TaskState};
+use skep_model::{NodeId, NodeState, Service, ServiceId, ServiceSpec, TaskState};
 use skep_rest::{Task, TaskNetwork, TaskNetworkId, TaskNetworkSpec, Version, rfc3339};
 use skep_store::{FindError, View};
 
@@ -120,8 +120,20 @@ impl<'a> TaskConditions<'a> {
         match (&self.services, &self.nodes) {
             (Some(services), _) => Box::new(services.iter().flat_map(move |id| view.service_tasks(*id))),
             (None, Some(nodes)) => Box::new(nodes.iter().flat_map(move |id| view.node_tasks(*id))),
+            (None, None) if ["name", "label"].iter().any(|key| self.filters.values(key).is_some()) => {
+                let fitting = view.revisions().filter(|revision| self.may_fit(&revision.spec));
+                let services: BTreeSet<ServiceId> = fitting.map(|revision| revision.service).collect();
+                Box::new(services.into_iter().flat_map(move |id| view.service_tasks(id)))
+            }
             (None, None) => Box::new(view.tasks()),
         }
+    }
+
+    /// Whether tasks of this spec can have the names and labels that are asked for.
+    fn may_fit(&self, spec: &ServiceSpec) -> bool {
+        let own = &spec.name;
+        self.filters.any("name", |name| own.starts_with(name) || name.starts_with(own))
+            && self.filters.labels("label", &spec.labels)
     }
 
     fn fits(&self, task: &skep_model::Task) -> bool {

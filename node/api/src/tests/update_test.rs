@@ -107,3 +107,16 @@ async fn tasks_that_a_change_did_not_touch_are_up_to_date() {
         assert_eq!(bench.get(filter).await.json().as_array().unwrap().len(), current, "{after}");
     }
 }
+
+#[tokio::test]
+async fn tasks_are_found_by_the_start_of_their_names() {
+    let bench = Bench::manager().await;
+    for (service, task) in [("web", 5), ("website", 6)] {
+        bench.service(service).await;
+        bench.task(service, task).await;
+    }
+    for (name, count) in [("we", 2), ("web", 2), ("web.", 1), ("website.", 1), ("webs", 1), ("x", 0)] {
+        let filter = format!("/tasks?filters=%7B%22name%22:%5B%22{name}%22%5D%7D");
+        assert_eq!(bench.get(&filter).await.json().as_array().unwrap().len(), count, "{name}");
+    }
+}
