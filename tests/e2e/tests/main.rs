@@ -44,6 +44,7 @@ mod overlay;
 mod packages;
 mod placement;
 mod ports;
+mod postgres;
 mod process_options;
 mod random_kills;
 mod registry;

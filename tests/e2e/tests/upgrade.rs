@@ -34,6 +34,29 @@ mod tests {
         cluster.host(0).skep(&["stack", "deploy", "-c", file.to_str().unwrap(), "app"]).ok();
     }
 
+    /// Leaves the service `db` on the last host with nothing but its volume to hold it, and an empty twin on the first.
+    fn add_database(cluster: &Cluster) {
+        let create = "service create --name db --mount type=volume,src=records,dst=/data --constraint node.hostname==host4 skep/whoami";
+        for line in
+            [create, "service update --constraint-rm node.hostname==host4 db", "volume create records"]
+        {
+            cluster.host(0).skep(&line.split(' ').collect::<Vec<_>>()).ok();
+        }
+    }
+
+    fn the_database_keeps_its_volume(manager: &Host) {
+        until("the volume has a record", || {
+            let listed =
+                manager.skep(&["volume", "ls", "--swarm", "--format", "{{.Name}},{{.Node}},{{.UsedBy}}"]);
+            listed.out.contains("records,host4,db.1").then_some(())
+        });
+        manager.skep(&["stop", "db"]).ok();
+        manager.skep(&["start", "db"]).ok();
+        let placed =
+            manager.skep(&["service", "ps", "-f", "desired-state=running", "--format", "{{.Node}}", "db"]);
+        assert_eq!(placed.ok(), "host4\n");
+    }
+
     /// What must not change: the containers of each host, and the service's spec.
     fn state(cluster: &Cluster, asked: u8) -> (Vec<String>, Value) {
         let containers = (0..HOSTS).map(|number| cluster.host(number).skep(&["ps", "-q", "--no-trunc"]).ok());
@@ -93,6 +116,7 @@ mod tests {
         let older = older(folder.path());
         let mut cluster = Cluster::of(&older, 3, 2);
         deploy(&cluster);
+        add_database(&cluster);
         let before = state(&cluster, 0);
         let namespace = cluster.host(0).namespaces().client();
         let targets: Vec<SocketAddr> =
@@ -110,6 +134,7 @@ mod tests {
         }
         load.stop();
         assert_eq!(state(&cluster, 1), before);
+        the_database_keeps_its_volume(cluster.host(1));
 
         // One host is downgraded. Whether or not the older version can take part, the other hosts must keep
         // working, and so must this host after the next upgrade.
