@@ -145,6 +145,20 @@ mod tests {
     }
 
     #[test]
+    fn a_port_that_a_container_has_on_another_node_is_named() {
+        let cluster = Cluster::with_own_disks(1, 1, DISK_MIB);
+        cluster.host(1).skep(&["run", "-d", "--name", "plain", "-p", "8087:80", "skep/whoami"]).ok();
+        cluster
+            .host(0)
+            .skep(&["service", "create", "-d", "--name", "web", "-p", "8087:80", "skep/whoami"])
+            .ok();
+        let lines = until_found(&cluster, 0, "ports", &["host1"]);
+        assert!(lines[0].contains("of service web") && lines[0].contains("the container plain"), "{lines:?}");
+        cluster.host(1).skep(&["rm", "-f", "plain"]).ok();
+        until_found(&cluster, 0, "ports", &[]);
+    }
+
+    #[test]
     fn a_host_in_no_swarm_looks_at_itself() {
         let mut host = Host::new();
         host.limit_disk(DISK_MIB);

@@ -78,5 +78,8 @@ mod tests {
         until("it starts empty", || (log(manager) == "start ").then_some(()));
         assert!(skep(manager, "why db").out.contains("db.1 started on host0 with an empty volume records"));
         cluster.set_cut(1, false);
+        // The copy that was left behind can be removed, although the ended task is still listed.
+        until("the old copy is removed", || (skep(worker, "volume rm records").code == 0).then_some(()));
+        assert!(skep(manager, "volume rm records").failed().contains("in use"));
     }
 }

@@ -73,9 +73,10 @@ impl Host {
             for port in &service.published {
                 let key = (port.protocol, port.published);
                 let address = port.address.unwrap_or(Ipv4Addr::UNSPECIFIED.into());
-                if !self.tables.iter().any(|table| table.plan.contains(Key::of_port(port)))
-                    && let Err(taken) = reserve(port.protocol, address, port.published)
-                {
+                let is_ours = self.tables.iter().any(|table| table.plan.contains(Key::of_port(port)));
+                let by_program =
+                    || (!is_ours).then(|| reserve(port.protocol, address, port.published).err())?;
+                if let Some(taken) = self.held_by_container(port).or_else(by_program) {
                     let failed =
                         format!("port {}/{} of service {name} is not published on this node", key.1, key.0);
                     let fix = "stop the other program, or publish another port";

@@ -35,12 +35,7 @@ impl Host {
     /// Published ports of changed services that are already used by a standalone container of this host.
     /// `undo` contains the services as they were before the change.
     pub(super) fn ports_of_containers(&self, undo: &EndpointTable) -> Vec<PortInUse> {
-        let container_links = || {
-            self.containers
-                .values()
-                .filter(|container_link| !container_link.of_task && !container_link.published.is_empty())
-        };
-        if container_links().next().is_none() {
+        if self.containers.values().all(|link| link.of_task || link.published.is_empty()) {
             return Vec::new();
         }
         let changed =
@@ -49,12 +44,14 @@ impl Host {
         let services =
             self.table.services.iter().filter(|service| !undo.partial || changed.contains(&service.id));
         let ports = services.flat_map(|service| &service.published);
-        let taken = ports.filter_map(|port| {
-            let holder = container_links()
-                .find(|container_link| container_link.published.iter().any(|other| overlap(port, other)))?;
-            Some(in_use(port, format!("the container {}", holder.name)))
-        });
-        taken.collect()
+        ports.filter_map(|port| self.held_by_container(port)).collect()
+    }
+
+    /// The conflict with the standalone container that has this port of a service.
+    pub(super) fn held_by_container(&self, port: &PublishedPort) -> Option<PortInUse> {
+        let mut standalone = self.containers.values().filter(|link| !link.of_task);
+        let holder = standalone.find(|link| link.published.iter().any(|other| overlap(port, other)))?;
+        Some(in_use(port, format!("the container {}", holder.name)))
     }
 }
 
