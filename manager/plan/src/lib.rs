@@ -76,5 +76,5 @@ pub use restart::{Restart, has_failed_for_good, should_restart};
 pub use root_rotation::RootRotations;
 pub use scheduler::{Filter, MissingResource, NodeUsage, Refusal, Refusals, Scheduler, Verdict, explain};
 pub use take_back::taken_back;
-pub use update::{Staleness, Updater};
+pub use update::{Staleness, Updater, fallback};
 pub use volumes::VolumeRecords;

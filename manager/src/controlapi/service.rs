@@ -110,8 +110,9 @@ impl ControlApi {
             .change(|view| {
                 let service = read(view, reference, version)?;
                 let scale_before = || service.previous_spec.as_deref().cloned();
-                let Some(before) =
-                    service.rollback_spec().filter(|_| has_other_version(service)).or_else(scale_before)
+                let Some(before) = skep_plan::fallback(view, service)
+                    .filter(|_| has_other_version(service))
+                    .or_else(scale_before)
                 else {
                     let text = format!("service {} does not have a previous spec", service.spec.name);
                     return Err(ControlError::Precondition(text));

@@ -17,7 +17,8 @@ pub(crate) const SHOP: &str = "shop";
 pub(crate) const BAD_IMAGE: &str = "web:bad";
 /// How the names of the services begin that are never changed.
 pub(crate) const STEADY: &str = "steady-";
-const DATABASE: &str = "db";
+/// No id begins with this name, so a command never finds another service by it.
+const DATABASE: &str = "postgres";
 const GOOD_IMAGE: &str = "web:1";
 
 #[derive(Debug)]

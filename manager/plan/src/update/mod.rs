@@ -14,6 +14,7 @@
 //! paused. A service without an update costs only a look at the spec versions that its tasks have. While an
 //! update runs, each of its tasks is looked at.
 
+mod fallback;
 mod overlap;
 mod planner;
 mod slot;
@@ -22,6 +23,7 @@ mod staleness;
 mod step;
 mod verdict;
 
+pub use fallback::fallback;
 pub use planner::Updater;
 pub use staleness::Staleness;
 pub(crate) use staleness::{holds_spec, is_interchangeable};

@@ -49,6 +49,14 @@ impl<'a> SlotResult<'a> {
                 Some(before) if !staleness.is_stale(before) => task = before,
                 Some(before) => {
                     result.before = Some(before);
+                    // A task that has exited cannot take over from one that serves.
+                    let serves = before.is_wanted() && before.status.state == TaskState::Running;
+                    if serves
+                        && task.status.state == TaskState::Complete
+                        && task.spec_version == service.spec_version
+                    {
+                        result.failure = Some(task);
+                    }
                     result.holds_up = ran_until(&before.status, &before.timeline, task.meta.created_at);
                     return Some(result);
                 }

@@ -3,14 +3,13 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Change, FailureAction, Service, ServiceSpec, Task, TaskState, Timestamp, UpdateConfig, UpdateFailure,
-    UpdateState, UpdateStatus,
+    Change, FailureAction, Service, Task, Timestamp, UpdateConfig, UpdateFailure, UpdateState, UpdateStatus,
 };
 
 use skep_store::View;
 
+use super::fallback::fallback;
 use super::slot_result::SlotResult;
-use super::staleness::{Staleness, is_interchangeable};
 use crate::obstacles::{missing, taken_port};
 
 /// Counts the failures. If there are too many to continue, returns the first failed task.
@@ -72,17 +71,6 @@ pub(super) fn act(
     status.completed_at = Some(now);
     status.message = format!("{what} paused {because}");
     vec![Change::Update(Service { update: Some(Box::new(status)), ..service.clone() }.into())]
-}
-
-/// The spec to roll back to. That is the previous one, unless it was never rolled out and an earlier one still serves.
-fn fallback(view: &View, service: &Service) -> Option<ServiceSpec> {
-    let (previous, staleness) = (service.rollback_spec()?, Staleness::new(view, service));
-    let old = view.wanted_tasks(service.id).filter(|task| staleness.is_stale(task));
-    let serving =
-        old.filter(|task| task.status.state == TaskState::Running).max_by_key(|task| task.spec_version);
-    let earlier =
-        serving.and_then(|task| view.task_spec(task)).filter(|spec| !is_interchangeable(spec, &previous));
-    Some(earlier.map_or(previous, |spec| ServiceSpec::clone(spec).scaled_like(&service.spec)))
 }
 
 fn failure(task: &Task) -> UpdateFailure {

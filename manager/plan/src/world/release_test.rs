@@ -52,13 +52,36 @@ fn a_version_that_crashes_at_its_start_does_not_stop_the_old_task() {
 
 #[test]
 fn a_second_bad_release_is_rolled_back_to_the_version_that_serves() {
-    let mut world = crashed(version(1, FailureAction::Pause), version(2, FailureAction::Pause));
-    world.deploy(version(3, FailureAction::Rollback));
-    world.work();
+    let mut world = World::new(2);
+    for tag in 1..=3 {
+        world.deploy(version(tag, FailureAction::Rollback));
+        world.work();
+    }
     world.report(TaskState::Failed, |task| task.spec_version == 3);
     world.finish();
     assert_eq!(world.update().state, UpdateState::RollbackCompleted);
     assert_eq!((world.running(), world.count(|task| task.spec_version == 1 && serves(task))), (1, 1));
+}
+
+#[test]
+fn a_failed_version_does_not_become_the_previous_one() {
+    let good = version(1, FailureAction::Pause);
+    let mut world = crashed(good.clone(), version(2, FailureAction::Pause));
+    world.deploy(version(3, FailureAction::Pause));
+    assert_eq!(world.service().rollback_spec().unwrap().task.container, good.task.container);
+}
+
+#[test]
+fn a_version_that_exits_beside_the_old_task_has_failed() {
+    let mut world = World::new(2);
+    for tag in 1..=2 {
+        let mut spec = version(tag, FailureAction::Pause);
+        spec.task.restart.condition = RestartCondition::OnFailure;
+        world.deploy(spec);
+        world.work();
+    }
+    world.report(TaskState::Complete, |task| task.spec_version == 2);
+    assert_eq!((world.update().state, world.running()), (UpdateState::Paused, 1));
 }
 
 #[test]

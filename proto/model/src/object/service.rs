@@ -3,7 +3,10 @@
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use crate::{Content, Meta, NetworkId, PortConfig, ServiceId, ServiceSpec, TaskId, Timestamp, UpdateStatus};
+use crate::{
+    Content, Meta, NetworkId, PortConfig, ServiceId, ServiceSpec, TaskId, Timestamp, UpdateState,
+    UpdateStatus,
+};
 
 /// A service.
 #[derive(Clone, Debug, PartialEq)]
@@ -86,8 +89,14 @@ impl Service {
             meta: Meta::default(),
             spec: Arc::clone(&spec),
         };
-        let same = *spec == *self.spec;
-        let previous_spec = if same { self.previous_spec.clone() } else { Some(Arc::clone(&self.spec)) };
+        // A version whose update has failed is not one to go back to.
+        let has_failed = self.update.as_ref().is_some_and(|update| update.state == UpdateState::Paused);
+        let is_retry = has_failed && self.rollback_spec().is_some_and(|good| good != *spec);
+        let previous_spec = if is_retry || *spec == *self.spec {
+            self.previous_spec.clone()
+        } else {
+            Some(Arc::clone(&self.spec))
+        };
         (Self { spec, spec_version, previous_spec, update: None, job, ..self.clone() }, revision)
     }
 }
