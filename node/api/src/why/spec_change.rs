@@ -1,6 +1,9 @@
 //! Describes the differences between two specs of a service.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
+use skep_model::MountKind;
 use skep_rest::ServiceSpec;
 
 /// Maximum number of differences to list.
@@ -12,15 +15,20 @@ const CHARACTERS_BEFORE: usize = 20;
 
 /// Lists the changed fields, like `ContainerSpec.Image: web:1 -> web:2`.
 pub(crate) fn differences(before: &skep_model::ServiceSpec, after: &skep_model::ServiceSpec) -> Vec<String> {
-    let value = |spec| serde_json::to_value(ServiceSpec::from(spec)).unwrap_or_default();
     let mut found = Vec::new();
     compare("", &value(before), &value(after), &mut found);
     found
 }
 
-/// The first differences in one line.
+/// The first differences in one line. People pass these on, so they show nothing that may be a password.
 pub(crate) fn changes(before: &skep_model::ServiceSpec, after: &skep_model::ServiceSpec) -> String {
-    let mut found = differences(before, after);
+    let mut found = differences(&without_passwords(before), &without_passwords(after));
+    let variables = |spec: &skep_model::ServiceSpec| {
+        spec.task.container.environment.iter().cloned().collect::<BTreeSet<_>>()
+    };
+    let (old, new) = (variables(before), variables(after));
+    let names = old.symmetric_difference(&new).filter_map(|variable| variable.split('=').next());
+    found.extend(names.collect::<BTreeSet<_>>().into_iter().map(|name| format!("variable {name}")));
     let more = found.len().saturating_sub(NAMED_MAX);
     found.truncate(NAMED_MAX);
     if more > 0 {
@@ -29,12 +37,27 @@ pub(crate) fn changes(before: &skep_model::ServiceSpec, after: &skep_model::Serv
     if found.is_empty() { "no visible change".to_owned() } else { found.join(", ") }
 }
 
+fn without_passwords(spec: &skep_model::ServiceSpec) -> skep_model::ServiceSpec {
+    let mut spec = spec.clone();
+    spec.task.container.environment.clear();
+    for mount in &mut spec.task.container.mounts {
+        if let MountKind::Volume(volume) = &mut mount.kind {
+            volume.options.values_mut().for_each(|option| *option = "********".into());
+        }
+    }
+    spec
+}
+
+fn value(spec: &skep_model::ServiceSpec) -> Value {
+    serde_json::to_value(ServiceSpec::from(spec)).unwrap_or_default()
+}
+
 fn compare(path: &str, before: &Value, after: &Value, found: &mut Vec<String>) {
     if before == after {
         return;
     }
     if let (Value::Object(one), Value::Object(other)) = (before, after) {
-        let keys: std::collections::BTreeSet<&String> = one.keys().chain(other.keys()).collect();
+        let keys: BTreeSet<&String> = one.keys().chain(other.keys()).collect();
         for key in keys {
             let below = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
             let of = |map: &serde_json::Map<String, Value>| map.get(key).cloned().unwrap_or_default();
@@ -81,6 +104,16 @@ mod tests {
         after.task.container.image = "web:2".into();
         after.labels.insert("a".into(), "b".into());
         assert_eq!(changes(&before, &after), "Labels.a: nothing -> b, ContainerSpec.Image: web:1 -> web:2");
+    }
+
+    #[test]
+    fn values_of_variables_are_not_shown() {
+        let with = |password: &str| {
+            let mut spec = skep_model::ServiceSpec::default();
+            spec.task.container.environment = vec!["A=1".into(), format!("PASSWORD={password}")];
+            spec
+        };
+        assert_eq!(changes(&with("one"), &with("two")), "variable PASSWORD");
     }
 
     #[test]
