@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use skep_rest::{Service, UpdateStatus};
 
+use super::data::DataBefore;
+
 /// Tasks and updates from before the command, which must not count as its results.
 #[derive(Debug, Default)]
 pub(crate) struct Baseline {
@@ -13,6 +15,7 @@ pub(crate) struct Baseline {
     pub(crate) updates: BTreeMap<String, UpdateStatus>,
     /// Whether the command itself is a rollback, so that a completed rollback is a success.
     pub(crate) is_rollback: bool,
+    pub(super) data: DataBefore,
 }
 
 impl Baseline {

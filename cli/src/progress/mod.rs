@@ -3,6 +3,7 @@
 mod assess;
 mod baseline;
 mod count;
+mod data;
 mod display;
 mod ending;
 mod patience;

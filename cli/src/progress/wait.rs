@@ -6,6 +6,7 @@ use skep_rest::{Service, Task};
 
 use super::assess::{ServiceProgress, assess};
 use super::baseline::Baseline;
+use super::data::DataBefore;
 use super::display::ProgressDisplay;
 use super::patience::Patience;
 use super::retry;
@@ -94,8 +95,10 @@ impl Goal {
     ) -> Result<Self, Failure> {
         let (left_out, baseline) = (Vec::new(), Baseline::default());
         let mut goal = Self { services, tasks, left_out, baseline, steady_for: STEADY_FOR, timeout, quiet };
-        goal.baseline.tasks = goal.tasks(client).await?.into_iter().map(|task| task.id).collect();
-        let updates = goal.services(client).await?.into_iter();
+        let (tasks, services) = (goal.tasks(client).await?, goal.services(client).await?);
+        goal.baseline.data = DataBefore::of(client, &services, &tasks).await;
+        goal.baseline.tasks = tasks.into_iter().map(|task| task.id).collect();
+        let updates = services.into_iter();
         goal.baseline.updates =
             updates.filter_map(|service| Some((service.id, service.update_status?))).collect();
         Ok(goal)
@@ -139,7 +142,7 @@ pub(crate) async fn converge(client: &Client, goal: &Goal) -> Result<(), Failure
             return Err(ending.into());
         }
         if steady.look(Instant::now(), &services).is_some_and(|time| time >= goal.steady_for) {
-            return Ok(());
+            return goal.baseline.data.compare(client, &goal.services(client).await?).await;
         }
         let waiting = patience.look(Instant::now(), &services);
         if !waiting.is_empty() {
@@ -169,7 +172,11 @@ fn without_node(waiting: &[&ServiceProgress]) -> Result<(), Failure> {
         output::warning(&told);
         return Ok(());
     }
-    Err(Failure::TimedOut(format!("{told}\nIts tasks start as soon as a node fits, without another command")))
+    let waits_for_other = |service: &&ServiceProgress| {
+        service.no_node.as_ref().is_some_and(|why| why.starts_with("waiting for"))
+    };
+    let event = if waiting.iter().all(waits_for_other) { "that has happened" } else { "a node fits" };
+    Err(Failure::TimedOut(format!("{told}\nIts tasks start as soon as {event}, without another command")))
 }
 
 fn timed_out(services: &[ServiceProgress], timeout: Duration) -> Failure {

@@ -1,7 +1,8 @@
 //! Updates and removes nodes.
 
 use skep_model::{
-    Availability, Change, Node, NodeId, NodeRole, NodeSpec, NodeState, ObjectKey, Transaction, deadlines,
+    Availability, Change, Node, NodeId, NodeRole, NodeSpec, NodeState, NodeStatus, ObjectKey, Transaction,
+    deadlines,
 };
 
 use super::{ControlApi, ControlError, quorum_guard};
@@ -32,8 +33,8 @@ impl ControlApi {
                     quorum_guard::check(view, node.id)?;
                 }
                 let mut next = Node { spec: spec.clone(), ..Node::clone(node) };
-                next.status.given_up =
-                    gives_up(node, &spec) && view.cluster().is_some_and(|own| own.records_volumes());
+                next.status.given_up = gives_up(&node.status, &node.spec, &spec)
+                    && view.cluster().is_some_and(|own| own.records_volumes());
                 Ok((Transaction { changes: vec![Change::Update(next.into())] }, ()))
             })
             .await
@@ -88,8 +89,23 @@ impl ControlApi {
     }
 }
 
-/// Whether this spec drains a node that is down, or says so again. A new label for a drained node does not.
-fn gives_up(node: &Node, spec: &NodeSpec) -> bool {
-    let is_said = node.status.given_up || node.spec.availability != Availability::Drain || node.spec == *spec;
-    is_said && spec.availability == Availability::Drain && node.status.state == NodeState::Down
+/// Whether this spec drains a node that is down, or did so. To repeat the spec of a drained node changes nothing, because
+/// tools such as Ansible do that during maintenance.
+fn gives_up(status: &NodeStatus, before: &NodeSpec, spec: &NodeSpec) -> bool {
+    let is_said = status.given_up || before.availability != Availability::Drain;
+    is_said && spec.availability == Availability::Drain && status.state == NodeState::Down
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_drain_of_a_node_that_is_down_gives_up_its_volumes() {
+        let drain = NodeSpec { availability: Availability::Drain, ..NodeSpec::default() };
+        let (active, is) = (NodeSpec::default(), |state| NodeStatus { state, ..NodeStatus::default() });
+        assert!(gives_up(&is(NodeState::Down), &active, &drain));
+        assert!(!gives_up(&is(NodeState::Ready), &active, &drain));
+        assert!(!gives_up(&is(NodeState::Down), &drain, &drain));
+    }
 }

@@ -50,8 +50,8 @@ pub(crate) fn of_service(spec: &ServiceSpec) -> Option<String> {
         [spec.update, spec.rollback].into_iter().flatten().any(|it| it.order == UpdateOrder::StartFirst);
     let volume = spec.written_volumes(ServiceId::new(0), 1).into_iter().next().filter(|_| overlaps)?;
     Some(format!(
-        "service {} is updated start-first, so an old and a new task write to volume {volume} at the same time; use \
-         stop-first for a database",
+        "service {} is updated or rolled back start-first, so an old and a new task write to volume {volume} at the same \
+         time; use stop-first for a database",
         spec.name
     ))
 }

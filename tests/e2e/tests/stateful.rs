@@ -57,6 +57,16 @@ mod tests {
     }
 
     #[test]
+    fn a_stop_fails_if_the_node_of_the_writer_does_not_answer() {
+        let cluster = cluster();
+        cluster.set_cut(1, true);
+        let refused = skep(cluster.host(0), "stop db").failed();
+        assert!(refused.contains("node host1 does not answer"), "{refused}");
+        cluster.set_cut(1, false);
+        until("the task ends", || (log(cluster.host(1)) == "start end ").then_some(()));
+    }
+
+    #[test]
     fn a_task_is_taken_back_with_its_node_and_leaves_its_data_only_on_request() {
         let cluster = cluster();
         let (manager, worker) = (cluster.host(0), cluster.host(1));
@@ -81,5 +91,7 @@ mod tests {
         // The copy that was left behind can be removed, although the ended task is still listed.
         until("the old copy is removed", || (skep(worker, "volume rm records").code == 0).then_some(()));
         assert!(skep(manager, "volume rm records").failed().contains("in use"));
+        skep(manager, "stop db").ok();
+        assert!(skep(manager, "volume rm records").err.contains("starts with an empty one"));
     }
 }

@@ -37,10 +37,13 @@ impl Update {
         });
         let labels = labels.collect::<Result<Vec<_>, _>>()?;
         let drains = self.availability.as_deref().is_some_and(|word| word.eq_ignore_ascii_case("drain"));
-        let held =
+        let mut held =
             if drains { volumes::on(client, &resolve(client, &self.node).await?).await } else { Vec::new() };
         let role_changes = self.role.is_some();
         change(client, &self.node, |spec| {
+            if spec.availability == "drain" {
+                held.clear();
+            }
             spec.labels.retain(|key, _| !self.label_rm.contains(key));
             spec.labels.extend(labels);
             if let Some(availability) = self.availability {

@@ -15,10 +15,12 @@ pub(super) async fn on(client: &Client, node: &str) -> Vec<SwarmVolume> {
 /// Warns of each volume of a node that was drained or, with `removed`, removed.
 pub(super) fn warn(volumes: &[SwarmVolume], removed: bool) {
     for SwarmVolume { name, hostname, node_state, service, slot, .. } in volumes {
-        let outcome = match removed || node_state == "down" {
-            true => "starts on another node WITHOUT this data".to_owned(),
-            false => format!("stops and waits until {hostname} is active again"),
+        let outcome = match (removed || node_state == "down", slot) {
+            (true, 0) => format!("the global service {service} loses this data"),
+            (false, 0) => continue,
+            (true, _) => format!("{service}.{slot} starts on another node WITHOUT this data"),
+            (false, _) => format!("{service}.{slot} stops and waits until {hostname} is active again"),
         };
-        output::warning(&format!("WARNING: volume {name} is on {hostname}, so {service}.{slot} {outcome}"));
+        output::warning(&format!("WARNING: volume {name} is on {hostname}, so {outcome}"));
     }
 }

@@ -54,6 +54,7 @@ impl Ls {
         let rows = volumes.into_iter().map(|volume| {
             let user = match (volume.service.is_empty(), volume.in_use) {
                 (true, _) => String::new(),
+                (false, true) if volume.slot == 0 => volume.service,
                 (false, true) => format!("{}.{}", volume.service, volume.slot),
                 (false, false) => format!("{}.{} (removed)", volume.service, volume.slot),
             };

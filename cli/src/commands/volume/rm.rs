@@ -1,8 +1,9 @@
 //! `skep volume rm`.
 
 use clap::Args;
+use skep_rest::Volumes;
 
-use crate::client::{Client, Nothing, Query};
+use crate::client::{Client, Filters, Nothing, Query};
 use crate::commands::each;
 use crate::failure::Failure;
 use crate::output;
@@ -20,10 +21,19 @@ pub(crate) struct Rm {
 
 impl Rm {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let dangling = Filters::default().with("dangling", "false").json();
+        let query = Query::new("/volumes").with_some("filters", dangling.as_deref());
+        let in_use = client.get::<Volumes>(query.as_str()).await.ok().and_then(|list| list.volumes);
         each(&self.volumes, async |name| {
             let query =
                 Query::new(format!("/volumes/{}", Query::segment(name))).with_flag("force", self.force);
             client.delete::<Nothing>(query.as_str()).await?;
+            // No container had it, or it would still be there.
+            if in_use.iter().flatten().any(|volume| volume.name == name) {
+                output::warning(&format!(
+                    "WARNING: a service mounts volume {name}; its next task on this node starts with an empty one"
+                ));
+            }
             output::line(name)
         })
         .await

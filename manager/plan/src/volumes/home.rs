@@ -19,12 +19,20 @@ pub(crate) fn home_of(view: &View, task: &Task, volumes: &[String], now: Timesta
     let service = &view.task_spec(task).filter(|_| task.slot != 0 && !volumes.is_empty())?.name;
     let records = volumes.iter().filter_map(|name| view.slot_volume(service, task.slot, name));
     let (node, status) = match records.filter(|own| holds_data(view, own, now)).max_by_key(|own| own.since) {
-        Some(record) => (view.node(record.node)?, last_status(view, record)),
+        Some(record) => (node_of(view, record)?, last_status(view, record)),
         None => from_history(view, task, volumes, now)?,
     };
     let is_reported = volumes.iter().any(|name| has(node, name));
     let until = status.filter(|_| !is_reported).and_then(|status| report_due(status, now));
     binds(view, node).then_some(Home { node: node.id, until })
+}
+
+/// The node with the record's data. A host that has left the swarm and joined again has another id.
+pub(crate) fn node_of<'v>(view: &'v View, record: &Volume) -> Option<&'v std::sync::Arc<Node>> {
+    view.node(record.node).or_else(|| {
+        let mut same = view.nodes().filter(|node| node.description.hostname == record.hostname);
+        same.next().filter(|node| has(node, &record.name) && same.next().is_none())
+    })
 }
 
 /// The node and status of the slot's last task, if that left data there. While some managers run a version without

@@ -1,9 +1,11 @@
 //! The planner that records where each slot has its volumes.
 
-use skep_model::{Change, Kind, LeftCopy, Meta, NodeState, ObjectKey, Service, Task, Timestamp, Volume};
+use skep_model::{
+    Change, Kind, LeftCopy, Meta, Node, NodeState, ObjectKey, Service, Task, Timestamp, Volume,
+};
 use skep_store::View;
 
-use super::home::{has, holds_data};
+use super::home::{has, holds_data, node_of};
 use crate::reconciler::{Plan, Reconciler};
 use crate::slots::wanted_tasks_by_slot;
 
@@ -62,12 +64,10 @@ fn recorded(view: &View, task: &Task, now: Timestamp) -> Vec<Change> {
         {
             return None;
         }
-        let left = known.and_then(|known| match known.node != node.id && holds_data(view, known, now) {
-            true => {
-                Some(LeftCopy { hostname: known.hostname.clone(), at: now, found_another: has(node, &name) })
-            }
-            false => known.left.clone(),
-        });
+        let left = match newer_copy(view, task, node, &name, now) {
+            Some(hostname) => Some(LeftCopy { hostname, at: now, found_another: has(node, &name) }),
+            None => known.and_then(|known| known.left.clone()),
+        };
         let record = Volume {
             id: Volume::id_of(&spec.name, task.slot, &name),
             meta: known.map_or_else(Meta::default, |known| known.meta),
@@ -83,6 +83,28 @@ fn recorded(view: &View, task: &Task, now: Timestamp) -> Vec<Change> {
         Some(if known.is_some() { Change::Update(record.into()) } else { Change::Create(record.into()) })
     };
     spec.binding_volumes(task.service, task.slot).into_iter().filter_map(change).collect()
+}
+
+/// The hostname of another node on which this slot, or another service, has written the volume more recently.
+fn newer_copy(view: &View, task: &Task, node: &Node, name: &str, now: Timestamp) -> Option<String> {
+    let service = &view.task_spec(task)?.name;
+    let is_here = |record: &Volume| node_of(view, record).is_some_and(|own| own.id == node.id);
+    // Each replica has a copy of its own, so only the first one can miss what others wrote.
+    let counts = |record: &Volume| match record.service == *service {
+        true => record.slot == task.slot,
+        false => task.slot == 1 && record.slot == 1,
+    };
+    let own = view.slot_volume(service, task.slot, name);
+    let all =
+        own.into_iter().chain((task.slot == 1).then(|| view.volumes_named(name, None)).into_iter().flatten());
+    let mut all: Vec<_> = all.filter(|record| counts(record) && holds_data(view, record, now)).collect();
+    // Services with several replicas share a volume on each node, not one of all.
+    let is_single =
+        |record: &Volume| record.service == *service || view.slot_volume(&record.service, 2, name).is_none();
+    all.retain(|record| is_single(record));
+    let newest = all.into_iter().max_by_key(|record| (record.since, is_here(record)))?;
+    let left_own = own.filter(|own| !is_here(own) && holds_data(view, own, now));
+    Some(newest).filter(|record| !is_here(record)).or(left_own).map(|record| record.hostname.clone())
 }
 
 /// Whether the volume was removed, or its slot is gone and the data is lost or has a new owner.

@@ -123,7 +123,8 @@ fn a_task_waits_for_a_drained_node_until_that_is_given_up() {
     assert_eq!(world.homes(), [0], "it is shut down for maintenance");
     world.change_node(3, |node| node.status.given_up = true);
     assert_eq!(world.homes(), [1]);
-    let warning = "web.1 started on host1 with an empty volume data; the data that it wrote last is on host3";
+    let warning =
+        "web.1 started on host1 with an empty volume data; the data that was written last is on host3";
     assert_eq!(world.warnings(), [warning]);
 }
 
@@ -139,6 +140,39 @@ fn a_constraint_chooses_between_copies_but_makes_no_empty_one() {
     world.work();
     assert_eq!(world.homes(), [2]);
     assert!(world.warnings()[0].contains("with another copy of volume data"));
+}
+
+#[test]
+fn a_volume_that_another_service_has_on_another_node_is_named() {
+    let mut world = World::with_data();
+    let mut other = ServiceSpec { name: "other".into(), ..db("files", 1) };
+    other.task.placement.constraints = vec!["node.hostname==host2".into()];
+    world.deploy_as(78, other.clone());
+    world.work();
+    world.has(2, "files");
+    let mut both = db("data", 1);
+    both.task
+        .container
+        .mounts
+        .push(Mount { target: "/files".into(), ..other.task.container.mounts[0].clone() });
+    world.deploy(both);
+    world.work();
+    let warning =
+        "web.1 started on host3 with an empty volume files; the data that was written last is on host2";
+    assert_eq!(world.warnings(), [warning]);
+}
+
+#[test]
+fn a_host_that_joins_again_keeps_its_tasks() {
+    let mut world = World::with_data();
+    world.has(1, "data");
+    world.has(2, "data");
+    world.change_node(2, |node| node.description.hostname = "host3".into());
+    let version = world.view().node(NodeId::new(3)).unwrap().meta.version;
+    world.write(vec![Change::Remove { key: ObjectKey::Node(NodeId::new(3)), version }]);
+    world.settle();
+    world.work();
+    assert_eq!((world.homes(), world.warnings()), (vec![2], vec![]));
 }
 
 #[test]

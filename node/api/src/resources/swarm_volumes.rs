@@ -1,5 +1,7 @@
 //! Lists the volumes of all nodes.
 
+use std::collections::BTreeMap;
+
 use axum::Json;
 use axum::extract::State;
 use skep_model::{Node, Volume};
@@ -15,19 +17,28 @@ pub(crate) async fn list(State(api): State<Api>) -> Result<Json<Vec<SwarmVolume>
     let reported =
         view.nodes().flat_map(|node| node.description.volumes.iter().map(move |name| (node, name)));
     let unrecorded = reported.filter(|(node, name)| view.volumes_named(name, Some(node.id)).next().is_none());
+    let global = view.services().filter(|service| service.spec.mode.is_global());
+    let global: BTreeMap<String, &str> = global
+        .flat_map(|own| {
+            own.spec.binding_volumes(own.id, 0).into_iter().map(|name| (name, &own.spec.name[..]))
+        })
+        .collect();
     let all = view
         .volumes()
         .map(|record| recorded(&view, record))
-        .chain(unrecorded.map(|(node, name)| on(node, name)));
+        .chain(unrecorded.map(|(node, name)| on(node, name, global.get(name).copied())));
     Ok(Json(all.collect()))
 }
 
-fn on(node: &Node, name: &str) -> SwarmVolume {
+/// A volume without a record. Global services need none, because their tasks never change nodes.
+fn on(node: &Node, name: &str, global: Option<&str>) -> SwarmVolume {
     SwarmVolume {
         name: name.to_owned(),
         node_id: node.id.to_string(),
         hostname: node.description.hostname.clone(),
         node_state: node.status.state.to_string(),
+        service: global.unwrap_or_default().to_owned(),
+        in_use: global.is_some(),
         ..SwarmVolume::default()
     }
 }

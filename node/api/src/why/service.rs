@@ -61,10 +61,12 @@ pub(crate) fn state_of(view: &View, service: &Service, counts: (u64, u64)) -> (&
 pub(super) fn verdicts(view: &View, service: ServiceId, now: Timestamp) -> Vec<WhyNode> {
     let mut all = skep_manager::explain(view, service, now);
     all.sort_by_key(|verdict| *verdict.rank.as_ref().unwrap_or(&usize::MAX));
-    all.iter().map(verdict_of).collect()
+    let volume = all.iter().find_map(|verdict| verdict.usage.volumes.first());
+    all.iter().map(|verdict| verdict_of(verdict, volume)).collect()
 }
 
-fn verdict_of(verdict: &Verdict) -> WhyNode {
+/// `volume` is one of the service's volumes that some node has.
+fn verdict_of(verdict: &Verdict, volume: Option<&String>) -> WhyNode {
     let usage = &verdict.usage;
     let verdict_text = match &verdict.rank {
         Err(refusal) => refusal.to_string(),
@@ -73,8 +75,12 @@ fn verdict_of(verdict: &Verdict) -> WhyNode {
                 0 => String::new(),
                 count => format!("; recent failures: {count}"),
             };
+            let lacking = volume.filter(|volume| !usage.volumes.contains(volume));
+            let lacks = lacking
+                .map(|volume| format!("; only for a new slot, as it lacks volume {volume}"))
+                .unwrap_or_default();
             format!(
-                "is choice {rank}; tasks on it: {} of this service, {} in total{failures}",
+                "is choice {rank}{lacks}; tasks on it: {} of this service, {} in total{failures}",
                 usage.service_tasks, usage.tasks
             )
         }

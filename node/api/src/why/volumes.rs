@@ -41,6 +41,10 @@ pub(super) fn way_out(view: &View, service: &Service) -> Option<String> {
     records(view, service).filter(|(task, _)| !task.is_given()).find_map(|(_, record)| {
         let (node, Volume { name, hostname: host, .. }) = (view.node(record.node)?, &**record);
         match (node.status.state, node.spec.availability) {
+            (NodeState::Down, Availability::Drain) => Some(format!(
+                "the task starts when {host} is back and active. To start it elsewhere with an empty volume {name}: skep \
+                 node rm {host}"
+            )),
             (NodeState::Down, _) => Some(format!(
                 "the task starts when {host} is back and active. To start it elsewhere with an empty volume {name}: skep \
                  node update --availability drain {host}"

@@ -56,7 +56,7 @@ impl Volume {
         let (Self { name, service, slot, hostname, .. }, left) = (self, self.left.as_ref()?);
         let what = if left.found_another { "another copy of" } else { "an empty" };
         Some(format!(
-            "{service}.{slot} started on {hostname} with {what} volume {name}; the data that it wrote last is on {}",
+            "{service}.{slot} started on {hostname} with {what} volume {name}; the data that was written last is on {}",
             left.hostname
         ))
     }

@@ -122,13 +122,14 @@ export function stackActions(name) {
   return button('Remove stack', { title: `Remove the stack ${name}?`, consequences, run, done: `Removed ${name}.` });
 }
 
-function draining({ id }) {
+function draining({ id, State }) {
   const own = [...new Set(tasksOf(id).map((task) => services.get(task.Service)))];
   const onlyHere = own.filter((service) => tasksOf(service.id).every((task) => task.Node === id));
   const hasOthers = [...nodes.values()].some((node) => node.id !== id && nodeState(node) === 'ready');
   return [
     `This stops ${count(tasksOf(id).length, 'task')} here, and the node gets no new ones.`,
     hasOthers ? 'Replicas start again on other nodes that fit. Volumes do not move with them.' : h('b', 'No other node can take tasks.'),
+    State === 'down' ? h('b', 'The node is down, so tasks with a volume here start elsewhere WITHOUT their data.') : 'Tasks with a volume here wait until the node is active again.',
     onlyHere.length > 0 && h('b', `These run only here and may be interrupted: ${names(onlyHere)}.`),
   ];
 }
@@ -145,7 +146,7 @@ export function nodeActions(node) {
     Availability !== 'drain' && button('Drain', { title: `Drain ${Name}?`, consequences: () => draining(node), run: set('drain'), done: `Draining ${Name}.` }),
     State === 'down' && button('Remove', {
       title: `Remove ${Name}?`,
-      consequences: () => ['The swarm forgets this node, and that it has volumes.', 'To come back, its host must leave the swarm and join again.'],
+      consequences: () => ['The swarm forgets this node. Tasks with a volume here start elsewhere WITHOUT their data.', 'To come back, its host must leave the swarm and join again.'],
       run: () => call('DELETE', `/nodes/${id}`), done: `Removed ${Name}.`, next: '#/',
     }),
   ];
