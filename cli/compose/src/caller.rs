@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
-use skep_model::Budget;
+use skep_model::{Budget, decode};
 
 use crate::interpolate::{Variables, metered};
 
@@ -16,11 +16,22 @@ pub struct Source<'a> {
     pub text: &'a str,
 }
 
+/// Which of Docker's two readers of these files to follow where they differ. docs/compose.md lists the differences.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Dialect {
+    /// `docker stack deploy`.
+    Stack,
+    /// `docker compose`.
+    Compose,
+}
+
 /// What the loader needs from its caller while it reads files.
 #[derive(Clone, Copy)]
 pub struct Caller<'a> {
     /// The name of the stack.
     pub project: &'a str,
+    /// How the files are read.
+    pub dialect: Dialect,
     /// The absolute directory that relative paths start from.
     pub base_dir: &'a Path,
     /// Looks up an environment variable.
@@ -46,6 +57,16 @@ impl Caller<'_> {
             Ok(bytes)
         };
         work(Caller { variable: &metered(self.variable, budget), read: &read, ..self })
+    }
+
+    /// Reads a text file of at most this size. The error's message names the file.
+    pub(crate) fn text(&self, path: &str, bytes_max: u64) -> io::Result<String> {
+        let bytes = (self.read)(Path::new(path), bytes_max + 1)
+            .map_err(|error| io::Error::new(error.kind(), format!("cannot read {path}: {error}")))?;
+        if bytes.len() as u64 > bytes_max {
+            return Err(io::Error::other(format!("{path} has more than {} KiB", bytes_max / 1024)));
+        }
+        decode(bytes).map_err(|fault| io::Error::other(format!("{path}, {fault}")))
     }
 
     /// The full name in the swarm of something that belongs to the stack.

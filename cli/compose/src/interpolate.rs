@@ -1,5 +1,5 @@
 //! Replaces variables in values: `$V`, `${V}`, `${V:-x}`, `${V-x}`, `${V:?text}`, `${V?text}`, `${V:+x}`,
-//! `${V+x}` and `$$`. The text at `x` may contain variables itself.
+//! `${V+x}` and `$$`. The text at `x` may contain variables itself. Any other dollar sign stays as it is.
 
 use std::cell::RefCell;
 
@@ -33,8 +33,7 @@ pub(crate) fn metered<'a>(env: Variables<'a>, budget: &'a Budget) -> impl Fn(&st
 pub(crate) fn interpolate_all(node: &mut Node, path: &str, env: Variables<'_>, out: &mut Findings) {
     match &mut node.kind {
         Kind::Scalar(scalar) if scalar.text.contains('$') => {
-            let expansion = Expansion::new(env, &out.budget);
-            let (expanded, unset) = (expansion.expand(&scalar.text, 0), expansion.unset.into_inner());
+            let (expanded, warnings) = interpolate(&scalar.text, env, &out.budget);
             match expanded {
                 Ok(text) => {
                     scalar.text = text;
@@ -42,9 +41,7 @@ pub(crate) fn interpolate_all(node: &mut Node, path: &str, env: Variables<'_>, o
                 }
                 Err(message) => out.refuse(node.at, path, message),
             }
-            for name in unset {
-                out.warn(node.at, path, format!("the variable {name} is not set, so it is empty"));
-            }
+            warnings.into_iter().for_each(|warning| out.warn(node.at, path, warning));
         }
         Kind::Scalar(_) => {}
         Kind::Sequence(items) => {
@@ -60,21 +57,19 @@ pub(crate) fn interpolate_all(node: &mut Node, path: &str, env: Variables<'_>, o
     }
 }
 
-/// Replaces the variables in a text. `env` must be [`metered`] with the budget.
-pub(crate) fn interpolate(text: &str, env: Variables<'_>, budget: &Budget) -> Result<String, String> {
-    Expansion::new(env, budget).expand(text, 0)
+/// Replaces the variables in a text. Also returns a warning for each one that is not set. `env` must be [`metered`]
+/// with the budget.
+pub(crate) fn interpolate(
+    text: &str,
+    env: Variables<'_>,
+    budget: &Budget,
+) -> (Result<String, String>, Vec<String>) {
+    let expansion = Expansion { env, budget, unset: RefCell::default() };
+    let (expanded, unset) = (expansion.expand(text, 0), expansion.unset.into_inner());
+    (expanded, unset.iter().map(|name| format!("the variable {name} is not set, so it is empty")).collect())
 }
 
-/// The same for a text in which a single dollar sign is allowed.
-pub(crate) fn interpolate_lone(text: &str, env: Variables<'_>, budget: &Budget) -> Result<String, String> {
-    Expansion::new(env, budget).expand(text, 1)
-}
-
-impl<'a> Expansion<'a> {
-    fn new(env: Variables<'a>, budget: &'a Budget) -> Self {
-        Self { env, budget, unset: RefCell::default() }
-    }
-
+impl Expansion<'_> {
     fn expand(&self, text: &str, depth: usize) -> Result<String, String> {
         if depth > VARIABLE_DEPTH_MAX {
             return Err(format!("variables nested more than {VARIABLE_DEPTH_MAX} levels deep"));
@@ -93,14 +88,10 @@ impl<'a> Expansion<'a> {
                 rest = after;
             } else {
                 let (name, after) = split_name(after);
-                if !name.is_empty() {
-                    out.push_str(&self.or_empty(name, (self.env)(name)));
-                } else if depth > 0 {
+                if name.is_empty() {
                     out.push('$');
                 } else {
-                    return Err(format!(
-                        "'{text}': there is no variable name after $; use $$ for a dollar sign"
-                    ));
+                    out.push_str(&self.or_empty(name, (self.env)(name)));
                 }
                 rest = after;
             }
@@ -211,6 +202,7 @@ mod tests {
     fn every_form() {
         let cases = [
             ("plain", "plain"),
+            ("^a.*$|$(cmd) $1 $", "^a.*$|$(cmd) $1 $"),
             ("$SET/$SET", "value/value"),
             ("a${SET}b", "avalueb"),
             ("${NO}", ""),
@@ -227,7 +219,7 @@ mod tests {
             ("${NO:-{a}", "{a"),
         ];
         for (text, wanted) in cases {
-            assert_eq!(interpolate(text, &env, &Budget::default()).as_deref(), Ok(wanted), "{text}");
+            assert_eq!(interpolate(text, &env, &Budget::default()).0.as_deref(), Ok(wanted), "{text}");
         }
     }
 
@@ -237,12 +229,10 @@ mod tests {
             ("${NO:?set it}", "NO is not set: set it"),
             ("${NO?}", "required"),
             ("${SET", "never closed"),
-            ("$", "use $$"),
-            ("$1", "use $$"),
             ("${}", "names no variable"),
             ("${SET!x}", "is not known"),
         ] {
-            let message = interpolate(text, &env, &Budget::default()).unwrap_err();
+            let message = interpolate(text, &env, &Budget::default()).0.unwrap_err();
             assert!(message.contains(word), "{text}: {message}");
         }
     }

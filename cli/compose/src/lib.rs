@@ -2,7 +2,8 @@
 //!
 //! `yaml` parses a text into a tree in which every key and value knows its file, line and column.
 //! `interpolate` replaces variables. `keys` knows every key and what Skep does with it. `long_form` expands
-//! short forms. `overlay` merges several files. `convert` makes the spec.
+//! short forms. `merge` makes one tree of several files, and `resolve` reads what that tree refers to. `convert`
+//! makes the spec.
 //!
 //! `import` goes the other way, from the services of a running swarm to stack files.
 //!
@@ -18,19 +19,22 @@ mod keys;
 mod load;
 mod long_form;
 mod look_alike;
-mod overlay;
+mod merge;
+mod order;
 mod problem;
 mod reader;
+mod resolve;
 #[cfg(test)]
 mod tests;
 mod words;
 mod yaml;
 
-pub use caller::{Caller, Source};
+pub use caller::{Caller, Dialect, Source};
 pub use convert::StackBuild;
-pub use dotenv::read_variables;
+pub use dotenv::{VariableFile, read_variables};
 pub use import::{StackFile, SwarmObjects, stack_files};
-pub use load::{Loaded, builds, config, declared_name, declared_services, load, normalise_project};
-pub use look_alike::variable_warnings;
+pub use load::{Loaded, Outline, builds, config, declared_name, load, normalise_project, outline};
+pub use order::keep_order;
 pub use problem::Problem;
+pub use resolve::HostPath;
 pub use words::{Mode, parse_bytes, parse_cpus, parse_duration, parse_mode, parse_ports, split_command};

@@ -5,15 +5,14 @@ use std::rc::Rc;
 use skep_model::{Budget, StackSpec};
 
 use crate::Problem;
-use crate::caller::{Caller, Source};
+use crate::caller::{Caller, Dialect, Source};
 use crate::convert::{StackBuild, convert};
-use crate::interpolate::{Variables, interpolate, interpolate_all, metered};
-use crate::keys::{FILE, check, settle};
-use crate::long_form::{Spelling, spell_out};
-use crate::look_alike::warn_of_quotes;
-use crate::overlay::overlay;
+use crate::interpolate::{interpolate, metered};
+use crate::long_form::Spelling;
+use crate::merge::{has_variables, merge};
 use crate::problem::{Finding, Findings, Position};
-use crate::yaml::{Kind, Node, parse, parse_within, write};
+use crate::resolve::{HostPath, Profiles, add_aliases, add_names, host_paths, read_env_files, share_volumes};
+use crate::yaml::{Kind, Node, documents, write};
 
 const START: Position = Position { file: 0, line: 1, column: 1 };
 
@@ -26,12 +25,24 @@ pub struct Loaded<T = StackSpec> {
     pub warnings: Vec<Problem>,
 }
 
+/// What a stack's files say beside its spec.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Outline {
+    /// The keys of all services, also of those that their profiles leave out.
+    pub services: Vec<String>,
+    /// The directories to create for the services that are deployed.
+    pub host_paths: Vec<HostPath>,
+}
+
 /// Converts the files of a stack to its spec. Later files override earlier ones, key by key.
 ///
 /// # Errors
 /// All mistakes in the files, in order: invalid syntax, unknown keys, wrong types and invalid values.
 pub fn load(sources: &[Source<'_>], caller: Caller<'_>) -> Result<Loaded, Vec<Problem>> {
-    read(sources, Spelling { caller, variables_stay: false }, |tree, caller, out| convert(&tree, caller, out))
+    finish(read(sources, Spelling { caller, variables_stay: false }, |mut tree, profiles, spelling, out| {
+        resolve(&mut tree, profiles, sources.len(), spelling, out);
+        convert(&tree, profiles, spelling.caller, out)
+    }))
 }
 
 /// The images that the files build for their services. [`load`] gives the warnings.
@@ -39,12 +50,24 @@ pub fn load(sources: &[Source<'_>], caller: Caller<'_>) -> Result<Loaded, Vec<Pr
 /// # Errors
 /// See [`load`].
 pub fn builds(sources: &[Source<'_>], caller: Caller<'_>) -> Result<Vec<StackBuild>, Vec<Problem>> {
-    let spelling = Spelling { caller, variables_stay: false };
-    Ok(read(sources, spelling, |tree, caller, out| crate::convert::builds(&tree, caller, out))?.spec)
+    let found = read(sources, Spelling { caller, variables_stay: false }, |tree, profiles, spelling, out| {
+        crate::convert::builds(&tree, profiles, spelling.caller, out)
+    });
+    Ok(finish(found)?.spec)
 }
 
-/// Merges files into the text of one equivalent file. With `variables_stay`, variables are not replaced and
-/// values are not checked.
+/// What the files say beside the spec. Skips what cannot be read; [`load`] reports why.
+pub fn outline(sources: &[Source<'_>], caller: Caller<'_>) -> Outline {
+    let found = read(sources, Spelling { caller, variables_stay: false }, |mut tree, profiles, _, out| {
+        share_volumes(&mut tree, profiles, out);
+        let services = tree.section("services").iter().map(|service| service.key.clone()).collect();
+        Outline { services, host_paths: host_paths(&tree, profiles, caller) }
+    });
+    found.0
+}
+
+/// Merges files into the text of one equivalent file. In Compose's dialect, it has only what is deployed, under its
+/// full names. With `variables_stay`, variables are not replaced and values are not checked.
 ///
 /// # Errors
 /// See [`load`].
@@ -53,57 +76,49 @@ pub fn config(
     caller: Caller<'_>,
     variables_stay: bool,
 ) -> Result<Loaded<String>, Vec<Problem>> {
-    read(sources, Spelling { caller, variables_stay }, |mut tree, caller, out| {
+    finish(read(sources, Spelling { caller, variables_stay }, |mut tree, profiles, spelling, out| {
+        resolve(&mut tree, profiles, sources.len(), spelling, out);
         if !variables_stay {
-            convert(&tree, caller, out);
+            convert(&tree, profiles, spelling.caller, out);
+            if caller.dialect == Dialect::Compose {
+                profiles.remove_inactive(&mut tree);
+                add_names(&mut tree, caller);
+            }
             escape(&mut tree);
         }
         write(&tree)
-    })
+    }))
 }
 
 /// Merges the files and makes something of their tree, all within one budget.
 fn read<T: Default>(
     sources: &[Source<'_>],
     spelling: Spelling<'_>,
-    make: impl FnOnce(Node, Caller<'_>, &mut Findings) -> T,
-) -> Result<Loaded<T>, Vec<Problem>> {
+    make: impl FnOnce(Node, &Profiles, Spelling<'_>, &mut Findings) -> T,
+) -> (T, Findings) {
     let mut out = Findings::default();
     let budget = Rc::clone(&out.budget);
-    let spec = spelling.caller.metered(&budget, |caller| {
-        let tree = tree_of(sources, Spelling { caller, ..spelling }, &mut out);
-        if budget.check().is_ok() { make(tree, caller, &mut out) } else { T::default() }
+    let made = spelling.caller.metered(&budget, |caller| {
+        let spelling = Spelling { caller, ..spelling };
+        let tree = merge(sources, spelling, &mut out);
+        let profiles = Profiles::read(&tree, caller, &mut out);
+        if budget.check().is_ok() { make(tree, &profiles, spelling, &mut out) } else { T::default() }
     });
-    Ok(Loaded { spec, warnings: finish(sources, out)? })
+    (made, out)
 }
 
-/// Merges all files into one tree, with short forms expanded.
-fn tree_of(sources: &[Source<'_>], spelling: Spelling<'_>, out: &mut Findings) -> Node {
-    let mut all = Node::plain(START, "");
-    for (index, source) in sources.iter().enumerate() {
-        match parse_within(source.text, index, &out.budget) {
-            Ok(mut tree) => {
-                warn_of_quotes(&tree, "", out);
-                if !spelling.variables_stay {
-                    put_in_variables(&mut tree, spelling.caller.variable, out);
-                }
-                check(&tree, FILE, "", out);
-                settle(&mut tree, FILE);
-                spell_out(&mut tree, spelling, out);
-                overlay(&mut all, tree);
-            }
-            Err(findings) if out.budget.check().is_err() => {
-                out.over_budget = out.over_budget.take().or(findings.into_iter().next());
-            }
-            Err(findings) => out.all.extend(findings),
-        }
+/// Resolves what services say about other files and services.
+fn resolve(tree: &mut Node, profiles: &Profiles, sources: usize, spelling: Spelling<'_>, out: &mut Findings) {
+    read_env_files(tree, profiles, sources, spelling, out);
+    if !spelling.variables_stay {
+        share_volumes(tree, profiles, out);
+        add_aliases(tree, profiles, spelling.caller.dialect, out);
     }
-    all
 }
 
-/// Returns the warnings, or the errors if there are any.
-fn finish(sources: &[Source<'_>], mut out: Findings) -> Result<Vec<Problem>, Vec<Problem>> {
-    let names: Vec<&str> = sources.iter().map(|source| source.shown).collect();
+/// Returns the result with its warnings, or the errors if there are any.
+fn finish<T>((spec, mut out): (T, Findings)) -> Result<Loaded<T>, Vec<Problem>> {
+    let names = std::mem::take(&mut out.files);
     let told = |mut findings: Vec<Finding>| {
         findings.sort();
         findings.dedup();
@@ -112,19 +127,7 @@ fn finish(sources: &[Source<'_>], mut out: Findings) -> Result<Vec<Problem>, Vec
     if !out.is_within_budget(START, "") {
         return Err(told(Vec::from_iter(out.over_budget)));
     }
-    if out.all.is_empty() { Ok(told(out.warnings)) } else { Err(told(out.all)) }
-}
-
-/// Whether variables are replaced in a section. As in Docker, this leaves out extensions, which may contain
-/// dollar signs.
-fn has_variables(section: &str) -> bool {
-    matches!(section, "name" | "services" | "networks" | "volumes" | "secrets" | "configs")
-}
-
-fn put_in_variables(tree: &mut Node, env: Variables<'_>, out: &mut Findings) {
-    for entry in tree.entries_mut().iter_mut().filter(|entry| has_variables(&entry.key)) {
-        interpolate_all(&mut entry.value, &entry.key, env, out);
-    }
+    if out.all.is_empty() { Ok(Loaded { spec, warnings: told(out.warnings) }) } else { Err(told(out.all)) }
 }
 
 /// Doubles dollar signs, so that they are not taken for variables when the text is read again.
@@ -144,25 +147,12 @@ pub(crate) fn escape(tree: &mut Node) {
 /// The stack name from the key `name` of the last file that has one. `None` if there is none or it cannot be
 /// read; [`load`] reports why.
 pub fn declared_name(sources: &[Source<'_>], env: &dyn Fn(&str) -> Option<String>) -> Option<String> {
-    let name = |source: &Source<'_>| {
-        let tree = parse(source.text, 0).ok()?;
-        let budget = Budget::default();
-        // An empty name, for example from an unset variable, is ignored.
-        interpolate(tree.text_at("name")?, &metered(env, &budget), &budget)
-            .ok()
-            .filter(|name| !name.is_empty())
-    };
-    sources.iter().rev().find_map(name)
-}
-
-/// The names of all services in the files. Skips files that cannot be read; [`load`] reports why.
-pub fn declared_services(sources: &[Source<'_>]) -> Vec<String> {
-    let keys = |source: &Source<'_>| {
-        let mut tree = parse(source.text, 0).ok()?;
-        let services = tree.entries_mut().iter_mut().find(|entry| entry.key == "services")?;
-        Some(services.value.entries_mut().iter().map(|entry| entry.key.clone()).collect::<Vec<_>>())
-    };
-    sources.iter().filter_map(keys).flatten().collect()
+    let budget = Budget::default();
+    let all: Vec<Node> =
+        sources.iter().filter_map(|source| documents(source.text, 0, &budget).ok()).flatten().collect();
+    let name = |tree: &Node| interpolate(tree.text_at("name")?, &metered(env, &budget), &budget).0.ok();
+    // An empty name, for example from an unset variable, is ignored.
+    all.iter().rev().filter_map(name).find(|name| !name.is_empty())
 }
 
 /// Converts a directory's name to a stack name: lower-case letters, digits, `-` and `_`, with a letter or

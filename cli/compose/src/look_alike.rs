@@ -34,7 +34,7 @@ pub(crate) fn warn_of_quotes(node: &Node, path: &str, out: &mut Findings) {
 }
 
 /// Warnings for the lines of a file of variables whose value is in curly quotes.
-pub fn variable_warnings(text: &str) -> Vec<String> {
+pub(crate) fn variable_warnings(text: &str) -> Vec<String> {
     let value = |line: &str| line.split_once('=').map(|(_, value)| value.trim().to_owned());
     let odd = text.lines().enumerate().filter(|(_, line)| {
         !line.trim_start().starts_with('#') && value(line).is_some_and(|value| is_in_curly_quotes(&value))

@@ -57,9 +57,9 @@ impl Finding {
     }
 
     /// Adds the file's name.
-    pub(crate) fn in_files(self, names: &[&str]) -> Problem {
+    pub(crate) fn in_files(self, names: &[String]) -> Problem {
         Problem {
-            file: names.get(self.at.file).copied().unwrap_or_default().to_owned(),
+            file: names.get(self.at.file).cloned().unwrap_or_default(),
             line: self.at.line,
             column: self.at.column,
             path: self.path,
@@ -71,6 +71,8 @@ impl Finding {
 /// All problems found while reading files.
 #[derive(Debug, Default)]
 pub(crate) struct Findings {
+    /// The names of the files, by their index: first the caller's, then those that they refer to.
+    pub(crate) files: Vec<String>,
     /// Errors, which prevent the deployment.
     pub(crate) all: Vec<Finding>,
     /// Warnings about things that have no effect.

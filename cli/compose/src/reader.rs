@@ -4,7 +4,7 @@ use crate::keys::switch;
 use crate::look_alike::has_odd_space;
 pub(crate) use crate::problem::Findings;
 use crate::problem::Position;
-use crate::yaml::{Kind, Node, Scalar, join};
+use crate::yaml::{Entry, Kind, Node, Scalar, join};
 
 /// A value with its key and path.
 #[derive(Clone)]
@@ -19,6 +19,11 @@ pub(crate) struct Field<'n> {
 impl<'n> Field<'n> {
     pub(crate) fn root(node: &'n Node) -> Self {
         Self { node, at: node.at, path: String::new(), key: "" }
+    }
+
+    /// An entry of the mapping at this path.
+    pub(crate) fn of(entry: &'n Entry, parent: &str) -> Self {
+        Self { node: &entry.value, at: entry.at, path: join(parent, &entry.key), key: &entry.key }
     }
 
     /// Reports an error at the value.
@@ -50,15 +55,7 @@ impl<'n> Field<'n> {
     /// The entries of a mapping. Empty if there is no value.
     pub(crate) fn entries(&self, out: &mut Findings) -> Vec<Field<'n>> {
         match &self.node.kind {
-            Kind::Mapping(entries) => {
-                let field = |entry: &'n crate::yaml::Entry| Field {
-                    node: &entry.value,
-                    at: entry.at,
-                    path: join(&self.path, &entry.key),
-                    key: &entry.key,
-                };
-                entries.iter().map(field).collect()
-            }
+            Kind::Mapping(entries) => entries.iter().map(|entry| Field::of(entry, &self.path)).collect(),
             Kind::Scalar(scalar) if scalar.is_null() => Vec::new(),
             _ => {
                 self.wanted(out, "a mapping (key: value)");
@@ -85,6 +82,11 @@ impl<'n> Field<'n> {
                 Vec::new()
             }
         }
+    }
+
+    /// The items of a list, or else the value itself.
+    pub(crate) fn one_or_more(&self, out: &mut Findings) -> Vec<Field<'n>> {
+        if self.is_list() { self.items(out) } else { vec![self.clone()] }
     }
 
     pub(crate) fn is_list(&self) -> bool {

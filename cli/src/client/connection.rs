@@ -82,6 +82,11 @@ impl Client {
         &self.host
     }
 
+    /// Whether the daemon is reached through a socket of this host.
+    pub(crate) fn is_local(&self) -> bool {
+        self.connections.endpoint.is_local()
+    }
+
     /// Succeeds if a daemon answers.
     pub(crate) async fn ping(&self) -> Result<(), Failure> {
         self.call(Method::GET, "/_ping", Body::default(), None).await.map(drop)
@@ -231,7 +236,7 @@ impl Client {
 
     fn unanswered(&self, error: Unanswered, doing: &str) -> Failure {
         let host = self.host.clone();
-        let is_local = self.connections.endpoint.is_local();
+        let is_local = self.is_local();
         match error {
             Unanswered::Unreachable(error) if is_local => match error.kind() {
                 ErrorKind::NotFound | ErrorKind::ConnectionRefused => Failure::NotRunning { host },

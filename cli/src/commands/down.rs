@@ -6,7 +6,7 @@ use std::time::Duration;
 use clap::Args;
 use skep_rest::Service;
 
-use super::stack::{ComposeFile, remove};
+use super::stack::{Project, ProjectFlags, remove};
 use crate::client::{Client, Filters, Nothing};
 use crate::commands::duration;
 use crate::commands::names::of_stack;
@@ -20,29 +20,39 @@ pub(crate) struct Down {
     /// Maximum time to wait for the tasks to end.
     #[arg(long, value_name = "DURATION", value_parser = duration, default_value = "2m")]
     timeout: Duration,
-    /// Name of the stack, or its compose file [default: the compose file in this directory]. With a file, only the
-    /// services in that file are removed.
-    #[arg(default_value = ".", hide_default_value = true)]
-    stack: String,
+    #[command(flatten)]
+    project: ProjectFlags,
+    /// Name of the stack, or its compose file [default: the files that `skep up` reads]. With files, only the
+    /// services in them are removed.
+    #[arg(conflicts_with = "files")]
+    stack: Option<String>,
 }
 
 impl Down {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let path = Path::new(&self.stack);
-        if !self.stack.contains(['/', '.']) || !path.exists() {
-            return self.whole(client, &self.stack).await;
+        let is_name = |word: &&str| !word.contains(['/', '.']) || !Path::new(word).exists();
+        if let Some(name) = self.stack.as_deref().filter(is_name) {
+            if self.project != ProjectFlags::default() {
+                return Err(Failure::Usage(
+                    "give either the name of a stack, or the flags that choose its files",
+                ));
+            }
+            return self.whole(client, name).await;
         }
-        let file = ComposeFile::read(path)?.with_dot_env()?;
-        let name = file.stack_name()?;
-        let named = file.service_names(&name);
+        let project = self.project.open(self.stack.as_deref().map(Path::new))?;
+        project.check_removal(client).await?;
+        let Project { file, name, removes_orphans, .. } = project;
+        let named: Vec<String> =
+            file.outline(&name).services.iter().map(|key| format!("{name}_{key}")).collect();
         let (own, others): (Vec<Service>, Vec<Service>) =
             of_stack(client, &name).await?.into_iter().partition(|known| named.contains(&known.spec.name));
-        if others.is_empty() {
+        if others.is_empty() || removes_orphans {
             return self.whole(client, &name).await;
         }
         self.only(client, &own).await?;
+        let shown = self.stack.as_deref().unwrap_or("the compose file");
         for service in others {
-            output::line(format!("Keeping service {}: it is not in {}", service.spec.name, self.stack))?;
+            output::line(format!("Keeping service {}: it is not in {shown}", service.spec.name))?;
         }
         output::line(format!("To remove the whole stack: skep down {name}"))
     }

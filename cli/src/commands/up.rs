@@ -1,13 +1,17 @@
 //! `skep up`.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use skep_model::StackSpec;
 use skep_rest::{Info, SwarmInit};
 
-use super::stack::{ComposeFile, Deployment, ResolveImage, deploy, print_addresses};
+use super::stack::{
+    Deployment, Project, ProjectFlags, ResolveImage, deploy, print_addresses, warn_of_image_volumes,
+};
 use crate::client::Client;
+use crate::commands::names::of_stack;
 use crate::commands::{duration, host_check};
 use crate::failure::Failure;
 use crate::output;
@@ -16,9 +20,8 @@ use crate::start::start_daemon;
 /// Deploy a compose file on this host and wait until it runs. Starts a daemon and a swarm if needed.
 #[derive(Debug, Args)]
 pub(crate) struct Up {
-    /// Name of the stack [default: `name:` in the file, or the name of its directory].
-    #[arg(long, value_name = "STACK")]
-    name: Option<String>,
+    #[command(flatten)]
+    project: ProjectFlags,
     /// Remove services of the stack that are not in the file.
     #[arg(long, visible_alias = "remove-orphans")]
     prune: bool,
@@ -35,25 +38,30 @@ pub(crate) struct Up {
     /// Do not build images, even if the file says how.
     #[arg(long)]
     no_build: bool,
-    /// Compose file, a directory that contains one, or - for standard input [default: the compose file in this
-    /// directory].
-    #[arg(default_value = ".", hide_default_value = true)]
-    file: PathBuf,
+    /// Compose file, a directory that contains one, or - for standard input [default: this directory, or the nearest
+    /// one above it with a compose file].
+    #[arg(conflicts_with = "files")]
+    file: Option<PathBuf>,
 }
 
 impl Up {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         // Read the file first: an invalid file must not leave a daemon running.
-        let file = ComposeFile::read(Path::new(&self.file))?.with_dot_env()?;
-        let name = self.name.map_or_else(|| file.stack_name(), Ok)?;
-        let spec = file.spec(&name)?;
-        let builds = if self.no_build { Vec::new() } else { file.builds(&name)? };
+        let project = self.project.open(self.file.as_deref())?;
+        let Project { file, name, .. } = &project;
+        project.notice.iter().try_for_each(|notice| tell(self.quiet, notice))?;
+        let (spec, outline) = (file.spec(name)?, file.outline(name));
+        let builds = if self.no_build { Vec::new() } else { file.builds(name)? };
         start(client, self.quiet, &self.generic).await?;
         host_check::after(client, manage(client, self.quiet)).await?;
-        let Self { prune, quiet, timeout, .. } = self;
+        project.check_data(client, &spec).await?;
+        let prune =
+            self.prune || (project.removes_orphans && may_prune(client, &spec, &outline.services).await?);
+        let Self { quiet, timeout, .. } = self;
         let deployment = Deployment {
             spec,
             builds,
+            host_paths: outline.host_paths,
             prune,
             detach: false,
             quiet,
@@ -63,12 +71,28 @@ impl Up {
             with_registry_auth: true,
         };
         deploy(client, deployment).await?;
-        print_addresses(client, &name).await?;
+        warn_of_image_volumes(client, name).await?;
+        print_addresses(client, name).await?;
         if !quiet && output::stdout_is_terminal() {
             output::line(format!("Next: skep stack ps {name}, skep logs {name}, skep down {name}"))?;
         }
         Ok(())
     }
+}
+
+/// Whether pruning would remove only orphans. For Compose, a service that its profile leaves out is none.
+async fn may_prune(client: &Client, spec: &StackSpec, declared: &[String]) -> Result<bool, Failure> {
+    let deployed = of_stack(client, &spec.name).await?;
+    let names = declared.iter().map(|key| format!("{}_{key}", spec.name));
+    let mut left_out = names.filter(|name| spec.services.iter().all(|service| service.name != *name));
+    let Some(kept) = left_out.find(|name| deployed.iter().any(|service| service.spec.name == *name)) else {
+        return Ok(true);
+    };
+    output::warning(&format!(
+        "WARNING: COMPOSE_REMOVE_ORPHANS has no effect while {kept} is deployed and its profile is not active: use \
+         --profile, or --prune to remove it too."
+    ));
+    Ok(false)
 }
 
 /// Makes sure that a daemon runs.

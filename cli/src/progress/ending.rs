@@ -49,9 +49,14 @@ impl Ending {
     pub(super) fn of_task(service: &Service, task: &Task) -> Self {
         let name = &service.spec.name;
         let lines = task.status.container_status.as_ref().map_or(&[][..], |container| &container.log_tail);
+        let fix = if task.status.err.contains("bind source path does not exist") {
+            "create the path on the node of that task, or add a constraint for a node that has it".to_owned()
+        } else {
+            format!("skep service update --image IMAGE {name} (or another flag)")
+        };
         Self::Failing(format!(
-            "Service {name} does not start: task {name}.{} {}: {}{}\nThe service is kept. To fix it: skep service update \
-             --image IMAGE {name} (or another flag). To remove it: skep service rm {name}. More: skep why {name}",
+            "Service {name} does not start: task {name}.{} {}: {}{}\nThe service is kept. To fix it: {fix}. To remove \
+             it: skep service rm {name}. More: skep why {name}",
             label(task),
             task.status.state,
             reason(task),

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use super::environment::labels;
 use crate::caller::Caller;
 use crate::reader::{Field, Findings};
+use crate::words::is_remote;
 use crate::yaml::Node;
 
 /// An image that a stack's service is built from.
@@ -85,7 +86,7 @@ pub(super) fn build(
         }
     }
     build.dockerfile = build.dockerfile.map(|path| build.context.join(path));
-    if build.context.to_string_lossy().contains("://") || build.context.starts_with("git@") {
+    if is_remote(&build.context.to_string_lossy()) {
         field.refuse(out, "a repository cannot be built directly: clone it, and name its folder");
     }
     if build.dockerfile.is_some() && build.inline.is_some() {

@@ -20,18 +20,18 @@ pub(super) struct Contents {
 }
 
 impl Contents {
-    pub(super) fn secrets(field: Option<&Field<'_>>, caller: Caller<'_>, out: &mut Findings) -> Self {
-        Self::read(field, ("secret", limits::SECRET_BYTES_MAX), caller, out)
+    pub(super) fn secrets(entries: &[Field<'_>], caller: Caller<'_>, out: &mut Findings) -> Self {
+        Self::read(entries, ("secret", limits::SECRET_BYTES_MAX), caller, out)
     }
 
-    pub(super) fn configs(field: Option<&Field<'_>>, caller: Caller<'_>, out: &mut Findings) -> Self {
-        Self::read(field, ("config", limits::CONFIG_BYTES_MAX), caller, out)
+    pub(super) fn configs(entries: &[Field<'_>], caller: Caller<'_>, out: &mut Findings) -> Self {
+        Self::read(entries, ("config", limits::CONFIG_BYTES_MAX), caller, out)
     }
 
-    fn read(field: Option<&Field<'_>>, kind: (&str, usize), caller: Caller<'_>, out: &mut Findings) -> Self {
+    fn read(entries: &[Field<'_>], kind: (&str, usize), caller: Caller<'_>, out: &mut Findings) -> Self {
         let mut all = Self { names: BTreeMap::new(), own: Vec::new() };
-        for entry in field.map(|field| field.entries(out)).unwrap_or_default() {
-            let (name, own) = declared(&entry, kind, caller, out);
+        for entry in entries {
+            let (name, own) = declared(entry, kind, caller, out);
             all.names.insert(entry.key.to_owned(), name);
             all.own.extend(own);
         }

@@ -7,6 +7,8 @@ use skep_model::{Dependency, DependencyCondition, RestartCondition, ServiceSpec}
 use crate::caller::Caller;
 use crate::keys::nearest;
 use crate::reader::{Field, Findings};
+use crate::resolve::Profiles;
+use crate::yaml::join;
 
 /// Reads `depends_on`. `names` are the sorted keys of all services in the file.
 pub(super) fn dependencies(
@@ -48,6 +50,17 @@ fn missing(entry: &Field<'_>, condition: DependencyCondition, names: &[&str], ou
     } else {
         let hint = hint.as_deref().unwrap_or(": add it, or set 'required: false'");
         entry.refuse_key(out, format!("{fact}{hint}"));
+    }
+}
+
+/// Warns of required services that their profiles leave out. They may be there from an earlier deployment.
+pub(super) fn warn_of_inactive(service: &Field<'_>, profiles: &Profiles, out: &mut Findings) {
+    for entry in service.node.section("depends_on").iter().filter(|entry| !profiles.is_active(&entry.key)) {
+        if entry.value.text_at("required") != Some("false") {
+            let message = "is left out by its profile, so tasks wait until it is deployed: set 'required: false' \
+                           if they can do without it";
+            Field::of(entry, &join(&service.path, "depends_on")).warn(out, message);
+        }
     }
 }
 

@@ -76,7 +76,7 @@ fn subnet<T: FromStr<Err = Invalid>>(field: &Field<'_>, out: &mut Findings) -> O
     read.inspect_err(|error| field.refuse(out, error.reason.clone())).ok()
 }
 
-/// Reads `driver_opts`. The only option is Docker's `encrypted`; an empty value means true.
+/// Reads `driver_opts`. The only option is Docker's `encrypted`, for which any value but `false` and `0` means true.
 pub(super) fn driver_opts(field: &Field<'_>, spec: &mut NetworkSpec, out: &mut Findings) {
     for entry in field.entries(out) {
         if entry.key != "encrypted" {
@@ -85,10 +85,12 @@ pub(super) fn driver_opts(field: &Field<'_>, spec: &mut NetworkSpec, out: &mut F
         }
         let word = if entry.node.is_null() { Some(String::new()) } else { entry.text(out) };
         let Some(word) = word else { continue };
-        match word.as_str() {
-            "" | "true" => spec.encrypted = true,
-            "false" => {}
-            word => entry.refuse(out, format!("'{word}' is neither true nor false: use \"true\"")),
+        spec.encrypted = !matches!(word.as_str(), "false" | "0");
+        if matches!(word.to_ascii_lowercase().as_str(), "no" | "off" | "false") && spec.encrypted {
+            entry.warn(
+                out,
+                format!("'{word}' turns encryption on, as in Docker: remove the option to turn it off"),
+            );
         }
         spec.options.insert("encrypted".into(), word);
     }

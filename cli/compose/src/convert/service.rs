@@ -15,7 +15,7 @@ use super::resources::Bounds;
 use super::restart::restart;
 use super::tmpfs::tmpfs;
 use super::volume::volumes;
-use crate::caller::Caller;
+use crate::caller::{Caller, Dialect};
 use crate::reader::{Field, Findings};
 use crate::words::{parse_duration, split_command};
 
@@ -56,7 +56,10 @@ pub(super) fn service(
     }
     spec.task.networks =
         declared.networks.attach(find("networks"), field.key, &mut spec.task.network_mode, out);
-    network_mode(find("network_mode"), find("ports"), &mut spec, out);
+    network_mode(find("network_mode"), find("ports"), &mut spec, caller.dialect, out);
+    if let Some(entry) = find("entrypoint").filter(|_| caller.dialect == Dialect::Compose) {
+        clear_entrypoint(entry, &mut spec.task.container, out);
+    }
     let stack = (STACK_LABEL.to_owned(), caller.project.to_owned());
     spec.task.container.labels.extend([stack.clone()]);
     spec.labels.extend([stack, (IMAGE_LABEL.to_owned(), spec.task.container.image.clone())]);
@@ -83,11 +86,22 @@ fn container(
         "labels" => spec.labels = labels(entry, out),
         "stop_signal" => spec.stop_signal = entry.word(out).unwrap_or_default(),
         "stop_grace_period" => spec.stop_grace = entry.parsed(out, parse_duration),
-        "volumes" => spec.mounts.extend(volumes(entry, &declared.volumes, out)),
+        "volumes" => spec.mounts.extend(volumes(entry, &declared.volumes, caller.dialect, out)),
         "tmpfs" => spec.mounts.extend(tmpfs(entry, out)),
         "secrets" => spec.secrets = declared.secrets.references(entry, out),
         "configs" => spec.configs = declared.configs.references(entry, out),
         _ => {}
+    }
+}
+
+/// For Compose, an empty entrypoint removes the image's. A spec says that by having its command as the entrypoint.
+fn clear_entrypoint(field: &Field<'_>, spec: &mut ContainerSpec, out: &mut Findings) {
+    if field.node.is_null() || spec.entrypoint.iter().any(|word| !word.is_empty()) {
+        return;
+    }
+    spec.entrypoint = std::mem::take(&mut spec.command);
+    if spec.entrypoint.is_empty() {
+        field.warn(out, "has no effect without 'command': add it, or the image's entrypoint is used");
     }
 }
 

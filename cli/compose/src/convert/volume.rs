@@ -5,11 +5,37 @@ use skep_model::{Labels, Mount, MountKind, Propagation, Recursion, VolumeMount};
 use super::content::mode;
 use super::environment::labels;
 use super::volume_names::VolumeNames;
+use crate::caller::Dialect;
 use crate::reader::{Field, Findings};
 use crate::words::parse_bytes;
 
-pub(super) fn volumes(field: &Field<'_>, names: &VolumeNames, out: &mut Findings) -> Vec<Mount> {
-    field.items(out).iter().filter_map(|item| volume(item, names, out)).collect()
+pub(super) fn volumes(
+    field: &Field<'_>,
+    names: &VolumeNames,
+    dialect: Dialect,
+    out: &mut Findings,
+) -> Vec<Mount> {
+    let items = field.items(out);
+    items.iter().for_each(|item| warn_of_difference(item, dialect, out));
+    items.iter().filter_map(|item| volume(item, names, out)).collect()
+}
+
+/// Warns where a mount does less than it would with Compose.
+fn warn_of_difference(item: &Field<'_>, dialect: Dialect, out: &mut Findings) {
+    let creates = item.node.get("bind").and_then(|bind| bind.text_at("create_host_path")) == Some("true");
+    let is_anonymous = item.node.text_at("type") == Some("volume") && item.node.text_at("source").is_none();
+    match dialect {
+        Dialect::Stack if creates => {
+            item.warn(out, "create_host_path has no effect: only 'skep up' creates directories");
+        }
+        Dialect::Compose if is_anonymous => {
+            item.warn(
+                out,
+                "is anonymous, so each new task starts with a new volume: give it a name to keep its data",
+            );
+        }
+        Dialect::Stack | Dialect::Compose => {}
+    }
 }
 
 #[derive(Default)]

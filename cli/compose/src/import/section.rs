@@ -47,7 +47,7 @@ impl Section {
     }
 
     pub(super) fn into_node(self) -> Node {
-        Node { at: Position::default(), kind: Kind::Mapping(self.0) }
+        Node::new(Position::default(), Kind::Mapping(self.0))
     }
 }
 
@@ -109,7 +109,7 @@ impl<T: Written> Written for Option<T> {
 impl<T: Written> Written for Vec<T> {
     fn written(self) -> Option<Node> {
         let items: Vec<Node> = self.into_iter().filter_map(Written::written).collect();
-        (!items.is_empty()).then(|| Node { at: Position::default(), kind: Kind::Sequence(items) })
+        (!items.is_empty()).then(|| Node::new(Position::default(), Kind::Sequence(items)))
     }
 }
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use super::declared::Declared;
 use super::section::Section;
 use crate::Problem;
-use crate::caller::{Caller, Source};
+use crate::caller::{Caller, Dialect, Source};
 use crate::load::{Loaded, escape, load};
 use crate::yaml::{Node, write};
 
@@ -67,6 +67,7 @@ fn deployable(stack: &str, mut tree: Node, lost: &mut Vec<String>) -> String {
 fn check(stack: &str, text: &str) -> Result<Loaded, Vec<Problem>> {
     let caller = Caller {
         project: stack,
+        dialect: Dialect::Stack,
         base_dir: Path::new("/"),
         variable: &|_| None,
         // The contents of configs are saved later.

@@ -12,8 +12,18 @@ pub(crate) const FILE: &[Key] = &[
     honoured("volumes", "Volumes that services mount").of(Shape::Named(VOLUME)),
     honoured("secrets", "Secrets that services read").of(Shape::Named(SECRET)),
     honoured("configs", "Configs that services read").of(Shape::Named(CONFIG)),
-    refused("include", "Pass the other files with more `-c` flags instead"),
+    honoured("include", "Other projects whose services, networks, volumes, secrets and configs are added")
+        .of(Shape::Keys(INCLUDE)),
     ignored("models", "Skep runs no models"),
+];
+
+const INCLUDE: &[Key] = &[
+    honoured("path", "The file, or a list of files that are merged"),
+    honoured(
+        "project_directory",
+        "Where its relative paths start; the directory of the first file by default",
+    ),
+    honoured("env_file", "Files with defaults for its variables; `.env` in that directory by default"),
 ];
 
 const NETWORK: &[Key] = &[

@@ -28,6 +28,7 @@ pub(super) const BUILD: &[Key] = &[
     ignored("cache_to", "Results of earlier builds are kept anyway"),
     ignored("entitlements", "Steps have a container's usual rights"),
     ignored("isolation", "It is for Windows"),
+    ignored("no_cache_filter", "Use `no_cache`"),
     ignored("platforms", "Images are for the platform of the node that builds them"),
     ignored("privileged", "Steps have a container's usual rights"),
     ignored("provenance", "Images have no attestations"),
@@ -74,7 +75,8 @@ pub(super) const MOUNT: &[Key] = &[
         honoured("propagation", "How mounts below it propagate"),
         honoured("recursive", "`enabled`, `disabled`, `writable` or `readonly`"),
         honoured("selinux", "Has no meaning: Skep sets no SELinux labels"),
-        ignored("create_host_path", "The path must already exist on the node"),
+        honoured("create_host_path", "Whether `skep up` creates a missing directory on its own host")
+            .of(Shape::Switch),
     ])),
     honoured("volume", "Options of volumes").of(Shape::Keys(&[
         honoured("nocopy", "Whether a new volume stays empty instead of getting the image's files")

@@ -4,8 +4,10 @@ use super::Spelling;
 use super::lists::{joined, list, named, pairs};
 use super::mount::mounts;
 use super::port::ports;
-use super::variables::variables;
+use super::variables::{env_files, environment};
+use crate::caller::Dialect;
 use crate::problem::Findings;
+use crate::words::is_remote;
 use crate::yaml::{Entry, Kind, Node, join};
 
 /// Expands all short forms of a file.
@@ -31,8 +33,11 @@ fn service(node: &mut Node, spelling: Spelling<'_>, path: &str, out: &mut Findin
         match key.as_str() {
             "ports" => ports(value, spelling, &path, out),
             "volumes" => mounts(value, spelling, &path, out),
-            "environment" | "labels" | "sysctls" => pairs(value),
-            "dns" | "dns_search" | "dns_opt" | "tmpfs" => list(value),
+            "environment" => environment(value, spelling),
+            "env_file" => env_files(value, spelling),
+            "labels" | "sysctls" => pairs(value),
+            "dns" => servers(value),
+            "dns_search" | "dns_opt" | "tmpfs" => list(value),
             "extra_hosts" => joined(value),
             "networks" => named(value, |item| Node::plain(item.at, "null")),
             "depends_on" => named(value, |item| {
@@ -45,8 +50,15 @@ fn service(node: &mut Node, spelling: Spelling<'_>, path: &str, out: &mut Findin
             _ => {}
         }
     }
-    variables(node, spelling, path, out);
     out.is_within_budget(node.at, path);
+}
+
+/// Expands `dns`. An empty address, as from a variable that is not set, is left out.
+fn servers(node: &mut Node) {
+    list(node);
+    if let Kind::Sequence(items) = &mut node.kind {
+        items.retain(|item| item.scalar().is_none_or(|address| !address.text.is_empty()));
+    }
 }
 
 /// Expands `PATH` to `{context: PATH}`, and makes the path absolute.
@@ -59,14 +71,8 @@ fn build(node: &mut Node, spelling: Spelling<'_>) {
             "args" | "labels" => pairs(value),
             "extra_hosts" => joined(value),
             "secrets" => contents(value),
-            "context" => {
-                if let Kind::Scalar(context) = &mut value.kind
-                    && !context.is_null()
-                    && !context.text.contains("://")
-                    && !spelling.is_open(&context.text)
-                {
-                    context.text = spelling.caller.absolute(&context.text);
-                }
+            "context" if value.scalar().is_some_and(|context| !is_remote(&context.text)) => {
+                spelling.make_absolute(Some(value));
             }
             _ => {}
         }
@@ -99,18 +105,18 @@ fn declared(node: &mut Node, spelling: Spelling<'_>) {
                 name = entry.value.entry("name").cloned();
                 entry.value = Node::plain(entry.value.at, "true");
             }
-            "file" => {
-                if let Kind::Scalar(file) = &mut entry.value.kind
-                    && !file.is_null()
-                    && !spelling.is_open(&file.text)
-                {
-                    file.text = spelling.caller.absolute(&file.text);
-                }
-            }
+            "file" => spelling.make_absolute(Some(&mut entry.value)),
             _ => {}
         }
     }
     if !entries.iter().any(|entry| entry.key == "name") {
         entries.extend(name);
+    }
+    // A volume of this kind is a directory of the node.
+    let is_local = spelling.caller.dialect == Dialect::Compose && node.text_at("driver") == Some("local");
+    if let Some(options) = node.get_mut("driver_opts").filter(|_| is_local)
+        && options.text_at("o") == Some("bind")
+    {
+        spelling.make_absolute(options.get_mut("device"));
     }
 }

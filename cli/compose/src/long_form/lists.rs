@@ -20,7 +20,7 @@ pub(super) fn pairs(node: &mut Node) {
 }
 
 /// Keeps only the last entry with each key.
-pub(super) fn last_of_each(mut entries: Vec<Entry>) -> Vec<Entry> {
+fn last_of_each(mut entries: Vec<Entry>) -> Vec<Entry> {
     let mut seen = BTreeSet::new();
     entries.reverse();
     entries.retain(|entry| seen.insert(entry.key.clone()));
@@ -64,17 +64,23 @@ pub(super) fn named(node: &mut Node, value: impl Fn(&Node) -> Node) {
     }
 }
 
-/// Converts `{a: b}` and `["a=b"]` to `["a:b"]`.
+/// Converts `{a: b}`, `{a: [b]}` and `["a=b"]` to `["a:b"]`.
 pub(super) fn joined(node: &mut Node) {
     match &mut node.kind {
         Kind::Mapping(entries) => {
-            let join = |entry: &Entry| {
-                let value = &entry.value.scalar()?.text;
-                Some(Node::text(entry.at, format!("{}:{value}", entry.key)))
-            };
-            if let Some(items) = entries.iter().map(join).collect() {
-                node.kind = Kind::Sequence(items);
+            let mut items = Vec::new();
+            for Entry { key, at, value } in entries.iter() {
+                let values =
+                    if value.items().is_empty() { std::slice::from_ref(value) } else { value.items() };
+                for value in values {
+                    // A host name has at most 253 bytes. A longer key must not be copied for each address.
+                    let Some(value) = value.scalar().filter(|_| values.len() == 1 || key.len() <= 253) else {
+                        return;
+                    };
+                    items.push(Node::text(*at, format!("{key}:{}", value.text)));
+                }
             }
+            node.kind = Kind::Sequence(items);
         }
         Kind::Sequence(items) => {
             for item in items {

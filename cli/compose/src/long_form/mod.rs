@@ -1,6 +1,5 @@
 //! Expands all short forms: lists of `NAME=value` become mappings, `8080:80` becomes a port with its parts,
-//! relative paths become absolute, and files of variables become variables. Then files can be merged key by
-//! key, and conversion only has to read one form.
+//! and relative paths become absolute. Then files can be merged key by key, and conversion only has to read one form.
 //!
 //! Values that have neither form are left unchanged; conversion reports what is wrong with them.
 //!
@@ -22,3 +21,4 @@ mod variables;
 
 pub(crate) use file::spell_out;
 pub(crate) use spelling::Spelling;
+pub(crate) use variables::inherited;

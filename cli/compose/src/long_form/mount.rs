@@ -3,6 +3,7 @@
 use skep_model::Propagation;
 
 use super::Spelling;
+use crate::caller::Dialect;
 use crate::problem::Findings;
 use crate::yaml::{Kind, Node};
 
@@ -19,7 +20,7 @@ pub(super) fn mounts(node: &mut Node, spelling: Spelling<'_>, path: &str, out: &
                 continue;
             }
             match short(&text, item, &path, out) {
-                Ok(long) => *item = long,
+                Ok(long) => *item = with_host_path(long, spelling),
                 Err(message) => out.refuse(item.at, &path, message),
             }
         }
@@ -71,6 +72,18 @@ fn short(text: &str, item: &Node, path: &str, out: &mut Findings) -> Result<Node
         }
     }
     Ok(Node::mapping(item.at, entries))
+}
+
+/// For Compose, the short form of a bind mount asks for a missing directory to be created.
+fn with_host_path(mut mount: Node, spelling: Spelling<'_>) -> Node {
+    let at = mount.at;
+    if spelling.caller.dialect == Dialect::Compose
+        && mount.text_at("type") == Some("bind")
+        && let Some(options) = mount.get_or_insert("bind", Node::mapping(at, []))
+    {
+        options.get_or_insert("create_host_path", Node::plain(at, "true"));
+    }
+    mount
 }
 
 /// Whether a text starts with a drive, as in `C:\\data` or `c:/data`.

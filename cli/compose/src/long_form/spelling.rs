@@ -1,6 +1,7 @@
 //! Options for expanding a file.
 
 use crate::caller::Caller;
+use crate::yaml::{Kind, Node};
 
 /// How to expand a file.
 #[derive(Clone, Copy, Debug)]
@@ -12,12 +13,22 @@ pub(crate) struct Spelling<'a> {
 
 impl Spelling<'_> {
     /// Whether a text contains variables and so cannot be expanded yet.
-    pub(super) fn is_open(&self, text: &str) -> bool {
+    pub(crate) fn is_open(&self, text: &str) -> bool {
         self.variables_stay && text.contains('$')
     }
 
+    /// Makes a value absolute if it is a path.
+    pub(super) fn make_absolute(&self, node: Option<&mut Node>) {
+        if let Some(Node { kind: Kind::Scalar(path), .. }) = node
+            && !path.is_null()
+            && !self.is_open(&path.text)
+        {
+            path.text = self.caller.absolute(&path.text);
+        }
+    }
+
     /// Escapes a text from outside the file, if variables are kept.
-    pub(super) fn literal(&self, text: &str) -> String {
+    pub(crate) fn literal(&self, text: &str) -> String {
         if self.variables_stay { text.replace('$', "$$") } else { text.to_owned() }
     }
 }

@@ -46,7 +46,7 @@ fn aliases_are_limited_in_bytes_and_depth() {
 fn variables_are_limited() {
     let doubled = each(16, |level| format!("A{}=$A{level}$A{level}\n", level + 1));
     let file = format!("A0=123456789012345\n{doubled}{}", each(5000, |index| format!("B{index}=$A16\n")));
-    let (line, told) = read_variables(&file, &|_| None).map(drop).unwrap_err();
+    let (line, told) = read_variables(&file, &|_| None, &|_| None).map(drop).unwrap_err();
     assert!(line < 100 && told.ends_with("the limit of 64 MiB"), "{line}: {told}");
     assert!(refused(&with_file(file), &web("env_file: file"), BYTES).contains("services.web.env_file[0]: "));
     let world = World { variables: [("A", &*"x".repeat(1_000_000).leak())].into(), ..World::default() };

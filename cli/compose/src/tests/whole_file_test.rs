@@ -88,24 +88,22 @@ fn a_network_is_encrypted_by_dockers_word() {
         (r#"{encrypted: ""}"#, true),
         ("{encrypted: \"true\"}", true),
         ("{encrypted: \"false\"}", false),
+        ("{encrypted: 'yes'}", true),
         ("{}", false),
     ] {
         assert_eq!(with(options).unwrap().networks[0].encrypted, encrypted, "{options}");
     }
-    let told = with("{encrypted: perhaps}").unwrap_err();
-    assert!(
-        told.contains("networks.n.driver_opts.encrypted") && told.contains("neither true nor false"),
-        "{told}"
-    );
 }
 
 #[test]
 fn every_problem_is_told_with_its_place() {
-    let text = "services:\n  web:\n    image: a\n    extends: b\n    deploy:\n      replicas: many\n  db:\n    imag: true\n";
+    let text = "services:\n  web:\n    image: a\n    volume_driver: b\n    deploy:\n      replicas: many\n  db:\n    imag: true\n";
     let told = read(text).unwrap_err();
-    for part in
-        ["compose.yml:4:5: services.web.extends", "services.web.deploy.replicas", "did you mean 'image'?"]
-    {
+    for part in [
+        "compose.yml:4:5: services.web.volume_driver",
+        "services.web.deploy.replicas",
+        "did you mean 'image'?",
+    ] {
         assert!(told.contains(part), "{part} is not in\n{told}");
     }
     assert!(read("services: [").unwrap_err().starts_with("compose.yml:"));
@@ -142,7 +140,6 @@ networks:
 #[test]
 fn what_a_network_cannot_be_is_told_with_its_place() {
     for (network, told) in [
-        ("{driver_opts: {encrypted: maybe}}", "networks.app.driver_opts.encrypted"),
         ("{enable_ipv6: maybe}", "networks.app.enable_ipv6"),
         ("{ipam: {config: [{subnet: \"fd00:1::/64\"}]}}", "enable IPv6 for the network"),
         ("{enable_ipv6: true, ipam: {config: [{subnet: \"ff02::/64\"}]}}", "is not for hosts"),

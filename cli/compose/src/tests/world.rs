@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 
-use crate::{Caller, Loaded, Problem, Source, StackBuild, builds, load};
+use skep_model::ServiceSpec;
+
+use crate::{Caller, Dialect, Loaded, Problem, Source, StackBuild, builds, load};
 
 /// The variables and files that a test provides.
 #[derive(Default)]
@@ -22,7 +24,17 @@ impl World {
             Ok(text.bytes().take(usize::try_from(most).unwrap()).collect())
         };
         let base_dir = Path::new("/srv/app");
-        work(Caller { project: "app", base_dir, variable: &variable, read: &read })
+        work(Caller { project: "app", dialect: Dialect::Stack, base_dir, variable: &variable, read: &read })
+    }
+
+    /// Does work in Compose's dialect.
+    pub(super) fn as_compose<T>(&self, work: impl FnOnce(Caller<'_>) -> T) -> T {
+        self.with(|caller| work(Caller { dialect: Dialect::Compose, ..caller }))
+    }
+
+    /// Loads files as `skep up` does.
+    pub(super) fn up(&self, texts: &[&str]) -> Result<Loaded, String> {
+        self.as_compose(|caller| load(&sources(texts), caller)).map_err(|problems| told(&problems))
     }
 
     pub(super) fn load(&self, texts: &[&str]) -> Result<Loaded, String> {
@@ -37,6 +49,16 @@ impl World {
 pub(super) fn sources<'a>(texts: &[&'a str]) -> Vec<Source<'a>> {
     let names = ["compose.yml", "second.yml", "third.yml"];
     texts.iter().zip(names).map(|(text, shown)| Source { shown, text }).collect()
+}
+
+/// The service with this key.
+pub(super) fn service<'a>(loaded: &'a Loaded, key: &str) -> &'a ServiceSpec {
+    loaded.spec.services.iter().find(|service| service.name == format!("app_{key}")).unwrap()
+}
+
+/// All warnings, one on each line.
+pub(super) fn warnings(loaded: &Loaded) -> String {
+    told(&loaded.warnings)
 }
 
 fn told(problems: &[Problem]) -> String {

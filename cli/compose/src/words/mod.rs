@@ -4,6 +4,7 @@ mod command;
 mod duration;
 mod mode;
 mod port;
+mod remote;
 mod size;
 
 pub use command::split_command;
@@ -12,4 +13,5 @@ pub(crate) use mode::octal;
 pub use mode::{Mode, parse_mode};
 pub(crate) use port::parse_address;
 pub use port::parse_ports;
+pub(crate) use remote::is_remote;
 pub use size::{parse_bytes, parse_cpus};

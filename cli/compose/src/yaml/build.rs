@@ -7,37 +7,35 @@ use skep_model::Budget;
 use skep_model::limits::{STACK_FILE_BYTES_MAX, STACK_FILE_DEPTH_MAX, STACK_FILE_VALUES_MAX};
 
 use super::merge::merge;
-use super::{Entry, Kind, Node, Scalar};
+use super::{Entry, Kind, Node, Scalar, Tag};
 use crate::look_alike::likely_cause;
 use crate::problem::{Finding, Position};
 
 /// The length at which a path is cut, in bytes. Every value has a path, so a long key must not be copied into each.
 const PATH_BYTES_MAX: usize = 512;
 
-/// Parses a text with one document, and expands aliases and merges. `file` is the file's index.
+/// Parses the documents of a text, and expands aliases and merges. Empty documents are left out. `file` is the file's
+/// index.
 ///
 /// # Errors
 /// The first syntax error, or all duplicate keys.
-pub(crate) fn parse(text: &str, file: usize) -> Result<Node, Vec<Finding>> {
-    parse_within(text, file, &Budget::default())
-}
-
-/// Like [`parse`], for one of several files that share a budget.
-pub(crate) fn parse_within(text: &str, file: usize, budget: &Budget) -> Result<Node, Vec<Finding>> {
+pub(crate) fn documents(text: &str, file: usize, budget: &Budget) -> Result<Vec<Node>, Vec<Finding>> {
     let mut builder = Builder::new(file, budget);
     builder.run(text).map_err(|finding| vec![finding])?;
-    let findings = builder.findings;
-    let root = builder.root.unwrap_or_else(|| empty(Position { file, line: 1, column: 1 }));
-    if findings.is_empty() { Ok(root) } else { Err(findings) }
+    builder.documents.retain(|root| !root.is_null());
+    if builder.findings.is_empty() { Ok(builder.documents) } else { Err(builder.findings) }
 }
 
-fn empty(at: Position) -> Node {
-    Node { at, kind: Kind::Scalar(Scalar { text: String::new(), plain: true }) }
+/// The last document of a text, or null.
+#[cfg(test)]
+pub(crate) fn parse(text: &str, file: usize) -> Result<Node, Vec<Finding>> {
+    let last = documents(text, file, &Budget::default())?.pop();
+    Ok(last.unwrap_or_else(|| Node::plain(Position::default(), "")))
 }
 
 /// A list or mapping that is not complete yet.
 enum Open {
-    Sequence { anchor: usize, at: Position, items: Vec<Node> },
+    Sequence { anchor: usize, at: Position, tag: Option<Tag>, items: Vec<Node> },
     Mapping(OpenMapping),
 }
 
@@ -45,6 +43,7 @@ enum Open {
 struct OpenMapping {
     anchor: usize,
     at: Position,
+    tag: Option<Tag>,
     entries: Vec<Entry>,
     seen: BTreeMap<String, Position>,
     key: Option<(Scalar, Position)>,
@@ -54,9 +53,9 @@ struct OpenMapping {
 
 /// What a copy of a value costs.
 #[derive(Clone, Copy)]
-struct Size {
-    values: usize,
-    bytes: usize,
+pub(super) struct Size {
+    pub(super) values: usize,
+    pub(super) bytes: usize,
     /// Levels of lists and mappings.
     depth: usize,
 }
@@ -65,8 +64,7 @@ struct Builder<'a> {
     file: usize,
     budget: &'a Budget,
     open: Vec<Open>,
-    root: Option<Node>,
-    documents: usize,
+    documents: Vec<Node>,
     anchors: BTreeMap<usize, (Node, Size)>,
     nodes: usize,
     findings: Vec<Finding>,
@@ -75,7 +73,7 @@ struct Builder<'a> {
 impl<'a> Builder<'a> {
     fn new(file: usize, budget: &'a Budget) -> Self {
         let (open, anchors, findings) = Default::default();
-        Self { file, budget, open, root: None, documents: 0, anchors, nodes: 0, findings }
+        Self { file, budget, open, documents: Vec::new(), anchors, nodes: 0, findings }
     }
 
     fn run(&mut self, text: &str) -> Result<(), Finding> {
@@ -97,30 +95,23 @@ impl<'a> Builder<'a> {
 
     fn take(&mut self, event: Event<'_>, at: Position) -> Result<(), Finding> {
         match event {
-            Event::DocumentStart(_) => self.start_document(at),
             Event::Scalar(text, style, anchor, tag) => {
-                let plain = style == ScalarStyle::Plain && tag.is_none();
+                let plain = style == ScalarStyle::Plain && tag.as_deref().is_none_or(Tag::keeps_type);
                 let kind = Kind::Scalar(Scalar { text: text.into_owned(), plain });
-                self.close(Node { at, kind }, anchor, 1)
+                self.close(Node { at, kind, tag: tag.as_deref().and_then(Tag::of) }, anchor, 1)
             }
-            Event::SequenceStart(anchor, _) => {
-                self.push(Open::Sequence { anchor, at, items: Vec::new() }, at)
+            Event::SequenceStart(anchor, tag) => {
+                let tag = tag.as_deref().and_then(Tag::of);
+                self.push(Open::Sequence { anchor, at, tag, items: Vec::new() }, at)
             }
-            Event::MappingStart(anchor, _) => {
-                self.push(Open::Mapping(OpenMapping { anchor, at, ..OpenMapping::default() }), at)
+            Event::MappingStart(anchor, tag) => {
+                let tag = tag.as_deref().and_then(Tag::of);
+                self.push(Open::Mapping(OpenMapping { anchor, at, tag, ..OpenMapping::default() }), at)
             }
             Event::SequenceEnd | Event::MappingEnd => self.end(),
             Event::Alias(anchor) => self.alias(anchor, at),
             _ => Ok(()),
         }
-    }
-
-    fn start_document(&mut self, at: Position) -> Result<(), Finding> {
-        self.documents += 1;
-        if self.documents > 1 {
-            return Err(Finding::new(at, "", "a second document starts here: a compose file has one"));
-        }
-        Ok(())
     }
 
     fn push(&mut self, open: Open, at: Position) -> Result<(), Finding> {
@@ -136,12 +127,12 @@ impl<'a> Builder<'a> {
 
     fn end(&mut self) -> Result<(), Finding> {
         match self.open.pop() {
-            Some(Open::Sequence { anchor, at, items }) => {
-                self.close(Node { at, kind: Kind::Sequence(items) }, anchor, 1)
+            Some(Open::Sequence { anchor, at, tag, items }) => {
+                self.close(Node { at, kind: Kind::Sequence(items), tag }, anchor, 1)
             }
-            Some(Open::Mapping(OpenMapping { anchor, at, mut entries, merged, .. })) => {
+            Some(Open::Mapping(OpenMapping { anchor, at, tag, mut entries, merged, .. })) => {
                 merge(&mut entries, merged, &mut self.findings);
-                self.close(Node { at, kind: Kind::Mapping(entries) }, anchor, 1)
+                self.close(Node { at, kind: Kind::Mapping(entries), tag }, anchor, 1)
             }
             None => Ok(()),
         }
@@ -182,7 +173,7 @@ impl<'a> Builder<'a> {
             self.nodes += size.values;
         }
         match self.open.last_mut() {
-            None => self.root = Some(node),
+            None => self.documents.push(node),
             Some(Open::Sequence { items, .. }) => items.push(node),
             Some(Open::Mapping(mapping)) => match mapping.key.take() {
                 Some((key, _)) if is_merge(&key, &node) => mapping.merged.push(node),
@@ -198,6 +189,13 @@ impl<'a> Builder<'a> {
         let Kind::Scalar(scalar) = key.kind else {
             return Err(Finding::new(key.at, &self.path(), "a key must be a text"));
         };
+        if matches!(key.tag, Some(Tag::Reset | Tag::Override)) {
+            return Err(Finding::new(
+                key.at,
+                &self.path(),
+                "a key cannot have this tag: put it after the colon",
+            ));
+        }
         let Some(Open::Mapping(mapping)) = self.open.last_mut() else { return Ok(()) };
         let first = mapping.seen.get(&scalar.text).copied().filter(|_| scalar.text != "<<");
         mapping.seen.entry(scalar.text.clone()).or_insert(key.at);
@@ -249,7 +247,7 @@ fn too_deep(at: Position) -> Finding {
     Finding::new(at, "", format!("nested more than {STACK_FILE_DEPTH_MAX} levels deep"))
 }
 
-fn size(node: &Node) -> Size {
+pub(super) fn size(node: &Node) -> Size {
     let add = |all: Size, (key, value): (&str, &Node)| {
         let inner = size(value);
         let (values, bytes) = (all.values + inner.values, all.bytes + key.len() + inner.bytes);

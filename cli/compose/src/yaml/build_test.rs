@@ -74,7 +74,7 @@ fn duplicate_keys_are_told_with_both_places() {
 
 #[test]
 fn syntax_errors_have_a_place() {
-    for bad in ["a: [1, 2", "a: b: c", "a:\n\t- x", "\"open", "a: *nowhere", "{a: 1}}", "a: 1\n---\nb: 2\n"] {
+    for bad in ["a: [1, 2", "a: b: c", "a:\n\t- x", "\"open", "a: *nowhere", "{a: 1}}"] {
         let findings = parse(bad).unwrap_err();
         assert!(findings[0].at.line >= 1 && findings[0].at.column >= 1, "{bad}: {findings:?}");
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Entry, Kind, Node};
+use super::{Entry, Kind, Node, Tag};
 use crate::problem::Finding;
 
 /// Adds the entries of the mappings that merge keys name. The mapping's own entries take precedence.
@@ -14,9 +14,14 @@ pub(super) fn merge(entries: &mut Vec<Entry>, values: Vec<Node>, findings: &mut 
     for value in values {
         let sources = match value.kind {
             Kind::Sequence(items) => items,
-            kind => vec![Node { at: value.at, kind }],
+            kind => vec![Node { kind, ..value }],
         };
         for source in sources {
+            if matches!(source.tag, Some(Tag::Reset | Tag::Override)) {
+                let message =
+                    "a mapping with a tag cannot be merged: put the tag on the mapping that has '<<'";
+                findings.push(Finding::new(source.at, "<<", message));
+            }
             let Kind::Mapping(merged) = source.kind else {
                 let message = format!("only mappings can be merged, this is {}", source.what());
                 findings.push(Finding::new(source.at, "<<", message));

@@ -3,8 +3,12 @@
 mod build;
 mod merge;
 mod node;
+mod tag;
 mod write;
 
-pub(crate) use build::{join, parse, parse_within};
+#[cfg(test)]
+pub(crate) use build::parse;
+pub(crate) use build::{documents, join};
 pub(crate) use node::{Entry, Kind, Node, Scalar};
+pub(crate) use tag::Tag;
 pub(crate) use write::write;

@@ -1,5 +1,6 @@
 //! The nodes of a YAML tree.
 
+use super::Tag;
 use crate::problem::Position;
 
 /// A value with its position.
@@ -8,6 +9,7 @@ pub(crate) struct Node {
     /// Where the value starts.
     pub(crate) at: Position,
     pub(crate) kind: Kind,
+    pub(crate) tag: Option<Tag>,
 }
 
 /// The content of a value.
@@ -83,20 +85,25 @@ impl Scalar {
 }
 
 impl Node {
+    /// A value without a tag.
+    pub(crate) fn new(at: Position, kind: Kind) -> Self {
+        Self { at, kind, tag: None }
+    }
+
     /// A quoted text, even if it looks like a number.
     pub(crate) fn text(at: Position, text: impl Into<String>) -> Self {
-        Self { at, kind: Kind::Scalar(Scalar { text: text.into(), plain: false }) }
+        Self::new(at, Kind::Scalar(Scalar { text: text.into(), plain: false }))
     }
 
     /// An unquoted number, boolean or null.
     pub(crate) fn plain(at: Position, text: impl Into<String>) -> Self {
-        Self { at, kind: Kind::Scalar(Scalar { text: text.into(), plain: true }) }
+        Self::new(at, Kind::Scalar(Scalar { text: text.into(), plain: true }))
     }
 
     /// A mapping whose entries all have the same position as itself.
     pub(crate) fn mapping(at: Position, entries: impl IntoIterator<Item = (&'static str, Self)>) -> Self {
         let entries = entries.into_iter().map(|(key, value)| Entry { key: key.to_owned(), at, value });
-        Self { at, kind: Kind::Mapping(entries.collect()) }
+        Self::new(at, Kind::Mapping(entries.collect()))
     }
 
     pub(crate) fn is_null(&self) -> bool {
@@ -148,6 +155,64 @@ impl Node {
     /// The text of a mapping's entry with this key, if any.
     pub(crate) fn text_at(&self, key: &str) -> Option<&str> {
         Some(self.entry(key)?.value.scalar()?.text.as_str())
+    }
+
+    /// The value of a mapping's entry with this key, if any.
+    pub(crate) fn get(&self, key: &str) -> Option<&Self> {
+        Some(&self.entry(key)?.value)
+    }
+
+    /// The same for changes.
+    pub(crate) fn get_mut(&mut self, key: &str) -> Option<&mut Self> {
+        Some(&mut self.entries_mut().iter_mut().find(|entry| entry.key == key)?.value)
+    }
+
+    /// Removes a mapping's entry with this key, and returns it.
+    pub(crate) fn take(&mut self, key: &str) -> Option<Entry> {
+        let Kind::Mapping(entries) = &mut self.kind else { return None };
+        let index = entries.iter().position(|entry| entry.key == key)?;
+        Some(entries.remove(index))
+    }
+
+    /// The value with this key, which is set first if it is missing or null. Null counts as an empty mapping. None if
+    /// this is no mapping.
+    pub(crate) fn get_or_insert(&mut self, key: &str, value: Self) -> Option<&mut Self> {
+        if self.is_null() {
+            self.kind = Kind::Mapping(Vec::new());
+        }
+        let Kind::Mapping(entries) = &mut self.kind else { return None };
+        match entries.iter_mut().find(|entry| entry.key == key) {
+            Some(entry) if entry.value.is_null() => entry.value = value,
+            Some(_) => {}
+            None => entries.push(Entry { key: key.to_owned(), at: value.at, value }),
+        }
+        self.get_mut(key)
+    }
+
+    /// The entries of a mapping; empty for other values.
+    pub(crate) fn entries(&self) -> &[Entry] {
+        if let Kind::Mapping(entries) = &self.kind { entries } else { &[] }
+    }
+
+    /// The entries of the mapping with this key, such as the services of a file.
+    pub(crate) fn section(&self, key: &str) -> &[Entry] {
+        self.get(key).map_or(&[], Self::entries)
+    }
+
+    /// The same for changes.
+    pub(crate) fn section_mut(&mut self, key: &str) -> &mut [Entry] {
+        self.get_mut(key).map(Self::entries_mut).unwrap_or_default()
+    }
+
+    /// The items of the list with this key.
+    pub(crate) fn list(&self, key: &str) -> &[Self] {
+        self.get(key).map_or(&[], Self::items)
+    }
+
+    /// The number of values and the bytes of text that a copy takes.
+    pub(crate) fn cost(&self) -> (usize, usize) {
+        let size = super::build::size(self);
+        (size.values, size.bytes)
     }
 
     /// The entries of a mapping for changes; empty for other values.

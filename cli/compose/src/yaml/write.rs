@@ -115,10 +115,10 @@ mod tests {
             let entry = move |(key, value)| Entry { key, at, value };
             prop_oneof![
                 prop::collection::vec(inner, 0..4)
-                    .prop_map(move |items| Node { at, kind: Kind::Sequence(items) }),
+                    .prop_map(move |items| Node::new(at, Kind::Sequence(items))),
                 keyed.prop_map(move |all| {
                     let entries = all.into_iter().map(entry).collect();
-                    Node { at, kind: Kind::Mapping(entries) }
+                    Node::new(at, Kind::Mapping(entries))
                 }),
             ]
         })

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use skep_compose::{Caller, Source, load};
+use skep_compose::{Caller, Dialect, Source, load};
 use skep_model::{
     ContainerSpec, ContentSpec, Limits, NetworkSpec, NetworkTarget, ServiceSpec, StackContent, TaskSpec,
 };
@@ -64,7 +64,10 @@ pub(crate) fn of_loader(files: &[PathBuf]) -> Result<Objects, String> {
     let variable =
         |name: &str| if name == "HOSTNAME" { Some("box".into()) } else { std::env::var(name).ok() };
     let base_dir = files[0].parent().unwrap();
-    let loaded = load(&sources, Caller { project: "app", base_dir, variable: &variable, read: &read });
+    let loaded = load(
+        &sources,
+        Caller { project: "app", dialect: Dialect::Stack, base_dir, variable: &variable, read: &read },
+    );
     let loaded = loaded
         .map_err(|problems| problems.iter().map(|problem| format!("{problem}\n")).collect::<String>())?;
     loaded.warnings.iter().for_each(|warning| println!("{warning}"));

@@ -6,7 +6,7 @@ use axum::Json;
 use axum::extract::{Path, State};
 use http::Uri;
 use serde::{Deserialize, Serialize};
-use skep_compose::{Caller, Loaded, Problem, Source};
+use skep_compose::{Caller, Dialect, Loaded, Problem, Source};
 use skep_model::{MountKind, StackSpec};
 use skep_rest::{StackDeploy, StackDeployed, StackPlan};
 
@@ -43,6 +43,7 @@ pub(super) async fn plan(
 ) -> Result<Json<Planned>, Refusal> {
     let Loaded { mut spec, warnings } = load(&name, &pasted.text)?;
     stack::pin(&client, &mut spec, ResolveImage::Always).await?;
+    stack::keep_order(&client, &mut spec).await?;
     let request = StackDeploy::new(&spec, pasted.prune);
     Ok(Json(Planned {
         plan: client.post(uri.path(), &request).await?,
@@ -81,7 +82,13 @@ fn load(name: &str, text: &str) -> Result<Loaded<StackSpec>, Failure> {
 
 fn load_in(folder: &str, name: &str, text: &str) -> Result<Loaded<StackSpec>, Failure> {
     let read = |_: &std::path::Path, _| Err(io::Error::other("a pasted file cannot use other files"));
-    let caller = Caller { project: name, base_dir: folder.as_ref(), variable: &|_| None, read: &read };
+    let caller = Caller {
+        project: name,
+        dialect: Dialect::Stack,
+        base_dir: folder.as_ref(),
+        variable: &|_| None,
+        read: &read,
+    };
     let sources = [Source { shown: "file", text }];
     let wrong = |all: Vec<Problem>| Failure::Invalid(all.iter().map(|one| format!("{one}\n")).collect());
     if skep_compose::builds(&sources, caller).map_err(wrong)?.iter().any(|build| !build.is_named) {
@@ -101,6 +108,7 @@ mod tests {
             ("image: a, env_file: /etc/hostname", "cannot use other files"),
             ("image: a, volumes: ['./data:/data']", "mounted at /data"),
             ("image: a, volumes: ['../../etc:/data']", "mounted at /data"),
+            ("extends: {file: /etc/hostname, service: a}", "cannot use other files"),
             ("build: .", "cannot build"),
             ("imag: a", "file:1:"),
         ] {

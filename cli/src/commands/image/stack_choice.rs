@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use skep_compose::StackBuild;
 
 use super::build::Build;
-use crate::commands::stack::ComposeFile;
+use crate::commands::stack::{Project, ProjectFlags};
 use crate::failure::Failure;
 use crate::output;
 
@@ -14,12 +14,12 @@ use crate::output;
 /// # Errors
 /// If it names neither a folder nor services, or has flags that a compose file's images do not take.
 pub(super) fn chosen(build: &Build) -> Result<Option<Vec<StackBuild>>, Failure> {
-    let here = || ComposeFile::read(Path::new("."))?.with_dot_env();
-    let file = match build.path.as_slice() {
+    let here = || ProjectFlags::default().open(None);
+    let project = match build.path.as_slice() {
         [path] if path == Path::new("-") || path.exists() => return Ok(None),
         // A missing folder is reported as one, unless a service has its name.
         [path] => match here() {
-            Ok(file) if file.declares(path) => file,
+            Ok(project) if declares(&project, path) => project,
             _ => return Ok(None),
         },
         _ => here().map_err(with_advice)?,
@@ -29,13 +29,13 @@ pub(super) fn chosen(build: &Build) -> Result<Option<Vec<StackBuild>>, Failure> 
             "{flag} is for an image that is built from a folder: name that too, for example: skep build -t NAME ."
         )));
     }
-    if let Some(word) = build.path.iter().find(|word| !file.declares(word)) {
+    if let Some(word) = build.path.iter().find(|word| !declares(&project, word)) {
         return Err(Failure::Invalid(format!(
             "the compose file in this directory has no service '{}': name one folder to build from, or only services",
             word.display()
         )));
     }
-    let mut builds = file.builds(&file.stack_name()?)?;
+    let mut builds = project.file.builds(&project.name)?;
     let built = |word: &&PathBuf| builds.iter().any(|one| Path::new(&one.service) == word.as_path());
     if let Some(word) = build.path.iter().find(|word| !built(word)) {
         let word = word.display();
@@ -48,6 +48,10 @@ pub(super) fn chosen(build: &Build) -> Result<Option<Vec<StackBuild>>, Failure> 
     }
     builds.iter_mut().for_each(|one| adjust(one, build));
     Ok(Some(builds))
+}
+
+fn declares(project: &Project, service: &Path) -> bool {
+    project.file.outline(&project.name).services.iter().any(|name| Path::new(name) == service)
 }
 
 fn with_advice(failure: Failure) -> Failure {

@@ -4,24 +4,37 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use super::ComposeFile;
+use super::{ComposeFile, ProjectFlags};
 use crate::failure::Failure;
 use crate::output;
 
-/// Print stack files as one file, after merging them and filling in variables.
+/// Print stack files as one file, after merging them and filling in variables. Without -c, print what `skep up` would
+/// deploy.
 #[derive(Debug, Args)]
 pub(crate) struct Config {
-    /// Stack file, or - for standard input. Can be repeated.
-    #[arg(short, long, value_name = "FILE", required = true)]
+    /// Stack file to read as `skep stack deploy` does, or - for standard input. Can be repeated.
+    #[arg(short, long, value_name = "FILE", conflicts_with_all = ["ProjectFlags", "file"])]
     compose_file: Vec<PathBuf>,
     /// Do not replace variables with their values.
     #[arg(long)]
     skip_interpolation: bool,
+    #[command(flatten)]
+    project: ProjectFlags,
+    /// Compose file, or a directory that contains one, as for `skep up`.
+    #[arg(conflicts_with = "files")]
+    file: Option<PathBuf>,
 }
 
 impl Config {
     pub(crate) fn run(&self) -> Result<(), Failure> {
-        let text = ComposeFile::read_all(&self.compose_file)?.config(self.skip_interpolation)?;
-        output::raw(text.as_bytes())
+        let (file, name) = if self.compose_file.is_empty() {
+            let project = self.project.open(self.file.as_deref())?;
+            (project.file, project.name)
+        } else {
+            let file = ComposeFile::read_all(&self.compose_file)?;
+            let name = file.plain_name().unwrap_or_else(|| "stack".to_owned());
+            (file, name)
+        };
+        output::raw(file.config(&name, self.skip_interpolation)?.as_bytes())
     }
 }

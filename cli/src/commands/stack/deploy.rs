@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
-use skep_compose::StackBuild;
+use skep_compose::{HostPath, StackBuild};
 use skep_model::StackSpec;
 use skep_rest::{StackDeploy, StackDeployed};
 
-use super::{ComposeFile, exposed, images};
+use super::{ComposeFile, deployed, exposed, host_paths, images};
 use crate::client::{Client, Query};
 use crate::commands::{duration, image};
 use crate::failure::Failure;
@@ -65,6 +65,8 @@ pub(crate) struct Deployment {
     pub(crate) spec: StackSpec,
     /// The images to build first.
     pub(crate) builds: Vec<StackBuild>,
+    /// The directories to create on this host.
+    pub(crate) host_paths: Vec<HostPath>,
     pub(crate) prune: bool,
     pub(crate) detach: bool,
     pub(crate) quiet: bool,
@@ -89,6 +91,7 @@ impl Deploy {
         let deployment = Deployment {
             spec,
             builds,
+            host_paths: Vec::new(),
             prune,
             detach,
             quiet,
@@ -109,6 +112,8 @@ pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<()
         image::build_for_stack(client, build, quiet).await?;
     }
     images::pin(client, &mut spec, resolve_image).await?;
+    deployed::keep_order(client, &mut spec).await?;
+    host_paths::create(client, &spec, &deployment.host_paths, quiet).await?;
     let registry_logins = if with_registry_auth { images::logins(&spec)? } else { BTreeMap::new() };
     let mut goal = Goal::stack(client, &spec.name, timeout, quiet).await?;
     let before = if announce { exposed::read(client, &spec.name).await? } else { Vec::new() };

@@ -1,146 +1,156 @@
-//! Reads compose files from paths, directories or standard input.
+//! The texts of a stack's compose files, with all that the loader needs to read them.
 
-use std::collections::BTreeMap;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use skep_compose::{
-    Caller, Loaded, Problem, Source, StackBuild, builds, config, declared_name, declared_services, load,
-    normalise_project,
+    Caller, Dialect, Loaded, Outline, Problem, Source, StackBuild, builds, config, declared_name, load,
+    normalise_project, outline,
 };
 use skep_model::StackSpec;
 
+use super::file_names::{compose_file, dot_env, override_of, split};
+use super::variables::Variables;
 use crate::failure::Failure;
 use crate::output;
 use crate::text_file::read_text;
 
-/// File names to look for in a directory, in this order.
-const NAMES: [&str; 4] = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
-
 /// One or more compose files that describe one stack.
 #[derive(Debug)]
 pub(crate) struct ComposeFile {
-    texts: Vec<Text>,
+    pub(super) texts: Vec<Text>,
     /// Absolute directory that relative paths in the files start from.
-    base: PathBuf,
-    /// Variables that this process's environment does not set.
-    defaults: BTreeMap<String, String>,
+    pub(super) base: PathBuf,
+    pub(super) dialect: Dialect,
+    pub(super) variables: Variables,
+    /// What was noticed while the files were looked for.
+    pub(super) warnings: Vec<String>,
 }
 
-#[derive(Debug)]
-struct Text {
+/// The content of a file.
+#[derive(Clone, Debug)]
+pub(super) struct Text {
     /// The file's name as the user gave it.
-    shown: String,
+    pub(super) shown: String,
     text: String,
 }
 
+impl Text {
+    /// Reads a file, or standard input for `-`.
+    pub(super) fn read(path: &Path) -> Result<Self, Failure> {
+        let shown = if path == Path::new("-") { "stdin".to_owned() } else { path.display().to_string() };
+        Ok(Self { shown, text: read_text(path)? })
+    }
+}
+
 impl ComposeFile {
-    /// Reads a file, the compose file in a directory, or standard input for `-`.
-    pub(crate) fn read(path: &Path) -> Result<Self, Failure> {
-        Self::read_all(&[path.to_owned()])
-    }
-
-    /// Reads several files. Relative paths in all of them start from the first file's directory.
-    pub(crate) fn read_all(paths: &[PathBuf]) -> Result<Self, Failure> {
-        let here = std::env::current_dir().map_err(|error| Failure::file(Path::new("."), error))?;
-        let (mut texts, mut base) = (Vec::new(), None);
+    /// Reads exactly these files, as `docker stack deploy` does. A directory stands for its compose file. Relative
+    /// paths in all of them start from the first file's directory.
+    pub(super) fn read_all(paths: &[PathBuf]) -> Result<Self, Failure> {
+        let (mut files, mut warnings) = (Vec::new(), Vec::new());
         for path in paths.iter().flat_map(|path| split(path)) {
-            let path = if path.is_dir() { inside(&path)? } else { path };
-            let folder = path.parent().map_or_else(|| here.clone(), |parent| here.join(parent));
-            base.get_or_insert_with(|| std::fs::canonicalize(&folder).unwrap_or(folder));
-            let shown = if path == Path::new("-") { "stdin".to_owned() } else { path.display().to_string() };
-            texts.push(Text { shown, text: read_text(&path)? });
-        }
-        Ok(Self { texts, base: base.unwrap_or(here), defaults: BTreeMap::new() })
-    }
-
-    /// Reads variables from the file `.env` beside the first file, if there is one. The environment wins.
-    pub(crate) fn with_dot_env(mut self) -> Result<Self, Failure> {
-        let path = self.base.join(".env");
-        if !path.is_file() {
-            return Ok(self);
-        }
-        let text = read_text(&path)?;
-        for warning in skep_compose::variable_warnings(&text) {
-            output::warning(&format!("{}, {warning}", path.display()));
-        }
-        let read = skep_compose::read_variables(&text, &|name| std::env::var(name).ok());
-        let wrong = |(line, reason)| Failure::Invalid(format!("{}, line {line}: {reason}", path.display()));
-        self.defaults = read.map_err(wrong)?.into_iter().collect();
-        Ok(self)
-    }
-
-    fn variable(&self, name: &str) -> Option<String> {
-        std::env::var(name).ok().or_else(|| self.defaults.get(name).cloned())
-    }
-
-    /// The stack name given in the files, or else the name of their directory.
-    pub(crate) fn stack_name(&self) -> Result<String, Failure> {
-        if let Some(name) = declared_name(&self.sources(), &|name| self.variable(name)) {
-            return Ok(name);
-        }
-        let folder = self.base.file_name().unwrap_or_default().to_string_lossy();
-        match normalise_project(&folder) {
-            name if name.is_empty() => {
-                let file = self.texts.first().map_or("", |text| text.shown.as_str());
-                Err(Failure::Invalid(format!(
-                    "{file}: the stack has no name: give it one with 'name:' in the file or with --name"
-                )))
+            if !path.is_dir() {
+                files.push(path);
+                continue;
             }
-            name => Ok(name),
+            let file = compose_file(&path, &mut warnings)?;
+            let unread = override_of(&file, &mut Vec::new()).filter(|over| !paths.contains(over));
+            warnings.extend(unread.map(|over| format!("{} is not read: add it with -c", over.display())));
+            files.push(file);
         }
+        Ok(Self {
+            texts: files.iter().map(|path| Text::read(path)).collect::<Result<_, _>>()?,
+            base: real(directory_of(&files))?,
+            dialect: Dialect::Stack,
+            variables: Variables::of_process(),
+            warnings,
+        })
     }
 
-    /// Whether the files have a service with this name.
-    pub(crate) fn declares(&self, service: &Path) -> bool {
-        declared_services(&self.sources()).iter().any(|name| Path::new(name) == service)
+    /// The key `name` of the files.
+    pub(super) fn declared_name(&self) -> Option<String> {
+        declared_name(&self.sources(), &|name| self.variables.get(name))
     }
 
-    /// The full names of the services in a stack of this name.
-    pub(crate) fn service_names(&self, stack: &str) -> Vec<String> {
-        declared_services(&self.sources()).iter().map(|name| format!("{stack}_{name}")).collect()
+    /// The key `name` as it is written, or else a name made from the directory's.
+    pub(super) fn plain_name(&self) -> Option<String> {
+        self.declared_name().or_else(|| name_of(&self.base))
     }
 
     /// The stack that the files describe. Prints warnings about settings that have no effect.
     pub(crate) fn spec(&self, name: &str) -> Result<StackSpec, Failure> {
-        let variable = |name: &str| self.variable(name);
-        told(load(&self.sources(), self.caller(name, &variable)))
+        self.told(self.loaded(name))
+    }
+
+    /// The same without printing anything.
+    pub(super) fn loaded(&self, name: &str) -> Result<Loaded, Vec<Problem>> {
+        self.with(name, load)
     }
 
     /// The images that the files build.
     pub(crate) fn builds(&self, name: &str) -> Result<Vec<StackBuild>, Failure> {
-        let variable = |name: &str| self.variable(name);
-        builds(&self.sources(), self.caller(name, &variable)).map_err(Failure::Compose)
+        self.with(name, builds).map_err(Failure::Compose)
+    }
+
+    /// The services and host paths of the files, as far as these can be read.
+    pub(crate) fn outline(&self, name: &str) -> Outline {
+        self.with(name, outline)
     }
 
     /// All files merged into one. Prints warnings about settings that have no effect.
-    pub(crate) fn config(&self, variables_stay: bool) -> Result<String, Failure> {
-        let name = self.stack_name().unwrap_or_else(|_| "stack".to_owned());
-        let variable = |name: &str| self.variable(name);
-        told(config(&self.sources(), self.caller(&name, &variable), variables_stay))
+    pub(super) fn config(&self, name: &str, variables_stay: bool) -> Result<String, Failure> {
+        self.told(self.with(name, |sources, caller| config(sources, caller, variables_stay)))
     }
 
     fn sources(&self) -> Vec<Source<'_>> {
         self.texts.iter().map(|text| Source { shown: &text.shown, text: &text.text }).collect()
     }
 
-    fn caller<'a>(&'a self, project: &'a str, variable: &'a dyn Fn(&str) -> Option<String>) -> Caller<'a> {
-        Caller { project, base_dir: &self.base, variable, read: &start_of }
+    fn with<T>(&self, project: &str, work: impl FnOnce(&[Source<'_>], Caller<'_>) -> T) -> T {
+        let (dialect, variable) = (self.dialect, &|name: &str| self.variables.get(name));
+        work(&self.sources(), Caller { project, dialect, base_dir: &self.base, variable, read: &start_of })
+    }
+
+    fn told<T>(&self, loaded: Result<Loaded<T>, Vec<Problem>>) -> Result<T, Failure> {
+        self.warnings.iter().chain(&self.passed_over()).for_each(|warning| output::warning(warning));
+        let Loaded { spec, warnings } = loaded.map_err(Failure::Compose)?;
+        warnings.iter().for_each(|warning| output::warning(&warning.to_string()));
+        Ok(spec)
+    }
+
+    /// Warnings for the variables that had no effect on what was loaded, but that would have one with Compose.
+    pub(super) fn passed_over(&self) -> Vec<String> {
+        if self.dialect == Dialect::Compose {
+            let unused = self.variables.unused_settings().into_iter();
+            return unused.map(|name| format!("the variable {name} has no effect")).collect();
+        }
+        let mut paths = dot_env(&self.base);
+        paths.retain(|path| path.is_file());
+        let missed = self.variables.missed_in(&paths).join(", ");
+        let warning = |path: &PathBuf| {
+            format!(
+                "{} sets {missed}, but is not read with -c: export the variables, or use skep up",
+                path.display()
+            )
+        };
+        paths.iter().filter(|_| !missed.is_empty()).map(warning).collect()
     }
 }
 
-fn told<T>(loaded: Result<Loaded<T>, Vec<Problem>>) -> Result<T, Failure> {
-    let Loaded { spec, warnings } = loaded.map_err(Failure::Compose)?;
-    warnings.iter().for_each(|warning| output::warning(&warning.to_string()));
-    Ok(spec)
+/// The directory of the first of these files.
+pub(super) fn directory_of(files: &[PathBuf]) -> &Path {
+    let parent = files.first().and_then(|file| file.parent());
+    parent.filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
-/// Docker's client also accepts several files separated by commas.
-fn split(path: &Path) -> Vec<PathBuf> {
-    match path.to_str() {
-        Some(text) if text.contains(',') && !path.exists() => text.split(',').map(PathBuf::from).collect(),
-        _ => vec![path.to_owned()],
-    }
+/// The absolute path of a directory, with links resolved.
+pub(super) fn real(directory: &Path) -> Result<PathBuf, Failure> {
+    std::fs::canonicalize(directory).map_err(|error| Failure::file(directory, error))
+}
+
+/// The stack name that a directory gives.
+pub(super) fn name_of(directory: &Path) -> Option<String> {
+    Some(normalise_project(&directory.file_name()?.to_string_lossy())).filter(|name| !name.is_empty())
 }
 
 fn start_of(path: &Path, bytes_max: u64) -> std::io::Result<Vec<u8>> {
@@ -149,51 +159,24 @@ fn start_of(path: &Path, bytes_max: u64) -> std::io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-fn inside(directory: &Path) -> Result<PathBuf, Failure> {
-    let mut candidates = NAMES.iter().map(|name| directory.join(name));
-    candidates.find(|path| path.is_file()).ok_or_else(|| {
-        let shown = directory.display().to_string();
-        let shown = if shown == "." { "this directory" } else { &shown };
-        Failure::Invalid(format!("{shown} has no compose file ({})", NAMES.join(", ")))
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn names_come_from_the_file_or_its_directory() {
-        let directory = tempfile::tempdir().unwrap();
-        let folder = directory.path().join("My App");
-        std::fs::create_dir(&folder).unwrap();
-        assert!(ComposeFile::read(&folder).unwrap_err().to_string().contains("compose.yml"));
-        std::fs::write(folder.join("compose.yml"), "services: {web: {image: a}}").unwrap();
-        let file = ComposeFile::read(&folder).unwrap();
-        let name = file.stack_name().unwrap();
-        assert_eq!(name, normalise_project("My App"));
-        assert_eq!(file.spec(&name).unwrap().services[0].name, format!("{name}_web"));
-        assert_eq!(file.service_names("app"), ["app_web"]);
-        std::fs::write(folder.join("compose.yml"), "name: own\nservices: {web: {imag: a}}").unwrap();
-        let file = ComposeFile::read(&folder.join("compose.yml")).unwrap();
-        assert_eq!(file.stack_name().unwrap(), "own");
-        assert!(file.spec("own").unwrap_err().to_string().contains("compose.yml:2:"));
-        assert!(ComposeFile::read(&folder.join("nothing")).unwrap_err().to_string().contains("No such file"));
-    }
-
-    #[test]
-    fn variables_come_from_the_file_beside_it() {
+    fn what_only_up_reads_is_named() {
         let folder = tempfile::tempdir().unwrap();
-        std::fs::write(folder.path().join(".env"), "TAG=1.25\nHOME=/elsewhere\n").unwrap();
-        let text = "services: {web: {image: 'nginx:$TAG', working_dir: $HOME}}";
-        std::fs::write(folder.path().join("compose.yml"), text).unwrap();
-        let file = ComposeFile::read(folder.path()).unwrap().with_dot_env().unwrap();
-        let container = file.spec("app").unwrap().services.remove(0).task.container;
-        assert_eq!(container.image, "nginx:1.25");
-        assert_eq!(container.working_directory, std::env::var("HOME").unwrap(), "the environment wins");
-        std::fs::write(folder.path().join(".env"), "A=1\nB C=2").unwrap();
-        let refused = ComposeFile::read(folder.path()).unwrap().with_dot_env().unwrap_err().to_string();
-        assert!(refused.contains(".env, line 2: 'B C' is not a valid variable name"), "{refused}");
+        let base = "services: {web: {image: 'nginx:${SKEP_TEST_TAG:-1}'}}";
+        let over = "services: {web: {image: other}}";
+        for (name, text) in
+            [("compose.yml", base), ("compose.override.yml", over), (".env", "SKEP_TEST_TAG=2\nB=3")]
+        {
+            std::fs::write(folder.path().join(name), text).unwrap();
+        }
+        let file = ComposeFile::read_all(&[folder.path().to_owned()]).unwrap();
+        assert_eq!(file.spec("app").unwrap().services[0].task.container.image, "nginx:1");
+        assert!(file.warnings[0].ends_with("compose.override.yml is not read: add it with -c"));
+        assert!(file.passed_over()[0].contains(".env sets SKEP_TEST_TAG, but is not read with -c"));
     }
 
     #[test]

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use skep_image::Reference;
-use skep_model::{ServiceSpec, StackSpec};
-use skep_rest::{AuthConfig, Service};
+use skep_model::StackSpec;
+use skep_rest::AuthConfig;
 
 use super::deploy::ResolveImage;
-use crate::client::{Client, Filters, Query};
+use super::deployed;
+use crate::client::Client;
 use crate::commands::{Pins, login_for};
 use crate::failure::Failure;
 
@@ -22,7 +23,7 @@ pub(crate) async fn pin(client: &Client, stack: &mut StackSpec, when: ResolveIma
     if when == ResolveImage::Never {
         return Ok(());
     }
-    let present = present(client, &stack.name).await?;
+    let present = deployed::specs(client, &stack.name).await?;
     let mut pins = Pins::new(client);
     for spec in &mut stack.services {
         let same = present
@@ -39,16 +40,6 @@ pub(crate) async fn pin(client: &Client, stack: &mut StackSpec, when: ResolveIma
         }
     }
     Ok(())
-}
-
-/// The stack's current services by name.
-async fn present(client: &Client, stack: &str) -> Result<BTreeMap<String, ServiceSpec>, Failure> {
-    let filters = Filters::default().with_stack(stack);
-    let query = Query::new("/services").with_some("filters", filters.json().as_deref());
-    let services = client.get::<Option<Vec<Service>>>(query.as_str()).await?.unwrap_or_default();
-    // A spec that this version cannot read is treated as missing, so that its service is deployed as new.
-    let specs = services.into_iter().filter_map(|service| ServiceSpec::try_from(service.spec).ok());
-    Ok(specs.map(|spec| (spec.name.clone(), spec)).collect())
 }
 
 /// The user's registry logins by service name.

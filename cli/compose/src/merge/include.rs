@@ -1,0 +1,121 @@
+//! `include`: other projects whose services, networks, volumes, secrets and configs become part of a file.
+
+use std::collections::BTreeMap;
+use std::io::ErrorKind;
+use std::path::Path;
+
+use super::merger::{CHAIN_MAX, Merger};
+use super::overlay::{overlay_entry, put};
+use super::resets::Resets;
+use crate::caller::{Caller, Dialect};
+use crate::dotenv::{Syntax, read_file};
+use crate::interpolate::metered;
+use crate::long_form::Spelling;
+use crate::problem::Findings;
+use crate::reader::Field;
+use crate::yaml::{Entry, Kind, Node};
+
+/// The sections that are taken from an included project.
+const SECTIONS: [&str; 5] = ["services", "networks", "volumes", "secrets", "configs"];
+
+/// Replaces `include` with what the projects define. What the file or an earlier project has under the same name
+/// is merged over it.
+pub(super) fn include_all(merger: &mut Merger<'_>, tree: &mut Node, resets: &Resets, spelling: Spelling<'_>) {
+    let Some(list) = tree.take("include") else { return };
+    for item in Field::of(&list, "").items(merger.out) {
+        let Some(mut project) = included(merger, &item, spelling) else { continue };
+        resets.apply(&mut project);
+        for section in SECTIONS {
+            let Some(Entry { at, value, .. }) = project.take(section) else { continue };
+            Field { node: &value, at, path: section.to_owned(), key: section }.entries(merger.out);
+            let Kind::Mapping(new) = value.kind else { continue };
+            let own = tree.get_or_insert(section, Node::mapping(at, []));
+            let Some(Node { kind: Kind::Mapping(own), .. }) = own else { continue };
+            if !item.spend(merger.out, own.len(), 0) {
+                return;
+            }
+            let identity = |entry: &Entry| entry.key.clone();
+            put(own, new, identity, |known, base| {
+                let over = std::mem::replace(&mut known.value, base.value);
+                overlay_entry(&mut known.value, over, section);
+            });
+        }
+    }
+}
+
+/// Loads the project of one item, with its own directory and variables.
+fn included(merger: &mut Merger<'_>, item: &Field<'_>, spelling: Spelling<'_>) -> Option<Node> {
+    let caller = spelling.caller;
+    let entries = if item.is_mapping() { item.entries(merger.out) } else { Vec::new() };
+    let find = |key: &str| entries.iter().find(|entry| entry.key == key && !entry.node.is_null());
+    let paths = if item.is_mapping() { find("path") } else { Some(item) };
+    let paths = paths.map(|field| field.one_or_more(merger.out)).unwrap_or_default();
+    if paths.is_empty() {
+        item.refuse(merger.out, "the file is missing: add 'path: FILE'");
+    }
+    let (mut first, mut documents) = (None, Vec::new());
+    for field in &paths {
+        let (path, parsed) = merger.referred(field, caller)?;
+        first.get_or_insert(path);
+        for document in parsed.iter() {
+            documents.push(merger.copy(document, field)?);
+        }
+    }
+    let first = first?;
+    if let Some(fault) = endless(&merger.including, &first) {
+        item.refuse(merger.out, fault);
+        return None;
+    }
+    let directory = match find("project_directory") {
+        Some(field) => caller.absolute(&field.text(merger.out)?).into(),
+        None => Path::new(&first).parent()?.to_owned(),
+    };
+    let defaults = variables(item, find("env_file"), &directory, caller, merger.out);
+    let (budget, own) = (merger.out.budget.clone(), |name: &str| defaults.get(name).cloned());
+    let variable = |name: &str| (caller.variable)(name).or_else(|| metered(&own, &budget)(name));
+    let caller = Caller { base_dir: &directory, variable: &variable, ..caller };
+    merger.including.push(first);
+    let project = merger.project(documents, Spelling { caller, ..spelling }, Dialect::Compose);
+    merger.including.pop();
+    if !project.is_null() {
+        Field::root(&project).entries(merger.out);
+    }
+    Some(project)
+}
+
+/// Why the file cannot be included below these.
+fn endless(including: &[String], file: &str) -> Option<String> {
+    if let Some(start) = including.iter().position(|outer| outer == file) {
+        return Some(format!("files include each other: {} -> {file}", including[start..].join(" -> ")));
+    }
+    (including.len() >= CHAIN_MAX).then(|| format!("files are included more than {CHAIN_MAX} levels deep"))
+}
+
+/// The variables of `env_file`, or else of the project's `.env`.
+fn variables(
+    item: &Field<'_>,
+    files: Option<&Field<'_>>,
+    directory: &Path,
+    caller: Caller<'_>,
+    out: &mut Findings,
+) -> BTreeMap<String, String> {
+    let named = files.map(|files| files.one_or_more(out)).unwrap_or_default();
+    let mut paths: Vec<String> =
+        named.iter().filter_map(|field| Some(caller.absolute(&field.text(out)?))).collect();
+    let mut harmless: &[ErrorKind] = &[];
+    if named.is_empty() {
+        paths.push(directory.join(".env").to_string_lossy().into_owned());
+        harmless = &[ErrorKind::NotFound, ErrorKind::IsADirectory];
+    }
+    let (mut all, budget) = (BTreeMap::new(), out.budget.clone());
+    for path in paths {
+        let earlier = |name: &str| all.get(name).cloned();
+        let read = {
+            let below = metered(&earlier, &budget);
+            let syntax = Syntax { dialect: Some(Dialect::Compose), above: caller.variable, below: &below };
+            read_file(&path, harmless, syntax, caller, item, out)
+        };
+        all.extend(read.into_iter().filter_map(|(name, value)| Some((name, value?))));
+    }
+    all
+}

@@ -1,0 +1,145 @@
+//! Takes each file through its steps, and merges it into those before it.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use skep_model::limits::STACK_FILE_BYTES_MAX;
+
+use super::extends::extend_all;
+use super::include::include_all;
+use super::overlay::{drop_repeats, overlay};
+use super::resets::Resets;
+use crate::caller::{Caller, Dialect, Source};
+use crate::interpolate::interpolate_all;
+use crate::keys::{FILE, check, settle};
+use crate::long_form::{Spelling, spell_out};
+use crate::look_alike::warn_of_quotes;
+use crate::problem::{Findings, Position};
+use crate::reader::Field;
+use crate::words::is_remote;
+use crate::yaml::{Node, documents, join};
+
+/// The longest chain of files that include each other, or of services that extend each other.
+pub(super) const CHAIN_MAX: usize = 32;
+
+/// What is kept while the files of one stack are merged.
+pub(super) struct Merger<'o> {
+    pub(super) out: &'o mut Findings,
+    /// The documents of the files that were referred to, by their absolute paths. None if a file is no valid YAML.
+    parsed: BTreeMap<String, Option<Rc<Vec<Node>>>>,
+    /// The files whose `include` is being read, outermost first.
+    pub(super) including: Vec<String>,
+}
+
+/// Merges all files into one tree, with short forms expanded.
+pub(crate) fn merge(sources: &[Source<'_>], spelling: Spelling<'_>, out: &mut Findings) -> Node {
+    out.files = sources.iter().map(|source| source.shown.to_owned()).collect();
+    let mut merger = Merger { out, parsed: BTreeMap::new(), including: Vec::new() };
+    let parsed = sources.iter().enumerate().filter_map(|(index, source)| merger.parse(source.text, index));
+    let documents = parsed.flatten().collect();
+    merger.project(documents, spelling, spelling.caller.dialect)
+}
+
+/// Whether variables are replaced in a section. As in Docker, this leaves out extensions, which may contain
+/// dollar signs.
+pub(crate) fn has_variables(section: &str) -> bool {
+    matches!(section, "name" | "include" | "services" | "networks" | "volumes" | "secrets" | "configs")
+}
+
+impl Merger<'_> {
+    /// Merges the files of one project, which share their directory and their variables.
+    pub(super) fn project(&mut self, documents: Vec<Node>, spelling: Spelling<'_>, rules: Dialect) -> Node {
+        let mut all = Node::plain(Position { file: 0, line: 1, column: 1 }, "");
+        for mut tree in documents {
+            let resets = self.prepare(&mut tree, spelling);
+            include_all(self, &mut tree, &resets, spelling);
+            extend_all(self, &mut tree, &resets, spelling);
+            resets.apply(&mut all);
+            overlay(&mut all, tree, rules);
+        }
+        for service in all.section_mut("services") {
+            if let Some(build) = service.value.get_mut("build").filter(|build| !build.is_null()) {
+                build.get_or_insert("context", Node::text(build.at, spelling.caller.absolute(".")));
+            }
+        }
+        all
+    }
+
+    /// Does all that a file needs no other file for. Returns its tagged places.
+    pub(super) fn prepare(&mut self, tree: &mut Node, spelling: Spelling<'_>) -> Resets {
+        let resets = Resets::take(tree, self.out);
+        warn_of_quotes(tree, "", self.out);
+        put_in_variables(tree, spelling, self.out);
+        check(tree, FILE, "", self.out);
+        settle(tree, FILE);
+        spell_out(tree, spelling, self.out);
+        if spelling.caller.dialect == Dialect::Compose {
+            drop_repeats(tree, self.out);
+        }
+        resets
+    }
+
+    /// The absolute path and the documents of the file that a value names.
+    pub(super) fn referred(
+        &mut self,
+        field: &Field<'_>,
+        caller: Caller<'_>,
+    ) -> Option<(String, Rc<Vec<Node>>)> {
+        let named = field.text(self.out)?;
+        if is_remote(&named) {
+            field.refuse(
+                self.out,
+                format!("'{named}' is not a file on this host: download it, and name its path"),
+            );
+            return None;
+        }
+        let path = caller.absolute(&named);
+        if !self.parsed.contains_key(&path) {
+            let text = caller.text(&path, STACK_FILE_BYTES_MAX as u64);
+            let text = text.map_err(|error| field.refuse(self.out, error.to_string())).ok()?;
+            self.out.files.push(path.clone());
+            let parsed = self.parse(&text, self.out.files.len() - 1);
+            // Parsed files are kept, so they count even if nothing of them is used.
+            let values = parsed.iter().flatten().map(|document| document.cost().0).sum();
+            field.spend(self.out, values, 0).then_some(())?;
+            self.parsed.insert(path.clone(), parsed.map(Rc::new));
+        }
+        let documents = self.parsed.get(&path)?.clone()?;
+        Some((path, documents))
+    }
+
+    /// Copies a value for this place, if the budget allows it.
+    pub(super) fn copy(&mut self, node: &Node, place: &Field<'_>) -> Option<Node> {
+        place.spend(self.out, 0, 0).then_some(())?;
+        let (values, bytes) = node.cost();
+        place.spend(self.out, values, bytes).then(|| node.clone())
+    }
+
+    fn parse(&mut self, text: &str, index: usize) -> Option<Vec<Node>> {
+        let out = &mut *self.out;
+        match documents(text, index, &out.budget) {
+            Ok(documents) => return Some(documents),
+            Err(findings) if out.budget.check().is_err() => {
+                out.over_budget = out.over_budget.take().or(findings.into_iter().next());
+            }
+            Err(findings) => out.all.extend(findings),
+        }
+        None
+    }
+}
+
+/// Replaces variables. If they are to stay, only those that are needed to find other files are replaced.
+fn put_in_variables(tree: &mut Node, spelling: Spelling<'_>, out: &mut Findings) {
+    let env = spelling.caller.variable;
+    for section in tree.entries_mut().iter_mut().filter(|section| has_variables(&section.key)) {
+        if !spelling.variables_stay || section.key == "include" {
+            interpolate_all(&mut section.value, &section.key, env, out);
+        } else if section.key == "services" {
+            for service in section.value.entries_mut() {
+                if let Some(extends) = service.value.get_mut("extends") {
+                    interpolate_all(extends, &join(&join("services", &service.key), "extends"), env, out);
+                }
+            }
+        }
+    }
+}

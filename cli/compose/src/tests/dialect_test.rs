@@ -1,0 +1,131 @@
+//! Tests where `skep up` and `skep stack deploy` read the same files differently, and services that profiles leave out.
+
+use skep_model::{ServiceSpec, Ulimit};
+
+use super::{World, service, sources, warnings};
+use crate::{config, keep_order, outline};
+
+fn web(keys: &str) -> String {
+    format!("services: {{web: {{image: a, {keys}}}}}\n")
+}
+
+#[test]
+fn variables_are_merged_as_each_tool_does() {
+    let world = World {
+        variables: [("EMPTY", "caller"), ("WHO", "caller")].into(),
+        files: [("/srv/app/a.env", "A=a\nB=a\nC=a\nUNSET"), ("/srv/app/b.env", "A=b\nB=b\nWHO=b\nD=$WHO")]
+            .into(),
+    };
+    let base = web("environment: {A: own, EMPTY: '', N: own}, env_file: a.env");
+    let files = [base.as_str(), &web("environment: [N], env_file: [b.env]")];
+    let of = |loaded: Result<_, _>| service(&loaded.unwrap(), "web").task.container.environment.join(" ");
+    assert_eq!(of(world.load(&files)), "A=b B=b C=a D=b EMPTY=caller N=own UNSET WHO=b");
+    assert_eq!(of(world.up(&files)), "A=own B=b C=a D=caller EMPTY= N WHO=b");
+    let again = [&web("env_file: a.env"), &web("env_file: [b.env, a.env]")];
+    assert!(of(world.load(&again.map(String::as_str))).starts_with("A=a B=a"));
+}
+
+#[test]
+fn other_names_of_a_service_become_aliases() {
+    let text = "services:
+  db: {image: a, container_name: my.db, networks: [back]}
+  web: {image: a, container_name: web, links: ['db:database', db, 'no:x']}
+networks: {back: }";
+    let up = World::default().up(&[text]).unwrap();
+    assert_eq!(service(&up, "db").task.networks[0].aliases, ["db", "my.db", "database"]);
+    assert_eq!(service(&up, "web").task.networks[0].aliases, ["web"]);
+    assert!(
+        up.warnings.len() == 1 && warnings(&up).contains("links[2]: has no effect: there is no service 'no'")
+    );
+    let deployed = World::default().load(&[text]).unwrap();
+    assert_eq!((service(&deployed, "db").task.networks[0].aliases.len(), deployed.warnings.len()), (1, 3));
+}
+
+#[test]
+fn an_empty_entrypoint_removes_that_of_the_image() {
+    let text = web("entrypoint: '', command: sleep 1");
+    let of = |loaded: Result<_, _>| service(&loaded.unwrap(), "web").task.container.entrypoint.join(" ");
+    assert_eq!(
+        (of(World::default().up(&[&text])), of(World::default().load(&[&text]))),
+        ("sleep 1".into(), "".into())
+    );
+}
+
+#[test]
+fn what_compose_does_and_skep_does_not_is_named() {
+    let world = World::default();
+    for (keys, words) in [
+        ("volumes: [/data]", "volumes[0]: is anonymous"),
+        ("entrypoint: []", "entrypoint: has no effect without 'command'"),
+        ("volumes: ['/a:/b', '/c:/b/']", "volumes: has no effect: the item in line 1 replaces it"),
+    ] {
+        let told = warnings(&world.up(&[&web(keys)]).unwrap());
+        assert!(told.contains(words) && told.lines().count() == 1, "{keys}: {told}");
+    }
+    let shared = web("network_mode: 'service:vpn'");
+    assert!(world.up(&[&shared]).unwrap_err().contains("'service:vpn' is not supported"));
+    assert!(warnings(&world.load(&[&shared]).unwrap()).contains("'service:vpn' has no effect"));
+}
+
+#[test]
+fn only_some_bind_mounts_ask_for_their_directory() {
+    let text = web("volumes: ['./short:/a', '/{{.Node.ID}}:/b', {type: bind, source: /long, target: /c},
+        {type: bind, source: /asked, target: /d, bind: {create_host_path: true}},
+        {type: bind, source: /not, target: /e, bind: {create_host_path: 'no'}}]");
+    let paths = World::default().as_compose(|caller| outline(&sources(&[&text]), caller)).host_paths;
+    let paths: Vec<_> = paths.iter().map(|wanted| wanted.path.to_str().unwrap()).collect();
+    assert_eq!(paths, ["/srv/app/short", "/asked"]);
+    let told = warnings(&World::default().load(&[&text]).unwrap());
+    assert!(
+        told.contains("volumes[3]: create_host_path has no effect") && told.lines().count() == 1,
+        "{told}"
+    );
+}
+
+#[test]
+fn nothing_is_read_for_a_service_that_is_left_out() {
+    let text = "services:
+  web: {image: a, secrets: [both], depends_on: [debug]}
+  debug: {image: a, profiles: [debug], env_file: no.env, secrets: [both, own], configs: [own]}
+secrets: {both: {file: key}, own: {file: missing}}
+configs: {own: {file: missing}}";
+    let mut world = World { files: [("/srv/app/key", "k")].into(), ..World::default() };
+    for loaded in [world.load(&[text]).unwrap(), world.up(&[text]).unwrap()] {
+        assert_eq!(
+            (loaded.spec.services.len(), loaded.spec.secrets.len(), loaded.spec.configs.len()),
+            (1, 1, 0)
+        );
+        assert!(warnings(&loaded).contains("web.depends_on.debug: is left out by its profile"));
+    }
+    let printed = world.as_compose(|caller| config(&sources(&[text]), caller, false)).unwrap().spec;
+    assert!(
+        printed.starts_with("name: app\n")
+            && printed.contains("name: app_both")
+            && !printed.contains("missing")
+    );
+    world.variables.insert("COMPOSE_PROFILES", "debug");
+    assert_eq!(world.up(&[text]).unwrap_err().matches("cannot read").count(), 3);
+}
+
+#[test]
+fn another_order_changes_no_service() {
+    let read = |keys: &str| -> ServiceSpec {
+        let text = format!("{}configs: {{a: {{content: a}}, b: {{content: b}}}}", web(keys));
+        service(&World::default().load(&[&text]).unwrap(), "web").clone()
+    };
+    let deployed = read(
+        "configs: [a, b], cap_add: [KILL, CHOWN], ulimits: {nofile: 1, core: 2}, volumes: [/a, /b],
+         extra_hosts: ['a:1.1.1.1', 'a:2.2.2.2', 'b:3.3.3.3'], networks: {default: {aliases: [x, z]}}",
+    );
+    let mut spec = read(
+        "configs: [b, a], cap_add: [CHOWN, KILL], ulimits: {core: 2, nofile: 1}, volumes: [/b, /a],
+         extra_hosts: ['b:3.3.3.3', 'a:1.1.1.1', 'a:2.2.2.2'], networks: {default: {aliases: [z, x]}}",
+    );
+    keep_order(&mut spec, &deployed);
+    assert_eq!(spec, deployed);
+    spec.task.container.hosts.swap(0, 1);
+    spec.task.container.ulimits[0] = Ulimit { name: "nofile".into(), soft: 5, hard: 5 };
+    let changed = spec.clone();
+    keep_order(&mut spec, &deployed);
+    assert_eq!(spec, changed, "a change is kept");
+}

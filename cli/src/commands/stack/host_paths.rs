@@ -1,0 +1,103 @@
+//! Creates the missing directories of bind mounts on this host, as Compose does.
+//!
+//! No node creates them by itself: a task would find an empty directory there in place of its data. It fails instead.
+
+use std::path::Path;
+
+use skep_compose::HostPath;
+use skep_model::{Constraint, MountKind, ServiceSpec, StackSpec, Subject};
+use skep_rest::{Info, Node};
+
+use super::deployed;
+use crate::client::Client;
+use crate::failure::Failure;
+use crate::output;
+
+/// Mounts of these paths lead to the daemon's socket as long as nothing is there.
+const DOCKER_SOCKETS: [&str; 2] = ["/var/run/docker.sock", "/run/docker.sock"];
+
+/// Creates those of the paths that are missing, if the daemon runs on this host.
+pub(super) async fn create(
+    client: &Client,
+    spec: &StackSpec,
+    paths: &[HostPath],
+    quiet: bool,
+) -> Result<(), Failure> {
+    let missing: Vec<&HostPath> = paths.iter().filter(|wanted| is_missing(&wanted.path)).collect();
+    if missing.is_empty() || !client.is_local() {
+        return Ok(());
+    }
+    let swarm = client.get::<Info>("/info").await?.swarm;
+    if swarm.nodes <= 1 {
+        return missing.iter().try_for_each(|wanted| make(&wanted.path, quiet));
+    }
+    let node: Node = client.get(&format!("/nodes/{}", swarm.node_id)).await?;
+    let (deployed, host) = (deployed::specs(client, &spec.name).await?, &node.description.hostname);
+    for HostPath { service, path } in missing {
+        let texts = spec
+            .services
+            .iter()
+            .filter(|own| own.name == *service)
+            .flat_map(|own| &own.task.placement.constraints);
+        let constraints: Vec<Constraint> = texts.filter_map(|text| text.parse().ok()).collect();
+        if constraints.iter().any(|constraint| excludes(constraint, &node)) {
+            continue;
+        }
+        let shown = path.display();
+        if let Some(user) = deployed.values().find(|known| mounts(known, path)) {
+            output::warning(&format!(
+                "WARNING: {shown} is not created on {host}: service {} already mounts it, and may have its data on \
+                 another node. If it is to run here, create the directory yourself.",
+                user.name
+            ));
+            continue;
+        }
+        make(path, quiet)?;
+        if !constraints.iter().any(|it| it.equal && matches!(it.subject, Subject::Id | Subject::Hostname)) {
+            output::warning(&format!(
+                "WARNING: {shown} is created only on {host}. Tasks of {service} fail on nodes that do not have it: \
+                 add the constraint node.hostname == {host}, or use a volume."
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn is_missing(path: &Path) -> bool {
+    let is_socket = DOCKER_SOCKETS.iter().any(|socket| path == Path::new(socket));
+    !is_socket && path.symlink_metadata().is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
+}
+
+/// A directory that cannot be made is no reason to stop: the task may be meant for a node that has it.
+fn make(path: &Path, quiet: bool) -> Result<(), Failure> {
+    // Several services may mount it.
+    if !is_missing(path) {
+        return Ok(());
+    }
+    match std::fs::create_dir_all(path) {
+        Ok(()) if quiet => {}
+        Ok(()) => output::line(format!("Creating directory {}", path.display()))?,
+        Err(error) => {
+            output::warning(&format!("WARNING: cannot create the directory {}: {error}", path.display()))
+        }
+    }
+    Ok(())
+}
+
+fn mounts(service: &ServiceSpec, path: &Path) -> bool {
+    let mut kinds = service.task.container.mounts.iter().map(|mount| &mount.kind);
+    kinds.any(|kind| matches!(kind, MountKind::Bind { source, .. } if Path::new(source) == path))
+}
+
+/// Whether a constraint on names, roles or labels keeps tasks off the node.
+fn excludes(constraint: &Constraint, node: &Node) -> bool {
+    let value = match &constraint.subject {
+        Subject::Id => Some(&node.id),
+        Subject::Hostname => Some(&node.description.hostname),
+        Subject::Role => Some(&node.spec.role),
+        Subject::NodeLabel(label) => node.spec.labels.get(label),
+        Subject::EngineLabel(label) => node.description.engine.labels.get(label),
+        Subject::Ip | Subject::Os | Subject::Architecture | Subject::Unknown => return false,
+    };
+    value.map_or("", String::as_str).eq_ignore_ascii_case(&constraint.value) != constraint.equal
+}
