@@ -12,6 +12,8 @@ mod client_addresses;
 mod clients;
 mod cluster;
 mod command_line;
+mod compose_config;
+mod compose_projects;
 mod containment;
 mod course;
 mod dashboard;

@@ -21,6 +21,25 @@ secrets: {key: {file: ./key}}
 configs: {site: {file: ./site}}
 "#;
 
+    /// Docker's client sorts each of these lists.
+    const UNSORTED: &str = r#"
+services:
+  web:
+    image: busybox
+    environment: [A=1, A1=2]
+    secrets: [other, key]
+    configs: [site, more]
+    cap_add: [NET_ADMIN, CHOWN]
+    ulimits: {nproc: 50, nofile: 100}
+    extra_hosts: {b: 10.0.0.2, a: 10.0.0.1}
+    networks: {front: {aliases: [www]}, back: }
+    ports: ["8081:81", "8080:80"]
+    deploy: {replicas: 0}
+networks: {front: , back: }
+secrets: {key: {file: ./key}, other: {file: ./key}}
+configs: {site: {file: ./site}, more: {file: ./site}}
+"#;
+
     /// Waits until the newest task has written this text.
     fn says(host: &Host, wanted: &str) {
         eventually(|| match host.skep(&["service", "logs", "--raw", "app_web"]) {
@@ -57,29 +76,56 @@ configs: {site: {file: ./site}}
         assert_eq!(host.skep(&["secret", "ls", "-q"]).ok() + &host.skep(&["config", "ls", "-q"]).ok(), "");
     }
 
-    #[test]
-    fn dockers_client_deploys_a_changed_file() {
+    fn has_docker() -> bool {
         if Command::new("docker").arg("--version").output().is_err() {
             assert!(std::env::var_os("SKEP_TEST_NO_SKIP").is_none(), "there is no docker client");
             println!("skipped: there is no docker client here (apt-get install docker.io)");
+            return false;
+        }
+        true
+    }
+
+    fn deploy_with_docker(host: &Host) {
+        let mut command = Command::new("docker");
+        command
+            .arg("-H")
+            .arg(format!("unix://{}", host.socket().display()))
+            .args(["stack", "deploy", "--resolve-image", "never", "-c"])
+            .args([host.path("stack.yml").as_os_str(), "app".as_ref()])
+            .env("DOCKER_CONFIG", host.path("docker"));
+        host.enter(&mut command);
+        let done = command.output().unwrap();
+        assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
+    }
+
+    #[test]
+    fn dockers_client_deploys_a_changed_file() {
+        if !has_docker() {
             return;
         }
         let host = written("one\n");
-        let deploy = || {
-            let done = Command::new("docker")
-                .arg("-H")
-                .arg(format!("unix://{}", host.socket().display()))
-                .args(["stack", "deploy", "--resolve-image", "never", "-c"])
-                .args([host.path("stack.yml").as_os_str(), "app".as_ref()])
-                .env("DOCKER_CONFIG", host.path("docker"))
-                .output()
-                .unwrap();
-            assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
-        };
-        deploy();
+        deploy_with_docker(&host);
         says(&host, "one\nsite\n");
         std::fs::write(host.path("key"), "two\n").unwrap();
-        deploy();
+        deploy_with_docker(&host);
         says(&host, "two\nsite\n");
+    }
+
+    #[test]
+    fn a_file_that_dockers_client_has_deployed_changes_nothing() {
+        if !has_docker() {
+            return;
+        }
+        let host = written("one\n");
+        std::fs::write(host.path("stack.yml"), UNSORTED).unwrap();
+        deploy_with_docker(&host);
+        let spec = || host.skep(&["service", "inspect", "--format", "{{json .Spec}}", "app_web"]).ok();
+        let before = spec();
+        let file = host.path("stack.yml");
+        let again = host
+            .skep(&["stack", "deploy", "--resolve-image", "never", "-c", file.to_str().unwrap(), "app"])
+            .ok();
+        assert_eq!(spec(), before);
+        assert!(again.contains("Service app_web is unchanged"), "{again}");
     }
 }

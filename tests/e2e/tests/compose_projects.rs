@@ -1,0 +1,122 @@
+//! Tests what `skep up` does for Compose projects on real hosts: names, directories and shared volumes.
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use skep_harness::{Cluster, Host, until};
+
+    const SLEEPS: &str = "image: busybox, command: [sleep, '1000'], stop_grace_period: 1s";
+
+    fn write(directory: &Path, name: &str, text: &str) -> String {
+        std::fs::create_dir_all(directory).unwrap();
+        std::fs::write(directory.join(name), text).unwrap();
+        directory.display().to_string()
+    }
+
+    fn host() -> Host {
+        let host = Host::started();
+        host.skep(&["swarm", "init"]).ok();
+        host.import_busybox("busybox");
+        host
+    }
+
+    #[test]
+    fn a_deployed_stack_is_not_given_another_name_or_empty_volumes() {
+        let host = host();
+        let shop = host.path("shop");
+        let file = format!("services: {{db: {{{SLEEPS}, volumes: ['data:/data']}}}}\nvolumes: {{data: }}");
+        let project = write(&shop, "compose.yml", &file);
+        host.skep(&["up", &project]).ok();
+
+        write(&shop, ".env", "COMPOSE_PROJECT_NAME=live");
+        let refused = host.skep(&["up", &project]).failed();
+        assert!(refused.contains("deployed as shop") && refused.contains("--name shop"), "{refused}");
+        assert!(host.skep(&["down", &project]).failed().contains("skep down shop"));
+        assert!(host.skep(&["up", "--name", "shop", &project]).ok().contains("Service shop_db is unchanged"));
+        assert!(
+            host.skep(&["stack", "deploy", "-c", &project, "shop"]).ok().contains("shop_db is unchanged")
+        );
+
+        write(&shop, "compose.override.yml", "volumes: {data: {name: other}}");
+        let refused = host.skep(&["up", "--name", "shop", &project]).failed();
+        assert!(
+            refused.contains("in shop_data") && refused.contains("skep volume create other"),
+            "{refused}"
+        );
+        std::fs::remove_file(shop.join("compose.override.yml")).unwrap();
+
+        // The volume alone is reason enough.
+        host.skep(&["down", "shop"]).ok();
+        assert!(host.skep(&["up", &project]).failed().contains("deployed as shop"));
+        host.skep(&["up", "--name", "live", &project]).ok();
+        assert!(host.skep(&["up", &project]).ok().contains("Service live_db is unchanged"));
+        assert!(host.skep(&["down", &project]).ok().contains("Stack live is gone"));
+    }
+
+    #[test]
+    fn up_creates_directories_and_obeys_the_variables() {
+        let host = host();
+        let app = host.path("app");
+        let built =
+            "build: {dockerfile_inline: \"FROM busybox\\nVOLUME /cache /data\"}, command: [sleep, '1000']";
+        let web = format!("web: {{{built}, stop_grace_period: 1s, volumes: ['./data/web:/data']}}");
+        let debug = format!("debug: {{{SLEEPS}, profiles: [debug]}}");
+        let project = write(&app, "compose.yml", &format!("services: {{{web}, {debug}}}"));
+        write(&app, ".env", "COMPOSE_REMOVE_ORPHANS=true\nCOMPOSE_MENU=false");
+        let first = host.skep(&["up", "--profile", "debug", &project]);
+        assert!(first.err.contains("the variable COMPOSE_MENU has no effect"), "{first:?}");
+        assert!(
+            first.err.contains("volume at /cache") && !first.err.contains("volume at /data"),
+            "{first:?}"
+        );
+        assert!(first.ok().contains("Creating directory") && app.join("data/web").is_dir());
+
+        let without = host.skep(&["up", "--no-build", &project]);
+        assert!(without.err.contains("while app_debug is deployed"), "{without:?}");
+        assert!(without.ok().contains("Keeping service app_debug"));
+        write(&app, "compose.yml", &format!("services: {{{web}}}"));
+        assert!(host.skep(&["up", "--no-build", &project]).ok().contains("Removing service app_debug"));
+
+        write(
+            &app,
+            "stack.yml",
+            &format!("services: {{web: {{{SLEEPS}, volumes: ['./missing:/data'], restart: 'no'}}}}"),
+        );
+        let failed = host.skep(&["stack", "deploy", "-c", &format!("{project}/stack.yml"), "other"]).failed();
+        assert!(failed.contains("create the path on the node") && !app.join("missing").exists(), "{failed}");
+    }
+
+    #[test]
+    fn shared_volumes_and_directories_are_on_one_node() {
+        let cluster = Cluster::new(1, 1);
+        let (manager, worker) = (cluster.host(0), cluster.host(1));
+        [manager, worker].iter().for_each(|host| host.import_busybox("busybox"));
+        let app = manager.path("app");
+        let file = format!(
+            "services:
+  data:
+    {{image: busybox, command: [sh, -c, 'echo shared > /files/note; sleep 1000'], stop_grace_period: 1s,
+     volumes: [/files], deploy: {{placement: {{constraints: [node.role == worker]}}}}}}
+  reader:
+    {{image: busybox, command: [sh, -c, 'until cat /files/note; do sleep 1; done; sleep 1000'], stop_grace_period: 1s,
+     volumes_from: ['data:ro']}}
+  here: {{{SLEEPS}, scale: 0, volumes: ['./here:/data']}}
+  there: {{{SLEEPS}, scale: 0, volumes: ['./there:/data'], deploy: {{placement: {{constraints: [node.role == worker]}}}}}}"
+        );
+        let project = write(&app, "compose.yml", &file);
+        let first = manager.skep(&["up", &project]);
+        assert!(first.code == 0 && first.err.contains("here is created only on"), "{first:?}");
+        assert!(app.join("here").is_dir() && !app.join("there").exists());
+        until("the note is read", || {
+            manager.skep(&["service", "logs", "app_reader"]).out.contains("shared").then_some(())
+        });
+
+        std::fs::remove_dir(app.join("here")).unwrap();
+        let again = manager.skep(&["up", &project]);
+        assert!(
+            again.err.contains("may have its data on another node") && !app.join("here").exists(),
+            "{again:?}"
+        );
+    }
+}
