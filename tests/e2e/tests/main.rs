@@ -16,6 +16,7 @@ mod compose_config;
 mod compose_projects;
 mod containment;
 mod course;
+mod current_clients;
 mod dashboard;
 mod docker_client;
 mod doctor;
