@@ -16,7 +16,7 @@ impl Engine {
     /// `force`, a running container is killed first.
     ///
     /// # Errors
-    /// When there is no such container, it belongs to a task, it runs and `force` is not given, or part of it
+    /// When there is no such container, its task has not ended, it runs and `force` is not given, or part of it
     /// cannot be removed.
     pub async fn remove_standalone(
         self: &Arc<Self>,
@@ -24,6 +24,11 @@ impl Engine {
         force: bool,
         volumes: bool,
     ) -> Result<(), EngineError> {
+        let found = self.registry.find(reference)?;
+        // The swarm keeps it only for its log.
+        if found.info.task.is_some() && found.state.get().phase == Phase::Exited {
+            return self.destroy(&found.info.id, true).await;
+        }
         let container = self.standalone(reference, "remove")?;
         let id = container.info.id.clone();
         let runs = container.state.get().phase == Phase::Running;

@@ -66,23 +66,11 @@ impl Engine {
         made.await.map_err(|_| EngineError::Stopped)?
     }
 
-    /// Removes a volume with its data. With `force`, a missing volume is not an error. Containers of tasks that have
-    /// ended go with it, because users cannot remove those.
+    /// Removes a volume with its data. With `force`, a missing volume is not an error.
     ///
     /// # Errors
     /// When there is no such volume, a container uses it, or part of it cannot be removed.
     pub async fn remove_volume(self: &Arc<Self>, name: &str, force: bool) -> Result<(), EngineError> {
-        let users = self.volume_users(name);
-        let is_history = |container: Arc<Container>| {
-            container.info.task.is_some()
-                && container.damage.is_none()
-                && container.state.get().phase == crate::Phase::Exited
-        };
-        if users.iter().all(|id| self.registry.find(id).is_ok_and(is_history)) {
-            for id in &users {
-                self.destroy(id, true).await?;
-            }
-        }
         match self.drop_volume(name.to_owned()).await? {
             true => Ok(()),
             false if force => Ok(()),
