@@ -42,6 +42,8 @@ pub(crate) struct Client {
     login: Option<String>,
     /// The secrets for a build, as the value of a header.
     secrets: Option<String>,
+    /// The same for its logins.
+    logins: Option<String>,
 }
 
 impl Client {
@@ -56,7 +58,7 @@ impl Client {
     pub(crate) fn with_tls(host: Option<&str>, tls: &TlsMaterial, debug: bool) -> Result<Self, Failure> {
         let host = host.filter(|host| !host.is_empty()).unwrap_or(DEFAULT_HOST);
         let connections = Connections::new(Endpoint::parse(host, tls)?);
-        Ok(Self { host: host.to_owned(), connections, debug, login: None, secrets: None })
+        Ok(Self { host: host.to_owned(), connections, debug, login: None, secrets: None, logins: None })
     }
 
     /// The same client without questions for passwords: it fails where one would be needed.
@@ -72,10 +74,10 @@ impl Client {
         Self { login: Some(login.to_header()), ..self.clone() }
     }
 
-    /// A copy of this client that sends secrets for a build.
+    /// A copy of this client that sends secrets and logins for a build.
     #[must_use]
-    pub(crate) fn with_build_secrets(&self, secrets: Option<String>) -> Self {
-        Self { secrets, ..self.clone() }
+    pub(crate) fn with_build_keys(&self, secrets: Option<String>, logins: Option<String>) -> Self {
+        Self { secrets, logins, ..self.clone() }
     }
 
     pub(crate) fn host(&self) -> &str {
@@ -217,6 +219,9 @@ impl Client {
         }
         if let Some(login) = &self.login {
             request = request.header("X-Registry-Auth", login);
+        }
+        if let Some(logins) = &self.logins {
+            request = request.header("X-Registry-Config", logins);
         }
         if let Some(secrets) = &self.secrets {
             request = request.header("X-Skep-Build-Secrets", secrets);

@@ -9,6 +9,7 @@ use skep_model::NodeId;
 use skep_runtime::{Env, Shutdown};
 use skep_store::View;
 
+use crate::buildkit::Sessions;
 use crate::events::EventHistory;
 use crate::exec::ExecBook;
 use crate::host::{Host, SwarmState};
@@ -29,6 +30,8 @@ pub(crate) struct Api {
     pub(crate) events: EventHistory,
     /// Commands that clients run in containers with `exec`.
     pub(crate) execs: ExecBook,
+    /// The sessions in which clients offer what their builds need.
+    pub(crate) sessions: Sessions,
 }
 
 /// What API calls need of this node as a manager.

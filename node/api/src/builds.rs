@@ -1,16 +1,82 @@
 //! The interface to image builds behind the API.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use futures::stream::BoxStream;
-use skep_rest::ProgressLine;
+use skep_rest::AuthConfig;
 
 use crate::error::HostError;
 use crate::host::Upload;
 
-/// The progress of a build. A line with an error is the last one.
-pub type BuildLines = BoxStream<'static, ProgressLine>;
+/// The progress of a build. The last event is `Built` or `Failed`.
+pub type BuildEvents = BoxStream<'static, BuildEvent>;
+
+/// Something that happened in a build. Steps are numbered from 1, and several may run at a time.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum BuildEvent {
+    /// A step began.
+    Started {
+        /// The step.
+        step: usize,
+        /// Such as `[build 2/5] RUN make`.
+        name: String,
+    },
+    /// The result of an earlier build is used. `Finished` follows.
+    Cached {
+        /// The step.
+        step: usize,
+    },
+    /// A step wrote a line.
+    Line {
+        /// The step.
+        step: usize,
+        /// Whether it went to the standard error.
+        is_error: bool,
+        /// The line, without its end.
+        text: String,
+    },
+    /// A step ended well.
+    Finished {
+        /// The step.
+        step: usize,
+    },
+    /// Something works, but is probably not meant so.
+    Warning(String),
+    /// The image with this id was built.
+    Built(String),
+    /// The build failed, for this reason.
+    Failed(String),
+}
+
+/// A Dockerfile that does not come with the context.
+#[derive(Clone, Debug)]
+pub struct BuildFile {
+    /// Its content.
+    pub dockerfile: Vec<u8>,
+    /// The content of its `.dockerignore` file; empty if it has none.
+    pub ignore: Vec<u8>,
+}
+
+/// The secrets and registry logins that a client has for a build.
+#[async_trait]
+pub trait BuildKeys: Send + Sync {
+    /// The secret with this id.
+    async fn secret(&self, id: &str) -> Option<Vec<u8>>;
+
+    /// The login for a registry, such as `docker.io`.
+    async fn login(&self, registry: &str) -> Option<AuthConfig>;
+}
+
+/// The architecture for which this node builds, as OCI names it.
+pub(crate) fn architecture() -> &'static str {
+    match std::env::consts::ARCH {
+        "x86_64" => "amd64",
+        "aarch64" => "arm64",
+        other => other,
+    }
+}
 
 /// A request to build an image.
 #[derive(Clone, Default)]
@@ -33,8 +99,12 @@ pub struct ImageBuild {
     pub network: String,
     /// More hosts for the commands, each `NAME:ADDRESS`.
     pub extra_hosts: Vec<String>,
-    /// Secrets by their ids.
-    pub secrets: BTreeMap<String, Vec<u8>>,
+    /// The Dockerfile, unless it is in the context.
+    pub file: Option<BuildFile>,
+    /// The platform to build for, such as `linux/amd64`; this node's if none.
+    pub platform: Option<String>,
+    /// Where secrets and logins come from.
+    pub keys: Option<Arc<dyn BuildKeys>>,
 }
 
 /// Leaves out values that may be secret.
@@ -51,7 +121,7 @@ pub trait BuildHost {
     ///
     /// # Errors
     /// If the archive is damaged, or has no Dockerfile.
-    async fn image_build(&self, build: ImageBuild, context: Upload) -> Result<BuildLines, HostError>;
+    async fn image_build(&self, build: ImageBuild, context: Upload) -> Result<BuildEvents, HostError>;
 
     /// Removes what builds keep for later ones. Returns the names of what was removed, and how many bytes that freed.
     ///

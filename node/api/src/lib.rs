@@ -7,6 +7,7 @@
 
 mod api;
 mod body;
+mod buildkit;
 mod builds;
 mod container_calls;
 mod container_files;
@@ -48,7 +49,7 @@ pub mod testing;
 mod tests;
 
 pub use api::SWARM_LOCKED;
-pub use builds::{BuildHost, BuildLines, ImageBuild};
+pub use builds::{BuildEvent, BuildEvents, BuildFile, BuildHost, BuildKeys, ImageBuild};
 pub use container_calls::{ContainerCalls, ContainerCommit, Processes};
 pub use container_files::{ContainerFiles, DiskUse, FilesUpload};
 pub use daemon_calls::DaemonCalls;

@@ -7,6 +7,7 @@ use axum::routing::{delete, get, post};
 use skep_model::{ConfigId, SecretId};
 
 use crate::api::Api;
+use crate::buildkit;
 use crate::incoming::Incoming;
 use crate::refusal::Refusal;
 use crate::resources::content::ContentJson;
@@ -86,6 +87,8 @@ fn node_calls() -> Router<Api> {
         .route("/auth", post(image_transfer::log_in))
         .route("/build", post(build::build))
         .route("/build/prune", post(build::prune))
+        .route("/grpc", post(buildkit::grpc))
+        .route("/session", post(buildkit::session))
         .route("/images/{*path}", get(image::get).post(image::post).delete(image::remove))
 }
 

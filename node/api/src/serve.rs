@@ -36,7 +36,14 @@ pub async fn serve(
     let recording = env.spawn("api events", events.clone().record(Arc::clone(&host)));
     let swarm = swarm_events::record(events.clone(), Arc::clone(&host), env.clone());
     let recording = (recording, env.spawn("swarm events", swarm));
-    let api = Api { host, env: env.clone(), shutdown: shutdown.clone(), events, execs: Default::default() };
+    let api = Api {
+        host,
+        env: env.clone(),
+        shutdown: shutdown.clone(),
+        events,
+        execs: Default::default(),
+        sessions: Default::default(),
+    };
     let _reporting = env.spawn("reports", crate::reports::serve(api.clone()));
     let router = router(api);
     let mut serving: Vec<Task<()>> = Vec::new();

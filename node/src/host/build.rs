@@ -1,12 +1,15 @@
 //! The API's call that builds images.
 
+use std::sync::Arc;
+
 use async_trait::async_trait;
 use futures::{StreamExt, TryStreamExt, stream};
-use skep_api::{BuildHost, BuildLines, HostError, HostErrorKind, ImageBuild, Upload};
-use skep_build::{BuildError, BuildRequest, Built, Network, Output, Progress, Secret, read_dockerfile};
+use skep_api::{BuildEvent, BuildEvents, BuildHost, BuildKeys, HostError, HostErrorKind, ImageBuild, Upload};
+use skep_build::{
+    BuildRequest, Channel, Keyring, Network, Output, Platform, Progress, Secret, decode_file, read_dockerfile,
+};
 use skep_engine::BuildMachine;
 use skep_image::UnpackedFolder;
-use skep_rest::{BuiltImage, ProgressLine};
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
@@ -20,7 +23,7 @@ const LINES_WAITING: usize = 64;
 
 #[async_trait]
 impl BuildHost for Node {
-    async fn image_build(&self, build: ImageBuild, context: Upload) -> Result<BuildLines, HostError> {
+    async fn image_build(&self, build: ImageBuild, context: Upload) -> Result<BuildEvents, HostError> {
         start(self, build, context).await
     }
 
@@ -30,7 +33,7 @@ impl BuildHost for Node {
 }
 
 /// Starts a build. It ends when nobody reads its progress any more.
-async fn start(node: &Node, build: ImageBuild, context: Upload) -> Result<BuildLines, HostError> {
+async fn start(node: &Node, build: ImageBuild, context: Upload) -> Result<BuildEvents, HostError> {
     let engine = engine(node).await?;
     let archive = Box::pin(StreamReader::new(context.into_stream()));
     let unpacked = blocking(node, move |images| {
@@ -38,7 +41,7 @@ async fn start(node: &Node, build: ImageBuild, context: Upload) -> Result<BuildL
         Ok(request(&build, &folder).map(|request| (request, folder)))
     });
     let (request, folder) = unpacked.await??;
-    let machine = BuildMachine::open(engine, folder).await.map_err(refused)?;
+    let machine = BuildMachine::open(engine, folder, request.keyring.clone()).await.map_err(refused)?;
     let (sender, receiver) = channel(LINES_WAITING);
     let lines = Lines(sender.clone());
     let own = node.own();
@@ -52,10 +55,10 @@ async fn start(node: &Node, build: ImageBuild, context: Upload) -> Result<BuildL
         if let (Ok(built), Some(node)) = (&outcome, own.upgrade()) {
             names.iter().for_each(|name| announce(&node, "tag", &built.id, Some(name)));
         }
-        for line in last_lines(outcome, &names) {
-            // Fails if the client has disconnected.
-            let _ = sender.send(line).await;
-        }
+        let last = outcome
+            .map_or_else(|error| BuildEvent::Failed(error.to_string()), |built| BuildEvent::Built(built.id));
+        // Fails if the client has disconnected.
+        let _ = sender.send(last).await;
     };
     node.env.spawn("build", building).detach();
     let next = |mut receiver: Receiver<_>| async { receiver.recv().await.map(|line| (line, receiver)) };
@@ -65,8 +68,15 @@ async fn start(node: &Node, build: ImageBuild, context: Upload) -> Result<BuildL
 /// Blocks.
 fn request(build: &ImageBuild, folder: &UnpackedFolder) -> Result<BuildRequest, HostError> {
     let invalid = |text: String| HostError::new(HostErrorKind::Invalid, text);
-    let (dockerfile, ignore) =
-        read_dockerfile(folder.path(), &build.dockerfile).map_err(|error| invalid(error.to_string()))?;
+    Platform::default()
+        .check(build.platform.as_deref().unwrap_or_default())
+        .map_err(|error| invalid(error.to_string()))?;
+    let read = match &build.file {
+        Some(file) => decode_file(&file.dockerfile, &build.dockerfile)
+            .and_then(|text| Ok((text, Some(decode_file(&file.ignore, ".dockerignore")?)))),
+        None => read_dockerfile(folder.path(), &build.dockerfile),
+    };
+    let (dockerfile, ignore) = read.map_err(|error| invalid(error.to_string()))?;
     Ok(BuildRequest {
         context: folder.path().to_owned(),
         dockerfile,
@@ -77,7 +87,7 @@ fn request(build: &ImageBuild, folder: &UnpackedFolder) -> Result<BuildRequest, 
         names: build.names.clone(),
         no_cache: build.no_cache,
         pull: build.pull,
-        secrets: build.secrets.iter().map(|(id, content)| (id.clone(), Secret(content.clone()))).collect(),
+        keyring: build.keys.clone().map(|keys| Arc::new(ClientKeys(keys)) as Arc<dyn Keyring>),
         network: match build.network.as_str() {
             "" | "default" | "bridge" => Network::Default,
             "none" => Network::None,
@@ -93,41 +103,39 @@ fn request(build: &ImageBuild, folder: &UnpackedFolder) -> Result<BuildRequest, 
     })
 }
 
-/// Sends the progress to the client as lines of text.
-struct Lines(Sender<ProgressLine>);
+/// Asks the client for secrets and logins.
+struct ClientKeys(Arc<dyn BuildKeys>);
+
+#[async_trait]
+impl Keyring for ClientKeys {
+    async fn secret(&self, id: &str) -> Option<Secret> {
+        self.0.secret(id).await.map(Secret)
+    }
+
+    async fn login(&self, registry: &str) -> Option<Secret> {
+        let login = self.0.login(registry).await.filter(|login| !login.is_empty())?;
+        serde_json::to_vec(&login).ok().map(Secret)
+    }
+}
+
+/// Sends the progress to the client.
+struct Lines(Sender<BuildEvent>);
 
 #[async_trait]
 impl Output for Lines {
     async fn report(&self, progress: Progress<'_>) {
-        let text = match progress {
-            Progress::Started(step) => format!("#{} {step}\n", step.id),
-            Progress::Cached { id } => format!("#{id} CACHED\n"),
-            Progress::Line { id, text, .. } => format!("#{id} {text}\n"),
-            Progress::Finished { id } => format!("#{id} DONE\n"),
-            Progress::Warning(text) => format!("WARNING: {text}\n"),
+        let event = match progress {
+            Progress::Started(step) => BuildEvent::Started { step: step.id, name: step.to_string() },
+            Progress::Cached { id } => BuildEvent::Cached { step: id },
+            Progress::Line { id, channel, text } => {
+                BuildEvent::Line { step: id, is_error: channel == Channel::Stderr, text: text.to_owned() }
+            }
+            Progress::Finished { id } => BuildEvent::Finished { step: id },
+            Progress::Warning(text) => BuildEvent::Warning(text.to_owned()),
         };
         // Fails if the client has disconnected; the build ends then.
-        let _ = self.0.send(line(text)).await;
+        let _ = self.0.send(event).await;
     }
-}
-
-fn line(text: String) -> ProgressLine {
-    ProgressLine { stream: Some(text), ..ProgressLine::default() }
-}
-
-/// What Docker's clients read the image's id from.
-fn last_lines(outcome: Result<Built, BuildError>, names: &[String]) -> Vec<ProgressLine> {
-    let built = match outcome {
-        Ok(built) => built,
-        Err(error) => return vec![ProgressLine::failed(error.to_string())],
-    };
-    let short: String = built.id.trim_start_matches("sha256:").chars().take(12).collect();
-    let mut lines = vec![
-        ProgressLine { aux: Some(BuiltImage { id: built.id.clone() }), ..ProgressLine::default() },
-        line(format!("Successfully built {short}\n")),
-    ];
-    lines.extend(names.iter().map(|name| line(format!("Successfully tagged {name}\n"))));
-    lines
 }
 
 #[cfg(test)]
@@ -142,7 +150,7 @@ mod tests {
         let lines = Lines(sender);
         let is_taken = || lines.report(Progress::Finished { id: 1 }).now_or_never().is_some();
         assert!((0..LINES_WAITING).all(|_| is_taken()) && !is_taken());
-        assert_eq!(receiver.try_recv().unwrap().stream.unwrap(), "#1 DONE\n");
+        assert_eq!(receiver.try_recv().unwrap(), BuildEvent::Finished { step: 1 });
         assert!(is_taken());
     }
 }

@@ -7,6 +7,7 @@ mod autolock;
 mod bad_input;
 mod bollard;
 mod build;
+mod buildkit;
 mod changes_under_load;
 mod client_addresses;
 mod clients;

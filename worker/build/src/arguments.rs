@@ -14,7 +14,7 @@ pub(crate) type Arguments = BTreeMap<String, String>;
 pub(crate) struct Scope<'a> {
     pub(crate) escape: char,
     pub(crate) budget: &'a Budget,
-    /// The variables that go before arguments.
+    /// The variables that count where there is no argument.
     pub(crate) env: Option<&'a Environment>,
     /// What the user set.
     pub(crate) given: &'a BTreeMap<String, Option<String>>,
@@ -26,7 +26,7 @@ impl Scope<'_> {
     /// Expands a text with the variables and these arguments.
     pub(crate) fn expand(&self, text: &str, arguments: &Arguments) -> Result<String, ExpandError> {
         let fixed = |name: &str| Some(self.env?.get(name)?.to_owned());
-        expand(text, self.escape, &|name| fixed(name).or_else(|| arguments.get(name).cloned()), self.budget)
+        expand(text, self.escape, &|name| arguments.get(name).cloned().or_else(|| fixed(name)), self.budget)
     }
 
     /// Gives an argument its value, if there is one, and returns its name.

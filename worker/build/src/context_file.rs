@@ -37,13 +37,25 @@ pub(crate) fn read_text(path: &Path, name: &str) -> Result<Option<String>, Build
             "{name} must be a plain file, not a link, folder, pipe or device"
         )));
     }
-    if metadata.len() > MAX_FILE as u64 {
-        let (bytes, limit) = (metadata.len(), MAX_FILE >> 20);
-        return Err(BuildError::Refused(format!(
-            "{name} has {bytes} bytes, more than the limit of {limit} MiB"
-        )));
-    }
-    let bytes = fs::read(path).map_err(BuildError::file("read", path))?;
+    check_size(metadata.len(), name)?;
+    decode_file(&fs::read(path).map_err(BuildError::file("read", path))?, name).map(Some)
+}
+
+/// The text of a Dockerfile or `.dockerignore` file with this name.
+///
+/// # Errors
+///
+/// If it is too large.
+pub fn decode_file(bytes: &[u8], name: &str) -> Result<String, BuildError> {
+    check_size(bytes.len() as u64, name)?;
     // Comments in an old code page do not stop a build.
-    Ok(Some(decode(bytes.clone()).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned())))
+    Ok(decode(bytes.to_vec()).unwrap_or_else(|_| String::from_utf8_lossy(bytes).into_owned()))
+}
+
+fn check_size(bytes: u64, name: &str) -> Result<(), BuildError> {
+    if bytes <= MAX_FILE as u64 {
+        return Ok(());
+    }
+    let limit = MAX_FILE >> 20;
+    Err(BuildError::Refused(format!("{name} has {bytes} bytes, more than the limit of {limit} MiB")))
 }

@@ -85,12 +85,7 @@ impl Written<'_> {
     fn expand(&self, state: &State) -> Result<Transfer, BuildError> {
         let destination = state.expand(self.destination)?;
         let last = destination.rsplit('/').next().unwrap_or_default();
-        let into = matches!(last, "" | "." | "..");
-        if self.sources.len() + self.files.len() > 1 && !into {
-            let message =
-                format!("several sources need a folder: end the destination with /, as in {destination}/");
-            return Err(BuildError::Refused(message));
-        }
+        let into = matches!(last, "" | "." | "..") || self.sources.len() + self.files.len() > 1;
         let lookup = |name: &str| state.variable(name);
         let content = |file: &InlineFile| {
             let text = if file.expand {

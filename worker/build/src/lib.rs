@@ -20,6 +20,7 @@ mod environment;
 mod error;
 mod folders;
 mod image;
+mod keyring;
 mod layer;
 mod mode;
 mod mounts;
@@ -44,8 +45,9 @@ mod workshop;
 mod tests;
 
 pub use build::build;
-pub use context_file::read_dockerfile;
+pub use context_file::{decode_file, read_dockerfile};
 pub use error::BuildError;
+pub use keyring::Keyring;
 pub use output::{Channel, Output, Progress, Step, StepOutput};
 pub use request::{BuildRequest, Built, Platform, Secret};
 pub use skep_dockerfile::{Network, Position, Problem};

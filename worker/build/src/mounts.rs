@@ -13,7 +13,7 @@ use crate::origin::{Origin, blocking};
 use crate::state::State;
 use crate::transfer::Transfer;
 use crate::tree::Tree;
-use crate::{BuildError, MountSource, RunMount, Secret, StepOutput, duplicate, folders, rooted};
+use crate::{BuildError, Channel, MountSource, RunMount, Secret, StepOutput, duplicate, folders, rooted};
 
 /// The mounts of a command, before anything is mounted.
 pub(crate) struct Mounts(Vec<Planned>);
@@ -50,10 +50,20 @@ impl Mounts {
             let files = match &mount.kind {
                 MountKind::Bind { from, source } => Some((from.as_deref(), source)),
                 MountKind::Cache { from: Some(from), source, .. } => Some((Some(from.as_str()), source)),
-                MountKind::Ssh { .. } => {
+                // An optional one is left out, as BuildKit does if the client has no agent.
+                MountKind::Ssh { required: true, .. } => {
                     let message =
-                        "RUN --mount=type=ssh is not in this version: give the key as a secret instead";
+                        "Skep does not support RUN --mount=type=ssh: give the key as a secret instead";
                     return Err(BuildError::Refused(message.to_owned()));
+                }
+                MountKind::Ssh { .. } => {
+                    output
+                        .line(
+                            Channel::Stderr,
+                            "WARNING: the command runs without an SSH agent, which Skep does not pass on",
+                        )
+                        .await;
+                    None
                 }
                 _ => None,
             };
@@ -103,12 +113,12 @@ impl Mounts {
                 }
                 MountKind::Tmpfs { size } => MountSource::Tmpfs { size: *size },
                 MountKind::Secret { id, env, required, access } => {
-                    let Some(secret) = secret(build, id, *required)? else { continue };
+                    let Some(secret) = secret(build, id, *required).await? else { continue };
                     if let Some(name) = env {
-                        prepared.env.push((name.clone(), text(id, secret)?));
+                        prepared.env.push((name.clone(), text(id, &secret)?));
                     }
                     let Access { mode, uid, gid } = *access;
-                    MountSource::File { content: secret.clone(), mode, uid, gid }
+                    MountSource::File { content: secret, mode, uid, gid }
                 }
                 MountKind::Ssh { .. } => continue,
             };
@@ -205,8 +215,12 @@ async fn fill(
     .await
 }
 
-fn secret<'a>(build: &Build<'a>, id: &str, required: bool) -> Result<Option<&'a Secret>, BuildError> {
-    match build.request.secrets.get(id) {
+async fn secret(build: &Build<'_>, id: &str, required: bool) -> Result<Option<Secret>, BuildError> {
+    let found = match &build.request.keyring {
+        Some(keyring) => keyring.secret(id).await,
+        None => None,
+    };
+    match found {
         None if required => Err(BuildError::Refused(format!(
             "the secret {id} is missing: pass it with --secret id={id},src=FILE"
         ))),

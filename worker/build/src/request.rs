@@ -3,8 +3,11 @@
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug, Formatter};
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use skep_dockerfile::Network;
+
+use crate::{BuildError, Keyring};
 
 /// What to build.
 #[derive(Debug, Clone, Default)]
@@ -27,8 +30,8 @@ pub struct BuildRequest {
     pub no_cache: bool,
     /// Whether base images are pulled even if this node has them.
     pub pull: bool,
-    /// The secrets by their ids.
-    pub secrets: BTreeMap<String, Secret>,
+    /// Where secrets come from.
+    pub keyring: Option<Arc<dyn Keyring>>,
     /// The network of commands that ask for no other.
     pub network: Network,
     /// More lines for the `/etc/hosts` of commands, each `NAME:ADDRESS`.
@@ -46,6 +49,23 @@ pub struct Platform {
     pub architecture: String,
     /// Such as `v7`.
     pub variant: Option<String>,
+}
+
+impl Platform {
+    /// Checks a platform that a user asks for, such as `linux/arm64/v8`. An empty text asks for none.
+    ///
+    /// # Errors
+    ///
+    /// If it is another one.
+    pub fn check(&self, wanted: &str) -> Result<(), BuildError> {
+        let text = wanted.to_lowercase().replace("x86_64", "amd64").replace("aarch64", "arm64");
+        let mut parts = text.split('/').filter(|part| *part != self.os && !part.is_empty());
+        if parts.next().is_none_or(|architecture| architecture == self.architecture) && !text.contains(',') {
+            return Ok(());
+        }
+        let Self { os, architecture, .. } = self;
+        Err(BuildError::Refused(format!("this node builds only for {os}/{architecture}, not for {wanted}")))
+    }
 }
 
 impl Default for Platform {

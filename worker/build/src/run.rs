@@ -79,10 +79,9 @@ pub(crate) async fn run(
 
 /// All variables of a command, except those for proxies and secrets, which make no difference to the cache.
 fn environment(state: &State) -> Vec<(String, String)> {
-    let config = &state.image.config;
-    let args = state.args.iter().filter(|(name, _)| config.env.get(name).is_none());
-    let args = args.map(|(name, value)| (name.clone(), value.clone()));
-    let fixed = config.env.pairs().map(|(name, value)| (name.to_owned(), value.to_owned()));
+    let args = state.args.iter().map(|(name, value)| (name.clone(), value.clone()));
+    let fixed = state.image.config.env.pairs().filter(|(name, _)| !state.args.contains_key(*name));
+    let fixed = fixed.map(|(name, value)| (name.to_owned(), value.to_owned()));
     args.chain(fixed).collect()
 }
 

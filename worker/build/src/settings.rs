@@ -86,6 +86,7 @@ fn env(state: &mut State, pairs: &[(String, String)]) -> Result<String, BuildErr
             )));
         }
         state.image.config.env.set(name, value);
+        state.args.remove(name);
     }
     Ok(joined(&pairs))
 }

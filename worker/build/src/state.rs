@@ -48,10 +48,9 @@ impl State {
         self.layers.extend(layer);
     }
 
-    /// The value of a variable. `ENV` goes before `ARG`.
+    /// The value of a variable. Of `ENV` and `ARG`, the later one counts: `ENV` removes the argument.
     pub(crate) fn variable(&self, name: &str) -> Option<String> {
-        let fixed = self.image.config.env.get(name).map(str::to_owned);
-        fixed.or_else(|| self.args.get(name).cloned())
+        self.args.get(name).cloned().or_else(|| self.image.config.env.get(name).map(str::to_owned))
     }
 
     pub(crate) fn expand(&self, text: &str) -> Result<String, ExpandError> {

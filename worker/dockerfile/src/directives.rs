@@ -12,6 +12,10 @@ pub(crate) fn read(lines: &mut Lines<'_>) -> Result<(), Problem> {
         if seen.contains(&name) {
             return Err(Problem::new(lines.start(), format!("the directive {name} stands here twice")));
         }
+        if name == "syntax" && !value.contains("dockerfile") {
+            let message = format!("Skep does not support the frontend {value}: it reads Dockerfiles itself");
+            return Err(Problem::new(lines.start(), message));
+        }
         if name == "escape" {
             lines.escape = match value {
                 "\\" => '\\',

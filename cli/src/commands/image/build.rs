@@ -6,12 +6,15 @@ use std::path::{Path, PathBuf};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use clap::Args;
+use skep_credentials::CredentialStore;
 
+use super::build_flags::DockerFlags;
 use super::progress::{Shown, follow};
-use super::{context, of_stack, stack_choice};
-use crate::client::{Client, Query, body_from_stdin};
+use super::{build_input, of_stack, stack_choice};
+use crate::client::{Client, Query};
 use crate::commands::pairs;
 use crate::failure::Failure;
+use crate::output;
 
 /// Build an image from a Dockerfile, or the images of the compose file in this directory.
 #[derive(Debug, Default, Args)]
@@ -19,7 +22,7 @@ pub(crate) struct Build {
     /// Name for the image. Can be repeated.
     #[arg(short, long, value_name = "NAME[:TAG]")]
     pub(super) tag: Vec<String>,
-    /// Path of the Dockerfile; PATH/Dockerfile by default.
+    /// Path of the Dockerfile, or - for standard input; PATH/Dockerfile by default.
     #[arg(short, long, value_name = "FILE")]
     pub(super) file: Option<PathBuf>,
     /// Set build-time variables. NAME alone takes its value from your environment.
@@ -49,7 +52,9 @@ pub(crate) struct Build {
     /// Suppress the build output and print only the image's ID.
     #[arg(short, long)]
     pub(super) quiet: bool,
-    /// The folder with the files that the build may copy, or - for a tar archive from standard input. Without it, the
+    #[command(flatten)]
+    pub(super) usual: DockerFlags,
+    /// The folder with the files that the build may copy, or - for a tar archive or a Dockerfile from standard input. Without it, the
     /// images of the compose file in this directory are built; names of its services choose some of them.
     #[arg(value_name = "PATH")]
     pub(super) path: Vec<PathBuf>,
@@ -57,29 +62,28 @@ pub(crate) struct Build {
 
 impl Build {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let shown = Shown::with(self.quiet);
-        let Some(builds) = stack_choice::chosen(&self)? else { return self.show(client, shown).await };
+        let shown = Shown::with(self.quiet || self.usual.is_quiet());
+        self.usual.check()?;
+        let Some(builds) = stack_choice::chosen(&self)? else {
+            let id = self.show(client, shown).await?;
+            return self.usual.finish(client, &id.unwrap_or_default(), &self.tag, shown).await;
+        };
         for build in &builds {
             of_stack::build(client, build, shown).await?;
         }
         Ok(())
     }
 
-    /// Builds the image and prints this much of the progress.
-    pub(super) async fn show(self, client: &Client, shown: Shown) -> Result<(), Failure> {
-        let client = client.with_build_secrets(self.secrets()?);
+    /// Builds the image, prints this much of the progress, and returns the image's id.
+    pub(super) async fn show(&self, client: &Client, shown: Shown) -> Result<Option<String>, Failure> {
+        let client = client.with_build_keys(self.secrets()?, logins());
         let path = self.path.first().map_or(Path::new("."), PathBuf::as_path);
-        let (body, dockerfile, sending) = if path == Path::new("-") {
-            let dockerfile = self.file.clone().unwrap_or_else(|| "Dockerfile".into());
-            (body_from_stdin()?, dockerfile.display().to_string(), None)
-        } else {
-            let (body, dockerfile, sending) = context::pack(path, self.file.as_deref())?;
-            (body, dockerfile, Some(sending))
-        };
+        let (body, dockerfile, sending) = build_input::read(path, self.file.as_deref())?;
         let mut query = Query::new("/build")
             .with("dockerfile", dockerfile)
             .with("buildargs", json(&self.arguments()))
             .with("labels", json(&pairs(&self.label)))
+            .with_some("platform", self.usual.platform.as_deref())
             .with_some("target", self.target.as_deref())
             .with_some("networkmode", self.network.as_deref())
             .with_flag("nocache", self.no_cache)
@@ -112,6 +116,15 @@ impl Build {
         let read = self.secret.iter().map(|text| secret(text)).collect::<Result<BTreeMap<_, _>, _>>()?;
         Ok((!read.is_empty()).then(|| STANDARD.encode(json(&read))))
     }
+}
+
+/// The user's logins as the daemon reads them from a header. Most builds need none, so an error is only a warning.
+fn logins() -> Option<String> {
+    let all = CredentialStore::open(None).ok()?.all();
+    let all = all
+        .inspect_err(|error| output::warning(&format!("WARNING: building without logins: {error}")))
+        .ok()?;
+    (!all.is_empty()).then(|| STANDARD.encode(json(&all)))
 }
 
 fn json(value: &impl serde::Serialize) -> String {

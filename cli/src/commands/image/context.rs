@@ -39,14 +39,18 @@ struct Context {
 }
 
 /// Packs a folder without the files that its `.dockerignore` names. Returns the archive as a request's body, the
-/// Dockerfile's path in it, and what becomes of the packing.
+/// Dockerfile's path in it, and what becomes of the packing. `temporary` is kept until then.
 ///
 /// # Errors
 /// When there is no Dockerfile, or the rules cannot be read.
-pub(super) fn pack(folder: &Path, dockerfile: Option<&Path>) -> Result<(Body, String, Sending), Failure> {
+pub(super) fn pack(
+    folder: &Path,
+    dockerfile: Option<&Path>,
+    temporary: impl Send + 'static,
+) -> Result<(Body, String, Sending), Failure> {
     let context = Context::read(folder, dockerfile)?;
     let name = context.inside.clone().unwrap_or_else(|| OUTSIDE.to_owned());
-    let (body, packing) = body_written(move |out| context.write(out));
+    let (body, packing) = body_written(move |out| context.write(out).map(|()| drop(temporary)));
     Ok((body, name, Sending(packing)))
 }
 

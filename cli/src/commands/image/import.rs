@@ -39,6 +39,6 @@ impl Import {
             let file = tokio::fs::File::open(&self.file).await;
             body_from(file.map_err(|error| Failure::file(&self.file, error))?)
         };
-        follow(client.upload(query.as_str(), body).await?, Shown::with(false)).await
+        follow(client.upload(query.as_str(), body).await?, Shown::with(false)).await.map(drop)
     }
 }

@@ -34,6 +34,6 @@ impl Load {
             None => body_from_stdin()?,
         };
         let query = Query::new("/images/load").with_flag("quiet", self.quiet);
-        follow(client.upload(query.as_str(), body).await?, Shown::with(self.quiet)).await
+        follow(client.upload(query.as_str(), body).await?, Shown::with(self.quiet)).await.map(drop)
     }
 }

@@ -1,6 +1,8 @@
 //! `skep image`.
 
 pub(super) mod build;
+mod build_flags;
+mod build_input;
 mod command;
 mod context;
 mod created;

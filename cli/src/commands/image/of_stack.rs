@@ -52,7 +52,8 @@ pub(super) async fn build(client: &Client, wanted: &StackBuild, shown: Shown) ->
         network: wanted.network.clone(),
         add_host: wanted.hosts.clone(),
         quiet: shown != Shown::All,
+        usual: Default::default(),
         path: vec![wanted.context.clone()],
     };
-    build.show(client, shown).await
+    build.show(client, shown).await.map(drop)
 }

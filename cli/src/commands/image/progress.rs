@@ -23,24 +23,24 @@ impl Shown {
     }
 }
 
-/// Prints the daemon's progress lines until the response ends.
+/// Prints the daemon's progress lines until the response ends. Returns the id of the image, if it built one.
 ///
 /// # Errors
 /// The error that the daemon reports in the stream.
-pub(super) async fn follow(mut body: Incoming, shown: Shown) -> Result<(), Failure> {
-    let mut text = Vec::new();
+pub(super) async fn follow(mut body: Incoming, shown: Shown) -> Result<Option<String>, Failure> {
+    let (mut text, mut id) = (Vec::new(), None);
     while let Some(frame) = body.frame().await {
         let frame = frame.map_err(|error| Failure::operation("lost the connection to the daemon", error))?;
         text.extend_from_slice(&frame.into_data().unwrap_or_default());
         while let Some(end) = text.iter().position(|&byte| byte == b'\n') {
             let line: Vec<u8> = text.drain(..=end).collect();
-            show(&line, shown)?;
+            show(&line, shown, &mut id)?;
         }
     }
-    show(&text, shown)
+    show(&text, shown, &mut id).map(|()| id)
 }
 
-fn show(line: &[u8], shown: Shown) -> Result<(), Failure> {
+fn show(line: &[u8], shown: Shown, id: &mut Option<String>) -> Result<(), Failure> {
     if line.trim_ascii().is_empty() {
         return Ok(());
     }
@@ -50,7 +50,8 @@ fn show(line: &[u8], shown: Shown) -> Result<(), Failure> {
         return Err(Failure::Daemon { status: 500, message });
     }
     if let Some(built) = line.aux {
-        return if shown == Shown::Id { output::line(built.id) } else { Ok(()) };
+        let id = id.insert(built.id);
+        return if shown == Shown::Id { output::line(&*id) } else { Ok(()) };
     }
     match (line.stream, line.status) {
         (Some(text), _) if shown == Shown::All => output::text(&text),

@@ -25,6 +25,10 @@ pub(crate) struct Push {
 }
 
 impl Push {
+    pub(super) fn of(image: &str, quiet: bool) -> Self {
+        Self { all_tags: false, quiet, disable_content_trust: None, image: image.to_owned() }
+    }
+
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let image: Reference = self.image.parse().map_err(|error| Failure::Invalid(format!("{error}")))?;
         if image.digest().is_some() {

@@ -74,7 +74,7 @@ fn own_flag(build: &Build) -> Option<&'static str> {
         ("--network", build.network.is_some()),
         ("--add-host", !build.add_host.is_empty()),
     ];
-    given.into_iter().find_map(|(flag, given)| given.then_some(flag))
+    given.into_iter().find_map(|(flag, given)| given.then_some(flag)).or(build.usual.for_one_image())
 }
 
 /// Applies the flags that count for every image.

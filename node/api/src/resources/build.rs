@@ -1,27 +1,31 @@
 //! Builds images.
 
+use std::sync::Arc;
+
 use axum::Json;
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Response;
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-use futures::StreamExt;
+use futures::{StreamExt, stream};
 use serde::de::DeserializeOwned;
 use skep_rest::BuildPruned;
 
+use super::build_keys::SentKeys;
+use super::build_lines::Lines;
 use crate::api::Api;
-use crate::body::{json_line, streamed};
-use crate::builds::ImageBuild;
+use crate::body::streamed;
+use crate::buildkit::{self, Source, Vertices};
+use crate::builds::{BuildEvents, ImageBuild};
+use crate::host::Upload;
 use crate::incoming::Incoming;
 use crate::params::Params;
 use crate::refusal::Refusal;
 
-/// The header with secrets: a JSON object of ids and contents, each in base64, itself in base64. Docker has none.
-const SECRETS_HEADER: &str = "x-skep-build-secrets";
+/// The value of `remote` with which a client says that its session has the files.
+const IN_SESSION: &str = "client-session";
 
-/// `POST /build`.
+/// `POST /build`. With `version=2` the client speaks BuildKit's protocol, as Docker's did before buildx.
 pub(crate) async fn build(
     State(api): State<Api>,
     params: Params,
@@ -29,12 +33,10 @@ pub(crate) async fn build(
     body: Body,
 ) -> Result<Response, Refusal> {
     let body = Incoming::new(body);
-    let lines = match request(&params, &headers) {
-        Ok(build) => api.host.image_build(build, body.upload()).await.map_err(Refusal::from),
-        Err(refusal) => Err(refusal),
-    };
-    let lines = body.settle(lines).await?;
-    Ok(streamed("application/json", lines.map(|line| json_line(&line))))
+    let started = start(&api, &params, &headers, body.upload()).await;
+    let (mut lines, events) = body.settle(started).await?;
+    let first = stream::iter(lines.first());
+    Ok(streamed("application/json", first.chain(events.flat_map(move |event| stream::iter(lines.of(event))))))
 }
 
 /// `POST /build/prune`. All of it goes, so `all` and the sizes to keep make no difference.
@@ -46,15 +48,40 @@ pub(crate) async fn prune(State(api): State<Api>, params: Params) -> Result<Json
     Ok(Json(BuildPruned { caches_deleted: Some(deleted), space_reclaimed }))
 }
 
+async fn start(
+    api: &Api,
+    params: &Params,
+    headers: &HeaderMap,
+    body: Upload,
+) -> Result<(Lines, BuildEvents), Refusal> {
+    let (build, is_buildkit) = (request(params, headers)?, params.get("version") == Some("2"));
+    let lines = match (is_buildkit, params.flag("q")) {
+        (true, _) => Lines::Traces(Vertices::new(&api.env, &build.names)),
+        (false, true) => Lines::Quiet,
+        (false, false) => Lines::Text(build.names.clone()),
+    };
+    let session = params.get("session").filter(|_| is_buildkit);
+    let source = match session.filter(|_| params.get("remote") == Some(IN_SESSION)) {
+        Some(id) => Source::Directories(id.to_owned(), id.to_owned()),
+        None => params
+            .refuse("remote", "a build context that the daemon fetches (remote=)")
+            .map(|()| Source::Body(body))?,
+    };
+    let events = match (session, source) {
+        (None, Source::Body(body)) => api.host.image_build(build, body).await?,
+        (id, source) => {
+            let started = buildkit::start(api, id.unwrap_or_default(), build, source).await;
+            started.map_err(|status| Refusal::malformed(status.message()))?
+        }
+    };
+    Ok((lines, events))
+}
+
 fn request(params: &Params, headers: &HeaderMap) -> Result<ImageBuild, Refusal> {
-    if params.get("version") == Some("2") {
-        return Err(Refusal::unsupported(
-            "building with BuildKit's protocol: set DOCKER_BUILDKIT=0, or use skep build",
-        ));
-    }
-    params.refuse("remote", "a build context that the daemon fetches (remote=)")?;
     params.refuse("squash", "squashing the layers of a build (squash=)")?;
-    params.refuse("outputs", "other outputs of a build than an image (outputs=)")?;
+    if params.get("outputs").is_some_and(|outputs| !matches!(outputs, "null" | "[]")) {
+        params.refuse("outputs", "other outputs of a build than an image (outputs=)")?;
+    }
     Ok(ImageBuild {
         names: params.all("t").filter(|name| !name.is_empty()).map(str::to_owned).collect(),
         dockerfile: params.get("dockerfile").unwrap_or("Dockerfile").to_owned(),
@@ -70,21 +97,15 @@ fn request(params: &Params, headers: &HeaderMap) -> Result<ImageBuild, Refusal> 
             .filter(|host| !host.is_empty())
             .map(str::to_owned)
             .collect(),
-        secrets: secrets(headers)?,
+        file: None,
+        platform: params.get("platform").map(str::to_owned),
+        keys: Some(Arc::new(SentKeys::read(headers)?)),
     })
 }
 
 fn json<T: DeserializeOwned + Default>(params: &Params, key: &str) -> Result<T, Refusal> {
     let Some(text) = params.get(key) else { return Ok(T::default()) };
-    serde_json::from_str(text).map_err(|error| Refusal::malformed(format!("{key}: {error}")))
-}
-
-fn secrets(headers: &HeaderMap) -> Result<std::collections::BTreeMap<String, Vec<u8>>, Refusal> {
-    let Some(header) = headers.get(SECRETS_HEADER) else { return Ok(Default::default()) };
-    let wrong = || Refusal::malformed("the header with the build's secrets cannot be read");
-    let text = STANDARD.decode(header.as_bytes()).map_err(|_| wrong())?;
-    let coded: std::collections::BTreeMap<String, String> =
-        serde_json::from_slice(&text).map_err(|_| wrong())?;
-    let content = |(id, content): (String, String)| Ok((id, STANDARD.decode(content).map_err(|_| wrong())?));
-    coded.into_iter().map(content).collect()
+    let read: Option<T> =
+        serde_json::from_str(text).map_err(|error| Refusal::malformed(format!("{key}: {error}")))?;
+    Ok(read.unwrap_or_default())
 }

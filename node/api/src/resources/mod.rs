@@ -1,6 +1,8 @@
 //! The API calls, one file for each kind of object.
 
 pub(crate) mod build;
+mod build_keys;
+mod build_lines;
 pub(crate) mod container;
 pub(crate) mod container_calls;
 pub(crate) mod container_change;

@@ -8,8 +8,6 @@ use crate::refusal::Refusal;
 /// Methods, path, and what the call would do. `{}` matches one part of a path, and a final `*` matches the
 /// rest.
 const MISSING: &[(&str, &str, &str)] = &[
-    ("POST", "/session", "building images with BuildKit"),
-    ("POST", "/grpc", "building images with BuildKit"),
     ("GET", "/containers/{}/attach/ws", "attaching to containers"),
     ("GET POST", "/containers/{}/*", "this call on a single container"),
     ("GET", "/images/search", "searching registries"),

@@ -10,7 +10,7 @@ use skep_rest::{
 
 use super::{FakeHost, missing, read};
 use crate::HostCheck;
-use crate::builds::{BuildHost, BuildLines, ImageBuild};
+use crate::builds::{BuildHost, ImageBuild};
 use crate::container_calls::{ContainerCalls, ContainerCommit, Processes};
 use crate::container_files::{ContainerFiles, DiskUse, FilesUpload};
 use crate::daemon_calls::DaemonCalls;
@@ -86,9 +86,10 @@ impl NetworkHost for FakeHost {
 
 #[async_trait]
 impl BuildHost for FakeHost {
-    async fn image_build(&self, build: ImageBuild, context: Upload) -> Result<BuildLines, HostError> {
+    async fn image_build(&self, build: ImageBuild, context: Upload) -> Result<crate::BuildEvents, HostError> {
         let said = format!("{} {} {}", build.names.join("+"), build.dockerfile, read(context).await?.len());
-        Ok(stream::iter([skep_rest::ProgressLine { stream: Some(said), ..Default::default() }]).boxed())
+        Ok(stream::iter([crate::BuildEvent::Warning(said), crate::BuildEvent::Built("sha256:1".into())])
+            .boxed())
     }
 
     async fn builds_prune(&self) -> Result<(Vec<String>, u64), HostError> {

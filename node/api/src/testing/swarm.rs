@@ -29,6 +29,7 @@ pub fn calls(host: Arc<dyn Host>, env: Env) -> Router {
         shutdown: Shutdown::new(),
         events: EventHistory::new(),
         execs: Default::default(),
+        sessions: Default::default(),
     })
 }
 

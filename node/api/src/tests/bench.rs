@@ -69,6 +69,7 @@ impl Bench {
             shutdown: shutdown.clone(),
             events,
             execs: Default::default(),
+            sessions: Default::default(),
         };
         Self { host, control, shutdown, env, writer, router: router(api.clone()), api, _recording: recording }
     }

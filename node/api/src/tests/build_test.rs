@@ -5,10 +5,16 @@ use super::bench::Bench;
 #[tokio::test]
 async fn a_build_gets_what_the_client_asks_for() {
     let bench = Bench::alone();
-    let told =
-        bench.post("/build?t=a:1&t=b&dockerfile=other&buildargs=%7B%22A%22%3Anull%7D", "tar").await.json();
-    assert_eq!(told["stream"], "a:1+b other 3");
-    for (query, status) in [("version=2", 501), ("remote=http%3A%2F%2Fx", 501), ("buildargs=x", 400)] {
+    let lines = async |query: &str| {
+        let answer = bench.post(&format!("/build?{query}"), "tar").await;
+        String::from_utf8_lossy(&answer.body).into_owned()
+    };
+    let told = lines("t=a:1&t=b&dockerfile=other&buildargs=%7B%22A%22%3Anull%7D").await;
+    assert!(told.contains("a:1+b other 3") && told.contains("Successfully tagged b"), "{told}");
+    let quiet = lines("q=1").await;
+    assert!(quiet.matches("stream").count() == 1 && quiet.contains(r#""stream":"sha256:1\n""#), "{quiet}");
+    assert!(lines("version=2").await.contains(r#""id":"moby.image.id""#));
+    for (query, status) in [("remote=http%3A%2F%2Fx", 501), ("buildargs=x", 400)] {
         assert_eq!(bench.post(&format!("/build?{query}"), "").await.status, status, "{query}");
     }
 }

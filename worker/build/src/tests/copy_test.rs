@@ -26,6 +26,7 @@ async fn copies_follow_the_rules_for_paths() {
         ("COPY a.txt /x/y/z", &["755 0:0 x", "755 0:0 x/y", "644 0:0 x/y/z a"]),
         ("COPY a.txt .", &[srv, "644 0:0 srv/a.txt a"]),
         ("COPY a.txt /srv", &[srv, "644 0:0 srv/a.txt a"]),
+        ("COPY a.txt b.txt /srv", &[srv, "644 0:0 srv/a.txt a", "644 0:0 srv/b.txt b"]),
         ("COPY a.txt old", &[srv, "644 0:0 srv/old a"]),
         ("COPY a.txt /lib/", &[srv, "644 0:0 srv/a.txt a"]),
         ("COPY *.txt /n/", &["755 0:0 n", "644 0:0 n/a.txt a", "644 0:0 n/b.txt b"]),
@@ -99,7 +100,6 @@ async fn wrong_copies_are_refused() {
     site.write(".wh.a", "");
     let table = [
         ("COPY none /n", "none is not in the build's context"),
-        ("COPY a.txt b.txt /n", "/n/"),
         ("COPY *.txt /n", "end it with /"),
         ("COPY dir /srv/old", "/srv/old is a file in the image"),
         ("COPY .wh.a /", "means a deleted file"),

@@ -11,7 +11,8 @@ use super::site::{Site, args};
 async fn instructions_change_the_settings() {
     let table = [
         ("ENV A=new B=$A", "Env", json!(["PATH=/bin", "A=new", "B=base"])),
-        ("ARG A=arg\nENV C=$A", "Env", json!(["PATH=/bin", "A=base", "C=base"])),
+        ("ARG A=arg\nENV C=$A", "Env", json!(["PATH=/bin", "A=base", "C=arg"])),
+        ("ARG A=arg\nENV A=env\nENV C=$A", "Env", json!(["PATH=/bin", "A=env", "C=env"])),
         ("ARG X=1 Y=${X}2\nLABEL y=$Y", "Labels", json!({"y": "12"})),
         ("ARG TARGETARCH\nLABEL a=$TARGETARCH", "Labels", json!({"a": "amd64"})),
         ("LABEL a=$TARGETARCH", "Labels", json!({"a": ""})),

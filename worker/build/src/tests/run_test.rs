@@ -19,7 +19,7 @@ async fn commands_get_their_surroundings() {
     assert_eq!(one.name, "[7/9] RUN one $V");
     assert_eq!(one.args, ["sh", "-e", "one $V"]);
     let env: Vec<String> = one.env.iter().map(|(name, value)| format!("{name}={value}")).collect();
-    assert_eq!(env, ["V=1", "PATH=/bin", "A=base", "E=1", "no_proxy=n"]);
+    assert_eq!(env, ["A=arg", "V=1", "PATH=/bin", "E=1", "no_proxy=n"]);
     assert_eq!(
         (one.user.as_str(), one.working_directory.as_str(), one.network),
         ("app", "/srv", Network::Host)
@@ -65,7 +65,10 @@ async fn mounts_bring_files() {
         site.write(".dockerignore", ignored);
         for (options, path, expected) in table {
             let mut request = site.request(&format!("FROM base\nRUN --mount={options} show {path}"));
-            request.secrets.insert("s".to_owned(), Secret(b"word".to_vec()));
+            request.keyring = Some(std::sync::Arc::new(std::collections::BTreeMap::from([(
+                "s".to_owned(),
+                Secret(b"word".to_vec()),
+            )])));
             request.no_cache = true;
             site.run(request).await.unwrap_or_else(|error| panic!("{options}: {error}"));
             let log = site.log.0.lock().unwrap();
@@ -92,7 +95,10 @@ async fn mounted_files_count_for_the_cache_and_secrets_do_not() {
     let text = "FROM base\nRUN --mount=source=a,target=/m --mount=type=secret,id=s,env=S nothing";
     let build = |secret: &str| {
         let mut request = site.request(text);
-        request.secrets.insert("s".to_owned(), Secret(secret.as_bytes().to_vec()));
+        request.keyring = Some(std::sync::Arc::new(std::collections::BTreeMap::from([(
+            "s".to_owned(),
+            Secret(secret.as_bytes().to_vec()),
+        )])));
         site.run(request)
     };
     build("one").await.unwrap();
@@ -106,5 +112,5 @@ async fn mounted_files_count_for_the_cache_and_secrets_do_not() {
     assert_eq!(site.ran().len(), 1);
     let missing = site.error("FROM base\nRUN --mount=type=secret,id=s,required x").await;
     assert!(missing.contains("the secret s is missing"), "{missing}");
-    assert!(site.error("FROM base\nRUN --mount=type=ssh x").await.contains("not in this version"));
+    assert!(site.error("FROM base\nRUN --mount=type=ssh,required x").await.contains("does not support"));
 }

@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 use async_trait::async_trait;
 use sha2::{Digest, Sha256};
 use skep_build::{
-    Base, BuildError, Channel, Download, LayerId, NewImage, RunRequest, StepOutput, View, Workshop,
+    Base, BuildError, Channel, Download, Keyring, LayerId, NewImage, RunRequest, StepOutput, View, Workshop,
 };
 use skep_image::{BuildLayers, Reference, UnpackedFolder};
 use skep_model::{Content, PullPolicy};
@@ -36,6 +36,7 @@ pub struct BuildMachine {
     /// The files that the build may copy. They go before the image is written to the disk, to save writing them.
     context: Mutex<Option<UnpackedFolder>>,
     _running: OwnedRwLockReadGuard<()>,
+    keyring: Option<Arc<dyn Keyring>>,
 }
 
 /// The folder with the results of steps.
@@ -53,7 +54,11 @@ impl BuildMachine {
     ///
     /// # Errors
     /// When its folders cannot be made.
-    pub async fn open(engine: Arc<Engine>, context: UnpackedFolder) -> Result<Self, EngineError> {
+    pub async fn open(
+        engine: Arc<Engine>,
+        context: UnpackedFolder,
+        keyring: Option<Arc<dyn Keyring>>,
+    ) -> Result<Self, EngineError> {
         let running = Arc::clone(&engine.builds).read_owned().await;
         let machine = Self {
             steps: steps(&engine),
@@ -61,6 +66,7 @@ impl BuildMachine {
             layers: Arc::new(BuildLayers::new(&engine.images)),
             context: Mutex::new(Some(context)),
             _running: running,
+            keyring,
             engine,
         };
         tokio::task::spawn_blocking(move || machine.tidied()).await.map_err(|_| EngineError::Stopped)?
@@ -89,6 +95,15 @@ impl BuildMachine {
         }
     }
 
+    /// The client's login for an image's registry. It is not asked without need, because that may prompt for a password.
+    async fn login(&self, image: &str, fresh: bool) -> Option<Content> {
+        if !fresh && self.engine.image(image).await.is_ok() {
+            return None;
+        }
+        let reference: Reference = image.parse().ok()?;
+        self.keyring.as_ref()?.login(reference.domain()).await.map(|login| Content(login.0))
+    }
+
     /// Dropping it removes its files, which blocks.
     fn take_context(&self) -> Option<UnpackedFolder> {
         self.context.lock().unwrap_or_else(PoisonError::into_inner).take()
@@ -109,7 +124,8 @@ impl BuildMachine {
 impl Workshop for BuildMachine {
     async fn base(&self, name: &str, fresh: bool, output: &StepOutput<'_>) -> Result<Base, BuildError> {
         let policy = if fresh { PullPolicy::Always } else { PullPolicy::Missing };
-        let (login, progress) = (Content::default(), Latest::new(String::new()));
+        let (login, progress) =
+            (self.login(name, fresh).await.unwrap_or_default(), Latest::new(String::new()));
         let obtained = self.engine.obtain(ImageRequest { image: name, policy, login: &login }, &progress);
         tokio::pin!(obtained);
         let mut seen = progress.get_versioned().0;

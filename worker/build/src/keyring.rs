@@ -1,0 +1,36 @@
+//! Where a build gets secrets and logins.
+
+use std::collections::BTreeMap;
+use std::fmt::{self, Debug, Formatter};
+
+use async_trait::async_trait;
+
+use crate::Secret;
+
+/// The secrets and logins of whoever asked for a build. Each is asked for only when it is needed.
+#[async_trait]
+pub trait Keyring: Send + Sync {
+    /// The secret with this id.
+    async fn secret(&self, id: &str) -> Option<Secret>;
+
+    /// The login for a registry, such as `docker.io`, in Docker's JSON.
+    async fn login(&self, registry: &str) -> Option<Secret>;
+}
+
+impl Debug for dyn Keyring {
+    fn fmt(&self, formatter: &mut Formatter<'_>) -> fmt::Result {
+        formatter.write_str("Keyring")
+    }
+}
+
+/// Secrets by their ids, and no logins.
+#[async_trait]
+impl Keyring for BTreeMap<String, Secret> {
+    async fn secret(&self, id: &str) -> Option<Secret> {
+        self.get(id).cloned()
+    }
+
+    async fn login(&self, _: &str) -> Option<Secret> {
+        None
+    }
+}
