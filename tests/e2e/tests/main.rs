@@ -14,6 +14,7 @@ mod cluster;
 mod command_line;
 mod containment;
 mod course;
+mod current_clients;
 mod dashboard;
 mod docker_client;
 mod doctor;

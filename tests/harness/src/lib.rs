@@ -12,6 +12,7 @@
 //! resolver.rs       replaces the machine's DNS servers
 //! busybox.rs        an image with a shell
 //! packaged.rs       images of real server programs
+//! current_clients.rs Docker's CLI, Compose, buildx and Traefik in current versions
 //! registry.rs       an image registry
 //! seen_client.rs checks whether a task saw the client's real address
 //! small_disk.rs  a small file system for a data directory
@@ -39,6 +40,7 @@ mod busybox;
 mod cargo;
 mod census;
 mod cluster;
+mod current_clients;
 mod database;
 mod datagram;
 mod host;
@@ -64,6 +66,7 @@ pub use binary::{example, skep_binary, workspace};
 pub use cargo::cargo;
 pub use census::Census;
 pub use cluster::Cluster;
+pub use current_clients::has_current_clients;
 pub use database::Database;
 pub use datagram::Datagrams;
 pub use host::{Host, Ran};
