@@ -53,7 +53,7 @@ impl Node {
 
     /// Keeps the engine outside a swarm.
     pub(crate) fn run_alone(&self, engine: Arc<Engine>) {
-        let restarting = Arc::clone(&engine).keep_restarting(Arc::new(NoAttachments));
+        let restarting = Arc::clone(&engine.containers).keep_restarting(Arc::new(NoAttachments));
         let restarting = self.env.spawn("restarts", restarting);
         *self.alone() = Some(Alone { engine, _restarting: restarting });
     }

@@ -81,7 +81,8 @@ pub(crate) fn is_named(image: &Image, named: &BTreeSet<String>) -> bool {
 }
 
 fn is_used(image: &Image, named: &BTreeSet<String>, engine: Option<&Engine>) -> bool {
-    is_named(image, named) || engine.is_some_and(|engine| engine.image_user(&image.id.to_string()).is_some())
+    is_named(image, named)
+        || engine.is_some_and(|engine| engine.containers.image_user(&image.id.to_string()).is_some())
 }
 
 #[cfg(test)]

@@ -152,7 +152,8 @@ impl Member {
         member.sharing = member.share_images(setup);
         let keeping = member.attachments().keep(member.env.clone());
         member.attaching = Some(member.env.spawn("attachments", keeping));
-        let restarting = Arc::clone(&member.engine).keep_restarting(Arc::new(member.attachments()));
+        let restarting =
+            Arc::clone(&member.engine.containers).keep_restarting(Arc::new(member.attachments()));
         member.restarting = Some(member.env.spawn("restarts", restarting));
         Ok(member)
     }
@@ -188,7 +189,7 @@ impl Member {
     /// Stops the member; the containers keep running.
     pub(crate) async fn stop(self) {
         drop((self.following, self.attaching, self.restarting, self.locking, self.sharing));
-        self.engine.set_swarm_images(None);
+        self.engine.images.set_swarm_images(None);
         if let Some(worker) = self.worker
             && self.env.timeout(deadlines::AGENT_STOPPED, worker.stop()).await.is_err()
         {
@@ -205,7 +206,7 @@ impl Member {
     /// Stops the member, and removes what belongs to the swarm. Returns the engine if it has other containers.
     pub(crate) async fn leave(self) -> Result<Option<Arc<Engine>>, MemberError> {
         drop((self.following, self.attaching, self.restarting, self.locking, self.sharing));
-        self.engine.set_swarm_images(None);
+        self.engine.images.set_swarm_images(None);
         let left = match self.worker {
             Some(worker) => worker.leave().await,
             None => Ok(()),

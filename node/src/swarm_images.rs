@@ -149,7 +149,7 @@ impl Member {
             failure: Mutex::default(),
         };
         let own = Arc::new(own);
-        self.engine.set_swarm_images(Some(Arc::clone(&own) as _));
+        self.engine.images.set_swarm_images(Some(Arc::clone(&own) as _));
         Some(self.env.spawn("images", own.keep(self.swarm.clone())))
     }
 }

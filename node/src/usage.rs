@@ -41,7 +41,7 @@ pub(crate) fn read(node: &Node) -> impl Future<Output = Reading> + use<> {
     let work = move || {
         let (at, now) = (env.uptime(), env.now());
         let (node, disk_size_bytes) = of_host(&data_root);
-        let usages = engine.iter().flat_map(|engine| engine.usages());
+        let usages = engine.iter().flat_map(|engine| engine.containers.usages());
         let containers =
             usages.map(|(one, usage)| (one.info.id.clone(), of_container(&one, &usage, now))).collect();
         Reading { at, node, disk_size_bytes, containers }

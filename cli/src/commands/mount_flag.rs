@@ -1,11 +1,11 @@
 //! Parses the `--mount` flag, in Docker's format of fields separated by commas.
 
-use skep_rest::{BindOptions, Mount, TmpfsOptions, VolumeDriver, VolumeOptions};
+use skep_rest::{BindOptions, ImageOptions, Mount, TmpfsOptions, VolumeDriver, VolumeOptions};
 
 use super::service::flags::fields::{flag, mode, needed, pair, split};
 
 const KNOWN: &str = "use type, source, target, readonly, bind-propagation, bind-recursive, volume-nocopy, volume-subpath, \
-                     volume-label, volume-driver, volume-opt, tmpfs-size or tmpfs-mode";
+                     volume-label, volume-driver, volume-opt, tmpfs-size, tmpfs-mode or image-subpath";
 
 /// Parses one mount. The type is volume if none is given.
 pub(in crate::commands) fn parse(text: &str) -> Result<Mount, String> {
@@ -27,7 +27,10 @@ pub(in crate::commands) fn parse(text: &str) -> Result<Mount, String> {
     mount.bind_options = (bind != BindOptions::default()).then_some(bind);
     mount.volume_options = (volume != VolumeOptions::default()).then_some(volume);
     mount.tmpfs_options = (tmpfs != TmpfsOptions::default()).then_some(tmpfs);
-    skep_model::Mount::try_from(mount.clone()).map_err(|error| error.to_string())?;
+    // Only the daemon knows what it is for: a service cannot mount an image.
+    if mount.kind != "image" {
+        skep_model::Mount::try_from(mount.clone()).map_err(|error| error.to_string())?;
+    }
     Ok(mount)
 }
 
@@ -42,6 +45,9 @@ fn place(mount: &mut Mount, key: &str, value: Option<&str>) -> Result<bool, Stri
         "source" | "src" => mount.source = needed(key, value)?.to_owned(),
         "target" | "dst" | "destination" => mount.target = needed(key, value)?.to_owned(),
         "readonly" | "ro" => mount.read_only = flag(key, value)?,
+        "image-subpath" => {
+            mount.image_options = Some(ImageOptions { subpath: needed(key, value)?.to_owned() })
+        }
         // Accepted for compatibility; it has no effect on Linux.
         "consistency" => mount.consistency = needed(key, value)?.to_owned(),
         _ => return Ok(false),

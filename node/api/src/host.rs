@@ -188,11 +188,16 @@ pub trait Host:
     ) -> Result<BoxFuture<'static, i32>, HostError>;
 
     /// Attaches to a container. If it is not running, the connection waits for its next start. `types` tells that the
-    /// caller provides the container's input.
+    /// caller provides the container's input, and `after_log` that it reads the log first.
     ///
     /// # Errors
     /// If there is no such container, or the caller wants to type into a task.
-    async fn container_console(&self, reference: &str, types: bool) -> Result<Console, HostError>;
+    async fn container_console(
+        &self,
+        reference: &str,
+        types: bool,
+        after_log: bool,
+    ) -> Result<Console, HostError>;
 
     /// Sets the size of a container's terminal, in characters.
     ///
@@ -315,6 +320,8 @@ pub struct Console {
     /// The container's input. If the caller types, dropping it closes the container's standard input, unless that stays
     /// open.
     pub input: tokio::sync::mpsc::Sender<Vec<u8>>,
+    /// The lines of the log before this time, in nanoseconds since the epoch, are the output that came earlier.
+    pub since_ns: u64,
 }
 
 impl std::fmt::Debug for Console {

@@ -9,10 +9,16 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::Response;
 use hyper::upgrade::OnUpgrade;
 use hyper_util::rt::TokioIo;
+use skep_model::DetachKeys;
 use skep_runtime::Env;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, join};
 use tokio::net::UnixStream;
+use tokio::sync::mpsc::Sender;
 
+use crate::refusal::Refusal;
+
+/// Bytes of input read at once.
+const TYPED_BYTES: usize = 16 * 1024;
 /// Time between two looks at whether the client has read the answer.
 const LOOK: Duration = Duration::from_micros(200);
 /// How long to wait for that. A client may also wait for the first output.
@@ -22,6 +28,45 @@ const READ_TIMEOUT: Duration = Duration::from_secs(1);
 pub(crate) trait Connection: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Connection for T {}
+
+/// Parses the keys with which a client detaches from a terminal; the default ones if the text is empty.
+pub(crate) fn detach_keys(text: &str) -> Result<DetachKeys, Refusal> {
+    if text.is_empty() {
+        return Ok(DetachKeys::default());
+    }
+    text.parse().map_err(|reason| Refusal::malformed(format!("invalid detach keys '{text}': {reason}")))
+}
+
+/// How a client's input has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Typed {
+    /// It has no more, or nobody takes it.
+    End,
+    /// It has typed the keys that detach.
+    Detach,
+}
+
+/// Sends a client's input on in pieces. `keys` detach; without a terminal there are none.
+pub(crate) async fn type_in<T>(
+    mut reading: impl AsyncRead + Unpin,
+    mut keys: Option<DetachKeys>,
+    input: &Sender<T>,
+    piece: impl Fn(Vec<u8>) -> T,
+) -> Typed {
+    let mut buffer = vec![0; TYPED_BYTES];
+    while let Ok(length @ 1..) = reading.read(&mut buffer).await {
+        let read = buffer.get(..length).unwrap_or_default();
+        let (typed, detaches) =
+            keys.as_mut().map_or_else(|| (read.to_vec(), false), |keys| keys.filter(read));
+        if !typed.is_empty() && input.send(piece(typed)).await.is_err() {
+            break;
+        }
+        if detaches {
+            return Typed::Detach;
+        }
+    }
+    Typed::End
+}
 
 /// The response (status 101) after which the connection carries raw data.
 pub(crate) fn switching(kind: &'static str) -> Response {

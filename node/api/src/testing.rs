@@ -280,7 +280,7 @@ impl Host for FakeHost {
         Ok(Box::pin(std::future::ready(7)))
     }
 
-    async fn container_console(&self, reference: &str, types: bool) -> Result<Console, HostError> {
+    async fn container_console(&self, reference: &str, types: bool, _: bool) -> Result<Console, HostError> {
         let id = self.container(reference)?.id;
         // The fake container writes back its input, or else writes what is added to its log.
         let (input, typed) = tokio::sync::mpsc::channel::<Vec<u8>>(4);
@@ -293,9 +293,10 @@ impl Host for FakeHost {
             return Ok(Console {
                 output: lines.map(|line| line.map(|line| (line.origin, line.text))).boxed(),
                 input,
+                since_ns: 0,
             });
         }
-        Ok(Console { output: stream::unfold(typed, echo).boxed(), input })
+        Ok(Console { output: stream::unfold(typed, echo).boxed(), input, since_ns: 0 })
     }
 
     async fn container_resize(&self, reference: &str, _rows: u16, _columns: u16) -> Result<(), HostError> {

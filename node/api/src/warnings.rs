@@ -4,7 +4,7 @@ use std::io::ErrorKind;
 use std::net::{IpAddr, UdpSocket};
 
 use skep_manager::doctor::pool_warning;
-use skep_model::{HostFacts, HostRanges, NodeRole, ServiceId, ServiceSpec, Subnet, UpdateOrder};
+use skep_model::{HostFacts, HostRanges, NodeRole, ServiceId, ServiceSpec, Subject, Subnet, UpdateOrder};
 use skep_rest::{HostConfig, Node};
 use skep_store::View;
 
@@ -54,6 +54,16 @@ pub(crate) fn of_service(spec: &ServiceSpec) -> Option<String> {
          stop-first for a database",
         spec.name
     ))
+}
+
+/// Warns of placement preferences that have no effect: as in Docker, tasks are spread only over labels.
+pub(crate) fn of_spread(spec: &ServiceSpec) -> impl Iterator<Item = String> {
+    let is_label =
+        |key: &&String| matches!(Subject::of(key), Subject::NodeLabel(_) | Subject::EngineLabel(_));
+    let others = spec.task.placement.spread.iter().filter(move |key| !is_label(key));
+    others.map(|key| {
+        format!("service {} is not spread over '{key}': name a label, like node.labels.NAME", spec.name)
+    })
 }
 
 /// Warns if the subnet for a network of this host overlaps one of the host's addresses or routes.

@@ -98,6 +98,22 @@ impl Env {
         running.await.map_err(|_| Lost { name })
     }
 
+    /// The same for work that waits for a client, which may take any time. It gets a thread of its own, because the
+    /// threads for blocking work are few.
+    ///
+    /// # Errors
+    /// When the work panicked, or no thread can be started.
+    pub async fn spawn_waiting<T: Send + 'static>(
+        &self,
+        name: &'static str,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Lost> {
+        if !self.threads {
+            return self.spawn_blocking(name, work).await;
+        }
+        own_thread::wait(name, work).await.ok_or(Lost { name })
+    }
+
     /// Waits for `duration`.
     pub async fn sleep(&self, duration: Duration) {
         tokio::time::sleep(duration).await;

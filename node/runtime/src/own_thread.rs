@@ -1,4 +1,4 @@
-//! Runs urgent work on threads of its own, so that it never waits for other tasks.
+//! Runs work on threads of its own: urgent work, which must not wait for other tasks, and work that may wait for long.
 
 use std::future::Future;
 use std::io;
@@ -36,6 +36,21 @@ pub(crate) fn spawn<T: Send + 'static>(
             }
         }
     })
+}
+
+/// Runs blocking work on a new thread, within the caller's runtime. Returns none if that fails.
+pub(crate) async fn wait<T: Send + 'static>(
+    name: &'static str,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Option<T> {
+    let (runtime, (done, result)) = (tokio::runtime::Handle::current(), oneshot::channel());
+    let started = std::thread::Builder::new().name(name.to_owned()).spawn(move || {
+        let _entered = runtime.enter();
+        // An error means that nobody waits any more.
+        drop(done.send(work()));
+    });
+    started.inspect_err(|error| tracing::error!(name, %error, "cannot start a thread")).ok()?;
+    result.await.ok()
 }
 
 fn start<F: Future<Output: Send + 'static> + Send + 'static>(
@@ -121,5 +136,17 @@ mod tests {
         })
         .await
         .unwrap();
+    }
+
+    #[test]
+    fn work_that_waits_leaves_the_blocking_threads_free() {
+        let runtime = tokio::runtime::Builder::new_current_thread().max_blocking_threads(1).build().unwrap();
+        runtime.block_on(async {
+            let (env, (sender, receiver)) = (Env::real(), std::sync::mpsc::channel());
+            let waiting = env.spawn_waiting("waits", move || receiver.recv_timeout(Duration::from_secs(60)));
+            let (got, sent) =
+                tokio::join!(biased; waiting, env.spawn_blocking("sends", move || sender.send(7)));
+            assert_eq!((got.unwrap(), sent.unwrap()), (Ok(7), Ok(())));
+        });
     }
 }

@@ -1,26 +1,23 @@
 //! Converts containers to the API's format.
 
-use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
 use std::path::Path;
 
-use serde_json::{Value, json};
+use serde_json::json;
 use skep_api::{HostError, HostErrorKind};
 use skep_engine::{
-    AttachError, Container, ContainerInfo, ContainerState, EngineError, ForwardTarget, Health, HealthResult,
-    HealthStatus, HostPort, Phase, StoredMode, StoredMount,
+    AttachError, Container, ContainerState, EngineError, Health, HealthResult, HealthStatus, Phase,
 };
 use skep_model::Timestamp;
-use skep_rest::{
-    ContainerInspect, ContainerSummary, HealthSummary, HostConfig, PortSummary, human_duration, rfc3339,
-};
+use skep_rest::{ContainerInspect, ContainerSummary, HealthSummary, human_duration, rfc3339};
 
 use super::container_network::{network_mode, networks, settings};
+use super::container_ports::{port_list, port_map};
+use super::container_settings::{config, host_config, mounts};
 
 /// An entry in a list of containers.
 pub(super) fn summary(container: &Container, now: Timestamp) -> ContainerSummary {
     let (info, state) = (&container.info, &container.state.get());
-    let health = container.health.get();
+    let health = health_now(container, state);
     ContainerSummary {
         id: info.id.clone(),
         names: vec![format!("/{}", info.name)],
@@ -28,7 +25,7 @@ pub(super) fn summary(container: &Container, now: Timestamp) -> ContainerSummary
         image_id: info.image_id.clone(),
         command: command_line(&info.command),
         created: i64::try_from(info.created_ns / 1_000_000_000).unwrap_or_default(),
-        ports: info.ports.iter().map(port).collect(),
+        ports: port_list(info, state),
         labels: info.labels.clone(),
         state: word(container, state).into(),
         status: status(container, health.as_ref(), now) + damage_note(container),
@@ -53,43 +50,13 @@ fn command_line(words: &[String]) -> String {
     shown.collect::<Vec<_>>().join(" ")
 }
 
-fn port(port: &HostPort) -> PortSummary {
-    PortSummary {
-        ip: port.address.unwrap_or(Ipv4Addr::UNSPECIFIED.into()).to_string(),
-        private_port: port.target,
-        public_port: Some(port.published),
-        kind: port.protocol.clone(),
-    }
-}
-
-/// The published ports: `{"80/tcp": [{"HostIp": "0.0.0.0", "HostPort": "8080"}]}`.
-fn port_map(info: &ContainerInfo) -> Value {
-    ports_by_target(&info.ports, |open| {
-        let address = open.address.unwrap_or(Ipv4Addr::UNSPECIFIED.into()).to_string();
-        json!({ "HostIp": address, "HostPort": open.published.to_string() })
-    })
-}
-
-/// The ports as they were requested; an empty port stands for any free one.
-fn bindings(ports: &[HostPort]) -> Value {
-    ports_by_target(ports, |wanted| {
-        let address = wanted.address.map(|address| address.to_string()).unwrap_or_default();
-        let port = if wanted.published == 0 { String::new() } else { wanted.published.to_string() };
-        json!({ "HostIp": address, "HostPort": port })
-    })
-}
-
-fn ports_by_target(ports: &[HostPort], place: impl Fn(&HostPort) -> Value) -> Value {
-    let mut all: BTreeMap<String, Vec<Value>> = BTreeMap::new();
-    for port in ports {
-        all.entry(format!("{}/{}", port.target, port.protocol)).or_default().push(place(port));
-    }
-    json!(all)
-}
-
 /// The full description of a container.
 pub(super) fn inspect(container: &Container, log_path: &Path) -> ContainerInspect {
     let (info, state) = (&container.info, &container.state.get());
+    let beside_log = |name: &str| match state.started_ns {
+        0 => String::new(),
+        _ => log_path.with_file_name(name).display().to_string(),
+    };
     ContainerInspect {
         id: info.id.clone(),
         created: rfc3339(Timestamp::from_nanos(info.created_ns)),
@@ -108,7 +75,7 @@ pub(super) fn inspect(container: &Container, log_path: &Path) -> ContainerInspec
             error: error(container, state),
             started_at: rfc3339(Timestamp::from_nanos(state.started_ns)),
             finished_at: rfc3339(Timestamp::from_nanos(state.finished_ns)),
-            health: container.health.get().map(health),
+            health: health_now(container, state).map(health),
         },
         image: info.image_id.clone(),
         name: format!("/{}", info.name),
@@ -117,12 +84,14 @@ pub(super) fn inspect(container: &Container, log_path: &Path) -> ContainerInspec
         platform: "linux".into(),
         app_armor_profile: skep_engine::shown_profile(container),
         log_path: log_path.display().to_string(),
+        resolv_conf_path: beside_log("resolv.conf"),
+        hostname_path: beside_log("hostname"),
+        hosts_path: beside_log("hosts"),
         config: config(info),
         host_config: host_config(info),
-        network_settings: settings(info, &port_map(info)),
+        network_settings: settings(info, &port_map(info, state)),
         mounts: mounts(info),
-        size_rw: None,
-        size_root_fs: None,
+        ..ContainerInspect::default()
     }
 }
 
@@ -179,6 +148,16 @@ fn word(container: &Container, state: &ContainerState) -> &'static str {
     }
 }
 
+/// As in Docker, a container that has ended is not healthy, whatever its last check said.
+fn health_now(container: &Container, state: &ContainerState) -> Option<Health> {
+    let health = container.health.get()?;
+    Some(if state.phase == Phase::Exited {
+        Health { status: HealthStatus::Unhealthy, ..health }
+    } else {
+        health
+    })
+}
+
 fn health(health: Health) -> skep_rest::Health {
     let result = |result: &HealthResult| skep_rest::HealthcheckResult {
         start: rfc3339(Timestamp::from_nanos(result.began_ns)),
@@ -216,126 +195,10 @@ fn status(container: &Container, health: Option<&Health>, now: Timestamp) -> Str
     }
 }
 
-fn config(info: &ContainerInfo) -> Value {
-    json!({
-        "Hostname": info.hostname,
-        "Domainname": info.standalone.as_ref().map(|own| own.domain()).unwrap_or_default(),
-        "User": info.user,
-        "AttachStdin": false,
-        "AttachStdout": false,
-        "AttachStderr": false,
-        "Tty": info.terminal,
-        "OpenStdin": info.stdin,
-        "StdinOnce": info.stdin && !info.standalone.as_ref().is_some_and(|standalone| standalone.stdin_stays_open),
-        "Env": info.environment,
-        "Cmd": info.command,
-        "Image": info.image,
-        "WorkingDir": info.working_directory,
-        "Entrypoint": null,
-        "Labels": info.labels,
-        "StopSignal": info.stop_signal,
-    })
-}
-
-fn host_config(info: &ContainerInfo) -> Value {
-    let (nano_cpus, memory, pids) = info.limits;
-    let known = json!({
-        "NetworkMode": network_mode(info),
-        "Binds": binds(info),
-        "PortBindings": info.standalone.as_ref().map(|standalone| bindings(&standalone.ports)),
-        "AutoRemove": info.standalone.as_ref().is_some_and(|standalone| standalone.auto_remove),
-        "LogConfig": { "Type": log_driver(info), "Config": {} },
-        "RestartPolicy": restart_policy(info),
-        "NanoCpus": nano_cpus,
-        "Memory": memory,
-        "PidsLimit": pids,
-    });
-    // The rest is shown as it was requested.
-    let requested =
-        info.standalone.as_ref().and_then(|standalone| serde_json::from_str(&standalone.requested).ok());
-    let mut shown: serde_json::Map<String, Value> = requested.unwrap_or_default();
-    let log_options = shown.get("LogConfig").and_then(|log| log.get("Config")).cloned();
-    if let Value::Object(known) = known {
-        shown.extend(known);
-    }
-    if let Some(options @ Value::Object(_)) = log_options {
-        shown["LogConfig"]["Config"] = options;
-    }
-    Value::Object(shown)
-}
-
-fn log_driver(info: &ContainerInfo) -> &'static str {
-    match &info.forward {
-        Some(ForwardTarget::Syslog(_)) => "syslog",
-        Some(ForwardTarget::Gelf(_)) => "gelf",
-        None if info.logs => "json-file",
-        None => "none",
-    }
-}
-
-/// A container's settings as they were requested. Containers of old releases have only a few of them.
-pub(super) fn requested(info: &ContainerInfo) -> HostConfig {
-    let requested = info.standalone.as_ref().map(|standalone| standalone.requested.as_str());
-    let requested =
-        requested.and_then(|text| serde_json::from_str::<HostConfig>(text).ok()).unwrap_or_default();
-    let (nano_cpus, memory, pids) = info.limits;
-    let known = HostConfig {
-        nano_cpus: if requested.cpu_quota == 0 { nano_cpus } else { 0 },
-        memory,
-        pids_limit: i64::try_from(pids).ok().filter(|pids| *pids != 0),
-        restart_policy: serde_json::from_value(restart_policy(info)).ok(),
-        ..HostConfig::default()
-    };
-    requested.updated(&known)
-}
-
-fn restart_policy(info: &ContainerInfo) -> Value {
-    let mode = info.standalone.as_ref().map_or(StoredMode::Never, |standalone| standalone.restarts.mode);
-    let (name, most) = match mode {
-        StoredMode::Never => ("no", 0),
-        StoredMode::OnFailure(most) => ("on-failure", most),
-        StoredMode::Always => ("always", 0),
-        StoredMode::UnlessStopped => ("unless-stopped", 0),
-    };
-    json!({ "Name": name, "MaximumRetryCount": most })
-}
-
-/// The mounts that a user asked for, in the short form. Programs compare them with what they want.
-fn binds(info: &ContainerInfo) -> Option<Vec<String>> {
-    let is_anonymous = |name: &str| name.len() == 64 && name.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let bind = |mount: &StoredMount| {
-        let source = match mount.kind.as_str() {
-            "volume" if !is_anonymous(&mount.name) => &mount.name,
-            "bind" => &mount.source,
-            _ => return None,
-        };
-        Some(format!("{source}:{}:{}", mount.target, if mount.read_only { "ro" } else { "rw" }))
-    };
-    let binds: Vec<String> = info.mounts.iter().filter_map(bind).collect();
-    (info.standalone.is_some() && !binds.is_empty()).then_some(binds)
-}
-
-fn mounts(info: &ContainerInfo) -> Vec<Value> {
-    let shown = |mount: &StoredMount| {
-        let mut value = json!({
-            "Type": mount.kind,
-            "Source": mount.source,
-            "Destination": mount.target,
-            "Mode": "",
-            "RW": !mount.read_only,
-            "Propagation": mount.propagation,
-        });
-        if !mount.name.is_empty() {
-            value["Name"] = json!(mount.name);
-            value["Driver"] = json!("local");
-        }
-        value
-    };
-    info.mounts.iter().map(shown).collect()
-}
-
 #[cfg(test)]
 mod tests {
+    use skep_engine::ContainerInfo;
+
     use super::*;
 
     #[test]

@@ -6,7 +6,8 @@ use skep_engine::{LimitsUpdate, PROCESS_TITLES};
 use skep_image::{Commit, Reference};
 use skep_rest::{ContainerStats, HostConfig};
 
-use super::container::{refused, requested};
+use super::container::refused;
+use super::container_settings::requested;
 use super::container_usage;
 use super::image::{announce, refused as not_named};
 use super::standalone::{known, through};
@@ -15,13 +16,13 @@ use crate::node::Node;
 #[async_trait]
 impl ContainerCalls for Node {
     async fn container_rename(&self, reference: &str, name: &str) -> Result<(), HostError> {
-        let (engine, reference, name) = (known(self, reference)?, reference.to_owned(), name.to_owned());
-        through(self, async move { engine.rename_standalone(&reference, &name).await }).await
+        let (containers, reference, name) = (known(self, reference)?, reference.to_owned(), name.to_owned());
+        through(self, async move { containers.rename_standalone(&reference, &name).await }).await
     }
 
     async fn container_pause(&self, reference: &str, paused: bool) -> Result<(), HostError> {
-        let (engine, reference) = (known(self, reference)?, reference.to_owned());
-        through(self, async move { engine.pause(&reference, paused).await }).await
+        let (containers, reference) = (known(self, reference)?, reference.to_owned());
+        through(self, async move { containers.pause(&reference, paused).await }).await
     }
 
     async fn container_processes(&self, reference: &str) -> Result<Processes, HostError> {
@@ -30,15 +31,15 @@ impl ContainerCalls for Node {
     }
 
     async fn container_update(&self, reference: &str, update: HostConfig) -> Result<(), HostError> {
-        let engine = known(self, reference)?;
-        let container = engine.container(reference).map_err(refused)?;
+        let containers = known(self, reference)?;
+        let container = containers.find(reference).map_err(refused)?;
         let wanted = requested(&container.info).updated(&update);
         let (resources, shares, restart) =
             wanted.limits().map_err(|error| HostError::new(HostErrorKind::Invalid, error))?;
         let text = serde_json::to_string(&wanted).unwrap_or_default();
         let (update, id) =
             (LimitsUpdate { resources, shares, restart, requested: text }, container.info.id.clone());
-        through(self, async move { engine.update_standalone(&id, update).await }).await
+        through(self, async move { containers.update_standalone(&id, update).await }).await
     }
 
     async fn container_stats(&self, reference: &str) -> Result<ContainerStats, HostError> {
@@ -47,7 +48,7 @@ impl ContainerCalls for Node {
     }
 
     async fn container_commit(&self, commit: ContainerCommit) -> Result<String, HostError> {
-        let engine = known(self, &commit.container)?;
+        let containers = known(self, &commit.container)?;
         let name = commit.name.as_deref().map(str::parse::<Reference>).transpose().map_err(not_named)?;
         let named = name.as_ref().map(ToString::to_string);
         let settings = Commit {
@@ -59,7 +60,7 @@ impl ContainerCalls for Node {
         let made =
             through(
                 self,
-                async move { engine.commit(&commit.container, settings, name, commit.pause).await },
+                async move { containers.commit(&commit.container, settings, name, commit.pause).await },
             );
         let id = made.await?.to_string();
         announce(self, "commit", &id, named.as_deref());

@@ -30,19 +30,20 @@ impl ContainerFiles for Node {
         reference: &str,
         path: &str,
     ) -> Result<(PathStat, Download), HostError> {
-        let engine = known(self, reference)?;
-        let file = engine.packable_file(reference, path).await.map_err(refused)?;
-        engine.announce_copy(reference);
+        let containers = known(self, reference)?;
+        let file = containers.packable_file(reference, path).await.map_err(refused)?;
+        containers.announce_copy(reference);
         let stat = described(&file);
         Ok((stat, download(&self.env, "copying files", move |out| file.pack(out))))
     }
 
     async fn container_unpack(&self, upload: FilesUpload, archive: Upload) -> Result<(), HostError> {
-        let engine = known(self, &upload.container)?;
+        let containers = known(self, &upload.container)?;
         let archive = SyncIoBridge::new(Box::pin(StreamReader::new(archive.into_stream())));
         let FilesUpload { container, path, keeps_kinds, to_user } = upload;
         let unpacking = Unpacking { keeps_kinds, to_user };
-        through(self, async move { engine.unpack_files(&container, &path, unpacking, archive).await }).await
+        through(self, async move { containers.unpack_files(&container, &path, unpacking, archive).await })
+            .await
     }
 
     async fn container_changes(&self, reference: &str) -> Result<Vec<FileChange>, HostError> {
@@ -76,10 +77,10 @@ impl ContainerFiles for Node {
         };
         let Some(engine) = started else { return Ok(used) };
         if containers {
-            used.containers = engine.container_sizes().await.map_err(refused)?;
+            used.containers = engine.containers.sizes().await.map_err(refused)?;
         }
         if volumes {
-            used.volumes = engine.volume_sizes().await.map_err(refused)?;
+            used.volumes = engine.volumes.sizes().await.map_err(refused)?;
         }
         Ok(used)
     }

@@ -1,10 +1,22 @@
 //! Shows a container's networks in the API's format.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
 use skep_engine::{ContainerInfo, NetworkConnection};
-use skep_model::{NamedNetwork, limits};
+use skep_model::{NamedNetwork, Subnet6, limits};
+
+/// The fields of a container's connection to the default network that `NetworkSettings` repeats.
+const ON_DEFAULT_NETWORK: [&str; 8] = [
+    "EndpointID",
+    "Gateway",
+    "GlobalIPv6Address",
+    "GlobalIPv6PrefixLen",
+    "IPAddress",
+    "IPPrefixLen",
+    "IPv6Gateway",
+    "MacAddress",
+];
 
 /// The network mode. A task's container is on networks of the swarm.
 pub(super) fn network_mode(info: &ContainerInfo) -> String {
@@ -16,9 +28,11 @@ pub(super) fn settings(info: &ContainerInfo, ports: &Value) -> Value {
     let mut shown = json!({ "Networks": networks(info), "Ports": ports });
     // Docker shows the address on the default network here, too.
     let bridge = info.networks.iter().find(|connection| connection.name == limits::LOCAL_NAME);
-    let text = |part: fn(&NetworkConnection) -> &String| bridge.map(part).cloned().unwrap_or_default();
-    shown["IPAddress"] = json!(text(|connection| &connection.address));
-    shown["Gateway"] = json!(text(|connection| &connection.gateway));
+    let none = NetworkConnection::default();
+    let own = entry(info, bridge.unwrap_or(&none), &NamedNetwork::default());
+    for name in ON_DEFAULT_NETWORK {
+        shown[name] = own[name].clone();
+    }
     shown
 }
 
@@ -30,28 +44,43 @@ pub(super) fn networks(info: &ContainerInfo) -> Value {
     let mut shown = Map::new();
     for connection in &info.networks {
         let place = places.remove(&connection.name).or_else(|| places.remove(&connection.network));
-        shown.insert(connection.name.clone(), entry(connection, &place.unwrap_or_default()));
+        shown.insert(connection.name.clone(), entry(info, connection, &place.unwrap_or_default()));
     }
     for (name, place) in places {
-        shown.insert(name, entry(&NetworkConnection::default(), &place));
+        shown.insert(name, entry(info, &NetworkConnection::default(), &place));
+    }
+    let mode = network_mode(info);
+    if matches!(mode.as_str(), "host" | "none") {
+        shown.insert(mode, entry(info, &NetworkConnection::default(), &NamedNetwork::default()));
     }
     Value::Object(shown)
 }
 
-fn entry(connection: &NetworkConnection, place: &NamedNetwork) -> Value {
+fn entry(info: &ContainerInfo, connection: &NetworkConnection, place: &NamedNetwork) -> Value {
     let some = |list: Vec<String>| (!list.is_empty()).then_some(list);
     let links = place.links.iter().map(|(name, container)| format!("{container}:{name}")).collect();
-    let at = |bits: u8| if connection.address.is_empty() { 0 } else { bits };
+    let is_connected = !connection.address.is_empty();
+    let short = info.id.chars().take(12).collect();
+    let mut names =
+        [vec![info.name.clone()], place.aliases.clone(), vec![short, info.hostname.clone()]].concat();
+    let mut seen = BTreeSet::new();
+    names.retain(|name| is_connected && seen.insert(name.clone()));
+    let bits6 = connection.subnet6.parse::<Subnet6>().map_or(0, |subnet| subnet.prefix_bits);
     json!({
         "NetworkID": connection.network,
         "Aliases": some(place.aliases.clone()),
         "Links": some(links),
         "IPAMConfig": place.address.map(|address| json!({ "IPv4Address": address.to_string() })),
         "IPAddress": connection.address,
-        "IPPrefixLen": at(32),
+        "IPPrefixLen": connection.prefix_bits,
         "GlobalIPv6Address": connection.address6().map(|address| address.to_string()).unwrap_or_default(),
-        "GlobalIPv6PrefixLen": if connection.subnet6.is_empty() { 0 } else { 128 },
+        "GlobalIPv6PrefixLen": bits6,
         "Gateway": connection.gateway,
-        "MacAddress": "",
+        "IPv6Gateway": "",
+        "MacAddress": if is_connected { info.mac_address() } else { String::new() },
+        "EndpointID": if is_connected { info.id.as_str() } else { "" },
+        "DNSNames": some(names),
+        "DriverOpts": null,
+        "GwPriority": 0,
     })
 }

@@ -23,6 +23,6 @@ impl DaemonCalls for Node {
         let in_swarm = matches!(self.local_state(), LocalNodeState::Active(_))
             && self.member(|member| !member.removed).unwrap_or_default();
         tracing::info!("the node is stopping: its tasks move to other nodes");
-        through(self, async move { Ok(engine.drain(in_swarm).await) }).await
+        through(self, async move { Ok(engine.containers.drain(in_swarm).await) }).await
     }
 }

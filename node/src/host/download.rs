@@ -33,7 +33,7 @@ pub(super) fn download<E: std::error::Error + Send + Sync + 'static>(
             }
         };
         // The result has already been reported inside.
-        let _ = working.spawn_blocking(what, write).await;
+        let _ = working.spawn_waiting(what, write).await;
     };
     env.spawn(what, writing).detach();
     let next =

@@ -5,7 +5,7 @@ use std::sync::Weak;
 
 use skep_api::{HostError, HostErrorKind};
 use skep_engine::{EngineEvent, EngineEvents};
-use skep_image::{Error, Image, ImageStore, Reference, Removed};
+use skep_image::{Error, Image, ImageStore, Reference, Removed, builtin};
 use skep_model::Timestamp;
 use skep_rest::{DeletedImage, ImageInspect, ImageStep, ImageSummary};
 
@@ -17,7 +17,7 @@ use crate::node::Node;
 pub(super) async fn list(node: &Node) -> Result<Vec<ImageSummary>, HostError> {
     let images = blocking(node, |images| Ok(images.list())).await?;
     let mut containers = BTreeMap::<String, i64>::new();
-    for container in node.engine().iter().flat_map(|engine| engine.containers()) {
+    for container in node.engine().iter().flat_map(|engine| engine.containers.all()) {
         *containers.entry(container.info.image_id.clone()).or_default() += 1;
     }
     Ok(image_view::summaries(&images, &containers))
@@ -27,7 +27,7 @@ pub(super) async fn list(node: &Node) -> Result<Vec<ImageSummary>, HostError> {
 pub(super) async fn inspect(node: &Node, reference: &str) -> Result<ImageInspect, HostError> {
     let reference = reference.to_owned();
     let found = blocking(node, move |images| {
-        let image = images.find(&reference)?;
+        let image = find(images, &reference)?;
         let config = images.raw_config(&image.id)?;
         Ok((image, config))
     });
@@ -39,7 +39,7 @@ pub(super) async fn inspect(node: &Node, reference: &str) -> Result<ImageInspect
 pub(super) async fn history(node: &Node, reference: &str) -> Result<Vec<ImageStep>, HostError> {
     let reference = reference.to_owned();
     let found = blocking(node, move |images| {
-        let image = images.find(&reference)?;
+        let image = find(images, &reference)?;
         let steps = images.history(&image)?;
         Ok((image, steps))
     });
@@ -52,6 +52,7 @@ pub(super) async fn tag(node: &Node, source: &str, target: &str) -> Result<(), H
     let (source, target) = (source.to_owned(), target.parse::<Reference>().map_err(refused)?);
     let name = target.to_string();
     let tagged = blocking(node, move |images| {
+        find(images, &source)?;
         images.tag(&source, &target)?;
         images.find(&target.to_string())
     });
@@ -103,7 +104,7 @@ pub(super) async fn prune(node: &Node, wanted: Vec<String>) -> Result<(Vec<Delet
 
 /// The id of a container that uses the image, if any. The engine may have started a moment ago, with its first container.
 fn user(node: &Weak<Node>, image: &Image) -> Option<String> {
-    node.upgrade()?.engine()?.image_user(&image.id.to_string())
+    node.upgrade()?.engine()?.containers.image_user(&image.id.to_string())
 }
 
 /// Reports the removed names and images as events, and converts them for the answer.
@@ -136,6 +137,24 @@ pub(super) fn announce_to(
     let attributes = BTreeMap::from([("name".to_owned(), name.unwrap_or(id).to_owned())]);
     let at_ns = now.as_nanos();
     events.announce(EngineEvent { kind: "image", action, id: id.to_owned(), attributes, at_ns });
+}
+
+/// Finds an image. The built-in one always exists.
+pub(super) fn find(images: &ImageStore, reference: &str) -> Result<Image, Error> {
+    if builtin::is_reference(reference) {
+        builtin::ensure(images)?;
+    }
+    images.find(reference)
+}
+
+/// As [`blocking`], for work that reads what a client sends, which may take any time.
+pub(super) async fn receiving<T: Send + 'static>(
+    node: &Node,
+    work: impl FnOnce(&ImageStore) -> Result<T, Error> + Send + 'static,
+) -> Result<T, HostError> {
+    let images = node.images.clone();
+    let done = node.env.spawn_waiting("receiving", move || work(&images)).await;
+    done.map_err(|lost| HostError::new(HostErrorKind::Unavailable, lost))?.map_err(refused)
 }
 
 pub(super) async fn blocking<T: Send + 'static>(

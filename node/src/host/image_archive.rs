@@ -2,17 +2,23 @@
 
 use futures::TryStreamExt;
 use skep_api::{Download, HostError, Upload};
-use skep_image::{Loaded, Reference};
+use skep_image::{Loaded, Reference, builtin};
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
 use super::download::download;
-use super::image::{announce, blocking, refused};
+use super::image::{announce, blocking, receiving, refused};
 use crate::node::Node;
 
 /// Writes images to one archive, which is created while it is being sent.
 pub(super) async fn save(node: &Node, references: Vec<String>) -> Result<Download, HostError> {
     let names = references.clone();
-    let saving = blocking(node, move |images| images.save(&names)).await?;
+    let saving = blocking(node, move |images| {
+        if names.iter().any(|name| builtin::is_reference(name)) {
+            builtin::ensure(images)?;
+        }
+        images.save(&names)
+    });
+    let saving = saving.await?;
     for reference in &references {
         let reference = reference.clone();
         let image = blocking(node, move |images| images.find(&reference)).await;
@@ -24,7 +30,7 @@ pub(super) async fn save(node: &Node, references: Vec<String>) -> Result<Downloa
 /// Loads an archive of images.
 pub(super) async fn load(node: &Node, archive: Upload) -> Result<Vec<String>, HostError> {
     let archive = Box::pin(StreamReader::new(archive.into_stream()));
-    let loaded = blocking(node, move |images| images.load(SyncIoBridge::new(archive))).await?;
+    let loaded = receiving(node, move |images| images.load(SyncIoBridge::new(archive))).await?;
     let name = |image: Loaded| image.reference.map_or_else(|| image.id.to_string(), |name| name.to_string());
     let announced = |image: Loaded| {
         let (id, name) = (image.id.to_string(), name(image));
@@ -46,7 +52,7 @@ pub(super) async fn import(
     let archive = Box::pin(StreamReader::new(archive.into_stream()));
     let changes = changes.to_vec();
     let imported =
-        blocking(node, move |images| images.import(SyncIoBridge::new(archive), reference, &changes)).await?;
+        receiving(node, move |images| images.import(SyncIoBridge::new(archive), reference, &changes)).await?;
     announce(node, "import", &imported.to_string(), named.as_deref());
     Ok(imported.to_string())
 }

@@ -24,7 +24,7 @@ pub(super) fn summaries(images: &[Image], containers: &BTreeMap<String, i64>) ->
             id,
             parent_id: String::new(),
             repo_tags: names(&image.references),
-            repo_digests: names(&image.repository_digests),
+            repo_digests: names(&image.shown_digests()),
             created: seconds(&image.created),
             created_ns: from_rfc3339(&image.created).as_nanos(),
             size: image.size_bytes,
@@ -46,7 +46,7 @@ pub(super) fn inspected(image: &Image, raw: &[u8]) -> ImageInspect {
     ImageInspect {
         id: image.id.to_string(),
         repo_tags: names(&image.references),
-        repo_digests: names(&image.repository_digests),
+        repo_digests: names(&image.shown_digests()),
         parent: String::new(),
         comment: text("comment"),
         created: image.created.clone(),

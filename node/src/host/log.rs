@@ -1,22 +1,20 @@
 //! Container logs, for the API.
 
-use std::sync::Arc;
-
 use futures::StreamExt;
 use skep_api::{HostError, HostErrorKind, LogLine, LogOptions, LogOrigin, LogStream};
-use skep_engine::{Engine, EngineError, LogLines, LogRequest};
+use skep_engine::{Containers, EngineError, LogLines, LogRequest};
 
 use super::container;
 
 /// A container's log as a stream.
 pub(super) async fn read(
-    engine: &Arc<Engine>,
+    containers: &Containers,
     reference: &str,
     options: LogOptions,
 ) -> Result<LogStream, HostError> {
     let LogOptions { since_ns, until_ns, tail, follow } = options;
     let request = LogRequest { since_ns, until_ns, tail, follow };
-    let lines = engine.logs(reference, request).await.map_err(container::refused)?;
+    let lines = containers.logs(reference, request).await.map_err(container::refused)?;
     Ok(futures::stream::unfold(Some(lines), next).boxed())
 }
 

@@ -6,6 +6,8 @@ mod container;
 mod container_calls;
 mod container_files;
 mod container_network;
+mod container_ports;
+mod container_settings;
 mod container_usage;
 mod daemon_calls;
 mod doctor;

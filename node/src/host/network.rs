@@ -14,13 +14,13 @@ use crate::node::Node;
 impl NetworkHost for Node {
     fn local_networks(&self) -> Vec<Network> {
         let Some(engine) = self.engine() else { return vec![shown(&default_network())] };
-        let networks = engine.local_networks();
+        let networks = engine.networks.all();
         networks.iter().map(|network| with_containers(&engine, network)).collect()
     }
 
     async fn network_create(&self, spec: NetworkSpec) -> Result<String, HostError> {
         let engine = engine(self).await?;
-        through(self, async move { Ok(engine.create_network(spec).await?.id.to_string()) }).await
+        through(self, async move { Ok(engine.networks.create(spec).await?.id.to_string()) }).await
     }
 
     fn host_ranges(&self) -> skep_model::HostRanges {
@@ -29,24 +29,24 @@ impl NetworkHost for Node {
 
     async fn network_remove(&self, reference: &str) -> Result<(), HostError> {
         let (engine, reference) = (engine(self).await?, reference.to_owned());
-        through(self, async move { engine.remove_network(&reference).await }).await
+        through(self, async move { engine.networks.remove(&reference).await }).await
     }
 
     async fn networks_prune(&self, wanted: Vec<String>) -> Result<Vec<String>, HostError> {
         let Some(engine) = self.engine() else { return Ok(Vec::new()) };
-        engine.prune_networks(|network| wanted.contains(&network.id.to_string())).await.map_err(refused)
+        engine.networks.prune(|network| wanted.contains(&network.id.to_string())).await.map_err(refused)
     }
 
     async fn network_connect(&self, container: &str, place: NamedNetwork) -> Result<(), HostError> {
-        let (engine, attachments) = (known(self, container)?, attachments(self));
+        let (containers, attachments) = (known(self, container)?, attachments(self));
         let container = container.to_owned();
-        through(self, async move { engine.connect_network(&container, place, &*attachments).await }).await
+        through(self, async move { containers.connect_network(&container, place, &*attachments).await }).await
     }
 
     async fn network_disconnect(&self, container: &str, network: &str) -> Result<(), HostError> {
-        let engine = known(self, container)?;
+        let containers = known(self, container)?;
         let (container, network) = (container.to_owned(), network.to_owned());
-        through(self, async move { engine.disconnect_network(&container, &network).await }).await
+        through(self, async move { containers.disconnect_network(&container, &network).await }).await
     }
 }
 
@@ -61,7 +61,7 @@ fn with_containers(engine: &Engine, network: &skep_model::Network) -> Network {
         let shown = NetworkContainer {
             name: info.name.clone(),
             endpoint_id: info.id.clone(),
-            mac_address: String::new(),
+            mac_address: info.mac_address(),
             ipv4_address: format!("{}/{}", connection.address, connection.prefix_bits),
             ipv6_address: connection
                 .address6()
@@ -71,7 +71,7 @@ fn with_containers(engine: &Engine, network: &skep_model::Network) -> Network {
         };
         Some((info.id.clone(), shown))
     };
-    let containers = engine.on_network(network);
+    let containers = engine.containers.all();
     Network {
         containers: containers.iter().filter_map(|container| place(&container.info)).collect(),
         ..shown(network)

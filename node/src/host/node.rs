@@ -72,14 +72,14 @@ impl Host for Node {
 
     fn port_in_use(&self, protocol: Protocol, port: u16) -> Option<String> {
         match self.engine() {
-            Some(engine) => engine.port_in_use(protocol, port),
+            Some(engine) => engine.containers.port_in_use(protocol, port),
             None => skep_engine::port_in_use(protocol, port),
         }
     }
 
     fn containers(&self) -> Vec<ContainerSummary> {
         let now = self.env.now();
-        let mut all = self.engine().map(|engine| engine.containers()).unwrap_or_default();
+        let mut all = self.engine().map(|engine| engine.containers.all()).unwrap_or_default();
         all.sort_by_key(|one| std::cmp::Reverse(one.info.created_ns));
         let removed = self.member(|member| member.removed).unwrap_or_default();
         let shown = |one: &Arc<skep_engine::Container>| {
@@ -93,9 +93,9 @@ impl Host for Node {
     }
 
     fn container(&self, reference: &str) -> Result<ContainerInspect, HostError> {
-        let engine = self.engine().ok_or_else(|| container::missing(reference))?;
-        let found = engine.container(reference).map_err(container::refused)?;
-        let log_path = engine.log_path(&found.info.id);
+        let containers = standalone::known(self, reference)?;
+        let found = containers.find(reference).map_err(container::refused)?;
+        let log_path = containers.log_path(&found.info.id);
         Ok(container::inspect(&found, &log_path))
     }
 
@@ -137,8 +137,13 @@ impl Host for Node {
         standalone::wait(self, reference, condition)
     }
 
-    async fn container_console(&self, reference: &str, types: bool) -> Result<Console, HostError> {
-        standalone::console(self, reference, types).await
+    async fn container_console(
+        &self,
+        reference: &str,
+        types: bool,
+        after_log: bool,
+    ) -> Result<Console, HostError> {
+        standalone::console(self, reference, types, after_log).await
     }
 
     async fn container_resize(&self, reference: &str, rows: u16, columns: u16) -> Result<(), HostError> {
@@ -175,18 +180,18 @@ impl Host for Node {
 
     fn task_container(&self, task: TaskId) -> Option<String> {
         let task = task.to_string();
-        let mut all = self.engine()?.containers().into_iter();
+        let mut all = self.engine()?.containers.all().into_iter();
         all.find(|one| one.info.task.as_ref() == Some(&task)).map(|one| one.info.id.clone())
     }
 
     async fn container_logs(&self, reference: &str, options: LogOptions) -> Result<LogStream, HostError> {
-        let engine = self.engine().ok_or_else(|| container::missing(reference))?;
-        log::read(&engine, reference, options).await
+        let containers = standalone::known(self, reference)?;
+        log::read(&containers, reference, options).await
     }
 
     async fn container_exec(&self, reference: &str, spec: ExecSpec) -> Result<Duplex<CallPiece>, HostError> {
-        let engine = self.engine().ok_or_else(|| container::missing(reference))?;
-        engine.exec(reference, &spec).await.map_err(container::refused)
+        let containers = standalone::known(self, reference)?;
+        containers.exec(reference, &spec).await.map_err(container::refused)
     }
 
     async fn node_call(&self, node: NodeId, what: NodeCall) -> Result<Duplex<CallPiece>, HostError> {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt};
 use skep_api::{Console, HostError, HostErrorKind};
-use skep_engine::{Attachments, Engine, EngineError};
+use skep_engine::{Attachments, Containers, Engine, EngineError};
 use skep_model::{StandaloneSpec, WaitCondition};
 use tokio::sync::oneshot;
 
@@ -22,14 +22,16 @@ pub(super) async fn create(
     name: Option<&str>,
     spec: &StandaloneSpec,
 ) -> Result<String, HostError> {
-    let (engine, name, spec) = (engine(node).await?, name.map(str::to_owned), spec.clone());
-    through(node, async move { engine.create_standalone(name.as_deref(), &spec).await }).await
+    let (containers, name, spec) =
+        (Arc::clone(&engine(node).await?.containers), name.map(str::to_owned), spec.clone());
+    through(node, async move { containers.create_standalone(name.as_deref(), &spec).await }).await
 }
 
 /// Starts a container; returns false if it was already running.
 pub(super) async fn start(node: &Node, reference: &str) -> Result<bool, HostError> {
-    let (engine, attachments, reference) = (engine(node).await?, attachments(node), reference.to_owned());
-    through(node, async move { engine.start_standalone(&reference, &*attachments).await }).await
+    let (containers, attachments, reference) =
+        (Arc::clone(&engine(node).await?.containers), attachments(node), reference.to_owned());
+    through(node, async move { containers.start_standalone(&reference, &*attachments).await }).await
 }
 
 /// Stops a container; returns false if it was not running.
@@ -38,9 +40,9 @@ pub(super) async fn stop(
     reference: &str,
     (grace, signal): (Option<Duration>, Option<&str>),
 ) -> Result<bool, HostError> {
-    let (engine, reference) = (known(node, reference)?, reference.to_owned());
+    let (containers, reference) = (known(node, reference)?, reference.to_owned());
     let signal = signal.map(str::to_owned);
-    through(node, async move { engine.stop(&reference, grace, signal.as_deref()).await }).await
+    through(node, async move { containers.stop(&reference, grace, signal.as_deref()).await }).await
 }
 
 /// Restarts a container.
@@ -49,10 +51,12 @@ pub(super) async fn restart(
     reference: &str,
     (grace, signal): (Option<Duration>, Option<&str>),
 ) -> Result<(), HostError> {
-    let (engine, attachments, reference) = (known(node, reference)?, attachments(node), reference.to_owned());
+    let (containers, attachments, reference) =
+        (known(node, reference)?, attachments(node), reference.to_owned());
     let signal = signal.map(str::to_owned);
-    let restarted =
-        async move { engine.restart_standalone(&reference, (grace, signal.as_deref()), &*attachments).await };
+    let restarted = async move {
+        containers.restart_standalone(&reference, (grace, signal.as_deref()), &*attachments).await
+    };
     through(node, restarted).await
 }
 
@@ -71,14 +75,23 @@ pub(super) fn wait(
 }
 
 /// Attaches to a container.
-pub(super) async fn console(node: &Node, reference: &str, types: bool) -> Result<Console, HostError> {
-    let skep_engine::Console { output, input } =
-        known(node, reference)?.console(reference, types).await.map_err(refused)?;
+pub(super) async fn console(
+    node: &Node,
+    reference: &str,
+    types: bool,
+    after_log: bool,
+) -> Result<Console, HostError> {
+    let containers = known(node, reference)?;
+    let console = match after_log {
+        true => containers.console_after_log(reference, types).await,
+        false => containers.console(reference, types).await,
+    };
+    let skep_engine::Console { output, input, since_ns } = console.map_err(refused)?;
     let output = futures::stream::unfold(output, |mut output| async move {
         let piece = output.recv().await?.map_err(refused);
         Some((piece.map(|(stream, bytes)| (log::origin(stream), bytes.into())), output))
     });
-    Ok(Console { output: output.boxed(), input })
+    Ok(Console { output: output.boxed(), input, since_ns })
 }
 
 /// Sets the size of a container's terminal.
@@ -96,14 +109,14 @@ pub(super) async fn remove(
     reference: &str,
     (force, volumes): (bool, bool),
 ) -> Result<(), HostError> {
-    let (engine, reference) = (known(node, reference)?, reference.to_owned());
-    through(node, async move { engine.remove_standalone(&reference, force, volumes).await }).await
+    let (containers, reference) = (known(node, reference)?, reference.to_owned());
+    through(node, async move { containers.remove_standalone(&reference, force, volumes).await }).await
 }
 
 /// Removes those of these containers that do not run.
 pub(super) async fn prune(node: &Node, wanted: Vec<String>) -> Result<(Vec<String>, u64), HostError> {
     let Some(engine) = node.engine() else { return Ok((Vec::new(), 0)) };
-    engine.prune_standalone(|container| wanted.contains(&container.info.id)).await.map_err(refused)
+    engine.containers.prune_standalone(|container| wanted.contains(&container.info.id)).await.map_err(refused)
 }
 
 /// Runs the work to its end even if the client disconnects, because a half-finished start must not be left
@@ -138,6 +151,9 @@ pub(super) async fn engine(node: &Node) -> Result<Arc<Engine>, HostError> {
     Err(HostError::new(HostErrorKind::Unavailable, reason))
 }
 
-pub(super) fn known(node: &Node, reference: &str) -> Result<Arc<Engine>, HostError> {
-    node.engine().ok_or_else(|| super::container::missing(reference))
+/// The containers, among which this one is to be found.
+pub(super) fn known(node: &Node, reference: &str) -> Result<Arc<Containers>, HostError> {
+    node.engine()
+        .map(|engine| Arc::clone(&engine.containers))
+        .ok_or_else(|| super::container::missing(reference))
 }

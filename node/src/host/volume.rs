@@ -19,10 +19,10 @@ pub(super) async fn all(node: &Node) -> Vec<(Volume, bool)> {
     }
     let Ok(engine) = engine(node).await else { return Vec::new() };
     let with_use = |volume: skep_engine::Volume| {
-        let used = !engine.volume_users(&volume.name).is_empty();
+        let used = !engine.volumes.users(&volume.name).is_empty();
         (shown(&engine, volume), used)
     };
-    engine.volumes().into_iter().map(with_use).collect()
+    engine.volumes.all().into_iter().map(with_use).collect()
 }
 
 /// The volumes of this node that services need, running or not.
@@ -43,7 +43,7 @@ pub(super) async fn create(node: &Node, request: VolumeCreate) -> Result<Volume,
     let VolumeCreate { name, labels, driver_opts, .. } = request;
     through(node, async move {
         let (labels, options) = (labels.unwrap_or_default(), driver_opts.unwrap_or_default());
-        let volume = engine.create_volume(&name, labels, options).await?;
+        let volume = engine.volumes.create(&name, labels, options).await?;
         Ok(shown(&engine, volume))
     })
     .await
@@ -52,19 +52,19 @@ pub(super) async fn create(node: &Node, request: VolumeCreate) -> Result<Volume,
 /// Removes a volume.
 pub(super) async fn remove(node: &Node, name: &str, force: bool) -> Result<(), HostError> {
     let (engine, name) = (engine(node).await?, name.to_owned());
-    through(node, async move { engine.remove_volume(&name, force).await }).await
+    through(node, async move { engine.volumes.remove(&name, force).await }).await
 }
 
 /// Removes those of these volumes that no container uses.
 pub(super) async fn prune(node: &Node, wanted: Vec<String>) -> Result<(Vec<String>, u64), HostError> {
     let Some(engine) = node.engine() else { return Ok((Vec::new(), 0)) };
-    engine.prune_volumes(|volume| wanted.contains(&volume.name)).await.map_err(refused)
+    engine.volumes.prune(|volume| wanted.contains(&volume.name)).await.map_err(refused)
 }
 
 fn shown(engine: &Engine, volume: skep_engine::Volume) -> Volume {
     let some = |labels: skep_model::Labels| (!labels.is_empty()).then_some(labels);
     Volume {
-        mountpoint: engine.volume_path(&volume.name).display().to_string(),
+        mountpoint: engine.volumes.path(&volume.name).display().to_string(),
         name: volume.name,
         driver: "local".into(),
         created_at: rfc3339(Timestamp::from_nanos(volume.created_ns)),

@@ -11,6 +11,7 @@ mod backend_changes;
 mod budget;
 mod change;
 pub mod deadlines;
+mod detach_keys;
 mod doctor;
 mod encoding;
 mod endpoint;
@@ -42,6 +43,7 @@ pub use attachment_request::AttachmentRequest;
 pub use backend_changes::{BackendChanges, KnownServices};
 pub use budget::{Budget, OverBudget};
 pub use change::{Change, Transaction};
+pub use detach_keys::DetachKeys;
 pub use doctor::{
     Check, Checkup, Diagnosis, Finding, Inquiry, ManagerReport, NodeReport, PathReport, Severity,
 };
@@ -71,13 +73,14 @@ pub use spec::{
     Availability, BALANCE_LABEL, Balance, ClusterSpec, ConfigReference, Constraint, ContainerSpec,
     ContentReference, ContentSpec, Dependency, DependencyCondition, Device, DeviceKind, DeviceRule,
     DiskLimit, DiskLimitKind, DnsConfig, EndpointMode, EndpointSpec, FailureAction, FileTarget, GenericCount,
-    GenericResource, GenericValue, HealthCheck, HealthTest, Hook, Labels, Limits, LogDriver, LogFiles, Mount,
-    MountKind, NamedNetwork, NamespaceMode, NetworkAttachment, NetworkMode, NetworkSpec, NetworkTarget,
-    NodeSpec, PREFER_LOCAL_LABEL, Placement, Platform, PortConfig, PortMode, Propagation, Protocol,
-    PullPolicy, Recursion, RequestedNetwork, Reservations, Resources, RestartCondition, RestartMode,
-    RestartPolicy, STACK_LABEL, STOPPED_LABEL, SeccompMode, SecretReference, ServiceMode, ServiceSpec,
-    SharedMemory, Shares, StackContent, StackSpec, StandaloneNetwork, StandaloneSpec, Subject, Surroundings,
-    TaskSpec, Ulimit, UpdateConfig, UpdateOrder, VendorDevice, VolumeMount, VolumesFrom, parse_size,
+    GenericResource, GenericValue, HealthCheck, HealthTest, Hook, ImageCommand, ImageMount, LOG_DRIVERS,
+    Labels, Limits, LogDriver, LogFiles, Mount, MountKind, NamedNetwork, NamespaceMode, Neighbours,
+    NetworkAttachment, NetworkMode, NetworkSpec, NetworkTarget, NodeSpec, PREFER_LOCAL_LABEL, Placement,
+    Platform, PortConfig, PortMode, Propagation, Protocol, PullPolicy, Recursion, RequestedNetwork,
+    Reservations, Resources, RestartCondition, RestartMode, RestartPolicy, STACK_LABEL, STOPPED_LABEL,
+    SeccompMode, SecretReference, ServiceMode, ServiceSpec, SharedMemory, Shares, StackContent, StackSpec,
+    StandaloneNetwork, StandaloneSpec, Subject, Surroundings, TaskSpec, Ulimit, UpdateConfig, UpdateOrder,
+    VendorDevice, VolumeMount, VolumesFrom, parse_size,
 };
 pub use subnet6::Subnet6;
 pub use swarm_view::SwarmView;
@@ -87,8 +90,8 @@ pub use timestamp::Timestamp;
 pub use tunnel_key::TunnelKey;
 pub use validate::{
     validate_cluster, validate_container_name, validate_content_spec, validate_image, validate_ipv6_in_swarm,
-    validate_mount_target, validate_name, validate_named_network, validate_network, validate_no_overlap,
-    validate_service, validate_stack, validate_stack_name, validate_standalone, validate_ulimit,
-    validate_volume_name, validate_volume_options,
+    validate_local_network, validate_mount_target, validate_name, validate_named_network, validate_network,
+    validate_no_overlap, validate_service, validate_stack, validate_stack_name, validate_standalone,
+    validate_ulimit, validate_volume_name, validate_volume_options,
 };
 pub use wait_condition::WaitCondition;

@@ -6,6 +6,9 @@ use std::time::Duration;
 
 /// Longest name of a service, network or stack, in bytes.
 pub const NAME_BYTES_MAX: usize = 63;
+/// Longest name of a standalone container, of a network of one node, or of an alias there, in bytes. DNS has room for
+/// 253 (RFC 1035), and Docker has no limit.
+pub const LOCAL_NAME_BYTES_MAX: usize = 1024;
 /// Longest domain name of a standalone container, in bytes: the kernel's limit.
 pub const DOMAIN_BYTES_MAX: usize = 64;
 /// Longest image reference, in bytes (the OCI distribution spec allows 255 for the name and 128 for the tag).

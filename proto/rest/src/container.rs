@@ -83,7 +83,7 @@ pub struct ContainerInspect {
     pub image: String,
     /// Its name, with a leading slash.
     pub name: String,
-    /// How often it was restarted in place: always 0.
+    /// How often its restart policy has started it again.
     pub restart_count: u64,
     /// The storage driver.
     pub driver: String,
@@ -93,9 +93,22 @@ pub struct ContainerInspect {
     pub app_armor_profile: String,
     /// The path of its log file.
     pub log_path: String,
-    /// Docker's `Config`: Hostname, User, Env, Cmd, Image, WorkingDir, Entrypoint, Labels, Tty, StopSignal.
+    /// The path of its resolv.conf on the node; empty before its first start, like the next two.
+    pub resolv_conf_path: String,
+    /// The path of the file with its host name.
+    pub hostname_path: String,
+    /// The path of its hosts file.
+    pub hosts_path: String,
+    /// Always empty: containers have no SELinux labels.
+    pub mount_label: String,
+    /// Always empty, too.
+    pub process_label: String,
+    /// The ids of the commands that run in it or wait for their start.
+    #[serde(rename = "ExecIDs")]
+    pub exec_ids: Option<Vec<String>>,
+    /// Docker's `Config`: the container's own settings, completed with those of its image.
     pub config: Value,
-    /// Docker's `HostConfig`: limits and the log driver.
+    /// Docker's `HostConfig`: the settings that concern its node.
     pub host_config: Value,
     /// Docker's `NetworkSettings`.
     pub network_settings: Value,
@@ -119,7 +132,7 @@ pub struct ContainerState {
     pub running: bool,
     /// True while it is paused.
     pub paused: bool,
-    /// Always false.
+    /// True while it waits for its restart policy to start it again.
     pub restarting: bool,
     /// True if the kernel killed it because memory ran out.
     #[serde(rename = "OOMKilled")]

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use skep_model::{self as model, PortConfig, StandaloneSpec};
+use skep_model::{self as model, ImageCommand, StandaloneSpec, limits};
 
-use crate::container_host::{HostConfig, any_free};
+use crate::container_host::HostConfig;
 use crate::container_networks::{NetworkingConfig, network};
 use crate::error::Unsupported;
 use crate::spec::HealthConfig;
@@ -43,9 +43,9 @@ pub struct ContainerCreate {
     pub working_dir: String,
     /// The stop signal.
     pub stop_signal: String,
-    /// Seconds between that signal and SIGKILL.
+    /// Seconds between that signal and SIGKILL; -1 for the longest time.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub stop_timeout: Option<u64>,
+    pub stop_timeout: Option<i64>,
     /// Its health check, instead of the image's.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub healthcheck: Option<HealthConfig>,
@@ -101,12 +101,13 @@ pub struct ContainerCreated {
 pub struct ContainersPruned {
     /// The ids of the containers that were removed.
     pub containers_deleted: Option<Vec<String>>,
-    /// Freed bytes; not counted.
+    /// Freed bytes.
     pub space_reclaimed: u64,
 }
 
 impl Words {
-    fn list(self) -> Vec<String> {
+    /// The words as a list.
+    pub fn list(self) -> Vec<String> {
         match self {
             Self::Many(words) => words,
             Self::One(word) => vec![word],
@@ -117,86 +118,84 @@ impl Words {
 impl TryFrom<ContainerCreate> for StandaloneSpec {
     type Error = Unsupported;
 
-    fn try_from(create: ContainerCreate) -> Result<Self, Unsupported> {
-        create.refuse_unknown()?;
-        let host = create.host_config.unwrap_or_default();
-        let requested = serde_json::to_string(&host).unwrap_or_default();
+    fn try_from(mut create: ContainerCreate) -> Result<Self, Unsupported> {
+        let host = create.host_config.take().unwrap_or_default();
         let network = network(
             if create.network_disabled { "none" } else { &host.network_mode },
-            create.networking_config.unwrap_or_default(),
+            create.networking_config.take().unwrap_or_default(),
             host.links.as_deref().unwrap_or_default(),
         )?;
-        let exposed = create.exposed_ports.unwrap_or_default();
-        let exposed = exposed.keys().filter(|_| host.publish_all_ports).map(|port| any_free(port));
-        let exposed = exposed.collect::<Result<Vec<_>, _>>()?;
-        let list = |words: Option<Words>| words.map(Words::list).unwrap_or_default();
-        let mounts = host.mounts()?;
-        // Clients name the targets of mounts here, too.
-        let is_free = |target: &String| mounts.iter().all(|mount| mount.target != *target);
-        let own = create.volumes.unwrap_or_default().into_keys().filter(is_free).map(|target| model::Mount {
-            target,
-            kind: model::MountKind::Volume(model::VolumeMount::default()),
-            read_only: false,
-        });
-        // An empty entrypoint removes the image's. If the image has none, there is nothing to do.
-        let mut container = model::ContainerSpec {
-            image: create.image,
-            entrypoint: list(create.entrypoint).into_iter().filter(|word| !word.is_empty()).collect(),
-            command: list(create.cmd),
-            environment: create.env.unwrap_or_default(),
-            hostname: create.hostname,
-            user: create.user,
-            working_directory: create.working_dir,
-            labels: create.labels.unwrap_or_default(),
-            mounts: mounts.iter().cloned().chain(own).collect(),
-            stop_signal: create.stop_signal,
-            stop_grace: create.stop_timeout.map(Duration::from_secs),
-            tty: create.tty,
-            open_stdin: create.open_stdin,
-            health: create.healthcheck.map(TryInto::try_into).transpose()?,
-            ..model::ContainerSpec::default()
+        let names = |all: Option<BTreeMap<String, _>>| all.unwrap_or_default().into_keys().collect();
+        let exposed = names(create.exposed_ports.take());
+        let (entrypoint, image_command) = match create.entrypoint.take().map(Words::list) {
+            Some(words) if words.is_empty() => (words, ImageCommand::WithoutEntrypoint),
+            Some(words) if words == [""] => (Vec::new(), ImageCommand::Nothing),
+            words => (words.unwrap_or_default(), ImageCommand::Whole),
         };
-        host.fill(&mut container)?;
-        Ok(Self {
-            container,
+        let mut spec = Self {
             resources: host.resources()?,
-            ports: with_others(host.ports()?, exposed),
             publish_all: host.publish_all_ports,
             log: host.log(),
-            shares: host.shares()?,
             restart: host.restart()?,
-            surroundings: model::Surroundings { domain: create.domainname, ..host.surroundings()? },
-            requested,
+            neighbours: host.neighbours()?,
+            requested: serde_json::to_string(&host).unwrap_or_default(),
+            requested_config: create.only_shown(image_command),
             network,
+            image_command,
             auto_remove: host.auto_remove,
             stdin_stays_open: create.open_stdin && !create.stdin_once,
-            masked_paths: host.masked_paths,
-            readonly_paths: host.readonly_paths,
-        })
+            volumes: names(create.volumes.take()),
+            container: create.container(entrypoint, &host)?,
+            ..Self::default()
+        };
+        host.fill_mounts(&mut spec)?;
+        host.fill_ports(&mut spec, exposed)?;
+        Ok(spec)
     }
-}
-
-/// Adds ports whose target is not published yet.
-fn with_others(mut ports: Vec<PortConfig>, others: Vec<PortConfig>) -> Vec<PortConfig> {
-    for other in others {
-        if !ports.iter().any(|port| (port.target, port.protocol) == (other.target, other.protocol)) {
-            ports.push(other);
-        }
-    }
-    ports
 }
 
 impl ContainerCreate {
-    fn refuse_unknown(&self) -> Result<(), Unsupported> {
-        let refused = |field: &str, reason: &str| Err(Unsupported::value(field, reason));
-        if self.entrypoint.is_some()
-            && self.entrypoint.clone().map(Words::list).is_some_and(|words| words == [""])
-        {
-            let reason =
-                "this version of Skep cannot remove an image's entrypoint: name the program to run instead";
-            return refused("Entrypoint", reason);
-        }
-        Ok(())
+    fn container(
+        self,
+        entrypoint: Vec<String>,
+        host: &HostConfig,
+    ) -> Result<model::ContainerSpec, Unsupported> {
+        let grace = |seconds: i64| u64::try_from(seconds).map_or(limits::STOP_GRACE_MAX, Duration::from_secs);
+        let mut container = model::ContainerSpec {
+            image: self.image,
+            entrypoint,
+            command: self.cmd.map(Words::list).unwrap_or_default(),
+            environment: self.env.unwrap_or_default(),
+            hostname: self.hostname,
+            user: self.user,
+            working_directory: self.working_dir,
+            labels: self.labels.unwrap_or_default(),
+            stop_signal: self.stop_signal.to_ascii_uppercase(),
+            stop_grace: self.stop_timeout.map(grace),
+            tty: self.tty,
+            open_stdin: self.open_stdin,
+            health: self.healthcheck.map(TryInto::try_into).transpose()?,
+            surroundings: model::Surroundings { domain: self.domainname, ..host.surroundings()? },
+            ..model::ContainerSpec::default()
+        };
+        host.fill(&mut container)?;
+        Ok(container)
+    }
+
+    /// The fields that a spec does not have in this form, as a JSON object without those that are not set.
+    fn only_shown(&self, image_command: ImageCommand) -> String {
+        let flags = [
+            ("AttachStdin", self.attach_stdin),
+            ("AttachStdout", self.attach_stdout),
+            ("AttachStderr", self.attach_stderr),
+            ("StdinOnce", self.stdin_once),
+            ("NetworkDisabled", self.network_disabled),
+        ];
+        let flags = flags.into_iter().filter(|(_, set)| *set).map(|(name, set)| (name, set.into()));
+        let timeout = self.stop_timeout.map(|seconds| ("StopTimeout", seconds.into()));
+        // With `null`, a container that is made from this answer would get the image's entrypoint back.
+        let removed = (image_command != ImageCommand::Whole).then(|| ("Entrypoint", serde_json::json!([])));
+        flags.chain(timeout).chain(removed).collect::<serde_json::Value>().to_string()
     }
 }
 
@@ -252,16 +251,17 @@ mod tests {
         assert!(stays_open(r#"{"OpenStdin":true}"#) && !stays_open(r#"{"OpenStdin":true,"StdinOnce":true}"#));
         // What `--security-opt systempaths=unconfined` becomes.
         let open = read(r#"{"HostConfig":{"MaskedPaths":[],"ReadonlyPaths":[]}}"#).unwrap();
+        let open = open.container.surroundings;
         assert_eq!((open.masked_paths, open.readonly_paths), (Some(vec![]), Some(vec![])));
-        assert_eq!(spec.masked_paths, None);
+        assert_eq!(container.surroundings.masked_paths, None);
         let volumes = read(
             r#"{"Image":"web","Volumes":{"/own":{},"/d":{}},"HostConfig":{"Binds":["data:/d:ro,nocopy","/a:/b:rslave"]}}"#,
         );
-        let mounts = volumes.unwrap().container.mounts;
+        let StandaloneSpec { container: model::ContainerSpec { mounts, .. }, volumes, .. } = volumes.unwrap();
         let MountKind::Volume(data) = &mounts[0].kind else { panic!("{mounts:?}") };
         assert!(data.name == "data" && data.no_copy && mounts[0].read_only);
         assert!(matches!(&mounts[1].kind, MountKind::Bind { propagation: model::Propagation::RSlave, .. }));
-        assert_eq!(mounts[2].kind, MountKind::Volume(model::VolumeMount::default()));
+        assert_eq!(volumes, ["/d", "/own"]);
         let shell =
             read(r#"{"Image":"web","Tty":true,"OpenStdin":true,"StdinOnce":true,"AttachStdin":true}"#)
                 .unwrap();
@@ -298,14 +298,12 @@ mod tests {
             (container.pid_mode, container.uts_mode),
             (model::NamespaceMode::Host, model::NamespaceMode::Own)
         );
-        let memory = MountKind::Tmpfs { size_bytes: Some(1 << 20), mode: Some(0o700) };
+        let memory = MountKind::Tmpfs { size_bytes: Some(1 << 20), mode: Some(0o700), options: Vec::new() };
         assert_eq!(container.mounts[0].kind, memory);
         let limits = spec.resources.limits;
         assert_eq!((limits.swap_bytes, limits.nano_cpus), (Some(50), 500_000_000));
-        assert_eq!(
-            (spec.shares.cpus.as_str(), spec.shares.disk_weight, spec.shares.swappiness),
-            ("0-1", 300, Some(0))
-        );
+        let shares = &container.surroundings.shares;
+        assert_eq!((shares.cpus.as_str(), shares.disk_weight, shares.swappiness), ("0-1", 300, Some(0)));
         assert_eq!(spec.restart, model::RestartMode::OnFailure(3));
         assert_eq!((spec.log.name.as_str(), spec.log.options["max-size"].as_str()), ("local", "1m"));
         assert_eq!(
@@ -318,9 +316,8 @@ mod tests {
     #[test]
     fn what_is_not_known_is_refused_by_name_with_the_reason() {
         for (fields, told) in [
-            (r#""Entrypoint":[""]"#, "Entrypoint: "),
             (r#""MacAddress":"x""#, "MacAddress is not supported"),
-            (r#""HostConfig":{"Runtime":"x"}"#, "HostConfig.Runtime is not supported"),
+            (r#""HostConfig":{"Runtime":"x"}"#, "HostConfig.Runtime: 'x': Skep runs"),
             (r#""HostConfig":{"VolumesFrom":["x:y"]}"#, "HostConfig.VolumesFrom: 'x:y'"),
             (r#""HostConfig":{"RestartPolicy":{"Name":"often"}}"#, "HostConfig.RestartPolicy: 'often'"),
             (
@@ -335,12 +332,11 @@ mod tests {
             ),
             (r#""HostConfig":{"Binds":["data:/b:shared"]}"#, "HostConfig.Binds: 'data:/b:shared': "),
             (r#""HostConfig":{"Binds":["/a:/b:nocopy"]}"#, "HostConfig.Binds: '/a:/b:nocopy': "),
-            (r#""HostConfig":{"Tmpfs":{"/run":"exec"}}"#, "HostConfig.Tmpfs: '/run:exec': exec is not"),
             (r#""HostConfig":{"MemorySwappiness":-5}"#, "HostConfig.MemorySwappiness: "),
             (r#""HostConfig":{"PortBindings":{"80/sctp":[{}]}}"#, "HostConfig.PortBindings: '80/sctp': "),
             (
-                r#""HostConfig":{"PortBindings":{"80":[{"HostPort":"1-5"}]}}"#,
-                "HostConfig.PortBindings: '1-5' ",
+                r#""HostConfig":{"PortBindings":{"80":[{"HostPort":"5-1"}]}}"#,
+                "HostConfig.PortBindings: '5-1' ",
             ),
             (
                 r#""HostConfig":{"PortBindings":{"80":[{"HostIp":"eth0"}]}}"#,
@@ -362,5 +358,21 @@ mod tests {
             let refused = read(&format!(r#"{{"Image":"web",{fields}}}"#)).unwrap_err();
             assert!(refused.starts_with(told), "{fields}: {refused}");
         }
+    }
+
+    #[test]
+    fn an_empty_entrypoint_removes_that_of_the_image() {
+        let of = |words: &str| {
+            let spec = read(&format!(r#"{{"Entrypoint":{words}}}"#)).unwrap();
+            (spec.container.entrypoint.len(), spec.image_command)
+        };
+        assert_eq!(
+            (of("null"), of(r#"["sh","-c",""]"#)),
+            ((0, ImageCommand::Whole), (3, ImageCommand::Whole))
+        );
+        assert_eq!(
+            (of("[]"), of(r#"[""]"#)),
+            ((0, ImageCommand::WithoutEntrypoint), (0, ImageCommand::Nothing))
+        );
     }
 }

@@ -1,12 +1,10 @@
 //! The part of a container's settings that concerns the node: mounts, ports and limits.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
-use skep_model::{self as model, MountKind, PortConfig, PortMode};
+use skep_model as model;
 
-use crate::container_options::tmpfs;
 use crate::container_surroundings::{DeviceRequest, ThrottleDevice, WeightDevice};
 use crate::error::Unsupported;
 use crate::spec::{Device, Mount, Ulimit};
@@ -167,6 +165,15 @@ pub struct HostConfig {
     /// Whether its processes wait for memory instead of being killed, on control groups of version 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub oom_kill_disable: Option<bool>,
+    /// `runc`, `keeper` or nothing, which are the same.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub runtime: String,
+    /// `default` or nothing, which is the same.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub isolation: String,
+    /// Where the client writes the container's id. Has no effect.
+    #[serde(rename = "ContainerIDFile", skip_serializing_if = "String::is_empty")]
+    pub container_id_file: String,
 }
 
 /// A port on the node that forwards to a container.
@@ -175,7 +182,7 @@ pub struct HostConfig {
 pub struct PortBinding {
     /// The node's address; empty for all addresses.
     pub host_ip: String,
-    /// The port; empty for a free one.
+    /// The port; empty for a free one, or a range like `9000-9009` for a free one of these.
     pub host_port: String,
 }
 
@@ -201,13 +208,6 @@ pub struct LogDriver {
 }
 
 impl HostConfig {
-    pub(crate) fn mounts(&self) -> Result<Vec<model::Mount>, Unsupported> {
-        let binds = self.binds.iter().flatten().map(|text| bind(text));
-        let mounts = self.mounts.iter().flatten().cloned().map(TryInto::try_into);
-        let memory = self.tmpfs.iter().flatten().map(|(path, options)| tmpfs(path, options));
-        binds.chain(mounts).chain(memory).collect()
-    }
-
     pub(crate) fn resources(&self) -> Result<model::Resources, Unsupported> {
         let limits = model::Limits {
             nano_cpus: self.cpu_limit(),
@@ -219,80 +219,4 @@ impl HostConfig {
             model::Reservations { memory_bytes: self.memory_reservation, ..Default::default() };
         Ok(model::Resources { limits, reservations })
     }
-
-    pub(crate) fn ports(&self) -> Result<Vec<PortConfig>, Unsupported> {
-        let mut ports = Vec::new();
-        for (key, places) in self.port_bindings.iter().flatten() {
-            let (target, protocol) = target(key)?;
-            for place in places.iter().flatten() {
-                let (published, address) = place.read()?;
-                ports.push(PortConfig { protocol, target, published, mode: PortMode::Host, address });
-            }
-        }
-        Ok(ports)
-    }
-}
-
-impl PortBinding {
-    fn read(&self) -> Result<(u16, Option<IpAddr>), Unsupported> {
-        let wrong = |text: &str, what: &str| {
-            Unsupported::value("HostConfig.PortBindings", format!("'{text}' is not {what}"))
-        };
-        let published = match self.host_port.as_str() {
-            "" => 0,
-            text => text.parse().map_err(|_| wrong(text, "a port"))?,
-        };
-        let address = match self.host_ip.as_str() {
-            "" => None,
-            text => Some(text.parse::<IpAddr>().map_err(|_| wrong(text, "an address"))?),
-        };
-        Ok((published, address.filter(|address| !address.is_unspecified())))
-    }
-}
-
-/// A port of the container, written like `80/tcp`, on any free port of the node.
-pub(crate) fn any_free(key: &str) -> Result<PortConfig, Unsupported> {
-    let (target, protocol) = target(key)?;
-    Ok(PortConfig { protocol, target, published: 0, mode: PortMode::Host, address: None })
-}
-
-/// Parses a container port: `80` or `80/tcp`.
-fn target(key: &str) -> Result<(u16, model::Protocol), Unsupported> {
-    let (port, protocol) = key.split_once('/').unwrap_or((key, "tcp"));
-    let wrong = |reason: String| Unsupported::value("HostConfig.PortBindings", format!("'{key}': {reason}"));
-    let port = port.parse().map_err(|_| wrong("write PORT/tcp or PORT/udp".into()))?;
-    Ok((port, protocol.parse().map_err(|error: model::UnknownWord| wrong(error.to_string()))?))
-}
-
-/// Parses a mount in the short form: `source:target[:ro,nocopy,...]`.
-fn bind(text: &str) -> Result<model::Mount, Unsupported> {
-    let wrong = |reason: &str| Unsupported::value("HostConfig.Binds", format!("'{text}': {reason}"));
-    let parts: Vec<&str> = text.split(':').collect();
-    let (source, target, options) = match parts[..] {
-        [source, target] => (source, target, ""),
-        [source, target, options] => (source, target, options),
-        _ => return Err(wrong("write SOURCE:TARGET, or SOURCE:TARGET:ro")),
-    };
-    let of_host = source.starts_with('/');
-    let (mut read_only, mut propagation, mut no_copy) = (false, model::Propagation::default(), false);
-    for word in options.split(',').filter(|word| !word.is_empty()) {
-        match (word, word.parse()) {
-            ("rw", _) => read_only = false,
-            ("ro", _) => read_only = true,
-            ("nocopy", _) if !of_host => no_copy = true,
-            (_, Ok(word)) if of_host => propagation = word,
-            _ if of_host => return Err(wrong("the known options are ro, rw and the mount propagation")),
-            _ => return Err(wrong("the known options are ro, rw and nocopy")),
-        }
-    }
-    let kind = if of_host {
-        MountKind::Bind { source: source.into(), propagation, recursion: model::Recursion::default() }
-    } else {
-        MountKind::Volume(model::VolumeMount {
-            name: source.into(),
-            no_copy,
-            ..model::VolumeMount::default()
-        })
-    };
-    Ok(model::Mount { target: target.into(), kind, read_only })
 }

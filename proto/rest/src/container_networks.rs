@@ -8,6 +8,9 @@ use skep_model::{NamedNetwork, StandaloneNetwork};
 
 use crate::error::Unsupported;
 
+/// How the hardware addresses of containers begin (`worker/network`).
+const OWN_MAC_PREFIX: &str = "02:6b:";
+
 /// The networks that a new container should be connected to.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
@@ -29,6 +32,10 @@ pub struct EndpointSettings {
     /// Names that only this container knows, as `CONTAINER:NAME`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub links: Option<Vec<String>>,
+    /// Cannot be chosen. One that Skep has given to a container is passed over, because tools send back what they
+    /// have inspected.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub mac_address: String,
 }
 
 /// The address that a container should have on a network.
@@ -67,6 +74,13 @@ impl EndpointSettings {
     /// # Errors
     /// When the address or a link cannot be read.
     pub fn place(self, network: String) -> Result<NamedNetwork, Unsupported> {
+        if !self.mac_address.is_empty() && !self.mac_address.starts_with(OWN_MAC_PREFIX) {
+            let way = crate::way_around("MacAddress").unwrap_or_default();
+            return Err(Unsupported::value(
+                "EndpointsConfig.MacAddress",
+                format!("it cannot be chosen: {way}"),
+            ));
+        }
         let address = match self.ipam_config.unwrap_or_default().ipv4_address {
             text if text.is_empty() => None,
             text => Some(text.parse::<Ipv4Addr>().map_err(|_| {
@@ -130,7 +144,10 @@ pub(crate) fn network(
     });
     places.swap(0, at);
     for text in links {
-        places[0].links.push(link(text)?);
+        let link = link(text)?;
+        if !places[0].links.contains(&link) {
+            places[0].links.push(link);
+        }
     }
     let plain = NamedNetwork { network: "bridge".into(), ..NamedNetwork::default() };
     // Containers on this network are found by name anyway.

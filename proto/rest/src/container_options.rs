@@ -151,33 +151,3 @@ fn secure(container: &mut model::ContainerSpec, option: &str) -> Result<(), Unsu
     }
     Ok(())
 }
-
-/// A file system in memory, from its path and options like `rw,size=64m,mode=1777`.
-pub(crate) fn tmpfs(path: &str, options: &str) -> Result<model::Mount, Unsupported> {
-    let wrong = |option: &str, reason: &str| {
-        Unsupported::value("HostConfig.Tmpfs", format!("'{path}:{options}': {option}{reason}"))
-    };
-    let (mut size_bytes, mut mode, mut read_only) = (None, None, false);
-    for option in options.split(',').filter(|option| !option.is_empty()) {
-        match option.split_once('=').unwrap_or((option, "")) {
-            ("ro", "") => read_only = true,
-            // These are always so.
-            ("rw" | "noexec" | "nosuid" | "nodev", "") => {}
-            ("size", size) => {
-                size_bytes =
-                    Some(model::parse_size(size).ok_or_else(|| wrong(option, " is not a size like 64m"))?);
-            }
-            ("mode", bits) => {
-                let bits =
-                    u32::from_str_radix(bits, 8).map_err(|_| wrong(option, " is not a mode like 1777"))?;
-                mode = Some(bits);
-            }
-            _ => return Err(wrong(option, " is not one of rw, ro, noexec, nosuid, nodev, size, mode")),
-        }
-    }
-    Ok(model::Mount {
-        target: path.to_owned(),
-        kind: model::MountKind::Tmpfs { size_bytes, mode },
-        read_only,
-    })
-}

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use skep_model::{
-    DeviceKind, DeviceRule, DiskLimit, DiskLimitKind, SharedMemory, Surroundings, VendorDevice, VolumesFrom,
+    DeviceKind, DeviceRule, DiskLimit, DiskLimitKind, Neighbours, SharedMemory, Surroundings, VendorDevice,
+    VolumesFrom,
 };
 
 use crate::container_host::HostConfig;
@@ -66,6 +67,14 @@ impl HostConfig {
             "containers have no user namespaces: use host",
         )?;
         only("HostConfig.VolumeDriver", &self.volume_driver, &["", "local"], "volumes are local: use local")?;
+        only("HostConfig.Isolation", &self.isolation, &["", "default"], "Linux has only the default")?;
+        let runtimes = ["", crate::RUNTIME, "runc", "io.containerd.runc.v2"];
+        only(
+            "HostConfig.Runtime",
+            &self.runtime,
+            &runtimes,
+            "Skep runs containers itself, as runc does: leave it out",
+        )?;
         // Older clients write a colon.
         let options = self.security_opt.iter().flatten().filter_map(|option| option.split_once(['=', ':']));
         let mut profiles =
@@ -73,9 +82,9 @@ impl HostConfig {
         let all = |list: &Option<Vec<String>>| list.clone().unwrap_or_default();
         Ok(Surroundings {
             seccomp_profile: profiles.next_back().map(|(_, text)| text.to_owned()),
-            volumes_from: all(&self.volumes_from).iter().map(|text| from(text)).collect::<Result<_, _>>()?,
-            pid_of: self.pid_of()?,
-            memory: self.memory_of()?,
+            shares: self.shares()?,
+            masked_paths: self.masked_paths.clone(),
+            readonly_paths: self.readonly_paths.clone(),
             node_cgroups: self.cgroupns_mode == "host",
             device_rules: all(&self.device_cgroup_rules)
                 .iter()
@@ -84,7 +93,20 @@ impl HostConfig {
             vendor_devices: self.vendor_devices()?,
             disks: self.disks(),
             oom_kill_disabled: self.oom_kill_disable == Some(true),
-            ..Surroundings::default()
+            domain: String::new(),
+        })
+    }
+
+    pub(crate) fn neighbours(&self) -> Result<Neighbours, Unsupported> {
+        Ok(Neighbours {
+            volumes_from: self
+                .volumes_from
+                .iter()
+                .flatten()
+                .map(|text| from(text))
+                .collect::<Result<_, _>>()?,
+            pid_of: self.pid_of()?,
+            memory: self.memory_of()?,
         })
     }
 
@@ -219,9 +241,11 @@ fn rule(text: &str) -> Result<DeviceRule, Unsupported> {
 mod tests {
     use super::*;
 
-    fn read(text: &str) -> Result<Surroundings, String> {
+    fn read(text: &str) -> Result<(Surroundings, Neighbours), String> {
         let host: HostConfig = crate::read_request(text.as_bytes()).map_err(|error| error.to_string())?;
-        host.surroundings().map_err(|error| error.to_string())
+        host.surroundings()
+            .and_then(|around| Ok((around, host.neighbours()?)))
+            .map_err(|error| error.to_string())
     }
 
     #[test]
@@ -235,11 +259,11 @@ mod tests {
               {"Driver":"","Count":-1,"DeviceIDs":null,"Capabilities":[["gpu"]],"Options":{}},
               {"Driver":"","Count":0,"DeviceIDs":["1"],"Capabilities":[["gpu"]],"Options":{}}]}"#,
         );
-        let around = around.unwrap();
+        let (around, beside) = around.unwrap();
         let from = |container: &str, read_only| VolumesFrom { container: container.into(), read_only };
-        assert_eq!(around.volumes_from, [from("data", Some(true)), from("other", None)]);
-        assert_eq!((around.pid_of.as_deref(), around.node_cgroups), (Some("db"), true));
-        assert_eq!(around.memory, SharedMemory::Container("db".into()));
+        assert_eq!(beside.volumes_from, [from("data", Some(true)), from("other", None)]);
+        assert_eq!((beside.pid_of.as_deref(), around.node_cgroups), (Some("db"), true));
+        assert_eq!(beside.memory, SharedMemory::Container("db".into()));
         assert_eq!(around.seccomp_profile.as_deref(), Some(r#"{"defaultAction":"SCMP_ACT_ALLOW"}"#));
         assert_eq!((around.device_rules[0].major, around.device_rules[0].minor), (Some(42), None));
         let kinds: Vec<_> = around.disks.iter().map(|disk| (disk.kind, disk.value)).collect();
@@ -251,7 +275,8 @@ mod tests {
         ];
         assert_eq!(around.vendor_devices, devices);
         assert!(around.oom_kill_disabled);
-        assert_eq!(read("{}").unwrap(), Surroundings::default());
+        assert_eq!(read("{}").unwrap(), Default::default());
+        assert_eq!(read(r#"{"Runtime":"runc","Isolation":"default"}"#).unwrap(), Default::default());
     }
 
     #[test]

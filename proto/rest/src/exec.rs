@@ -15,7 +15,7 @@ pub struct ExecCreate {
     pub attach_stdout: bool,
     /// Whether the client wants its standard error.
     pub attach_stderr: bool,
-    /// The keys for detaching. Has no effect, because clients detect them themselves.
+    /// The keys that detach from its terminal, like `ctrl-a,d`; Ctrl-P and Ctrl-Q if empty.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub detach_keys: String,
     /// Has no effect. Whether the client is attached is decided by [`ExecStart`].
@@ -54,7 +54,7 @@ pub struct ExecCreated {
 pub struct ExecStart {
     /// True if no client is attached.
     pub detach: bool,
-    /// Whether it has a terminal, as in [`ExecCreate`].
+    /// Whether the client wants the output as it is. Otherwise it comes in frames.
     pub tty: bool,
     /// The initial size of its terminal: lines and columns.
     pub console_size: Option<[u16; 2]>,
@@ -78,6 +78,12 @@ pub struct ExecInspect {
     pub process_config: ExecProcess,
     /// Whether it reads input from the client.
     pub open_stdin: bool,
+    /// Whether the client gets its standard output.
+    pub open_stdout: bool,
+    /// Whether the client gets its standard error.
+    pub open_stderr: bool,
+    /// Always false.
+    pub can_remove: bool,
 }
 
 /// The command of an exec.
@@ -90,6 +96,11 @@ pub struct ExecProcess {
     pub entrypoint: String,
     /// Its arguments.
     pub arguments: Vec<String>,
+    /// Always false.
+    pub privileged: bool,
+    /// The user that it runs as, if one was named.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub user: String,
 }
 
 impl TryFrom<ExecCreate> for model::ExecSpec {

@@ -10,8 +10,10 @@ mod container_create;
 mod container_files;
 mod container_health;
 mod container_host;
+mod container_mounts;
 mod container_networks;
 mod container_options;
+mod container_ports;
 mod container_stats;
 mod container_surroundings;
 mod container_update;
@@ -88,11 +90,11 @@ pub use request::{MISSING_FIELDS, MissingFields, RequestError, Whole, read_reque
 pub use service::{Endpoint, Service, ServiceCreated, ServiceStatus, ServiceUpdated, VirtualIp};
 pub use spec::{
     AppArmor, BindOptions, ConfigFile, ContainerSpec, Dependency, Device, DiscreteResource, DnsConfig,
-    EndpointSpec, FileTarget, GenericResource, HealthConfig, Hook, LimitResources, Mount, NamedResource,
-    NetworkAttachmentConfig, Nothing, Placement, PlacementPreference, PortConfig, Privileges, Replicated,
-    ReplicatedJob, ReservationResources, ResourceRequirements, RestartPolicy, Seccomp, SecretReference,
-    ServiceMode, ServiceSpec, SpecPlatform, SpreadOver, TaskLogDriver, TaskSpec, TmpfsOptions, Ulimit,
-    UpdateConfig, VolumeDriver, VolumeOptions,
+    EndpointSpec, FileTarget, GenericResource, HealthConfig, Hook, ImageOptions, LimitResources, Mount,
+    NamedResource, NetworkAttachmentConfig, Nothing, Placement, PlacementPreference, PortConfig, Privileges,
+    Replicated, ReplicatedJob, ReservationResources, ResourceRequirements, RestartPolicy, Seccomp,
+    SecretReference, ServiceMode, ServiceSpec, SpecPlatform, SpreadOver, TaskHostConfig, TaskLogDriver,
+    TaskSpec, TmpfsOptions, Ulimit, UpdateConfig, VolumeDriver, VolumeOptions,
 };
 pub use stack::{
     ContentsDeployed, StackDeploy, StackDeployed, StackInspect, StackPlan, StackRemoved, StackRevision,
@@ -121,5 +123,7 @@ pub use why::{Why, WhyLink, WhyNode};
 pub const API_VERSION: &str = "1.51";
 /// The oldest supported version of the API.
 pub const API_VERSION_MIN: &str = "1.24";
+/// The name of the runtime of containers. Docker's default, `runc`, means the same.
+pub const RUNTIME: &str = "keeper";
 /// The address of the daemon's socket, unless a flag or `SKEP_HOST` sets another one.
 pub const DEFAULT_HOST: &str = "unix:///run/skep/skep.sock";

@@ -101,7 +101,7 @@ pub struct NetworkContainer {
     /// The task's id, because a task has one endpoint per network.
     #[serde(rename = "EndpointID")]
     pub endpoint_id: String,
-    /// Always empty, because containers are only reached by IP address.
+    /// The hardware address of its link; empty on networks of the swarm.
     pub mac_address: String,
     /// Its IPv4 address with the subnet's prefix length.
     #[serde(rename = "IPv4Address")]

@@ -10,7 +10,7 @@ use crate::network_addresses::{addresses, asked};
 use crate::{Ipam, Unsupported};
 
 /// The supported driver options.
-const OPTIONS: &[&str] = &["encrypted"];
+const OPTIONS: &[&str] = &["encrypted", NetworkSpec::MTU_OPTION];
 /// Options of Docker's bridges without an effect here, with the only value that is accepted, if there is one.
 const BRIDGE_OPTIONS: &[(&str, Option<&str>)] = &[
     ("com.docker.network.bridge.name", None),
@@ -24,8 +24,8 @@ const BRIDGE_OPTIONS: &[(&str, Option<&str>)] = &[
 pub struct NetworkCreate {
     /// Its name.
     pub name: String,
-    /// `overlay` for a network of the swarm, `bridge` for one of this node. If it is empty, managers take the first,
-    /// other nodes the second.
+    /// `overlay` for a network of the swarm, `bridge` for one of this node. If it is empty, the scope decides,
+    /// and without one it is `bridge`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub driver: String,
     /// True if containers on it must not reach outside.
@@ -123,19 +123,25 @@ impl TryFrom<NetworkCreate> for NetworkSpec {
         if let Some(ipam) = create.ipam {
             addresses(ipam, &mut spec)?;
         }
+        // As in Docker, 0 asks for the default.
+        if let (Some(text), None) =
+            (spec.options.get(Self::MTU_OPTION).filter(|text| *text != "0"), spec.mtu())
+        {
+            let reason = format!("'{text}' is not an MTU: use 68 to 65535 bytes, with IPv6 at least 1280");
+            return Err(Unsupported::value("Options", reason));
+        }
         Ok(spec)
     }
 }
 
 impl NetworkCreate {
-    /// Whether it is a network of this node alone. `managing` tells that this node is a manager.
+    /// Whether it is a network of this node alone.
     ///
     /// # Errors
     /// If there is no such driver, or the scope does not fit it.
-    pub fn is_local(&self, managing: bool) -> Result<bool, Unsupported> {
+    pub fn is_local(&self) -> Result<bool, Unsupported> {
         let is_local = match self.driver.as_str() {
-            "" if self.scope.is_empty() => !managing,
-            "" => self.scope == "local",
+            "" => self.scope != "swarm",
             "bridge" => true,
             "overlay" => false,
             other => {
@@ -154,7 +160,7 @@ impl NetworkCreate {
 
     fn refuse_unknown(&self) -> Result<(), Unsupported> {
         let refused = |field: &str, reason: &str| Err(Unsupported::value(field, reason));
-        self.is_local(true)?;
+        self.is_local()?;
         if self.enable_ipv4 == Some(false) {
             return refused("EnableIPv4", "networks of Skep have IPv4 addresses");
         }
@@ -199,13 +205,8 @@ fn encrypted(options: &BTreeMap<String, String>) -> Result<bool, Unsupported> {
             format!("'{unknown}' is not an option of Skep's networks; known: {}", OPTIONS.join(", "));
         return Err(Unsupported::value("Options", reason));
     }
-    match options.get("encrypted").map(String::as_str) {
-        Some("" | "true" | "1") => Ok(true),
-        None | Some("false" | "0") => Ok(false),
-        Some(word) => {
-            Err(Unsupported::value("Options.encrypted", format!("'{word}' is neither true nor false")))
-        }
-    }
+    // For Docker the key alone turns it on, whatever its value.
+    Ok(options.get("encrypted").is_some_and(|word| !matches!(word.as_str(), "false" | "0")))
 }
 
 #[cfg(test)]
@@ -236,6 +237,9 @@ mod tests {
         let plain = r#"{"Name":"web","IPAM":{"Driver":"default","Options":null,"Config":[]},"Options":{"encrypted":"false"}}"#;
         let plain = read(plain).unwrap();
         assert!(plain.subnet.is_none() && !plain.encrypted);
+        let small =
+            read(r#"{"Options":{"encrypted":"yes","com.docker.network.driver.mtu":"1400"}}"#).unwrap();
+        assert_eq!((small.encrypted, small.mtu()), (true, Some(1400)));
     }
 
     #[test]
@@ -269,7 +273,7 @@ mod tests {
                 r#""Options":{"mtu":"1"}"#,
                 "Options: 'mtu' is not an option of Skep's networks; known: encrypted",
             ),
-            (r#""Options":{"encrypted":"x"}"#, "Options.encrypted: 'x' is neither"),
+            (r#""Options":{"com.docker.network.driver.mtu":"9"}"#, "Options: '9' is not an MTU"),
             (r#""IPAM":{"Driver":"x"}"#, "IPAM.Driver: 'x' is not known"),
             (r#""IPAM":{"Options":{"a":"b"}}"#, "IPAM.Options: 'a'"),
             (r#""IPAM":{"Config":[{},{}]}"#, "IPAM.Config: a network of Skep has one IPv4 subnet, not 2"),

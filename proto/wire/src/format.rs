@@ -6,17 +6,17 @@
 //! instead of ignoring it.
 
 use skep_model::{
-    Change, Cluster, ContainerSpec, NamespaceMode, NetworkMode, Object, PullPolicy, SeccompMode, Service,
-    Transaction,
+    Change, Cluster, ContainerSpec, Mount, MountKind, NamespaceMode, NetworkMode, Object, PullPolicy,
+    SeccompMode, Service, Surroundings, Transaction,
 };
 
 /// The newest format that this version reads and writes. Increase it when adding the first field or message
 /// that released versions do not know, and extend [`needed`] accordingly.
-pub const FORMAT: u32 = 4;
+pub const FORMAT: u32 = 5;
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS == 545,
+    STORED_FIELDS == 582,
     "a stored field was added: raise FORMAT if it is released, let `of_object` name the field, then correct this number"
 );
 /// The first format with the addresses and routes of hosts, unreachable nodes, and pools that can be changed.
@@ -55,10 +55,15 @@ fn objects(transaction: &Transaction) -> impl Iterator<Item = &Object> {
 
 fn of_object(object: &Object) -> (u32, &'static str) {
     match object {
-        Object::Service(service) if !service.spec.task.container.apparmor.is_empty() => {
-            (3, "an option for AppArmor")
+        Object::Service(service) => {
+            let confined = !service.spec.task.container.apparmor.is_empty();
+            let needs = [
+                (5, fifth(service)),
+                (3, confined.then_some("an option for AppArmor")),
+                (2, second(service)),
+            ];
+            needs.into_iter().find_map(|(format, what)| Some((format, what?))).unwrap_or((1, ""))
         }
-        Object::Service(service) => second(service).map_or((1, ""), |what| (2, what)),
         Object::Node(node) if node.status.given_up => (Cluster::FORMAT_VOLUMES, "giving up a node's volumes"),
         Object::Node(node) if node.description.ranges.is_some() => (FORMAT_RANGES, "a node's routes"),
         Object::Node(node) if node.status.unreachable => (FORMAT_RANGES, "an unreachable node"),
@@ -79,6 +84,22 @@ fn of_object(object: &Object) -> (u32, &'static str) {
         | Object::Config(_)
         | Object::TaskRecord(_) => (1, ""),
     }
+}
+
+/// The service setting that needs format 5, if any.
+fn fifth(service: &Service) -> Option<&'static str> {
+    let (task, container) = (&service.spec.task, &service.spec.task.container);
+    let has_options =
+        |mount: &Mount| matches!(&mount.kind, MountKind::Tmpfs { options, .. } if !options.is_empty());
+    let used = [
+        (
+            container.surroundings != Surroundings::default(),
+            "a setting for the node's CPUs, disks, devices or kernel",
+        ),
+        (container.mounts.iter().any(has_options), "an option of a tmpfs"),
+        (task.log_driver.as_ref().is_some_and(|driver| driver.name == "journald"), "the log driver journald"),
+    ];
+    used.into_iter().find(|(used, _)| *used).map(|(_, what)| what)
 }
 
 /// The service setting that needs format 2, if any.
@@ -124,6 +145,12 @@ mod tests {
         assert_eq!(too_new(&newer, 2), None);
         let mut confined = ServiceSpec::default();
         confined.task.container.apparmor = "mine".into();
-        assert_eq!(needed(&creates(confined)), (3, "an option for AppArmor"));
+        assert_eq!(needed(&creates(confined.clone())), (3, "an option for AppArmor"));
+        let kind = MountKind::Tmpfs { size_bytes: None, mode: None, options: vec!["exec".into()] };
+        confined.task.container.mounts.push(Mount { target: "/run".into(), kind, read_only: false });
+        assert_eq!(needed(&creates(confined)), (5, "an option of a tmpfs"));
+        let mut pinned = ServiceSpec::default();
+        pinned.task.container.surroundings.shares.cpus = "0".into();
+        assert_eq!(needed(&creates(pinned)).0, 5);
     }
 }

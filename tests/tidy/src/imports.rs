@@ -90,7 +90,7 @@ const TABLE: &[(&str, &[&str])] = &[
         ],
     ),
     ("skep-keeper", &["skep-trees"]),
-    ("skep-image", &["skep-compression", "skep-durable", "skep-model", "skep-trees"]),
+    ("skep-image", &["skep-compression", "skep-dockerfile", "skep-durable", "skep-model", "skep-trees"]),
     ("skep-network", &["skep-model"]),
     ("skep-registry", &[]),
     ("skep-dockerfile", &["skep-model"]),

@@ -44,30 +44,28 @@ impl Engine {
     pub async fn check(&self, checkup: &Checkup) -> NodeReport {
         let mut findings = self.check_network(checkup.repair).await;
         let (paths, network, disk, managers) = tokio::join!(
-            self.network.measure_paths(),
-            self.network.check(),
+            self.host_network().measure_paths(),
+            self.host_network().check(),
             check_disk(&self.env, &self.data_root),
             reach(&checkup.managers),
         );
         findings.extend(network.into_iter().chain(disk));
         findings.extend(check_confinement(&self.env).await);
-        findings.extend(self.unreadable_containers().chain(unreadable_images(&self.images)));
-        findings.extend(self.swarm_images.get().into_iter().flat_map(|images| images.findings()));
+        findings.extend(self.unreadable_containers().chain(unreadable_images(&self.images.store)));
+        findings.extend(self.images.swarm.get().into_iter().flat_map(|images| images.findings()));
         if paths.iter().any(|path| path.is_silent() || !path.heard) {
-            findings.extend(self.network.check_unheard().await);
+            findings.extend(self.host_network().check_unheard().await);
         }
         NodeReport { paths, managers, findings, ..NodeReport::default() }
     }
-}
 
-impl Engine {
     /// The UDP port on which other nodes send the containers' traffic.
     pub async fn data_path_port(&self) -> u16 {
-        self.network.tunnel_port().await
+        self.host_network().tunnel_port().await
     }
 
     fn unreadable_containers(&self) -> impl Iterator<Item = Finding> {
-        let all = self.registry.all().into_iter();
+        let all = self.containers.registry.all().into_iter();
         all.filter_map(|container| {
             Some(judge_damage(&container.info.name, &container.damage.as_ref()?.reason))
         })
@@ -76,7 +74,7 @@ impl Engine {
     /// Compares the kernel's network configuration with the intended one, and reports what could not be set
     /// up.
     async fn check_network(&self, repair: bool) -> Vec<Finding> {
-        let faults = self.network.tunnel_report().await.map(|report| report.faults);
+        let faults = self.host_network().tunnel_report().await.map(|report| report.faults);
         let unreached = |fault| {
             let fix = "see the daemon's log; the node tries again every few seconds";
             Finding::fault(Check::Network, "connections to tasks on other nodes are refused")
@@ -84,7 +82,7 @@ impl Engine {
                 .fix(fix)
         };
         let mut found: Vec<_> = faults.unwrap_or_default().into_iter().map(unreached).collect();
-        match self.network.audit(repair).await {
+        match self.host_network().audit(repair).await {
             Ok(deviations) => found.extend(deviations.into_iter().map(|one| judge_deviation(one, repair))),
             Err(error) => {
                 let failed = "the network's rules and routes cannot be checked";

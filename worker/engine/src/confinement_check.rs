@@ -4,7 +4,7 @@ use skep_keeper::runtime::missing_controllers;
 use skep_model::{Check, Finding};
 use skep_runtime::Env;
 
-use crate::apparmor;
+use crate::containers::apparmor;
 
 /// Warnings only: containers run in any case.
 pub async fn check_confinement(env: &Env) -> Vec<Finding> {

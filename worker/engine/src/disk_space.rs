@@ -7,7 +7,6 @@ use std::path::Path;
 
 use nix::sys::resource::{Resource, getrlimit};
 
-use crate::engine::Engine;
 use crate::error::EngineError;
 
 /// A disk with fewer free bytes counts as full: the node's own records need some space.
@@ -63,34 +62,24 @@ impl DiskSpace {
     }
 }
 
-impl Engine {
-    /// The disk space for containers, images and volumes on this node.
-    ///
-    /// # Errors
-    /// When the file system cannot be queried.
-    pub fn disk_room(&self) -> io::Result<DiskSpace> {
-        DiskSpace::of(&self.data_root)
+/// Fails if the disk is full, or if the daemon's limit of open files does not allow another container.
+pub(crate) fn check_room(data_root: &Path) -> Result<(), EngineError> {
+    if DiskSpace::of(data_root).is_ok_and(|room| room.is_full()) {
+        let place = data_root.display();
+        return Err(EngineError::NoRoom(format!(
+            "the disk with {place} on this node is full: remove containers, images or files that are not needed"
+        )));
     }
-
-    /// Fails if the disk is full, or if the daemon's limit of open files does not allow another container.
-    pub(crate) fn check_room(&self) -> Result<(), EngineError> {
-        if self.disk_room().is_ok_and(|room| room.is_full()) {
-            let place = self.data_root.display();
-            return Err(EngineError::NoRoom(format!(
-                "the disk with {place} on this node is full: remove containers, images or files that are not needed"
-            )));
-        }
-        let limit = getrlimit(Resource::RLIMIT_NOFILE).map_or(u64::MAX, |(soft, _)| soft);
-        // The kernel assigns the lowest free descriptor number.
-        let next = File::open("/dev/null").map_err(EngineError::file("open a file"))?.as_raw_fd();
-        if u64::try_from(next).unwrap_or_default().saturating_add(FILES_KEPT) >= limit {
-            return Err(EngineError::NoRoom(format!(
-                "this node's daemon may open only {limit} files, which is too few for another container: start it with a \
+    let limit = getrlimit(Resource::RLIMIT_NOFILE).map_or(u64::MAX, |(soft, _)| soft);
+    // The kernel assigns the lowest free descriptor number.
+    let next = File::open("/dev/null").map_err(EngineError::file("open a file"))?.as_raw_fd();
+    if u64::try_from(next).unwrap_or_default().saturating_add(FILES_KEPT) >= limit {
+        return Err(EngineError::NoRoom(format!(
+            "this node's daemon may open only {limit} files, which is too few for another container: start it with a \
                  higher limit (ulimit -Hn; LimitNOFILE= of a systemd unit)"
-            )));
-        }
-        Ok(())
+        )));
     }
+    Ok(())
 }
 
 #[cfg(test)]

@@ -70,9 +70,6 @@ pub enum EngineError {
     /// A spec is not valid.
     #[error(transparent)]
     Spec(#[from] skep_model::Invalid),
-    /// A step of a task failed.
-    #[error(transparent)]
-    Step(#[from] skep_executor::ControllerError),
     /// Another container has the name (in Docker's words).
     #[error(
         "Conflict. The container name \"/{name}\" is already in use by container \"{container}\". You have to remove (or rename) that \
@@ -97,7 +94,7 @@ pub enum EngineError {
     Port(#[from] skep_network::PortInUse),
     /// The container cannot be attached to a network of the swarm.
     #[error(transparent)]
-    Attach(#[from] crate::standalone::AttachError),
+    Attach(#[from] crate::containers::standalone::AttachError),
     /// The node's database failed.
     #[error(transparent)]
     Database(#[from] skep_durable::Error),

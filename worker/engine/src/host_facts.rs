@@ -6,7 +6,7 @@ use std::path::Path;
 use skep_keeper::runtime::missing_controllers;
 use skep_model::HostFacts;
 
-use crate::apparmor;
+use crate::containers::apparmor;
 
 /// Reads the facts about this host. The host name is that of the daemon's namespace.
 pub fn read_host_facts() -> HostFacts {

@@ -170,3 +170,17 @@ impl Keeper {
         self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
+
+/// Treats a container that does not exist as removed.
+pub(crate) fn ignore_missing(
+    result: std::result::Result<(), EngineError>,
+) -> std::result::Result<(), EngineError> {
+    match result {
+        Err(EngineError::Keeper(skep_keeper::Error::Refused(failure)))
+            if failure.kind == skep_keeper::FailureKind::NotFound =>
+        {
+            Ok(())
+        }
+        other => other,
+    }
+}

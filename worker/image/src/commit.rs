@@ -35,9 +35,7 @@ impl ImageStore {
         mut commit: Commit,
         name: Option<Reference>,
     ) -> Result<ImageId, Error> {
-        for change in &commit.changes {
-            changes::apply(&mut commit.config, change)?;
-        }
+        changes::apply_all(&mut commit.config, &commit.changes)?;
         let build = BuildLayers::new(self);
         let layer = build.copy(written)?;
         let layers: Vec<String> = base.layers.iter().cloned().chain([layer]).collect();
@@ -49,6 +47,7 @@ impl ImageStore {
         if let Some(fields) = whole.as_object_mut() {
             fields.insert("config".to_owned(), new.get("config").cloned().unwrap_or_default());
             fields.insert("created".to_owned(), json!(now));
+            fields.insert("comment".to_owned(), json!(commit.comment));
             fields.insert("author".to_owned(), json!(commit.author));
             let step = json!({ "created": now, "created_by": commit.created_by, "comment": commit.comment });
             match fields.get_mut("history").and_then(Value::as_array_mut) {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use skep_model::limits::IMAGE_LAYERS_MAX;
 
 use crate::platform::Platform;
@@ -50,7 +50,9 @@ struct RootFs {
 struct Execution {
     user: Option<String>,
     env: Option<Vec<String>>,
+    #[serde(deserialize_with = "words")]
     entrypoint: Option<Vec<String>>,
+    #[serde(deserialize_with = "words")]
     cmd: Option<Vec<String>>,
     working_dir: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -63,6 +65,14 @@ struct Execution {
     stop_signal: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     healthcheck: Option<Healthcheck>,
+}
+
+/// Reads a command. Old images have a string, which Docker takes as one word.
+fn words<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Vec<String>>, D::Error> {
+    match serde_json::Value::deserialize(deserializer)? {
+        serde_json::Value::String(word) => Ok(Some(vec![word])),
+        other => serde_json::from_value(other).map_err(serde::de::Error::custom),
+    }
 }
 
 impl ConfigFile {
@@ -164,5 +174,18 @@ impl ConfigFile {
             stop_signal: config.stop_signal.filter(|signal| !signal.is_empty()),
             healthcheck: config.healthcheck,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_command_may_be_one_string() {
+        let config =
+            ConfigFile::parse(br#"{"config":{"Cmd":"/run me","Entrypoint":null}}"#).unwrap().execution();
+        assert_eq!((config.cmd, config.entrypoint), (vec!["/run me".to_owned()], Vec::new()));
+        assert!(ConfigFile::parse(br#"{"config":{"Cmd":7}}"#).is_err());
     }
 }

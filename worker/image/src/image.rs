@@ -85,13 +85,22 @@ pub struct Healthcheck {
     /// `NONE`, `CMD` with a program and its arguments, or `CMD-SHELL` with a command line.
     pub test: Option<Vec<String>>,
     /// Time between two checks.
+    #[serde(skip_serializing_if = "is_zero")]
     pub interval: u64,
     /// Time limit of a check.
+    #[serde(skip_serializing_if = "is_zero")]
     pub timeout: u64,
     /// Time after the start in which failures do not count.
+    #[serde(skip_serializing_if = "is_zero")]
     pub start_period: u64,
     /// Time between two checks during that period.
+    #[serde(skip_serializing_if = "is_zero")]
     pub start_interval: u64,
     /// Number of consecutive failures that make the container unhealthy.
+    #[serde(skip_serializing_if = "is_zero")]
     pub retries: u32,
+}
+
+fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
+    *number == T::default()
 }

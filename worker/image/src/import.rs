@@ -22,9 +22,7 @@ impl ImageStore {
         changes: &[String],
     ) -> Result<ImageId, Error> {
         let mut config = Config::default();
-        for change in changes {
-            changes::apply(&mut config, change)?;
-        }
+        changes::apply_all(&mut config, changes)?;
         self.told(self.take_in(archive, reference, &config))
     }
 

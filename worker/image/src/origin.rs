@@ -23,6 +23,13 @@ impl Image {
         })
     }
 
+    /// The digests to show to users. The id among them is left out unless the image has no other name, because no
+    /// registry knows it.
+    pub fn shown_digests(&self) -> Vec<String> {
+        let known: Vec<String> = self.registry_names().cloned().collect();
+        if known.is_empty() && self.references.is_empty() { self.repository_digests.clone() } else { known }
+    }
+
     fn registry_names(&self) -> impl Iterator<Item = &String> {
         self.repository_digests.iter().filter(|name| !name.ends_with(&self.id.0))
     }

@@ -54,8 +54,11 @@ impl ImageStore {
         }
         let raw = self.raw_config(&image.id)?;
         let file = ConfigFile::parse(&raw)?;
-        // The built-in image's configuration lists no layers.
-        let named = file.diff_ids().iter().map(|id| digest::digits(id).map(str::to_owned));
+        // The built-in image's configuration lists no layers, and images on top of it list its layer by name.
+        let named = file.diff_ids().iter().map(|id| {
+            let own = image.layers.iter().find(|layer| id.strip_prefix("sha256:") == Some(layer.as_str()));
+            own.map_or_else(|| digest::digits(id).map(str::to_owned), |layer| Ok(layer.clone()))
+        });
         let mut names = named.collect::<Result<Vec<_>, _>>()?;
         if names.is_empty() {
             names.clone_from(&image.layers);

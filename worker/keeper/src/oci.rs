@@ -97,6 +97,12 @@ fn mount_json(mount: &Mount) -> Value {
             let options = [bind, access, propagation];
             json!({ "destination": mount.target, "type": "bind", "source": mount.source, "options": options })
         }
+        Mount::Image { target, layers, .. } => {
+            let lower: Vec<_> =
+                layers.lower.iter().chain([&layers.upper]).map(|it| it.to_string_lossy()).collect();
+            let options = ["ro".to_owned(), format!("lowerdir={}", lower.join(":"))];
+            json!({ "destination": target, "type": "overlay", "source": "overlay", "options": options })
+        }
         Mount::Tmpfs { target, size_bytes, mode, options } => {
             let mut all: Vec<String> = ["nosuid", "nodev", "noexec"].map(String::from).to_vec();
             all.push(format!("mode={:o}", mode.unwrap_or(0o1777)));

@@ -5,6 +5,8 @@ use std::os::fd::OwnedFd;
 
 use skep_model::{NetworkId, PublishedPort, Subnet, Subnet6, TaskId};
 
+use crate::host::links;
+
 /// A container's connection to the host's network.
 #[derive(Debug)]
 pub struct Attachment {
@@ -28,6 +30,10 @@ pub struct Attachment {
     pub published: Vec<PublishedPort>,
     /// Names that only this container knows, each with the name that it stands for (`skep run --link`).
     pub links: Vec<(String, String)>,
+    /// The names of its networks. It finds others there as `NAME.NETWORK`, too.
+    pub network_names: Vec<(NetworkId, String)>,
+    /// The MTU of its link in bytes; none for that of the host's other containers.
+    pub mtu: Option<u32>,
 }
 
 /// An address on one network.
@@ -67,6 +73,11 @@ impl Attachment {
         let outside = self.addresses.iter().find(|address| !address.internal);
         outside.filter(|_| self.egress).map(|address| address.address)
     }
+}
+
+/// The hardware address of a container with this first address, e.g. `02:6b:0a:00:01:05`.
+pub fn mac_of(address: Ipv4Addr) -> String {
+    links::shown_mac(links::mac_of(address))
 }
 
 /// Details of an attached container's link.

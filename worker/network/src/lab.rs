@@ -282,6 +282,8 @@ impl Cell {
             nameservers: self.nameservers.clone(),
             published: self.published.clone(),
             links: Vec::new(),
+            network_names: Vec::new(),
+            mtu: None,
         }
     }
 

@@ -92,7 +92,7 @@ mod tunnel_restart_test;
 #[cfg(test)]
 mod tunnel_test;
 
-pub use attachment::{Address, Attached, Attachment};
+pub use attachment::{Address, Attached, Attachment, mac_of};
 pub use check::{check_basics, check_host, check_node_ports, check_port, check_published_ports};
 #[doc(hidden)]
 pub use dns::fuzzing;

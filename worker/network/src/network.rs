@@ -171,6 +171,7 @@ impl Network {
             published: attachment.published,
             name: attachment.names.first().unwrap_or(&container).clone(),
             of_task: attachment.task.is_some(),
+            mtu: attachment.mtu,
         };
         if !adopt {
             self.end_dns(&container);
@@ -187,6 +188,7 @@ impl Network {
             egress_source,
             nameservers: attachment.nameservers,
             links: attachment.links,
+            network_names: attachment.network_names,
             adopted,
         };
         let names = names_of(&container, attachment.task, attachment.names);
@@ -395,6 +397,7 @@ impl Network {
             egress: inside.egress_source.is_some(),
             ipv6: inside.addresses.iter().any(|entry| entry.subnet6.is_some()),
             links: inside.links.iter().map(|(name, of)| (name.to_lowercase(), of.to_lowercase())).collect(),
+            network_names: inside.network_names.iter().map(|(id, name)| (*id, name.to_lowercase())).collect(),
         };
         let upstreams = match inside.nameservers.as_slice() {
             [] => Arc::clone(&self.upstreams),
@@ -424,6 +427,7 @@ struct Inside {
     egress_source: Option<Ipv4Addr>,
     nameservers: Vec<IpAddr>,
     links: Vec<(String, String)>,
+    network_names: Vec<(skep_model::NetworkId, String)>,
     adopted: bool,
 }
 

@@ -40,6 +40,24 @@ impl Platform {
         Some(Self { os: self.os.clone(), architecture: architecture.into(), variant: variant.into() })
     }
 
+    /// The same with the highest level of x86-64 that this machine's processor has; none on other machines. The levels
+    /// are those of the x86-64 psABI, told apart by their best-known features.
+    pub(crate) fn with_best_level(&self) -> Option<Self> {
+        #[cfg(target_arch = "x86_64")]
+        let levels = {
+            use std::arch::is_x86_feature_detected as has;
+            [
+                has!("sse4.2") && has!("popcnt") && has!("cmpxchg16b"),
+                has!("avx2") && has!("bmi2") && has!("fma"),
+                has!("avx512f") && has!("avx512bw") && has!("avx512vl"),
+            ]
+        };
+        #[cfg(not(target_arch = "x86_64"))]
+        let levels = [false];
+        let above = levels.iter().take_while(|has| **has).count();
+        (above > 0).then(|| Self { variant: format!("v{}", above + 1), ..self.clone() })
+    }
+
     /// How well an image for the platform `offer` runs on this one: 0 is best, None means not at all.
     pub(crate) fn rank(&self, offer: &Self) -> Option<u32> {
         if offer.os != self.os || offer.architecture != self.architecture {
@@ -130,5 +148,13 @@ mod tests {
         for wrong in ["", "/", "linux/", "a/b/c/d", "linux/am d64"] {
             assert!(wrong.parse::<Platform>().is_err(), "{wrong}");
         }
+    }
+
+    #[test]
+    #[cfg(target_arch = "x86_64")]
+    fn a_processor_of_today_runs_images_for_the_second_level() {
+        let (machine, offer) = (Platform::of_machine(), "linux/amd64/v2".parse().unwrap());
+        assert_eq!(machine.rank(&offer), None);
+        assert!(machine.with_best_level().unwrap().rank(&offer).is_some());
     }
 }

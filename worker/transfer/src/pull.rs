@@ -99,8 +99,10 @@ async fn image_manifest(
     let machine = Platform::of_machine();
     let chosen = match platform {
         Some(platform) => choose(platform)?,
-        None => choose(&machine)
-            .or_else(|error| machine.narrow().and_then(|narrow| choose(&narrow).ok()).ok_or(error))?,
+        None => choose(&machine).or_else(|error| {
+            let mut others = [machine.with_best_level(), machine.narrow()].into_iter().flatten();
+            others.find_map(|other| choose(&other).ok()).ok_or(error)
+        })?,
     };
     match manifests.part(chosen).await? {
         Content::Image(image) => Ok(image),

@@ -5,13 +5,14 @@ use skep_model::{Mount, MountKind};
 use crate::reader::{Field, Findings};
 use crate::words::{octal, parse_bytes};
 
-/// Reads items like `/run` and `/run:size=64m,mode=755`.
+/// Reads items like `/run` and `/run:size=64m,mode=755,exec`.
 pub(super) fn tmpfs(field: &Field<'_>, out: &mut Findings) -> Vec<Mount> {
     let mut mounts = Vec::new();
     for item in field.items(out) {
         let Some(text) = item.text(out) else { continue };
         let (target, options) = text.split_once(':').unwrap_or((&text, ""));
         let (mut size_bytes, mut mode, mut read_only) = (None, None, false);
+        let mut others = Vec::new();
         for option in options.split(',').filter(|option| !option.is_empty()) {
             let (name, value) = option.split_once('=').unwrap_or((option, ""));
             let read = match name {
@@ -23,7 +24,7 @@ pub(super) fn tmpfs(field: &Field<'_>, out: &mut Findings) -> Vec<Mount> {
                 }
                 "rw" | "noexec" | "nosuid" | "nodev" => Ok(()),
                 _ => {
-                    item.warn(out, format!("the option '{option}' has no effect"));
+                    others.push(option.to_owned());
                     Ok(())
                 }
             };
@@ -31,7 +32,7 @@ pub(super) fn tmpfs(field: &Field<'_>, out: &mut Findings) -> Vec<Mount> {
         }
         mounts.push(Mount {
             target: target.to_owned(),
-            kind: MountKind::Tmpfs { size_bytes, mode },
+            kind: MountKind::Tmpfs { size_bytes, mode, options: others },
             read_only,
         });
     }

@@ -122,7 +122,7 @@ fn mount(parts: Parts, names: &VolumeNames) -> Result<Mount, String> {
             MountKind::Bind { source, propagation: parts.propagation, recursion: parts.recursion }
         }
         "tmpfs" if parts.source.is_some() => return Err("a tmpfs has no source: remove it".into()),
-        "tmpfs" => MountKind::Tmpfs { size_bytes: parts.size_bytes, mode: parts.mode },
+        "tmpfs" => MountKind::Tmpfs { size_bytes: parts.size_bytes, mode: parts.mode, options: Vec::new() },
         "volume" => {
             let declared = parts.source.map(|name| names.find(&name)).transpose()?.unwrap_or_default();
             let labels = declared.labels.into_iter().chain(parts.labels).collect();

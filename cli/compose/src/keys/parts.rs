@@ -132,7 +132,7 @@ pub(super) const LIMIT: &[Key] = &[
 
 /// `logging`.
 pub(super) const LOGGING: &[Key] = &[
-    honoured("driver", "`json-file`, `local`, `syslog`, `gelf` or `none`"),
+    honoured("driver", "`json-file`, `local`, `syslog`, `gelf`, `journald` or `none`"),
     honoured("options", "The driver's options"),
 ];
 

@@ -31,7 +31,7 @@ pub(super) const SERVICE: &[Key] = &[
     honoured("dns_opt", "DNS resolver options"),
     honoured("extra_hosts", "Additional host names; `host-gateway` stands for the node's address"),
     honoured("volumes", "Volumes, host paths and in-memory file systems to mount").of(Shape::Keys(MOUNT)),
-    honoured("tmpfs", "In-memory file systems, with the options `size` and `mode`"),
+    honoured("tmpfs", "In-memory file systems, with options such as `size`, `mode` and `exec`"),
     honoured("secrets", "Secrets as files").of(Shape::Keys(CONTENT)),
     honoured("configs", "Configs as files").of(Shape::Keys(CONTENT)),
     honoured("depends_on", "Services that must be ready first").of(Shape::Named(DEPENDENCY)),

@@ -171,7 +171,7 @@ fn what_belongs_to_no_stack_is_named() {
                     "Isolation": "default"
                 },
                 "Networks": [{"Target": "n1", "Aliases": ["lone"]}],
-                "LogDriver": {"Name": "journald"}
+                "LogDriver": {"Name": "fluentd"}
             }
         }})],
         networks: vec![
@@ -186,8 +186,8 @@ fn what_belongs_to_no_stack_is_named() {
     assert_eq!(file.before, before);
     let field = "service lone: TaskTemplate.ContainerSpec.Privileges.CredentialSpec.File = \"x\\ny: z\"";
     assert_eq!(file.lost[0], field);
-    assert!(file.lost[1].contains("journald"), "{:?}", file.lost);
-    assert!(!file.text.contains("driver: journald"), "{}", file.text);
+    assert!(file.lost[1].contains("fluentd"), "{:?}", file.lost);
+    assert!(!file.text.contains("driver: fluentd"), "{}", file.text);
     assert!(World::default().load(&[&file.text]).is_ok(), "{}", file.text);
     assert!(file.text.contains("networks:\n  shared:\n    external: true\n"), "{}", file.text);
 }

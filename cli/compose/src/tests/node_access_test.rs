@@ -121,8 +121,11 @@ fn the_nodes_own_network_has_no_published_ports() {
 #[test]
 fn folders_in_memory_are_mounts() {
     let mounts = whole("tmpfs: [/run, \"/tmp:size=1m,mode=755\"]").task.container.mounts;
-    assert_eq!(mounts[0].kind, MountKind::Tmpfs { size_bytes: None, mode: None });
-    assert_eq!(mounts[1].kind, MountKind::Tmpfs { size_bytes: Some(1 << 20), mode: Some(0o755) });
+    assert_eq!(mounts[0].kind, MountKind::Tmpfs { size_bytes: None, mode: None, options: Vec::new() });
+    assert_eq!(
+        mounts[1].kind,
+        MountKind::Tmpfs { size_bytes: Some(1 << 20), mode: Some(0o755), options: Vec::new() }
+    );
 }
 
 #[test]

@@ -170,7 +170,10 @@ secrets: {key: {external: true}}
     assert_eq!(ports, [(60, 60), (0, 64)]);
     let modes: Vec<u32> = container.secrets.iter().map(|secret| secret.file.mode).collect();
     assert_eq!(modes, [0o400, 0o440, 0o400]);
-    assert_eq!(container.mounts[0].kind, MountKind::Tmpfs { size_bytes: Some(4096), mode: Some(0o700) });
+    assert_eq!(
+        container.mounts[0].kind,
+        MountKind::Tmpfs { size_bytes: Some(4096), mode: Some(0o700), options: Vec::new() }
+    );
     assert_eq!(service.mode, ServiceMode::Replicated { replicas: 8 });
     assert_eq!(service.task.resources.limits.pids, 10);
     assert_eq!(container.environment, ["UMASK=0022"], "a text stays as it was written");

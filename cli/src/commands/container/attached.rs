@@ -4,10 +4,10 @@ use std::io::IsTerminal;
 
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
+use skep_model::DetachKeys;
 use skep_rest::ExitResult;
 
 use super::console;
-use super::detach_keys::DetachKeys;
 use super::signals::{OnSignal, Signals};
 use crate::client::{Channel, Client, LogReader, Nothing, Query};
 use crate::failure::Failure;

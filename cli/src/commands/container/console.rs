@@ -5,12 +5,12 @@ use std::io::{IsTerminal, Read};
 use hyper::upgrade::Upgraded;
 use hyper_util::rt::TokioIo;
 use rustix::termios::{OptionalActions, Termios, Winsize, tcgetattr, tcgetwinsize, tcsetattr};
+use skep_model::DetachKeys;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc;
 
 use super::attached::{Session, show};
-use super::detach_keys::DetachKeys;
 use super::signals::Signals;
 use crate::client::{Client, Frames, Nothing, Query};
 use crate::failure::Failure;
@@ -41,6 +41,7 @@ impl Console {
             .with("stream", "1")
             .with("stdout", "1")
             .with("stderr", "1")
+            .with("detachKeys", session.detach.text())
             .with_flag("stdin", session.types);
         Ok(Self { connection: client.take_over(query.as_str()).await?, session })
     }
@@ -99,11 +100,12 @@ async fn resize(client: &Client, path: &str) {
 async fn type_in(mut writing: WriteHalf<TokioIo<Upgraded>>, terminal: bool, mut keys: DetachKeys) {
     let mut typed = typed();
     while let Some(bytes) = typed.recv().await {
-        if terminal && keys.leave(&bytes) {
-            return;
-        }
+        let (bytes, detaches) = if terminal { keys.filter(&bytes) } else { (bytes, false) };
         if writing.write_all(&bytes).await.is_err() {
             break;
+        }
+        if detaches {
+            return;
         }
     }
     // Either the container has ended, or it must learn that its input has ended.

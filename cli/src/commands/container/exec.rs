@@ -108,6 +108,7 @@ impl ExecFlags {
             attach_stdin: self.interactive && !self.detach,
             attach_stdout: !self.detach,
             attach_stderr: !self.detach,
+            detach_keys: self.keys.keys().text().to_owned(),
             tty: self.tty,
             env: Some(read(&self.env_file, &self.env)?),
             cmd: Some(command.to_vec()),

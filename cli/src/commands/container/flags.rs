@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use skep_model::PortConfig;
+use skep_model::{DetachKeys, PortConfig};
 use skep_rest::{ContainerCreate, HealthConfig, HostConfig, LogDriver, NetworkingConfig, PortBinding, Words};
 
 use super::attached::Session;
-use super::detach_keys::DetachKeys;
 use super::network_flag::{self, NetworkFlag};
 use super::refused::Refused;
 use super::settings::Settings;
@@ -39,10 +38,10 @@ pub(super) struct Flags {
     /// Read in a file of labels.
     #[arg(long, value_name = "FILE")]
     label_file: Vec<String>,
-    /// Mount a volume or an existing host path. TARGET alone creates an anonymous volume.
+    /// Mount a volume or a host path, which is created if it is missing. TARGET alone creates an anonymous volume.
     #[arg(short, long, value_name = "[SOURCE:]TARGET[:ro,nocopy]")]
     volume: Vec<String>,
-    /// Attach a mount: type=volume|bind|tmpfs[,source=NAME|PATH],target=PATH[,readonly][,tmpfs-size=SIZE].
+    /// Attach a mount: type=volume|bind|tmpfs|image[,source=NAME|PATH],target=PATH[,readonly][,tmpfs-size=SIZE].
     #[arg(long, value_name = "FIELDS", value_parser = mount_flag::parse)]
     mount: Vec<skep_rest::Mount>,
     /// Publish a port of the container on this host.
@@ -80,9 +79,9 @@ pub(super) struct Flags {
     /// Signal to stop the container.
     #[arg(long, value_name = "SIGNAL")]
     stop_signal: Option<String>,
-    /// Seconds to wait after the stop signal before SIGKILL.
-    #[arg(long, value_name = "SECONDS")]
-    stop_timeout: Option<u64>,
+    /// Seconds to wait after the stop signal before SIGKILL; -1 for the longest time.
+    #[arg(long, value_name = "SECONDS", allow_negative_numbers = true)]
+    stop_timeout: Option<i64>,
     /// Publish all ports that the image names to free ports of this host.
     #[arg(short = 'P', long)]
     publish_all: bool,
@@ -305,7 +304,7 @@ mod tests {
         assert_eq!(container.command, ["serve", "-v", "--rm"]);
         assert_eq!((container.hostname.as_str(), container.entrypoint.join(" ").as_str()), ("box", "/e"));
         assert_eq!((container.labels["x"].as_str(), container.labels["z"].as_str()), ("y", ""));
-        assert_eq!(container.mounts.len(), 4);
+        assert_eq!((container.mounts.len(), spec.volumes.len()), (3, 1));
         assert_eq!(
             spec.ports.iter().map(|port| (port.target, port.published)).collect::<Vec<_>>(),
             [(53, 0), (80, 8080)]

@@ -36,7 +36,7 @@ impl NetworkFlag {
         EndpointSettings {
             aliases: (!aliases.is_empty()).then_some(aliases),
             ipam_config: ip.map(|ipv4_address| EndpointAddress { ipv4_address }),
-            links: None,
+            ..EndpointSettings::default()
         }
     }
 }

@@ -27,13 +27,14 @@ impl Refused {
     /// Refuses what is given, in the words of the API, which calls these settings by other names.
     pub(super) fn check(&self) -> Result<(), Failure> {
         let storage_opt = self.storage_opt.first().cloned();
+        let runtime = self.runtime.clone().filter(|name| name != "runc" && name != skep_rest::RUNTIME);
         for (value, flag, field) in [
             (&self.cgroup_parent, "cgroup-parent", "CgroupParent"),
             (&self.cpu_rt_period, "cpu-rt-period", "CpuRealtimePeriod"),
             (&self.cpu_rt_runtime, "cpu-rt-runtime", "CpuRealtimeRuntime"),
             (&self.ip6, "ip6", "IPv6Address"),
             (&self.mac_address, "mac-address", "MacAddress"),
-            (&self.runtime, "runtime", "Runtime"),
+            (&runtime, "runtime", "Runtime"),
             (&storage_opt, "storage-opt", "StorageOpt"),
         ] {
             if value.as_ref().is_some_and(|value| !value.is_empty()) {

@@ -31,6 +31,7 @@ impl Connect {
             aliases: some(self.alias),
             ipam_config: self.ip.map(|ipv4_address| EndpointAddress { ipv4_address }),
             links: some(self.link),
+            ..EndpointSettings::default()
         };
         let request = NetworkConnect { container: self.container, endpoint_config: Some(settings) };
         let path = format!("/networks/{}/connect", Query::segment(&self.network));

@@ -1,7 +1,7 @@
 //! `skep network create`.
 
 use clap::Args;
-use skep_rest::{ConfigReference, Ipam, IpamConfig, NetworkCreate, NetworkCreated};
+use skep_rest::{ConfigReference, Info, Ipam, IpamConfig, NetworkCreate, NetworkCreated};
 
 use crate::client::Client;
 use crate::commands::pairs;
@@ -54,7 +54,7 @@ pub(crate) struct Create {
     /// Set metadata on the network.
     #[arg(long, value_name = "KEY=VALUE")]
     label: Vec<String>,
-    /// Set driver options: encrypted[=true|false].
+    /// Set driver options: encrypted[=true|false], com.docker.network.driver.mtu=BYTES.
     #[arg(short = 'o', long = "opt", value_name = "KEY[=VALUE]")]
     opt: Vec<String>,
     /// Scope of the network: swarm or local; the driver decides.
@@ -68,7 +68,14 @@ pub(crate) struct Create {
 }
 
 impl Create {
-    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+    pub(crate) async fn run(mut self, client: &Client) -> Result<(), Failure> {
+        if self.driver.is_empty() && self.scope.is_empty() {
+            let swarm = client.get::<Info>("/info").await?.swarm;
+            // A manager that is locked or starting says so in its answer.
+            if swarm.control_available || !matches!(swarm.local_node_state.as_str(), "active" | "inactive") {
+                self.driver = "overlay".into();
+            }
+        }
         let created: NetworkCreated = client.post("/networks/create", &self.request()?).await?;
         if !created.warning.is_empty() {
             output::warning(&created.warning);

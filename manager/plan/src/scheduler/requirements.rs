@@ -1,6 +1,6 @@
 //! The requirements of a spec on the node of its tasks.
 
-use skep_model::{MountKind, PortConfig, Reservations, ServiceId, ServiceSpec, Subject};
+use skep_model::{LOG_DRIVERS, MountKind, PortConfig, Reservations, ServiceId, ServiceSpec, Subject};
 
 use crate::node_matcher::NodeMatcher;
 use crate::slots::is_reached;
@@ -9,8 +9,6 @@ use crate::slots::is_reached;
 const SPREAD_LEVELS_MAX: usize = 16;
 /// The volume driver that Skep supports.
 const VOLUME_DRIVER: &str = "local";
-/// The log drivers that Skep supports.
-const LOG_DRIVERS: [&str; 5] = ["json-file", "local", "none", "syslog", "gelf"];
 
 /// The requirements of a spec, computed once for all its tasks.
 #[derive(Clone, Debug)]

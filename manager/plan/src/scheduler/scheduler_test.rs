@@ -223,9 +223,9 @@ fn scheduler_plugin_constraint() {
     let task = world.pending(1)[0];
     assert_eq!(world.schedule(), 0);
     let text = "no suitable node (missing plugin on 1 node): host1 has no log driver fluentd \
-                (there are json-file, local, none, syslog, gelf)";
+                (there are json-file, local, none, syslog, gelf, journald)";
     assert_eq!(world.error(task), text);
-    for driver in ["", "none", "local", "json-file", "syslog", "gelf"] {
+    for driver in ["", "none", "local", "json-file", "syslog", "gelf", "journald"] {
         let known = LogDriver { name: driver.into(), ..LogDriver::default() };
         let mut world = Fixture::new(1, with(|spec| spec.task.log_driver = Some(known)));
         world.pending(1);

@@ -4,13 +4,15 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use axum::http::StatusCode;
-use skep_model::{CallPiece, ExecSpec, NodeCall, NodeId, TaskId};
+use skep_model::{CallPiece, DetachKeys, ExecSpec, NodeCall, NodeId, TaskId};
+use skep_rest::ExecCreate;
 use skep_runtime::Duplex;
 use tokio::sync::mpsc;
 
 use crate::api::Api;
 use crate::error::HostError;
 use crate::refusal::Refusal;
+use crate::taken_over::detach_keys;
 
 /// Maximum number of commands to remember. The oldest one that is not running is dropped first.
 const KEPT_MAX: usize = 256;
@@ -30,6 +32,9 @@ pub(crate) struct Exec {
     pub(crate) id: String,
     pub(crate) target: Target,
     pub(crate) spec: ExecSpec,
+    /// The outputs that the client asked for: standard output and standard error.
+    pub(crate) outputs: (bool, bool),
+    pub(crate) detach: DetachKeys,
     state: Mutex<State>,
 }
 
@@ -49,14 +54,21 @@ pub(crate) struct ExecBook {
 
 impl ExecBook {
     /// Adds a command that has not been started yet.
-    pub(crate) fn add(&self, id: String, target: Target, spec: ExecSpec) {
+    pub(crate) fn add(&self, exec: Exec) {
         let mut all = self.all.lock().unwrap_or_else(PoisonError::into_inner);
         if all.len() >= KEPT_MAX
             && let Some(oldest) = all.iter().position(|exec| !exec.is_running())
         {
             all.remove(oldest);
         }
-        all.push_back(Arc::new(Exec { id, target, spec, state: Mutex::default() }));
+        all.push_back(Arc::new(exec));
+    }
+
+    /// The ids of the commands in a container of this node that have not ended.
+    pub(crate) fn open_in(&self, container: &str) -> Vec<String> {
+        let all = self.all.lock().unwrap_or_else(PoisonError::into_inner);
+        let here = all.iter().filter(|exec| matches!(&exec.target, Target::Here(id) if id == container));
+        here.filter(|exec| exec.exit_code().is_none()).map(|exec| exec.id.clone()).collect()
     }
 
     /// Finds a command by id.
@@ -68,6 +80,19 @@ impl ExecBook {
 }
 
 impl Exec {
+    /// A command as a client has described it.
+    pub(crate) fn new(id: String, target: Target, create: ExecCreate) -> Result<Self, Refusal> {
+        let (outputs, detach) =
+            ((create.attach_stdout, create.attach_stderr), detach_keys(&create.detach_keys)?);
+        Ok(Self { id, target, spec: create.try_into()?, outputs, detach, state: Mutex::default() })
+    }
+
+    /// Whether the client gets this output. One that has asked for neither, and attaches all the same, gets both.
+    pub(crate) fn shows(&self, stderr: bool) -> bool {
+        let (out, error) = self.outputs;
+        out == error || error == stderr
+    }
+
     /// Makes sure that the command is started only once.
     pub(crate) fn claim(&self) -> Result<(), Refusal> {
         if std::mem::replace(&mut self.lock().started, true) {

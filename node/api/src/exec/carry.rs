@@ -6,42 +6,52 @@ use bytes::Bytes;
 use futures::{Stream, stream};
 use skep_model::CallPiece;
 use skep_runtime::{Duplex, Env};
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::sync::mpsc;
 
 use super::Exec;
 use crate::log_line::LogOrigin;
 use crate::logs::framed;
+use crate::taken_over::{Typed, type_in};
 
-/// Bytes of input read at once.
-const TYPED_BYTES: usize = 16 * 1024;
 /// Exit code if the connection to the command was lost, so that the real one is unknown.
 const LOST: i32 = 255;
 
-/// Copies data between a client's connection and a command until the command ends. If the client disconnects,
-/// the command keeps running.
-pub(crate) async fn carry(exec: Arc<Exec>, line: Duplex<CallPiece>, connection: impl AsyncRead + AsyncWrite) {
+/// Copies data between a client's connection and a command until the command ends. If the client disconnects or
+/// detaches, the command keeps running. With `raw`, the output has no frames.
+pub(crate) async fn carry(
+    exec: Arc<Exec>,
+    raw: bool,
+    line: Duplex<CallPiece>,
+    connection: impl AsyncRead + AsyncWrite,
+) {
     let Duplex { mut incoming, outgoing } = line;
     let (reading, mut writing) = tokio::io::split(connection);
     let typing = async {
-        type_in(reading, exec.spec.stdin.then_some(&outgoing)).await;
+        if exec.spec.stdin {
+            let keys = exec.spec.tty.then(|| exec.detach.clone());
+            if type_in(reading, keys, &outgoing, CallPiece::Input).await == Typed::Detach {
+                return;
+            }
+            // An error means that the command has ended.
+            let _ = outgoing.send(CallPiece::InputEnd).await;
+        }
         std::future::pending::<()>().await
     };
     let showing = async {
-        loop {
-            match shown(&exec, incoming.recv().await) {
-                Some(bytes) if writing.write_all(&bytes).await.is_ok() => {}
-                _ => break,
+        while let Some(bytes) = shown(&exec, raw, incoming.recv().await) {
+            if writing.write_all(&bytes).await.is_err() {
+                break;
             }
         }
-        // An error means that the client has disconnected.
-        let _ = writing.shutdown().await;
     };
     tokio::select! {
         biased;
         () = typing => {}
         () = showing => {}
     }
+    // An error means that the client has disconnected.
+    let _ = writing.shutdown().await;
     drain(&exec, incoming).await;
 }
 
@@ -50,6 +60,7 @@ pub(crate) async fn carry(exec: Arc<Exec>, line: Duplex<CallPiece>, connection: 
 pub(crate) fn output(
     env: &Env,
     exec: Arc<Exec>,
+    raw: bool,
     line: Duplex<CallPiece>,
 ) -> impl Stream<Item = Bytes> + use<> {
     let (sender, pieces) = mpsc::channel(1);
@@ -57,7 +68,7 @@ pub(crate) fn output(
     let showing = async move {
         // The command gets no input. An error means that it has ended.
         let _ = outgoing.send(CallPiece::InputEnd).await;
-        while let Some(bytes) = shown(&exec, incoming.recv().await) {
+        while let Some(bytes) = shown(&exec, raw, incoming.recv().await) {
             if sender.send(bytes).await.is_err() {
                 break;
             }
@@ -71,14 +82,15 @@ pub(crate) fn output(
 /// Waits until a command without a client has ended, and discards its output.
 pub(crate) async fn drain(exec: &Exec, mut incoming: mpsc::Receiver<CallPiece>) {
     while exec.exit_code().is_none() {
-        shown(exec, incoming.recv().await);
+        shown(exec, true, incoming.recv().await);
     }
 }
 
 /// Converts a piece of output for the client. Returns `None` at the end.
-fn shown(exec: &Exec, piece: Option<CallPiece>) -> Option<Bytes> {
+fn shown(exec: &Exec, raw: bool, piece: Option<CallPiece>) -> Option<Bytes> {
     match piece {
-        Some(CallPiece::Output { bytes, .. }) if exec.spec.tty => Some(bytes.into()),
+        Some(CallPiece::Output { stderr, .. }) if !exec.spec.tty && !exec.shows(stderr) => Some(Bytes::new()),
+        Some(CallPiece::Output { bytes, .. }) if raw => Some(bytes.into()),
         Some(CallPiece::Output { stderr, bytes }) => {
             let origin = if stderr { LogOrigin::Stderr } else { LogOrigin::Stdout };
             Some(framed(origin, &bytes))
@@ -90,7 +102,7 @@ fn shown(exec: &Exec, piece: Option<CallPiece>) -> Option<Bytes> {
         Some(CallPiece::Failed { reason, .. }) => {
             exec.ended(LOST);
             let text = format!("{reason}\n");
-            Some(if exec.spec.tty { text.into() } else { framed(LogOrigin::Stderr, text.as_bytes()) })
+            Some(if raw { text.into() } else { framed(LogOrigin::Stderr, text.as_bytes()) })
         }
         Some(_) => Some(Bytes::new()),
         None => {
@@ -100,17 +112,4 @@ fn shown(exec: &Exec, piece: Option<CallPiece>) -> Option<Bytes> {
             None
         }
     }
-}
-
-async fn type_in(mut reading: impl AsyncRead + Unpin, outgoing: Option<&mpsc::Sender<CallPiece>>) {
-    let Some(outgoing) = outgoing else { return };
-    let mut buffer = vec![0; TYPED_BYTES];
-    while let Ok(length @ 1..) = reading.read(&mut buffer).await {
-        let typed = buffer.get(..length).unwrap_or_default().to_vec();
-        if outgoing.send(CallPiece::Input(typed)).await.is_err() {
-            return;
-        }
-    }
-    // An error means that the command has ended.
-    let _ = outgoing.send(CallPiece::InputEnd).await;
 }

@@ -8,7 +8,8 @@ use bytes::Bytes;
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use serde_json::Value;
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use skep_model::DetachKeys;
+use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::sync::mpsc::Sender;
 
 use super::answer::LogForm;
@@ -21,11 +22,8 @@ use crate::host::Console;
 use crate::log_line::LogOptions;
 use crate::params::Params;
 use crate::refusal::Refusal;
-use crate::taken_over::{switching, taken_over};
+use crate::taken_over::{Typed, detach_keys, switching, taken_over, type_in};
 use crate::version::ApiVersion;
-
-/// Bytes of input read at once.
-const TYPED_BYTES: usize = 16 * 1024;
 
 /// Takes a container's input.
 type Input = Sender<Vec<u8>>;
@@ -45,24 +43,11 @@ pub(crate) async fn attach(
     // Input travels only over an upgraded connection, and only to a container that reads it. Other clients get
     // the output alone, as in Docker.
     let (terminal, types) = (has("Tty"), params.flag("stdin") && upgrades && has("OpenStdin"));
-    let form = LogForm { request: LogRequest::attached(&params, api.env.now())?, version, terminal };
-    if terminal || types {
-        params
-            .refuse("logs", "what a container with a terminal or a standard input wrote before (logs=1)")?;
-    }
-    let runs = matches!(container.state.status.as_str(), "running" | "paused");
+    let form = LogForm { request: LogRequest::attached(&params)?, version, terminal };
+    let keys = Some(detach_keys(params.get("detachKeys").unwrap_or_default())?).filter(|_| terminal);
     let (pieces, input) = match params.flag("logs") {
-        false => live(&api, &container.id, form, types).await?,
-        // Only the log knows exactly where its past ends while the container writes.
-        true if runs => (
-            logged(&api, &container.id, form, LogOptions { follow: true, ..LogOptions::default() }).await?,
-            None,
-        ),
-        true => {
-            let past = LogOptions { until_ns: api.env.now().as_nanos(), ..LogOptions::default() };
-            let (later, _) = live(&api, &container.id, form, false).await?;
-            (logged(&api, &container.id, form, past).await?.chain(later).boxed(), None)
-        }
+        true if !params.flag("stream") => (logged(&api, &container.id, form, 0).await?, None),
+        with_log => live(&api, &container.id, form, types, with_log).await?,
     };
     if !upgrades {
         return Ok(streamed(form.content_type(), pieces));
@@ -71,7 +56,7 @@ pub(crate) async fn attach(
     let copying = async move {
         let copied = async {
             match taken_over(&env, taken).await {
-                Ok(connection) => carry(connection, pieces, input).await,
+                Ok(connection) => carry(connection, pieces, input, keys).await,
                 Err(error) => tracing::debug!(%error, "a client did not upgrade its connection"),
             }
         };
@@ -86,13 +71,20 @@ pub(crate) async fn attach(
 }
 
 /// The container's output from now on, which does not pass through its log, and with `types` its input.
+/// `with_log` puts what it wrote before in front.
 async fn live(
     api: &Api,
     container: &str,
     form: LogForm,
     types: bool,
+    with_log: bool,
 ) -> Result<(BoxStream<'static, Bytes>, Option<Input>), Refusal> {
-    let Console { output, input } = api.host.container_console(container, types).await?;
+    let Console { output, input, since_ns } = api.host.container_console(container, types, with_log).await?;
+    let past = if with_log {
+        logged(api, container, form, since_ns).await?
+    } else {
+        futures::stream::empty().boxed()
+    };
     let shown = output.filter_map(move |piece| {
         std::future::ready(match piece {
             Ok((origin, _)) if !form.request.wants_origin(origin) => None,
@@ -100,47 +92,41 @@ async fn live(
             Err(error) => Some(failure(&error)),
         })
     });
-    Ok((shown.take_until(api.shutdown.clone().cancelled_owned()).boxed(), types.then_some(input)))
+    Ok((past.chain(shown).take_until(api.shutdown.clone().cancelled_owned()).boxed(), types.then_some(input)))
 }
 
-/// Lines of the container's log.
+/// The lines of the container's log before a time; all for 0.
 async fn logged(
     api: &Api,
     container: &str,
     form: LogForm,
-    options: LogOptions,
+    until_ns: u64,
 ) -> Result<BoxStream<'static, Bytes>, Refusal> {
-    let lines = api.host.container_logs(container, options).await?;
+    let lines = api.host.container_logs(container, LogOptions { until_ns, ..LogOptions::default() }).await?;
     Ok(form.pieces(api, Merge::ending(vec![Source::new("", lines)])).boxed())
 }
 
-/// Copies data until the output ends or the client stops reading. The end of the client's input does not end
-/// the connection.
+/// Copies data until the output ends, or the client detaches or stops reading. The end of the client's input
+/// does not end the connection.
 async fn carry(
     connection: impl AsyncRead + AsyncWrite,
     pieces: BoxStream<'static, Bytes>,
     input: Option<Input>,
+    keys: Option<DetachKeys>,
 ) {
     let (reading, writing) = tokio::io::split(connection);
     let typing = async {
-        type_in(reading, input).await;
+        if let Some(input) = input
+            && type_in(reading, keys, &input, |bytes| bytes).await == Typed::Detach
+        {
+            return;
+        }
         std::future::pending::<()>().await
     };
     tokio::select! {
         biased;
         () = typing => {}
         () = copy(writing, pieces) => {}
-    }
-}
-
-async fn type_in(mut reading: impl AsyncRead + Unpin, input: Option<Input>) {
-    let Some(input) = input else { return };
-    let mut buffer = vec![0; TYPED_BYTES];
-    while let Ok(length @ 1..) = reading.read(&mut buffer).await {
-        let typed = buffer.get(..length).unwrap_or_default().to_vec();
-        if input.send(typed).await.is_err() {
-            return;
-        }
     }
 }
 

@@ -26,8 +26,7 @@ impl LogRequest {
     pub(crate) fn new(params: &Params, now: Timestamp) -> Result<Self, Refusal> {
         let (stdout, stderr) = (params.flag("stdout"), params.flag("stderr"));
         if !stdout && !stderr {
-            let message = "Bad parameters: you must choose at least one stream";
-            return Err(Refusal::new(StatusCode::BAD_REQUEST, message));
+            return Err(no_stream());
         }
         let moment = |key: &str| match params.get(key) {
             None | Some("0") => Ok(0),
@@ -43,10 +42,13 @@ impl LogRequest {
         Ok(Self { options, timestamps, details, stdout, stderr })
     }
 
-    /// Parses the parameters of a request to attach, which only chooses streams.
-    pub(crate) fn attached(params: &Params, now: Timestamp) -> Result<Self, Refusal> {
-        let request = Self::new(params, now)?;
-        Ok(Self { options: LogOptions::default(), timestamps: false, details: false, ..request })
+    /// Parses the parameters of a request to attach, which only chooses streams. A client that only types wants none.
+    pub(crate) fn attached(params: &Params) -> Result<Self, Refusal> {
+        let (stdout, stderr) = (params.flag("stdout"), params.flag("stderr"));
+        if !stdout && !stderr && !params.flag("stdin") {
+            return Err(no_stream());
+        }
+        Ok(Self { options: LogOptions::default(), timestamps: false, details: false, stdout, stderr })
     }
 
     /// Whether the client wants lines of this output stream.
@@ -61,6 +63,10 @@ impl LogRequest {
             LogOrigin::Stderr => self.stderr,
         }
     }
+}
+
+fn no_stream() -> Refusal {
+    Refusal::new(StatusCode::BAD_REQUEST, "Bad parameters: you must choose at least one stream")
 }
 
 /// Parses a number of lines. `all` and negative numbers mean all lines, as in Docker.

@@ -19,7 +19,8 @@ pub(crate) async fn list(
     let limit = limit(&params)?;
     let all = params.flag("all") || limit.is_some() || filters.ask_for_states();
     let shown = |container: &ContainerSummary| {
-        (all || matches!(container.state.as_str(), "running" | "paused")) && filters.fit(container)
+        (all || matches!(container.state.as_str(), "running" | "paused" | "restarting"))
+            && filters.fit(container)
     };
     let found = api.host.containers().into_iter().filter(shown).take(limit.unwrap_or(usize::MAX)).collect();
     if !params.flag("size") {
@@ -35,7 +36,8 @@ pub(crate) async fn inspect(
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Json<ContainerInspect>, Refusal> {
-    let container = api.host.container(&reference)?;
+    let mut container = api.host.container(&reference)?;
+    container.exec_ids = Some(api.execs.open_in(&container.id)).filter(|ids| !ids.is_empty());
     if !params.flag("size") {
         return Ok(Json(container));
     }

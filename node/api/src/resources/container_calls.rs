@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use serde_json::{Value, json};
-use skep_rest::{ContainerUpdated, HostConfig};
+use skep_rest::{ContainerCreate, ContainerUpdated, HostConfig};
 
 use super::image::target;
 use crate::api::Api;
@@ -68,25 +68,45 @@ pub(crate) async fn update(
     Ok(Json(ContainerUpdated { warnings: Some(warnings) }))
 }
 
-/// `POST /commit?container=&repo=&tag=`.
+/// `POST /commit?container=&repo=&tag=`. The body may have settings for the image, which `changes` override.
 pub(crate) async fn commit(
     State(api): State<Api>,
     params: Params,
+    JsonBody(config): JsonBody<ContainerCreate>,
 ) -> Result<(StatusCode, Json<Value>), Refusal> {
     let text = |key: &str| params.get(key).unwrap_or_default().to_owned();
+    let changes = params.all("changes").flat_map(str::lines).filter(|line| !line.trim().is_empty());
     let commit = ContainerCommit {
         container: text("container"),
         name: target(&params),
         comment: text("comment"),
         author: text("author"),
-        changes: params
-            .all("changes")
-            .flat_map(str::lines)
-            .filter(|line| !line.trim().is_empty())
-            .map(str::to_owned)
-            .collect(),
+        changes: instructions(config).into_iter().chain(changes.map(str::to_owned)).collect(),
         pause: params.get("pause").is_none() || params.flag("pause"),
     };
     let id = api.host.container_commit(commit).await?;
     Ok((StatusCode::CREATED, Json(json!({ "Id": id }))))
+}
+
+/// Settings of an image as instructions of a Dockerfile.
+fn instructions(config: ContainerCreate) -> Vec<String> {
+    let quoted = |text: &String| format!("'{}'", text.replace('\'', r#"'"'"'"#));
+    let commands = [("ENTRYPOINT", config.entrypoint), ("CMD", config.cmd)];
+    let commands =
+        commands.into_iter().filter_map(|(word, words)| Some(format!("{word} {}", json!(words?.list()))));
+    let variables = config.env.iter().flatten().filter_map(|entry| entry.split_once('='));
+    let variables =
+        variables.map(|(name, value)| format!("ENV {}={}", quoted(&name.into()), quoted(&value.into())));
+    let labels =
+        config.labels.iter().flatten().map(|(key, value)| format!("LABEL {}={}", quoted(key), quoted(value)));
+    let ports = config.exposed_ports.iter().flatten().map(|(port, _)| ("EXPOSE", port));
+    let volumes = config.volumes.iter().flatten().map(|(path, _)| ("VOLUME", path));
+    let single =
+        [("USER", &config.user), ("WORKDIR", &config.working_dir), ("STOPSIGNAL", &config.stop_signal)];
+    let words = ports.chain(volumes).chain(single).filter(|(_, text)| !text.is_empty());
+    commands
+        .chain(variables)
+        .chain(labels)
+        .chain(words.map(|(word, text)| format!("{word} {}", quoted(text))))
+        .collect()
 }

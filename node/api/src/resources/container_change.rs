@@ -29,7 +29,7 @@ pub(crate) async fn create(
     let warnings =
         body.host_config.as_ref().map(|wanted| warnings::of_container(&api.host.facts().host, wanted));
     let mut spec = StandaloneSpec::try_from(body)?;
-    params.get("platform").unwrap_or_default().clone_into(&mut spec.surroundings.platform);
+    params.get("platform").unwrap_or_default().clone_into(&mut spec.platform);
     let id = api.host.container_create(params.get("name"), &spec).await?;
     let mut warnings = warnings.unwrap_or_default();
     warnings.extend(firewall_warnings(&*api.host, &spec.ports).await);

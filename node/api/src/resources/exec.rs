@@ -6,7 +6,7 @@ use axum::Json;
 use axum::extract::{Path, Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use skep_model::{CallPiece, ExecSpec, TaskState};
+use skep_model::{CallPiece, TaskState};
 use skep_rest::{ExecCreate, ExecCreated, ExecInspect, ExecProcess, ExecStart};
 
 use super::task::find_task;
@@ -28,12 +28,16 @@ pub(crate) async fn create(
     JsonBody(body): JsonBody<ExecCreate>,
 ) -> Result<(StatusCode, Json<ExecCreated>), Refusal> {
     let container = api.host.container(&reference)?;
-    let spec = ExecSpec::try_from(body)?;
+    let exec = Exec::new(new_id(&api), Target::Here(container.id.clone()), body)?;
     if !container.state.running {
         let message = format!("container {} is not running", container.id);
         return Err(Refusal::new(StatusCode::CONFLICT, message));
     }
-    Ok(made(&api, Target::Here(container.id), spec))
+    if container.state.paused {
+        let message = format!("Container {reference} is paused, unpause the container before exec");
+        return Err(Refusal::new(StatusCode::CONFLICT, message));
+    }
+    Ok(made(&api, exec))
 }
 
 /// `POST /tasks/{id}/exec`: runs a command in a task's container on any node. Docker has no such call.
@@ -44,7 +48,6 @@ pub(crate) async fn create_in_task(
 ) -> Result<(StatusCode, Json<ExecCreated>), Refusal> {
     let view = api.reading().await?.view();
     let task = find_task(&view, &reference)?;
-    let spec = ExecSpec::try_from(body)?;
     let state = task.status.state;
     let node = task.node.filter(|_| matches!(state, TaskState::Starting | TaskState::Running));
     let Some(node) = node else {
@@ -57,13 +60,17 @@ pub(crate) async fn create_in_task(
         None if here => return Err(Refusal::not_found(format!("task {} has no container", task.id))),
         None => Target::There(node, task.id),
     };
-    Ok(made(&api, target, spec))
+    Ok(made(&api, Exec::new(new_id(&api), target, body)?))
 }
 
-fn made(api: &Api, target: Target, spec: ExecSpec) -> (StatusCode, Json<ExecCreated>) {
+fn new_id(api: &Api) -> String {
     let random = api.env.random();
-    let id = format!("{:032x}{:032x}", random.id(), random.id());
-    api.execs.add(id.clone(), target, spec);
+    format!("{:032x}{:032x}", random.id(), random.id())
+}
+
+fn made(api: &Api, exec: Exec) -> (StatusCode, Json<ExecCreated>) {
+    let id = exec.id.clone();
+    api.execs.add(exec);
     (StatusCode::CREATED, Json(ExecCreated { id }))
 }
 
@@ -94,15 +101,15 @@ pub(crate) async fn start(
         api.env.spawn("exec", async move { drain(&exec, line.incoming).await }).detach();
         return Ok(StatusCode::OK.into_response());
     }
-    let kind = if exec.spec.tty { RAW } else { MULTIPLEXED };
+    let kind = if wish.tty { RAW } else { MULTIPLEXED };
     let Some(taken) = taken.filter(|_| wants) else {
-        return Ok(streamed(kind, output(&api.env, exec, line)));
+        return Ok(streamed(kind, output(&api.env, exec, wish.tty, line)));
     };
     let (shutdown, env) = (api.shutdown.clone(), api.env.clone());
     let carrying = async move {
         let carried = async {
             match taken_over(&env, taken).await {
-                Ok(connection) => carry(exec, line, connection).await,
+                Ok(connection) => carry(exec, wish.tty, line, connection).await,
                 Err(error) => tracing::debug!(%error, "a client did not upgrade its connection"),
             }
         };
@@ -121,7 +128,13 @@ pub(crate) async fn inspect(
     State(api): State<Api>,
     Path(id): Path<String>,
 ) -> Result<Json<ExecInspect>, Refusal> {
-    Ok(Json(shown(&api.execs.find(&id)?)))
+    let mut shown = shown(&api.execs.find(&id)?);
+    if shown.process_config.user.is_empty()
+        && let Ok(container) = api.host.container(&shown.container_id)
+    {
+        container.config["User"].as_str().unwrap_or_default().clone_into(&mut shown.process_config.user);
+    }
+    Ok(Json(shown))
 }
 
 /// `POST /exec/{id}/resize?h=&w=`.
@@ -158,7 +171,16 @@ fn shown(exec: &Arc<Exec>) -> ExecInspect {
         running: exec.is_running(),
         exit_code: exec.exit_code(),
         container_id,
-        process_config: ExecProcess { tty: exec.spec.tty, entrypoint: program, arguments },
+        process_config: ExecProcess {
+            tty: exec.spec.tty,
+            entrypoint: program,
+            arguments,
+            privileged: false,
+            user: exec.spec.command.user.clone(),
+        },
+        open_stdout: exec.outputs.0,
+        open_stderr: exec.outputs.1,
+        can_remove: false,
         open_stdin: exec.spec.stdin,
     }
 }

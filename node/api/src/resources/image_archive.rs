@@ -6,7 +6,7 @@ use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use futures::stream;
-use skep_rest::ProgressLine;
+use skep_rest::{DistributionPlatform, ProgressLine, image_architecture};
 
 use super::image::target;
 use super::image_transfer::{self, RegistryLogin};
@@ -27,7 +27,11 @@ pub(crate) async fn save(State(api): State<Api>, params: Params) -> Result<Respo
 
 /// A response with the given images as one archive.
 pub(crate) async fn saved(api: &Api, names: Vec<String>, params: &Params) -> Result<Response, Refusal> {
-    platform(params)?;
+    if params.get("platform").is_some() {
+        for name in &names {
+            check_platform(params, &api.host.image(name).await?.architecture)?;
+        }
+    }
     let archive = api.host.image_save(names).await?;
     let kind = HeaderValue::from_static("application/x-tar");
     Ok(([(header::CONTENT_TYPE, kind)], Body::from_stream(archive)).into_response())
@@ -36,7 +40,7 @@ pub(crate) async fn saved(api: &Api, names: Vec<String>, params: &Params) -> Res
 /// `POST /images/load`.
 pub(crate) async fn load(State(api): State<Api>, params: Params, body: Body) -> Result<Response, Refusal> {
     let body = Incoming::new(body);
-    let loaded = match platform(&params) {
+    let loaded = match check_platform(&params, &own_architecture(&api)) {
         Ok(()) => api.host.image_load(body.upload()).await.map_err(Refusal::from),
         Err(refusal) => Err(refusal),
     };
@@ -58,7 +62,8 @@ pub(crate) async fn create(
         return image_transfer::pull(&api, &params, login).await;
     }
     let body = Incoming::new(body);
-    let imported = match check_import(&params) {
+    let imported = match check_import(&params).and_then(|()| check_platform(&params, &own_architecture(&api)))
+    {
         Ok(()) => import(&api, &params, &body).await,
         Err(refusal) => Err(refusal),
     };
@@ -81,12 +86,26 @@ fn check_import(params: &Params) -> Result<(), Refusal> {
             return Err(Refusal::malformed(text));
         }
     }
-    params.refuse("message", "a commit message of an import (message=)")?;
-    platform(params)
+    params.refuse("message", "a commit message of an import (message=)")
 }
 
-fn platform(params: &Params) -> Result<(), Refusal> {
-    params.refuse("platform", "choosing a platform of an image (platform=)")
+fn own_architecture(api: &Api) -> String {
+    image_architecture(&api.host.facts().host.architecture).to_owned()
+}
+
+/// A node keeps one version of each image, so a client can only ask for that one. It names platforms as
+/// `OS/ARCHITECTURE`, or in JSON.
+fn check_platform(params: &Params, architecture: &str) -> Result<(), Refusal> {
+    let fits = |text: &str| match serde_json::from_str::<DistributionPlatform>(text) {
+        Ok(platform) => platform.os == "linux" && platform.architecture == architecture,
+        Err(_) => text.split('/').take(2).all(|word| word == "linux" || word == architecture),
+    };
+    if params.get("platform").is_none() || params.all("platform").any(fits) {
+        return Ok(());
+    }
+    Err(Refusal::not_found(format!(
+        "no such platform: this node has only the version for linux/{architecture}"
+    )))
 }
 
 fn answer(lines: impl IntoIterator<Item = ProgressLine>) -> Response {

@@ -80,16 +80,17 @@ fn local_network(api: &Api, reference: &str) -> Option<Network> {
     exact.or_else(alone).cloned()
 }
 
-/// `GET /networks/{id}?verbose=`.
+/// `GET /networks/{id}?verbose=&scope=`.
 pub(crate) async fn inspect(
     State(api): State<Api>,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Json<Network>, Refusal> {
-    if let Some(network) = local_network(&api, &reference) {
+    let is_in = |scope: &str| params.get("scope").is_none_or(|wanted| wanted == scope);
+    if let Some(network) = local_network(&api, &reference).filter(|_| is_in("local")) {
         return Ok(Json(network));
     }
-    if !sees_swarm(&api) {
+    if !sees_swarm(&api) || !is_in("swarm") {
         return Err(missing(&reference));
     }
     let reading = api.reading().await?;
@@ -112,8 +113,7 @@ fn missing(reference: &str) -> Refusal {
     Refusal::not_found(format!("network {reference} not found"))
 }
 
-/// `POST /networks/create`. Without a driver, a manager makes a network of the swarm, and another node one of its
-/// own.
+/// `POST /networks/create`. Without a driver it is a network of this node, on managers too.
 pub(crate) async fn create(
     State(api): State<Api>,
     JsonBody(request): JsonBody<NetworkCreate>,
@@ -122,7 +122,7 @@ pub(crate) async fn create(
         let message = format!("operation is not permitted on predefined {} network", request.name);
         return Err(Refusal::new(StatusCode::FORBIDDEN, message));
     }
-    let is_local = request.is_local(sees_swarm(&api))?;
+    let is_local = request.is_local()?;
     let taken = || {
         let message = format!("network with name {} already exists", request.name);
         Refusal::new(StatusCode::CONFLICT, message)

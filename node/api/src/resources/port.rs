@@ -30,7 +30,9 @@ pub(crate) async fn check_ports(
             new.push(*port);
         }
     }
-    Ok(specs.iter().filter_map(warnings::of_service).chain(firewall_warnings(host, &new).await).collect())
+    let own = specs.iter().filter_map(warnings::of_service).chain(specs.iter().flat_map(warnings::of_spread));
+    let own: Vec<_> = own.collect();
+    Ok(own.into_iter().chain(firewall_warnings(host, &new).await).collect())
 }
 
 /// Warnings about ports that this host's firewall keeps closed, or that open although it does not list them.

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::{Path, State};
-use skep_model::{ServiceMode, TaskState};
-use skep_rest::{Service, ServiceStatus};
+use skep_model::{ServiceMode, TaskState, UpdateConfig, limits};
+use skep_rest::{Service, ServiceSpec, ServiceStatus};
 use skep_store::View;
 
 use super::task::lost_node;
@@ -35,13 +35,31 @@ pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<
     Ok(Json(found.collect()))
 }
 
-/// `GET /services/{id}`.
+/// `GET /services/{id}?insertDefaults=`.
 pub(crate) async fn inspect(
     State(api): State<Api>,
     Path(reference): Path<String>,
+    params: Params,
 ) -> Result<Json<Service>, Refusal> {
     let view = api.reading().await?.view();
-    Ok(Json(shown(&view, view.find_service(&reference)?)))
+    let service = view.find_service(&reference)?;
+    let mut shown = shown(&view, service);
+    if params.flag("insertDefaults") {
+        insert_defaults(&mut shown.spec, service.spec.mode);
+    }
+    Ok(Json(shown))
+}
+
+/// Writes out the settings that a spec leaves to their defaults.
+fn insert_defaults(spec: &mut ServiceSpec, mode: ServiceMode) {
+    let container = &mut spec.task_template.container_spec;
+    container.stop_grace_period.get_or_insert(limits::STOP_GRACE_DEFAULT.as_secs() * 1_000_000_000);
+    container.dns_config.get_or_insert_default();
+    // A job with these settings would be refused if it were sent back.
+    for config in [&mut spec.update_config, &mut spec.rollback_config].into_iter().filter(|_| !mode.is_job())
+    {
+        config.get_or_insert_with(|| (&UpdateConfig::default()).into());
+    }
 }
 
 /// A service as JSON, with prefix lengths added to its virtual addresses.

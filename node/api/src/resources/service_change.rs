@@ -45,7 +45,7 @@ pub(crate) async fn update(
     let service = view.find_service(&reference)?;
     let id = service.id.to_string();
     let warnings = match params.get("rollback") {
-        None => {
+        None | Some("none") => {
             let spec = skep_model::ServiceSpec::try_from(spec)?;
             let warnings = check_ports(&*api.host, &view, slice::from_ref(&spec)).await?;
             let request = ServiceRequest { spec, registry_login: login.as_ref().map(content) };
@@ -59,7 +59,9 @@ pub(crate) async fn update(
             warnings
         }
         Some(other) => {
-            return Err(Refusal::malformed(format!("invalid value '{other}' for rollback: use previous")));
+            return Err(Refusal::malformed(format!(
+                "invalid value '{other}' for rollback: use previous or none"
+            )));
         }
     };
     Ok(Json(ServiceUpdated { warnings }))

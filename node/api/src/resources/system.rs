@@ -5,7 +5,7 @@ use axum::extract::State;
 use axum::http::{HeaderName, header};
 use axum::response::IntoResponse;
 use skep_rest::{
-    API_VERSION, API_VERSION_MIN, ClusterInfo, DriverNames, EngineVersion, Info, Peer, RuntimePath,
+    API_VERSION, API_VERSION_MIN, ClusterInfo, DriverNames, EngineVersion, Info, Peer, RUNTIME, RuntimePath,
     SwarmInfo, VersionComponent, VersionPlatform, image_architecture, rfc3339,
 };
 
@@ -16,8 +16,6 @@ use crate::warnings;
 
 /// The name of the container log format.
 const LOG_DRIVER: &str = "cri";
-/// The name of the container runtime.
-const RUNTIME: &str = "keeper";
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// `GET` and `HEAD /_ping`. Clients call it first to learn the API version and whether this node is a
@@ -104,7 +102,7 @@ pub(crate) async fn info(State(api): State<Api>) -> Result<Json<Info>, Refusal> 
             volume: vec!["local".into()],
             network: vec!["overlay".into()],
             authorization: None,
-            log: vec![LOG_DRIVER.into()],
+            log: skep_model::LOG_DRIVERS.map(str::to_owned).to_vec(),
         },
         runtimes: [(RUNTIME.to_owned(), RuntimePath { path: "skep keeper".into() })].into(),
         default_runtime: RUNTIME.into(),

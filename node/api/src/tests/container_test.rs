@@ -52,12 +52,9 @@ async fn what_a_container_cannot_be_is_refused_by_name() {
     let body = r#"{"Image":"web","HostConfig":{"Cgroup":"x"}}"#;
     let refused = bench.post("/containers/create", body).await.message();
     assert_eq!(refused, (501, "HostConfig.Cgroup is not supported by this version of Skep".into()));
-    let body = r#"{"Image":"web","HostConfig":{"Runtime":"x"}}"#;
+    let body = r#"{"Image":"web","HostConfig":{"StorageOpt":{"size":"1g"}}}"#;
     let refused = bench.post("/containers/create", body).await.message();
-    assert!(
-        refused.0 == 501 && refused.1.ends_with(": Skep runs containers itself, so leave it out"),
-        "{refused:?}"
-    );
+    assert!(refused.0 == 501 && refused.1.ends_with("--tmpfs PATH:size=64m"), "{refused:?}");
 }
 
 #[tokio::test]

@@ -118,7 +118,7 @@ async fn dockers_own_client_is_content() {
         ("volume create -d nfs other", false, "is not a supported volume driver"),
         ("volume prune -a -f", true, "Total reclaimed space: 5B"),
         ("volume rm data", false, "get data: no such volume"),
-        ("run -d --runtime x web:1", false, "HostConfig.Runtime is not supported"),
+        ("run -d --runtime x web:1", false, "HostConfig.Runtime: 'x'"),
         ("run -d --name db --network app --network-alias store -p 8080:80 -v /a:/b web:1", true, "id-of-db"),
         ("exec c1 ls -l", false, "ls -l"),
         ("exec -d c1 ls", true, ""),

@@ -115,7 +115,8 @@ async fn what_cannot_be_is_refused_and_overlaps_are_named() {
         (r#"{"Name":"x","IPAM":{"Config":[{"Subnet":"fd00:1::/64"}]}}"#, 400, "--ipv6"),
         (r#"{"Name":"app"}"#, 409, "network with name app already exists"),
     ] {
-        let (found, text) = bench.post("/networks/create", body).await.message();
+        let body = body.replacen('{', r#"{"Driver":"overlay","#, 1);
+        let (found, text) = bench.post("/networks/create", &body).await.message();
         assert!(found == status && text.contains(told), "{body}: {found} {text}");
     }
 }
@@ -126,8 +127,8 @@ async fn unused_networks_are_pruned() {
     assert_eq!(bench.post("/networks/prune", "").await.json(), json!({ "NetworksDeleted": null }));
     let bench = Bench::manager().await;
     network(&bench).await;
-    bench.post("/networks/create", r#"{"Name":"other","Labels":{"keep":"yes"}}"#).await;
-    let stack = r#"{"Name":"st_default","Labels":{"com.docker.stack.namespace":"st"}}"#;
+    bench.post("/networks/create", r#"{"Name":"other","Driver":"overlay","Labels":{"keep":"yes"}}"#).await;
+    let stack = r#"{"Name":"st_default","Driver":"overlay","Labels":{"com.docker.stack.namespace":"st"}}"#;
     bench.post("/networks/create", stack).await;
     let kept = bench.post("/networks/prune?filters=%7B%22label!%22%3A%5B%22keep%22%5D%7D", "").await.json();
     assert_eq!(kept, json!({ "NetworksDeleted": ["app"] }));

@@ -27,7 +27,11 @@ async fn a_manual_rollback_goes_to_the_spec_before_and_back_again() {
         assert_eq!(shown["UpdateStatus"]["Message"], "manually requested rollback");
     }
     let other = bench.post(&path(&bench, "&rollback=next"), &next).await.message();
-    assert_eq!(other, (400, "invalid value 'next' for rollback: use previous".into()));
+    assert_eq!(other, (400, "invalid value 'next' for rollback: use previous or none".into()));
+    // Docker's client 29 sends this with every update.
+    bench.post(&path(&bench, "&rollback=none"), &spec("web", 0).replace("web:1", "web:3")).await.json();
+    let shown = bench.get("/services/web").await.json();
+    assert_eq!(shown["Spec"]["TaskTemplate"]["ContainerSpec"]["Image"], "web:3");
 }
 
 #[tokio::test]

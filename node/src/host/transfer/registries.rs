@@ -5,7 +5,7 @@ use futures::{StreamExt, stream};
 use serde_json::json;
 use skep_api::{HostError, HostErrorKind, ImagePull, ImagePush, RegistryHost, TransferLines};
 use skep_engine::EngineEvents;
-use skep_image::Reference;
+use skep_image::{Reference, builtin};
 use skep_model::FoundImage;
 use skep_registry::Credentials;
 use skep_rest::{
@@ -16,7 +16,7 @@ use skep_transfer::{Platform, PullRequest, Pulled, PushRequest, Pushed, Transfer
 
 use super::lines;
 use super::moving::{TransferTexts, follow};
-use crate::host::image::announce_to;
+use crate::host::image::{announce_to, blocking};
 use crate::node::Node;
 use crate::swarm_images;
 
@@ -26,6 +26,12 @@ impl RegistryHost for Node {
         let image: Reference = pull.image.parse().map_err(malformed)?;
         let platform = pull.platform.as_deref().map(str::parse::<Platform>).transpose();
         let platform = platform.map_err(|error| refused(&error))?;
+        // Whatever a registry has under this name is another image.
+        if builtin::is_reference(&pull.image) {
+            blocking(self, builtin::ensure).await?;
+            let line = TransferLine::status("", format!("Status: Image is up to date for {image}"));
+            return Ok(stream::iter([line]).boxed());
+        }
         let (mover, login) = (Mover::of(self), pull.login.map(credentials));
         if !pull.all_tags {
             return mover.pull(PullRequest { image, platform, login }).await;

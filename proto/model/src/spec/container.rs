@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::{
     ConfigReference, Device, DnsConfig, HealthCheck, Hook, Labels, Mount, NamespaceMode, PullPolicy,
-    SeccompMode, SecretReference, Ulimit,
+    SeccompMode, SecretReference, Surroundings, Ulimit,
 };
 
 /// The container that a task runs.
@@ -93,4 +93,6 @@ pub struct ContainerSpec {
     pub apparmor: String,
     /// When the image is pulled.
     pub pull: PullPolicy,
+    /// Its settings for the node's CPUs, disks, devices and kernel.
+    pub surroundings: Surroundings,
 }

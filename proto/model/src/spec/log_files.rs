@@ -2,6 +2,9 @@
 
 use crate::{Invalid, LogDriver, limits};
 
+/// The log drivers that nodes have.
+pub const LOG_DRIVERS: [&str; 6] = ["json-file", "local", "none", "syslog", "gelf", "journald"];
+
 /// Size and number of a container's log files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogFiles {
@@ -43,9 +46,9 @@ const GELF: [&str; 6] = [
 impl LogFiles {
     /// Reads the settings from a log driver's options.
     ///
-    /// `json-file` and `local` are the same here and take `max-size` and `max-file`. `syslog` and `gelf` send
-    /// lines to a server and also keep files, set with `cache-max-size` and `cache-max-file`. `none` keeps
-    /// nothing.
+    /// `json-file` and `local` are the same here and take `max-size` and `max-file`. `syslog`, `gelf` and
+    /// `journald` send lines to a server and also keep files, set with `cache-max-size` and `cache-max-file`.
+    /// `none` keeps nothing.
     ///
     /// # Errors
     /// If the driver is unknown or does not have one of the options.
@@ -55,10 +58,11 @@ impl LogFiles {
             "json-file" | "local" => (driver.name.as_str(), &[], ""),
             "syslog" => ("syslog", &SYSLOG, "cache-"),
             "gelf" => ("gelf", &GELF, "cache-"),
+            "journald" => ("journald", &["cache-disabled"], "cache-"),
             // As in Docker, its options are not checked.
             "none" => return Ok(Self { files_max: 0, ..Self::default() }),
             other => {
-                let reason = format!("'{other}' is not one of json-file, local, syslog, gelf, none");
+                let reason = format!("'{other}' is not one of {}", LOG_DRIVERS.join(", "));
                 return Err(Invalid::new("name", reason));
             }
         };
@@ -139,7 +143,7 @@ mod tests {
         assert_eq!(read("syslog", &away), Ok((default.size_max_bytes, 5)));
         assert_eq!(read("gelf", &[("gelf-address", "udp://10.0.0.1:12201")]), read("", &[]));
         for (name, options, told) in [
-            ("splunk", &[][..], "name: 'splunk' is not one of json-file, local, syslog"),
+            ("splunk", &[][..], "name: 'splunk' is not one of json-file, local, none"),
             (
                 "local",
                 &[("size", "x")],

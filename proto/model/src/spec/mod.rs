@@ -14,6 +14,7 @@ mod image_name;
 mod isolation;
 mod log_files;
 mod mount;
+mod neighbours;
 mod network;
 mod node;
 mod placement;
@@ -39,8 +40,9 @@ pub use endpoint::{EndpointMode, EndpointSpec, PortConfig, PortMode, Protocol};
 pub use health::{HealthCheck, HealthTest};
 pub use hook::Hook;
 pub use isolation::{Device, NamespaceMode, NetworkMode, SeccompMode};
-pub use log_files::{LogFiles, parse_size};
+pub use log_files::{LOG_DRIVERS, LogFiles, parse_size};
 pub use mount::{Mount, MountKind, Propagation, Recursion, VolumeMount};
+pub use neighbours::{Neighbours, SharedMemory, VolumesFrom};
 pub use network::{NetworkAttachment, NetworkSpec, NetworkTarget};
 pub use node::{Availability, NodeSpec};
 pub use placement::{Placement, Platform};
@@ -52,10 +54,10 @@ pub use service::{STOPPED_LABEL, ServiceSpec, TaskSpec};
 pub use service_mode::ServiceMode;
 pub use stack::{STACK_LABEL, StackContent, StackSpec};
 pub use standalone::{
-    NamedNetwork, RequestedNetwork, RestartMode, Shares, StandaloneNetwork, StandaloneSpec,
+    ImageCommand, ImageMount, NamedNetwork, RequestedNetwork, RestartMode, StandaloneNetwork, StandaloneSpec,
 };
 pub use surroundings::{
-    DeviceKind, DeviceRule, DiskLimit, DiskLimitKind, SharedMemory, Surroundings, VendorDevice, VolumesFrom,
+    DeviceKind, DeviceRule, DiskLimit, DiskLimitKind, Shares, Surroundings, VendorDevice,
 };
 pub use update::{FailureAction, UpdateConfig, UpdateOrder};
 

@@ -35,6 +35,8 @@ pub enum MountKind {
         size_bytes: Option<u64>,
         /// The mode bits of its root folder; 01777 if none.
         mode: Option<u32>,
+        /// Further mount options, such as `exec` or `uid=1000`. Without any it is `noexec`, `nosuid` and `nodev`.
+        options: Vec<String>,
     },
 }
 

@@ -34,6 +34,18 @@ pub struct NetworkSpec {
     pub subnet6: Option<Subnet6>,
 }
 
+impl NetworkSpec {
+    /// The driver option for the MTU of containers' links.
+    pub const MTU_OPTION: &str = "com.docker.network.driver.mtu";
+
+    /// The MTU that the options ask for, in bytes; none if they name none that a link can have.
+    pub fn mtu(&self) -> Option<u16> {
+        // The least that IPv4 allows (RFC 791), and IPv6 (RFC 8200).
+        let least = if self.ipv6 || self.subnet6.is_some() { 1280 } else { 68 };
+        self.options.get(Self::MTU_OPTION)?.parse().ok().filter(|bytes| *bytes >= least)
+    }
+}
+
 /// A service's connection to a network.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]

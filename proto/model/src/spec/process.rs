@@ -28,7 +28,7 @@ pub struct DnsConfig {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct LogDriver {
-    /// `json-file`, `local`, `syslog`, `gelf` or `none`; the node's default if empty.
+    /// `json-file`, `local`, `syslog`, `gelf`, `journald` or `none`; the node's default if empty.
     pub name: String,
     /// Its options, e.g. `max-size`.
     pub options: crate::Labels,

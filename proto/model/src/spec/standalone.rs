@@ -2,7 +2,7 @@
 
 use std::net::Ipv4Addr;
 
-use crate::{ContainerSpec, LogDriver, PortConfig, Resources, Surroundings};
+use crate::{ContainerSpec, LogDriver, Neighbours, PortConfig, Resources};
 
 /// A standalone container. It runs on the node where it was created, and nobody replaces it.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -13,43 +13,61 @@ pub struct StandaloneSpec {
     pub resources: Resources,
     /// Ports of its node that forward to it. A published port of 0 requests a free one.
     pub ports: Vec<PortConfig>,
+    /// More such ports. Each gets the first free one from its `published` up to the number beside it.
+    pub port_ranges: Vec<(PortConfig, u16)>,
+    /// The ports that its program uses, besides those of its image: `80/tcp`.
+    pub exposed_ports: Vec<String>,
+    /// Paths that get an anonymous volume if nothing else is mounted there, besides those of its image.
+    pub volumes: Vec<String>,
+    /// Sources of its bind mounts that are created as directories if they are missing.
+    pub created_sources: Vec<String>,
+    /// Images whose files are mounted into it.
+    pub image_mounts: Vec<ImageMount>,
+    /// What it takes of its image's command line.
+    pub image_command: ImageCommand,
+    /// The platform that its image must have, as `OS/ARCHITECTURE[/VARIANT]`; empty for any that runs here.
+    pub platform: String,
     /// The network it is connected to.
     pub network: StandaloneNetwork,
     /// True if it is removed as soon as it has ended.
     pub auto_remove: bool,
     /// True if its standard input stays open after a client has disconnected.
     pub stdin_stays_open: bool,
-    /// Paths that are hidden in it; the default ones if none are given.
-    pub masked_paths: Option<Vec<String>>,
-    /// Paths that it cannot write to; the default ones if none are given.
-    pub readonly_paths: Option<Vec<String>>,
-    /// True if every port that its image names gets a free port of its node.
+    /// True if every exposed port gets a free port of its node.
     pub publish_all: bool,
     /// Where its output is kept.
     pub log: LogDriver,
-    /// How it shares the node's CPUs and disks.
-    pub shares: Shares,
-    /// What ties it to its node and to other containers there.
-    pub surroundings: Surroundings,
+    /// What it shares with other containers.
+    pub neighbours: Neighbours,
     /// When it is started again by itself.
     pub restart: RestartMode,
-    /// The settings in the words of the request that asked for them. They are only shown again.
+    /// The node's part of the settings in the words of the request. They are only shown again.
     pub requested: String,
+    /// The same for those of the container's own settings that nothing here stands for.
+    pub requested_config: String,
 }
 
-/// How a container shares its node's CPUs, memory and disks with others. Zero or empty means the default.
+/// What a container without an entrypoint of its own takes of its image's command line.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ImageCommand {
+    /// The entrypoint, and the command if it has none itself.
+    #[default]
+    Whole,
+    /// Only the command, if it has none itself.
+    WithoutEntrypoint,
+    /// Nothing.
+    Nothing,
+}
+
+/// The files of an image, mounted read-only.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Shares {
-    /// Its weight where CPUs are busy, 2 to 262144; 1024 is normal.
-    pub cpu_shares: u64,
-    /// The CPUs that it may use, e.g. `0-2,4`.
-    pub cpus: String,
-    /// The NUMA nodes whose memory it may use.
-    pub memory_nodes: String,
-    /// Its weight where disks are busy, 10 to 1000.
-    pub disk_weight: u16,
-    /// Tendency to swap, 0 to 100, on control groups of version 1; none for the node's.
-    pub swappiness: Option<u64>,
+pub struct ImageMount {
+    /// The image's name or id. The node must have it.
+    pub image: String,
+    /// The part of the image to mount, as a relative path; all of it if empty.
+    pub subpath: String,
+    /// The absolute path in the container.
+    pub target: String,
 }
 
 /// When a standalone container that has ended is started again by itself.

@@ -1,18 +1,17 @@
-//! How a standalone container is tied to its node and to other containers there.
+//! How a container uses its node, beyond what Docker's services can say.
 
-/// Settings for this that services do not have.
+/// A container's settings for its node's CPUs, disks, devices and kernel.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct Surroundings {
-    /// The platform that its image must have, as `OS/ARCHITECTURE[/VARIANT]`; empty for any that runs here.
-    pub platform: String,
+    /// How it shares the node's CPUs and disks.
+    pub shares: Shares,
     /// The system calls that it may make, in Docker's JSON; none for the default profile.
     pub seccomp_profile: Option<String>,
-    /// Containers whose volumes and host directories are mounted into it at the same places.
-    pub volumes_from: Vec<VolumesFrom>,
-    /// The container whose processes it sees, instead of its own alone.
-    pub pid_of: Option<String>,
-    /// With whom it shares memory.
-    pub memory: SharedMemory,
+    /// Paths that are hidden in it; the default ones if none are given.
+    pub masked_paths: Option<Vec<String>>,
+    /// Paths that it cannot write to; the default ones if none are given.
+    pub readonly_paths: Option<Vec<String>>,
     /// Whether it sees all control groups of its node instead of its own.
     pub node_cgroups: bool,
     /// Its domain name, the rest of its host name; empty for none.
@@ -27,29 +26,25 @@ pub struct Surroundings {
     pub oom_kill_disabled: bool,
 }
 
-/// A container whose mounts another one takes over.
+/// How a container shares its node's CPUs, memory and disks with others. Zero or empty means the default.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct VolumesFrom {
-    /// Its name or id.
-    pub container: String,
-    /// Whether they are read-only; none to keep what each of them is.
-    pub read_only: Option<bool>,
-}
-
-/// With whom a container shares memory, semaphores and message queues.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum SharedMemory {
-    /// With nobody, or with the node if its `ipc_mode` says so.
-    #[default]
-    Private,
-    /// With containers that ask for it.
-    Shareable,
-    /// With this container, which must be shareable.
-    Container(String),
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct Shares {
+    /// Its weight where CPUs are busy, 2 to 262144; 1024 is normal.
+    pub cpu_shares: u64,
+    /// The CPUs that it may use, e.g. `0-2,4`.
+    pub cpus: String,
+    /// The NUMA nodes whose memory it may use.
+    pub memory_nodes: String,
+    /// Its weight where disks are busy, 10 to 1000.
+    pub disk_weight: u16,
+    /// Tendency to swap, 0 to 100, on control groups of version 1; none for the node's.
+    pub swappiness: Option<u64>,
 }
 
 /// Devices that a container may use.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct DeviceRule {
     /// Character devices, block devices, or both if none.
     pub kind: Option<DeviceKind>,
@@ -63,6 +58,7 @@ pub struct DeviceRule {
 
 /// A device that a file of its vendor describes, with all that a container needs to use it.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub enum VendorDevice {
     /// The device with this full name: `vendor.com/class=name`.
     Named(String),
@@ -74,6 +70,7 @@ pub enum VendorDevice {
 
 /// A kind of device.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub enum DeviceKind {
     /// Devices that are read and written byte by byte.
     Character,
@@ -83,6 +80,7 @@ pub enum DeviceKind {
 
 /// A limit or a weight for one disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct DiskLimit {
     /// The disk's device on the node, e.g. `/dev/sda`.
     pub path: String,
@@ -94,6 +92,7 @@ pub struct DiskLimit {
 
 /// What a [`DiskLimit`] limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub enum DiskLimitKind {
     /// Bytes that are read per second.
     ReadBytes,

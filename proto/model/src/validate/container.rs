@@ -5,6 +5,7 @@ use super::health::{validate_health, validate_hooks};
 use super::isolation::validate_isolation;
 use super::mount::validate_mounts;
 use super::process::validate_process;
+use super::surroundings::validate_surroundings;
 use crate::task_template::check_task_template;
 use crate::template::is_template;
 use crate::{ContainerSpec, Invalid, Labels, MountKind, TaskTemplate, limits};
@@ -23,6 +24,7 @@ pub(crate) fn validate_container(spec: &ContainerSpec, service: Option<&Labels>)
     validate_mounts(&spec.mounts)?;
     validate_process(spec)?;
     validate_isolation(spec)?;
+    validate_surroundings(spec)?;
     if let Some(check) = &spec.health {
         validate_health(check).map_err(|error| error.within("health"))?;
     }
@@ -113,13 +115,15 @@ fn validate_environment(index: usize, entry: &str) -> Result<(), Invalid> {
 }
 
 fn validate_hostname(hostname: &str) -> Result<(), Invalid> {
-    let known = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '.';
+    let known = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | '_');
     if hostname.len() <= limits::NAME_BYTES_MAX && hostname.chars().all(known) {
         return Ok(());
     }
     Err(Invalid::new(
         "hostname",
-        format!("'{hostname}' is not a hostname: use letters, digits, '-' and '.', at most 63 characters"),
+        format!(
+            "'{hostname}' is not a hostname: use letters, digits, '-', '_' and '.', at most 63 characters"
+        ),
     ))
 }
 

@@ -22,7 +22,7 @@ pub use container::validate_image;
 pub use content_spec::validate_content_spec;
 pub use mount::{validate_mount_target, validate_volume_name, validate_volume_options};
 pub use name::{validate_name, validate_stack_name};
-pub use network::{validate_network, validate_no_overlap};
+pub use network::{validate_local_network, validate_network, validate_no_overlap};
 pub use network6::validate_ipv6_in_swarm;
 pub use process::validate_ulimit;
 pub use service::validate_service;

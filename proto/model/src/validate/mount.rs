@@ -5,6 +5,12 @@ use std::collections::BTreeSet;
 use crate::template::is_template;
 use crate::{Invalid, Labels, Mount, MountKind, Recursion, VolumeMount};
 
+/// The options of a tmpfs that have a value.
+const TMPFS_VALUES: [&str; 7] = ["size", "mode", "uid", "gid", "nr_inodes", "nr_blocks", "mpol"];
+/// Those that have none, separated by spaces.
+const TMPFS_FLAGS: &str = "defaults ro rw exec noexec suid nosuid dev nodev sync async dirsync mand nomand atime noatime \
+                           diratime nodiratime relatime norelatime strictatime nostrictatime private rprivate noswap";
+
 /// Checks each mount, and that no two have the same target.
 pub(super) fn validate_mounts(mounts: &[Mount]) -> Result<(), Invalid> {
     let mut targets = BTreeSet::new();
@@ -32,8 +38,29 @@ fn validate_mount(mount: &Mount) -> Result<(), Invalid> {
         MountKind::Tmpfs { mode: Some(mode), .. } if *mode > 0o7777 => {
             Err(Invalid::new("mode", format!("'{mode:o}' is not a file mode like 1777")))
         }
-        MountKind::Bind { .. } | MountKind::Tmpfs { .. } => Ok(()),
+        MountKind::Tmpfs { options, .. } => {
+            options.iter().try_for_each(|option| validate_tmpfs_option(option))
+        }
+        MountKind::Bind { .. } => Ok(()),
     }
+}
+
+/// Accepts the flags of mount(8) and the options of tmpfs(5) that Docker accepts. The kernel checks their values.
+fn validate_tmpfs_option(option: &str) -> Result<(), Invalid> {
+    let is_known = match option.split_once('=') {
+        Some((name, value)) => {
+            TMPFS_VALUES.contains(&name) && !value.is_empty() && value.chars().all(|c| c.is_ascii_graphic())
+        }
+        None => TMPFS_FLAGS.split(' ').any(|flag| flag == option),
+    };
+    if is_known {
+        return Ok(());
+    }
+    let reason = format!(
+        "'{option}' is not an option of a tmpfs: use flags like exec and noatime, or {}=",
+        TMPFS_VALUES.join("=, ")
+    );
+    Err(Invalid::new("options", reason))
 }
 
 /// Checks the target path of a mount.
@@ -52,17 +79,22 @@ fn absolute(path: &str) -> bool {
 }
 
 fn validate_volume(volume: &VolumeMount) -> Result<(), Invalid> {
-    if !volume.name.is_empty() && !is_template(&volume.name) {
-        validate_volume_name("source", &volume.name)?;
-    }
-    // Only the driver itself knows its options. Tasks wait for a node that has the driver.
+    // Only the driver itself knows its names and options. Tasks wait for a node that has the driver.
     if matches!(volume.driver.as_str(), "" | "local") {
+        if !volume.name.is_empty() && !is_template(&volume.name) {
+            validate_volume_name("source", &volume.name)?;
+        }
         validate_volume_options("options", &volume.options)?;
     }
-    let path = std::path::Path::new(&volume.subpath);
+    validate_subpath(&volume.subpath, "volume")
+}
+
+/// Checks the part of a volume or an image that is mounted.
+pub(super) fn validate_subpath(subpath: &str, of: &str) -> Result<(), Invalid> {
+    let path = std::path::Path::new(subpath);
     let leaves = path.components().any(|part| !matches!(part, std::path::Component::Normal(_)));
-    if leaves || volume.subpath.contains('\0') {
-        let reason = format!("'{}' is not a relative path that stays inside the volume", volume.subpath);
+    if leaves || subpath.contains('\0') {
+        let reason = format!("'{subpath}' is not a relative path that stays inside the {of}");
         return Err(Invalid::new("subpath", reason));
     }
     Ok(())
@@ -124,7 +156,7 @@ mod tests {
             assert_eq!(validate_mounts(&[volume(good)]), Ok(()));
         }
         let options = [("x".to_owned(), "y".to_owned())].into();
-        let foreign = VolumeMount { driver: "rexray/ebs".into(), options, ..named("data") };
+        let foreign = VolumeMount { driver: "rexray/ebs".into(), options, ..named("pool/data") };
         assert_eq!(validate_mounts(&[volume(foreign)]), Ok(()));
         let below = |subpath: &str| VolumeMount { subpath: subpath.into(), ..named("data") };
         assert_eq!(validate_mounts(&[volume(below("a/b"))]), Ok(()));
@@ -143,11 +175,21 @@ mod tests {
             vec![volume(VolumeMount { options: [("x".to_owned(), "y".to_owned())].into(), ..named("data") })],
             vec![Mount {
                 target: "/t".into(),
-                kind: MountKind::Tmpfs { size_bytes: None, mode: Some(0o10000) },
+                kind: MountKind::Tmpfs { size_bytes: None, mode: Some(0o10000), options: Vec::new() },
                 read_only: false,
             }],
         ] {
             assert!(validate_mounts(&bad).is_err(), "{bad:?}");
+        }
+    }
+
+    #[test]
+    fn a_tmpfs_takes_the_options_of_mount() {
+        for good in ["exec", "noatime", "uid=1000", "size=10%", "nr_inodes=4k"] {
+            assert_eq!(validate_tmpfs_option(good), Ok(()));
+        }
+        for bad in ["", "colour", "uid", "uid=", "exec=1", "uid=1 2"] {
+            assert!(validate_tmpfs_option(bad).is_err(), "{bad}");
         }
     }
 }

@@ -12,6 +12,29 @@ use crate::{Invalid, Network, NetworkSpec, Subnet, limits, validate_name};
 /// The first invalid field, and what to change.
 pub fn validate_network(spec: &NetworkSpec) -> Result<(), Invalid> {
     validate_name("name", &spec.name)?;
+    validate_settings(spec)
+}
+
+/// The same for a network of one node. As in Docker, nearly any text can be its name.
+///
+/// # Errors
+/// The first invalid field, and what to change.
+pub fn validate_local_network(spec: &NetworkSpec) -> Result<(), Invalid> {
+    let name = &spec.name;
+    if name.trim().is_empty() {
+        return Err(Invalid::new("name", "a name is required"));
+    }
+    if name.len() > limits::LOCAL_NAME_BYTES_MAX || name.contains(char::is_control) {
+        let most = limits::LOCAL_NAME_BYTES_MAX;
+        return Err(Invalid::new(
+            "name",
+            format!("a name has at most {most} bytes, and no control characters"),
+        ));
+    }
+    validate_settings(spec)
+}
+
+fn validate_settings(spec: &NetworkSpec) -> Result<(), Invalid> {
     if spec.attachable && spec.ingress {
         return Err(Invalid::new("attachable", "the ingress network cannot be attachable"));
     }

@@ -7,7 +7,7 @@ use super::container::validate_container;
 use super::dependency::validate_dependencies;
 use crate::{
     Balance, Constraint, EndpointMode, EndpointSpec, Invalid, LogFiles, NetworkMode, Placement, PortConfig,
-    Resources, RestartCondition, ServiceMode, ServiceSpec, Subject, limits, validate_name,
+    Resources, RestartCondition, ServiceMode, ServiceSpec, limits, validate_name,
 };
 
 /// Checks a service's spec.
@@ -84,14 +84,6 @@ fn validate_placement(placement: &Placement) -> Result<(), Invalid> {
         constraint
             .parse::<Constraint>()
             .map_err(|error| Invalid { path: format!("constraints[{index}]"), ..error })?;
-    }
-    for (index, descriptor) in placement.spread.iter().enumerate() {
-        // As in Swarm, tasks are spread only over labels. Other node properties are accepted here but have no
-        // effect.
-        if Subject::of(descriptor) == Subject::Unknown {
-            let reason = format!("'{descriptor}' is not a property of nodes like node.labels.NAME");
-            return Err(Invalid::new(format!("spread[{index}]"), reason));
-        }
     }
     Ok(())
 }

@@ -1,12 +1,14 @@
 //! Validation of standalone containers.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
-use super::container::validate_container;
+use super::container::{validate_container, validate_image};
+use super::mount::{validate_mount_target, validate_subpath};
 use super::service::{validate_ports, validate_resources};
-use super::surroundings::validate_surroundings;
 use crate::{
-    Invalid, LogFiles, NamedNetwork, PortMode, RestartMode, Shares, StandaloneNetwork, StandaloneSpec, limits,
+    Invalid, LogFiles, NamedNetwork, NamespaceMode, PortMode, Protocol, RestartMode, SharedMemory,
+    StandaloneNetwork, StandaloneSpec, limits,
 };
 
 /// Checks the spec of a standalone container.
@@ -24,52 +26,66 @@ pub fn validate_standalone(spec: &StandaloneSpec) -> Result<(), Invalid> {
         ));
     }
     LogFiles::of(&spec.log).map_err(|error| error.within("log"))?;
-    validate_shares(&spec.shares)?;
+    for (port, _) in &spec.port_ranges {
+        validate_ports(std::slice::from_ref(port))?;
+    }
+    validate_image_mounts(spec).map_err(|error| error.within("mounts"))?;
     if spec.auto_remove && spec.restart != RestartMode::Never {
         let reason =
             "a container that is removed when it ends cannot be started again: leave out one of the two";
         return Err(Invalid::new("restart", reason));
     }
-    validate_surroundings(spec).map_err(|error| error.within("surroundings"))?;
+    validate_neighbours(spec)?;
     validate_standalone_network(spec)
 }
 
-fn validate_shares(shares: &Shares) -> Result<(), Invalid> {
-    let is_list = |text: &str| text.chars().all(|c| c.is_ascii_digit() || matches!(c, ',' | '-'));
-    for (field, list) in [("shares.cpus", &shares.cpus), ("shares.memory_nodes", &shares.memory_nodes)] {
-        if !is_list(list) || list.len() > limits::NAME_BYTES_MAX {
-            return Err(Invalid::new(field, format!("'{list}' is not a list like 0-2,4")));
+fn validate_neighbours(spec: &StandaloneSpec) -> Result<(), Invalid> {
+    if spec.neighbours.pid_of.is_some() && spec.container.pid_mode == NamespaceMode::Host {
+        let reason = "a container sees the processes of its node or of a container, not both";
+        return Err(Invalid::new("pid_of", reason));
+    }
+    if spec.neighbours.memory != SharedMemory::Private && spec.container.ipc_mode == NamespaceMode::Host {
+        return Err(Invalid::new(
+            "memory",
+            "a container shares memory with its node or with containers, not both",
+        ));
+    }
+    Ok(())
+}
+
+fn validate_image_mounts(spec: &StandaloneSpec) -> Result<(), Invalid> {
+    let mut targets: BTreeSet<&Path> = spec.container.mounts.iter().map(|it| Path::new(&it.target)).collect();
+    for mount in &spec.image_mounts {
+        validate_image("source", &mount.image)?;
+        validate_mount_target("target", &mount.target)?;
+        validate_subpath(&mount.subpath, "image")?;
+        if !targets.insert(Path::new(&mount.target)) {
+            return Err(Invalid::new("target", format!("duplicate mount point: {}", mount.target)));
         }
-    }
-    let within = |value: u64, least: u64, most: u64| value == 0 || (least..=most).contains(&value);
-    if !within(shares.cpu_shares, 2, 262_144) {
-        return Err(Invalid::new("shares.cpu_shares", "must be between 2 and 262144"));
-    }
-    if !within(shares.disk_weight.into(), 10, 1000) {
-        return Err(Invalid::new("shares.disk_weight", "must be between 10 and 1000"));
-    }
-    if shares.swappiness.is_some_and(|swappiness| swappiness > 100) {
-        return Err(Invalid::new("shares.swappiness", "must be between 0 and 100"));
     }
     Ok(())
 }
 
 fn validate_standalone_network(spec: &StandaloneSpec) -> Result<(), Invalid> {
+    let ports = || spec.ports.iter().chain(spec.port_ranges.iter().map(|(port, _)| port));
+    let publishes = ports().next().is_some();
     let places = match &spec.network {
-        StandaloneNetwork::None | StandaloneNetwork::Host if !spec.ports.is_empty() => {
+        StandaloneNetwork::None | StandaloneNetwork::Host if publishes => {
             let reason = "a container on the network none or host has no address to forward a port to: leave out the \
                           ports or the network";
             return Err(Invalid::new("ports", reason));
         }
-        StandaloneNetwork::Container(other) if !spec.ports.is_empty() => {
+        StandaloneNetwork::Container(other) if publishes => {
             let reason = format!("the container shares the network of {other}: publish the ports there");
             return Err(Invalid::new("ports", reason));
         }
         StandaloneNetwork::Bridge
-            if spec.ports.iter().any(|port| port.address.is_some_and(|at| at.is_ipv6())) =>
+            if ports().any(|port| {
+                port.protocol == Protocol::Udp && port.address.is_some_and(|at| at.is_ipv6())
+            }) =>
         {
-            let reason = "a container outside swarm networks has no IPv6 address: publish on an IPv4 address, or name a \
-                          swarm network that has IPv6";
+            let reason = "a container on the network bridge has no IPv6 address, which UDP needs: publish on an IPv4 \
+                          address, or name a network that has IPv6";
             return Err(Invalid::new("ports", reason));
         }
         StandaloneNetwork::None
@@ -94,7 +110,14 @@ fn validate_standalone_network(spec: &StandaloneSpec) -> Result<(), Invalid> {
 /// The first invalid name.
 pub fn validate_named_network(place: &NamedNetwork) -> Result<(), Invalid> {
     let links = place.links.iter().map(|(name, _)| name);
-    place.aliases.iter().chain(links).try_for_each(|name| validate_container_name("aliases", name))
+    let is_name = |name: &&String| {
+        (1..=limits::LOCAL_NAME_BYTES_MAX).contains(&name.len())
+            && !name.contains(|c: char| c.is_whitespace() || c.is_control())
+    };
+    match place.aliases.iter().chain(links).find(|name| !is_name(name)) {
+        Some(name) => Err(Invalid::new("aliases", format!("{name:?} is not a host name: use one word"))),
+        None => Ok(()),
+    }
 }
 
 /// Checks the name of a standalone container. The message is Docker's.
@@ -104,12 +127,12 @@ pub fn validate_named_network(place: &NamedNetwork) -> Result<(), Invalid> {
 pub fn validate_container_name(path: &str, name: &str) -> Result<(), Invalid> {
     let inner = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '.' | '-');
     let begins = name.chars().next().is_some_and(|c| c.is_ascii_alphanumeric());
-    if begins && name.len() >= 2 && name.len() <= limits::NAME_BYTES_MAX && name.chars().all(inner) {
+    if begins && name.len() >= 2 && name.len() <= limits::LOCAL_NAME_BYTES_MAX && name.chars().all(inner) {
         return Ok(());
     }
     let reason = format!(
         "Invalid container name ({name}), only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed, 2 to {} of them",
-        limits::NAME_BYTES_MAX
+        limits::LOCAL_NAME_BYTES_MAX
     );
     Err(Invalid::new(path, reason))
 }
@@ -117,7 +140,7 @@ pub fn validate_container_name(path: &str, name: &str) -> Result<(), Invalid> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{ContainerSpec, PortConfig, Protocol};
+    use crate::{ContainerSpec, ImageMount, Neighbours, PortConfig};
 
     fn spec() -> StandaloneSpec {
         let container = ContainerSpec { image: "web:1".into(), ..ContainerSpec::default() };
@@ -126,10 +149,10 @@ mod tests {
 
     #[test]
     fn names_are_dockers() {
-        for good in ["db", "my_app.1", "A-b"] {
+        for good in ["db", "my_app.1", "A-b", &"x".repeat(86)] {
             assert!(validate_container_name("name", good).is_ok(), "{good}");
         }
-        for bad in ["", "a", "-ab", "a b", "a/b", "ä1", &"x".repeat(limits::NAME_BYTES_MAX + 1)] {
+        for bad in ["", "a", "-ab", "a b", "a/b", "ä1", &"x".repeat(limits::LOCAL_NAME_BYTES_MAX + 1)] {
             assert!(validate_container_name("name", bad).is_err(), "{bad}");
         }
     }
@@ -145,6 +168,8 @@ mod tests {
         assert!(validate_standalone(&with_port(PortMode::Host, StandaloneNetwork::None)).is_err());
         let mut at_ipv6 = with_port(PortMode::Host, StandaloneNetwork::Bridge);
         at_ipv6.ports[0].address = Some(std::net::Ipv6Addr::LOCALHOST.into());
+        assert_eq!(validate_standalone(&at_ipv6), Ok(()));
+        at_ipv6.ports[0].protocol = Protocol::Udp;
         assert!(validate_standalone(&at_ipv6).unwrap_err().to_string().contains("has no IPv6 address"));
         let place = |aliases: &[&str]| NamedNetwork {
             network: "net".into(),
@@ -152,9 +177,41 @@ mod tests {
             ..NamedNetwork::default()
         };
         let on = |places| StandaloneSpec { network: StandaloneNetwork::Named(places), ..spec() };
-        assert!(validate_standalone(&on(vec![place(&["db"])])).is_ok());
+        assert!(validate_standalone(&on(vec![place(&["db", "a", "*.example.com"])])).is_ok());
         assert!(validate_standalone(&on(vec![place(&["d b"])])).is_err());
         let twice = validate_standalone(&on(vec![place(&[]), place(&[])])).unwrap_err();
         assert_eq!(twice.to_string(), "networks: net is named twice");
+    }
+
+    #[test]
+    fn namespaces_are_shared_with_the_node_or_with_containers() {
+        let refused = |neighbours| {
+            let mut spec = StandaloneSpec { neighbours, ..spec() };
+            (spec.container.pid_mode, spec.container.ipc_mode) = (NamespaceMode::Host, NamespaceMode::Host);
+            validate_standalone(&spec).unwrap_err().path
+        };
+        assert_eq!(refused(Neighbours { pid_of: Some("a".into()), ..Neighbours::default() }), "pid_of");
+        assert_eq!(
+            refused(Neighbours { memory: SharedMemory::Shareable, ..Neighbours::default() }),
+            "memory"
+        );
+    }
+
+    #[test]
+    fn an_image_is_mounted_at_a_place_of_its_own() {
+        let with = |mounts: &[(&str, &str)]| {
+            let mount = |(subpath, target): &(&str, &str)| ImageMount {
+                image: "web".into(),
+                subpath: (*subpath).into(),
+                target: (*target).into(),
+            };
+            validate_standalone(&StandaloneSpec {
+                image_mounts: mounts.iter().map(mount).collect(),
+                ..spec()
+            })
+        };
+        assert_eq!(with(&[("bin", "/a"), ("", "/b")]), Ok(()));
+        assert!(with(&[("..", "/a")]).is_err() && with(&[("", "a")]).is_err());
+        assert!(with(&[("", "/a"), ("", "/a/")]).is_err());
     }
 }

@@ -1,22 +1,35 @@
-//! Validation of what ties a standalone container to its node and to others.
+//! Validation of a container's settings for its node's CPUs, disks and kernel.
 
-use crate::{DiskLimitKind, Invalid, NamespaceMode, SharedMemory, StandaloneSpec, limits};
+use crate::{ContainerSpec, DiskLimitKind, Invalid, NamespaceMode, Shares, limits};
 
-pub(super) fn validate_surroundings(spec: &StandaloneSpec) -> Result<(), Invalid> {
+pub(super) fn validate_surroundings(spec: &ContainerSpec) -> Result<(), Invalid> {
+    validate_shares(&spec.surroundings.shares)?;
+    validate_node_settings(spec).map_err(|error| error.within("surroundings"))
+}
+
+fn validate_shares(shares: &Shares) -> Result<(), Invalid> {
+    let is_list = |text: &str| text.chars().all(|c| c.is_ascii_digit() || matches!(c, ',' | '-'));
+    for (field, list) in [("shares.cpus", &shares.cpus), ("shares.memory_nodes", &shares.memory_nodes)] {
+        if !is_list(list) || list.len() > limits::NAME_BYTES_MAX {
+            return Err(Invalid::new(field, format!("'{list}' is not a list like 0-2,4")));
+        }
+    }
+    let within = |value: u64, least: u64, most: u64| value == 0 || (least..=most).contains(&value);
+    if !within(shares.cpu_shares, 2, 262_144) {
+        return Err(Invalid::new("shares.cpu_shares", "must be between 2 and 262144"));
+    }
+    if !within(shares.disk_weight.into(), 10, 1000) {
+        return Err(Invalid::new("shares.disk_weight", "must be between 10 and 1000"));
+    }
+    if shares.swappiness.is_some_and(|swappiness| swappiness > 100) {
+        return Err(Invalid::new("shares.swappiness", "must be between 0 and 100"));
+    }
+    Ok(())
+}
+
+fn validate_node_settings(spec: &ContainerSpec) -> Result<(), Invalid> {
     let around = &spec.surroundings;
-    if around.pid_of.is_some() && spec.container.pid_mode == NamespaceMode::Host {
-        return Err(Invalid::new(
-            "pid_of",
-            "a container sees the processes of its node or of a container, not both",
-        ));
-    }
-    if around.memory != SharedMemory::Private && spec.container.ipc_mode == NamespaceMode::Host {
-        return Err(Invalid::new(
-            "memory",
-            "a container shares memory with its node or with containers, not both",
-        ));
-    }
-    if !around.domain.is_empty() && spec.container.uts_mode == NamespaceMode::Host {
+    if !around.domain.is_empty() && spec.uts_mode == NamespaceMode::Host {
         return Err(Invalid::new(
             "domain",
             "a container with its node's host name cannot have its own domain name",
@@ -46,24 +59,17 @@ pub(super) fn validate_surroundings(spec: &StandaloneSpec) -> Result<(), Invalid
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{ContainerSpec, DiskLimit, Surroundings};
+    use crate::{DiskLimit, Surroundings};
 
     fn refused(around: Surroundings, container: ContainerSpec) -> String {
-        let spec = StandaloneSpec { surroundings: around, container, ..StandaloneSpec::default() };
-        validate_surroundings(&spec).unwrap_err().to_string()
+        validate_surroundings(&ContainerSpec { surroundings: around, ..container }).unwrap_err().to_string()
     }
 
     #[test]
     fn what_contradicts_itself_is_refused() {
-        let host = NamespaceMode::Host;
-        let on_host =
-            ContainerSpec { pid_mode: host, ipc_mode: host, uts_mode: host, ..ContainerSpec::default() };
-        let beside = Surroundings { pid_of: Some("a".into()), ..Surroundings::default() };
-        assert!(refused(beside, on_host.clone()).starts_with("pid_of: "));
-        let shared = Surroundings { memory: SharedMemory::Shareable, ..Surroundings::default() };
-        assert!(refused(shared, on_host.clone()).starts_with("memory: "));
+        let on_host = ContainerSpec { uts_mode: NamespaceMode::Host, ..ContainerSpec::default() };
         let named = Surroundings { domain: "example.com".into(), ..Surroundings::default() };
-        assert!(refused(named, on_host).starts_with("domain: "));
+        assert!(refused(named, on_host).starts_with("surroundings.domain: "));
     }
 
     #[test]

@@ -25,9 +25,9 @@ pub const MISSING_FIELDS: &[MissingFields] = &[
     missing(
         "HostConfig",
         "its `HostConfig`",
-        &["Cgroup", "CgroupParent", "CpuRealtimePeriod", "CpuRealtimeRuntime", "Runtime", "StorageOpt"],
+        &["Cgroup", "CgroupParent", "CpuRealtimePeriod", "CpuRealtimeRuntime", "StorageOpt"],
     ),
-    missing("EndpointSettings", "its `EndpointsConfig`", &["DriverOpts", "GwPriority", "MacAddress"]),
+    missing("EndpointSettings", "its `EndpointsConfig`", &["DriverOpts", "GwPriority"]),
     missing("EndpointAddress", "its `IPAMConfig`", &["IPv6Address", "LinkLocalIPs"]),
     missing("ServiceSpec", "a service", &["Networks"]),
     missing("TaskSpec", "its `TaskTemplate`", &["NetworkAttachmentSpec", "PluginSpec"]),
@@ -36,9 +36,6 @@ pub const MISSING_FIELDS: &[MissingFields] = &[
     missing("Privileges", "`Privileges`", &["CredentialSpec", "SELinuxContext"]),
     missing("ResourceRequirements", "`Resources`", &["MemorySwappiness"]),
     missing("ConfigFile", "`Configs`", &["Runtime"]),
-    missing("Mount", "a mount", &["ImageOptions"]),
-    missing("BindOptions", "`BindOptions`", &["CreateMountpoint"]),
-    missing("TmpfsOptions", "`TmpfsOptions`", &["Options"]),
     missing("ContentSpec", "a secret or config", &["Driver"]),
     missing("Templating", "its `Templating`", &["Options"]),
     missing("VolumeCreate", "a volume", &["ClusterVolumeSpec"]),
@@ -51,7 +48,6 @@ const WAYS: &[(&str, &str)] = &[
     ("CpuRealtimeRuntime", "use --ulimit rtprio=NUMBER with --cap-add SYS_NICE"),
     ("IPv6Address", "it follows from the IPv4 address, which can be chosen"),
     ("MacAddress", "it follows from the IP address, which --ip sets on a network of the host"),
-    ("Runtime", "Skep runs containers itself, so leave it out"),
     ("StorageOpt", "mount a file system with a size, for example with --tmpfs PATH:size=64m"),
 ];
 

@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 use skep_model as model;
 
 use super::{
-    ConfigFile, Device, DnsConfig, HealthConfig, Hook, Mount, Privileges, SecretReference, Ulimit, filled,
+    ConfigFile, Device, DnsConfig, HealthConfig, Hook, Mount, Privileges, SecretReference, TaskHostConfig,
+    Ulimit, filled, is_zero,
     isolation::{namespace, shared},
     nanos,
 };
@@ -114,7 +115,7 @@ pub struct ContainerSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub devices: Option<Vec<Device>>,
     /// Size of `/dev/shm` in bytes; 0 for the default.
-    #[serde(skip_serializing_if = "is_none")]
+    #[serde(skip_serializing_if = "is_zero")]
     pub shm_size: u64,
     /// `host` to use the node's PID namespace.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -128,14 +129,9 @@ pub struct ContainerSpec {
     /// When the image is pulled: `always`, `never` or `missing` (the default).
     #[serde(skip_serializing_if = "String::is_empty")]
     pub pull_policy: String,
-}
-
-fn is_zero(number: &i32) -> bool {
-    *number == 0
-}
-
-fn is_none(bytes: &u64) -> bool {
-    *bytes == 0
+    /// Settings for the node's CPUs, disks, devices and kernel.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub host_config: Option<Box<TaskHostConfig>>,
 }
 
 impl From<&model::ContainerSpec> for ContainerSpec {
@@ -181,6 +177,7 @@ impl From<&model::ContainerSpec> for ContainerSpec {
                 model::PullPolicy::Missing => String::new(),
                 policy => policy.to_string(),
             },
+            host_config: TaskHostConfig::of(&spec.surroundings).map(Box::new),
         }
     }
 }
@@ -236,6 +233,7 @@ impl TryFrom<ContainerSpec> for model::ContainerSpec {
             seccomp,
             apparmor,
             pull,
+            surroundings: spec.host_config.map(|host| host.into_model()).transpose()?.unwrap_or_default(),
         })
     }
 }

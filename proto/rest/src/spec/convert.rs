@@ -11,3 +11,8 @@ pub(super) fn nanos(duration: Duration) -> u64 {
 pub(super) fn filled<T>(items: Vec<T>) -> Option<Vec<T>> {
     (!items.is_empty()).then_some(items)
 }
+
+/// Whether a number is left out, as Docker leaves out most that are zero.
+pub(super) fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
+    *number == T::default()
+}

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use skep_model as model;
 use skep_model::limits;
 
+use super::is_zero;
 use crate::error::Unsupported;
 
 /// Path, owner and mode of the file through which a container reads a secret or config.
@@ -61,10 +62,6 @@ pub struct ConfigFile {
     /// The version of its content; 0 means the current one. Docker does not have this field.
     #[serde(rename = "ConfigVersion", skip_serializing_if = "is_zero")]
     pub version: u64,
-}
-
-fn is_zero(number: &u64) -> bool {
-    *number == 0
 }
 
 impl From<&model::FileTarget> for FileTarget {

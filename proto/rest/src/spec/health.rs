@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use skep_model as model;
 
-use super::{filled, nanos};
+use super::{filled, is_zero, nanos};
 use crate::error::Unsupported;
 
 /// A container's health check.
@@ -29,11 +29,8 @@ pub struct HealthConfig {
     #[serde(skip_serializing_if = "is_zero")]
     pub start_interval: u64,
     /// Number of failures in a row that make the container unhealthy.
+    #[serde(skip_serializing_if = "is_zero")]
     pub retries: u32,
-}
-
-fn is_zero(nanos: &u64) -> bool {
-    *nanos == 0
 }
 
 impl From<&model::HealthCheck> for HealthConfig {

@@ -15,6 +15,7 @@ mod resources;
 mod restart;
 mod service;
 mod service_mode;
+mod surroundings;
 mod task;
 #[cfg(test)]
 mod tests;
@@ -28,7 +29,7 @@ pub use health::HealthConfig;
 pub(crate) use isolation::namespace;
 pub use isolation::{AppArmor, Device, Seccomp};
 pub use mount::Mount;
-pub use mount_options::{BindOptions, TmpfsOptions, VolumeDriver, VolumeOptions};
+pub use mount_options::{BindOptions, ImageOptions, TmpfsOptions, VolumeDriver, VolumeOptions};
 pub use placement::{Placement, PlacementPreference, SpecPlatform, SpreadOver};
 pub use process::{DnsConfig, Hook, Privileges, TaskLogDriver, Ulimit};
 pub use resources::{
@@ -38,7 +39,8 @@ pub use resources::{
 pub use restart::RestartPolicy;
 pub use service::ServiceSpec;
 pub use service_mode::{Nothing, Replicated, ReplicatedJob, ServiceMode};
+pub use surroundings::TaskHostConfig;
 pub use task::{NetworkAttachmentConfig, TaskSpec};
 pub use update::UpdateConfig;
 
-use convert::{filled, nanos};
+use convert::{filled, is_zero, nanos};

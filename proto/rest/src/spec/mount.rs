@@ -3,17 +3,18 @@
 use serde::{Deserialize, Serialize};
 use skep_model as model;
 
-use super::mount_options::{BindOptions, TmpfsOptions, VolumeOptions};
+use super::filled;
+use super::mount_options::{BindOptions, ImageOptions, TmpfsOptions, VolumeOptions};
 use crate::error::Unsupported;
 
 /// One mount.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct Mount {
-    /// `bind`, `volume` or `tmpfs`.
+    /// `bind`, `volume` or `tmpfs`; for a standalone container also `image`.
     #[serde(rename = "Type")]
     pub kind: String,
-    /// The path on the node, or the volume's name.
+    /// The path on the node, or the name of the volume or image.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub source: String,
     /// The path in the container.
@@ -33,6 +34,9 @@ pub struct Mount {
     /// Options of a tmpfs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tmpfs_options: Option<TmpfsOptions>,
+    /// Options of an image.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub image_options: Option<ImageOptions>,
 }
 
 impl From<&model::Mount> for Mount {
@@ -51,8 +55,10 @@ impl From<&model::Mount> for Mount {
                 volume_options: VolumeOptions::new(volume),
                 ..common
             },
-            model::MountKind::Tmpfs { size_bytes, mode } => {
-                let options = TmpfsOptions { size_bytes: *size_bytes, mode: *mode };
+            model::MountKind::Tmpfs { size_bytes, mode, options } => {
+                let parts = |option: &String| option.splitn(2, '=').map(str::to_owned).collect();
+                let options = filled(options.iter().map(parts).collect());
+                let options = TmpfsOptions { size_bytes: *size_bytes, mode: *mode, options };
                 Self { kind: "tmpfs".into(), tmpfs_options: Some(options), ..common }
             }
         }
@@ -77,8 +83,15 @@ impl TryFrom<Mount> for model::Mount {
                 return Err(Unsupported::value("Mounts.Source", "a tmpfs has no source: leave it out"));
             }
             "tmpfs" => {
-                let options = mount.tmpfs_options.unwrap_or_default();
-                model::MountKind::Tmpfs { size_bytes: options.size_bytes, mode: options.mode }
+                let TmpfsOptions { size_bytes, mode, options } = mount.tmpfs_options.unwrap_or_default();
+                let options = options.into_iter().flatten().map(|parts| parts.join("=")).collect();
+                model::MountKind::Tmpfs { size_bytes, mode, options }
+            }
+            "image" => {
+                return Err(Unsupported::value(
+                    "Mounts.Type",
+                    "only standalone containers can mount an image",
+                ));
             }
             other => {
                 let reason = format!("'{other}' is not one of bind, volume, tmpfs");
@@ -90,11 +103,12 @@ impl TryFrom<Mount> for model::Mount {
 }
 
 impl Mount {
-    fn refuse_options_of_others(&self) -> Result<(), Unsupported> {
+    pub(crate) fn refuse_options_of_others(&self) -> Result<(), Unsupported> {
         let given = [
             ("bind", "Mounts.BindOptions", self.bind_options.is_some()),
             ("volume", "Mounts.VolumeOptions", self.volume_options.is_some()),
             ("tmpfs", "Mounts.TmpfsOptions", self.tmpfs_options.is_some()),
+            ("image", "Mounts.ImageOptions", self.image_options.is_some()),
         ];
         match given.into_iter().find(|(kind, _, given)| *given && *kind != self.kind) {
             Some((kind, field, _)) => {

@@ -23,6 +23,9 @@ pub struct BindOptions {
     /// True if the container must fail to start when a mount below the source cannot be made read-only.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub read_only_force_recursive: bool,
+    /// True if a missing source is created as a directory. Only for standalone containers.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub create_mountpoint: bool,
 }
 
 /// Options of a volume mount.
@@ -65,6 +68,18 @@ pub struct TmpfsOptions {
     /// The mode bits of its root folder.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mode: Option<u32>,
+    /// Further mount options, each as `[NAME]` or `[NAME, VALUE]`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub options: Option<Vec<Vec<String>>>,
+}
+
+/// Options of a mounted image.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct ImageOptions {
+    /// The part of the image to mount.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub subpath: String,
 }
 
 impl BindOptions {
@@ -76,11 +91,17 @@ impl BindOptions {
             non_recursive: recursion == model::Recursion::Disabled,
             read_only_non_recursive: recursion == model::Recursion::Writable,
             read_only_force_recursive: recursion == model::Recursion::ReadOnly,
+            create_mountpoint: false,
         };
         (options != Self::default()).then_some(options)
     }
 
     pub(super) fn into_model(self) -> Result<(model::Propagation, model::Recursion), Unsupported> {
+        if self.create_mountpoint {
+            let reason = "a missing directory is not created for a service, because it would be empty on each new node: \
+                          create it there, or use a volume";
+            return Err(Unsupported::value("Mounts.BindOptions.CreateMountpoint", reason));
+        }
         let propagation = match self.propagation.as_str() {
             "" => model::Propagation::default(),
             word => {

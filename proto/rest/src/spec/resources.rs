@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use skep_model as model;
 
-use super::filled;
+use super::{filled, is_zero};
 use crate::error::Unsupported;
 
 /// Limits and reservations.
@@ -26,11 +26,13 @@ pub struct ResourceRequirements {
 #[serde(rename_all = "PascalCase", default)]
 pub struct LimitResources {
     /// Billionths of a CPU.
-    #[serde(rename = "NanoCPUs")]
+    #[serde(rename = "NanoCPUs", skip_serializing_if = "is_zero")]
     pub nano_cpus: u64,
     /// Bytes.
+    #[serde(skip_serializing_if = "is_zero")]
     pub memory_bytes: u64,
     /// Maximum number of processes and threads.
+    #[serde(skip_serializing_if = "is_zero")]
     pub pids: u64,
 }
 
@@ -39,9 +41,10 @@ pub struct LimitResources {
 #[serde(rename_all = "PascalCase", default)]
 pub struct ReservationResources {
     /// Billionths of a CPU.
-    #[serde(rename = "NanoCPUs")]
+    #[serde(rename = "NanoCPUs", skip_serializing_if = "is_zero")]
     pub nano_cpus: u64,
     /// Bytes.
+    #[serde(skip_serializing_if = "is_zero")]
     pub memory_bytes: u64,
     /// Generic resources, such as GPUs.
     #[serde(skip_serializing_if = "Option::is_none")]

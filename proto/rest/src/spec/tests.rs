@@ -12,6 +12,8 @@ fn cut(duration: &mut std::time::Duration) {
 
 /// Removes differences that the API's format cannot express.
 fn normal(mut spec: model::ServiceSpec) -> model::ServiceSpec {
+    // Only valid ones can be written. They have a test of their own.
+    spec.task.container.surroundings = model::Surroundings::default();
     cut(&mut spec.task.restart.delay);
     cut(&mut spec.task.restart.window);
     if let Some(grace) = &mut spec.task.container.stop_grace {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use skep_model as model;
 use skep_model::limits;
 
-use super::nanos;
+use super::{is_zero, nanos};
 use crate::error::Unsupported;
 
 /// Parts per million in a whole.
@@ -31,10 +31,6 @@ pub struct UpdateConfig {
     pub max_failure_ratio: f64,
     /// `stop-first` (also if empty) or `start-first`.
     pub order: String,
-}
-
-fn is_zero(nanos: &u64) -> bool {
-    *nanos == 0
 }
 
 impl From<&model::UpdateConfig> for UpdateConfig {

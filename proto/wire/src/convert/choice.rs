@@ -87,14 +87,14 @@ impl Wire for Mount {
                 recursion: recursion.to_wire(),
             }),
             MountKind::Volume(volume) => Kind::Volume(volume.to_wire()),
-            MountKind::Tmpfs { size_bytes, mode } => {
-                Kind::Tmpfs(Tmpfs { size_bytes: *size_bytes, mode: *mode })
+            MountKind::Tmpfs { size_bytes, mode, options } => {
+                Kind::Tmpfs(Tmpfs { size_bytes: *size_bytes, mode: *mode, options: options.clone() })
             }
         };
         v1::Mount { target: self.target.clone(), read_only: self.read_only, kind: Some(kind) }
     }
     fn from_wire(form: v1::Mount) -> Result<Self, WireError> {
-        use v1::mount::Kind;
+        use v1::mount::{Kind, Tmpfs};
         let kind = match form.kind.ok_or(WireError::Missing { field: "Mount.kind" })? {
             Kind::Bind(bind) => MountKind::Bind {
                 source: bind.source,
@@ -102,7 +102,9 @@ impl Wire for Mount {
                 recursion: Wire::from_wire(bind.recursion)?,
             },
             Kind::Volume(volume) => MountKind::Volume(Wire::from_wire(volume)?),
-            Kind::Tmpfs(tmpfs) => MountKind::Tmpfs { size_bytes: tmpfs.size_bytes, mode: tmpfs.mode },
+            Kind::Tmpfs(Tmpfs { size_bytes, mode, options }) => {
+                MountKind::Tmpfs { size_bytes, mode, options }
+            }
         };
         Ok(Self { target: form.target, kind, read_only: form.read_only })
     }

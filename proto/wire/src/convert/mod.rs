@@ -15,6 +15,7 @@ mod relay;
 mod round_trip_test;
 mod spec;
 mod store;
+mod surroundings;
 mod wire;
 
 pub use ca::Certified;

@@ -62,6 +62,7 @@ message!(ContainerSpec {
     seccomp,
     apparmor,
     pull,
+    surroundings,
 } nested { dns });
 message!(UpdateConfig { parallelism, failure_action, max_failure_ppm, order } nested { delay, monitor });
 message!(Placement { constraints, spread, max_replicas_per_node, platforms });

@@ -4,9 +4,6 @@
 
 #[path = "../../../../cli/src/access.rs"]
 mod access;
-#[path = "../../../../cli/src/commands/container/detach_keys.rs"]
-#[expect(dead_code, reason = "the command line uses all of it")]
-mod detach_keys;
 #[path = "../../../../cli/src/failure.rs"]
 #[expect(dead_code, reason = "the command line uses all of it")]
 mod failure;
@@ -15,12 +12,12 @@ mod failure;
 mod logs;
 
 // The files above need these crates.
-use {clap as _, hyper as _, rustix as _, thiserror as _};
+use {hyper as _, rustix as _, thiserror as _};
 
 use bytes::Bytes;
-use detach_keys::DetachKeys;
 use logs::{Channel, Frames};
 use skep_fuzz::fuzz_target;
+use skep_model::DetachKeys;
 
 fuzz_target!(|bytes: &[u8]| {
     let (whole, open) = read(&[bytes]);
@@ -34,7 +31,7 @@ fuzz_target!(|bytes: &[u8]| {
     let (keys, typed) = (lines.next().unwrap_or_default(), lines.next().unwrap_or_default());
     let keys: DetachKeys = std::str::from_utf8(keys).unwrap_or_default().parse().unwrap_or_default();
     let (mut at_once, mut one_by_one) = (keys.clone(), keys);
-    assert_eq!(at_once.leave(typed), typed.chunks(1).any(|byte| one_by_one.leave(byte)));
+    assert_eq!(at_once.filter(typed).1, typed.chunks(1).any(|byte| one_by_one.filter(byte).1));
 });
 
 /// All pieces of output, and whether the stream was not refused.

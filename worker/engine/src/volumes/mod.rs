@@ -8,7 +8,7 @@
 //! store.rs       the volumes, on disk and in the database
 //! mounting.rs    file systems mounted as a volume (options `type`, `device`, `o`)
 //! locks.rs       one operation at a time on the same volume
-//! operations.rs  the engine's operations on volumes, for containers and for users
+//! operations.rs  `Volumes`: the operations on volumes, for containers and for users
 //! ```
 //!
 //! A container's volumes are created before the keeper mounts them. A new one is filled from the image in the
@@ -24,6 +24,7 @@ mod operations;
 mod store;
 mod volume;
 
-pub(crate) use store::Volumes;
+pub(crate) use operations::VolumeUsers;
+pub use operations::Volumes;
 pub use volume::Volume;
-pub(crate) use volume::data_of;
+pub(crate) use volume::{data_of, volume_name};

@@ -1,52 +1,92 @@
-//! The engine's operations on volumes, for containers and for users.
+//! The operations on volumes, for containers and for users.
 
 use std::collections::BTreeMap;
+use std::fmt;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use skep_durable::Database;
 use skep_model::{ContainerSpec, Labels, MountKind, validate_volume_name, validate_volume_options};
+use skep_runtime::{Env, Latest};
 
-use super::volume::Volume;
-use crate::container::{Container, ContainerInfo};
-use crate::engine::Engine;
+use super::store::VolumeStore;
+use super::volume::{Volume, volume_name};
 use crate::error::EngineError;
-use crate::event::EngineEvent;
-use crate::mounts::volume_name;
+use crate::event::{EngineEvent, EngineEvents};
+use crate::sizes::measured;
+use crate::stored_mount::StoredMount;
 
-impl Engine {
-    /// All volumes of this node, sorted by name.
-    pub fn volumes(&self) -> Vec<Volume> {
-        self.volumes.all()
+/// Knows which containers use a volume.
+pub(crate) trait VolumeUsers: fmt::Debug + Send + Sync {
+    /// Their ids, whether they run or not.
+    fn of_volume(&self, name: &str) -> Vec<String>;
+}
+
+/// The volumes of this node.
+#[derive(Debug)]
+pub struct Volumes {
+    env: Env,
+    events: EngineEvents,
+    store: VolumeStore,
+    users: Arc<dyn VolumeUsers>,
+}
+
+impl Volumes {
+    /// Reads the volumes in a directory, and their records in the database.
+    pub(crate) async fn open(
+        env: &Env,
+        events: &EngineEvents,
+        (root, database): (PathBuf, Database),
+        users: Arc<dyn VolumeUsers>,
+    ) -> Result<Self, EngineError> {
+        let store = env.spawn_blocking("volumes", move || VolumeStore::open(root, &database)).await??;
+        Ok(Self { env: env.clone(), events: events.clone(), store, users })
     }
 
-    /// One volume.
+    /// The directory with all volumes.
+    pub(crate) fn root(&self) -> &Path {
+        self.store.root()
+    }
+
+    /// The names of the volumes that are not anonymous, sorted.
+    pub(crate) fn named(&self) -> &Latest<Vec<String>> {
+        self.store.named()
+    }
+
+    /// The size of each volume in bytes, and the number of containers that use it, by name.
     ///
     /// # Errors
-    /// When there is none.
-    pub fn volume(&self, name: &str) -> Result<Volume, EngineError> {
-        self.volumes.get(name).ok_or_else(|| EngineError::NoVolume(name.to_owned()))
+    /// If the daemon is shutting down.
+    pub async fn sizes(&self) -> Result<BTreeMap<String, (u64, u64)>, EngineError> {
+        let all = self.all().into_iter().map(|volume| (volume.name.clone(), self.path(&volume.name)));
+        let with_users = |(name, size): (String, u64)| {
+            let users = self.users(&name).len() as u64;
+            (name, (size, users))
+        };
+        Ok(measured(all.collect()).await?.into_iter().map(with_users).collect())
+    }
+
+    /// All volumes of this node, sorted by name.
+    pub fn all(&self) -> Vec<Volume> {
+        self.store.all()
     }
 
     /// The path of a volume's data on the host.
-    pub fn volume_path(&self, name: &str) -> std::path::PathBuf {
-        super::data_of(self.volumes.root(), name)
+    pub fn path(&self, name: &str) -> PathBuf {
+        super::data_of(self.store.root(), name)
     }
 
     /// The ids of the containers that use a volume, running or not. A container whose volumes are unknown
     /// counts too.
-    pub fn volume_users(&self, name: &str) -> Vec<String> {
-        let has = |container: &Container| {
-            container.info.mounts.iter().any(|mount| mount.name == name)
-                || container.damage.as_ref().is_some_and(|damage| damage.any_volume)
-        };
-        let all = self.registry.all();
-        all.iter().filter(|container| has(container)).map(|container| container.info.id.clone()).collect()
+    pub fn users(&self, name: &str) -> Vec<String> {
+        self.users.of_volume(name)
     }
 
     /// Creates a volume, or returns the existing one with this name. Without a name, one is generated.
     ///
     /// # Errors
     /// When the name or an option is wrong, the volume exists with other options, or the disk fails.
-    pub async fn create_volume(
+    pub async fn create(
         self: &Arc<Self>,
         name: &str,
         labels: Labels,
@@ -61,8 +101,8 @@ impl Engine {
             }
             _ => wanted,
         };
-        let engine = Arc::clone(self);
-        let made = tokio::task::spawn_blocking(move || engine.ensure_volume(wanted, false));
+        let volumes = Arc::clone(self);
+        let made = tokio::task::spawn_blocking(move || volumes.ensure(wanted, false));
         made.await.map_err(|_| EngineError::Stopped)?
     }
 
@@ -70,7 +110,7 @@ impl Engine {
     ///
     /// # Errors
     /// When there is no such volume, a container uses it, or part of it cannot be removed.
-    pub async fn remove_volume(self: &Arc<Self>, name: &str, force: bool) -> Result<(), EngineError> {
+    pub async fn remove(self: &Arc<Self>, name: &str, force: bool) -> Result<(), EngineError> {
         match self.drop_volume(name.to_owned()).await? {
             true => Ok(()),
             false if force => Ok(()),
@@ -83,14 +123,14 @@ impl Engine {
     ///
     /// # Errors
     /// When part of a volume cannot be removed. Call it again to remove the rest.
-    pub async fn prune_volumes(
+    pub async fn prune(
         self: &Arc<Self>,
         wanted: impl Fn(&Volume) -> bool + Send,
     ) -> Result<(Vec<String>, u64), EngineError> {
         let (mut names, mut bytes) = (Vec::new(), 0);
-        for volume in self.volumes.all().into_iter().filter(|volume| wanted(volume)) {
-            let (engine, name) = (Arc::clone(self), volume.name.clone());
-            let size = tokio::task::spawn_blocking(move || engine.volumes.size_bytes(&name));
+        for volume in self.store.all().into_iter().filter(|volume| wanted(volume)) {
+            let (volumes, name) = (Arc::clone(self), volume.name.clone());
+            let size = tokio::task::spawn_blocking(move || volumes.store.size_bytes(&name));
             let size = size.await.map_err(|_| EngineError::Stopped)?;
             match self.drop_volume(volume.name.clone()).await {
                 Ok(true) => {
@@ -105,7 +145,7 @@ impl Engine {
     }
 
     /// Creates a container's missing volumes, and mounts the file systems that belong to them. Blocks.
-    pub(crate) fn ready_volumes(&self, id: &str, spec: &ContainerSpec) -> Result<(), EngineError> {
+    pub(crate) fn ready(&self, id: &str, spec: &ContainerSpec) -> Result<(), EngineError> {
         let created_ns = self.env.now().as_nanos();
         for mount in &spec.mounts {
             let MountKind::Volume(volume) = &mount.kind else { continue };
@@ -116,28 +156,28 @@ impl Engine {
                 created_ns,
             };
             let wanted = if volume.name.is_empty() { wanted.unnamed() } else { wanted };
-            self.ensure_volume(wanted, true)?;
+            self.ensure(wanted, true)?;
         }
         Ok(())
     }
 
     /// The same for a container that exists already. Blocks.
-    pub(crate) fn reopen_volumes(&self, info: &ContainerInfo) -> Result<(), EngineError> {
-        for mount in info.mounts.iter().filter(|mount| !mount.name.is_empty()) {
+    pub(crate) fn reopen(&self, mounts: &[StoredMount]) -> Result<(), EngineError> {
+        for mount in mounts.iter().filter(|mount| !mount.name.is_empty()) {
             let wanted = Volume { name: mount.name.clone(), ..Volume::default() };
-            self.ensure_volume(if mount.anonymous { wanted.unnamed() } else { wanted }, true)?;
+            self.ensure(if mount.anonymous { wanted.unnamed() } else { wanted }, true)?;
         }
         Ok(())
     }
 
     /// Cleans up after a removed container: unmounts volumes that no other container uses, and with
     /// `anonymous` removes its anonymous volumes.
-    pub(crate) async fn leave_volumes(
+    pub(crate) async fn leave(
         self: &Arc<Self>,
-        info: &ContainerInfo,
+        mounts: &[StoredMount],
         anonymous: bool,
     ) -> Result<(), EngineError> {
-        for mount in info.mounts.iter().filter(|mount| !mount.name.is_empty()) {
+        for mount in mounts.iter().filter(|mount| !mount.name.is_empty()) {
             let name = mount.name.clone();
             if mount.anonymous && anonymous {
                 match self.drop_volume(name).await {
@@ -146,41 +186,73 @@ impl Engine {
                 }
                 continue;
             }
-            let engine = Arc::clone(self);
-            let released = tokio::task::spawn_blocking(move || {
-                engine.volumes.release(&name, || engine.volume_users(&name))
-            });
+            let volumes = Arc::clone(self);
+            let released =
+                tokio::task::spawn_blocking(move || volumes.store.release(&name, || volumes.users(&name)));
             released.await.map_err(|_| EngineError::Stopped)??;
         }
         Ok(())
     }
 
-    fn ensure_volume(&self, wanted: Volume, use_now: bool) -> Result<Volume, EngineError> {
+    fn ensure(&self, wanted: Volume, use_now: bool) -> Result<Volume, EngineError> {
         let invalid = |error: skep_model::Invalid| EngineError::Invalid(error.reason);
         validate_volume_name("name", &wanted.name).map_err(invalid)?;
         validate_volume_options("options", &wanted.options).map_err(invalid)?;
-        let (volume, made) = self.volumes.ensure(wanted, use_now)?;
+        let (volume, made) = self.store.ensure(wanted, use_now)?;
         if made {
-            self.announce_volume("create", &volume.name);
+            self.announce("create", &volume.name);
         }
         Ok(volume)
     }
 
     async fn drop_volume(self: &Arc<Self>, name: String) -> Result<bool, EngineError> {
-        let engine = Arc::clone(self);
+        let volumes = Arc::clone(self);
         let removed = tokio::task::spawn_blocking(move || {
-            let removed = engine.volumes.remove(&name, || engine.volume_users(&name))?;
+            let removed = volumes.store.remove(&name, || volumes.users(&name))?;
             if removed {
-                engine.announce_volume("destroy", &name);
+                volumes.announce("destroy", &name);
             }
             Ok(removed)
         });
         removed.await.map_err(|_| EngineError::Stopped)?
     }
 
-    fn announce_volume(&self, action: &'static str, name: &str) {
+    fn announce(&self, action: &'static str, name: &str) {
         let attributes = BTreeMap::from([("driver".to_owned(), "local".to_owned())]);
         let at_ns = self.env.now().as_nanos();
         self.events.announce(EngineEvent { kind: "volume", action, id: name.to_owned(), attributes, at_ns });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// One container, which uses the volume `used`.
+    #[derive(Debug)]
+    struct OneUser;
+
+    impl VolumeUsers for OneUser {
+        fn of_volume(&self, name: &str) -> Vec<String> {
+            (name == "used").then(|| "c1".to_owned()).into_iter().collect()
+        }
+    }
+
+    #[tokio::test]
+    async fn only_volumes_without_users_are_removed() {
+        let home = tempfile::tempdir().unwrap();
+        let place = (home.path().join("volumes"), Database::open(home.path().join("node")).unwrap());
+        let events = EngineEvents::new();
+        let mut heard = events.subscribe();
+        let volumes = Arc::new(Volumes::open(&Env::real(), &events, place, Arc::new(OneUser)).await.unwrap());
+        for name in ["used", "idle", "idle"] {
+            volumes.create(name, Labels::new(), Labels::new()).await.unwrap();
+        }
+        assert!(matches!(volumes.remove("used", true).await, Err(EngineError::VolumeInUse { .. })));
+        assert_eq!(volumes.prune(|_| true).await.unwrap().0, ["idle"]);
+        assert_eq!(volumes.named().get(), ["used"]);
+        let actions: Vec<_> =
+            std::iter::from_fn(|| heard.try_recv().ok()).map(|event| event.action).collect();
+        assert_eq!(actions, ["create", "create", "destroy"]);
     }
 }

@@ -20,7 +20,7 @@ const GOING: &str = ".going-";
 /// The node's volumes. All calls except plain lookups block: on the disk, on a file server, or on another
 /// operation on the same volume.
 #[derive(Debug)]
-pub(crate) struct Volumes {
+pub(crate) struct VolumeStore {
     root: PathBuf,
     tree: Tree,
     known: Mutex<BTreeMap<String, Volume>>,
@@ -29,7 +29,7 @@ pub(crate) struct Volumes {
     named: Latest<Vec<String>>,
 }
 
-impl Volumes {
+impl VolumeStore {
     pub(crate) fn open(root: PathBuf, database: &Database) -> Result<Self, EngineError> {
         fs::create_dir_all(&root).map_err(EngineError::file(format!("create {}", root.display())))?;
         let tree = database.tree("volumes")?;
@@ -215,7 +215,7 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let database = Database::open(home.path().join("db")).unwrap();
         let root = home.path().join("volumes");
-        let volumes = Volumes::open(root.clone(), &database).unwrap();
+        let volumes = VolumeStore::open(root.clone(), &database).unwrap();
         assert!(volumes.ensure(named("data"), false).unwrap().1);
         assert!(!volumes.ensure(named("data"), true).unwrap().1, "it is there");
         volumes.ensure(named("own").unnamed(), false).unwrap();
@@ -228,7 +228,7 @@ mod tests {
         // A volume that the database lost, and one whose removal was interrupted.
         fs::create_dir_all(data_of(&root, "lost")).unwrap();
         fs::create_dir_all(root.join(".going-x/_data")).unwrap();
-        let volumes = Volumes::open(root.clone(), &database).unwrap();
+        let volumes = VolumeStore::open(root.clone(), &database).unwrap();
         assert_eq!(volumes.named().get(), ["data", "lost"]);
         assert!(volumes.get("own").unwrap().is_anonymous() && !root.join(".going-x").exists());
         assert_eq!(volumes.get("data").unwrap().labels["a"], "b");
@@ -237,7 +237,7 @@ mod tests {
         assert_eq!(used.to_string(), "remove data: volume is in use - [c1, c2]");
         assert!(volumes.remove("data", Vec::new).unwrap());
         assert!(!root.join("data").exists() && !volumes.remove("data", Vec::new).unwrap());
-        assert_eq!(Volumes::open(root, &database).unwrap().named().get(), ["lost"]);
+        assert_eq!(VolumeStore::open(root, &database).unwrap().named().get(), ["lost"]);
     }
 
     #[test]
@@ -245,11 +245,11 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let database = Database::open(home.path().join("db")).unwrap();
         let root = home.path().join("volumes");
-        Volumes::open(root.clone(), &database).unwrap().ensure(named("data"), false).unwrap();
+        VolumeStore::open(root.clone(), &database).unwrap().ensure(named("data"), false).unwrap();
         skep_trees::remove(root.join("data")).unwrap();
         for name in ["data", ".going-x"] {
             fs::write(root.join(name), "a file in place of the folder").unwrap();
         }
-        assert_eq!(Volumes::open(root, &database).unwrap().named().get(), ["data"]);
+        assert_eq!(VolumeStore::open(root, &database).unwrap().named().get(), ["data"]);
     }
 }

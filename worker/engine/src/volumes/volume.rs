@@ -3,7 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
-use skep_model::Labels;
+use sha2::{Digest, Sha256};
+use skep_model::{Labels, VolumeMount};
 
 /// Label of anonymous volumes, as in Docker.
 const ANONYMOUS: &str = "com.docker.volume.anonymous";
@@ -38,4 +39,14 @@ impl Volume {
 /// The folder with a volume's data.
 pub(crate) fn data_of(root: &Path, name: &str) -> PathBuf {
     root.join(name).join("_data")
+}
+
+/// The name of a mount's volume. An anonymous volume's name is derived from the container, so that another
+/// attempt to create the container finds the same volume.
+pub(crate) fn volume_name(container: &str, volume: &VolumeMount, target: &str) -> String {
+    if !volume.name.is_empty() {
+        return volume.name.clone();
+    }
+    let digest = Sha256::digest(format!("volume {container} {target}"));
+    digest.iter().map(|byte| format!("{byte:02x}")).collect()
 }

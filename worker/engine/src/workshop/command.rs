@@ -16,11 +16,11 @@ use skep_model::{
 
 use super::machine::BuildMachine;
 use super::targets;
-use crate::container::{ContainerInfo, HiddenVariables};
-use crate::contents::ContentFile;
+use crate::containers::container::{ContainerInfo, HiddenVariables};
+use crate::containers::contents::ContentFile;
+use crate::containers::standalone::{AssignedAddresses, AttachError, Attachments, Console, StandaloneRecord};
 use crate::engine::Engine;
 use crate::error::EngineError;
-use crate::standalone::{AssignedAddresses, AttachError, Attachments, Console, StandaloneRecord};
 
 /// The name that such containers show as their image.
 const IMAGE: &str = "skep-build";
@@ -37,7 +37,7 @@ impl Drop for Passing {
     fn drop(&mut self) {
         let (engine, id) = (Arc::clone(&self.engine), self.id.clone());
         let remove = async move {
-            if let Err(error) = engine.remove_standalone(&id, true, true).await {
+            if let Err(error) = engine.containers.remove_standalone(&id, true, true).await {
                 tracing::warn!(container = id, %error, "cannot remove the container of a build");
             }
         };
@@ -66,12 +66,16 @@ impl BuildMachine {
         let (image, folders) = (Image::default(), self.folders(layers).await?);
         let hidden = HiddenVariables(command.secrets.iter().map(variable).collect());
         let complete = |info| ContainerInfo { of_build: true, hidden, ..info };
-        let created = self.engine.create_of(None, &spec(&command), (&image, folders.clone()), complete).await;
+        let created = self
+            .engine
+            .containers
+            .create_of(None, &spec(&command), (&image, folders.clone()), complete)
+            .await;
         let id = created.map_err(BuildError::workshop)?;
         let container = Passing { engine: Arc::clone(&self.engine), id: id.clone() };
         self.add_files(&id, &command.mounts).await.map_err(BuildError::workshop)?;
-        let console = self.engine.console(&id, false).await.map_err(BuildError::workshop)?;
-        match self.engine.start_standalone(&id, &NoNetworks).await {
+        let console = self.engine.containers.console(&id, false).await.map_err(BuildError::workshop)?;
+        match self.engine.containers.start_standalone(&id, &NoNetworks).await {
             Ok(_) => {}
             Err(EngineError::Start { reason, exit_code }) => {
                 output.line(Channel::Stderr, &reason).await;
@@ -83,7 +87,7 @@ impl BuildMachine {
         if code != 0 {
             return Err(BuildError::Exit(code));
         }
-        let written = self.engine.directories.of(&id).path("upper");
+        let written = self.engine.containers.directories.of(&id).path("upper");
         let layer = self.keep(move |layers| {
             for target in targets.iter().map(PathBuf::as_path).chain(OWN_TARGETS.iter().map(Path::new)) {
                 targets::remove(&folders, &written, target);
@@ -124,7 +128,7 @@ impl BuildMachine {
                 output.line(channel, line.trim_end_matches('\r')).await;
             }
         }
-        Ok(self.engine.wait(id, WaitCondition::NotRunning)?.await)
+        Ok(self.engine.containers.wait(id, WaitCondition::NotRunning)?.await)
     }
 
     /// Mounts secrets from memory, and scripts from the container's folder.
@@ -135,11 +139,12 @@ impl BuildMachine {
         if binds.is_empty() {
             return Ok(());
         }
-        let container = self.engine.container(id)?;
+        let container = self.engine.containers.find(id)?;
         let Some(mut standalone) = container.info.standalone.clone() else { return Ok(()) };
         let StandaloneRecord { config, .. } = &mut *standalone;
         config.mounts.extend(binds.into_iter().map(KeeperMount::Bind));
         self.engine
+            .containers
             .renote(ContainerInfo { standalone: Some(standalone), ..container.info.clone() }, None)
             .await
     }
@@ -155,13 +160,13 @@ fn write_files(engine: &Engine, id: &str, mounts: &[RunMount]) -> Result<Vec<Bin
             continue;
         }
         // A file system for secrets runs no programs, and a script is no secret.
-        let path = engine.directories.of(id).path(&format!("script{index}"));
+        let path = engine.containers.directories.of(id).path(&format!("script{index}"));
         fs::write(&path, &content.0)
             .and_then(|()| fs::set_permissions(&path, std::os::unix::fs::PermissionsExt::from_mode(*mode)))
             .map_err(EngineError::file(format!("write {}", path.display())))?;
         binds.push(Bind { readonly: true, ..Bind::new(path, &mount.target) });
     }
-    binds.extend(engine.contents.write(id, &secrets)?);
+    binds.extend(engine.containers.contents.write(id, &secrets)?);
     Ok(binds)
 }
 
@@ -204,7 +209,9 @@ fn spec(command: &RunRequest) -> StandaloneSpec {
 fn mount(mount: &RunMount) -> Option<Mount> {
     let kind = match &mount.source {
         MountSource::Path(path) => MountKind::bind(path.display().to_string()),
-        MountSource::Tmpfs { size } => MountKind::Tmpfs { size_bytes: *size, mode: None },
+        MountSource::Tmpfs { size } => {
+            MountKind::Tmpfs { size_bytes: *size, mode: None, options: Vec::new() }
+        }
         MountSource::File { .. } => return None,
     };
     Some(Mount { target: mount.target.clone(), kind, read_only: mount.read_only })

@@ -19,7 +19,7 @@ impl BuildMachine {
         to: &Path,
         output: &StepOutput<'_>,
     ) -> Result<Option<Download>, BuildError> {
-        let started = self.engine.transfers.registries().download(url, etag).await;
+        let started = self.engine.images.transfers.registries().download(url, etag).await;
         let Some(mut download) = started.map_err(BuildError::workshop)? else { return Ok(None) };
         let failed = |source| BuildError::File { action: "write", path: to.to_owned(), source };
         let mut file = tokio::fs::File::create_new(to).await.map_err(failed)?;

@@ -19,7 +19,7 @@ use tokio::sync::OwnedRwLockReadGuard;
 use super::view::{MergedView, view};
 use crate::engine::Engine;
 use crate::error::EngineError;
-use crate::find_image::ImageRequest;
+use crate::images::ImageRequest;
 
 /// How long the result of a step is remembered.
 const STEP_KEPT: Duration = Duration::from_secs(30 * 24 * 3600);
@@ -58,7 +58,7 @@ impl BuildMachine {
         let machine = Self {
             steps: steps(&engine),
             caches: caches(&engine),
-            layers: Arc::new(BuildLayers::new(&engine.images)),
+            layers: Arc::new(BuildLayers::new(&engine.images.store)),
             context: Mutex::new(Some(context)),
             _running: running,
             engine,
@@ -110,7 +110,8 @@ impl Workshop for BuildMachine {
     async fn base(&self, name: &str, fresh: bool, output: &StepOutput<'_>) -> Result<Base, BuildError> {
         let policy = if fresh { PullPolicy::Always } else { PullPolicy::Missing };
         let (login, progress) = (Content::default(), Latest::new(String::new()));
-        let obtained = self.engine.obtain(ImageRequest { image: name, policy, login: &login }, &progress);
+        let obtained =
+            self.engine.images.obtain(ImageRequest { image: name, policy, login: &login }, &progress);
         tokio::pin!(obtained);
         let mut seen = progress.get_versioned().0;
         let image = loop {
@@ -122,7 +123,7 @@ impl Workshop for BuildMachine {
                 }
             }
         };
-        let (images, id) = (self.engine.images.clone(), image.id);
+        let (images, id) = (self.engine.images.store.clone(), image.id);
         let config = self.keep(move |_| images.raw_config(&id)).await?;
         let config = serde_json::from_slice(&config).map_err(BuildError::workshop)?;
         let layers: Vec<LayerId> = image.layers.into_iter().map(LayerId).collect();
@@ -197,7 +198,7 @@ impl Workshop for BuildMachine {
     }
 
     fn scratch(&self) -> PathBuf {
-        self.engine.images.scratch().unwrap_or_else(|_| self.steps.clone())
+        self.engine.images.store.scratch().unwrap_or_else(|_| self.steps.clone())
     }
 
     fn cache_folder(&self, id: &str) -> PathBuf {
@@ -214,7 +215,7 @@ impl BuildMachine {
                 folders.push(folder);
             }
         }
-        let images = self.engine.images.clone();
+        let images = self.engine.images.store.clone();
         self.keep(move |_| Ok(images.stack(folders))).await
     }
 }

@@ -21,9 +21,9 @@ impl Engine {
         let alone = Arc::clone(&self.builds).try_write_owned().ok();
         let engine = Arc::clone(self);
         let pruned = tokio::task::spawn_blocking(move || {
-            let kept = engine.images.list().into_iter().filter(Image::is_build_layer);
+            let kept = engine.images.store.list().into_iter().filter(Image::is_build_layer);
             let kept: Vec<String> = kept.map(|image| image.id.to_string()).collect();
-            let pruned = engine.images.prune(&kept, |_| false)?;
+            let pruned = engine.images.store.prune(&kept, |_| false)?;
             let deleted = pruned.removed.into_iter().filter_map(|removed| match removed {
                 Removed::Deleted(id) => Some(id.to_string()),
                 Removed::Untagged(_) => None,

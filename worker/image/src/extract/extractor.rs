@@ -235,6 +235,10 @@ impl<'a> Extractor<'a> {
 
     /// Handles an entry that marks a removed name.
     fn put_mark(&mut self, path: &[&OsStr], mark: &[u8], hidden: &OsStr) -> Result<()> {
+        // The layer has put a file in the directory's place, which hides all that was in it.
+        if matches!(self.root.folder(path, false), Err(Errno::NOTDIR)) {
+            return Ok(());
+        }
         if mark == OPAQUE {
             let folder = self
                 .folder(path)

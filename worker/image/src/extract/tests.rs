@@ -317,3 +317,10 @@ fn a_sparse_file_with_a_wrong_map_is_refused() {
         assert!(Layer::new().xattrs(&records).file("x", "ab").refused().contains("sparse"), "{map}");
     }
 }
+
+#[test]
+fn a_whiteout_below_what_has_become_a_file_removes_nothing() {
+    let layer = Layer::new().file("was-directory", "now").file("was-directory/.wh.old", "");
+    let (directory, _) = layer.file("was-directory/deep/.wh..wh..opq", "").extract().unwrap();
+    assert_eq!(fs::read_to_string(directory.path().join("was-directory")).unwrap(), "now");
+}

@@ -83,12 +83,13 @@ impl<R: Read> TarReader<R> {
         Ok(None)
     }
 
-    /// The next header; none at the end, which is marked by a block of zeros or the end of the stream.
+    /// The next header; none at the end, which is marked by a block of zeros or the end of the stream. As in Go's
+    /// archive/tar, the stream may end in the padding after an entry: Docker's client writes such archives.
     fn header(&mut self) -> io::Result<Option<Header>> {
-        let unread = self.left + self.padding;
+        let (content, unread) = (self.left, self.left + self.padding);
         (self.left, self.padding) = (0, 0);
         let skipped = io::copy(&mut self.source.by_ref().take(unread), &mut io::sink())?;
-        if skipped != unread {
+        if skipped < content {
             return Err(truncated());
         }
         let mut header = Header::new_old();
@@ -225,10 +226,17 @@ mod tests {
     }
 
     #[test]
-    fn an_archive_that_is_cut_is_an_error() {
-        let bytes = archive();
-        for length in (1..bytes.len() - 1024).filter(|length| length % 512 != 0) {
-            assert!(walk(&bytes[..length]).is_err(), "{length}");
+    fn an_archive_may_end_in_padding_but_not_in_an_entry() {
+        let mut builder = tar::Builder::new(Vec::new());
+        for name in ["a", "b"] {
+            let mut header = Header::new_gnu();
+            header.set_size(10);
+            builder.append_data(&mut header, name, &[1; 10][..]).unwrap();
+        }
+        let bytes = builder.into_inner().unwrap();
+        for length in 1..=2048 {
+            let is_whole = (522..=1024).contains(&length) || length >= 1024 + 522;
+            assert_eq!(walk(&bytes[..length]).is_ok(), is_whole, "{length}");
         }
         assert!(walk(&[b'x'; 2048]).is_err());
     }

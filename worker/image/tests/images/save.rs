@@ -121,3 +121,25 @@ fn what_is_said_of_images_is_not_loaded() {
     assert_eq!(store.load(layout.bytes().as_slice()).unwrap().len(), 1);
     assert_eq!(store.list().len(), 1);
 }
+
+#[test]
+fn an_image_on_top_of_the_built_in_one_is_saved() {
+    let ((directory, store), (_other_directory, other)) = (store(), store());
+    builtin::ensure(&store).unwrap();
+    let written = directory.path().join("written");
+    fs::create_dir(&written).unwrap();
+    fs::write(written.join("new"), "x").unwrap();
+    let base = store.find(builtin::NAME).unwrap();
+    store.commit(&base, &written, skep_image::Commit::default(), "mine".parse().ok()).unwrap();
+    other.load(saved(&store, &["mine"]).as_slice()).unwrap();
+    assert_eq!(other.find("mine").unwrap().layers.len(), 2);
+}
+
+#[test]
+fn an_archive_that_ends_in_its_padding_is_imported_and_saved() {
+    let ((_directory, store), (_other_directory, other)) = (store(), store());
+    let id = store.import(&tar(&[("Dockerfile", b"FROM bases")])[..522], "cut".parse().ok(), &[]).unwrap();
+    other.load(saved(&store, &["cut"]).as_slice()).unwrap();
+    let image = other.find("cut").unwrap();
+    assert_eq!((&image.id, image.shown_digests()), (&id, Vec::new()));
+}

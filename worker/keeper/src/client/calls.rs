@@ -230,6 +230,19 @@ impl Client {
         Ok(Attached::new(other.link, self.timeout))
     }
 
+    /// The same for a client that also reads the log. Also returns the time, in nanoseconds since 1970, before which
+    /// the log's lines are exactly the earlier output.
+    ///
+    /// # Errors
+    /// If the container has ended.
+    pub fn attach_after_log(&self, id: &str) -> Result<(Attached, u64)> {
+        let mut other = Self::connect(&self.socket, self.timeout)?;
+        match other.call("AttachAfterLog", Request::AttachAfterLog { id: id.into() }, Vec::new())? {
+            (Answer::Attached { since_ns }, _) => Ok((Attached::new(other.link, self.timeout), since_ns)),
+            _ => unexpected("AttachAfterLog"),
+        }
+    }
+
     /// Stores copies of descriptors (at most 253) in the keeper, replacing those stored under `name` before.
     ///
     /// # Errors

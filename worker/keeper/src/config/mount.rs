@@ -4,6 +4,7 @@ use std::path::{Component, Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+use super::RootFs;
 use crate::{Failure, FailureKind};
 
 /// One mount. A missing target is created: a directory, or an empty file if a file is bind-mounted.
@@ -19,9 +20,18 @@ pub enum Mount {
         size_bytes: Option<u64>,
         /// Permission bits of its root directory; `None`: 1777.
         mode: Option<u32>,
-        /// `exec`, `suid`, `dev`, `ro` clear or set the flags (default nosuid, nodev, noexec); `uid=`,
-        /// `gid=`, `nr_inodes=` are passed to the kernel.
+        /// Flags of mount(8) such as `exec` and `noatime` (default nosuid, nodev, noexec). Others, such as
+        /// `uid=` and `nr_inodes=`, are passed to the kernel.
         options: Vec<String>,
+    },
+    /// The files of an image, read-only.
+    Image {
+        /// Absolute path inside.
+        target: PathBuf,
+        /// Its layers. The upper directory stays empty.
+        layers: RootFs,
+        /// The part to mount, resolved as if the image were `/`; empty: all of it.
+        within: PathBuf,
     },
 }
 
@@ -91,7 +101,9 @@ impl Mount {
     #[must_use]
     pub fn target(&self) -> &Path {
         match self {
-            Self::Bind(Bind { target, .. }) | Self::Tmpfs { target, .. } => target,
+            Self::Bind(Bind { target, .. }) | Self::Tmpfs { target, .. } | Self::Image { target, .. } => {
+                target
+            }
         }
     }
 

@@ -72,6 +72,22 @@ impl Keeper {
         }
     }
 
+    /// Writes unfinished lines to a container's log, so that it has all that was read. Returns a time after its last
+    /// line.
+    pub(super) fn complete_log(&mut self, id: &str) -> u64 {
+        let (now, mut batch) = (now_ns(), Vec::new());
+        if let Some(container) = self.containers.get_mut(id) {
+            for (stream, output) in
+                [(Stream::Stdout, &mut container.stdout), (Stream::Stderr, &mut container.stderr)]
+            {
+                let Some(output) = output else { continue };
+                output.splitter.finish(|rest| LogWriter::format(&mut batch, now, stream, rest, true));
+            }
+            container.log.write(&batch);
+        }
+        now + 1
+    }
+
     /// Reads once.
     fn pump(&mut self, id: &str, stream: Stream) -> Pumped {
         let Some(container) = self.containers.get_mut(id) else { return Pumped::End };

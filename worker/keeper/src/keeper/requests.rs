@@ -44,6 +44,10 @@ impl Keeper {
             }
             (Some(Mode::Requests), Request::Subscribe) => return self.subscribe(number),
             (Some(Mode::Requests), Request::Attach { id }) => self.attach(number, id),
+            (Some(Mode::Requests), Request::AttachAfterLog { id }) => {
+                let since_ns = self.complete_log(&id);
+                self.attach(number, id).map(|_| Outcome::Now(Answer::Attached { since_ns }))
+            }
             (Some(Mode::Requests), request) => self.act(number, request, descriptors),
             _ => return self.close(number),
         };
@@ -111,6 +115,7 @@ impl Keeper {
             | Request::TakeDescriptors { .. }
             | Request::Subscribe
             | Request::Attach { .. }
+            | Request::AttachAfterLog { .. }
             | Request::Input(_)
             | Request::CloseInput => {
                 return Err(Failure::state("this request is not allowed on this connection"));

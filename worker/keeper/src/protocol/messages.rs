@@ -120,6 +120,11 @@ pub enum Request {
         /// Container.
         id: String,
     },
+    /// The same, and tells where in the log the output begins that this connection gets.
+    AttachAfterLog {
+        /// Container.
+        id: String,
+    },
     /// Bytes for the standard input of the attached container; no answer.
     Input(#[serde(with = "super::bytes")] Vec<u8>),
     /// End of the attached container's standard input; no answer.
@@ -184,6 +189,11 @@ pub enum Answer {
         exec: u64,
         /// Process id on the node.
         pid: i32,
+    },
+    /// Answer to `AttachAfterLog`.
+    Attached {
+        /// The log's lines before this time, in nanoseconds since 1970, are all the output that came earlier.
+        since_ns: u64,
     },
     /// Answer to `WaitExec`.
     ExecExited(ExecExit),

@@ -12,8 +12,8 @@ use std::path::Path;
 
 use rustix::fs::{
     AtFlags, Dir, FileType, FlockOperation, Gid, Mode, OFlags, Stat, Timespec, Timestamps, Uid, XattrFlags,
-    chownat, fchmod, fgetxattr, flistxattr, flock, fsetxattr, fstat, fsync, futimens, mkdirat, mknodat,
-    openat, readlinkat, renameat, statat, symlinkat, syncfs, utimensat,
+    chownat, fchmod, fgetxattr, flistxattr, flock, fsetxattr, fstat, fsync, futimens, linkat, mkdirat,
+    mknodat, openat, readlinkat, renameat, statat, symlinkat, syncfs, utimensat,
 };
 use rustix::io::Errno;
 use skep_trees::{Cursor, Step, Walk};
@@ -24,6 +24,9 @@ use super::root::Root;
 const COPYING: &str = ".skep-copying";
 /// The directory with complete files that are not in their places yet.
 const COPIED: &str = ".skep-copied";
+/// The directory in [`COPYING`] through which files with several names are found again. Paths would not do, because
+/// they can be longer than the kernel takes.
+const LINKED: &str = ".skep-linked";
 /// Longest value of an extended attribute in bytes, the kernel's limit.
 const VALUE_MAX: usize = 64 << 10;
 
@@ -59,7 +62,11 @@ pub(super) fn fill(root: &Root, target: &Path, tree: &OwnedFd) -> io::Result<()>
 /// Copies everything to [`COPIED`], and returns when it is on disk.
 fn copy_aside(from: &OwnedFd, to: &OwnedFd) -> io::Result<()> {
     mkdirat(to, COPYING, Mode::RWXU)?;
-    copy_tree(Walk::new(Cursor::open(from, ".")?)?, Cursor::open(to, COPYING)?)?;
+    let copying = directory(to, COPYING)?;
+    mkdirat(&copying, LINKED, Mode::RWXU)?;
+    let linked = directory(&copying, LINKED)?;
+    copy_tree(Walk::new(Cursor::open(from, ".")?)?, Cursor::open(to, COPYING)?, &linked)?;
+    skep_trees::remove_at(&copying, LINKED)?;
     like(from, to)?;
     syncfs(to)?;
     renameat(to, COPYING, to, COPIED)?;
@@ -77,10 +84,10 @@ fn move_up(copied: &OwnedFd, to: &OwnedFd) -> io::Result<()> {
     Ok(fsync(to)?)
 }
 
-fn copy_tree(mut from: Walk, mut to: Cursor) -> io::Result<()> {
+fn copy_tree(mut from: Walk, mut to: Cursor, linked: &OwnedFd) -> io::Result<()> {
     while let Some(step) = from.step()? {
         match step {
-            Step::File(name) => copy_entry(from.here(), &to, &name)?,
+            Step::File(name) => copy_or_link(from.here(), &to, &name, linked)?,
             Step::Entered(name) => {
                 mkdirat(&to, &name, Mode::RWXU)?;
                 to.enter(&name)?;
@@ -94,19 +101,32 @@ fn copy_tree(mut from: Walk, mut to: Cursor) -> io::Result<()> {
     Ok(())
 }
 
-/// Copies anything but a directory.
-fn copy_entry(from: &Cursor, to: &Cursor, name: &CStr) -> io::Result<()> {
+/// Copies anything but a directory. Hard links to the same file stay links to one copy.
+fn copy_or_link(from: &Cursor, to: &Cursor, name: &CStr, linked: &OwnedFd) -> io::Result<()> {
     let found = statat(from, name, AtFlags::SYMLINK_NOFOLLOW)?;
+    if found.st_nlink < 2 {
+        return copy_entry(from, to, name, &found);
+    }
+    let key = format!("{}-{}", found.st_dev, found.st_ino);
+    if linkat(linked, &key, to, name, AtFlags::empty()).is_err() {
+        copy_entry(from, to, name, &found)?;
+        // A file system without hard links gets copies.
+        let _ = linkat(to, name, linked, &key, AtFlags::empty());
+    }
+    Ok(())
+}
+
+fn copy_entry(from: &Cursor, to: &Cursor, name: &CStr, found: &Stat) -> io::Result<()> {
     match FileType::from_raw_mode(found.st_mode) {
         FileType::RegularFile => copy_file(from, to, name),
         FileType::Symlink => {
             symlinkat(readlinkat(from, name, Vec::new())?, to, name)?;
-            own(to, name, &found)?;
-            Ok(utimensat(to, name, &times(&found), AtFlags::SYMLINK_NOFOLLOW)?)
+            own(to, name, found)?;
+            Ok(utimensat(to, name, &times(found), AtFlags::SYMLINK_NOFOLLOW)?)
         }
         kind => {
             mknodat(to, name, kind, Mode::from_raw_mode(found.st_mode), found.st_rdev)?;
-            own(to, name, &found)
+            own(to, name, found)
         }
     }
 }

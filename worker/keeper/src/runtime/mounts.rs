@@ -1,4 +1,4 @@
-//! Mounts that a container's configuration asks for: bind mounts and tmpfs.
+//! Mounts that a container's configuration asks for: bind mounts, tmpfs and images.
 
 use std::io;
 use std::os::fd::OwnedFd;
@@ -10,7 +10,7 @@ use rustix::mount::{MountAttrFlags, MoveMountFlags, OpenTreeFlags, move_mount, o
 use super::fill::fill;
 use super::root::{Root, is_directory};
 use super::standard::new_mount;
-use super::sys;
+use super::{overlay, sys};
 use crate::config::{Bind, Mount, Propagation, Recursion};
 use crate::error::Step;
 use crate::{Failure, FailureKind};
@@ -74,6 +74,15 @@ pub(super) fn attach(prepared: &Prepared<'_>, root: &Root) -> Result<(), Failure
         (Mount::Tmpfs { size_bytes, mode, options, .. }, _) => {
             tmpfs(root, target, (*size_bytes, *mode), options).step(FailureKind::Mount, what)
         }
+        (Mount::Image { layers, within, .. }, _) => {
+            // The overlay appears on its upper directory, where only this mount namespace sees it.
+            overlay::mount(layers)?;
+            let files = Bind { readonly: true, within: within.clone(), ..Bind::new(&layers.upper, target) };
+            let tree = open_source(&files).step(FailureKind::MountSource, || {
+                format!("mount {}: /{} in the image", target.display(), within.display())
+            })?;
+            bind(&tree, root, &files).step(FailureKind::Mount, what)
+        }
         (Mount::Bind(_), None) => Ok(()),
     }
 }
@@ -111,11 +120,19 @@ fn tmpfs(
     values.extend(size.map(|bytes| ("size", bytes.to_string())));
     for option in options {
         match option.as_str() {
-            "exec" => flags.remove(MountAttrFlags::MOUNT_ATTR_NOEXEC),
-            "suid" => flags.remove(MountAttrFlags::MOUNT_ATTR_NOSUID),
-            "dev" => flags.remove(MountAttrFlags::MOUNT_ATTR_NODEV),
-            "ro" => flags.insert(MountAttrFlags::MOUNT_ATTR_RDONLY),
-            "rw" | "nosuid" | "nodev" | "noexec" => {}
+            "exec" | "noexec" => flags.set(MountAttrFlags::MOUNT_ATTR_NOEXEC, option == "noexec"),
+            "suid" | "nosuid" => flags.set(MountAttrFlags::MOUNT_ATTR_NOSUID, option == "nosuid"),
+            "dev" | "nodev" => flags.set(MountAttrFlags::MOUNT_ATTR_NODEV, option == "nodev"),
+            "rw" | "ro" => flags.set(MountAttrFlags::MOUNT_ATTR_RDONLY, option == "ro"),
+            "diratime" | "nodiratime" => {
+                flags.set(MountAttrFlags::MOUNT_ATTR_NODIRATIME, option == "nodiratime")
+            }
+            "noatime" => flags = with_times(flags, MountAttrFlags::MOUNT_ATTR_NOATIME),
+            "strictatime" => flags = with_times(flags, MountAttrFlags::MOUNT_ATTR_STRICTATIME),
+            "atime" | "relatime" | "nostrictatime" => {
+                flags = with_times(flags, MountAttrFlags::MOUNT_ATTR_RELATIME)
+            }
+            "defaults" | "norelatime" | "private" | "rprivate" => {}
             other => {
                 values.push(other.split_once('=').map_or((other, String::new()), |(k, v)| (k, v.into())))
             }
@@ -124,6 +141,11 @@ fn tmpfs(
     let values: Vec<(&str, &str)> = values.iter().map(|(key, value)| (*key, value.as_str())).collect();
     let tree = new_mount("tmpfs", flags, &values)?;
     put(&tree, &root.directory(target)?)
+}
+
+/// The ways to keep access times exclude each other.
+fn with_times(flags: MountAttrFlags, times: MountAttrFlags) -> MountAttrFlags {
+    flags.difference(MountAttrFlags::MOUNT_ATTR__ATIME).union(times)
 }
 
 /// Attaches a mount at an opened path.

@@ -28,6 +28,7 @@ mod tests {
         std::os::unix::fs::chown(&seed, Some(33), Some(34)).unwrap();
         fs::set_permissions(seed.join("script"), fs::Permissions::from_mode(0o4750)).unwrap();
         fs::set_permissions(&seed, fs::Permissions::from_mode(0o1770)).unwrap();
+        fs::hard_link(seed.join("script"), seed.join("deep/same")).unwrap();
         symlink("/etc/shadow", seed.join("link")).unwrap();
         nix::unistd::mkfifo(&seed.join("pipe"), nix::sys::stat::Mode::S_IRUSR).unwrap();
     }
@@ -47,6 +48,7 @@ mod tests {
         assert_eq!(world.output(&config), (0, "seeded\n/etc/shadow\n".into()));
         let script = fs::metadata(empty.join("script")).unwrap();
         assert_eq!((script.mode() & 0o7777, script.uid(), script.gid()), (0o4750, 33, 34));
+        assert_eq!((script.nlink(), script.ino()), (2, fs::metadata(empty.join("deep/same")).unwrap().ino()));
         let root = fs::metadata(&empty).unwrap();
         assert_eq!((root.mode() & 0o7777, root.uid()), (0o1770, 33));
         assert!(fs::symlink_metadata(empty.join("pipe")).unwrap().mode() & libc::S_IFIFO != 0);

@@ -24,6 +24,8 @@ pub(crate) struct Asker {
     pub(crate) ipv6: bool,
     /// Names that only it knows, in small letters, with the names that they stand for.
     pub(crate) links: BTreeMap<String, String>,
+    /// The names of its networks, in small letters.
+    pub(crate) network_names: Vec<(NetworkId, String)>,
 }
 
 /// A container's place on a network, and its names there.
@@ -36,7 +38,15 @@ pub(crate) struct Named {
 }
 
 /// The addresses of this host's containers by name. Several may share a name.
-type LocalZone = BTreeMap<String, BTreeMap<Ipv4Addr, Option<Ipv6Addr>>>;
+type LocalZone = BTreeMap<String, BTreeMap<Ipv4Addr, Owner>>;
+
+/// A container that has a name.
+#[derive(Clone, Copy, Debug)]
+struct Owner {
+    address6: Option<Ipv6Addr>,
+    /// Whether this is its first name, which reverse lookups give.
+    is_first: bool,
+}
 
 /// All names that containers of this host may ask for.
 #[derive(Debug)]
@@ -85,8 +95,10 @@ impl Directory {
         let mut local = self.local.write().unwrap_or_else(PoisonError::into_inner);
         for Named { network, address, address6, names } in places {
             let zone = local.entry(*network).or_default();
-            for name in names {
-                zone.entry(name.to_lowercase()).or_default().insert(*address, *address6);
+            // An alias may repeat the first name, which is therefore added last.
+            for (index, name) in names.iter().enumerate().rev() {
+                let owner = Owner { address6: *address6, is_first: index == 0 };
+                zone.entry(name.to_lowercase()).or_default().insert(*address, owner);
             }
         }
     }
@@ -130,7 +142,23 @@ impl Directory {
     /// The addresses, each with the IPv6 address beside it.
     fn found(&self, zones: &Zones, asker: &Asker, name: &str) -> Option<Vec<(Ipv4Addr, Option<Ipv6Addr>)>> {
         let name = name.to_lowercase();
-        let name = asker.links.get(&name).unwrap_or(&name);
+        let qualified = || {
+            asker.network_names.iter().find_map(|(network, suffix)| {
+                let short = name.strip_suffix(suffix.as_str())?.strip_suffix('.')?;
+                self.found_on(zones, asker, &[*network], short)
+            })
+        };
+        self.found_on(zones, asker, &asker.networks, asker.links.get(&name).unwrap_or(&name))
+            .or_else(qualified)
+    }
+
+    fn found_on(
+        &self,
+        zones: &Zones,
+        asker: &Asker,
+        networks: &[NetworkId],
+        name: &str,
+    ) -> Option<Vec<(Ipv4Addr, Option<Ipv6Addr>)>> {
         let of_services = |network: &NetworkId| {
             let addresses = zones.addresses(*network, name)?.into_iter();
             Some(addresses.map(|address| (address, zones.address6(*network, address))).collect())
@@ -139,7 +167,7 @@ impl Directory {
             let local = self.local.read().unwrap_or_else(PoisonError::into_inner);
             let on = |network: &NetworkId| {
                 let owners =
-                    local.get(network)?.get(name)?.iter().map(|(address, beside)| (*address, *beside));
+                    local.get(network)?.get(name)?.iter().map(|(address, owner)| (*address, owner.address6));
                 // On the ingress network, a container reaches only itself.
                 let is_open = Some(*network) != zones.ingress;
                 let reached: Vec<_> =
@@ -147,14 +175,9 @@ impl Directory {
                 (!reached.is_empty()).then_some((is_open, reached))
             };
             // Of its own addresses, one that others reach comes first.
-            asker
-                .networks
-                .iter()
-                .filter_map(on)
-                .min_by_key(|(is_open, _)| !is_open)
-                .map(|(_, reached)| reached)
+            networks.iter().filter_map(on).min_by_key(|(is_open, _)| !is_open).map(|(_, reached)| reached)
         };
-        let mut found: Vec<_> = asker.networks.iter().find_map(of_services).or_else(of_containers)?;
+        let mut found: Vec<_> = networks.iter().find_map(of_services).or_else(of_containers)?;
         let turn = self.turn.fetch_add(1, Ordering::Relaxed);
         let by = turn.checked_rem(found.len()).unwrap_or(0);
         found.rotate_left(by);
@@ -183,10 +206,39 @@ impl Directory {
             }
             ours |= zones.has(*network, address);
             let names = local.get(network).into_iter().flatten();
-            if let Some((name, _)) = names.into_iter().find(|(_, owners)| owners.contains_key(&address)) {
-                return Some(Some(name.clone()));
+            let mut first =
+                names.filter(|(_, owners)| owners.get(&address).is_some_and(|owner| owner.is_first));
+            if let Some((name, _)) = first.next() {
+                let suffix = asker.network_names.iter().find(|(id, _)| id == network);
+                return Some(Some(
+                    suffix.map_or_else(|| name.clone(), |(_, suffix)| format!("{name}.{suffix}")),
+                ));
             }
         }
         ours.then_some(None)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_may_say_its_network() {
+        let (directory, front, back) = (Directory::new(true), NetworkId::new(1), NetworkId::new(2));
+        let names = ["web", "alias", "web"].map(str::to_owned).to_vec();
+        let place = |network, last| Named {
+            network,
+            address: [10, 0, 0, last].into(),
+            address6: None,
+            names: names.clone(),
+        };
+        directory.add_container(&[place(front, 1), place(back, 2)]);
+        let network_names = vec![(front, "front".into()), (back, "my.back".into())];
+        let asker = Asker { networks: vec![front, back], network_names, ..Asker::default() };
+        let last = |name: &str| directory.addresses(&asker, name).map(|found| found[0].octets()[3]);
+        assert_eq!([last("web"), last("alias.front"), last("Web.My.Back")], [Some(1), Some(1), Some(2)]);
+        assert_eq!([last("web.back"), last("front"), last("db.front")], [None; 3]);
+        assert_eq!(directory.pointer(&asker, [10, 0, 0, 2].into()), Some(Some("web.my.back".into())));
     }
 }

@@ -33,6 +33,8 @@ pub(crate) struct ContainerLink {
     pub(crate) name: String,
     /// Whether it belongs to a task of a service.
     pub(crate) of_task: bool,
+    /// Its MTU in bytes, if that is not the usual one.
+    pub(crate) mtu: Option<u32>,
 }
 
 impl ContainerLink {
@@ -140,7 +142,7 @@ impl Host {
 
     fn make_link(&mut self, wanted: &ContainerLink, namespace: BorrowedFd<'_>) -> Result<u32> {
         let mac = links::container_mac(&wanted.addresses);
-        let pair = links::make_pair(&wanted.link, mac, self.mtu, namespace);
+        let pair = links::make_pair(&wanted.link, mac, wanted.mtu.unwrap_or(self.mtu), namespace);
         self.route.all(&[pair], &[])?;
         let missing = NetworkError::Answer { action: format!("find the link {}", wanted.link) };
         let index = links::find(&mut self.route, &wanted.link)?.ok_or(missing)?;

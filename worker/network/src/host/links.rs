@@ -55,8 +55,12 @@ pub fn is_container_link(name: &str) -> bool {
 
 /// The hardware address of a container's end: locally administered, derived from its first address.
 pub(crate) fn container_mac(addresses: &[Address]) -> [u8; 6] {
-    let first = addresses.first().map_or([0; 4], |address| address.address.octets());
-    [0x02, 0x6b, first[0], first[1], first[2], first[3]]
+    mac_of(addresses.first().map_or(Ipv4Addr::UNSPECIFIED, |address| address.address))
+}
+
+pub(crate) fn mac_of(address: Ipv4Addr) -> [u8; 6] {
+    let [first, second, third, fourth] = address.octets();
+    [0x02, 0x6b, first, second, third, fourth]
 }
 
 /// The usual notation, `aa:bb:..`.

@@ -1,0 +1,22 @@
+//! Measures how much containers have written.
+
+use std::collections::BTreeMap;
+
+use crate::containers::Containers;
+use crate::error::EngineError;
+use crate::sizes::measured;
+
+impl Containers {
+    /// The size in bytes of what each container has written, by id. Volumes do not count.
+    ///
+    /// # Errors
+    /// If the daemon is shutting down.
+    pub async fn sizes(&self) -> Result<BTreeMap<String, u64>, EngineError> {
+        let all = self.registry.all().into_iter().map(|container| {
+            let id = container.info.id.clone();
+            let path = self.directories.of(&id).path("upper");
+            (id, path)
+        });
+        measured(all.collect()).await
+    }
+}

@@ -1,0 +1,66 @@
+//! A container's root file system as a whole.
+
+use std::ffi::OsString;
+use std::fs::File;
+use std::io::{self, Write};
+use std::sync::Arc;
+
+use skep_image::tree::{self, Difference};
+use skep_keeper::runtime::FileView;
+
+use crate::containers::Containers;
+use crate::error::EngineError;
+
+/// What every container gets, to mount something there.
+const OWN: [&str; 6] = ["/etc/hosts", "/etc/hostname", "/etc/resolv.conf", "/proc", "/sys", "/dev"];
+
+/// A container's root file system without its volumes.
+#[derive(Debug)]
+pub struct RootFiles(FileView);
+
+impl RootFiles {
+    /// Writes all of it to an archive.
+    ///
+    /// # Errors
+    /// If something cannot be read, or `out` fails.
+    pub fn pack(self, out: impl Write) -> io::Result<()> {
+        tree::pack_folder(&self.0, out)
+    }
+}
+
+impl Containers {
+    /// Opens a container's root file system.
+    ///
+    /// # Errors
+    /// If there is no such container, its layers cannot be mounted, or its files cannot be packed.
+    pub async fn root_files(self: &Arc<Self>, reference: &str) -> Result<RootFiles, EngineError> {
+        let (containers, container) = (Arc::clone(self), self.registry.find(reference)?);
+        let opened = tokio::task::spawn_blocking(move || {
+            let view = containers.root_alone(&container)?;
+            tree::check_packable(&view).map_err(|error| {
+                EngineError::Invalid(format!("cannot export container {}: {error}", container.info.name))
+            })?;
+            containers.announce("export", &container);
+            Ok(RootFiles(view))
+        });
+        opened.await.map_err(|_| EngineError::Stopped)?
+    }
+
+    /// How a container's files differ from those of its image, without its volumes.
+    ///
+    /// # Errors
+    /// If there is no such container, or its files cannot be read.
+    pub async fn differences(
+        self: &Arc<Self>,
+        reference: &str,
+    ) -> Result<Vec<(OsString, Difference)>, EngineError> {
+        let (containers, container) = (Arc::clone(self), self.registry.find(reference)?);
+        let compared = tokio::task::spawn_blocking(move || {
+            let path = containers.directories.of(&container.info.id).path("upper");
+            let failed = || EngineError::file(format!("read {}", path.display()));
+            let written = File::open(&path).map_err(failed())?;
+            tree::compare(&written, containers.image_files(&container)?, &OWN).map_err(failed())
+        });
+        compared.await.map_err(|_| EngineError::Stopped)?
+    }
+}

@@ -1,0 +1,151 @@
+//! Creates a container's process at the keeper, and connects it to its networks.
+
+use std::fs::DirBuilder;
+use std::os::fd::{AsRawFd, OwnedFd};
+use std::os::unix::fs::DirBuilderExt;
+use std::path::Path;
+use std::sync::Arc;
+
+use skep_keeper::config::{ContainerConfig, Mount};
+use skep_network::{namespace_of, new_namespace};
+use skep_runtime::Task;
+
+use super::{StoredSurroundings, isolation, recipe};
+use crate::containers::container::{Container, ContainerInfo};
+use crate::containers::state::Phase;
+use crate::containers::{Containers, network_connections};
+use crate::error::EngineError;
+
+/// The namespace for a container's own network, which the kernel takes a millisecond to make.
+pub(crate) type EarlyNetwork = Option<Task<skep_network::Result<OwnedFd>>>;
+
+/// What is needed to create a container's process.
+#[derive(Clone, Debug)]
+pub(crate) struct Launch {
+    /// The configuration for the keeper.
+    pub(crate) config: ContainerConfig,
+    /// What is looked up on the node and added to it each time.
+    pub(crate) surroundings: StoredSurroundings,
+}
+
+impl Containers {
+    /// Begins to make a container's network namespace, if the keeper can take it. A keeper of an earlier version cannot.
+    /// And network settings that a user wants must be there before the first link is.
+    pub(crate) fn begin_network(&self, info: &ContainerInfo, launch: &Launch) -> EarlyNetwork {
+        let has_settings = launch.config.sysctls.keys().any(|key| key.starts_with("net."));
+        let early = info.has_own_network() && !has_settings && self.keeper.is_current();
+        early.then(|| self.env.spawn("network namespace", new_namespace()))
+    }
+
+    /// Creates the container's process, which waits to be started, and connects it. Where it can, it does both at once.
+    pub(crate) async fn launch(
+        self: &Arc<Self>,
+        container: &Arc<Container>,
+        launch: Launch,
+        early: EarlyNetwork,
+    ) -> Result<(), EngineError> {
+        let Some(early) = early else {
+            let pid = self.make_process(container, launch, None).await?;
+            return match container.info.has_own_network() {
+                true => self.connect(container, namespace_of(pid)?).await,
+                false => Ok(()),
+            };
+        };
+        let namespace = early.join().await.map_err(|_| EngineError::Stopped)??;
+        let network = namespace.try_clone().map_err(EngineError::file("copy a descriptor".to_owned()))?;
+        let (made, connected) = tokio::join!(
+            self.make_process(container, launch, Some(namespace)),
+            self.connect(container, network)
+        );
+        made.and(connected)
+    }
+
+    /// Creates the container at the keeper and returns the id of its process. `network` is the namespace that becomes its
+    /// own one; without it, the keeper makes one.
+    async fn make_process(
+        self: &Arc<Self>,
+        container: &Arc<Container>,
+        launch: Launch,
+        network: Option<OwnedFd>,
+    ) -> Result<i32, EngineError> {
+        let (containers, made) = (Arc::clone(self), Arc::clone(container));
+        let make = move || containers.make_process_now(&made.info, launch, network.as_ref());
+        let pid = self.env.spawn_blocking("container", make).await??;
+        container.state.update(|state| {
+            // The process may have been killed already.
+            if state.phase <= Phase::Created {
+                state.pid = u32::try_from(pid).ok();
+            }
+        });
+        Ok(pid)
+    }
+
+    fn make_process_now(
+        &self,
+        info: &ContainerInfo,
+        launch: Launch,
+        network: Option<&OwnedFd>,
+    ) -> Result<i32, EngineError> {
+        let Launch { config, surroundings } = launch;
+        self.check_neighbours(&surroundings)?;
+        let beside = info.standalone.as_ref().and_then(|standalone| standalone.network.beside());
+        let files = match beside {
+            Some(other) => self.files_of(other)?,
+            None => recipe::etc_files(info, &self.search),
+        };
+        self.directories.of(&info.id).create(&files)?;
+        self.reopen_sources(info)?;
+        for mount in &config.mounts {
+            if let Mount::Image { layers, .. } = mount {
+                create_directory(&layers.upper).and(create_directory(&layers.work))?;
+            }
+        }
+        // The daemon may run with other directories than when the container was created.
+        let mut config = ContainerConfig { cgroup_parent: self.cgroup_parent.clone(), ..config };
+        isolation::renew_devices(&mut config);
+        let mut config = surroundings.complete(config)?;
+        self.cdi.add(&surroundings.vendor_devices, &mut config)?;
+        // The keeper opens it by its number. The caller keeps it open until then, even if nobody waits any more.
+        let path = |network: &OwnedFd| format!("/proc/{}/fd/{}", std::process::id(), network.as_raw_fd());
+        config.later.network_at = network.map(|network| path(network).into());
+        config.process.env.extend(info.hidden.0.iter().cloned());
+        Ok(self.create_at_keeper(info, config, beside)?)
+    }
+
+    /// Creates what a container mounts, as far as that is the engine's job and it is missing. Blocks.
+    pub(crate) fn reopen_sources(&self, info: &ContainerInfo) -> Result<(), EngineError> {
+        self.volumes.reopen(&info.mounts)?;
+        let sources: Vec<&str> = info.mounts.iter().map(|mount| mount.source.as_str()).collect();
+        self.api_socket.reopen(&sources)?;
+        let created = info.mounts.iter().filter(|mount| mount.created).map(|mount| Path::new(&mount.source));
+        created.filter(|source| !source.exists()).try_for_each(create_directory)
+    }
+
+    /// Copies of the files that tell a running container names and addresses, for one that shares its network.
+    fn files_of(&self, other: &str) -> Result<Vec<(&'static str, String)>, EngineError> {
+        let container = self.registry.find(other)?;
+        if container.state.get().phase != Phase::Running {
+            return Err(EngineError::State(format!(
+                "cannot join network of a non running container: {}: start it first",
+                container.info.name
+            )));
+        }
+        let directory = self.directories.of(&container.info.id);
+        let read = |name: &'static str| {
+            let path = directory.path(name);
+            let text = std::fs::read_to_string(&path);
+            Ok((name, text.map_err(EngineError::file(format!("read {}", path.display())))?))
+        };
+        ["hosts", "hostname", "resolv.conf"].into_iter().map(read).collect()
+    }
+
+    async fn connect(self: &Arc<Self>, container: &Container, namespace: OwnedFd) -> Result<(), EngineError> {
+        self.settle_ports(&container.info.ports).await;
+        self.links.attach(network_connections::attachment(&container.info, namespace)).await
+    }
+}
+
+fn create_directory(path: &Path) -> Result<(), EngineError> {
+    let created = DirBuilder::new().recursive(true).mode(0o755).create(path);
+    created.map_err(EngineError::file(format!("create {}", path.display())))
+}

@@ -1,0 +1,45 @@
+//! How standalone containers get addresses on swarm networks: from the managers.
+
+use async_trait::async_trait;
+use skep_model::AttachmentRequest;
+use thiserror::Error;
+use tokio::sync::OwnedMutexGuard;
+
+use crate::networks::connection::NetworkConnection;
+
+/// Gets standalone containers their addresses on swarm networks, which only managers assign.
+#[async_trait]
+pub trait Attachments: Send + Sync {
+    /// Assigns the container an address on each network. Returns when other nodes have been told of it.
+    ///
+    /// # Errors
+    /// When a network does not exist, does not admit standalone containers or has no free address, or when no
+    /// manager answers.
+    async fn attach(&self, request: AttachmentRequest) -> Result<AssignedAddresses, AttachError>;
+}
+
+/// What the managers assigned.
+#[derive(Debug)]
+pub struct AssignedAddresses {
+    /// The id under which managers know the attachment.
+    pub attachment: String,
+    /// The container's addresses.
+    pub networks: Vec<NetworkConnection>,
+    /// Held until the engine has recorded the attachment. Managers drop every attachment that the node does
+    /// not report.
+    pub noting: OwnedMutexGuard<()>,
+}
+
+/// Why a container cannot be attached to a network.
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+pub enum AttachError {
+    /// There is no such network.
+    #[error("{0}")]
+    NotFound(String),
+    /// The managers refused it.
+    #[error("{0}")]
+    Refused(String),
+    /// No manager answers.
+    #[error("{0}")]
+    Unavailable(String),
+}

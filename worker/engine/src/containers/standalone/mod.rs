@@ -1,0 +1,45 @@
+//! Standalone containers: created on this node by a user's request, and not part of a service.
+//!
+//! Unlike a task's container, such a container stays until it is removed and can be started many times. Its
+//! record, with everything the keeper needs to create it, is therefore on disk before its creation is
+//! acknowledged. The keeper knows it only from a start to the end of that run.
+//!
+//! ```text
+//! create.rs   spec -> order -> record; recipe.rs adds what only these containers have (no I/O)
+//! platform.rs, volumes_from.rs  what a spec may ask of its image and of other containers
+//! start.rs    addresses on networks, then the process
+//! connect.rs  other networks
+//! console.rs  standard input and terminals
+//! change.rs   other names, pauses
+//! update.rs   other limits and restart policies
+//! end.rs      stop, kill, restart, wait, and the cleanup after an end
+//! restart.rs  starts containers again, as their policies say
+//! remove.rs   one, or all that do not run
+//! ```
+//!
+//! For addresses on networks of the swarm, the node asks the leader first (`node/src/attachments.rs`,
+//! `manager/src/dispatcher/attachments`). It gives them back when the container ends.
+
+mod attachments;
+mod change;
+mod connect;
+mod console;
+mod create;
+mod end;
+mod platform;
+mod recipe;
+mod record;
+mod remove;
+mod restart;
+mod start;
+mod update;
+mod volumes_from;
+
+pub use attachments::{AssignedAddresses, AttachError, Attachments};
+pub use console::Console;
+pub(crate) use console::Waiting;
+pub(crate) use create::of_run;
+pub use record::{StandaloneRecord, StoredNetwork};
+pub(crate) use restart::RestartQueue;
+pub use restart::{Restarts, StoredMode};
+pub use update::LimitsUpdate;

@@ -1,0 +1,85 @@
+//! Removes standalone containers.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use skep_trees::size_bytes;
+
+use crate::containers::Containers;
+use crate::containers::container::Container;
+use crate::containers::state::Phase;
+use crate::error::EngineError;
+
+impl Containers {
+    /// Removes a standalone container with its files, and with `volumes` also its anonymous volumes. With
+    /// `force`, a running container is killed first.
+    ///
+    /// # Errors
+    /// When there is no such container, it belongs to a task, it runs and `force` is not given, or part of it
+    /// cannot be removed.
+    pub async fn remove_standalone(
+        self: &Arc<Self>,
+        reference: &str,
+        force: bool,
+        volumes: bool,
+    ) -> Result<(), EngineError> {
+        let container = self.standalone(reference, "remove")?;
+        let id = container.info.id.clone();
+        let runs = container.state.get().phase == Phase::Running;
+        if !force && (runs || container.waits_for_restart()) {
+            let word = if runs { "running" } else { "restarting" };
+            return Err(EngineError::State(format!(
+                "cannot remove container \"{}\": container is {word}: stop the container before removing or force remove",
+                container.info.name
+            )));
+        }
+        self.note_stopped(&container).await;
+        if container.state.get().phase == Phase::Running {
+            self.end_process(&container, Duration::ZERO).await?;
+        }
+        self.remove_ended(&container, volumes).await?;
+        match self.registry.get(&id) {
+            None => Ok(()),
+            Some(_) => Err(EngineError::State(format!("container {id} was started again: stop it first"))),
+        }
+    }
+
+    /// Removes the standalone containers that do not run and match `wanted`. Returns their ids, and the total
+    /// size in bytes of the files that they had written.
+    ///
+    /// # Errors
+    /// When part of a container cannot be removed. Call it again to remove the rest.
+    pub async fn prune_standalone(
+        self: &Arc<Self>,
+        wanted: impl Fn(&Container) -> bool + Send,
+    ) -> Result<(Vec<String>, u64), EngineError> {
+        let (mut removed, mut bytes) = (Vec::new(), 0);
+        for container in self.registry.all() {
+            // A container whose record cannot be read is removed only by name.
+            let rests = matches!(container.state.get().phase, Phase::Created | Phase::Exited)
+                && container.damage.is_none()
+                && !container.waits_for_restart();
+            if container.info.standalone.is_some() && rests && wanted(&container) {
+                let written = self.directories.of(&container.info.id).path("upper");
+                let size = tokio::task::spawn_blocking(move || size_bytes(&written));
+                let size = size.await.map_err(|_| EngineError::Stopped)?;
+                self.remove_ended(&container, false).await?;
+                if self.registry.get(&container.info.id).is_none() {
+                    removed.push(container.info.id.clone());
+                    bytes += size;
+                }
+            }
+        }
+        Ok((removed, bytes))
+    }
+
+    /// Removes the container, unless it runs (again).
+    async fn remove_ended(self: &Arc<Self>, container: &Container, volumes: bool) -> Result<(), EngineError> {
+        let _turn = container.turn.lock().await;
+        let id = &container.info.id;
+        if self.registry.get(id).is_none() || container.state.get().phase == Phase::Running {
+            return Ok(());
+        }
+        self.destroy(id, volumes).await
+    }
+}

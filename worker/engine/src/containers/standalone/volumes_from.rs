@@ -1,0 +1,64 @@
+//! Mounts that a container takes over from others (`--volumes-from`).
+
+use std::path::Path;
+
+use skep_keeper::config::{Bind, Mount as KeeperMount};
+use skep_model::{ContainerSpec, Mount, MountKind, VolumeMount, VolumesFrom};
+
+use crate::containers::Containers;
+use crate::containers::container::ContainerInfo;
+use crate::error::EngineError;
+use crate::stored_mount::StoredMount;
+
+impl Containers {
+    /// Adds the volumes and host directories of other containers, where the container itself has no mount.
+    ///
+    /// # Errors
+    /// When there is no such container.
+    pub(super) fn with_volumes_from(
+        &self,
+        mut spec: ContainerSpec,
+        others: &[VolumesFrom],
+    ) -> Result<ContainerSpec, EngineError> {
+        for from in others {
+            let other = self.registry.find(&from.container)?;
+            for mount in &other.info.mounts {
+                let taken = spec.mounts.iter().any(|own| Path::new(&own.target) == Path::new(&mount.target));
+                let found = taken_over(&other.info, mount).filter(|_| !taken);
+                spec.mounts.extend(found.map(|kind| Mount {
+                    target: mount.target.clone(),
+                    kind,
+                    read_only: from.read_only.unwrap_or(mount.read_only),
+                }));
+            }
+        }
+        Ok(spec)
+    }
+}
+
+/// The mount in a spec; none for one in memory, which no other container can have.
+fn taken_over(other: &ContainerInfo, mount: &StoredMount) -> Option<MountKind> {
+    match mount.kind.as_str() {
+        "volume" => Some(MountKind::Volume(VolumeMount {
+            name: mount.name.clone(),
+            subpath: within(other, mount),
+            ..VolumeMount::default()
+        })),
+        "bind" => {
+            let propagation = mount.propagation.parse().unwrap_or_default();
+            Some(MountKind::Bind { source: mount.source.clone(), propagation, recursion: Default::default() })
+        }
+        _ => None,
+    }
+}
+
+/// The part of a volume that the other container has mounted; empty for all of it. Records of earlier versions
+/// have it only in the keeper's configuration.
+fn within(other: &ContainerInfo, stored: &StoredMount) -> String {
+    let mounts = other.standalone.iter().flat_map(|standalone| &standalone.config.mounts);
+    let part = mounts.into_iter().find_map(|mount| match mount {
+        KeeperMount::Bind(Bind { within, target: at, .. }) if at == Path::new(&stored.target) => Some(within),
+        _ => None,
+    });
+    part.map_or_else(|| stored.subpath.clone(), |part| part.display().to_string())
+}

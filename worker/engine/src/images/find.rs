@@ -1,0 +1,205 @@
+//! Finds a container's image on the node, or gets it from a registry or from other nodes.
+//!
+//! The managers know at once whether a node has an image that no registry has. So other nodes are asked first for
+//! images that are named by their id or that a manager has. Other names come from a registry, if it has them: a
+//! worker must not be able to replace them. If the policy is to always pull, all nodes are asked last.
+//!
+//! A task's assignment carries the login for its registry. `worker/transfer` pulls the image, and the task
+//! reports how far the pull is. Before that, the command line has replaced the image's tag with a digest
+//! (`cli/src/commands/pin.rs`), so that all nodes get the same image.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use skep_image::{Image, ImageId, ImageStore, Reference, builtin};
+use skep_model::{Content, PullPolicy};
+use skep_registry::Credentials;
+use skep_runtime::{Env, Latest};
+use skep_transfer::{PullRequest, Pulled, Transfer, TransferError, Transfers};
+
+use super::SwarmImages;
+use super::pulls::FailedPulls;
+use crate::error::EngineError;
+
+/// How often a task reports the progress of its pull: managers write each report to the store.
+const PROGRESS_PAUSE: Duration = Duration::from_secs(5);
+
+/// The image that a task needs, and how to get it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ImageRequest<'a> {
+    /// The name that the service gives.
+    pub(crate) image: &'a str,
+    pub(crate) policy: PullPolicy,
+    /// Docker's `AuthConfig` as JSON; empty when there is none.
+    pub(crate) login: &'a Content,
+}
+
+/// The images of this node, and the ways to get others.
+#[derive(Debug)]
+pub struct Images {
+    env: Env,
+    pub(crate) store: ImageStore,
+    pub(crate) transfers: Transfers,
+    failed_pulls: FailedPulls,
+    pub(crate) swarm: Latest<Option<Arc<dyn SwarmImages>>>,
+}
+
+impl Images {
+    pub(crate) fn new(env: Env, transfers: Transfers) -> Self {
+        let store = transfers.images().clone();
+        Self { env, store, transfers, failed_pulls: FailedPulls::default(), swarm: Latest::new(None) }
+    }
+
+    /// The directories of an image's layers, the topmost first.
+    pub(crate) async fn layers(&self, image: &Image) -> Result<Vec<PathBuf>, EngineError> {
+        let (store, image) = (self.store.clone(), image.clone());
+        Ok(self.env.spawn_blocking("layers", move || store.layers(&image)).await?)
+    }
+
+    /// Finds the node's image with this name or id. The built-in image always exists.
+    pub(crate) async fn find(&self, reference: &str) -> Result<Image, EngineError> {
+        let (images, reference) = (self.store.clone(), reference.to_owned());
+        let found = tokio::task::spawn_blocking(move || {
+            if builtin::is_reference(&reference) {
+                builtin::ensure(&images)?;
+            }
+            let image = images.find(&reference)?;
+            images.used(&image.id);
+            Ok::<_, skep_image::Error>(image)
+        });
+        Ok(found.await.map_err(|_| EngineError::Stopped)??)
+    }
+
+    /// Returns the image that a task needs; pulls it if necessary or if the policy says so. Progress is
+    /// reported through `progress`.
+    pub(crate) async fn obtain(
+        &self,
+        needed: ImageRequest<'_>,
+        progress: &Latest<String>,
+    ) -> Result<Image, EngineError> {
+        let here = self.find(needed.image).await;
+        let is_builtin = builtin::is_reference(needed.image);
+        match (needed.policy, here) {
+            (PullPolicy::Always, here) if !is_builtin && !is_exact(needed.image, &here) => {
+                match (self.pull(needed, progress).await, here) {
+                    (Ok(image), _) => Ok(image),
+                    (Err(error), Ok(image)) => {
+                        let image_name = needed.image;
+                        tracing::warn!(image = image_name, %error, "the pull failed; the node's own image is used");
+                        Ok(image)
+                    }
+                    (Err(error), Err(_)) => self.or_from_swarm(needed.image, error, progress).await,
+                }
+            }
+            (PullPolicy::Missing, Err(EngineError::Image(skep_image::Error::NotFound(_)))) => {
+                if let Some(image) = self.image_of_swarm(needed.image, true, progress).await? {
+                    return Ok(image);
+                }
+                match self.pull(needed, progress).await {
+                    // The node that has it may have told the managers only now.
+                    Err(error) => self.or_from_swarm(needed.image, error, progress).await,
+                    pulled => pulled,
+                }
+            }
+            (_, here) => here,
+        }
+    }
+
+    /// Gets an image from other nodes after a pull has failed with `error`.
+    async fn or_from_swarm(
+        &self,
+        image: &str,
+        error: EngineError,
+        progress: &Latest<String>,
+    ) -> Result<Image, EngineError> {
+        self.image_of_swarm(image, false, progress).await?.ok_or(error)
+    }
+
+    async fn pull(&self, needed: ImageRequest<'_>, progress: &Latest<String>) -> Result<Image, EngineError> {
+        // An id is not a name, so no registry knows it.
+        let missing = || skep_image::Error::NotFound(needed.image.to_owned());
+        let image: Reference = needed.image.parse().map_err(|_| missing())?;
+        let request = PullRequest::new(image, login(needed.login));
+        if let Some((next, reason)) = self.failed_pulls.next(&request, self.env.now()) {
+            progress.set(format!("waiting to pull {} again: {reason}", needed.image));
+            self.env.sleep_until(next).await;
+        }
+        let transfer = self.transfers.pull(request.clone());
+        match self.follow(needed.image, &transfer, progress).await {
+            Ok(pulled) => {
+                self.failed_pulls.forget(&request);
+                self.find(&pulled.id.to_string()).await
+            }
+            Err(error) => {
+                self.failed_pulls.note(&request, error.to_string(), self.env.now());
+                Err(EngineError::Pull { image: needed.image.to_owned(), source: error })
+            }
+        }
+    }
+
+    /// Waits for the pull and reports its progress.
+    async fn follow(
+        &self,
+        image: &str,
+        transfer: &Transfer<Pulled>,
+        progress: &Latest<String>,
+    ) -> Result<Pulled, Arc<TransferError>> {
+        progress.set(format!("pulling {image}"));
+        loop {
+            match self.env.timeout(PROGRESS_PAUSE, transfer.outcome()).await {
+                Ok(outcome) => return outcome,
+                Err(_) => {
+                    let (moved, total) = transfer.progress().snapshot().bytes();
+                    if total > 0 {
+                        progress.set(format!(
+                            "pulling {image}: {} of {} MB",
+                            megabytes(moved),
+                            megabytes(total)
+                        ));
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Whether the node has the very image that the name gives by its id. No registry has another version of it.
+fn is_exact(name: &str, here: &Result<Image, EngineError>) -> bool {
+    let id = name.parse().ok().as_ref().and_then(ImageId::in_name);
+    here.as_ref().is_ok_and(|image| Some(&image.id) == id.as_ref())
+}
+
+fn megabytes(bytes: u64) -> u64 {
+    bytes.div_ceil(1_000_000)
+}
+
+/// Reads the login in the form that managers send.
+fn login(content: &Content) -> Option<Credentials> {
+    if content.0.is_empty() {
+        return None;
+    }
+    let text = |value: &serde_json::Value, key: &str| {
+        value.get(key).and_then(serde_json::Value::as_str).unwrap_or_default().to_owned()
+    };
+    let value: serde_json::Value = serde_json::from_slice(&content.0).ok()?;
+    Some(Credentials {
+        username: text(&value, "username"),
+        password: text(&value, "password"),
+        identity_token: text(&value, "identitytoken"),
+        registry_token: text(&value, "registrytoken"),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_login_is_dockers_json() {
+        assert_eq!(login(&Content::default()), None);
+        let content = Content(br#"{"username":"ann","password":"x"}"#.to_vec());
+        let read = login(&content).unwrap();
+        assert_eq!((read.username.as_str(), read.password.as_str()), ("ann", "x"));
+    }
+}

@@ -1,0 +1,9 @@
+//! Gets the images of containers: from the node's store, a registry, or other nodes.
+
+mod find;
+mod pulls;
+mod swarm_images;
+
+pub(crate) use find::ImageRequest;
+pub use find::Images;
+pub use swarm_images::SwarmImages;

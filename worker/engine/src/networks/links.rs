@@ -1,0 +1,120 @@
+//! Connects containers to the host's network.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use skep_model::{Protocol, PublishedPort};
+use skep_network::{
+    Attachment, DescriptorStore, FirewallMode, Network, NetworkError, Options, upstreams_of_host,
+};
+use skep_runtime::Env;
+
+use super::relay::Relay;
+use crate::error::EngineError;
+
+/// MTU of the containers' links: the usual 1500 bytes of a host's link, less 50 for the tunnel.
+pub(crate) const MTU_BYTES: u32 = 1450;
+
+/// The links of this host's containers.
+#[derive(Debug)]
+pub(crate) struct Links {
+    env: Env,
+    /// The host's links, routes and rules.
+    pub(crate) host: Network,
+    /// By container.
+    relays: Mutex<BTreeMap<String, Vec<Relay>>>,
+}
+
+impl Links {
+    pub(crate) async fn open(
+        env: &Env,
+        directory: PathBuf,
+        descriptors: Arc<dyn DescriptorStore>,
+        firewall: FirewallMode,
+    ) -> Result<Self, EngineError> {
+        let options =
+            Options { directory, dns_upstreams: upstreams_of_host(), mtu: MTU_BYTES, descriptors, firewall };
+        Ok(Self { env: env.clone(), host: Network::open(options).await?, relays: Mutex::default() })
+    }
+
+    /// Connects a new container.
+    pub(crate) async fn attach(&self, mut attachment: Attachment) -> Result<(), EngineError> {
+        self.relay(&mut attachment).await?;
+        match self.host.attach(attachment).await {
+            Err(NetworkError::Port(taken)) => Err(taken.into()),
+            other => Ok(other.map(drop)?),
+        }
+    }
+
+    /// Takes over a container that a previous daemon connected. A port that was taken meanwhile is only logged.
+    pub(crate) async fn readopt(&self, mut attachment: Attachment) -> Result<(), EngineError> {
+        if let Err(error) = self.relay(&mut attachment).await {
+            tracing::warn!(container = attachment.container, %error, "a port of a running container is not published");
+        }
+        Ok(self.host.readopt(attachment).await.map(drop)?)
+    }
+
+    /// Gives a running container other addresses or names.
+    pub(crate) async fn change(&self, mut attachment: Attachment) -> Result<(), EngineError> {
+        let (container, wanted) = (attachment.container.clone(), relayed(&mut attachment));
+        // A port may pass from a relay to the kernel's rules, or the other way.
+        self.close_others(&container, &wanted).await;
+        self.host.change(attachment).await?;
+        self.open_missing(&container, wanted).await
+    }
+
+    /// Disconnects a container. It is not an error if it is not connected.
+    pub(crate) async fn detach(&self, container: &str) -> Result<(), EngineError> {
+        self.close_others(container, &[]).await;
+        Ok(self.host.detach(container).await?)
+    }
+
+    async fn relay(&self, attachment: &mut Attachment) -> Result<(), EngineError> {
+        let wanted = relayed(attachment);
+        self.open_missing(&attachment.container, wanted).await
+    }
+
+    async fn open_missing(
+        &self,
+        container: &str,
+        wanted: Vec<(SocketAddr, SocketAddr)>,
+    ) -> Result<(), EngineError> {
+        for ends in wanted {
+            if !self.relays().get(container).is_some_and(|open| open.iter().any(|relay| relay.ends == ends)) {
+                let relay = Relay::open(&self.env, ends).await?;
+                self.relays().entry(container.to_owned()).or_default().push(relay);
+            }
+        }
+        Ok(())
+    }
+
+    async fn close_others(&self, container: &str, wanted: &[(SocketAddr, SocketAddr)]) {
+        let open = self.relays().remove(container).unwrap_or_default();
+        let (kept, others): (Vec<_>, Vec<_>) =
+            open.into_iter().partition(|relay| wanted.contains(&relay.ends));
+        if !kept.is_empty() {
+            self.relays().insert(container.to_owned(), kept);
+        }
+        futures::future::join_all(others.into_iter().map(Relay::close)).await;
+    }
+
+    fn relays(&self) -> MutexGuard<'_, BTreeMap<String, Vec<Relay>>> {
+        self.relays.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Takes the ports that need a relay out of an attachment, and returns the host's and the container's end of each.
+fn relayed(attachment: &mut Attachment) -> Vec<(SocketAddr, SocketAddr)> {
+    let has_ipv6 = attachment.addresses.iter().any(|entry| entry.subnet6.is_some());
+    let own = attachment.addresses.iter().find(|entry| !entry.internal).map(|entry| entry.address);
+    let Some(own) = own.filter(|_| !has_ipv6 && attachment.task.is_none()) else { return Vec::new() };
+    let ends = |port: &PublishedPort| {
+        let address = port.address.filter(|address| address.is_ipv6() && port.protocol == Protocol::Tcp)?;
+        Some((SocketAddr::new(address, port.published), SocketAddr::from((own, port.target))))
+    };
+    let all = attachment.published.iter().filter_map(ends).collect();
+    attachment.published.retain(|port| ends(port).is_none());
+    all
+}

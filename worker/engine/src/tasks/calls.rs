@@ -1,0 +1,104 @@
+//! Long-running calls from users to this node: logs, commands in containers, and reports.
+
+use std::sync::Arc;
+
+use skep_model::{CallPiece, ExecSpec, LogQuery, NodeCall, TaskId};
+use skep_runtime::Duplex;
+
+use super::task_spec::container_id;
+use crate::containers::logs::LogRequest;
+use crate::engine::Engine;
+use crate::error::EngineError;
+
+/// Takes the calls for reports, which the node's API answers: the path, and the line to the caller.
+pub type ReportCalls = tokio::sync::mpsc::Sender<(String, Duplex<CallPiece>)>;
+
+impl Engine {
+    /// Serves a call until it is done or the caller has gone.
+    pub(crate) async fn serve(self: &Arc<Self>, call: NodeCall, mut line: Duplex<CallPiece>) {
+        let done = match call {
+            NodeCall::Logs(task, query) => self.serve_logs(task, query, &line).await,
+            NodeCall::Exec(task, spec) => self.serve_exec(task, &spec, &mut line).await,
+            // If the API has stopped, the line closes.
+            NodeCall::Report(path) => return drop(self.reports.send((path, line)).await),
+        };
+        if let Err(error) = done {
+            let missing = matches!(error, EngineError::NoContainer(_));
+            let failed =
+                CallPiece::Failed { missing, exit_code: error.exit_code(), reason: error.to_string() };
+            // If this cannot be sent, the caller has gone.
+            let _ = line.outgoing.send(failed).await;
+        }
+    }
+
+    async fn serve_logs(
+        self: &Arc<Self>,
+        task: TaskId,
+        query: LogQuery,
+        line: &Duplex<CallPiece>,
+    ) -> Result<(), EngineError> {
+        let LogQuery { since_ns, until_ns, tail, follow } = query;
+        let request = LogRequest { since_ns, until_ns, tail, follow };
+        let mut lines = self.containers.logs(&container_id(task), request).await?;
+        if line.outgoing.send(CallPiece::Begun).await.is_err() {
+            return Ok(());
+        }
+        loop {
+            let next = tokio::select! {
+                biased;
+                () = line.outgoing.closed() => return Ok(()),
+                next = lines.next() => next?,
+            };
+            let Some(next) = next else { return Ok(()) };
+            if line.outgoing.send(piece(next)).await.is_err() {
+                return Ok(());
+            }
+        }
+    }
+
+    async fn serve_exec(
+        self: &Arc<Self>,
+        task: TaskId,
+        spec: &ExecSpec,
+        line: &mut Duplex<CallPiece>,
+    ) -> Result<(), EngineError> {
+        let mut own = self.containers.exec(&container_id(task), spec).await?;
+        if line.outgoing.send(CallPiece::Begun).await.is_err() {
+            return Ok(());
+        }
+        let Duplex { incoming, outgoing } = line;
+        // Input and output are carried independently: a command may read no input until its output is taken.
+        let typing = async {
+            while let Some(piece) = incoming.recv().await {
+                // A command that has ended reads no more input, but its last output may still be on its way.
+                if own.outgoing.send(piece).await.is_err() {
+                    break;
+                }
+            }
+            std::future::pending::<()>().await
+        };
+        let showing = async {
+            while let Some(piece) = own.incoming.recv().await {
+                if outgoing.send(piece).await.is_err() {
+                    break;
+                }
+            }
+        };
+        tokio::select! {
+            biased;
+            () = outgoing.closed() => {}
+            () = showing => {}
+            () = typing => {}
+        }
+        Ok(())
+    }
+}
+
+fn piece(line: skep_keeper::log::LogLine) -> CallPiece {
+    let mut text = line.bytes;
+    if !line.partial {
+        text.push(b'\n');
+    }
+    let stderr = line.stream == skep_keeper::log::Stream::Stderr;
+    CallPiece::Line { at_ns: line.timestamp_ns, stderr, text }
+}

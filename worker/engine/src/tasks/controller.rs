@@ -1,0 +1,358 @@
+//! Drives the container of one task: create, start, watch, stop and remove it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use skep_executor::{Controller, ControllerError};
+use skep_image::Image;
+use skep_keeper::FailureKind;
+use skep_keeper::config::Mount as KeeperMount;
+use skep_model::{
+    ContainerSpec, ContainerStatus, NamedNetwork, Neighbours, NetworkId, NetworkMode, TaskAssignment, limits,
+};
+use skep_runtime::Latest;
+
+use super::executor::temporary;
+use super::{listening, task_spec};
+use crate::containers::Containers;
+use crate::containers::container::{Container, ContainerInfo};
+use crate::containers::contents::{ContentError, ContentFile};
+use crate::containers::health::HealthStatus;
+use crate::containers::making::{Described, Launch, Order};
+use crate::containers::state::{ContainerState, Phase};
+use crate::disk_space::check_room;
+use crate::engine::Engine;
+use crate::error::EngineError;
+use crate::host_facts::read_host_facts;
+use crate::images::ImageRequest;
+use crate::networks::ports::chosen;
+use crate::networks::{HostPort, KnownNetworks, NetworkConnection};
+
+/// Marks a container whose post-start hooks have all run.
+const HOOKS_DONE: &str = "hooked";
+
+/// Drives the container of a task.
+#[derive(Debug)]
+pub(crate) struct ContainerController {
+    engine: Arc<Engine>,
+    containers: Arc<Containers>,
+    assignment: TaskAssignment,
+    id: String,
+    /// Progress of the preparation, for users to see.
+    progress: Latest<String>,
+}
+
+impl ContainerController {
+    pub(crate) fn new(engine: Arc<Engine>, assignment: TaskAssignment) -> Self {
+        let id = task_spec::container_id(assignment.id);
+        Self {
+            containers: Arc::clone(&engine.containers),
+            engine,
+            assignment,
+            id,
+            progress: Latest::new(String::new()),
+        }
+    }
+
+    fn container(&self) -> Option<Arc<Container>> {
+        self.containers.registry.get(&self.id)
+    }
+
+    /// The container, once it is made.
+    fn made(&self) -> Option<Arc<Container>> {
+        self.container().filter(|container| container.state.get().phase > Phase::Making)
+    }
+
+    async fn image(&self) -> Result<Image, ControllerError> {
+        let container = &self.assignment.spec.task.container;
+        let needed = ImageRequest {
+            image: &container.image,
+            policy: container.pull,
+            login: &self.assignment.registry_login,
+        };
+        let found = self.engine.images.obtain(needed, &self.progress).await;
+        found.map_err(|error| match error {
+            // Another node may have the image, or reach the registry.
+            EngineError::Image(_) | EngineError::Pull { .. } => ControllerError::Rejected(error.to_string()),
+            other => temporary(other),
+        })
+    }
+
+    /// Creates the container and its process, which waits to be started.
+    async fn make(&self, image: &Image) -> Result<(), ControllerError> {
+        let (spec, files) = self.on_node()?;
+        let Described { info, launch, spec } = self.describe(spec, image).await.map_err(rejected)?;
+        // An earlier attempt may have left parts of the container.
+        if self.container().is_some() {
+            self.containers.destroy(&self.id, true).await.map_err(temporary)?;
+        }
+        let container = self.containers.registry.insert(self.connected(info)?, ContainerState::default());
+        if let Err(error) = self.create(&container, (spec, launch), files).await {
+            if let Err(error) = self.containers.destroy(&self.id, true).await {
+                tracing::warn!(container = self.id, %error, "cannot remove a container that could not be created");
+            }
+            return Err(rejected(error));
+        }
+        // It may have been killed already.
+        container.state.update(|state| state.phase = state.phase.max(Phase::Created));
+        self.containers.announce("create", &container);
+        Ok(())
+    }
+
+    /// The container's spec on this node, and the files of its secrets and configs.
+    fn on_node(&self) -> Result<(ContainerSpec, Vec<ContentFile>), ControllerError> {
+        let (task, facts) = (&self.assignment, read_host_facts());
+        let mut spec =
+            task_spec::on_node(task, &facts).map_err(|error| ControllerError::Rejected(error.to_string()))?;
+        task_spec::check_hostname(&spec.hostname).map_err(ControllerError::Rejected)?;
+        let files = self.containers.contents.files(&spec, &task_spec::template_of(task, &facts));
+        let files = files.map_err(|error| match error {
+            ContentError::Missing { .. } => ControllerError::Temporary(error.to_string()),
+            _ => ControllerError::Rejected(error.to_string()),
+        })?;
+        spec.environment.insert(0, format!("SKEP_TASK={}.{}", task.spec.name, task.slot));
+        spec.labels = task.container_labels();
+        Ok((spec, files))
+    }
+
+    async fn describe(&self, spec: ContainerSpec, image: &Image) -> Result<Described, EngineError> {
+        let (task, layers) = (&self.assignment.spec.task, self.engine.images.layers(image).await?);
+        self.containers.describe(Order {
+            id: self.id.clone(),
+            name: self.assignment.container_name(),
+            spec,
+            resources: &task.resources,
+            log: &task.log_driver.clone().unwrap_or_default(),
+            neighbours: &Neighbours::default(),
+            on_host_network: task.network_mode == NetworkMode::Host,
+            image,
+            layers,
+        })
+    }
+
+    /// Adds the task's addresses and ports to a record.
+    fn connected(&self, info: ContainerInfo) -> Result<ContainerInfo, ControllerError> {
+        let task = &self.assignment;
+        let mut networks = connections(task, &self.engine.networks.swarm())?;
+        let wanted: Vec<_> = task.spec.endpoint.host_ports().map(HostPort::from).collect();
+        let ports = chosen(&wanted, |_| false).map_err(|taken| rejected(taken.into()))?;
+        let egress = task.egress && task.spec.task.network_mode == NetworkMode::Swarm;
+        // Managers give no address to a task that only reaches the outside, if theirs are scarce.
+        if egress && networks.is_empty() {
+            let bridge = NamedNetwork { network: limits::LOCAL_NAME.into(), ..NamedNetwork::default() };
+            networks.extend(self.engine.networks.local.connect(&bridge).map_err(rejected)?);
+        }
+        Ok(ContainerInfo { task: Some(task.id.to_string()), networks, egress, ports, ..info })
+    }
+
+    /// Creates the container's files, its secrets and configs, and its process.
+    async fn create(
+        &self,
+        container: &Arc<Container>,
+        (spec, mut launch): (ContainerSpec, Launch),
+        files: Vec<ContentFile>,
+    ) -> Result<(), EngineError> {
+        let early = self.containers.begin_network(&container.info, &launch);
+        self.containers.write_new(container.info.clone(), spec).await?;
+        if !files.is_empty() {
+            let (containers, id) = (Arc::clone(&self.containers), self.id.clone());
+            let write = move || containers.contents.write(&id, &files);
+            let contents = self.engine.env.spawn_blocking("secrets", write).await??;
+            launch.config.mounts.extend(contents.into_iter().map(KeeperMount::Bind));
+        }
+        self.containers.launch(container, launch, early).await
+    }
+
+    /// Waits until the published ports accept connections, while the container runs.
+    async fn until_serving(&self, container: &Container) {
+        let ports = listening::ports(&self.assignment.spec.endpoint);
+        let state = container.state.get();
+        let pid = state.pid.and_then(|pid| i32::try_from(pid).ok());
+        let (Some(pid), false) = (pid, ports.is_empty()) else { return };
+        let runs = Duration::from_nanos(self.engine.env.now().as_nanos().saturating_sub(state.started_ns));
+        tokio::select! {
+            biased;
+            _ = container.state.wait_for(|state| state.phase == Phase::Exited) => {}
+            () = listening::until_listening(&self.engine.env, &self.id, pid, runs, &ports) => {}
+        }
+    }
+
+    /// Runs the post-start hooks, once per container, even if a previous daemon started it. If the container
+    /// ends meanwhile, this is not an error.
+    async fn run_hooks(&self, container: &Container) -> Result<(), ControllerError> {
+        let directory = self.containers.directories.of(&self.id);
+        if container.info.programs.post_start.is_empty() || directory.is_marked(HOOKS_DONE) {
+            return Ok(());
+        }
+        for hook in &container.info.programs.post_start {
+            let ran = tokio::select! {
+                biased;
+                _ = container.state.wait_for(|state| state.phase == Phase::Exited) => return Ok(()),
+                ran = self.containers.run_hook(container, hook) => ran,
+            };
+            if let Err(reason) = ran {
+                return Err(self
+                    .stop_failed(container, &format!("post-start hook failed: {reason}"))
+                    .await?);
+            }
+        }
+        directory.mark(HOOKS_DONE).map_err(temporary)
+    }
+
+    /// Waits for the first conclusive health check, while the container runs.
+    async fn until_healthy(&self, container: &Container) -> Result<(), ControllerError> {
+        let decided = container
+            .health
+            .wait_for(|health| health.as_ref().is_some_and(|health| health.status != HealthStatus::Starting));
+        tokio::select! {
+            biased;
+            _ = container.state.wait_for(|state| state.phase == Phase::Exited) => Ok(()),
+            decided = decided => match decided.map(|health| health.status) {
+                Some(HealthStatus::Unhealthy) => Err(self.stop_unhealthy(container).await?),
+                _ => Ok(()),
+            },
+        }
+    }
+
+    /// Stops a container whose health checks fail, and returns the task's error.
+    async fn stop_unhealthy(&self, container: &Container) -> Result<ControllerError, ControllerError> {
+        let reason = container.health.get().unwrap_or_default().reason();
+        self.stop_failed(container, &format!("dockerexec: unhealthy container: {reason}")).await
+    }
+
+    /// Stops a container after a failure, and returns the task's error in Docker's words.
+    async fn stop_failed(
+        &self,
+        container: &Container,
+        reason: &str,
+    ) -> Result<ControllerError, ControllerError> {
+        let grace = Duration::from_millis(container.info.stop_grace_ms);
+        self.containers.end_process(container, grace).await.map_err(temporary)?;
+        let exit_code = container.state.get().exit_code;
+        let reason = match exit_code.unwrap_or_default() {
+            0 => format!("task: {reason}"),
+            code => format!("task: non-zero exit ({code}): {reason}"),
+        };
+        Ok(ControllerError::Failed { exit_code, reason })
+    }
+}
+
+#[async_trait]
+impl Controller for ContainerController {
+    async fn prepare(&self) -> Result<(), ControllerError> {
+        if self.made().is_some() {
+            return Ok(());
+        }
+        let image = self.image().await?;
+        let _turn = self.containers.making.acquire().await.map_err(|_| temporary(EngineError::Stopped))?;
+        // Another node may have room.
+        check_room(&self.engine.data_root).map_err(|error| ControllerError::Rejected(error.to_string()))?;
+        self.make(&image).await
+    }
+
+    async fn progress(&self, seen: u64) -> (u64, String) {
+        self.progress.changed(seen).await
+    }
+
+    async fn start(&self) -> Result<(), ControllerError> {
+        let Some(container) = self.made() else {
+            return Err(ControllerError::Rejected("the container is gone".into()));
+        };
+        // One that runs or has ended is not started again.
+        if container.state.get().phase <= Phase::Created {
+            self.containers.run_process(&container).await.map_err(|error| start_error(error, &container))?;
+        }
+        self.run_hooks(&container).await?;
+        match container.info.programs.health {
+            Some(_) => self.until_healthy(&container).await,
+            None => {
+                self.until_serving(&container).await;
+                Ok(())
+            }
+        }
+    }
+
+    async fn wait(&self) -> Result<ContainerStatus, ControllerError> {
+        let container =
+            self.made().ok_or_else(|| ControllerError::Temporary("the container is gone".into()))?;
+        let unhealthy = container.health.wait_for(|health| {
+            health.as_ref().is_some_and(|health| health.status == HealthStatus::Unhealthy)
+        });
+        tokio::select! {
+            biased;
+            _ = container.state.wait_for(|state| state.phase == Phase::Exited) => Ok(container.status()),
+            _ = unhealthy => Err(self.stop_unhealthy(&container).await?),
+        }
+    }
+
+    async fn shutdown(&self) -> Result<(), ControllerError> {
+        let Some(container) = self.container() else { return Ok(()) };
+        let grace = Duration::from_millis(container.info.stop_grace_ms);
+        let stopped = match container.state.get().phase {
+            Phase::Making => self.containers.destroy(&self.id, true).await,
+            _ => self.containers.end_process(&container, grace).await,
+        };
+        stopped.map_err(temporary)
+    }
+
+    async fn remove(&self) -> Result<(), ControllerError> {
+        self.containers.destroy(&self.id, true).await.map_err(temporary)
+    }
+
+    async fn status(&self) -> Option<ContainerStatus> {
+        self.made().map(|container| container.status())
+    }
+
+    async fn log_tail(&self) -> Vec<String> {
+        let Some(container) = self.made() else { return Vec::new() };
+        self.containers.log_tail(&container).await.unwrap_or_else(|error| {
+            tracing::debug!(container = self.id, %error, "the last lines of its output cannot be read");
+            Vec::new()
+        })
+    }
+}
+
+/// The networks and addresses of a task's container. Fails if the endpoint table does not name one of the
+/// networks (yet).
+fn connections(
+    assignment: &TaskAssignment,
+    known: &KnownNetworks,
+) -> Result<Vec<NetworkConnection>, ControllerError> {
+    let connection = |(id, address): &(NetworkId, std::net::Ipv4Addr)| {
+        let network = known.get(id).ok_or_else(|| {
+            ControllerError::Temporary(format!("network {id} is not known on this node yet"))
+        })?;
+        Ok(NetworkConnection::new(network, *address))
+    };
+    assignment.networks.iter().map(connection).collect()
+}
+
+/// What the keeper refuses because of the task itself would be refused again, so the task is rejected.
+fn rejected(error: EngineError) -> ControllerError {
+    match error {
+        EngineError::Keeper(skep_keeper::Error::Refused(failure)) => match failure.kind {
+            FailureKind::System | FailureKind::AlreadyExists | FailureKind::WrongState => {
+                ControllerError::Temporary(failure.message)
+            }
+            _ => ControllerError::Rejected(failure.message),
+        },
+        // A port that is taken may be free on another node.
+        EngineError::Invalid(_) | EngineError::Spec(_) | EngineError::State(_) | EngineError::Port(_) => {
+            ControllerError::Rejected(error.to_string())
+        }
+        other => temporary(other),
+    }
+}
+
+fn start_error(error: EngineError, container: &Container) -> ControllerError {
+    match error {
+        EngineError::Keeper(skep_keeper::Error::Refused(failure)) => {
+            ControllerError::Failed { exit_code: Some(failure.kind.exit_code()), reason: failure.message }
+        }
+        other if container.state.get().phase == Phase::Exited => {
+            ControllerError::Failed { exit_code: container.state.get().exit_code, reason: other.to_string() }
+        }
+        other => temporary(other),
+    }
+}

@@ -1,0 +1,194 @@
+//! Implements the agent's `Executor` on top of the engine.
+
+use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use skep_executor::{Controller, ControllerError, Executor};
+use skep_model::{
+    AssignedContent, CallPiece, Checkup, ContentKey, EndpointNetwork, EndpointTable, HostRanges, Labels,
+    NodeCall, NodeDescription, NodeReport, PathReport, TaskAssignment, TaskId, TunnelKey,
+};
+use skep_runtime::Duplex;
+
+use super::task_spec::container_id;
+use crate::disk_space::DiskSpace;
+use crate::engine::Engine;
+use crate::error::EngineError;
+use crate::host_facts::read_host_facts;
+use crate::tasks::controller::ContainerController;
+
+/// Delay before changed volumes are reported: they come and go together with a service's tasks, so that one
+/// report covers all.
+const VOLUMES_PAUSE: Duration = Duration::from_secs(1);
+/// How often the room on the disk is looked at.
+const DISK_PERIOD: Duration = Duration::from_secs(2);
+
+/// The engine as the agent sees it.
+#[derive(Clone, Debug)]
+pub struct EngineExecutor {
+    engine: Arc<Engine>,
+    data_path: Option<Ipv4Addr>,
+    described: Arc<Mutex<Described>>,
+}
+
+/// The values in the last description that can change.
+#[derive(Clone, Debug, Default)]
+struct Described {
+    /// The key for encrypted networks.
+    key: Option<TunnelKey>,
+    volumes: Vec<String>,
+    labels: Labels,
+    disk_full: bool,
+    leaving: bool,
+}
+
+impl EngineExecutor {
+    /// Creates the executor. `data_path` is the address of this node's end of the tunnel; none means the
+    /// address from which it calls managers.
+    pub fn new(engine: Arc<Engine>, data_path: Option<Ipv4Addr>) -> Self {
+        Self { engine, data_path, described: Arc::default() }
+    }
+
+    /// Whether the disk is full, for managers who heard `before` that it was or was not.
+    fn disk_full(&self, before: bool) -> bool {
+        DiskSpace::of(&self.engine.data_root).is_ok_and(|room| room.counts_as_full(before))
+    }
+
+    fn described(&self) -> std::sync::MutexGuard<'_, Described> {
+        self.described.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[async_trait]
+impl Executor for EngineExecutor {
+    async fn describe(&self) -> Result<NodeDescription, ControllerError> {
+        let key = *self.engine.host_network().tunnel_key().borrow();
+        let volumes = self.engine.volumes.named().get();
+        let before = self.described().disk_full;
+        let disk_full = self.disk_full(before);
+        let leaving = self.engine.containers.leaving.begun.get();
+        let labels = self.engine.labels.get();
+        *self.described() = Described {
+            key: Some(key),
+            volumes: volumes.clone(),
+            labels: labels.clone(),
+            disk_full,
+            leaving,
+        };
+        let facts = read_host_facts().description(labels, self.data_path);
+        Ok(NodeDescription {
+            tunnel_key: Some(key),
+            ipv6: self.engine.has_ipv6(),
+            volumes,
+            disk_full,
+            ranges: self.ranges().await,
+            generic: self.engine.generic.clone(),
+            ..facts
+        })
+    }
+
+    async fn description_changed(&self) {
+        let mut key = self.engine.host_network().tunnel_key();
+        let described = self.described().clone();
+        let other_key = async {
+            // The sender ends with the engine; then there are no more changes.
+            if key.wait_for(|key| Some(*key) != described.key).await.is_err() {
+                std::future::pending().await
+            }
+        };
+        let other_volumes = async {
+            self.engine.volumes.named().wait_for(|names| *names != described.volumes).await;
+            self.engine.env.sleep(VOLUMES_PAUSE).await;
+        };
+        let other_labels = self.engine.labels.wait_for(|labels| *labels != described.labels);
+        let other_room = async {
+            while self.disk_full(described.disk_full) == described.disk_full {
+                self.engine.env.sleep(DISK_PERIOD).await;
+            }
+        };
+        let leaving = self.engine.containers.leaving.begun.wait_for(|leaving| *leaving != described.leaving);
+        tokio::select! {
+            biased;
+            _ = leaving => {}
+            () = other_key => {}
+            () = other_volumes => {}
+            _ = other_labels => {}
+            () = other_room => {}
+        }
+    }
+
+    async fn ranges(&self) -> Option<HostRanges> {
+        let read = self.engine.env.spawn_blocking("host routes", skep_network::host_ranges).await.ok()?;
+        let host = read.inspect_err(|error| tracing::warn!(%error, "cannot list this host's routes")).ok()?;
+        // The networks of this host alone are in the way of the swarm's networks too.
+        let local = self.engine.networks.all().into_iter().filter_map(|network| network.spec.subnet);
+        Some(HostRanges::new(host.addresses, host.routes.into_iter().chain(local)))
+    }
+
+    fn is_leaving(&self) -> bool {
+        self.described().leaving
+    }
+
+    async fn controller(&self, assignment: &TaskAssignment) -> Result<Arc<dyn Controller>, ControllerError> {
+        Ok(Arc::new(ContainerController::new(Arc::clone(&self.engine), assignment.clone())))
+    }
+
+    async fn apply_endpoints(&self, table: &EndpointTable) -> Result<(), ControllerError> {
+        self.note_networks(table);
+        let applied = self.engine.host_network().apply(table).await.map_err(temporary)?;
+        for port in applied.ports_in_use {
+            tracing::error!(%port, "a published port is already in use on this node");
+        }
+        Ok(())
+    }
+
+    async fn retain(&self, tasks: &BTreeSet<TaskId>) -> Result<(), ControllerError> {
+        let wanted: BTreeSet<String> = tasks.iter().map(|task| container_id(*task)).collect();
+        for container in self.engine.containers.registry.all() {
+            if container.info.task.is_some() && !wanted.contains(&container.info.id) {
+                self.engine.containers.destroy(&container.info.id, true).await.map_err(temporary)?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn apply_contents(&self, new: Vec<AssignedContent>, gone: &[ContentKey], complete: bool) {
+        self.engine.containers.contents.apply(new, gone, complete);
+    }
+
+    async fn serve(&self, call: NodeCall, line: Duplex<CallPiece>) {
+        self.engine.serve(call, line).await;
+    }
+
+    async fn check(&self, checkup: &Checkup) -> NodeReport {
+        self.engine.check(checkup).await
+    }
+
+    async fn next_paths(&self, seen: u64) -> (u64, Vec<PathReport>) {
+        self.engine.host_network().next_paths(seen).await
+    }
+}
+
+impl EngineExecutor {
+    /// Keeps what tasks need to know of their networks when they start.
+    fn note_networks(&self, table: &EndpointTable) {
+        let mut known = self.engine.networks.swarm();
+        if !table.partial {
+            known.clear();
+        }
+        known.retain(|id, _| !table.networks_gone.contains(id));
+        let ipv6 = self.engine.has_ipv6();
+        known.extend(table.networks.iter().map(|network| {
+            let subnet6 = network.subnet6.filter(|_| ipv6);
+            (network.id, EndpointNetwork { subnet6, ..network.clone() })
+        }));
+    }
+}
+
+/// An error that may not come again at the next attempt.
+pub(crate) fn temporary(error: impl Into<EngineError>) -> ControllerError {
+    ControllerError::Temporary(error.into().to_string())
+}

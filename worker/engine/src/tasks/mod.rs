@@ -1,0 +1,16 @@
+//! Runs the tasks of services as containers: the executor's traits on top of the engine.
+//!
+//! ```text
+//! executor.rs    the node as the agent sees it
+//! controller.rs  one task; task_spec.rs fills in its templates, listening.rs waits for its ports
+//! calls.rs       logs and commands for users on other nodes
+//! ```
+
+mod calls;
+mod controller;
+mod executor;
+mod listening;
+mod task_spec;
+
+pub use calls::ReportCalls;
+pub use executor::EngineExecutor;
