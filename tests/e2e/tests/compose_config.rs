@@ -14,20 +14,13 @@ mod tests {
     use std::process::Command;
 
     use serde_json::Value;
-    use skep_harness::{Host, workspace};
+    use skep_harness::{Host, has_current_clients, workspace};
 
     use super::projects::{CASES, Case, FILES};
     use super::spelling::in_one_spelling;
 
     fn compose() -> PathBuf {
         workspace().join("target/current-clients/bin/docker-compose")
-    }
-
-    fn has_current_clients() -> bool {
-        if !compose().exists() {
-            eprintln!("skipped: Compose 5 is not installed (tests/prepare needs micromamba for it)");
-        }
-        compose().exists()
     }
 
     /// Each value that a program prints, by its path.
