@@ -76,11 +76,25 @@ fn subnet<T: FromStr<Err = Invalid>>(field: &Field<'_>, out: &mut Findings) -> O
     read.inspect_err(|error| field.refuse(out, error.reason.clone())).ok()
 }
 
-/// Reads `driver_opts`. The only option is Docker's `encrypted`, for which any value but `false` and `0` means true.
+/// Reads `driver_opts`. For Docker's `encrypted`, any value but `false` and `0` means true.
 pub(super) fn driver_opts(field: &Field<'_>, spec: &mut NetworkSpec, out: &mut Findings) {
     for entry in field.entries(out) {
+        if entry.key == NetworkSpec::MTU_OPTION {
+            spec.options.extend(entry.word(out).map(|bytes| (entry.key.to_owned(), bytes)));
+            if spec.mtu().is_none() {
+                spec.options.remove(entry.key);
+                entry.warn(out, "has no effect: an MTU has 68 to 65535 bytes, with IPv6 at least 1280");
+            }
+            continue;
+        }
         if entry.key != "encrypted" {
-            entry.warn(out, "has no effect: the only option of networks is 'encrypted'");
+            entry.warn(
+                out,
+                format!(
+                    "has no effect: networks have the options 'encrypted' and '{}'",
+                    NetworkSpec::MTU_OPTION
+                ),
+            );
             continue;
         }
         let word = if entry.node.is_null() { Some(String::new()) } else { entry.text(out) };

@@ -1,6 +1,6 @@
 //! Converts the keys that say what a container shares with its node.
 
-use skep_model::{ContainerSpec, Device, NamespaceMode, PullPolicy, SeccompMode};
+use skep_model::{ContainerSpec, Device, NamespaceMode, PullPolicy, SeccompMode, VendorDevice};
 
 use crate::reader::{Field, Findings};
 use crate::words::parse_bytes;
@@ -9,7 +9,17 @@ use crate::words::parse_bytes;
 pub(super) fn isolation(entry: &Field<'_>, spec: &mut ContainerSpec, out: &mut Findings) -> bool {
     match entry.key {
         "privileged" => spec.privileged = entry.switch(out).unwrap_or_default(),
-        "devices" => spec.devices = entry.items(out).iter().filter_map(|item| device(item, out)).collect(),
+        "devices" => {
+            for item in entry.items(out) {
+                match item
+                    .text(&mut Findings::default())
+                    .filter(|text| !text.starts_with('/') && text.contains('='))
+                {
+                    Some(name) => spec.surroundings.vendor_devices.push(VendorDevice::Named(name)),
+                    None => spec.devices.extend(device(&item, out)),
+                }
+            }
+        }
         "shm_size" => spec.shm_bytes = entry.parsed(out, parse_bytes).unwrap_or_default(),
         "pid" => spec.pid_mode = namespace(entry, out),
         "ipc" => spec.ipc_mode = namespace(entry, out),
@@ -46,10 +56,6 @@ fn device(item: &Field<'_>, out: &mut Findings) -> Option<Device> {
         }
     } else {
         let text = item.text(out)?;
-        if !text.starts_with('/') && text.contains('=') {
-            item.warn(out, format!("'{text}' has no effect: name devices by their paths"));
-            return None;
-        }
         let mut parts = text.split(':');
         device.source = parts.next().unwrap_or_default().to_owned();
         for part in parts {

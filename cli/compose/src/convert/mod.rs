@@ -23,6 +23,7 @@ mod resources;
 mod restart;
 mod rollout;
 mod service;
+mod sharing;
 mod stack;
 mod tmpfs;
 mod validate;

@@ -13,6 +13,7 @@ use super::port::ports;
 use super::process::{logging, process};
 use super::resources::Bounds;
 use super::restart::restart;
+use super::sharing::sharing;
 use super::tmpfs::tmpfs;
 use super::volume::volumes;
 use crate::caller::{Caller, Dialect};
@@ -72,7 +73,10 @@ fn container(
     (caller, declared): (Caller<'_>, &Declared),
     out: &mut Findings,
 ) {
-    if process(entry, spec, caller, out) || isolation(entry, spec, out) {
+    if process(entry, spec, caller, out)
+        || isolation(entry, spec, out)
+        || sharing(entry, &mut spec.surroundings, out)
+    {
         return;
     }
     match entry.key {

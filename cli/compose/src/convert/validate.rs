@@ -87,7 +87,7 @@ fn short<'a>(name: &'a str, caller: Caller<'_>) -> &'a str {
 /// Translates the path of a field in the model to the path of its key in the file.
 fn service_path<'a>(service: &'a ServiceSpec, caller: Caller<'_>, error: &Invalid) -> Vec<&'a str> {
     let mut path = vec!["services", short(&service.name, caller)];
-    let known: [(&str, &[&str]); 23] = [
+    let known: [(&str, &[&str]); 29] = [
         ("task.container.image", &["image"]),
         ("task.container.environment", &["environment"]),
         ("task.container.hostname", &["hostname"]),
@@ -101,6 +101,12 @@ fn service_path<'a>(service: &'a ServiceSpec, caller: Caller<'_>, error: &Invali
         ("task.container.health", &["healthcheck"]),
         ("task.container.secrets", &["secrets"]),
         ("task.container.configs", &["configs"]),
+        ("task.container.shares.cpus", &["cpuset"]),
+        ("task.container.shares.cpu_shares", &["cpu_shares"]),
+        ("task.container.shares.swappiness", &["mem_swappiness"]),
+        ("task.container.shares.disk_weight", &["blkio_config"]),
+        ("task.container.surroundings.disks", &["blkio_config"]),
+        ("task.container.surroundings.domain", &["domainname"]),
         ("task.log_driver", &["logging"]),
         ("task.placement", &["deploy", "placement"]),
         ("task.container.stop_grace", &["stop_grace_period"]),

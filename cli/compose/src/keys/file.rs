@@ -30,7 +30,7 @@ const NETWORK: &[Key] = &[
     honoured("name", "Its name in the swarm, instead of `STACK_KEY`"),
     honoured("external", "True if it already exists; only `name` has an effect then").of(EXTERNAL),
     honoured("driver", "Only `overlay`: all networks are overlay networks"),
-    honoured("driver_opts", "The only option is `encrypted`"),
+    honoured("driver_opts", "`encrypted` and `com.docker.network.driver.mtu`"),
     honoured("attachable", "Whether standalone containers may join").of(Shape::Switch),
     honoured("internal", "Whether it has no access to the outside").of(Shape::Switch),
     honoured("labels", "Its labels"),

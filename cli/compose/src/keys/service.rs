@@ -53,7 +53,7 @@ pub(super) const SERVICE: &[Key] = &[
     honoured("cap_drop", "Capabilities to remove"),
     honoured("privileged", "Whether it has nearly all of root's privileges").of(Shape::Switch),
     honoured("security_opt", "`no-new-privileges`, `seccomp=unconfined` and `apparmor=PROFILE`"),
-    honoured("devices", "Devices of the node").of(Shape::Keys(DEVICE)),
+    honoured("devices", "Devices of the node, by path or by CDI name").of(Shape::Keys(DEVICE)),
     honoured("pid", "`host` to see the node's processes"),
     honoured("ipc", "`host` to share memory with the node"),
     honoured("uts", "`host` for the node's host name"),
@@ -68,6 +68,16 @@ pub(super) const SERVICE: &[Key] = &[
     honoured("mem_reservation", "Reserved memory; `deploy.resources` overrides it"),
     honoured("memswap_limit", "Maximum of memory and swap together; -1 means unlimited"),
     honoured("pids_limit", "Maximum number of processes; `deploy.resources` overrides it").of(Shape::Number),
+    honoured("cpu_shares", "Its weight when the node's CPUs are busy").of(Shape::Number),
+    honoured("cpuset", "The CPUs that it may use, e.g. `0-3`").of(Shape::Text),
+    honoured("mem_swappiness", "How readily its memory is swapped out; cgroup v1 only"),
+    honoured("oom_kill_disable", "Whether it waits for memory instead of being killed; cgroup v1 only")
+        .of(Shape::Switch),
+    honoured("blkio_config", "Weights and limits for disks").of(Shape::Keys(DISKS)),
+    honoured("gpus", "`all`, or a list of graphics cards; the node needs their CDI file")
+        .of(Shape::Keys(GPU)),
+    honoured("cgroup", "`host` to see all cgroups of the node"),
+    honoured("domainname", "The container's domain name"),
     honoured("extends", "Another service that this one builds on").of(Shape::Keys(&[
         honoured("service", "Its name"),
         honoured("file", "Its file, if that is another one"),
@@ -82,33 +92,47 @@ pub(super) const SERVICE: &[Key] = &[
     refused("volume_driver", "Set it under the top-level `volumes`"),
     ignored("expose", "Services on one network reach all ports of each other"),
     ignored("external_links", "Services on one network reach each other by name"),
-    ignored("domainname", "Use the whole name as `hostname`"),
     ignored("mac_address", "Skep assigns MAC addresses itself"),
     ignored("isolation", "It is for Windows"),
     ignored("credential_spec", "It is for Windows"),
-    ignored("cgroup", "Each container has its own cgroup namespace"),
-    ignored("cgroupns_mode", "Each container has its own cgroup namespace"),
+    ignored("cgroupns_mode", "Use `cgroup`"),
     ignored("annotations", "Use `labels`"),
     ignored("label_file", "Use `labels`"),
     ignored("attach", "Use `skep service logs`"),
     ignored("develop", "It is only for development on one machine"),
     ignored("provider", "Skep starts no other programs"),
     ignored("models", "Skep runs no models"),
-    ignored("gpus", "Use `deploy.resources.reservations.generic_resources`"),
     ignored("runtime", "Skep is the runtime"),
     ignored("storage_opt", "A container's own files have no size limit"),
     ignored("use_api_socket", "Mount the socket under `volumes`"),
-    ignored("blkio_config", "Disk bandwidth cannot be limited"),
     ignored("device_cgroup_rules", "Use `devices`"),
-    ignored("oom_kill_disable", "Use `oom_score_adj`"),
-    ignored("mem_swappiness", "Use `memswap_limit`"),
     ignored("cpu_count", "Use `cpus`"),
     ignored("cpu_percent", "Use `cpus`"),
-    ignored("cpu_shares", "Use `cpus`"),
     ignored("cpu_quota", "Use `cpus`"),
     ignored("cpu_period", "Use `cpus`"),
     ignored("cpu_rt_period", "Use `cpus`"),
     ignored("cpu_rt_runtime", "Use `cpus`"),
-    ignored("cpuset", "Use `cpus`"),
     ignored("pull_refresh_after", "Use `pull_policy`"),
+];
+
+const DISKS: &[Key] = &[
+    honoured("weight", "Its weight when disks are busy, 10 to 1000").of(Shape::Number),
+    honoured("weight_device", "The same for single disks").of(Shape::Keys(&[
+        honoured("path", "The disk's device"),
+        honoured("weight", "The weight").of(Shape::Number),
+    ])),
+    honoured("device_read_bps", "Bytes read per second").of(Shape::Keys(RATE)),
+    honoured("device_write_bps", "Bytes written per second").of(Shape::Keys(RATE)),
+    honoured("device_read_iops", "Reads per second").of(Shape::Keys(RATE)),
+    honoured("device_write_iops", "Writes per second").of(Shape::Keys(RATE)),
+];
+
+const RATE: &[Key] = &[honoured("path", "The disk's device"), honoured("rate", "The limit")];
+
+const GPU: &[Key] = &[
+    honoured("count", "How many, or `all`"),
+    honoured("device_ids", "Which ones"),
+    ignored("driver", "The node's CDI files say which cards there are"),
+    ignored("capabilities", "A card comes with all that its CDI file names"),
+    ignored("options", "A card comes with all that its CDI file names"),
 ];

@@ -166,3 +166,22 @@ fn a_service_with_a_profile_runs_if_it_is_asked_for() {
     };
     assert_eq!((count(""), count("x,debug")), ((1, 1), (2, 0)));
 }
+
+#[test]
+fn cpus_disks_and_graphics_cards_are_shared_as_with_run() {
+    let spec = whole(
+        "cpu_shares: 512
+    cpuset: 0-1
+    domainname: example.com
+    cgroup: host
+    mem_swappiness: -1
+    gpus: [{count: 2}]
+    devices: [vendor.com/card=one]
+    blkio_config: {device_read_bps: [{path: /dev/sda, rate: 1mb}]}",
+    );
+    let own = spec.task.container.surroundings;
+    assert_eq!((own.shares.cpu_shares, &own.shares.cpus[..], own.shares.swappiness), (512, "0-1", None));
+    assert!(own.node_cgroups && own.domain == "example.com");
+    assert_eq!(format!("{:?}", own.vendor_devices), r#"[Gpus(Some(2)), Named("vendor.com/card=one")]"#);
+    assert_eq!((&own.disks[0].path[..], own.disks[0].value), ("/dev/sda", 1 << 20));
+}

@@ -1,0 +1,86 @@
+//! Converts the keys that say how a container shares its node's CPUs, disks and graphics cards.
+
+use skep_model::{DiskLimit, DiskLimitKind, Surroundings, VendorDevice};
+
+use crate::reader::{Field, Findings};
+use crate::words::parse_bytes;
+
+/// Reads one of these keys. Returns false if the key is a different one.
+pub(super) fn sharing(entry: &Field<'_>, spec: &mut Surroundings, out: &mut Findings) -> bool {
+    match entry.key {
+        "cpu_shares" => spec.shares.cpu_shares = entry.number(out).unwrap_or_default(),
+        "cpuset" => spec.shares.cpus = entry.word(out).unwrap_or_default(),
+        // Docker takes -1 for the node's value.
+        "mem_swappiness" if entry.word(&mut Findings::default()).as_deref() == Some("-1") => {}
+        "mem_swappiness" => spec.shares.swappiness = entry.number(out),
+        "oom_kill_disable" => spec.oom_kill_disabled = entry.switch(out).unwrap_or_default(),
+        "domainname" => spec.domain = entry.text(out).unwrap_or_default(),
+        "cgroup" => spec.node_cgroups = entry.parsed(out, is_of_node).unwrap_or_default(),
+        "blkio_config" => entry.entries(out).iter().for_each(|part| disks(part, spec, out)),
+        "gpus" if entry.is_list() => {
+            for item in entry.items(out) {
+                spec.vendor_devices.extend(cards(&item, out));
+            }
+        }
+        "gpus" => spec.vendor_devices.extend(entry.parsed(out, count)),
+        _ => return false,
+    }
+    true
+}
+
+fn is_of_node(text: &str) -> Result<bool, String> {
+    match text {
+        "host" | "private" => Ok(text == "host"),
+        _ => Err(format!("'{text}' is not a cgroup namespace: use host or private")),
+    }
+}
+
+fn disks(part: &Field<'_>, spec: &mut Surroundings, out: &mut Findings) {
+    let kind = match part.key {
+        "weight" => {
+            spec.shares.disk_weight =
+                part.number(out).map_or(0, |weight| weight.try_into().unwrap_or(u16::MAX));
+            return;
+        }
+        "weight_device" => DiskLimitKind::Weight,
+        "device_read_bps" => DiskLimitKind::ReadBytes,
+        "device_write_bps" => DiskLimitKind::WriteBytes,
+        "device_read_iops" => DiskLimitKind::Reads,
+        "device_write_iops" => DiskLimitKind::Writes,
+        _ => return,
+    };
+    for item in part.items(out) {
+        let mut limit = DiskLimit { path: String::new(), kind, value: 0 };
+        for entry in item.entries(out) {
+            match entry.key {
+                "path" => limit.path = entry.text(out).unwrap_or_default(),
+                "rate" | "weight" => limit.value = entry.parsed(out, parse_bytes).unwrap_or_default(),
+                _ => {}
+            }
+        }
+        spec.disks.push(limit);
+    }
+}
+
+/// The graphics cards that an item names, or else a number of them.
+fn cards(item: &Field<'_>, out: &mut Findings) -> Vec<VendorDevice> {
+    let entries = item.entries(out);
+    let find = |key: &str| entries.iter().find(|entry| entry.key == key);
+    match (find("device_ids"), find("count")) {
+        (Some(ids), _) => {
+            ids.items(out).iter().filter_map(|id| id.word(out)).map(VendorDevice::Gpu).collect()
+        }
+        (None, Some(entry)) => entry.parsed(out, count).into_iter().collect(),
+        (None, None) => vec![VendorDevice::Gpus(None)],
+    }
+}
+
+fn count(text: &str) -> Result<VendorDevice, String> {
+    match text {
+        "all" | "-1" => Ok(VendorDevice::Gpus(None)),
+        _ => text
+            .parse()
+            .map(|count| VendorDevice::Gpus(Some(count)))
+            .map_err(|_| format!("'{text}' is not a number or all")),
+    }
+}
