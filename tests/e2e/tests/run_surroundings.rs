@@ -97,7 +97,16 @@ mod tests {
             ),
             "more\nclosed\n"
         );
-        assert_eq!(run(&host, "--volumes-from first -v /vol", "busybox ls /vol"), "", "its own mount wins");
+        assert_eq!(
+            run(&host, "--volumes-from first -v own:/vol", "busybox ls /vol"),
+            "",
+            "its own mount wins"
+        );
+        assert_eq!(
+            run(&host, "--volumes-from first -v /vol", "cat /vol/note"),
+            "kept\n",
+            "but no anonymous one"
+        );
         assert!(refused(&host, "--volumes-from nobody").contains("No such container: nobody"));
 
         // It keeps these settings when the daemon restarts, and needs the other one to start.
