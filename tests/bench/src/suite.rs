@@ -5,7 +5,7 @@ use anyhow::Result;
 use crate::arguments::Arguments;
 use crate::pair::Pair;
 use crate::row::Row;
-use crate::{docker, machine, measure};
+use crate::{machine, measure};
 
 /// The results of a run.
 #[derive(Debug, Default)]
@@ -36,7 +36,7 @@ impl Outcome {
 pub fn run(arguments: &Arguments) -> Result<Outcome> {
     let mut outcome =
         Outcome { machine: machine::description(), load_start: machine::load(), ..Outcome::default() };
-    let with_docker = docker::installed() && !arguments.no_peers;
+    let with_docker = skep_harness::Dockerd::installed() && !arguments.no_peers;
     if !with_docker {
         outcome
             .notes

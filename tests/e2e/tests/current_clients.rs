@@ -2,7 +2,54 @@
 
 #[cfg(test)]
 mod tests {
-    use skep_harness::{Host, has_current_clients};
+    use std::process::{Child, Stdio};
+
+    use skep_harness::{Host, Ran, has_current_clients, until};
+
+    const SHOP: &str = "
+services:
+  a:
+    image: busybox
+    command: sh -c 'echo $$WORD | busybox tee /data/word; busybox touch /run/ready; exec sleep 600'
+    environment: [WORD]
+    volumes: ['./files:/data:z']
+    tmpfs: ['/run:exec']
+    healthcheck: {test: [CMD, cat, /run/ready], interval: 100ms}
+    stop_signal: SIGKILL
+    runtime: runc
+  web:
+    image: skep/whoami
+    ports: ['8080:80']
+    depends_on: {a: {condition: service_healthy}}
+  sick:
+    image: busybox
+    command: sleep 600
+    healthcheck: {test: [CMD, cat, /missing], interval: 100ms, retries: 1}
+    stop_signal: SIGKILL
+    profiles: [sick]
+";
+
+    /// A manager with the image `busybox`; none if the clients are not installed.
+    fn manager() -> Option<Host> {
+        let host = has_current_clients().then(Host::started)?;
+        host.skep(&["swarm", "init"]).ok();
+        host.import_busybox("busybox");
+        Some(host)
+    }
+
+    fn docker(host: &Host, words: &str) -> Ran {
+        host.docker(&host.path(""), &words.split(' ').collect::<Vec<_>>())
+    }
+
+    /// A process that is killed when this is dropped.
+    struct Running(Child);
+
+    impl Drop for Running {
+        fn drop(&mut self) {
+            drop(self.0.kill());
+            drop(self.0.wait());
+        }
+    }
 
     #[test]
     fn the_cli_finds_the_daemon_and_its_plugins() {
@@ -15,5 +62,63 @@ mod tests {
         assert!(version.contains("29.5.2") && version.contains("Server: Skep"), "{version}");
         assert!(docker(&["compose", "version"]).contains("Docker Compose version"));
         assert!(docker(&["buildx", "version"]).contains("buildx"));
+    }
+
+    #[test]
+    fn a_day_with_compose_on_a_manager() {
+        let Some(mut host) = manager() else { return };
+        std::fs::write(host.path("compose.yaml"), SHOP).unwrap();
+        // The names of its containers and its network are longer than those of services may be.
+        host.variable("COMPOSE_PROJECT_NAME", &"shop".repeat(15));
+        host.variable("WORD", "first");
+        docker(&host, "compose up --wait").ok();
+        until("the server answers", || host.get(8080, "/").ok());
+        assert_eq!(std::fs::read_to_string(host.path("files/word")).unwrap(), "first\n");
+        let ids =
+            |host: &Host| ["a", "web"].map(|service| docker(host, &format!("compose ps -q {service}")).ok());
+        let before = ids(&host);
+        host.variable("WORD", "second");
+        docker(&host, "compose up --wait").ok();
+        let after = ids(&host);
+        assert!(before[0] != after[0] && before[1] == after[1], "only what has changed is created again");
+        assert!(docker(&host, "compose logs a").ok().contains("| second"));
+        assert_eq!(docker(&host, "compose exec -T a cat /data/word").ok(), "second\n");
+        assert!(docker(&host, "compose run --rm -T a wget -qO- web").ok().contains("Hostname"));
+        assert!(docker(&host, "compose pull web").ok().is_empty());
+        assert!(docker(&host, "compose up --wait sick").failed().contains("unhealthy"));
+        docker(&host, "compose --profile sick down -v").ok();
+        assert_eq!(docker(&host, "ps -aq").ok() + &docker(&host, "network ls -q -f name=shop").ok(), "");
+    }
+
+    #[test]
+    fn the_cli_updates_a_service_and_saves_an_image() {
+        let Some(host) = manager() else { return };
+        docker(
+            &host,
+            "service create -d --no-resolve-image --name web --stop-signal SIGKILL busybox sleep 600",
+        )
+        .ok();
+        docker(&host, "service update -d --env-add A=new web").ok();
+        until("the new task runs", || host.skep(&["exec", "web", "env"]).out.contains("A=new").then_some(()));
+        let own = docker(&host, "version -f {{.Server.Arch}}").ok();
+        docker(&host, &format!("save --platform linux/{} -o saved.tar busybox", own.trim())).ok();
+        assert!(
+            docker(&host, "save --platform linux/s390x -o other.tar busybox")
+                .failed()
+                .contains("no such platform")
+        );
+    }
+
+    #[test]
+    fn traefik_finds_the_port_of_a_container_without_a_label() {
+        let Some(host) = manager() else { return };
+        docker(&host, "run -d --name web -l traefik.http.routers.web.rule=PathPrefix(`/`) skep/whoami").ok();
+        let mut traefik = host.current_client("traefik");
+        traefik.args(["--entrypoints.web.address=:8000", "--global.checknewversion=false"]);
+        traefik.arg(format!("--providers.docker.endpoint=unix://{}", host.socket().display()));
+        let _traefik = Running(traefik.stdout(Stdio::null()).spawn().unwrap());
+        let answer =
+            until("Traefik has a route", || host.get(8000, "/").ok().filter(|answer| answer.status == 200));
+        assert!(answer.body.contains(&docker(&host, "ps -q").ok().trim()[..12]), "{}", answer.body);
     }
 }

@@ -64,6 +64,7 @@ mod tests {
         backups: "backups",
         images: "images",
         command_line: "command-line",
+        docker_tools: "docker-tools",
         dashboard: "dashboard",
         metrics: "metrics",
         security: "security",

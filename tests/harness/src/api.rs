@@ -120,9 +120,22 @@ impl Api {
         let kept = self.kept.take().filter(|kept| kept.since.elapsed() < KEPT_MAX);
         let mut stream = kept.map_or_else(|| self.connect(), |kept| Ok(kept.stream))?;
         let asked = || format!("{method} {path} at {}", self.socket.display());
-        let (status, body) = exchange(&mut stream, method, path, kind, body).with_context(asked)?;
+        let (status, body) = exchange(&mut stream, method, path, &format!("Content-Type: {kind}"), body)
+            .with_context(asked)?;
         self.kept.replace(Some(Kept { stream, since: Instant::now() }));
         Ok(Answer { status, body })
+    }
+
+    /// `POST path` with JSON, and takes the connection over, as for attach and exec. Returns the status and the connection.
+    ///
+    /// # Errors
+    /// If there is no response.
+    pub fn take_over(&self, path: &str, body: &Value) -> Result<(u16, BufReader<UnixStream>)> {
+        let mut stream = self.connect()?;
+        let body = if body.is_null() { String::new() } else { body.to_string() };
+        let headers = "Content-Type: application/json\r\nConnection: Upgrade\r\nUpgrade: tcp";
+        let (status, _) = exchange(&mut stream, "POST", path, headers, body.as_bytes())?;
+        Ok((status, stream))
     }
 
     fn connect(&self) -> Result<BufReader<UnixStream>> {
@@ -138,11 +151,10 @@ fn exchange(
     stream: &mut BufReader<UnixStream>,
     method: &str,
     path: &str,
-    kind: &str,
+    headers: &str,
     body: &[u8],
 ) -> Result<(u16, String)> {
-    let mut request =
-        format!("{method} {path} HTTP/1.1\r\nHost: bench\r\nContent-Type: {kind}\r\n").into_bytes();
+    let mut request = format!("{method} {path} HTTP/1.1\r\nHost: bench\r\n{headers}\r\n").into_bytes();
     request.extend(format!("Content-Length: {}\r\n\r\n", body.len()).into_bytes());
     request.extend(body);
     stream.get_mut().write_all(&request)?;

@@ -1,8 +1,5 @@
 //! A small image with a shell, made from busybox.
 
-use std::fs::File;
-use std::path::Path;
-
 use tar::{Builder, EntryType, Header};
 
 use crate::host::Host;
@@ -20,13 +17,21 @@ impl Host {
     /// If the import fails.
     pub fn import_busybox(&self, image: &str) {
         let archive = self.path("busybox.tar");
-        write(&archive).expect("an archive of busybox");
+        std::fs::write(&archive, busybox_archive()).expect("a file");
         self.skep(&["image", "import", &archive.display().to_string(), image]).ok();
     }
 }
 
-fn write(path: &Path) -> std::io::Result<()> {
-    let mut builder = Builder::new(File::create(path)?);
+/// The image's files as a tar archive.
+///
+/// # Panics
+/// If this machine has no busybox.
+pub fn busybox_archive() -> Vec<u8> {
+    archive().expect("an archive of busybox")
+}
+
+fn archive() -> std::io::Result<Vec<u8>> {
+    let mut builder = Builder::new(Vec::new());
     builder.append_path_with_name(BUSYBOX, "bin/busybox")?;
     for directory in ["etc", "data", "tmp"] {
         let mut header = header(EntryType::Directory);
@@ -35,7 +40,7 @@ fn write(path: &Path) -> std::io::Result<()> {
     for applet in APPLETS {
         builder.append_link(&mut header(EntryType::Symlink), format!("bin/{applet}"), "busybox")?;
     }
-    builder.finish()
+    builder.into_inner()
 }
 
 fn header(kind: EntryType) -> Header {

@@ -13,6 +13,7 @@
 //! busybox.rs        an image with a shell
 //! packaged.rs       images of real server programs
 //! current_clients.rs Docker's CLI, Compose, buildx and Traefik in current versions
+//! dockerd.rs        Docker's own daemon, to compare with
 //! registry.rs       an image registry
 //! seen_client.rs checks whether a task saw the client's real address
 //! small_disk.rs  a small file system for a data directory
@@ -43,6 +44,7 @@ mod cluster;
 mod current_clients;
 mod database;
 mod datagram;
+mod dockerd;
 mod host;
 mod http;
 mod leftovers;
@@ -63,12 +65,14 @@ mod writer;
 
 pub use api::{Api, encoded};
 pub use binary::{example, skep_binary, workspace};
+pub use busybox::busybox_archive;
 pub use cargo::cargo;
 pub use census::Census;
 pub use cluster::Cluster;
 pub use current_clients::has_current_clients;
 pub use database::Database;
 pub use datagram::Datagrams;
+pub use dockerd::{Dockerd, RunDirectory};
 pub use host::{Host, Ran};
 pub use http::{Answer, Connection};
 pub use load::Load;

@@ -11,11 +11,10 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use skep_harness::{Api, Namespaces, Switch};
+use skep_harness::{Api, Dockerd, Namespaces, RunDirectory, Switch};
 use tempfile::TempDir;
 
 use super::machine::{Machine, freeze};
-use crate::docker::{RunDirectory, command};
 use crate::group::Group;
 use crate::patience::until;
 
@@ -83,8 +82,12 @@ impl Machine for DockerHost {
     fn start(&mut self) -> Result<()> {
         let log = self.directory.path().join("daemon.log");
         let messages = File::options().create(true).append(true).open(log)?;
-        let mut command =
-            command(&self.name, &self.namespaces.host(), self.directory.path(), &self.group.containers());
+        let mut command = Dockerd::command(
+            &self.name,
+            &self.namespaces.host(),
+            self.directory.path(),
+            &self.group.containers(),
+        );
         command.stdin(Stdio::null()).stdout(messages.try_clone()?).stderr(messages).process_group(0);
         enter(&mut command, self.group.entrance()?);
         let mut child = command.spawn().context("start dockerd")?;

@@ -13,7 +13,6 @@ use super::restarts::restarts;
 use super::row::Row;
 use super::swarm::Swarm;
 use super::worker_kills::worker_kills;
-use crate::docker;
 use crate::workload::Service;
 
 /// Number of tasks that must keep running all the time.
@@ -30,7 +29,7 @@ pub fn run(arguments: &Arguments, mut report: impl FnMut(&Row) -> Result<()>) ->
         report(&row)
     };
     side("Skep", arguments, &mut judge, |switch, number| Ok(Box::new(Host::on(switch, number))))?;
-    if docker::installed() && !arguments.no_peers {
+    if skep_harness::Dockerd::installed() && !arguments.no_peers {
         let on = |switch: &Switch, number| {
             anyhow::Ok(Box::new(DockerHost::on(switch, number)?) as Box<dyn Machine>)
         };
