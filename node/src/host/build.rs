@@ -14,7 +14,7 @@ use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
 use super::container::refused;
-use super::image::{announce, blocking};
+use super::image::{announce, receiving};
 use super::standalone::engine;
 use crate::node::Node;
 
@@ -36,7 +36,7 @@ impl BuildHost for Node {
 async fn start(node: &Node, build: ImageBuild, context: Upload) -> Result<BuildEvents, HostError> {
     let engine = engine(node).await?;
     let archive = Box::pin(StreamReader::new(context.into_stream()));
-    let unpacked = blocking(node, move |images| {
+    let unpacked = receiving(node, move |images| {
         let folder = images.unpack_folder(SyncIoBridge::new(archive))?;
         Ok(request(&build, &folder).map(|request| (request, folder)))
     });
