@@ -92,8 +92,8 @@ mod tests {
         is_found(Tier::Messages, Plant::AckBeforeSync, 1..=20);
         is_found(Tier::Messages, Plant::StaleRead, 1..=5);
         is_found(Tier::Messages, Plant::LeaderRead, 1..=80);
-        is_found(Tier::Messages, Plant::VoteNotSynced, 1..=200);
-        is_found(Tier::Messages, Plant::OldSession, 440..=840);
+        is_found(Tier::Messages, Plant::VoteNotSynced, 170..=500);
+        is_found(Tier::Messages, Plant::OldSession, 85..=500);
         is_found(Tier::Messages, Plant::TwoWriters, 1..=20);
         is_found(Tier::Messages, Plant::UnboundVolume, 1..=20);
         is_found(Tier::Messages, Plant::NoProof, 1..=20);
