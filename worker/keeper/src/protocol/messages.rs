@@ -120,11 +120,6 @@ pub enum Request {
         /// Container.
         id: String,
     },
-    /// The same, and tells where in the log the output begins that this connection gets.
-    AttachAfterLog {
-        /// Container.
-        id: String,
-    },
     /// Bytes for the standard input of the attached container; no answer.
     Input(#[serde(with = "super::bytes")] Vec<u8>),
     /// End of the attached container's standard input; no answer.
@@ -164,6 +159,11 @@ pub enum Request {
         /// [`crate::config::LaterSettings`] as JSON.
         later: String,
     },
+    /// Like `Attach`, and tells where in the log the output begins that this connection gets.
+    AttachAfterLog {
+        /// Container.
+        id: String,
+    },
 }
 
 /// The keeper's answers.
@@ -190,11 +190,6 @@ pub enum Answer {
         /// Process id on the node.
         pid: i32,
     },
-    /// Answer to `AttachAfterLog`.
-    Attached {
-        /// The log's lines before this time, in nanoseconds since 1970, are all the output that came earlier.
-        since_ns: u64,
-    },
     /// Answer to `WaitExec`.
     ExecExited(ExecExit),
     /// Answer to `List` and `Inspect`.
@@ -205,6 +200,11 @@ pub enum Answer {
     Event(Event),
     /// The request failed, and why.
     Refused(Failure),
+    /// Answer to `AttachAfterLog`.
+    Attached {
+        /// The log's lines before this time, in nanoseconds since 1970, are all the output that came earlier.
+        since_ns: u64,
+    },
 }
 
 /// An event in a container's life.
@@ -279,4 +279,24 @@ pub struct Record {
     pub cgroup: String,
     /// Bytes of output that could not be written to the log.
     pub log_bytes_lost: u64,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::FailureKind;
+
+    /// A new daemon talks to the keeper of the version before. A variant that is put in front of others changes their
+    /// numbers, so late ones of each kind are pinned here.
+    #[test]
+    fn released_variants_keep_their_numbers() {
+        fn number(message: &impl Serialize) -> u8 {
+            postcard::to_stdvec(message).unwrap()[0]
+        }
+        assert_eq!(number(&Request::Shutdown { force: false }), 23);
+        assert_eq!(number(&Request::AttachAfterLog { id: String::new() }), 27);
+        assert_eq!(number(&Answer::Refused(Failure::new(FailureKind::NotFound, ""))), 8);
+        assert_eq!(number(&Answer::Attached { since_ns: 0 }), 9);
+        assert_eq!(number(&Event::Output { stream: Stream::Stdout, bytes: Vec::new() }), 2);
+    }
 }
