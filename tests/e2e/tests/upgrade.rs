@@ -61,7 +61,9 @@ mod tests {
     fn state(cluster: &Cluster, asked: u8) -> (Vec<String>, Value) {
         let containers = (0..HOSTS).map(|number| cluster.host(number).skep(&["ps", "-q", "--no-trunc"]).ok());
         let service = cluster.host(asked).skep(&["service", "inspect", "app_web"]).ok();
-        let service: Value = serde_json::from_str(&service).unwrap();
+        let mut service: Value = serde_json::from_str(&service).unwrap();
+        // Version 0.2 shows limits of 0, which Docker leaves out.
+        service[0]["Spec"]["TaskTemplate"]["Resources"].take();
         (containers.collect(), service[0]["Spec"].clone())
     }
 

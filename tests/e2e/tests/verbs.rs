@@ -225,15 +225,20 @@ mod tests {
             command.spawn().unwrap()
         };
         let interrupt = |child: &Child| {
-            // It listens for signals once it is attached.
-            thread::sleep(Duration::from_millis(500));
             let sent = Command::new("kill").args(["-INT", &child.id().to_string()]).status().unwrap();
             assert!(sent.success());
         };
         let alone = attach(&["--sig-proxy=false", "trap"]);
+        thread::sleep(Duration::from_millis(500));
         interrupt(&alone);
         assert_eq!(alone.wait_with_output().unwrap().status.code(), None, "the signal ended it");
         let passing = attach(&["trap"]);
+        // It listens for signals once it is attached.
+        skep_harness::until("it catches SIGINT", || {
+            let status = std::fs::read_to_string(format!("/proc/{}/status", passing.id())).ok()?;
+            let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:"))?;
+            (u64::from_str_radix(caught.trim(), 16).ok()? & 2 != 0).then_some(())
+        });
         interrupt(&passing);
         let ended = passing.wait_with_output().unwrap();
         assert_eq!((ended.status.code(), ended.stdout.as_slice()), (Some(5), &b"got it\n"[..]));
