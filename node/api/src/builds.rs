@@ -69,15 +69,6 @@ pub trait BuildKeys: Send + Sync {
     async fn login(&self, registry: &str) -> Option<AuthConfig>;
 }
 
-/// The architecture for which this node builds, as OCI names it.
-pub(crate) fn architecture() -> &'static str {
-    match std::env::consts::ARCH {
-        "x86_64" => "amd64",
-        "aarch64" => "arm64",
-        other => other,
-    }
-}
-
 /// A request to build an image.
 #[derive(Clone, Default)]
 pub struct ImageBuild {

@@ -11,6 +11,7 @@ use futures::{FutureExt, StreamExt, TryFutureExt, stream};
 use hyper::body::Incoming;
 use hyper::{Request, Response};
 use prost::Message;
+use skep_rest::image_architecture;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 use tonic::body::Body;
@@ -25,7 +26,7 @@ use super::options::{Wanted, unsupported};
 use super::progress::Vertices;
 use super::{solve, tunnel};
 use crate::api::Api;
-use crate::builds::{BuildEvent, architecture};
+use crate::builds::BuildEvent;
 
 /// The header that says to which build a call of `LLBBridge` belongs.
 const BUILD_HEADER: &str = "buildkit-controlapi-buildid";
@@ -138,7 +139,8 @@ impl Control {
 }
 
 fn workers() -> Workers {
-    let platform = Platform { architecture: architecture().into(), os: "linux".into() };
+    let platform =
+        Platform { architecture: image_architecture(std::env::consts::ARCH).into(), os: "linux".into() };
     Workers { all: vec![Worker { id: "skep".into(), platforms: vec![platform] }] }
 }
 
