@@ -89,20 +89,15 @@ fn recorded(view: &View, task: &Task, now: Timestamp) -> Vec<Change> {
 fn newer_copy(view: &View, task: &Task, node: &Node, name: &str, now: Timestamp) -> Option<String> {
     let service = &view.task_spec(task)?.name;
     let is_here = |record: &Volume| node_of(view, record).is_some_and(|own| own.id == node.id);
-    // Each replica has a copy of its own, so only the first one can miss what others wrote.
-    let counts = |record: &Volume| match record.service == *service {
-        true => record.slot == task.slot,
-        false => task.slot == 1 && record.slot == 1,
-    };
     let own = view.slot_volume(service, task.slot, name);
-    let all =
-        own.into_iter().chain((task.slot == 1).then(|| view.volumes_named(name, None)).into_iter().flatten());
-    let mut all: Vec<_> = all.filter(|record| counts(record) && holds_data(view, record, now)).collect();
-    // Services with several replicas share a volume on each node, not one of all.
+    // Each replica has a copy of its own, so only services with a single one write to the same data.
     let is_single =
-        |record: &Volume| record.service == *service || view.slot_volume(&record.service, 2, name).is_none();
-    all.retain(|record| is_single(record));
-    let newest = all.into_iter().max_by_key(|record| (record.since, is_here(record)))?;
+        |record: &Volume| record.slot == 1 && view.slot_volume(&record.service, 2, name).is_none();
+    let others = (task.slot == 1).then(|| view.volumes_named(name, None)).into_iter().flatten();
+    let all = own.into_iter().chain(others.filter(|record| is_single(record)));
+    let newest = all
+        .filter(|record| holds_data(view, record, now))
+        .max_by_key(|record| (record.since, is_here(record)))?;
     let left_own = own.filter(|own| !is_here(own) && holds_data(view, own, now));
     Some(newest).filter(|record| !is_here(record)).or(left_own).map(|record| record.hostname.clone())
 }
