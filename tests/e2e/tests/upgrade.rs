@@ -63,7 +63,10 @@ mod tests {
         let service = cluster.host(asked).skep(&["service", "inspect", "app_web"]).ok();
         let mut service: Value = serde_json::from_str(&service).unwrap();
         // Version 0.2 shows limits of 0, which Docker leaves out.
-        service[0]["Spec"]["TaskTemplate"]["Resources"].take();
+        let resources = service[0]["Spec"]["TaskTemplate"]["Resources"].as_object_mut().unwrap();
+        for part in resources.values_mut().filter_map(Value::as_object_mut) {
+            part.retain(|_, value| *value != 0);
+        }
         (containers.collect(), service[0]["Spec"].clone())
     }
 
