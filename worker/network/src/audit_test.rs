@@ -120,7 +120,7 @@ fn damage_is_named_and_brought_back() {
         let (nodes, _cells) = pair(&lab).await;
         let [one, _] = &nodes;
         let link = one.observed().await.links[0].clone();
-        one.network.stop_watching();
+        one.network.suspend_repairs().await;
         assert_eq!(found(&one.network, false).await, [], "nobody has changed anything");
         // People inspect the rules with the nft program, so it must be able to read them.
         run(one, "nft list ruleset");
@@ -153,7 +153,7 @@ fn damage_is_named_and_brought_back() {
 fn settings_are_brought_back_before_there_is_a_table() {
     in_lab(|lab| async move {
         let node = Node::first(&lab).await;
-        node.network.stop_watching();
+        node.network.suspend_repairs().await;
         run(&node, "sysctl -qw net.ipv4.ip_forward=0");
         assert!(found(&node.network, true).await.iter().any(|one| one.repaired));
         assert_eq!(found(&node.network, false).await, []);

@@ -30,7 +30,7 @@ fn a_port_on_the_loopback_address_is_closed_to_neighbours() {
             || inside(&lab.client, || TcpStream::connect_timeout(&target, Duration::from_millis(300)));
         assert_eq!(connect().unwrap_err().kind(), std::io::ErrorKind::TimedOut);
         assert!(ask(&lab.host, Ipv4Addr::LOCALHOST, 8081).unwrap().starts_with("local "));
-        network.stop_watching();
+        network.suspend_repairs().await;
         run(&lab.host, "nft flush chain ip skep spoof");
         assert!(ask(&lab.client, Ipv4Addr::LOCALHOST, 8081).is_ok(), "only our rule keeps it out");
     });

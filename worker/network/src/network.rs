@@ -358,8 +358,18 @@ impl Network {
         self.host.call(Host::close).await
     }
 
-    /// From now on, other programs' changes are found only by the audit at intervals.
-    pub(crate) fn stop_watching(&self) {
+    /// From now on, other programs' changes are found only by [`Self::audit`].
+    #[cfg(test)]
+    pub(crate) async fn suspend_repairs(&self) {
+        self.stop_watching();
+        let suspend = |host: &mut Host| {
+            host.suspend_audits();
+            Ok(())
+        };
+        self.host.call(suspend).await.unwrap();
+    }
+
+    fn stop_watching(&self) {
         let watcher = self.watcher().take();
         drop(watcher);
     }

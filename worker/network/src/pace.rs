@@ -38,6 +38,12 @@ impl Pace {
         self.again_in(self.delay);
     }
 
+    /// Puts the next check off for longer than any test runs.
+    #[cfg(test)]
+    pub(crate) fn suspend(&mut self) {
+        self.due = Instant::now() + Duration::from_secs(3600);
+    }
+
     /// Brings the next check forward.
     pub(crate) fn again_in(&mut self, delay: Duration) {
         self.due = self.due.min((Instant::now() + delay).max(self.not_before));

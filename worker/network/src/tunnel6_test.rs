@@ -96,7 +96,7 @@ fn a_host_is_led_back_to_its_own_task() {
             format!("host {}", outside6(CLIENT))
         );
         assert_eq!(ask(&two.namespace, Ipv6Addr::LOCALHOST, 90).unwrap(), "host ::1");
-        two.network.stop_watching();
+        two.network.suspend_repairs().await;
         // Another program moves the kernel's rule to the front again.
         inside(&two.namespace, || {
             for change in
@@ -211,7 +211,7 @@ fn damage_is_named_and_brought_back() {
         cells.iter().for_each(serve);
         follow6(1, &all, &[web(&[&cells[0], &cells[1]])]).await;
         let [one, _] = &nodes;
-        one.network.stop_watching();
+        one.network.suspend_repairs().await;
         let found = async |repair: bool| one.network.audit(repair).await.unwrap();
         assert_eq!(found(false).await, [], "nobody has changed anything");
         // People inspect the rules with the nft program, so it must be able to read them.

@@ -34,6 +34,12 @@ impl Host {
         }
     }
 
+    /// Cancels the audits that nobody has asked for, including one that is already scheduled.
+    #[cfg(test)]
+    pub(crate) fn suspend_audits(&mut self) {
+        self.audits.suspend();
+    }
+
     /// Checks and repairs, and logs what was wrong.
     pub(in crate::host) fn look_after(&mut self) {
         match self.audit(true) {
