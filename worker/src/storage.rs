@@ -217,6 +217,7 @@ mod tests {
             spec: Arc::new(ServiceSpec::default()),
             networks: Vec::new(),
             egress: false,
+            network_of: None,
             generic: Vec::new(),
             registry_login: Content::default(),
         };

@@ -61,6 +61,7 @@ fn task(service: &Service, slot: u64, id: u64, state: TaskState, now: Timestamp)
         generic: Box::default(),
         timeline: Box::default(),
         dismissed: None,
+        network_of: None,
     }
 }
 

@@ -170,6 +170,7 @@ fn task(number: u32, services: u32, state: TaskState) -> Task {
         generic: Box::default(),
         timeline: Box::default(),
         dismissed: None,
+        network_of: None,
     }
 }
 

@@ -23,6 +23,7 @@ use crate::restart::Restart;
 use crate::root_rotation::RootRotations;
 use crate::round::Round;
 use crate::scheduler::Scheduler;
+use crate::shared_network::SharedNetworks;
 use crate::update::Updater;
 use crate::volumes::VolumeRecords;
 
@@ -39,6 +40,7 @@ pub fn planners() -> Vec<Box<dyn Reconciler>> {
         Box::new(Rebalance),
         Box::new(Enforcer),
         Box::new(Readdress),
+        Box::new(SharedNetworks),
         Box::new(Replicated),
         Box::new(Global),
         Box::new(Jobs),

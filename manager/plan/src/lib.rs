@@ -18,6 +18,7 @@
 //! restart.rs       restart policies: delay, attempts, window
 //! enforcer.rs      moves tasks off nodes that they do not fit any more
 //! readdress.rs     replaces tasks whose network was moved, or that have a node's address
+//! shared_network.rs   replaces tasks whose shared network namespace has lost its owner
 //! rebalance/       spreads services evenly again
 //! allocator/       subnets, addresses, ports
 //! scheduler/       which node gets a task, or why none does
@@ -49,6 +50,7 @@ mod restart;
 mod root_rotation;
 mod round;
 mod scheduler;
+mod shared_network;
 mod slots;
 mod take_back;
 mod update;
@@ -75,6 +77,7 @@ pub use replicated::Replicated;
 pub use restart::{Restart, has_failed_for_good, should_restart};
 pub use root_rotation::RootRotations;
 pub use scheduler::{Filter, MissingResource, NodeUsage, Refusal, Refusals, Scheduler, Verdict, explain};
+pub use shared_network::SharedNetworks;
 pub use take_back::taken_back;
 pub use update::{Staleness, Updater, fallback};
 pub use volumes::VolumeRecords;

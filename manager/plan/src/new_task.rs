@@ -25,6 +25,7 @@ pub(crate) fn new_task(view: &View, now: Timestamp, service: &Service, slot_key:
         generic: Box::default(),
         timeline: Box::default(),
         dismissed: None,
+        network_of: None,
     }
 }
 

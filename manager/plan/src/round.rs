@@ -107,6 +107,7 @@ mod tests {
                 generic: Box::default(),
                 timeline: Box::default(),
                 dismissed: None,
+                network_of: None,
             }
             .into(),
         )

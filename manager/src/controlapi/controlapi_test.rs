@@ -316,6 +316,7 @@ async fn only_unused_networks_go() {
         generic: Box::default(),
         timeline: Box::default(),
         dismissed: None,
+        network_of: None,
     };
     let created = Transaction { changes: vec![Change::Create(task.into())] };
     api.writer.write(created).await.unwrap();

@@ -320,6 +320,7 @@ fn assignment(view: &View, task: &Task, node: NodeId) -> Option<TaskAssignment> 
         desired: task.desired,
         spec,
         networks,
+        network_of: task.network_of.as_deref().copied(),
         egress,
         generic: task.generic.to_vec(),
         registry_login: view

@@ -66,6 +66,7 @@ pub(super) fn task(id: u128) -> Task {
         generic: Box::default(),
         timeline: Box::default(),
         dismissed: None,
+        network_of: None,
     }
 }
 

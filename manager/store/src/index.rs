@@ -3,7 +3,9 @@
 use std::net::Ipv4Addr;
 
 use imbl::{OrdMap, OrdSet};
-use skep_model::{AttachmentId, Kind, NetworkId, NodeId, Object, ObjectKey, STACK_LABEL, VolumeId};
+use skep_model::{
+    AttachmentId, Kind, NetworkId, NodeId, Object, ObjectKey, STACK_LABEL, ServiceId, VolumeId,
+};
 
 use crate::name_key::NameKey;
 use crate::node_index::NodeIndexes;
@@ -20,6 +22,8 @@ pub(crate) struct Indexes {
     pub(crate) tasks: TaskIndexes,
     /// Indexes of nodes.
     pub(crate) nodes: NodeIndexes,
+    /// Services by the name of the service whose network namespace they share.
+    pub(crate) network_sharers: OrdSet<(String, ServiceId)>,
     /// Attachments by node.
     pub(crate) node_attachments: OrdSet<(NodeId, AttachmentId)>,
     /// Records of volumes by name and node.
@@ -82,6 +86,13 @@ impl Indexes {
             _ => None,
         });
         rekey(&mut self.volumes, old_volume, new_volume);
+        let [old_sharer, new_sharer] = [before, after].map(|object| match object {
+            Some(Object::Service(own)) if !own.spec.task.network_of.is_empty() => {
+                Some((own.spec.task.network_of.clone(), own.id))
+            }
+            _ => None,
+        });
+        rekey(&mut self.network_sharers, old_sharer, new_sharer);
         let nodes = [before, after].map(|object| match object {
             Some(Object::Node(node)) => Some(&**node),
             _ => None,

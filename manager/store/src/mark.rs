@@ -71,6 +71,7 @@ fn of_task(task: &Task) -> u64 {
         desired,
         node: _,
         networks: _,
+        network_of: _,
         generic: _,
         service: _,
         spec_version: _,

@@ -199,6 +199,7 @@ fn task(id: u128, service: u128, slot: u32, state: u8, address: u8) -> Task {
         generic: Box::default(),
         timeline: Box::default(),
         dismissed: None,
+        network_of: None,
     }
 }
 

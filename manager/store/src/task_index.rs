@@ -30,6 +30,8 @@ pub(crate) struct TaskIndexes {
     /// Wanted tasks for the restart supervisor: those that ended without completing, and those that wait to
     /// be started.
     pub(crate) unsettled: OrdSet<(ServiceId, TaskId)>,
+    /// Wanted tasks that have not ended and share the network namespace of another one.
+    pub(crate) sharing_network: OrdSet<(ServiceId, TaskId)>,
     /// Failed and rejected tasks by service, oldest failure first.
     pub(crate) failed: OrdSet<(ServiceId, Timestamp, TaskId)>,
     /// Tasks with desired state `Shutdown`, which remain visible as history.
@@ -81,6 +83,8 @@ impl TaskIndexes {
         recount(&mut self.versions, old, new);
         let [old, new] = keys(|task| is_unsettled(task).then_some((task.service, task.id)));
         rekey(&mut self.unsettled, old, new);
+        let [old, new] = keys(|task| shares_network(task).then_some((task.service, task.id)));
+        rekey(&mut self.sharing_network, old, new);
         let [old, new] = both.map(|task| task.filter(|task| is_failed(task)));
         let [old, new] = [old, new].map(|task| Some((service, task?.status.at, task?.id)));
         rekey(&mut self.failed, old, new);
@@ -197,6 +201,10 @@ pub fn waiting_mark(text: &str) -> u32 {
 fn is_unsettled(task: &Task) -> bool {
     let waits = task.status.state.is_ended() || task.desired == TaskState::Ready;
     task.is_wanted() && waits && !task.is_done()
+}
+
+fn shares_network(task: &Task) -> bool {
+    task.network_of.is_some() && task.is_wanted() && !task.status.state.is_ended()
 }
 
 fn is_failed(task: &Task) -> bool {

@@ -156,6 +156,16 @@ impl View {
         }
     }
 
+    /// The services that share the network namespace of the service with this name.
+    pub fn network_sharers<'v>(&'v self, name: &'v str) -> impl Iterator<Item = &'v Arc<Service>> {
+        let all = &self.reading(&[Kind::Service]).indexes.network_sharers;
+        let from = (!all.is_empty()).then(|| all.range((name.to_owned(), ServiceId::new(0))..));
+        from.into_iter()
+            .flatten()
+            .take_while(move |entry| entry.0 == name)
+            .filter_map(|entry| self.service(entry.1))
+    }
+
     /// All services, by id.
     pub fn services(&self) -> impl Iterator<Item = &Arc<Service>> {
         self.reading(&[Kind::Service]).services.values()

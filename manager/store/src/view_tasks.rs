@@ -181,6 +181,11 @@ impl View {
         all.take_while(move |entry| entry.0 == service).filter_map(|entry| self.task(entry.1))
     }
 
+    /// The wanted tasks that have not ended and share the network namespace of another task.
+    pub fn tasks_sharing_network(&self) -> impl Iterator<Item = &Arc<Task>> {
+        self.task_index().sharing_network.iter().filter_map(|entry| self.task(entry.1))
+    }
+
     /// The failed and rejected tasks of a service that still exist, oldest failure first.
     pub fn failed_tasks(&self, service: ServiceId) -> impl Iterator<Item = &Arc<Task>> {
         self.failed_after(service, Timestamp::NEVER)

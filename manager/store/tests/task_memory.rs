@@ -64,6 +64,7 @@ mod tests {
             generic: Box::default(),
             timeline: Box::default(),
             dismissed: None,
+            network_of: None,
         }
     }
 

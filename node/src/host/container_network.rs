@@ -18,9 +18,13 @@ const ON_DEFAULT_NETWORK: [&str; 8] = [
     "MacAddress",
 ];
 
-/// The network mode. A task's container is on networks of the swarm.
+/// The network mode, in Docker's words.
 pub(super) fn network_mode(info: &ContainerInfo) -> String {
-    info.standalone.as_ref().map_or_else(|| "overlay".into(), |standalone| standalone.network.word())
+    match (&info.standalone, info.network_owner()) {
+        (Some(standalone), _) => standalone.network.word(),
+        (None, Some(owner)) => format!("container:{owner}"),
+        (None, None) => "overlay".into(),
+    }
 }
 
 /// The value of `NetworkSettings`, with the published ports.

@@ -33,6 +33,8 @@ pub struct TaskAssignment {
     pub spec: Arc<ServiceSpec>,
     /// Its address on each of its networks.
     pub networks: Vec<(NetworkId, Ipv4Addr)>,
+    /// The task on the same node whose network namespace it shares.
+    pub network_of: Option<TaskId>,
     /// True if one of the task's networks lets it reach outside.
     pub egress: bool,
     /// The generic resources reserved for it on its node.

@@ -131,6 +131,7 @@ mod tests {
             }),
             networks: Vec::new(),
             egress: false,
+            network_of: None,
             generic: Vec::new(),
             registry_login: Content::default(),
         };

@@ -16,7 +16,7 @@ pub const FORMAT: u32 = 5;
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS == 582,
+    STORED_FIELDS == 584,
     "a stored field was added: raise FORMAT if it is released, let `of_object` name the field, then correct this number"
 );
 /// The first format with the addresses and routes of hosts, unreachable nodes, and pools that can be changed.
@@ -96,6 +96,7 @@ fn fifth(service: &Service) -> Option<&'static str> {
             container.surroundings != Surroundings::default(),
             "a setting for the node's CPUs, disks, devices or kernel",
         ),
+        (!task.network_of.is_empty(), "the network of another service"),
         (container.mounts.iter().any(has_options), "an option of a tmpfs"),
         (task.log_driver.as_ref().is_some_and(|driver| driver.name == "journald"), "the log driver journald"),
     ];

@@ -66,6 +66,7 @@ mod scenarios;
 mod secrets;
 mod service_manager;
 mod shared_images;
+mod shared_network;
 mod stack_builds;
 mod stack_files;
 mod stateful;

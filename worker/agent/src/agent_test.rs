@@ -178,6 +178,7 @@ fn assignment(id: u128, desired: TaskState) -> TaskAssignment {
         spec: Arc::new(spec),
         networks: Vec::new(),
         egress: true,
+        network_of: None,
         generic: Vec::new(),
         registry_login: Content::default(),
     }

@@ -74,6 +74,7 @@ mod tests {
             spec: Arc::new(spec),
             networks: Vec::new(),
             egress: false,
+            network_of: None,
             generic: Vec::new(),
             registry_login: Content::default(),
         }

@@ -57,7 +57,7 @@ pub(super) fn service(
     }
     spec.task.networks =
         declared.networks.attach(find("networks"), field.key, &mut spec.task.network_mode, out);
-    network_mode(find("network_mode"), find("ports"), &mut spec, caller.dialect, out);
+    network_mode(&entries, &mut spec, caller, names, out);
     if let Some(entry) = find("entrypoint").filter(|_| caller.dialect == Dialect::Compose) {
         clear_entrypoint(entry, &mut spec.task.container, out);
     }

@@ -49,6 +49,9 @@ fn networks(task: &mut Fields, key: &str, declared: &mut Declared<'_>, section: 
         if matches!(name.as_str(), "host" | "none") {
             return section.put("network_mode", name);
         }
+        if let Some(owner) = name.strip_prefix("service:") {
+            return section.put("network_mode", format!("service:{}", declared.service(owner)));
+        }
         let mut settings = Section::default();
         settings.put("aliases", aliases);
         all.put_always(&declared.network(&name), settings);

@@ -27,7 +27,7 @@ pub(super) const SERVICE: &[Key] = &[
     honoured("networks", "The networks to connect to").of(Shape::Named(PLACE)),
     honoured(
         "network_mode",
-        "`host` or `none`; `skep up` refuses `service:` and `container:`; anything else is ignored",
+        "`host`, `none`, or `service:NAME` to share the network namespace of another service",
     ),
     honoured("dns", "DNS servers"),
     honoured("dns_search", "DNS search domains"),

@@ -61,7 +61,8 @@ fn asked<'n>(service: &'n Entry, dialect: Dialect, out: &mut Findings) -> Vec<(F
 /// Adds aliases on all networks of a service.
 fn add(service: &mut Entry, aliases: &[Node], out: &mut Findings) {
     let at = service.at;
-    if matches!(service.value.text_at("network_mode"), Some("host" | "none")) {
+    let mode = service.value.text_at("network_mode").unwrap_or_default();
+    if matches!(mode, "host" | "none") || mode.starts_with("service:") {
         return;
     }
     let Some(networks) = service.value.get_or_insert("networks", Node::mapping(at, [])) else { return };

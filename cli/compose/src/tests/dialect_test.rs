@@ -62,9 +62,30 @@ fn what_compose_does_and_skep_does_not_is_named() {
         let told = warnings(&world.up(&[&web(keys)]).unwrap());
         assert!(told.contains(words) && told.lines().count() == 1, "{keys}: {told}");
     }
-    let shared = web("network_mode: 'service:vpn'");
-    assert!(world.up(&[&shared]).unwrap_err().contains("'service:vpn' is not supported"));
-    assert!(warnings(&world.load(&[&shared]).unwrap()).contains("'service:vpn' has no effect"));
+    let shared = web("network_mode: 'container:vpn'");
+    assert!(world.up(&[&shared]).unwrap_err().contains("'container:vpn' is not supported"));
+    assert!(warnings(&world.load(&[&shared]).unwrap()).contains("'container:vpn' has no effect"));
+}
+
+#[test]
+fn a_service_shares_the_network_of_another() {
+    let world = World::default();
+    let file =
+        |app: &str, vpn: &str| format!("services:\n  app: {{image: a, {app}}}\n  vpn: {{image: v, {vpn}}}");
+    let loaded = world.up(&[&file("network_mode: 'service:vpn', ports: [80], dns: 1.1.1.1", "")]).unwrap();
+    let [app, vpn] = &loaded.spec.services[..] else { panic!("two services") };
+    assert_eq!((&app.task.network_of, &app.depends_on[0].service), (&vpn.name, &vpn.name));
+    assert!(app.task.networks.is_empty() && app.endpoint.ports.is_empty());
+    let told = warnings(&loaded);
+    assert!(told.contains("publish the ports on") && told.contains("set it on 'vpn'"), "{told}");
+    for (app, vpn, error) in [
+        ("network_mode: 'service:vnp'", "", "no service 'vnp' in the stack"),
+        ("network_mode: 'service:app'", "", "cannot share its own network"),
+        ("network_mode: 'service:vpn'", "network_mode: 'service:app'", "wait for each other"),
+    ] {
+        let told = world.up(&[&file(app, vpn)]).unwrap_err();
+        assert!(told.contains(error), "{told}");
+    }
 }
 
 #[test]

@@ -145,6 +145,7 @@ impl World {
             generic: Box::default(),
             timeline: Box::default(),
             dismissed: None,
+            network_of: None,
         };
         self.write(vec![Change::Create(task.into())]);
     }
@@ -359,6 +360,7 @@ fn a_nearly_full_network_is_searched_in_short_time() {
             generic: Box::default(),
             timeline: Box::default(),
             dismissed: None,
+            network_of: None,
         })))
     });
     world.write(changes.collect());

@@ -42,7 +42,9 @@ pub(super) fn moves_to(
     }
     let mut nodes = NodeSet::new(view);
     let mut group = Group::new(&nodes, service.id, service.spec_version, &service.spec, now);
-    if group.requirements.holds_to_nodes() {
+    let shares_network =
+        !service.spec.task.network_of.is_empty() || view.network_sharers(&service.spec.name).next().is_some();
+    if group.requirements.holds_to_nodes() || shares_network {
         return Vec::new();
     }
     // Do not count tasks that are being shut down: they have already been replaced.

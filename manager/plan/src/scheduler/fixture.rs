@@ -75,6 +75,7 @@ impl Fixture {
             generic: Box::default(),
             timeline: Box::default(),
             dismissed: None,
+            network_of: None,
         };
         change(&mut task);
         let id = task.id;

@@ -20,6 +20,7 @@ mod requirements;
 mod round;
 #[cfg(test)]
 mod scheduler_test;
+mod shared_network;
 #[cfg(test)]
 mod spread_test;
 mod suitable_nodes;

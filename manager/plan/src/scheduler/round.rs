@@ -1,5 +1,6 @@
 //! Collects the decisions of one run of the scheduler.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -12,6 +13,7 @@ use skep_store::View;
 use super::dependencies;
 use super::group::{Group, Text};
 use super::node_set::{Counted, NodeSet};
+use super::shared_network::{owner_of, with_sharers};
 use crate::allocator::Addresses;
 use crate::reconciler::Plan;
 use crate::reconciler::ROUND_OBJECTS_MAX;
@@ -56,14 +58,16 @@ impl<'v> Round<'v> {
             return;
         }
         let view = self.nodes.view;
-        let mut group = Group::new(&self.nodes, waiting.service, waiting.version, waiting.spec, self.now);
+        let together = with_sharers(view, waiting.spec);
+        let shares_network = matches!(together, Cow::Owned(_)) || !waiting.spec.task.network_of.is_empty();
+        let mut group = Group::new(&self.nodes, waiting.service, waiting.version, &together, self.now);
         if let Some(text) = dependencies::unmet(view, waiting.service, waiting.version, waiting.spec) {
             group.block(text);
         }
         let networks = networks_of(view, waiting.spec);
         let marks = view.waiting_marks(waiting.service, waiting.version);
         let of_mark = |mark| view.waiting_for(waiting.service, waiting.version, mark);
-        if group.requirements.holds_to_nodes() && group.blocked().is_none() {
+        if (group.requirements.holds_to_nodes() || shares_network) && group.blocked().is_none() {
             // The next round has the record of where a shared volume is.
             if group.requirements.volumes.iter().any(|name| self.volumes.contains(name)) {
                 return;
@@ -106,7 +110,14 @@ impl<'v> Round<'v> {
     }
 
     fn place(&mut self, group: &mut Group, networks: &[NetworkId], task: &Task) -> Result<Change, Text> {
-        let position = self.position(group, task)?;
+        if let Some(text) = group.blocked() {
+            return Err(text.clone());
+        }
+        let owner = owner_of(self.nodes.view, task)?;
+        let position = match owner {
+            Some(owner) if task.node.is_none() => group.follow(&mut self.nodes, task, owner, self.now)?,
+            _ => self.position(group, task)?,
+        };
         // A task that is only to get ready is held back by the restart supervisor.
         let node = self.nodes.all.get(position).filter(|_| task.desired > TaskState::Ready);
         if let Some(reason) = node.and_then(|node| stopping_writer(self.nodes.view, task, node.id)) {
@@ -119,7 +130,9 @@ impl<'v> Round<'v> {
             false => task.networks.clone(),
         };
         let (node, generic) = group.take(&mut self.nodes, position).ok_or_else(Text::default)?;
-        Ok(assigned(task, node, generic, places, self.now))
+        let network_of = owner.map(|owner| Box::new(owner.id));
+        let placed = Task { network_of, ..assigned(task, node, generic, places, self.now) };
+        Ok(Change::Update(placed.into()))
     }
 
     /// Whether the task goes without an address on the ingress network, whose last addresses are kept for
@@ -132,9 +145,6 @@ impl<'v> Round<'v> {
     }
 
     fn position(&mut self, group: &mut Group, task: &Task) -> Result<usize, Text> {
-        if let Some(text) = group.blocked() {
-            return Err(text.clone());
-        }
         if let Some(node) = task.node {
             return group.check(&mut self.nodes, node);
         }
@@ -148,6 +158,9 @@ impl<'v> Round<'v> {
                     |_: &Text| home.and_then(|home| home.until).into_iter().for_each(|at| self.plan.wake(at));
                 return group.send_home(&mut self.nodes, node, &volumes).inspect_err(wake);
             }
+        }
+        if let Some((node, volumes)) = group.home_of_sharers(&mut self.nodes, task, self.now) {
+            return group.send_home(&mut self.nodes, node, &volumes);
         }
         // If one task without a fixed node could not be placed, the same is true for the others.
         match group.refused() {
@@ -215,15 +228,14 @@ fn assigned(
     generic: Box<[GenericResource]>,
     networks: Box<[TaskNetwork]>,
     now: Timestamp,
-) -> Change {
+) -> Task {
     let status = TaskStatus {
         state: TaskState::Assigned,
         at: now,
         message: "scheduler assigned task to node".into(),
         ..TaskStatus::default()
     };
-    let placed = Task { node: Some(node), status, generic, networks, ..task.clone() };
-    Change::Update(Object::Task(Arc::new(placed)))
+    Task { node: Some(node), status, generic, networks, ..task.clone() }
 }
 
 /// Updates the reason in the task's status, unless only the numbers in it have changed.

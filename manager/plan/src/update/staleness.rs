@@ -88,6 +88,7 @@ fn compare(old: &ServiceSpec, new: &ServiceSpec) -> Difference {
         restart,
         networks,
         network_mode,
+        network_of,
         placement,
         log_driver,
         force_update,
@@ -98,6 +99,7 @@ fn compare(old: &ServiceSpec, new: &ServiceSpec) -> Difference {
         && *restart == new.task.restart
         && *networks == new.task.networks
         && *network_mode == new.task.network_mode
+        && *network_of == new.task.network_of
         && *log_driver == new.task.log_driver
         && *force_update == new.task.force_update
         // A task gets its address on the ingress network only when it is created.

@@ -12,6 +12,7 @@ mod rebalance_test;
 mod release_test;
 mod restart_test;
 mod scale_test;
+mod shared_network_test;
 mod update_test;
 mod visits_test;
 mod volumes_test;

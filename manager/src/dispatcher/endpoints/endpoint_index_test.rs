@@ -107,6 +107,7 @@ pub(super) fn task(id: u128, service: u128, node: u128, networks: &[u128]) -> Ta
         generic: Box::default(),
         timeline: Box::default(),
         dismissed: None,
+        network_of: None,
     }
 }
 

@@ -157,6 +157,7 @@ fn running(service: ServiceId, id: TaskId) -> Task {
         generic: Box::default(),
         timeline: Box::default(),
         dismissed: None,
+        network_of: None,
     }
 }
 

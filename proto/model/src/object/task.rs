@@ -36,6 +36,8 @@ pub struct Task {
     pub timeline: Box<[(TaskState, Timestamp)]>,
     /// When and why managers decided to stop it; none while it is wanted.
     pub dismissed: Option<Box<Dismissal>>,
+    /// The task whose network namespace it shares. The scheduler chooses it together with the node.
+    pub network_of: Option<Box<TaskId>>,
 }
 
 /// A task's address on one network.

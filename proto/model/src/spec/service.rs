@@ -99,6 +99,9 @@ pub struct TaskSpec {
     pub networks: Vec<NetworkAttachment>,
     /// The kind of network that it uses.
     pub network_mode: NetworkMode,
+    /// The name of the service whose network namespace it shares; empty for none. `network_mode` is then `None`, so a
+    /// node that does not know this field gives the task no network instead of one of its own.
+    pub network_of: String,
     /// On which nodes it may run.
     pub placement: Placement,
     /// The log driver; the node's default if none.

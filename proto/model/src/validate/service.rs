@@ -61,11 +61,23 @@ fn validate_mode(spec: &ServiceSpec) -> Result<(), Invalid> {
 
 /// A task on its node's network, or without a network, cannot use swarm networks or published ports.
 fn validate_network_mode(spec: &ServiceSpec) -> Result<(), Invalid> {
+    let owner = &spec.task.network_of;
     let mode = match spec.task.network_mode {
-        NetworkMode::Swarm => return Ok(()),
-        NetworkMode::Host => "host",
-        NetworkMode::None => "none",
+        NetworkMode::Swarm if owner.is_empty() => return Ok(()),
+        NetworkMode::Host if owner.is_empty() => "host".to_owned(),
+        NetworkMode::None if owner.is_empty() => "none".to_owned(),
+        NetworkMode::None if *owner == spec.name => {
+            return Err(Invalid::new("task.networks", "a service cannot share its own network"));
+        }
+        NetworkMode::None => format!("service:{owner}"),
+        NetworkMode::Swarm | NetworkMode::Host => {
+            let reason = format!("a service that shares the network of '{owner}' cannot be on another one");
+            return Err(Invalid::new("task.networks", reason));
+        }
     };
+    if !owner.is_empty() {
+        validate_name("task.networks", owner)?;
+    }
     if !spec.task.networks.is_empty() {
         let reason = format!(
             "a service on the network '{mode}' cannot be on other networks: leave out that one or the others"

@@ -11,6 +11,8 @@ use crate::error::Unsupported;
 const HOST: &str = "host";
 /// The name by which they request no network.
 const NONE: &str = "none";
+/// The prefix of a service's name by which they request its network namespace. No network has a colon in its name.
+const SERVICE: &str = "service:";
 
 /// The spec of a service's tasks.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -25,7 +27,7 @@ pub struct TaskSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restart_policy: Option<RestartPolicy>,
     /// The swarm networks. Instead of these, there can be a single entry `host` for the node's own network,
-    /// or `none`.
+    /// `none`, or `service:NAME` for the network namespace of another service.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub networks: Option<Vec<NetworkAttachmentConfig>>,
     /// On which nodes the tasks may run.
@@ -62,13 +64,11 @@ impl From<&model::TaskSpec> for TaskSpec {
         });
         let apart = match spec.network_mode {
             NetworkMode::Swarm => None,
-            NetworkMode::Host => Some(HOST),
-            NetworkMode::None => Some(NONE),
+            NetworkMode::Host => Some(HOST.to_owned()),
+            NetworkMode::None if spec.network_of.is_empty() => Some(NONE.to_owned()),
+            NetworkMode::None => Some(format!("{SERVICE}{}", spec.network_of)),
         };
-        let apart = apart.map(|mode| NetworkAttachmentConfig {
-            target: mode.to_owned(),
-            ..NetworkAttachmentConfig::default()
-        });
+        let apart = apart.map(|target| NetworkAttachmentConfig { target, aliases: None });
         Self {
             container_spec: ContainerSpec::from(&spec.container),
             resources: Some(ResourceRequirements::from(&spec.resources)),
@@ -93,7 +93,15 @@ impl TryFrom<TaskSpec> for model::TaskSpec {
             ));
         }
         let mut asked = spec.networks.unwrap_or_default();
-        let network_mode = network_mode(&asked);
+        let shared = asked
+            .iter()
+            .position(|config| config.target.len() > SERVICE.len() && config.target.starts_with(SERVICE));
+        let network_of =
+            shared.map(|index| asked.remove(index).target.split_off(SERVICE.len())).unwrap_or_default();
+        let network_mode = match network_mode(&asked) {
+            NetworkMode::Swarm if shared.is_some() => NetworkMode::None,
+            mode => mode,
+        };
         if network_mode != NetworkMode::Swarm {
             asked.retain(|config| config.target != HOST && config.target != NONE);
         }
@@ -107,6 +115,7 @@ impl TryFrom<TaskSpec> for model::TaskSpec {
             restart: spec.restart_policy.map(TryInto::try_into).transpose()?.unwrap_or_default(),
             networks: networks.collect(),
             network_mode,
+            network_of,
             placement: spec.placement.map(TryInto::try_into).transpose()?.unwrap_or_default(),
             log_driver: spec.log_driver.map(Into::into),
             force_update: spec.force_update,

@@ -18,6 +18,7 @@ message!(TaskAssignment {
     node,
     desired,
     networks,
+    network_of,
     egress,
     generic,
     registry_login

@@ -38,7 +38,7 @@ message!(Network { id, subnet, subnet6, address_cursor, removing } nested { meta
 message!(Service { id, spec_version, previous_spec, update, job, rebalance, registry_login } nested { meta, spec, endpoint });
 message!(ServiceEndpoint { spec_version, ports, vips, error });
 message!(ServiceRevision { service, spec_version } nested { meta, spec });
-message!(Task { id, service, spec_version, slot, node, desired, networks, restarts, generic, timeline, dismissed } nested { meta, status });
+message!(Task { id, service, spec_version, slot, node, desired, networks, restarts, generic, timeline, dismissed, network_of } nested { meta, status });
 message!(Dismissal { at, why });
 message!(TaskStatus { state, at, message, error, container });
 message!(ContainerStatus { id, pid, exit_code, oom_killed, ports, log_tail, killed_with_host });

@@ -23,7 +23,7 @@ defaulted_words!(PullPolicy { Missing, Always, Never });
 
 message!(ServiceSpec { name, labels, update, rollback, depends_on } nested { task, mode, endpoint });
 message!(Dependency { service, condition, required });
-message!(TaskSpec { networks, force_update, log_driver, network_mode } nested { container, resources, restart, placement });
+message!(TaskSpec { networks, force_update, log_driver, network_mode, network_of } nested { container, resources, restart, placement });
 message!(ContainerSpec {
     image,
     entrypoint,

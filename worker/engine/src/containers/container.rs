@@ -60,6 +60,9 @@ pub struct ContainerInfo {
     /// True if it uses the network of its node. Standalone containers of earlier versions do not say so here.
     #[serde(default)]
     pub on_host_network: bool,
+    /// The id of the container whose network namespace a task shares; see [`Self::network_owner`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) network_of: Option<String>,
     /// Ports of this host that lead to this container only.
     #[serde(default)]
     pub ports: Vec<HostPort>,
@@ -153,8 +156,12 @@ impl ContainerInfo {
 
     /// Whether it has a network namespace of its own, which the engine connects.
     pub(crate) fn has_own_network(&self) -> bool {
-        let standalone = self.standalone.as_ref();
-        !self.on_host_network() && standalone.is_none_or(|standalone| standalone.network.beside().is_none())
+        !self.on_host_network() && self.network_owner().is_none()
+    }
+
+    /// The container whose network namespace it shares, if any.
+    pub fn network_owner(&self) -> Option<&str> {
+        self.standalone.as_ref().map_or(self.network_of.as_deref(), |standalone| standalone.network.beside())
     }
 }
 

@@ -79,6 +79,21 @@ impl ContainerController {
         })
     }
 
+    /// Waits for the container whose network namespace this one is to share, if any. If that has ended, managers are
+    /// about to replace this task.
+    async fn until_network_owner_runs(&self) -> Result<(), ControllerError> {
+        let Some(task) = self.assignment.network_of else { return Ok(()) };
+        if let Some(owner) = self.containers.registry.get(&task_spec::container_id(task))
+            && owner.state.wait_for(|state| state.phase >= Phase::Running).await.phase == Phase::Running
+        {
+            return Ok(());
+        }
+        let service = &self.assignment.spec.task.network_of;
+        Err(ControllerError::Temporary(format!(
+            "the task of {service} whose network it shares is not running"
+        )))
+    }
+
     /// Creates the container and its process, which waits to be started.
     async fn make(&self, image: &Image) -> Result<(), ControllerError> {
         let (spec, files) = self.on_node()?;
@@ -143,7 +158,8 @@ impl ContainerController {
             let bridge = NamedNetwork { network: limits::LOCAL_NAME.into(), ..NamedNetwork::default() };
             networks.extend(self.engine.networks.local.connect(&bridge).map_err(rejected)?);
         }
-        Ok(ContainerInfo { task: Some(task.id.to_string()), networks, egress, ports, ..info })
+        let network_of = task.network_of.map(task_spec::container_id);
+        Ok(ContainerInfo { task: Some(task.id.to_string()), networks, network_of, egress, ports, ..info })
     }
 
     /// Creates the container's files, its secrets and configs, and its process.
@@ -245,6 +261,7 @@ impl Controller for ContainerController {
             return Ok(());
         }
         let image = self.image().await?;
+        self.until_network_owner_runs().await?;
         let _turn = self.containers.making.acquire().await.map_err(|_| temporary(EngineError::Stopped))?;
         // Another node may have room.
         check_room(&self.engine.data_root).map_err(|error| ControllerError::Rejected(error.to_string()))?;

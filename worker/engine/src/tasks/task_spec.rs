@@ -120,6 +120,7 @@ mod tests {
             spec: Arc::new(spec),
             networks: Vec::new(),
             egress: false,
+            network_of: None,
             generic: vec![
                 given("gpu", GenericValue::Named("a".into())),
                 given("gpu", GenericValue::Named("b".into())),

@@ -173,6 +173,7 @@ mod tests {
             spec: Arc::new(service),
             networks: Vec::new(),
             egress: false,
+            network_of: None,
             generic: Vec::new(),
             registry_login: Content::default(),
         };

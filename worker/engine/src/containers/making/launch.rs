@@ -88,7 +88,7 @@ impl Containers {
     ) -> Result<i32, EngineError> {
         let Launch { config, surroundings } = launch;
         self.check_neighbours(&surroundings)?;
-        let beside = info.standalone.as_ref().and_then(|standalone| standalone.network.beside());
+        let beside = info.network_owner();
         let files = match beside {
             Some(other) => self.files_of(other)?,
             None => recipe::etc_files(info, &self.search),

@@ -1,0 +1,99 @@
+//! Keeps a service and those that share its network namespace on the same nodes.
+//!
+//! The owner is placed first, on a node that suits all of them. Each of the others then follows it, slot by slot.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use skep_model::{NodeId, ServiceSpec, Task, Timestamp};
+use skep_store::View;
+
+use super::group::{Group, Text, hostname};
+use super::node_set::NodeSet;
+use super::round::volumes_of;
+use crate::shared_network::offers_network;
+
+/// The spec with the constraints of the services that share its network. It is borrowed if there are none.
+pub(super) fn with_sharers<'v>(view: &View, spec: &'v ServiceSpec) -> Cow<'v, ServiceSpec> {
+    let mut together = Cow::Borrowed(spec);
+    for sharer in view.network_sharers(&spec.name) {
+        let constraints = sharer.spec.task.placement.constraints.iter().cloned();
+        together.to_mut().task.placement.constraints.extend(constraints);
+    }
+    together
+}
+
+/// The task whose network namespace this one is to share; none if it has a network of its own.
+///
+/// # Errors
+/// Why it has to wait.
+pub(super) fn owner_of<'v>(view: &'v View, task: &Task) -> Result<Option<&'v Arc<Task>>, Text> {
+    let Some(name) = view.task_spec(task).map(|spec| &spec.task.network_of).filter(|name| !name.is_empty())
+    else {
+        return Ok(None);
+    };
+    let service = view
+        .service_named(name)
+        .ok_or_else(|| format!("waiting for service {name}, which does not exist"))?;
+    let offered = |owner: &&Arc<Task>| owner.service == service.id && offers_network(owner);
+    let newest = |owner: &&Arc<Task>| (owner.meta.created_at, owner.id);
+    let index = task.slot.saturating_sub(1) as usize;
+    let found = match task.node {
+        Some(node) => view.node_tasks(node).filter(offered).max_by_key(newest),
+        // Slots need not be numbered without gaps, and a global service has only slot 0.
+        None if !view.slot_tasks(service.id, task.slot).any(|owner| owner.is_wanted()) => {
+            let count = view.wanted_entries(service.id).count().max(1);
+            view.wanted_tasks(service.id).nth(index % count).filter(offered)
+        }
+        None => view.slot_tasks(service.id, task.slot).filter(offered).max_by_key(newest),
+    };
+    found.map(Some).ok_or_else(|| format!("waiting for service {name} to start, to share its network").into())
+}
+
+impl Group {
+    /// Checks the node of the task whose network namespace this one is to share, and returns its position.
+    pub(super) fn follow(
+        &self,
+        nodes: &mut NodeSet<'_>,
+        task: &Task,
+        owner: &Task,
+        now: Timestamp,
+    ) -> Result<usize, Text> {
+        let view = nodes.view;
+        let name = view.task_spec(owner).map_or("", |spec| &spec.name);
+        let position = owner.node.and_then(|node| nodes.position(node)).ok_or_else(Text::default)?;
+        let place = format!("it shares the network of {name} on {}", hostname(nodes, position));
+        if let Some(home) =
+            self.home(nodes, task, &volumes_of(view, task), now).filter(|home| Some(home.node) != owner.node)
+        {
+            let host = view.node(home.node).map_or("", |node| &node.description.hostname);
+            let cure = format!("run 'skep service update --force {name}'");
+            return Err(format!("no suitable node ({place}, but its volume is on {host}; {cure})").into());
+        }
+        match self.refusal(nodes, position) {
+            None => Ok(position),
+            Some(refusal) => Err(format!("no suitable node ({place}, which {refusal})").into()),
+        }
+    }
+
+    /// The node that has the volumes of a task that is to share this one's network, with their names.
+    pub(super) fn home_of_sharers(
+        &mut self,
+        nodes: &mut NodeSet<'_>,
+        task: &Task,
+        now: Timestamp,
+    ) -> Option<(NodeId, Vec<String>)> {
+        let view = nodes.view;
+        let sharers = view.network_sharers(&view.task_spec(task)?.name);
+        let mut tasks = sharers
+            .filter_map(|sharer| view.slot_tasks(sharer.id, task.slot).find(|other| other.is_wanted()));
+        tasks.find_map(|sharer| {
+            let volumes = volumes_of(view, sharer);
+            let home = self.home(nodes, sharer, &volumes, now).map(|home| home.node);
+            // A copy of which nothing is recorded belongs to the first slot.
+            let is_first = task.slot == 1 && !volumes.is_empty();
+            let node = home.or_else(|| is_first.then(|| self.next_copy(nodes, &volumes, now)).flatten())?;
+            Some((node, volumes))
+        })
+    }
+}

@@ -1,0 +1,44 @@
+//! Ends tasks together with the task whose network namespace they share (`network_mode: service:NAME`).
+
+use skep_model::{Kind, Task, TaskState, Timestamp};
+use skep_store::View;
+
+use crate::enforcer::moved;
+use crate::reconciler::{Plan, Reconciler};
+
+/// Replaces a task when the owner of its network namespace ends or is to stop: the namespace then loses its links. The
+/// task is not to blame, so this counts neither as a restart nor against an update.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct SharedNetworks;
+
+impl Reconciler for SharedNetworks {
+    fn name(&self) -> &'static str {
+        "shared networks"
+    }
+
+    fn watches(&self) -> &'static [Kind] {
+        &[Kind::Task]
+    }
+
+    fn plan(&self, view: &View, now: Timestamp) -> Plan {
+        let mut plan = Plan::default();
+        let has_owner = |task: &Task| {
+            task.network_of
+                .as_deref()
+                .and_then(|id| view.task(*id))
+                .is_some_and(|owner| offers_network(owner))
+        };
+        for task in view.tasks_sharing_network().filter(|task| !has_owner(task)).take(plan.room()) {
+            if let Some(service) = view.service(task.service) {
+                plan.group(moved(view, now, service, task, "the task whose network it shares has stopped"));
+            }
+        }
+        plan
+    }
+}
+
+/// Whether other tasks can be in the task's network namespace. One that is starting counts, because its health check
+/// or its published ports may depend on them.
+pub(crate) fn offers_network(task: &Task) -> bool {
+    task.is_wanted() && matches!(task.status.state, TaskState::Starting | TaskState::Running)
+}
