@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use skep_model::{
-    DeviceKind, DeviceRule, DiskLimit, DiskLimitKind, Neighbours, SharedMemory, Surroundings, VendorDevice,
-    VolumesFrom,
+    DeviceRule, DiskLimit, DiskLimitKind, Neighbours, SharedMemory, Surroundings, VendorDevice, VolumesFrom,
 };
 
 use crate::container_host::HostConfig;
@@ -211,30 +210,9 @@ fn from(text: &str) -> Result<VolumesFrom, Unsupported> {
     Ok(VolumesFrom { container: container.to_owned(), read_only })
 }
 
-/// Parses a rule like `c 42:* rmw`.
 fn rule(text: &str) -> Result<DeviceRule, Unsupported> {
-    let parsed = || {
-        let mut words = text.split(' ');
-        let (kind, numbers, permissions) = (words.next()?, words.next()?, words.next()?);
-        let kind = match kind {
-            "a" => None,
-            "b" => Some(DeviceKind::Block),
-            "c" => Some(DeviceKind::Character),
-            _ => return None,
-        };
-        let (major, minor) = numbers.split_once(':')?;
-        let number = |text: &str| if text == "*" { Some(None) } else { text.parse().ok().map(Some) };
-        let fits = words.next().is_none()
-            && (1..=3).contains(&permissions.len())
-            && permissions.chars().all(|c| "rwm".contains(c));
-        let (major, minor) = (number(major)?, number(minor)?);
-        fits.then(|| DeviceRule { kind, major, minor, permissions: permissions.to_owned() })
-    };
-    parsed().ok_or_else(|| {
-        let reason =
-            format!("'{text}' is not a rule like 'c 42:* rmw': a kind (a, b or c), numbers and permissions");
-        Unsupported::value("HostConfig.DeviceCgroupRules", reason)
-    })
+    text.parse::<DeviceRule>()
+        .map_err(|error| Unsupported::value("HostConfig.DeviceCgroupRules", error.reason))
 }
 
 #[cfg(test)]

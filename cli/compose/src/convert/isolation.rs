@@ -1,12 +1,21 @@
 //! Converts the keys that say what a container shares with its node.
 
-use skep_model::{ContainerSpec, Device, NamespaceMode, PullPolicy, SeccompMode, VendorDevice};
+use skep_model::{ContainerSpec, Device, DeviceRule, NamespaceMode, PullPolicy, SeccompMode, VendorDevice};
 
+use crate::caller::Caller;
 use crate::reader::{Field, Findings};
 use crate::words::parse_bytes;
 
+/// Docker's default seccomp profile has 13 KiB.
+const PROFILE_BYTES_MAX: u64 = 128 << 10;
+
 /// Reads one of these keys. Returns false if the key is a different one.
-pub(super) fn isolation(entry: &Field<'_>, spec: &mut ContainerSpec, out: &mut Findings) -> bool {
+pub(super) fn isolation(
+    entry: &Field<'_>,
+    spec: &mut ContainerSpec,
+    caller: Caller<'_>,
+    out: &mut Findings,
+) -> bool {
     match entry.key {
         "privileged" => spec.privileged = entry.switch(out).unwrap_or_default(),
         "devices" => {
@@ -20,13 +29,18 @@ pub(super) fn isolation(entry: &Field<'_>, spec: &mut ContainerSpec, out: &mut F
                 }
             }
         }
+        "device_cgroup_rules" => {
+            let rule = |text: &str| text.parse::<DeviceRule>().map_err(|error| error.reason);
+            spec.surroundings.device_rules =
+                entry.items(out).iter().filter_map(|item| item.parsed(out, rule)).collect();
+        }
         "shm_size" => spec.shm_bytes = entry.parsed(out, parse_bytes).unwrap_or_default(),
         "pid" => spec.pid_mode = namespace(entry, out),
         "ipc" => spec.ipc_mode = namespace(entry, out),
         "uts" => spec.uts_mode = namespace(entry, out),
         // Containers never have their own user namespace, so `host` is always the case.
         "userns_mode" => drop(namespace(entry, out)),
-        "security_opt" => entry.items(out).iter().for_each(|item| security(item, spec, out)),
+        "security_opt" => entry.items(out).iter().for_each(|item| security(item, spec, caller, out)),
         "pull_policy" => spec.pull = pull_policy(entry, out),
         _ => return false,
     }
@@ -70,19 +84,32 @@ fn device(item: &Field<'_>, out: &mut Findings) -> Option<Device> {
 }
 
 /// An option as `NAME=VALUE`, or with a colon as in older files.
-fn security(item: &Field<'_>, spec: &mut ContainerSpec, out: &mut Findings) {
+fn security(item: &Field<'_>, spec: &mut ContainerSpec, caller: Caller<'_>, out: &mut Findings) {
     let Some(text) = item.text(out) else { return };
     match text.split_once(['=', ':']).unwrap_or((&text, "true")) {
         ("no-new-privileges", value) => spec.no_new_privileges = value == "true",
         ("seccomp", "unconfined") => spec.seccomp = SeccompMode::Unconfined,
+        ("seccomp", "builtin" | "default") => spec.seccomp = SeccompMode::Default,
+        ("seccomp", path) if text != "seccomp" => match seccomp_profile(path, caller) {
+            Ok(profile) => spec.surroundings.seccomp_profile = Some(profile),
+            Err(reason) => item.refuse(out, reason),
+        },
         ("apparmor", profile) if text != "apparmor" => profile.clone_into(&mut spec.apparmor),
         // Skep uses no SELinux labels, so there is nothing to turn off.
         ("label", "disable") => {}
         _ => item.warn(
             out,
-            format!("'{text}' has no effect: use no-new-privileges, seccomp=unconfined or apparmor=PROFILE"),
+            format!("'{text}' has no effect: use no-new-privileges, seccomp=FILE, seccomp=unconfined or apparmor=PROFILE"),
         ),
     }
+}
+
+/// The profile travels in the spec, because other nodes do not have the file.
+fn seccomp_profile(path: &str, caller: Caller<'_>) -> Result<String, String> {
+    let text = caller.text(&caller.absolute(path), PROFILE_BYTES_MAX).map_err(|error| error.to_string())?;
+    let profile = serde_json::from_str::<serde_json::Map<_, _>>(&text);
+    let profile = profile.map_err(|error| format!("{path} is not a seccomp profile in JSON: {error}"))?;
+    Ok(serde_json::Value::Object(profile).to_string())
 }
 
 fn pull_policy(field: &Field<'_>, out: &mut Findings) -> PullPolicy {

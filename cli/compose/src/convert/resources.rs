@@ -3,7 +3,10 @@
 use skep_model::{GenericCount, Limits, Reservations, Resources};
 
 use crate::reader::{Field, Findings};
-use crate::words::{parse_bytes, parse_cpus};
+use crate::words::{parse_bytes, parse_cpus, parse_duration};
+
+/// The kernel's default period for CPU quotas, in microseconds.
+const CPU_PERIOD_DEFAULT: u64 = 100_000;
 
 /// Limits and reservations in Compose's keys for single containers, such as `mem_limit`.
 #[derive(Default)]
@@ -17,9 +20,12 @@ pub(super) struct Bounds {
 impl Bounds {
     pub(super) fn read(service: &[Field<'_>], out: &mut Findings) -> Self {
         let mut bounds = Self::default();
+        let (mut quota, mut period) = (0, 0);
         for entry in service {
             match entry.key {
                 "cpus" => bounds.limits.nano_cpus = entry.parsed(out, parse_cpus).unwrap_or_default(),
+                "cpu_quota" => quota = entry.parsed(out, microseconds).unwrap_or_default(),
+                "cpu_period" => period = entry.parsed(out, microseconds).unwrap_or_default(),
                 "mem_limit" => {
                     bounds.limits.memory_bytes = entry.parsed(out, parse_bytes).unwrap_or_default();
                 }
@@ -33,6 +39,10 @@ impl Bounds {
                 }
                 _ => {}
             }
+        }
+        if bounds.limits.nano_cpus == 0 {
+            let period = if period == 0 { CPU_PERIOD_DEFAULT } else { period };
+            bounds.limits.nano_cpus = quota.saturating_mul(1_000_000_000) / period;
         }
         bounds
     }
@@ -53,6 +63,16 @@ impl Bounds {
 
 fn positive(number: i64) -> u64 {
     u64::try_from(number).unwrap_or_default()
+}
+
+/// A number of microseconds, or a duration. A negative number means no limit.
+fn microseconds(text: &str) -> Result<u64, String> {
+    match text.parse::<i64>() {
+        Ok(number) => Ok(positive(number)),
+        Err(_) => {
+            parse_duration(text).map(|duration| u64::try_from(duration.as_micros()).unwrap_or(u64::MAX))
+        }
+    }
 }
 
 fn signed(text: &str) -> Result<i64, String> {

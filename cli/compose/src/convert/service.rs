@@ -74,7 +74,7 @@ fn container(
     out: &mut Findings,
 ) {
     if process(entry, spec, caller, out)
-        || isolation(entry, spec, out)
+        || isolation(entry, spec, caller, out)
         || sharing(entry, &mut spec.surroundings, out)
     {
         return;

@@ -185,3 +185,27 @@ fn cpus_disks_and_graphics_cards_are_shared_as_with_run() {
     assert_eq!(format!("{:?}", own.vendor_devices), r#"[Gpus(Some(2)), Named("vendor.com/card=one")]"#);
     assert_eq!((&own.disks[0].path[..], own.disks[0].value), ("/dev/sda", 1 << 20));
 }
+
+#[test]
+fn device_rules_quotas_and_seccomp_profiles_take_effect() {
+    let spec = whole("device_cgroup_rules: ['c 189:* rmw']\n    cpu_quota: 25000\n    cpu_period: 50ms");
+    assert_eq!(spec.task.container.surroundings.device_rules[0].major, Some(189));
+    assert_eq!(spec.task.resources.limits.nano_cpus, 500_000_000);
+    assert_eq!(whole("cpu_quota: 25000").task.resources.limits.nano_cpus, 250_000_000);
+    assert_eq!(whole("cpu_quota: 25000\n    cpus: 2").task.resources.limits.nano_cpus, 2_000_000_000);
+
+    let files =
+        [("/srv/app/good.json", "{ \"defaultAction\": \"SCMP_ACT_ALLOW\" }"), ("/srv/app/bad.json", "[]")];
+    let world = World { files: files.into(), ..World::default() };
+    let load = |keys: &str| world.load(&[&format!("services:\n  web: {{image: a, {keys}}}")]);
+    let loaded = load("security_opt: [seccomp=./good.json]").unwrap();
+    let profile = loaded.spec.services[0].task.container.surroundings.seccomp_profile.as_deref();
+    assert_eq!(profile, Some(r#"{"defaultAction":"SCMP_ACT_ALLOW"}"#));
+    for (keys, error) in [
+        ("security_opt: [seccomp=bad.json]", "bad.json is not a seccomp profile"),
+        ("security_opt: [seccomp=gone.json]", "cannot read /srv/app/gone.json"),
+        ("device_cgroup_rules: [everything]", "is not a rule like"),
+    ] {
+        assert!(load(keys).unwrap_err().contains(error), "{keys}");
+    }
+}

@@ -1,5 +1,9 @@
 //! How a container uses its node, beyond what Docker's services can say.
 
+use std::str::FromStr;
+
+use crate::Invalid;
+
 /// A container's settings for its node's CPUs, disks, devices and kernel.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
@@ -54,6 +58,35 @@ pub struct DeviceRule {
     pub minor: Option<u32>,
     /// The allowed operations: one or more of `r`, `w` and `m`.
     pub permissions: String,
+}
+
+impl FromStr for DeviceRule {
+    type Err = Invalid;
+
+    /// Parses a rule in the kernel's syntax, such as `c 42:* rmw`.
+    fn from_str(text: &str) -> Result<Self, Invalid> {
+        let parsed = || {
+            let mut words = text.split(' ');
+            let (kind, numbers, permissions) = (words.next()?, words.next()?, words.next()?);
+            let kind = match kind {
+                "a" => None,
+                "b" => Some(DeviceKind::Block),
+                "c" => Some(DeviceKind::Character),
+                _ => return None,
+            };
+            let (major, minor) = numbers.split_once(':')?;
+            let number = |text: &str| if text == "*" { Some(None) } else { text.parse().ok().map(Some) };
+            let fits = words.next().is_none()
+                && (1..=3).contains(&permissions.len())
+                && permissions.chars().all(|c| "rwm".contains(c));
+            let (major, minor) = (number(major)?, number(minor)?);
+            fits.then(|| Self { kind, major, minor, permissions: permissions.to_owned() })
+        };
+        let reason = || {
+            format!("'{text}' is not a rule like 'c 42:* rmw': a kind (a, b or c), numbers and permissions")
+        };
+        parsed().ok_or_else(|| Invalid::new("device_rules", reason()))
+    }
 }
 
 /// A device that a file of its vendor describes, with all that a container needs to use it.
