@@ -1,10 +1,10 @@
-//! Tests Docker's current CLI, Compose and Traefik with a real daemon.
+//! Tests Docker's current CLI, Compose, Traefik and Testcontainers with a real daemon.
 
 #[cfg(test)]
 mod tests {
-    use std::process::{Child, Stdio};
+    use std::process::{Child, Command, Stdio};
 
-    use skep_harness::{Host, Ran, has_current_clients, until};
+    use skep_harness::{Host, Ran, has_current_clients, until, workspace};
 
     const SHOP: &str = "
 services:
@@ -107,6 +107,24 @@ services:
                 .failed()
                 .contains("no such platform")
         );
+    }
+
+    #[test]
+    fn testcontainers_runs_a_compose_file() {
+        let Some(host) = manager() else { return };
+        // The Python for which its packages were installed, whatever `PATH` the client gets.
+        let python =
+            Command::new("python3").args(["-c", "import sys; print(sys.executable)"]).output().unwrap();
+        let mut script = host.current_client(String::from_utf8(python.stdout).unwrap().trim());
+        script.arg(workspace().join("tests/clients/testcontainers_library.py")).arg(host.path("project"));
+        script.env("PYTHONPATH", workspace().join("target/clients/testcontainers"));
+        // Its cleanup container is on Docker Hub.
+        script
+            .env("TESTCONTAINERS_RYUK_DISABLED", "true")
+            .env("TESTCONTAINERS_CONNECTION_MODE", "docker_host");
+        let output = script.output().unwrap();
+        assert_eq!(output.stdout, b"passed\n", "{}", String::from_utf8_lossy(&output.stderr));
+        assert_eq!(docker(&host, "ps -aq").ok(), "");
     }
 
     #[test]

@@ -31,7 +31,7 @@ impl Host {
         ran(&output_in_time(command.current_dir(directory).args(arguments).stdin(Stdio::null())))
     }
 
-    /// A command for `docker`, `docker-compose`, `docker-buildx` or `traefik` that the caller starts. It runs in
+    /// A command for `docker`, `docker-compose`, `docker-buildx`, `traefik` or an absolute path, which the caller starts. It runs in
     /// this host's namespaces, and its environment has only this host's socket, home and variables.
     ///
     /// # Panics

@@ -12,6 +12,7 @@ pub(crate) const EVERYWHERE: &[Check] = &[
     Check::Privileged,
     Check::Limits,
     Check::Exec,
+    Check::Journald,
     Check::Apparmor,
     Check::Voting,
     Check::Networks,
@@ -33,6 +34,8 @@ pub enum Check {
     Limits,
     /// Exec into a container with cgroups of its own
     Exec,
+    /// The log driver journald reaches the journal, with names and priorities
+    Journald,
     /// Containers have the AppArmor profile skep-default
     Apparmor,
     /// The voting example over two hosts
@@ -70,6 +73,7 @@ impl Check {
             Self::Privileged => site.each(containers::privileged).map(drop),
             Self::Limits => site.each(containers::limits).map(drop),
             Self::Exec => site.each(containers::exec).map(drop),
+            Self::Journald => site.each(containers::journald).map(drop),
             Self::Apparmor => site.each(containers::apparmor).map(drop),
             Self::Voting => examples::voting(site),
             Self::Hello => examples::hello(site),

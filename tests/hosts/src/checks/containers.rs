@@ -46,6 +46,14 @@ pub(super) fn exec(machine: &Machine) -> Result<()> {
     machine.prints(&script, "0::/init.scope")
 }
 
+pub(super) fn journald(machine: &Machine) -> Result<()> {
+    let script = "skep run -d --name talker --network none --log-driver journald busybox sh -c 'echo fine; echo bad >&2; exec sleep 1000' >/dev/null
+        trap 'skep rm -f talker >/dev/null' EXIT
+        for _ in {1..60}; do [ \"$(journalctl -q -o cat CONTAINER_NAME=talker | wc -l)\" != 2 ] || break; sleep 1; done
+        for level in 6 3; do journalctl -q -o cat CONTAINER_NAME=talker PRIORITY=$level; done";
+    machine.prints(script, "fine\nbad")
+}
+
 pub(super) fn apparmor(machine: &Machine) -> Result<()> {
     machine.prints(&run("--network none", "cat /proc/self/attr/current"), "skep-default (enforce)")
 }
