@@ -1,5 +1,7 @@
 //! Shortens ids, image names and other texts for tables.
 
+use skep_model::ImageName;
+
 /// Length of a shortened id, in characters.
 const ID_SHORT: usize = 12;
 
@@ -26,7 +28,7 @@ pub(crate) fn capitalised(word: &str) -> String {
 /// An image reference without its digest, if it has a tag.
 pub(crate) fn image_name(image: &str) -> String {
     match image.split_once('@') {
-        Some((name, _)) if name.rsplit('/').next().is_some_and(|last| last.contains(':')) => name.to_owned(),
+        Some((name, _)) if ImageName::split(name).has_version() => name.to_owned(),
         _ => image.to_owned(),
     }
 }

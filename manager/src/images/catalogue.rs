@@ -8,8 +8,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use skep_model::{
-    Availability, FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder, Node, NodeId, NodeRole,
-    NodeState,
+    Availability, FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder, ImageName, Node, NodeId,
+    NodeRole, NodeState,
 };
 use skep_store::View;
 
@@ -124,50 +124,16 @@ fn holder(now: Now<'_>, node: NodeId, report: &Report) -> Option<ImageHolder> {
 
 /// What an image is found by when a service names it like this: its digest, or else its canonical name.
 fn key(name: &str) -> String {
-    if let Some((_, digest)) = name.split_once('@') {
-        return digest.to_owned();
-    }
-    let is_tagged = name.rsplit('/').next().is_some_and(|last| last.contains(':'));
-    let tag = if is_tagged { "" } else { ":latest" };
-    // Short names leave out the registry, and the folder `library`.
-    let left_out = match name.split_once('/') {
-        None => "docker.io/library/",
-        Some((first, _)) if first.contains(['.', ':']) || first == "localhost" => "",
-        Some(_) => "docker.io/",
+    let name = ImageName::split(name);
+    let canonical = || {
+        format!(
+            "{}/{}:{}",
+            name.full_registry(),
+            name.full_path(),
+            name.tag.unwrap_or(ImageName::DEFAULT_TAG)
+        )
     };
-    format!("{left_out}{name}{tag}")
-}
-
-/// The node for another copy: one that runs the service, if possible, because it gets the image anyway.
-fn place(
-    reports: &BTreeMap<NodeId, Report>,
-    now: Now<'_>,
-    (own, image, name): (NodeId, &HeldImage, &str),
-    unfit: &[NodeId],
-) -> Option<ImageHolder> {
-    let own_description = &now.view.node(own)?.description;
-    let is_fit = |node: &Node| {
-        node.id != own
-            && !unfit.contains(&node.id)
-            && node.status.state == NodeState::Ready
-            && node.spec.availability != Availability::Drain
-            && !node.description.disk_full
-            && node.description.architecture == own_description.architecture
-    };
-    let fit = reports.iter().filter(|(node, _)| now.view.node(**node).is_some_and(|node| is_fit(node)));
-    let fit = fit.filter_map(|(node, report)| holder(now, *node, report));
-    fit.max_by_key(|holder| {
-        let mut hasher = DefaultHasher::new();
-        (&image.id, holder.node, now.time.as_secs() / CHOICE_LASTS.as_secs()).hash(&mut hasher);
-        (runs(now.view, holder.node, name), hasher.finish())
-    })
-}
-
-/// Whether the node has a task with this image.
-fn runs(view: &View, node: NodeId, name: &str) -> bool {
-    let mut specs =
-        view.specs_on_node(node).filter_map(|(service, version, _)| view.revision(service, version));
-    specs.any(|revision| revision.spec.task.container.image == name)
+    name.digest.map_or_else(canonical, str::to_owned)
 }
 
 #[cfg(test)]

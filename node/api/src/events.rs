@@ -7,7 +7,7 @@ use std::time::Duration;
 use axum::extract::State;
 use axum::response::Response;
 use futures::{Stream, StreamExt, stream};
-use skep_model::Timestamp;
+use skep_model::{ImageName, Timestamp};
 use skep_rest::Event;
 use skep_runtime::{Env, Latest};
 
@@ -151,10 +151,8 @@ fn is_action(value: &str, action: &str) -> bool {
 /// its tag.
 fn of_object(event: &Event, kind: &str, value: &str, named: bool) -> bool {
     let attributes = &event.actor.attributes;
-    let is_it = |found: &String| {
-        let untagged = found.rsplit_once(':').filter(|(_, tag)| kind == "image" && !tag.contains('/'));
-        found == value || untagged.is_some_and(|(name, _)| name == value)
-    };
+    let is_it =
+        |found: &String| found == value || (kind == "image" && ImageName::split(found).repository == value);
     (event.kind == kind && (named || attributes.get("name").is_some_and(is_it)))
         || attributes.get(kind).is_some_and(is_it)
 }

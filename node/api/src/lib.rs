@@ -17,7 +17,6 @@ mod error;
 mod events;
 mod exec;
 mod filters;
-mod glob;
 mod host;
 mod host_check;
 mod incoming;

@@ -21,10 +21,12 @@ mod free_name;
 mod host_facts;
 mod host_ranges;
 mod ids;
+mod image_name;
 pub mod limits;
 mod local_image;
 mod node_call;
 mod object;
+mod pattern;
 mod slot_volume;
 mod spec;
 mod subnet6;
@@ -59,6 +61,7 @@ pub use ids::{
     AttachmentId, CallId, ClusterId, ConfigId, ID_DIGITS, NetworkId, NodeId, SecretId, ServiceId, SessionId,
     StackId, TaskId, VolumeId, from_base36, to_base36,
 };
+pub use image_name::ImageName;
 pub use local_image::{FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder};
 pub use node_call::{CallPiece, ExecSpec, LogQuery, NodeCall, RelayedCall};
 pub use object::{
@@ -68,6 +71,7 @@ pub use object::{
     RootCa, RootRotation, Secret, Service, ServiceEndpoint, ServiceRevision, Stack, StackRevision, Task,
     TaskNetwork, TaskRecord, TaskStatus, UnlockKey, UpdateFailure, UpdateState, UpdateStatus, Volume,
 };
+pub use pattern::{Pattern, PatternError, clean_path};
 pub use slot_volume::SlotVolume;
 pub use spec::{
     Availability, BALANCE_LABEL, Balance, ClusterSpec, ConfigReference, Constraint, ContainerSpec,

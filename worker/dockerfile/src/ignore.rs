@@ -1,6 +1,7 @@
 //! `.dockerignore` files.
 
-use crate::pattern::{Pattern, clean};
+use skep_model::{Pattern, clean_path};
+
 use crate::problem::{Position, Problem};
 use crate::{MAX_FILE, MAX_PROBLEMS};
 
@@ -66,7 +67,7 @@ fn rule(line: &str) -> Result<Option<Rule>, String> {
     if path.is_empty() {
         return Err("a pattern is missing after the !".to_owned());
     }
-    let path = clean(path);
+    let path = clean_path(path);
     let pattern = Pattern::new(&path).map_err(|error| error.to_string())?;
     // The root itself can't be excluded, and what is above it is not in the context.
     let outside = path.is_empty() || path == ".." || path.starts_with("../");

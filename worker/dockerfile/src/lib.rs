@@ -16,7 +16,6 @@ mod lines;
 mod mount;
 mod pairs;
 mod parse;
-mod pattern;
 mod problem;
 mod read;
 mod run;
@@ -38,8 +37,8 @@ pub use expand::{ExpandError, expand, expand_document, expand_words};
 pub use ignore::Ignore;
 pub use mount::{Access, Mount, MountFlag, MountKind, Sharing};
 pub use parse::{parse, parse_instruction};
-pub use pattern::{Pattern, PatternError, matches};
 pub use problem::{Position, Problem};
+pub use skep_model::Pattern;
 pub use tree::{
     Add, Argument, Check, Command, Copy, Dockerfile, Healthcheck, InlineFile, Instruction, Kind, Network,
     Run, Security, Stage,

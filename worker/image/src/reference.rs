@@ -3,14 +3,10 @@
 use std::fmt;
 use std::str::FromStr;
 
+use skep_model::ImageName;
+
 use crate::{Error, digest};
 
-/// The registry and folder of short names, as in Docker.
-const DEFAULT_DOMAIN: &str = "docker.io";
-/// An old name of the default registry.
-const OLD_DEFAULT_DOMAIN: &str = "index.docker.io";
-const DEFAULT_FOLDER: &str = "library/";
-const DEFAULT_TAG: &str = "latest";
 const PATH_MAX_BYTES: usize = 255;
 const TAG_MAX_BYTES: usize = 128;
 
@@ -73,15 +69,14 @@ impl Reference {
     }
 }
 
-/// The short form, without the default registry and folder.
+/// The short form, without the default registry and `library/`.
 impl fmt::Display for Reference {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // A folder that looks like a registry would be parsed as one.
-        let hides_folder = self.path.split_once('/').is_some_and(|(first, _)| is_domain(first));
-        if self.domain != DEFAULT_DOMAIN || hides_folder {
+        // A path that begins like a registry would be parsed as one.
+        if self.domain != ImageName::DEFAULT_REGISTRY || ImageName::split(&self.path).registry.is_some() {
             return out.write_str(&self.canonical());
         }
-        let short = self.path.strip_prefix(DEFAULT_FOLDER).filter(|rest| !rest.contains('/'));
+        let short = self.path.strip_prefix(ImageName::OFFICIAL).filter(|rest| !rest.contains('/'));
         out.write_str(&self.with_marks(short.unwrap_or(&self.path)))
     }
 }
@@ -98,34 +93,13 @@ fn read(text: &str) -> Result<Reference, &'static str> {
     if digest::are_digits(text) {
         return Err("64 hexadecimal digits are an image's id, not a name");
     }
-    let (rest, digest) = match text.split_once('@') {
-        Some((rest, digest)) => (rest, Some(read_digest(digest)?)),
-        None => (text, None),
-    };
-    let (name, tag) = match rest.rsplit_once(':') {
-        Some((name, tag)) if !tag.contains('/') => (name, Some(read_tag(tag)?)),
-        _ => (rest, None),
-    };
-    let (domain, path) = split_domain(name);
-    check_domain(domain)?;
-    check_path(path)?;
-    let domain = if domain == OLD_DEFAULT_DOMAIN { DEFAULT_DOMAIN } else { domain };
-    let folder = if domain == DEFAULT_DOMAIN && !path.contains('/') { DEFAULT_FOLDER } else { "" };
-    let tag = tag.or_else(|| digest.is_none().then(|| DEFAULT_TAG.to_owned()));
-    Ok(Reference { domain: domain.to_owned(), path: format!("{folder}{path}"), tag, digest })
-}
-
-/// Whether the first part of a name is a registry: it contains a dot, a colon or a capital letter, or is
-/// `localhost`.
-fn is_domain(first: &str) -> bool {
-    first.contains(['.', ':']) || first == "localhost" || first.contains(|c: char| c.is_ascii_uppercase())
-}
-
-fn split_domain(name: &str) -> (&str, &str) {
-    match name.split_once('/') {
-        Some((first, rest)) if is_domain(first) => (first, rest),
-        _ => (DEFAULT_DOMAIN, name),
-    }
+    let name = ImageName::split(text);
+    let digest = name.digest.map(read_digest).transpose()?;
+    let tag = name.tag.map(read_tag).transpose()?;
+    check_domain(name.full_registry())?;
+    check_path(name.path)?;
+    let tag = tag.or_else(|| digest.is_none().then(|| ImageName::DEFAULT_TAG.to_owned()));
+    Ok(Reference { domain: name.full_registry().to_owned(), path: name.full_path(), tag, digest })
 }
 
 fn check_domain(domain: &str) -> Result<(), &'static str> {

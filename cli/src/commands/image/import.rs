@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use super::progress::{Shown, follow};
+use super::tag::repository_and_tag;
 use crate::client::{Client, Query, body_from, body_from_stdin};
 use crate::failure::Failure;
 
@@ -24,10 +25,7 @@ impl Import {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let mut query = Query::new("/images/create").with("fromSrc", "-");
         if let Some(name) = &self.name {
-            let (repository, tag) = match name.rsplit_once(':') {
-                Some((repository, tag)) if !tag.contains('/') => (repository, tag),
-                _ => (name.as_str(), ""),
-            };
+            let (repository, tag) = repository_and_tag(name);
             query = query.with("repo", repository).with("tag", tag);
         }
         for change in &self.change {

@@ -2,6 +2,7 @@
 
 use clap::Args;
 use skep_image::Reference;
+use skep_model::ImageName;
 
 use super::transfer::{follow, logged_in};
 use crate::client::{Client, Query};
@@ -42,7 +43,7 @@ pub(crate) async fn pull(client: &Client, image: &str, platform: Option<&str>) -
 impl Pull {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let image: Reference = self.image.parse().map_err(|error| Failure::Invalid(format!("{error}")))?;
-        let named = self.image.rsplit('/').next().unwrap_or_default().contains([':', '@']);
+        let named = ImageName::split(&self.image).has_version();
         if self.all_tags && named {
             return Err(Failure::Invalid(
                 "tag can't be used with --all-tags/-a: name the repository alone".into(),

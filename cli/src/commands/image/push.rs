@@ -2,6 +2,7 @@
 
 use clap::Args;
 use skep_image::Reference;
+use skep_model::ImageName;
 
 use super::transfer::{follow, logged_in};
 use crate::client::{Client, Query};
@@ -34,7 +35,7 @@ impl Push {
         if image.digest().is_some() {
             return Err(Failure::Invalid("cannot push a digest reference: name the image by its tag".into()));
         }
-        let named = self.image.rsplit('/').next().unwrap_or_default().contains(':');
+        let named = ImageName::split(&self.image).has_version();
         if self.all_tags && named {
             return Err(Failure::Invalid(
                 "tag can't be used with --all-tags/-a: name the repository alone".into(),

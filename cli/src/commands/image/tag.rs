@@ -1,6 +1,7 @@
 //! `skep tag` and `skep image tag`.
 
 use clap::Args;
+use skep_model::ImageName;
 
 use crate::client::{Client, Nothing, Query};
 use crate::failure::Failure;
@@ -16,12 +17,17 @@ pub(crate) struct Tag {
 
 impl Tag {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let (repository, tag) = match self.target.rsplit_once(':') {
-            Some((repository, tag)) if !tag.contains('/') => (repository, tag),
-            _ => (self.target.as_str(), ""),
-        };
+        let (repository, tag) = repository_and_tag(&self.target);
         let path = format!("/images/{}/tag", Query::segment(&self.source));
         let query = Query::new(path).with("repo", repository).with("tag", tag);
         client.post::<Nothing>(query.as_str(), &Nothing::Null).await.map(drop)
+    }
+}
+
+/// A new name as the API takes it. One with a digest stays whole, so that the daemon refuses it.
+pub(super) fn repository_and_tag(text: &str) -> (&str, &str) {
+    match ImageName::split(text) {
+        ImageName { repository, tag, digest: None, .. } => (repository, tag.unwrap_or_default()),
+        _ => (text, ""),
     }
 }

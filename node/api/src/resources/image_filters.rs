@@ -1,11 +1,10 @@
 //! Filters for listing and pruning images.
 
-use skep_model::Timestamp;
+use skep_model::{ImageName, Pattern, Timestamp};
 use skep_rest::ImageSummary;
 
 use crate::api::Api;
 use crate::filters::Filters;
-use crate::glob::fits_glob;
 use crate::refusal::Refusal;
 use crate::time_parameter::parse_time;
 
@@ -85,12 +84,8 @@ async fn created(api: &Api, name: &str, images: &[ImageSummary]) -> Result<u64, 
 
 /// Whether a pattern matches a name, with or without its tag or digest.
 fn fits_reference(pattern: &str, name: &str) -> bool {
-    let without_digest = name.split_once('@').map_or(name, |(name, _)| name);
-    let repository = match without_digest.rsplit_once(':') {
-        Some((repository, tag)) if !tag.contains('/') => repository,
-        _ => without_digest,
-    };
-    fits_glob(pattern, name) || fits_glob(pattern, repository)
+    Pattern::shallow(pattern)
+        .is_ok_and(|pattern| pattern.matches(name) || pattern.matches(ImageName::split(name).repository))
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use axum::http::Method;
 use axum::http::request::Parts;
 use axum::response::Response;
 use futures::StreamExt;
+use skep_model::ImageName;
 use skep_rest::{AuthConfig, DistributionInspect, LoginAnswer};
 
 use super::unsupported;
@@ -94,7 +95,7 @@ fn with_tag(name: &str, tag: &str) -> String {
 }
 
 fn has_tag(name: &str) -> bool {
-    name.rsplit('/').next().unwrap_or_default().contains([':', '@'])
+    ImageName::split(name).has_version()
 }
 
 fn answer(lines: TransferLines) -> Response {

@@ -10,7 +10,6 @@ mod dependency;
 mod endpoint;
 mod health;
 mod hook;
-mod image_name;
 mod isolation;
 mod log_files;
 mod mount;

@@ -1,6 +1,5 @@
 //! Service and task specs.
 
-use super::image_name::familiar_image;
 use crate::{
     ContainerSpec, ContentKey, Dependency, EndpointSpec, Labels, LogDriver, NetworkAttachment, NetworkMode,
     Placement, Resources, RestartCondition, RestartPolicy, ServiceMode, UpdateConfig,

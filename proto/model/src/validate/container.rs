@@ -6,9 +6,9 @@ use super::isolation::validate_isolation;
 use super::mount::validate_mounts;
 use super::process::validate_process;
 use super::surroundings::validate_surroundings;
-use crate::task_template::check_task_template;
 use crate::template::is_template;
 use crate::{ContainerSpec, Invalid, Labels, MountKind, TaskTemplate, limits};
+use crate::{ImageName, task_template::check_task_template};
 
 /// Checks a container's spec. Pass the service's labels if it belongs to a service, because its spec may then
 /// contain templates.
@@ -93,11 +93,7 @@ fn fault_of_name(name: &str) -> Option<&'static str> {
     if name.ends_with([':', '/']) {
         return Some("it must not end with ':' or '/'");
     }
-    let name = name.rsplit_once(':').filter(|(_, tag)| !tag.contains('/')).map_or(name, |(name, _)| name);
-    let is_registry = |first: &str| {
-        first.contains(['.', ':']) || first == "localhost" || first.contains(|c: char| c.is_ascii_uppercase())
-    };
-    let path = name.split_once('/').filter(|(first, _)| is_registry(first)).map_or(name, |(_, path)| path);
+    let path = ImageName::split(name).path;
     if path.contains(|c: char| c.is_ascii_uppercase()) {
         return Some("names must be lowercase");
     }

@@ -1,6 +1,12 @@
 //! Patterns for paths, and `.dockerignore`.
 
-use crate::{Ignore, Pattern, matches};
+use skep_model::PatternError;
+
+use crate::{Ignore, Pattern};
+
+fn matches(pattern: &str, path: &str) -> Result<bool, PatternError> {
+    Pattern::new(pattern).map(|pattern| pattern.matches(path))
+}
 
 #[test]
 fn patterns() {

@@ -1,13 +1,13 @@
-//! Patterns for paths: `*` and `?` stay within a name, `**` crosses directories, `[a-z]` is one of several characters.
+//! Glob patterns for paths and image names: `*` and `?` stay within a name, `**` crosses directories, `[a-z]` is one of several characters.
 
 use std::iter::Peekable;
 use std::str::Chars;
 
-use crate::MAX_PATTERN;
+use crate::limits::DOCKERFILE_PATTERN_CHARACTERS_MAX as MAX_PATTERN;
 
 /// A pattern that is written wrongly.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{pattern:?} is no pattern for paths: {message}")]
+#[error("{pattern:?} is not a valid pattern: {message}")]
 pub struct PatternError {
     /// The pattern.
     pub pattern: String,
@@ -40,18 +40,9 @@ enum Token {
     },
 }
 
-/// Whether a path fits a pattern. [`Pattern`] is faster for many paths.
-///
-/// # Errors
-///
-/// The pattern is written wrongly.
-pub fn matches(pattern: &str, path: &str) -> Result<bool, PatternError> {
-    Pattern::new(pattern).map(|pattern| pattern.matches(path))
-}
-
 /// The shortest form of a path: no empty names, no `.`, and `..` taken together with the name before it. `..` at the
 /// start stays, except after a `/`.
-pub(crate) fn clean(path: &str) -> String {
+pub fn clean_path(path: &str) -> String {
     let rooted = path.starts_with('/');
     let mut names: Vec<&str> = Vec::new();
     for name in path.split('/') {
@@ -70,9 +61,21 @@ impl Pattern {
     ///
     /// # Errors
     ///
-    /// A bracket without end, an empty or wrong class, a `\` at the end, or more than [`MAX_PATTERN`] characters.
+    /// A bracket without end, an empty or wrong class, a `\` at the end, or more than the maximum number of characters.
     pub fn new(pattern: &str) -> Result<Self, PatternError> {
-        let path = clean(&format!("/{pattern}"));
+        Self::parse(pattern, clean_path(&format!("/{pattern}")), true)
+    }
+
+    /// Reads a pattern as Go's `path.Match` does: as it is written, and `**` is no more than `*`.
+    ///
+    /// # Errors
+    ///
+    /// As [`Self::new`].
+    pub fn shallow(pattern: &str) -> Result<Self, PatternError> {
+        Self::parse(pattern, pattern.to_owned(), false)
+    }
+
+    fn parse(pattern: &str, path: String, recursive: bool) -> Result<Self, PatternError> {
         let fail = |message: &str| PatternError { pattern: pattern.to_owned(), message: message.to_owned() };
         if path.chars().count() > MAX_PATTERN {
             return Err(PatternError {
@@ -87,7 +90,7 @@ impl Pattern {
         let mut chars = path.chars().peekable();
         while let Some(c) = chars.next() {
             match c {
-                '*' if chars.next_if_eq(&'*').is_some() => deep(&mut chars, &mut tokens),
+                '*' if recursive && chars.next_if_eq(&'*').is_some() => deep(&mut chars, &mut tokens),
                 '*' => tokens.push(Token::Star),
                 '?' => tokens.push(Token::Any),
                 '[' => {
@@ -246,5 +249,40 @@ fn member(chars: &mut Peekable<Chars<'_>>) -> Option<char> {
         '-' | ']' => None,
         '\\' => chars.next(),
         c => Some(c),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Pattern;
+
+    #[test]
+    fn shallow_patterns_follow_go() {
+        let fits =
+            |pattern: &str, text: &str| Pattern::shallow(pattern).is_ok_and(|pattern| pattern.matches(text));
+        for (pattern, text) in [
+            ("a*c", "abbc"),
+            ("*", ""),
+            ("a?c/*", "abc/d"),
+            ("[a-c]x[^0-9]", "bxy"),
+            ("a\\*", "a*"),
+            ("**b", "ab"),
+        ] {
+            assert!(fits(pattern, text), "{pattern} {text}");
+        }
+        for (pattern, text) in [
+            ("a*c", "ab/c"),
+            ("**", "a/b"),
+            ("/a", "a"),
+            ("", "a"),
+            ("?", "/"),
+            ("[a-c", "a"),
+            ("[^a]", "a"),
+            ("a\\", "a"),
+            ("a", "ab"),
+        ] {
+            assert!(!fits(pattern, text), "{pattern} {text}");
+        }
+        assert!(!fits(&"*a".repeat(200), &"a".repeat(199)), "and it does not take long");
     }
 }
