@@ -107,8 +107,12 @@ pub fn restore(backup: &[u8], node: RestoringNode<'_>) -> Result<RestoredSwarm, 
     let random = node.env.random();
     let (id, raft_id) = (NodeId::new(random.id()), random.number());
     let (now, valid) = (node.env.now(), cluster.spec.node_certificate_validity);
-    let certificate_pem =
-        Authority::of(&cluster)?.sign(&request, (cluster.id, id, NodeRole::Manager), now, valid)?;
+    let certificate_pem = Authority::of(&cluster)?.sign(
+        &request,
+        skep_identity::Subject { cluster: cluster.id, node: id, role: NodeRole::Manager },
+        now,
+        valid,
+    )?;
     let own = Node {
         id,
         meta: Meta { version: view.version(), created_at: now, updated_at: now, ..Meta::default() },

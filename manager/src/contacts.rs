@@ -147,7 +147,11 @@ mod tests {
         let now = Env::real().now();
         let root = new_root(now).unwrap();
         let (key_pem, request) = NodeIdentity::request().unwrap();
-        let who = (ClusterId::new(1), NodeId::new(2), NodeRole::Worker);
+        let who = skep_identity::Subject {
+            cluster: ClusterId::new(1),
+            node: NodeId::new(2),
+            role: NodeRole::Worker,
+        };
         let signed = Authority::open(&root).unwrap().sign(&request, who, now, Duration::from_secs(3600));
         let identity = NodeIdentity {
             certificate_pem: signed.unwrap(),

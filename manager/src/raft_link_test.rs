@@ -105,7 +105,7 @@ async fn a_former_manager_is_answered_only_that_its_epoch_is_over() {
     let (manager, identity, address) = Box::pin(manager(directory.path())).await;
     let (cluster, env) = (manager.control().view().cluster().cloned().unwrap(), Env::real());
     let (key_pem, request) = NodeIdentity::request().unwrap();
-    let who = (cluster.id, NodeId::new(9), NodeRole::Manager);
+    let who = skep_identity::Subject { cluster: cluster.id, node: NodeId::new(9), role: NodeRole::Manager };
     let certificate_pem =
         Authority::of(&cluster).unwrap().sign(&request, who, env.now(), LIMIT * 100).unwrap();
     let former = LiveIdentity::new(NodeIdentity { certificate_pem, key_pem, ..identity.get() }).unwrap();

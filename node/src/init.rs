@@ -149,7 +149,7 @@ async fn assemble(
         tracing::warn!(%error, "the new swarm has no leader yet");
     }
     let ids = (swarm.cluster, swarm.node);
-    Member::assemble(&node.setup, membership, ids, (engine, identity, Some(manager)))
+    Member::assemble(&node.setup, membership, ids, engine, identity, Some(manager))
 }
 
 /// Removes the logs and snapshots of previous swarms.

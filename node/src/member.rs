@@ -104,15 +104,17 @@ impl Member {
             Some(_) => started_or_lost(&mut membership, ids.0, &identity, setup).await?,
             None => None,
         };
-        Self::assemble(setup, membership, ids, (engine, identity, manager))
+        Self::assemble(setup, membership, ids, engine, identity, manager)
     }
 
     /// Creates the member from a running engine and manager, and starts its worker.
     pub(crate) fn assemble(
         setup: &MemberSetup,
         membership: Membership,
-        (cluster, node): (ClusterId, NodeId),
-        (engine, identity, manager): (Arc<Engine>, LiveIdentity, Option<Manager>),
+        ids: (ClusterId, NodeId),
+        engine: Arc<Engine>,
+        identity: LiveIdentity,
+        manager: Option<Manager>,
     ) -> Result<Self, MemberError> {
         let env = setup.engine.env.clone();
         let managers = Latest::new(reached(&membership));
@@ -130,8 +132,8 @@ impl Member {
         let (following, attaching, restarting, locking, sharing) = (None, None, None, None, None);
         let mut member = Self {
             membership,
-            cluster,
-            node,
+            cluster: ids.0,
+            node: ids.1,
             identity,
             engine,
             manager,

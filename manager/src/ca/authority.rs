@@ -176,7 +176,7 @@ impl Ca {
     fn certify(&self, node: &Node, request: &[u8]) -> Result<(ClusterId, Certified), CaError> {
         let view = self.writer.view();
         let cluster = view.cluster().ok_or(CaError::NotReady)?;
-        let who = (cluster.id, node.id, node.role);
+        let who = skep_identity::Subject { cluster: cluster.id, node: node.id, role: node.role };
         let (now, valid) = (self.env.now(), cluster.spec.node_certificate_validity);
         let certified = Certified {
             role: node.role,

@@ -47,7 +47,7 @@ pub fn new_swarm(env: &Env, first: FirstNode, spec: ClusterSpec) -> Result<NewSw
     let (cluster, node) = (ClusterId::new(random.id()), NodeId::new(random.id()));
     let root_ca = new_root(env.now())?;
     let (key_pem, request) = NodeIdentity::request()?;
-    let who = (cluster, node, NodeRole::Manager);
+    let who = skep_identity::Subject { cluster, node, role: NodeRole::Manager };
     let certificate_pem =
         Authority::open(&root_ca)?.sign(&request, who, env.now(), spec.node_certificate_validity)?;
     let identity = NodeIdentity { certificate_pem, key_pem, root_pem: root_ca.certificate_pem.clone() };

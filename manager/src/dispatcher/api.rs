@@ -109,14 +109,18 @@ impl Dispatcher {
         }
         tracing::info!(%node, session = %id, address = arrival.address, "agent connected");
         let (sender, receiver) = tokio::sync::mpsc::channel(UPDATES_QUEUED);
-        let updates = assignments::run(
-            self.env.clone(),
-            self.writer.clone(),
-            (Arc::clone(&self.sessions), Arc::clone(&self.checkups), Arc::clone(&self.calls)),
-            (node, session, wake, arrival.leaving),
-            SentEndpoints::new(arrival.takes_backend_changes),
-            sender,
-        );
+        let feed = assignments::Feed {
+            env: self.env.clone(),
+            writer: self.writer.clone(),
+            sessions: Arc::clone(&self.sessions),
+            checkups: Arc::clone(&self.checkups),
+            calls: Arc::clone(&self.calls),
+            node,
+            session,
+            wake,
+            leaving: arrival.leaving,
+        };
+        let updates = assignments::run(feed, SentEndpoints::new(arrival.takes_backend_changes), sender);
         let updates = Arc::new(self.env.spawn("assignments", updates));
         self.loops.update(|loops| {
             // Only before the list would grow, so that not every new session walks all others.

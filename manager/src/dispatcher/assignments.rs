@@ -46,15 +46,31 @@ struct SentState {
     looked: u64,
 }
 
+/// One session of an agent, and the sources of what it is sent.
+pub(super) struct Feed {
+    pub(super) env: Env,
+    pub(super) writer: StoreWriter,
+    pub(super) sessions: Arc<Sessions>,
+    pub(super) checkups: Arc<Checkups>,
+    pub(super) calls: Arc<Exchange>,
+    pub(super) node: NodeId,
+    pub(super) session: Session,
+    /// Notified when something concerns the node.
+    pub(super) wake: Arc<Notify>,
+    /// Whether the node opened this session to say that it shuts down.
+    pub(super) leaving: bool,
+}
+
+/// What goes to a node besides its tasks.
+struct Extras {
+    endpoints: Option<EndpointNews>,
+    checkup: Option<Checkup>,
+    calls: Vec<RelayedCall>,
+}
+
 /// Sends updates until the session ends: first the complete state, then differences.
-pub(super) async fn run(
-    env: Env,
-    writer: StoreWriter,
-    (sessions, checkups, calls): (Arc<Sessions>, Arc<Checkups>, Arc<Exchange>),
-    (node, session, wake, leaving): (NodeId, Session, Arc<Notify>, bool),
-    endpoints: SentEndpoints,
-    updates: Sender<SessionUpdate>,
-) {
+pub(super) async fn run(feed: Feed, endpoints: SentEndpoints, updates: Sender<SessionUpdate>) {
+    let Feed { env, writer, sessions, checkups, calls, node, session, wake, leaving } = feed;
     let mut told = SentState {
         node,
         session,
@@ -88,7 +104,13 @@ pub(super) async fn run(
             sessions.table_sent(node, sent, current);
         }
         let view = writer.view();
-        let update = told.update(&view, &news, (endpoints, checkup, asked_calls), &sessions, env.now());
+        let update = told.update(
+            &view,
+            &news,
+            Extras { endpoints, checkup, calls: asked_calls },
+            &sessions,
+            env.now(),
+        );
         if let Some(update) = update {
             if updates.send(update).await.is_err() {
                 return;
@@ -99,7 +121,7 @@ pub(super) async fn run(
         tokio::select! {
             biased;
             () = updates.closed() => return,
-            () = woken(&env, &sessions, (node, session.id, &wake), sent_at) => {}
+            () = woken(&env, &sessions, node, session.id, &wake, sent_at) => {}
             _ = checkups.asked().changed(asked) => {}
             _ = sessions.acknowledged().changed(acknowledged), if deadline.is_some() => {}
             () = until(&env, deadline) => {}
@@ -111,7 +133,9 @@ pub(super) async fn run(
 async fn woken(
     env: &Env,
     sessions: &Sessions,
-    (node, session, wake): (NodeId, SessionId, &Notify),
+    node: NodeId,
+    session: SessionId,
+    wake: &Notify,
     sent_at: Option<Duration>,
 ) {
     wake.notified().await;
@@ -142,7 +166,7 @@ impl SentState {
         &mut self,
         view: &View,
         news: &News,
-        (endpoints, checkup, calls): (Option<EndpointNews>, Option<Checkup>, Vec<RelayedCall>),
+        Extras { endpoints, checkup, calls }: Extras,
         sessions: &Sessions,
         now: Timestamp,
     ) -> Option<SessionUpdate> {

@@ -207,10 +207,8 @@ fn change_strategy() -> impl Strategy<Value = (u8, u128, u128, u32, u8, u8)> {
     (0..4_u8, 0..12_u128, 0..4_u128, 0..3_u32, any::<u8>(), 0..6_u8)
 }
 
-fn change_of(
-    view: &View,
-    (what, id, service, slot, state, address): (u8, u128, u128, u32, u8, u8),
-) -> Change {
+fn change_of(view: &View, step: (u8, u128, u128, u32, u8, u8)) -> Change {
+    let (what, id, service, slot, state, address) = step;
     let new = task(id, service, slot, state, address);
     match (view.task(new.id), what) {
         (Some(old), 0) => Change::Remove { key: ObjectKey::Task(old.id), version: old.meta.version },

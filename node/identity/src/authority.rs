@@ -18,6 +18,14 @@ pub struct Authority {
     intermediates_pem: String,
 }
 
+/// Whom a node's certificate names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Subject {
+    pub cluster: ClusterId,
+    pub node: NodeId,
+    pub role: NodeRole,
+}
+
 impl Authority {
     /// The authority of a swarm. While the root is being rotated, it signs with the new root's key. Nodes
     /// that still trust the current root, or an earlier one whose cross certificate is still stored, accept
@@ -57,7 +65,7 @@ impl Authority {
     pub fn sign(
         &self,
         request_der: &[u8],
-        (cluster, node, role): (ClusterId, NodeId, NodeRole),
+        Subject { cluster, node, role }: Subject,
         now: Timestamp,
         valid: Duration,
     ) -> Result<String, IdentityError> {
@@ -125,11 +133,11 @@ mod tests {
         params.distinguished_name.push(DnType::OrganizationName, ClusterId::new(1).to_string());
         params.is_ca = IsCa::ExplicitNoCa;
         let request = params.serialize_request(&KeyPair::generate().unwrap()).unwrap();
-        let who = (ClusterId::new(5), NodeId::new(6), NodeRole::Worker);
+        let who = Subject { cluster: ClusterId::new(5), node: NodeId::new(6), role: NodeRole::Worker };
         let signed = authority.sign(request.der(), who, NOW, HOUR).unwrap();
         let der = first_certificate(&signed, "certificate").unwrap();
         let peer = Peer::of(&der).unwrap();
-        assert_eq!((peer.cluster, peer.node, peer.role), who);
+        assert_eq!(Subject { cluster: peer.cluster, node: peer.node, role: peer.role }, who);
         let (_, parsed) = X509Certificate::from_der(&der).unwrap();
         let names = format!("{:?}", parsed.subject_alternative_name().unwrap().unwrap().value);
         assert!(!names.contains("evil") && !names.contains("swarm-manager"), "{names}");
@@ -151,7 +159,7 @@ mod tests {
         let (_, mut request) = NodeIdentity::request().unwrap();
         let last = request.len() - 1;
         request[last] ^= 1;
-        let who = (ClusterId::new(5), NodeId::new(6), NodeRole::Worker);
+        let who = Subject { cluster: ClusterId::new(5), node: NodeId::new(6), role: NodeRole::Worker };
         assert!(authority.sign(&request, who, NOW, HOUR).is_err());
         assert!(key_digest(&request).is_err());
     }

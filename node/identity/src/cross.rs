@@ -83,7 +83,7 @@ fn value_of(part: &AttributeTypeAndValue<'_>) -> Result<DnValue, IdentityError> 
 
 fn try_out(after: &Cluster, rotation: &RootRotation, now: Timestamp) -> Result<(), IdentityError> {
     let (_, request) = NodeIdentity::request()?;
-    let who = (ClusterId::new(1), NodeId::new(1), NodeRole::Manager);
+    let who = crate::Subject { cluster: ClusterId::new(1), node: NodeId::new(1), role: NodeRole::Manager };
     let signed = Authority::of(after)?.sign(&request, who, now, NODE_CERTIFICATE_VALIDITY_MIN)?;
     for root in [&rotation.root_ca, &after.root_ca] {
         verify::chain(&signed, &root.certificate_pem).map_err(|error| {

@@ -33,7 +33,7 @@ mod tls;
 mod token;
 mod verify;
 
-pub use authority::{Authority, key_digest};
+pub use authority::{Authority, Subject, key_digest};
 pub use bulk::node_channel;
 pub use certificate::SERVER_NAME;
 pub use cross::root_rotation;

@@ -42,7 +42,7 @@ fn rotating(cluster: &Cluster) -> Cluster {
 /// A node's certificate as the cluster signs it now, for a node that trusts the given root.
 fn identity(cluster: &Cluster, role: NodeRole, trusted: &RootCa) -> NodeIdentity {
     let (key_pem, request) = NodeIdentity::request().unwrap();
-    let who = (cluster.id, NodeId::new(7), role);
+    let who = crate::Subject { cluster: cluster.id, node: NodeId::new(7), role };
     let certificate_pem = Authority::of(cluster).unwrap().sign(&request, who, now(), HOUR).unwrap();
     NodeIdentity { certificate_pem, key_pem, root_pem: trusted.certificate_pem.clone() }
 }

@@ -239,7 +239,8 @@ mod tests {
         let root = new_root(env.now()).unwrap();
         let authority = Authority::open(&root).unwrap();
         let (key_pem, request) = NodeIdentity::request().unwrap();
-        let who = (ClusterId::new(5), NodeId::new(6), NodeRole::Manager);
+        let who =
+            crate::Subject { cluster: ClusterId::new(5), node: NodeId::new(6), role: NodeRole::Manager };
         let certificate_pem =
             authority.sign(&request, who, env.now(), limits::NODE_CERTIFICATE_VALIDITY).unwrap();
         let identity = NodeIdentity { certificate_pem, key_pem, root_pem: root.certificate_pem.clone() };

@@ -1,9 +1,11 @@
-//! Checks that no file is too long.
+//! Checks the sizes of files and parameter lists.
 
 use crate::tree::rust_files;
 
 /// Maximum number of lines in a file.
 const LINES_MAX: usize = 500;
+/// The same as `too-many-arguments-threshold` in clippy.toml.
+const PARAMETERS_MAX: usize = 6;
 
 #[test]
 fn no_file_is_too_long() {
@@ -14,6 +16,40 @@ fn no_file_is_too_long() {
         .map(|(path, lines)| format!("{} has {lines} lines", path.display()))
         .collect();
     assert!(long.is_empty(), "files over {LINES_MAX} lines:\n{}", long.join("\n"));
+}
+
+/// Clippy counts `(a, b): (A, B)` as one parameter.
+#[test]
+fn no_tuple_hides_parameters() {
+    let mut found = Vec::new();
+    for (path, text) in rust_files() {
+        let long = text.split("fn ").skip(1).filter(|function| parameters(function) > PARAMETERS_MAX);
+        found
+            .extend(long.map(|function| format!("{}: {}", path.display(), function.lines().next().unwrap())));
+    }
+    assert!(found.is_empty(), "more than {PARAMETERS_MAX} parameters; use a struct:\n{}", found.join("\n"));
+    assert_eq!(parameters("f(&self, (a, b): (A, B), c: Map<K, V>, d: impl Fn(A, B) -> C,\n) {"), 5);
+}
+
+/// The number of names in the first parameter list of the text.
+fn parameters(function: &str) -> usize {
+    let Some((_, list)) = function.split_once('(').filter(|(name, _)| !name.contains('\n')) else { return 0 };
+    let (mut depth, mut count, mut in_pattern) = (0, 1, true);
+    for (index, character) in list.char_indices() {
+        match character {
+            '(' | '[' | '{' | '<' => depth += 1,
+            '>' if list[..index].ends_with('-') => {}
+            ')' if depth == 0 => return count - usize::from(list[..index].trim_end().ends_with(',')),
+            ')' | ']' | '}' | '>' => depth -= 1,
+            ',' if depth == 0 => (count, in_pattern) = (count + 1, true),
+            ',' if in_pattern => count += 1,
+            ':' if depth == 0 => in_pattern = false,
+            _ => {}
+        }
+        // The fields of a struct are not parameters.
+        in_pattern &= character != '{';
+    }
+    0
 }
 
 #[test]

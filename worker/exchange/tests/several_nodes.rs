@@ -32,7 +32,11 @@ mod tests {
     fn node(root: &RootCa, id: u128, cluster: u128) -> Node {
         let env = Env::real();
         let (key_pem, request) = NodeIdentity::request().unwrap();
-        let who = (ClusterId::new(cluster), node_id(id), NodeRole::Worker);
+        let who = skep_identity::Subject {
+            cluster: ClusterId::new(cluster),
+            node: node_id(id),
+            role: NodeRole::Worker,
+        };
         let signed = Authority::open(root).unwrap().sign(&request, who, env.now(), Duration::from_secs(3600));
         let identity = NodeIdentity {
             certificate_pem: signed.unwrap(),

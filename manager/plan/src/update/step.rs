@@ -57,7 +57,7 @@ pub(super) fn plan_service(view: &View, now: Timestamp, service: &Service, plan:
     if service.update.as_deref() != Some(&status) {
         plan.group([Change::Update(Service { update: Some(Box::new(status)), ..service.clone() }.into())]);
     }
-    go_on((view, now, service), &config, &slots, &results, plan);
+    go_on(view, now, service, &Rollout { config, slots: &slots, results: &results }, plan);
 }
 
 /// Updates the tasks that an update left out because their node was paused, once the node accepts tasks
@@ -72,7 +72,7 @@ pub(super) fn catch_up(view: &View, now: Timestamp, service: &Service, plan: &mu
         let config =
             config_of(service, service.update.as_ref().map_or(UpdateState::Completed, |it| it.state));
         let results = results(view, service, (&staleness, &slots), watch_time(&config));
-        go_on((view, now, service), &config, &slots, &results, plan);
+        go_on(view, now, service, &Rollout { config, slots: &slots, results: &results }, plan);
     }
 }
 
@@ -116,14 +116,16 @@ fn results<'a>(
     newest.filter_map(|task| SlotResult::of(view, service, staleness, task, monitor)).collect()
 }
 
+/// The settings of an update, and how far it has come.
+struct Rollout<'r, 'v> {
+    config: UpdateConfig,
+    slots: &'r [Slot<'v>],
+    results: &'r [SlotResult<'v>],
+}
+
 /// Replaces as many tasks as the settings allow now.
-fn go_on(
-    (view, now, service): (&View, Timestamp, &Service),
-    config: &UpdateConfig,
-    slots: &[Slot<'_>],
-    results: &[SlotResult<'_>],
-    plan: &mut Plan,
-) {
+fn go_on(view: &View, now: Timestamp, service: &Service, rollout: &Rollout<'_, '_>, plan: &mut Plan) {
+    let (config, slots, results) = (&rollout.config, rollout.slots, rollout.results);
     let overlap = Overlap::of(view, service, config);
     let workers =
         free_workers(&UpdateConfig { delay: config.delay.max(overlap.proof), ..*config }, results, now, plan);

@@ -1,5 +1,6 @@
 //! Service and task specs.
 
+use crate::image_name::familiar_image;
 use crate::{
     ContainerSpec, ContentKey, Dependency, EndpointSpec, Labels, LogDriver, NetworkAttachment, NetworkMode,
     Placement, Resources, RestartCondition, RestartPolicy, ServiceMode, UpdateConfig,

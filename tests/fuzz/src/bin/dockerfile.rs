@@ -1,7 +1,7 @@
 //! Dockerfiles, their variables, and `.dockerignore` files: any text is read or refused, quickly.
 #![cfg_attr(feature = "libfuzzer", no_main)]
 
-use skep_dockerfile::{Ignore, expand_words, matches, parse, parse_instruction};
+use skep_dockerfile::{Ignore, Pattern, expand_words, parse, parse_instruction};
 use skep_fuzz::fuzz_target;
 use skep_model::Budget;
 
@@ -14,6 +14,6 @@ fuzz_target!(|text: &str| {
         let _ = ignore.excludes("src/main/deep/file.txt");
     }
     if let Some((pattern, path)) = text.split_once('\n') {
-        let _ = matches(pattern, path);
+        let _ = Pattern::new(pattern).map(|pattern| pattern.matches(path));
     }
 });

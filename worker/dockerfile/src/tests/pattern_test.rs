@@ -48,7 +48,7 @@ fn wrong_patterns() {
     }
     assert_eq!(
         matches("a[", "a").unwrap_err().to_string(),
-        "\"a[\" is no pattern for paths: a [ has no proper class after it"
+        "\"a[\" is not a valid pattern: a [ has no proper class after it"
     );
 }
 
@@ -101,7 +101,7 @@ fn wrong_lines_are_named() {
     assert_eq!(
         problems,
         [
-            "line 2, column 3: \"[b\" is no pattern for paths: a [ has no proper class after it",
+            "line 2, column 3: \"[b\" is not a valid pattern: a [ has no proper class after it",
             "line 3, column 1: a pattern is missing after the !",
         ]
     );

@@ -55,15 +55,14 @@ impl Tokens {
         })
     }
 
-    /// Answers a request for a token: a `GET` with a query, or a `POST` with a form.
+    /// Answers a request for a token: `text` is the query of a `GET`, or the form of a `POST`.
     pub(super) fn give(
         &mut self,
         (name, password): (&str, &str),
         requests: Option<u32>,
         authorization: Option<&str>,
-        (query, form): (&str, &str),
+        text: &str,
     ) -> Reply {
-        let text = if form.is_empty() { query } else { form };
         let Ok(url) = Url::parse(&format!("http://form/?{text}")) else { return refused(400, "", "no form") };
         let all = |key: &str| {
             url.query_pairs().filter(|(name, _)| name == key).map(|(_, value)| value.into_owned()).collect()

@@ -14,7 +14,12 @@ pub(super) fn registry(state: &mut State, request: &ReceivedRequest) -> Reply {
         let Login::Tokens(name, password) = state.login.clone() else { return refused(404, "", "no tokens") };
         let (requests, header) = (state.faults.requests_per_token, request.authorization.as_deref());
         let form = String::from_utf8_lossy(&request.body);
-        return state.tokens.give((&name, &password), requests, header, (&request.query, &form));
+        return state.tokens.give(
+            (&name, &password),
+            requests,
+            header,
+            if form.is_empty() { &request.query } else { &form },
+        );
     }
     if !state.faults.refusals.is_empty() {
         let refusal = state.faults.refusals.remove(0);

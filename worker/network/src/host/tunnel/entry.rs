@@ -123,12 +123,12 @@ impl Entry {
                 neighbour((kind, index), number, (FAMILY_BRIDGE, address.into()), add)
             }
             Self::Back(family, number, mtu) => {
-                route((kind, index), (number, mtu), Destination::everything(family), add)
+                route(kind, index, number, mtu, Destination::everything(family), add)
             }
             Self::Rule(family, number) => rule(kind, family, number, add),
             Self::Gate(family) => gate(kind, family, add),
             Self::Route(address, number, mtu) => {
-                route((kind, index), (number, mtu), Destination::one(address), add)
+                route(kind, index, number, mtu, Destination::one(address), add)
             }
         }
     }
@@ -189,8 +189,10 @@ fn neighbour((link, index): (Kind, u32), number: Number, (family, to): (u8, IpAd
 /// Builds `struct rtmsg` with its attributes, universal scope, unicast: for one address in the main table, or
 /// for everything in the node's own table.
 fn route(
-    (link, index): (Kind, u32),
-    (number, mtu): (Number, u32),
+    link: Kind,
+    index: u32,
+    number: Number,
+    mtu: u32,
     Destination { family, only }: Destination,
     add: bool,
 ) -> Message {
