@@ -11,7 +11,7 @@ const UNITS: [&str; 3] = ["/etc/systemd/system", "/usr/lib/systemd/system", "/li
 
 /// The command that starts the daemon on this host.
 pub(crate) fn how_to_start() -> &'static str {
-    let has_unit = || UNITS.iter().any(|folder| Path::new(folder).join("skep.service").exists());
+    let has_unit = || UNITS.iter().any(|dir| Path::new(dir).join("skep.service").exists());
     if Path::new(SYSTEMD).exists() && has_unit() {
         "sudo systemctl start skep"
     } else {

@@ -17,7 +17,7 @@ mod access;
 mod cli;
 mod client;
 mod commands;
-mod config_folder;
+mod config_directory;
 mod contexts;
 mod entry;
 mod failure;

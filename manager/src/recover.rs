@@ -223,7 +223,10 @@ fn sync_parent(path: &Path) -> io::Result<()> {
     path.parent().map_or(Ok(()), |parent| fs::File::open(parent)?.sync_all())
 }
 
-#[expect(clippy::disallowed_methods, reason = "only the manager writes to these folders, and they are flat")]
+#[expect(
+    clippy::disallowed_methods,
+    reason = "only the manager writes to these directories, and they are flat"
+)]
 fn remove(path: &Path) -> Result<(), RecoverError> {
     match fs::remove_dir_all(path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => {

@@ -197,7 +197,7 @@ mod tests {
             ["192.0.2.9", "10.0.0.1", "eth1"].map(|text| is_foreign(text, &own)),
             [true, false, false]
         );
-        for (wrong, told) in [
+        for (wrong, reported) in [
             ("0.0.0.0", "must be a non-zero IP address or network interface (without a port number)"),
             ("eth1:4789", "(without a port number)"),
             ("10.0.0.1:4789", "(without a port number)"),
@@ -206,7 +206,10 @@ mod tests {
             ("eth9", "'eth9' is neither an IP address nor an interface of this host"),
         ] {
             let refused = data_path(wrong, &own).unwrap_err();
-            assert!(refused.starts_with("invalid --data-path-addr: ") && refused.contains(told), "{refused}");
+            assert!(
+                refused.starts_with("invalid --data-path-addr: ") && refused.contains(reported),
+                "{refused}"
+            );
         }
     }
 

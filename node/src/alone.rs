@@ -38,9 +38,9 @@ impl Node {
         if needed { self.open_alone().await } else { Ok(()) }
     }
 
-    /// Whether there is something in a folder of the engine's.
-    pub(crate) fn has_files(&self, folder: &str) -> bool {
-        let entries = std::fs::read_dir(self.setup.engine.data_root.join(folder));
+    /// Whether there is something in a directory of the engine's.
+    pub(crate) fn has_files(&self, dir: &str) -> bool {
+        let entries = std::fs::read_dir(self.setup.engine.data_root.join(dir));
         entries.is_ok_and(|mut entries| entries.next().is_some())
     }
 

@@ -10,12 +10,12 @@ use sha2::{Digest, Sha256};
 use crate::error::DaemonError;
 use crate::purge;
 
-/// For folders that only root may enter: layers contain set-user-ID programs and device nodes, and records
+/// For directories that only root may enter: layers contain set-user-ID programs and device nodes, and records
 /// and logs contain private data.
 const CLOSED: u32 = 0o700;
-/// For folders that others must pass through to reach the daemon's socket.
+/// For directories that others must pass through to reach the daemon's socket.
 const PASSABLE: u32 = 0o711;
-/// Our own folders in the data directory.
+/// Our own directories in the data directory.
 const PARTS: [&str; 5] = ["node", "raft", "images", "containers", "volumes"];
 
 /// More of them, which exist once they are needed.
@@ -47,7 +47,7 @@ impl Directories {
         Ok(own)
     }
 
-    /// Whether the data directory has no folders of others. It may be the root of a disk, to which other
+    /// Whether the data directory has no directories of others. It may be the root of a disk, to which other
     /// users need access.
     fn is_ours_alone(&self) -> io::Result<bool> {
         for entry in fs::read_dir(&self.data_root)? {
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_but_root_enters_the_data_folder() {
+    fn nobody_but_root_enters_the_data_directory() {
         let home = tempfile::tempdir().unwrap();
         let (data, exec) = (home.path().join("data"), home.path().join("exec"));
         // The second time, the directories already exist.
@@ -140,7 +140,7 @@ mod tests {
                 fs::set_permissions(path, Permissions::from_mode(0o755)).unwrap();
             }
         }
-        // A disk that others use too stays accessible for them, but our folders are closed.
+        // A disk that others use too stays accessible for them, but our directories are closed.
         fs::create_dir(data.join("home")).unwrap();
         let directories = Directories::open(&data, &exec).unwrap();
         assert_eq!((mode(&data), mode(&directories.images())), (0o755, 0o700));

@@ -67,8 +67,8 @@ pub(crate) async fn follow(node: Weak<Node>, env: Env) {
         let (mut view, mut silent) = (None, false);
         tokio::select! {
             biased;
-            news = swarm.changed(seen) => {
-                (seen, view) = news;
+            changed = swarm.changed(seen) => {
+                (seen, view) = changed;
                 heard = view.is_some();
             }
             () = happens(lost) => {}

@@ -80,8 +80,8 @@ async fn tell(node: &Node) {
     let others = managers.into_iter().skip(usize::from(own));
     let contacts = Contacts::new(identity, others.collect());
     let identity = contacts.identity();
-    let told = contacts.ask(|address| async move {
-        match node.env.timeout(deadlines::LEAVE_TOLD, client::leave(identity, &address)).await {
+    let reported = contacts.ask(|address| async move {
+        match node.env.timeout(deadlines::LEAVE_NOTICE, client::leave(identity, &address)).await {
             Ok(Ok(())) => return Ok(()),
             Ok(Err(error)) => tracing::info!(%error, "cannot tell a manager that this node is leaving"),
             Err(_) => tracing::info!(address, "cannot tell a manager that this node is leaving: no answer"),
@@ -89,7 +89,7 @@ async fn tell(node: &Node) {
         Err(())
     });
     // The node leaves anyway.
-    let _ = told.await;
+    let _ = reported.await;
 }
 
 /// Removes what is left of a swarm that the node could not enter, or left only partly.

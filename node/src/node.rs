@@ -101,7 +101,7 @@ impl Node {
             labels: Latest::new(labels),
             database: database.clone(),
             generic: options.generic.clone(),
-            cdi_folders: options.cdi_folders.clone(),
+            cdi_directories: options.cdi_directories.clone(),
             firewall,
             default_ulimits: options.default_ulimits.clone(),
             events: EngineEvents::new(),

@@ -20,7 +20,7 @@ pub(crate) fn remove(node: &Node, membership: &Membership, raft_id: u64) {
     }
 }
 
-/// Moves the remaining log of a manager that lost its disk to a separate folder, for later inspection. Only
+/// Moves the remaining log of a manager that lost its disk to a separate directory, for later inspection. Only
 /// the latest one is kept.
 pub(crate) fn set_aside(node: &Node, raft_id: u64) {
     let lost = node.setup.raft.join("lost");

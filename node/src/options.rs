@@ -26,8 +26,8 @@ pub struct DaemonOptions {
     pub labels: Vec<String>,
     /// Generic resources that the operator declares for this node.
     pub generic: Vec<GenericResource>,
-    /// Folders with files that describe devices (Container Device Interface). Those of a later one win.
-    pub cdi_folders: Vec<PathBuf>,
+    /// Directories with files that describe devices (Container Device Interface). Those of a later one win.
+    pub cdi_directories: Vec<PathBuf>,
     /// What is let through the host's other firewalls; none for this host's default.
     pub firewall: Option<FirewallMode>,
     /// Limits for processes whose container does not set them.

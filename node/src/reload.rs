@@ -52,7 +52,7 @@ fn needing_a_restart(started: &DaemonOptions, new: &DaemonOptions) -> Vec<&'stat
         ("metrics-addr", started.metrics_address != new.metrics_address),
         ("pidfile", started.pidfile != new.pidfile),
         ("node-generic-resources", started.generic != new.generic),
-        ("cdi-spec-dirs", started.cdi_folders != new.cdi_folders),
+        ("cdi-spec-dirs", started.cdi_directories != new.cdi_directories),
         ("firewall", started.firewall != new.firewall),
         ("default-ulimits", started.default_ulimits != new.default_ulimits),
         ("log-format", started.log_json != new.log_json),

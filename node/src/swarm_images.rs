@@ -130,7 +130,7 @@ impl Member {
             identity: self.identity.clone(),
             images: images.clone(),
             listen: self.membership.listen.ip(),
-            folder: setup.engine.data_root.join("images/arriving"),
+            dir: setup.engine.data_root.join("images/arriving"),
             downloads: Arc::clone(transfers.downloads()),
             uploads: Arc::clone(transfers.uploads()),
         });

@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_read_is_told_with_its_line() {
+    fn what_cannot_be_read_is_reported_with_its_line() {
         for (text, line) in [("\n=1", 2), ("A=1\nB='x", 2), ("A='1\n2'\nb c=1", 3), ("A=${x", 1)] {
             assert_eq!(read(text, Some(Dialect::Stack)).unwrap_err().0, line, "{text}");
         }

@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_told() {
+    fn mistakes_are_reported() {
         for (text, word) in [
             ("${NO:?set it}", "NO is not set: set it"),
             ("${NO?}", "required"),

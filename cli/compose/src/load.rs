@@ -119,15 +119,19 @@ fn resolve(tree: &mut Node, profiles: &Profiles, sources: usize, spelling: Spell
 /// Returns the result with its warnings, or the errors if there are any.
 fn finish<T>((spec, mut out): (T, Findings)) -> Result<Loaded<T>, Vec<Problem>> {
     let names = std::mem::take(&mut out.files);
-    let told = |mut findings: Vec<Finding>| {
+    let reported = |mut findings: Vec<Finding>| {
         findings.sort();
         findings.dedup();
         findings.into_iter().map(|finding| finding.in_files(&names)).collect()
     };
     if !out.is_within_budget(START, "") {
-        return Err(told(Vec::from_iter(out.over_budget)));
+        return Err(reported(Vec::from_iter(out.over_budget)));
     }
-    if out.all.is_empty() { Ok(Loaded { spec, warnings: told(out.warnings) }) } else { Err(told(out.all)) }
+    if out.all.is_empty() {
+        Ok(Loaded { spec, warnings: reported(out.warnings) })
+    } else {
+        Err(reported(out.all))
+    }
 }
 
 /// Doubles dollar signs, so that they are not taken for variables when the text is read again.

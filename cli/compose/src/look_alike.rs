@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn variables_in_curly_quotes_are_told_with_their_line() {
+    fn variables_in_curly_quotes_are_reported_with_their_line() {
         let text = "A=1\nB=“two words”\n# C=“x”\nD=\"“kept”\"\nE=it’s";
         let warnings = variable_warnings(text);
         assert_eq!(warnings, [format!("line 2: {PART_OF_TEXT}")]);

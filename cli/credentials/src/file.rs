@@ -41,12 +41,12 @@ pub(crate) fn write(path: &Path, json: &Json) -> Result<(), Error> {
 
 fn write_whole(path: &Path, json: &Json) -> io::Result<()> {
     let path = target(path)?;
-    let folder = path.parent().unwrap_or(Path::new("/"));
-    fs::DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
+    let dir = path.parent().unwrap_or(Path::new("/"));
+    fs::DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
     let mut text = Vec::new();
     json.serialize(&mut Serializer::with_formatter(&mut text, PrettyFormatter::with_indent(b"\t")))?;
     // The temporary file is created with mode 0600.
-    let mut file = NamedTempFile::new_in(folder)?;
+    let mut file = NamedTempFile::new_in(dir)?;
     file.write_all(&text)?;
     file.as_file().sync_all()?;
     if let Ok(before) = fs::metadata(&path) {

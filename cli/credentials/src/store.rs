@@ -19,16 +19,16 @@ pub struct CredentialStore {
 }
 
 impl CredentialStore {
-    /// Opens the `config.json` in this folder, or else in `DOCKER_CONFIG` or `~/.docker`. The file need not
+    /// Opens the `config.json` in this directory, or else in `DOCKER_CONFIG` or `~/.docker`. The file need not
     /// exist.
     ///
     /// # Errors
-    /// If no folder is given and there is no home directory.
-    pub fn open(folder: Option<&Path>) -> Result<Self, Error> {
+    /// If no directory is given and there is no home directory.
+    pub fn open(dir: Option<&Path>) -> Result<Self, Error> {
         let named = |name: &str| env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
-        let folder = folder.map(Path::to_owned).or_else(|| named("DOCKER_CONFIG"));
-        let folder = folder.or_else(|| named("HOME").map(|home| home.join(".docker")));
-        Ok(Self { path: folder.ok_or(Error::NoHome)?.join("config.json") })
+        let dir = dir.map(Path::to_owned).or_else(|| named("DOCKER_CONFIG"));
+        let dir = dir.or_else(|| named("HOME").map(|home| home.join(".docker")));
+        Ok(Self { path: dir.ok_or(Error::NoHome)?.join("config.json") })
     }
 
     /// The path of `config.json`.

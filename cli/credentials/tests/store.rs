@@ -13,10 +13,10 @@ fn auth(username: &str, password: &str) -> AuthConfig {
 }
 
 fn with(text: &str) -> (TempDir, CredentialStore) {
-    let folder = tempfile::tempdir().unwrap();
-    fs::write(folder.path().join("config.json"), text).unwrap();
-    let store = CredentialStore::open(Some(folder.path())).unwrap();
-    (folder, store)
+    let dir = tempfile::tempdir().unwrap();
+    fs::write(dir.path().join("config.json"), text).unwrap();
+    let store = CredentialStore::open(Some(dir.path())).unwrap();
+    (dir, store)
 }
 
 fn found(store: &CredentialStore, domain: &str) -> Option<(String, String)> {
@@ -26,7 +26,7 @@ fn found(store: &CredentialStore, domain: &str) -> Option<(String, String)> {
 #[test]
 fn what_docker_wrote_is_read() {
     // "YW5uOmE6Yg==" is "ann:a:b".
-    let (_folder, store) = with(
+    let (_dir, store) = with(
         r#"{"auths": {"https://index.docker.io/v1/": {"auth": "YW5uOmE6Yg=="}, "https://reg:5000/v2/": {"auth": "YW5uOmE6Yg=="},
         "token": {"auth": "YW5uOg==", "identitytoken": "x"}, "empty": {}}}"#,
     );
@@ -43,21 +43,21 @@ fn what_docker_wrote_is_read() {
 #[test]
 fn all_else_in_the_file_stays_as_it_is() {
     let before = "{\n\t\"zeta\": 1.5,\n\t\"auths\": {\n\t\t\"old\": {\n\t\t\t\"auth\": \"YW5uOmE6Yg==\",\n\t\t\t\"email\": \"a@b\"\n\t\t}\n\t},\n\t\"alpha\": [\n\t\tnull,\n\t\ttrue\n\t]\n}";
-    let (folder, store) = with(before);
+    let (dir, store) = with(before);
     store.store("new", &auth("bob", "secret")).unwrap();
     assert_eq!(found(&store, "new"), Some(("bob".into(), "secret".into())));
     store.store("old", &auth("ann", "a:b")).unwrap();
     assert!(store.erase("new").unwrap());
     assert!(!store.erase("new").unwrap());
-    assert_eq!(fs::read_to_string(folder.path().join("config.json")).unwrap(), before);
+    assert_eq!(fs::read_to_string(dir.path().join("config.json")).unwrap(), before);
 }
 
 #[test]
 fn the_file_is_for_its_owner_alone_and_links_stay() {
-    let (folder, store) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let link = folder.path().join("config.json");
+    let (dir, store) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let link = dir.path().join("config.json");
     symlink(store.path().join("real.json"), &link).unwrap();
-    let credentials = CredentialStore::open(Some(folder.path())).unwrap();
+    let credentials = CredentialStore::open(Some(dir.path())).unwrap();
     credentials.store("reg", &auth("ann", "secret")).unwrap();
     assert!(fs::symlink_metadata(&link).unwrap().is_symlink());
     assert_eq!(fs::metadata(&link).unwrap().mode() & 0o777, 0o600);
@@ -67,15 +67,15 @@ fn the_file_is_for_its_owner_alone_and_links_stay() {
 #[test]
 fn a_broken_file_is_refused_and_kept() {
     for text in ["{\"auths\": ", "[]", r#"{"auths": {"reg": {"auth": "%%"}}}"#] {
-        let (folder, store) = with(text);
+        let (dir, store) = with(text);
         assert!(matches!(store.get("reg"), Err(Error::Malformed { .. })), "{text}");
-        assert_eq!(fs::read_to_string(folder.path().join("config.json")).unwrap(), text);
+        assert_eq!(fs::read_to_string(dir.path().join("config.json")).unwrap(), text);
     }
 }
 
 #[test]
 fn a_helper_that_is_missing_is_named() {
-    let (_folder, store) = with(r#"{"credsStore": "skep-test-missing"}"#);
+    let (_dir, store) = with(r#"{"credsStore": "skep-test-missing"}"#);
     let error = store.get("reg").unwrap_err().to_string();
     assert!(
         error.contains("docker-credential-skep-test-missing") && error.contains("config.json"),
@@ -84,8 +84,8 @@ fn a_helper_that_is_missing_is_named() {
     assert!(!store.is_plain("reg").unwrap());
 }
 
-/// Set in the child process that tests credential helpers: the folder of `config.json`.
-const FOLDER: &str = "SKEP_TEST_CREDENTIALS";
+/// Set in the child process that tests credential helpers: the directory of `config.json`.
+const DIRECTORY: &str = "SKEP_TEST_CREDENTIALS";
 
 /// A credential helper that stores one login in a file beside itself.
 const PROGRAM: &str = r#"#!/bin/sh
@@ -100,20 +100,20 @@ esac
 
 #[test]
 fn a_helper_keeps_logins_out_of_the_file() {
-    if let Some(folder) = std::env::var_os(FOLDER) {
-        return use_helper(&CredentialStore::open(Some(folder.as_ref())).unwrap());
+    if let Some(dir) = std::env::var_os(DIRECTORY) {
+        return use_helper(&CredentialStore::open(Some(dir.as_ref())).unwrap());
     }
-    let (folder, _) = with(r#"{"credHelpers": {"reg": "skep-test"}}"#);
-    let program = folder.path().join("docker-credential-skep-test");
+    let (dir, _) = with(r#"{"credHelpers": {"reg": "skep-test"}}"#);
+    let program = dir.path().join("docker-credential-skep-test");
     fs::write(&program, PROGRAM).unwrap();
     fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
     // The helper is found through PATH, which can only be set for a new process.
-    let path = format!("{}:{}", folder.path().display(), std::env::var("PATH").unwrap());
+    let path = format!("{}:{}", dir.path().display(), std::env::var("PATH").unwrap());
     let mut child = std::process::Command::new(std::env::current_exe().unwrap());
     child
         .args(["--exact", "a_helper_keeps_logins_out_of_the_file"])
         .env("PATH", path)
-        .env(FOLDER, folder.path());
+        .env(DIRECTORY, dir.path());
     let output = child.output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
 }

@@ -97,13 +97,16 @@ mod tests {
         for wrong in
             ["unix://skep.sock", "tcp://", "tcp://host", "tcp://host:0", "ssh://", "http://host", "host"]
         {
-            let told = parse(wrong).unwrap_err().to_string();
-            assert!(told.contains(&format!("'{wrong}' is not a valid daemon address: use ")), "{told}");
+            let reported = parse(wrong).unwrap_err().to_string();
+            assert!(
+                reported.contains(&format!("'{wrong}' is not a valid daemon address: use ")),
+                "{reported}"
+            );
         }
     }
 
     #[test]
-    fn hosts_and_ports_are_told_apart() {
+    fn hosts_and_ports_are_distinguished() {
         assert_eq!(host_and_port("node1:2376"), Some(("node1", 2376)));
         assert_eq!(host_and_port("[fd00::1]:2376/"), Some(("fd00::1", 2376)));
         assert_eq!(host_and_port("fd00::1:2376"), None);

@@ -97,8 +97,8 @@ impl Ssh {
         let messages = ssh.stderr.take();
         // Read what it says while it runs, because it may say more than fits into the pipe.
         let ended = async { ssh.wait().await };
-        let (ended, told) = until_ended(ended, messages).await;
-        if ended?.success() { Ok(()) } else { Err(failed(&told)) }
+        let (ended, reported) = until_ended(ended, messages).await;
+        if ended?.success() { Ok(()) } else { Err(failed(&reported)) }
     }
 
     fn command(&self) -> Command {
@@ -135,19 +135,19 @@ impl Ssh {
     }
 }
 
-/// A socket for the shared connection in a folder that only this user can enter. `None` if there is no such folder,
+/// A socket for the shared connection in a directory that only this user can enter. `None` if there is no such directory,
 /// or if its name has characters with a meaning for ssh.
 fn shared_socket(place: &str, user: Option<&str>) -> Option<PathBuf> {
-    let folder = |name: &str| env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
-    let folders = [folder("XDG_RUNTIME_DIR"), folder("HOME").map(|home| home.join(".ssh"))];
-    let folder = folders.into_iter().flatten().find(|folder| folder.is_dir())?;
+    let dir = |name: &str| env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
+    let dirs = [dir("XDG_RUNTIME_DIR"), dir("HOME").map(|home| home.join(".ssh"))];
+    let dir = dirs.into_iter().flatten().find(|dir| dir.is_dir())?;
     let plain = |character: char| character.is_ascii_alphanumeric() || "/._-".contains(character);
-    if !folder.to_str()?.chars().all(plain) {
+    if !dir.to_str()?.chars().all(plain) {
         return None;
     }
     let name = Sha256::digest(format!("{}@{place}", user.unwrap_or_default()));
     let name: String = name.iter().take(8).map(|byte| format!("{byte:02x}")).collect();
-    Some(folder.join(format!("skep-{name}")))
+    Some(dir.join(format!("skep-{name}")))
 }
 
 /// Waits for ssh, and reads its messages until then.
@@ -155,10 +155,10 @@ pub(super) async fn until_ended<T>(
     ended: impl Future<Output = T>,
     messages: Option<ChildStderr>,
 ) -> (T, String) {
-    let mut told = Vec::new();
+    let mut reported = Vec::new();
     let Some(mut messages) = messages else { return (ended.await, String::new()) };
     let ended = {
-        let mut reading = std::pin::pin!(messages.read_to_end(&mut told));
+        let mut reading = std::pin::pin!(messages.read_to_end(&mut reported));
         let mut ended = std::pin::pin!(ended);
         tokio::select! {
             biased;
@@ -169,7 +169,7 @@ pub(super) async fn until_ended<T>(
             _ = reading.as_mut() => ended.await,
         }
     };
-    (ended, String::from_utf8_lossy(&told).trim().to_owned())
+    (ended, String::from_utf8_lossy(&reported).trim().to_owned())
 }
 
 fn not_started(error: io::Error) -> io::Error {
@@ -178,13 +178,15 @@ fn not_started(error: io::Error) -> io::Error {
 }
 
 /// The error for an ssh that ended without an answer of the daemon.
-pub(super) fn failed(told: &str) -> io::Error {
-    io::Error::other(match told {
+pub(super) fn failed(reported: &str) -> io::Error {
+    io::Error::other(match reported {
         "" => "ssh ended without a message: try \"ssh HOST skep version\"".to_owned(),
-        told if told.contains("not found") && told.contains("skep") => {
-            format!("{told}\nInstall skep on that host, in a folder that its PATH has for commands over ssh")
+        reported if reported.contains("not found") && reported.contains("skep") => {
+            format!(
+                "{reported}\nInstall skep on that host, in a directory that its PATH has for commands over ssh"
+            )
         }
-        told => told.to_owned(),
+        reported => reported.to_owned(),
     })
 }
 

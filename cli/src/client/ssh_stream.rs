@@ -17,7 +17,7 @@ pub(crate) struct SshStream {
     input: Option<ChildStdin>,
     output: ChildStdout,
     /// Resolves to what ssh said, once it has ended.
-    told: BoxFuture<'static, String>,
+    reported: BoxFuture<'static, String>,
     answered: bool,
 }
 
@@ -26,8 +26,8 @@ impl SshStream {
         let missing = || io::Error::other("ssh has no input or output");
         let (input, output) = (ssh.stdin.take(), ssh.stdout.take().ok_or_else(missing)?);
         let messages = ssh.stderr.take();
-        let told = async move { until_ended(async { ssh.wait().await }, messages).await.1 };
-        Ok(Self { input, output, told: told.boxed(), answered: false })
+        let reported = async move { until_ended(async { ssh.wait().await }, messages).await.1 };
+        Ok(Self { input, output, reported: reported.boxed(), answered: false })
     }
 }
 
@@ -49,9 +49,9 @@ impl AsyncRead for SshStream {
             return Poll::Ready(Ok(()));
         }
         // It ended before the daemon said anything: only ssh's own messages say why.
-        let told = ready!(self.told.as_mut().poll(context));
+        let reported = ready!(self.reported.as_mut().poll(context));
         self.answered = true;
-        Poll::Ready(Err(failed(&told)))
+        Poll::Ready(Err(failed(&reported)))
     }
 }
 

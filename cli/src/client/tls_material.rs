@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use serde::{Deserialize, Serialize};
 
-use crate::config_folder::config_folder;
+use crate::config_directory::config_directory;
 use crate::failure::Failure;
 use crate::text_file::read_text;
 
-/// The folder with `ca.pem`, `cert.pem` and `key.pem`.
-const FOLDER_VARIABLE: &str = "SKEP_CERT_PATH";
+/// The directory with `ca.pem`, `cert.pem` and `key.pem`.
+const DIRECTORY_VARIABLE: &str = "SKEP_CERT_PATH";
 
 /// Flags for `tcp://` addresses.
 #[derive(Clone, Debug, Default, Args)]
@@ -48,13 +48,13 @@ impl std::fmt::Debug for TlsMaterial {
 }
 
 impl TlsFlags {
-    /// Reads the files that the flags name. Those of no flag are read from the usual folder if they are there.
+    /// Reads the files that the flags name. Those of no flag are read from the usual directory if they are there.
     pub(crate) fn read(&self) -> Result<TlsMaterial, Failure> {
-        let folder = std::env::var_os(FOLDER_VARIABLE).filter(|folder| !folder.is_empty());
-        let folder = folder.map(PathBuf::from).or_else(config_folder);
-        let one = |flag: &Option<PathBuf>, name: &str| match (flag, &folder) {
+        let dir = std::env::var_os(DIRECTORY_VARIABLE).filter(|dir| !dir.is_empty());
+        let dir = dir.map(PathBuf::from).or_else(config_directory);
+        let one = |flag: &Option<PathBuf>, name: &str| match (flag, &dir) {
             (Some(path), _) => read_text(path).map(Some),
-            (None, Some(folder)) if folder.join(name).exists() => read_text(&folder.join(name)).map(Some),
+            (None, Some(dir)) if dir.join(name).exists() => read_text(&dir.join(name)).map(Some),
             _ => Ok(None),
         };
         Ok(TlsMaterial {
@@ -85,7 +85,7 @@ impl TlsMaterial {
             (Some(ca), Some(cert), Some(key)) => Ok((ca, cert, key)),
             _ => Err(Failure::Invalid(format!(
                 "a tcp:// address needs certificates: name them with --tlscacert, --tlscert and --tlskey, or put ca.pem, cert.pem \
-                 and key.pem into a folder and name it in {FOLDER_VARIABLE}"
+                 and key.pem into a directory and name it in {DIRECTORY_VARIABLE}"
             ))),
         }
     }

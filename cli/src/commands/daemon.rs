@@ -23,7 +23,7 @@ const EXEC_ROOT: &str = "/run/skep";
 /// Directories with certificates for registries, one subdirectory for each registry: Skep's own, then
 /// Docker's.
 const CERTIFICATES: [&str; 2] = ["/etc/skep/certs.d", "/etc/docker/certs.d"];
-/// Folders with CDI files, as in Docker.
+/// Directories with CDI files, as in Docker.
 const CDI: [&str; 2] = ["/etc/cdi", "/var/run/cdi"];
 const DATA_ROOT_VARIABLE: &str = "SKEP_DATA_ROOT";
 const EXEC_ROOT_VARIABLE: &str = "SKEP_EXEC_ROOT";
@@ -63,7 +63,7 @@ pub(crate) struct Daemon {
     /// Generic resource of this node that services can reserve: KIND=NUMBER or KIND=NAME. Can be repeated.
     #[arg(long = "node-generic-resource", value_name = "KIND=VALUE")]
     generic: Vec<String>,
-    /// Folder with CDI files, which describe devices [default: /etc/cdi and /var/run/cdi]. Can be repeated.
+    /// Directory with CDI files, which describe devices [default: /etc/cdi and /var/run/cdi]. Can be repeated.
     #[arg(long = "cdi-spec-dir", value_name = "DIR")]
     cdi: Vec<PathBuf>,
     /// What to let through iptables, ufw and firewalld: open (containers and published ports), containers, or off
@@ -188,7 +188,7 @@ impl Daemon {
             self.generic
         };
         let generic = GenericResource::list(&generic).map_err(|error| Failure::Invalid(error.to_string()))?;
-        let cdi_folders = match self.cdi.is_empty() {
+        let cdi_directories = match self.cdi.is_empty() {
             true => file.cdi_spec_dirs.unwrap_or_else(|| CDI.map(PathBuf::from).to_vec()),
             false => self.cdi,
         };
@@ -217,7 +217,7 @@ impl Daemon {
             metrics_address: self.metrics_addr.or(file.metrics_addr).filter(|address| !address.is_empty()),
             labels,
             generic,
-            cdi_folders,
+            cdi_directories,
             firewall: self.firewall.or(firewall(file.firewall)?),
             default_ulimits: daemon_ulimits::checked(self.ulimits, file.default_ulimits)?,
             registries,
@@ -319,9 +319,9 @@ fn read(path: &Path) -> Result<ConfigFile, Failure> {
     }
     let mut json = serde_json::Deserializer::from_str(&text);
     let file = serde_path_to_error::deserialize(&mut json).map_err(|error| {
-        let told = if error.inner().is_data() { error.to_string() } else { error.inner().to_string() };
+        let reported = if error.inner().is_data() { error.to_string() } else { error.inner().to_string() };
         let whole = "expected a whole number";
-        in_file(path, told.replace("expected usize", whole).replace("expected i64", whole))
+        in_file(path, reported.replace("expected usize", whole).replace("expected i64", whole))
     })?;
     json.end().map_err(|error| in_file(path, error))?;
     Ok(file)

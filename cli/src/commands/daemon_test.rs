@@ -53,7 +53,7 @@ fn what_is_said_twice_is_refused() {
 }
 
 #[test]
-fn mistakes_are_told() {
+fn mistakes_are_reported() {
     assert!(
         serde_json::from_str::<ConfigFile>(r#"{"data-rot": "/b"}"#)
             .unwrap_err()
@@ -121,7 +121,7 @@ fn errors_name_the_file_and_the_key() {
         line.daemon.read().map_err(|failure| failure.to_string())
     };
     assert_eq!(read(&[], r#"{"log-level": "INFO"}"#).unwrap().log_level, "info");
-    for (text, told) in [
+    for (text, reported) in [
         (r#"{"log-level": "loud"}"#, "log-level: 'loud' is not one of info"),
         (
             r#"{"max-concurrent-uploads": 4.0}"#,
@@ -130,7 +130,7 @@ fn errors_name_the_file_and_the_key() {
         ("{} {}", "trailing characters"),
     ] {
         let error = read(&[], text).unwrap_err();
-        assert!(error.starts_with(&format!("the configuration file {path}: {told}")), "{error}");
+        assert!(error.starts_with(&format!("the configuration file {path}: {reported}")), "{error}");
     }
     assert!(read(&["-l", "loud"], "{}").unwrap_err().starts_with("log-level: 'loud'"));
 }

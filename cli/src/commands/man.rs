@@ -13,25 +13,25 @@ use crate::failure::Failure;
 pub(crate) struct Man {
     /// The directory. It is created if it does not exist.
     #[arg(value_name = "DIR")]
-    folder: PathBuf,
+    dir: PathBuf,
 }
 
 impl Man {
     pub(crate) fn run(self) -> Result<(), Failure> {
-        let failed = |error| Failure::file(&self.folder, error);
-        std::fs::create_dir_all(&self.folder).map_err(failed)?;
+        let failed = |error| Failure::file(&self.dir, error);
+        std::fs::create_dir_all(&self.dir).map_err(failed)?;
         let mut root = Cli::command().disable_help_subcommand(true);
         root.build();
-        write(&root, &self.folder).map_err(failed)
+        write(&root, &self.dir).map_err(failed)
     }
 }
 
 /// Writes the pages of a command and of all commands below it, except for hidden ones. They have no date, so that the
 /// same program always writes the same pages.
-fn write(command: &Command, folder: &Path) -> io::Result<()> {
+fn write(command: &Command, dir: &Path) -> io::Result<()> {
     let page = clap_mangen::Man::new(command.clone()).manual("Skep Manual");
-    page.source(concat!("skep ", env!("CARGO_PKG_VERSION"))).generate_to(folder)?;
-    command.get_subcommands().filter(|inner| !inner.is_hide_set()).try_for_each(|inner| write(inner, folder))
+    page.source(concat!("skep ", env!("CARGO_PKG_VERSION"))).generate_to(dir)?;
+    command.get_subcommands().filter(|inner| !inner.is_hide_set()).try_for_each(|inner| write(inner, dir))
 }
 
 #[cfg(test)]
@@ -42,10 +42,10 @@ mod tests {
 
     #[test]
     fn each_command_has_a_page_that_is_always_the_same() {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let pages_in = |name: &str| {
-            Man { folder: folder.path().join(name) }.run().unwrap();
-            let pages = fs::read_dir(folder.path().join(name)).unwrap().map(Result::unwrap);
+            Man { dir: dir.path().join(name) }.run().unwrap();
+            let pages = fs::read_dir(dir.path().join(name)).unwrap().map(Result::unwrap);
             let mut pages: Vec<(String, String)> = pages
                 .map(|page| {
                     (page.file_name().into_string().unwrap(), fs::read_to_string(page.path()).unwrap())

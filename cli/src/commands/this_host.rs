@@ -38,9 +38,9 @@ mod tests {
 
     #[test]
     fn only_the_own_sockets_count() {
-        let folder = tempfile::tempdir().unwrap();
-        std::os::unix::fs::symlink(".", folder.path().join("link")).unwrap();
-        let socket = |name: &str| format!("unix://{}/{name}", folder.path().display());
+        let dir = tempfile::tempdir().unwrap();
+        std::os::unix::fs::symlink(".", dir.path().join("link")).unwrap();
+        let socket = |name: &str| format!("unix://{}/{name}", dir.path().display());
         let own = [socket("skep.sock"), "tcp://127.0.0.1:2376".to_owned()];
         assert!(is_one_of(&socket("skep.sock"), &own) && is_one_of(&socket("link/skep.sock"), &own));
         for other in [&socket("other.sock"), "tcp://127.0.0.1:2376", "ssh://host"] {

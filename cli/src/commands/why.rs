@@ -67,7 +67,7 @@ pub(super) fn lines(why: &Explained, depth: usize) -> Vec<String> {
     let id = if why.kind == "task" { format!(" ({})", why.id) } else { String::new() };
     out.push(format!("{} {}{id} is {}: {}", why.kind, why.name, why.state, why.reason));
     let by = why.chain.iter().map(|link| link.by.len()).max().unwrap_or_default();
-    out.extend(why.chain.iter().map(|link| told(link, by)));
+    out.extend(why.chain.iter().map(|link| reported(link, by)));
     let node = why.nodes.iter().map(|node| node.node.len()).max().unwrap_or_default();
     out.extend(why.nodes.iter().map(|each| {
         let mark = if each.fits { "fits" } else { "no" };
@@ -90,7 +90,7 @@ pub(super) fn lines(why: &Explained, depth: usize) -> Vec<String> {
 }
 
 /// One event with its time (UTC) and source: `2026-11-26 15:04:05.1Z  node  the container runs`.
-fn told(link: &WhyLink, width: usize) -> String {
+fn reported(link: &WhyLink, width: usize) -> String {
     let at = link.at.get(..21).unwrap_or(&link.at).replace('T', " ");
     format!("  {at}Z  {:<width$}  {}", link.by, link.what)
 }
@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_chain_is_told_line_by_line() {
+    fn a_chain_is_reported_line_by_line() {
         let link = |by: &str, what: &str| WhyLink {
             at: "2026-11-26T15:04:05.123456789Z".into(),
             by: by.into(),

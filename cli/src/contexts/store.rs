@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use super::{Context, DEFAULT};
-use crate::config_folder::config_folder;
+use crate::config_directory::config_directory;
 use crate::failure::Failure;
 
 /// All contexts of a user.
@@ -27,8 +27,8 @@ pub(crate) struct Contexts {
 impl Contexts {
     /// Reads the user's contexts. Without a file there are none.
     pub(crate) fn read() -> Result<Self, Failure> {
-        match config_folder() {
-            Some(folder) => Self::read_from(&folder.join("contexts.json")),
+        match config_directory() {
+            Some(dir) => Self::read_from(&dir.join("contexts.json")),
             None => Ok(Self::default()),
         }
     }
@@ -51,15 +51,15 @@ impl Contexts {
 
     /// Writes the file. Only its owner can read it, because it can hold keys.
     pub(crate) fn write(&self) -> Result<(), Failure> {
-        let Some(folder) = self.path.parent().filter(|folder| !folder.as_os_str().is_empty()) else {
+        let Some(dir) = self.path.parent().filter(|dir| !dir.as_os_str().is_empty()) else {
             return Err(Failure::Invalid("contexts need a home directory: set HOME".to_owned()));
         };
         let failed = |error| Failure::file(&self.path, error);
-        fs::DirBuilder::new().recursive(true).mode(0o700).create(folder).map_err(failed)?;
+        fs::DirBuilder::new().recursive(true).mode(0o700).create(dir).map_err(failed)?;
         let text = serde_json::to_string_pretty(self)
             .map_err(|error| Failure::operation("cannot write the contexts", error))?;
         // The temporary file is created with mode 0600.
-        let mut file = tempfile::NamedTempFile::new_in(folder).map_err(failed)?;
+        let mut file = tempfile::NamedTempFile::new_in(dir).map_err(failed)?;
         file.write_all(text.as_bytes()).and_then(|()| file.as_file().sync_all()).map_err(failed)?;
         file.persist(&self.path).map_err(|error| failed(error.error)).map(drop)
     }
@@ -161,8 +161,8 @@ mod tests {
 
     #[test]
     fn contexts_are_found_again() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("skep/contexts.json");
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("skep/contexts.json");
         let mut contexts = Contexts::read_from(&path).unwrap();
         assert_eq!(contexts.current(), DEFAULT);
         contexts.add("prod", context("ssh://ann@node1")).unwrap();

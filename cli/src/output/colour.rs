@@ -57,8 +57,11 @@ mod tests {
 
     #[test]
     fn only_the_prefix_has_a_colour() {
-        let told = "Error response from daemon: no such service: web";
-        assert_eq!(prefix(told, RED), "\x1b[1;31mError response from daemon:\x1b[0m no such service: web");
+        let reported = "Error response from daemon: no such service: web";
+        assert_eq!(
+            prefix(reported, RED),
+            "\x1b[1;31mError response from daemon:\x1b[0m no such service: web"
+        );
         assert_eq!(prefix("two\nlines: here", RED), "two\nlines: here");
         assert_eq!(prefix("nothing", RED), "nothing");
     }

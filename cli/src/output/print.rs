@@ -37,10 +37,10 @@ pub(crate) fn raw_error(bytes: &[u8]) -> Result<(), Failure> {
 /// Prints text with a newline to standard error. Control characters are escaped.
 pub(crate) fn warning(text: &str) {
     let is_warning = text.get(..8).is_some_and(|start| start.eq_ignore_ascii_case("warning:"));
-    told(text, is_warning.then_some(colour::YELLOW));
+    reported(text, is_warning.then_some(colour::YELLOW));
 }
 
-fn told(text: &str, colour: Option<Colour>) {
+fn reported(text: &str, colour: Option<Colour>) {
     let text = escaped(text);
     let text = match colour.filter(|_| colour::stderr_has_colours()) {
         Some(colour) => colour::prefix(&text, colour),
@@ -52,7 +52,7 @@ fn told(text: &str, colour: Option<Colour>) {
 /// Prints why a command failed, unless the user has already seen it.
 pub(crate) fn failure(failure: &Failure) {
     if !matches!(failure, Failure::OutputClosed | Failure::FaultsFound | Failure::Ended(_)) {
-        told(&failure.to_string(), Some(colour::RED));
+        reported(&failure.to_string(), Some(colour::RED));
     }
 }
 

@@ -89,7 +89,7 @@ fn a_task_that_has_ended_well_counts_if_none_follows_it() {
 }
 
 #[test]
-fn what_is_waited_for_is_told() {
+fn what_is_waited_for_is_reported() {
     let service = service(2);
     let tasks = [task(&service, 1, "preparing", 1), task(&service, 2, "pending", 2)];
     let phase = assess(&service, &tasks, &Baseline::default()).phase;

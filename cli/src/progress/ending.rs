@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_failure_is_told_with_what_to_do() {
+    fn the_first_failure_is_reported_with_what_to_do() {
         let Some(Ending::Paused(text)) = ending(&update("paused"), &Baseline::default()) else { panic!() };
         assert_eq!(
             text,

@@ -40,8 +40,8 @@ mod tests {
 
     #[tokio::test]
     async fn an_election_does_not_end_a_wait() {
-        let folder = tempfile::tempdir().unwrap();
-        let socket = folder.path().join("s");
+        let dir = tempfile::tempdir().unwrap();
+        let socket = dir.path().join("s");
         let client = Client::new(Some(&format!("unix://{}", socket.display())), false).unwrap();
         let daemon = async {
             // At first no daemon listens.

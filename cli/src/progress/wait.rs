@@ -164,19 +164,19 @@ pub(crate) async fn converge(client: &Client, goal: &Goal) -> Result<(), Failure
 
 /// Ends the wait for services that have no node. A global service without a node has all tasks that it wants.
 fn without_node(waiting: &[&ServiceProgress]) -> Result<(), Failure> {
-    let told = waiting.iter().map(|service| {
+    let reported = waiting.iter().map(|service| {
         format!("Service {}: {}", service.name, service.no_node.as_deref().unwrap_or_default())
     });
-    let told = told.collect::<Vec<_>>().join("\n");
+    let reported = reported.collect::<Vec<_>>().join("\n");
     if waiting.iter().all(|service| service.count.wanted == 0) {
-        output::warning(&told);
+        output::warning(&reported);
         return Ok(());
     }
     let waits_for_other = |service: &&ServiceProgress| {
         service.no_node.as_ref().is_some_and(|why| why.starts_with("waiting for"))
     };
     let event = if waiting.iter().all(waits_for_other) { "that has happened" } else { "a node fits" };
-    Err(Failure::TimedOut(format!("{told}\nIts tasks start as soon as {event}, without another command")))
+    Err(Failure::TimedOut(format!("{reported}\nIts tasks start as soon as {event}, without another command")))
 }
 
 fn timed_out(services: &[ServiceProgress], timeout: Duration) -> Failure {
@@ -185,14 +185,14 @@ fn timed_out(services: &[ServiceProgress], timeout: Duration) -> Failure {
     let Some(first) = missing.first() else {
         return Failure::TimedOut(format!("The tasks were not stable within {seconds} s"));
     };
-    let told = missing.iter().map(|ServiceProgress { name, count, phase, .. }| {
+    let reported = missing.iter().map(|ServiceProgress { name, count, phase, .. }| {
         let what = if count.is_job { "completions" } else { "tasks" };
         format!("{name} has {} of {} {what} ({phase})", count.done, count.wanted)
     });
-    let told: Vec<String> = told.collect();
+    let reported: Vec<String> = reported.collect();
     Failure::TimedOut(format!(
         "Not converged after {seconds} s: {}. The swarm keeps working on it. More: skep why {}",
-        told.join("; "),
+        reported.join("; "),
         first.name
     ))
 }

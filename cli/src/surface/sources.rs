@@ -78,10 +78,10 @@ fn table(text: &str) -> BTreeSet<String> {
     items
 }
 
-/// Every source file below a folder of this crate: its path without the extension, and its text.
-pub(super) fn files(folder: &str) -> Vec<(String, String)> {
-    fn walk(folder: &Path, name: &str, found: &mut Vec<(String, String)>) {
-        for entry in fs::read_dir(folder).unwrap().map(Result::unwrap) {
+/// Every source file below a directory of this crate: its path without the extension, and its text.
+pub(super) fn files(dir: &str) -> Vec<(String, String)> {
+    fn walk(dir: &Path, name: &str, found: &mut Vec<(String, String)>) {
+        for entry in fs::read_dir(dir).unwrap().map(Result::unwrap) {
             let (path, own) = (entry.path(), entry.file_name().into_string().unwrap());
             if path.is_dir() && own != "tests" && own != "surface" {
                 walk(&path, &format!("{name}{own} "), found);
@@ -91,7 +91,7 @@ pub(super) fn files(folder: &str) -> Vec<(String, String)> {
         }
     }
     let mut found = Vec::new();
-    walk(&Path::new(env!("CARGO_MANIFEST_DIR")).join(folder), "", &mut found);
+    walk(&Path::new(env!("CARGO_MANIFEST_DIR")).join(dir), "", &mut found);
     found
 }
 

@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_of_synced_records_is_told_from_a_torn_tail_by_the_named_values() {
+    fn a_cut_of_synced_records_is_distinguished_from_a_torn_tail_by_the_named_values() {
         let sample = sample();
         let (log, _) = SegmentedLog::open(sample.copy(), key(), small()).unwrap();
         assert_eq!(log.read_meta("log.synced"), Some((VOUCHED + 1).to_le_bytes().as_slice()));

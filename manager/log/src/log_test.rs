@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn another_key_is_told_apart_from_damage() {
+    fn another_key_is_distinguished_from_damage() {
         let disk = MemoryDisk::default();
         let mut log = open(&disk);
         log.append(&records(1..3)).unwrap();

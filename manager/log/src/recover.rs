@@ -68,7 +68,8 @@ pub(crate) fn recover(
         // This is needed even without a torn tail: data that a killed process left in the page cache is
         // treated as durable from here on, so it must be synced.
         segment.cut(disk, segment.next())?;
-        found.cut = torn.filter(|broken| !broken.blank).map(|broken| told(path(disk, &segment.name), broken));
+        found.cut =
+            torn.filter(|broken| !broken.blank).map(|broken| reported(path(disk, &segment.name), broken));
     }
     disk.sync_dir().map_err(Error::io("syncing", disk.describe()))?;
     segments.retain(|segment| {
@@ -135,7 +136,7 @@ fn reaches(disk: &dyn Disk, names: &[String], end: u64, stored: StoredIndexes) -
     Err(Error::Damaged { file: path(disk, name), offset: size, reason })
 }
 
-fn told(file: String, broken: Broken) -> RemovedTail {
+fn reported(file: String, broken: Broken) -> RemovedTail {
     let bytes = u64::from(broken.size - broken.offset);
     let cut = RemovedTail { file, offset: u64::from(broken.offset), bytes, reason: broken.reason };
     tracing::warn!(

@@ -127,7 +127,7 @@ impl Driver {
         let changed = async {
             let mut signal = 0;
             loop {
-                if self.has_news(seen) {
+                if self.has_changes(seen) {
                     return;
                 }
                 signal = version.changed(signal).await.0;
@@ -140,7 +140,7 @@ impl Driver {
     }
 
     /// Whether something that a planner watches has changed after this version.
-    fn has_news(&self, seen: u64) -> bool {
+    fn has_changes(&self, seen: u64) -> bool {
         let view = self.writer.view();
         self.planners.iter().flat_map(|planner| planner.watches()).any(|kind| view.changed_at(*kind) > seen)
     }

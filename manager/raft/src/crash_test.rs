@@ -83,10 +83,14 @@ mod tests {
             let last = state.last_log_id.map_or(0, |last| last.index());
             let purged = state.last_purged_log_id.map_or(0, |purged| purged.index());
             let term = store.read_vote().await.unwrap().map_or(0, |vote: Vote| vote.leader_id.term);
-            let told = |stream| acked.get(&stream).copied().unwrap_or(0);
-            assert!(last >= told(ENTRIES), "{} entries were flushed, {last} are there", told(ENTRIES));
-            assert!(term >= told(VOTES), "vote {} was stored, {term} is there", told(VOTES));
-            assert!(purged >= told(PURGES), "{} was purged, only {purged} is", told(PURGES));
+            let reported = |stream| acked.get(&stream).copied().unwrap_or(0);
+            assert!(
+                last >= reported(ENTRIES),
+                "{} entries were flushed, {last} are there",
+                reported(ENTRIES)
+            );
+            assert!(term >= reported(VOTES), "vote {} was stored, {term} is there", reported(VOTES));
+            assert!(purged >= reported(PURGES), "{} was purged, only {purged} is", reported(PURGES));
             let found = store.try_get_log_entries(purged + 1..=last).await.unwrap();
             let expected: Vec<Entry> = (purged + 1..=last).map(entry).collect();
             assert!(found == expected, "entries differ");

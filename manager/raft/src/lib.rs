@@ -12,7 +12,7 @@
 //! emptied or restored to an older state is detected before it votes (`witness.rs`, [`RaftNode::disk_lost`]).
 
 mod change;
-mod commit_news;
+mod commit_notices;
 mod contact;
 mod directory;
 mod error;

@@ -19,7 +19,7 @@ use openraft::{OptionalSend, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::commit_news::thinned;
+use crate::commit_notices::thinned;
 use crate::fence::Fence;
 use crate::message::{MessageKind, Piece, PieceTaken, RaftMessage, Refusal};
 use crate::snapshots::SnapshotData;

@@ -14,7 +14,7 @@ use tokio::sync::mpsc::{Sender, channel};
 use tokio::sync::oneshot;
 
 use crate::change::{ChangeError, Changes};
-use crate::commit_news;
+use crate::commit_notices;
 use crate::directory::{check_owner, load};
 use crate::error::{OpenError, ProposeError, ReadError, RekeyError, Stopped};
 use crate::fence::Fence;
@@ -57,7 +57,7 @@ pub(crate) struct Inner {
     id: u64,
     raft: Raft,
     proposals: Sender<Proposal>,
-    commit_news: Sender<(u64, u64)>,
+    commit_notices: Sender<(u64, u64)>,
     pub(crate) message_receiver: MessageReceiver,
     fence: Fence,
     pub(crate) spare: Arc<Spare>,
@@ -140,7 +140,7 @@ impl RaftNode {
         let raft =
             started(runtime.clone(), Box::pin(Raft::new(id, config, Peers(network), log, machine))).await?;
         let message_receiver = MessageReceiver::new(id, cluster, fence.clone(), witness.clone(), snapshots);
-        let ((commit_news, news), (proposals, proposed)) = (channel(QUEUED_MAX), channel(QUEUED_MAX));
+        let ((commit_notices, notices), (proposals, proposed)) = (channel(QUEUED_MAX), channel(QUEUED_MAX));
         let inner = Inner {
             id,
             raft,
@@ -149,7 +149,7 @@ impl RaftNode {
             spare,
             changes: Changes::default(),
             proposals,
-            commit_news,
+            commit_notices,
             max_command_bytes: timings.max_command_bytes,
             disk: own_disk,
             rekeying,
@@ -162,7 +162,7 @@ impl RaftNode {
         idle::watch(Arc::downgrade(&inner));
         witness::keep(Arc::downgrade(&inner));
         spawn_on(runtime.clone(), proposals::run(Arc::downgrade(&inner), proposed));
-        spawn_on(runtime, commit_news::follow(Arc::downgrade(&inner), news));
+        spawn_on(runtime, commit_notices::follow(Arc::downgrade(&inner), notices));
         let node = Self { inner };
         node.lead_if_alone().await;
         Ok(node)
@@ -223,7 +223,7 @@ impl RaftNode {
     /// waiting for the leader's next message.
     pub fn note_committed(&self, proposed: &Proposed) {
         // If Raft is behind, the leader's next message says the same.
-        let _ = self.inner.commit_news.try_send((proposed.term, proposed.index));
+        let _ = self.inner.commit_notices.try_send((proposed.term, proposed.index));
     }
 
     /// Waits until this member's state holds everything that any member had acknowledged before the call.

@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_lost_file_is_told() {
+    async fn a_lost_file_is_reported() {
         let sample = sample().await;
         for name in sample.files() {
             let disk = sample.copy();

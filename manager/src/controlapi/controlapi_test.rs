@@ -3,10 +3,9 @@
 use std::net::Ipv4Addr;
 
 use skep_model::{
-    Change, ConfigId, ConfigReference, Content, ContentSpec, FileTarget, Meta, NetworkAttachment,
-    NetworkSpec, NetworkTarget, PortConfig, PortMode, Protocol, RestartCondition, STACK_LABEL, SecretId,
-    SecretReference, ServiceMode, ServiceSpec, StackSpec, Task, TaskId, TaskNetwork, TaskState, TaskStatus,
-    Transaction,
+    Change, ConfigId, ConfigReference, Content, ContentSpec, FileTarget, Meta, NetworkSpec, NetworkTarget,
+    PortConfig, PortMode, Protocol, RestartCondition, STACK_LABEL, SecretId, SecretReference, ServiceMode,
+    ServiceNetwork, ServiceSpec, StackSpec, Task, TaskId, TaskNetwork, TaskState, TaskStatus, Transaction,
 };
 use skep_runtime::Env;
 use skep_store::testing::DirectProposer;
@@ -40,7 +39,7 @@ fn stack(services: Vec<ServiceSpec>) -> StackSpec {
     let attach = |mut spec: ServiceSpec| {
         spec.labels = label("app");
         let target = NetworkTarget::Name("app_default".into());
-        spec.task.networks = vec![NetworkAttachment { target, aliases: vec!["x".into()] }];
+        spec.task.networks = vec![ServiceNetwork { target, aliases: vec!["x".into()] }];
         spec
     };
     StackSpec {
@@ -290,7 +289,7 @@ async fn only_unused_networks_go() {
     api.create_network(NetworkSpec { labels, ..network("labelled", "") }).await.unwrap();
     let attach = |mut spec: ServiceSpec| {
         let target = NetworkTarget::Name("used".into());
-        spec.task.networks = vec![NetworkAttachment { target, aliases: Vec::new() }];
+        spec.task.networks = vec![ServiceNetwork { target, aliases: Vec::new() }];
         spec
     };
     api.create_service(attach(service("web", 0))).await.unwrap();
@@ -434,7 +433,7 @@ async fn a_service_is_made_and_removed_many_times() {
     let app = api.create_network(network("app", "")).await.unwrap();
     let mut spec = service("web", 8080);
     spec.task.networks =
-        vec![NetworkAttachment { target: NetworkTarget::Name("app".into()), aliases: Vec::new() }];
+        vec![ServiceNetwork { target: NetworkTarget::Name("app".into()), aliases: Vec::new() }];
     let mut ids = std::collections::BTreeSet::new();
     for _ in 0..3 {
         let id = api.create_service(spec.clone()).await.unwrap();

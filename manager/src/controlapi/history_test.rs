@@ -1,6 +1,6 @@
 //! Tests what a rollback returns to, and what is kept for it.
 
-use skep_model::{NetworkAttachment, NetworkSpec, NetworkTarget, ServiceMode, ServiceSpec};
+use skep_model::{NetworkSpec, NetworkTarget, ServiceMode, ServiceNetwork, ServiceSpec};
 use skep_runtime::Env;
 use skep_store::testing::DirectProposer;
 
@@ -36,7 +36,7 @@ async fn pruning_spares_what_a_rollback_needs_and_one_that_cannot_work_is_refuse
     api.create_network(NetworkSpec { name: "old".into(), ..NetworkSpec::default() }).await.unwrap();
     let mut first = web("web:1");
     first.task.networks =
-        vec![NetworkAttachment { target: NetworkTarget::Name("old".into()), aliases: Vec::new() }];
+        vec![ServiceNetwork { target: NetworkTarget::Name("old".into()), aliases: Vec::new() }];
     api.create_service(first).await.unwrap();
     api.update_service("web", None, web("web:2")).await.unwrap();
     assert!(api.prune_networks(|_| true).await.unwrap().is_empty());

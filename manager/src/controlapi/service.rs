@@ -175,14 +175,14 @@ impl ControlApi {
 
 /// Replaces the names of networks, secrets and configs in a spec with their ids.
 pub(super) fn resolve_networks(view: &View, mut spec: ServiceSpec) -> Result<ServiceSpec, ControlError> {
-    for attachment in &mut spec.task.networks {
-        if let NetworkTarget::Name(name) = &attachment.target {
+    for joined in &mut spec.task.networks {
+        if let NetworkTarget::Name(name) = &joined.target {
             let network = known_network(view, name)?;
             if network.spec.ingress {
                 let text = format!("service '{}' cannot attach to the ingress network '{name}'", spec.name);
                 return Err(ControlError::Precondition(text));
             }
-            attachment.target = NetworkTarget::Id(network.id);
+            joined.target = NetworkTarget::Id(network.id);
         }
     }
     refuse_network_twice(view, &spec)?;
@@ -192,7 +192,7 @@ pub(super) fn resolve_networks(view: &View, mut spec: ServiceSpec) -> Result<Ser
 
 fn refuse_network_twice(view: &View, spec: &ServiceSpec) -> Result<(), ControlError> {
     let mut seen = BTreeSet::new();
-    let mut networks = spec.task.networks.iter().filter_map(|attachment| attachment.target.id());
+    let mut networks = spec.task.networks.iter().filter_map(|joined| joined.target.id());
     let Some(network) = networks.find(|id| !seen.insert(*id)).and_then(|id| view.network(id)) else {
         return Ok(());
     };

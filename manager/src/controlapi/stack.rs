@@ -352,7 +352,7 @@ fn keep_spelling(spec: &mut ServiceSpec, known: &ServiceSpec) {
 
 /// Returns an error if a network that the stack does not create itself does not exist.
 fn check_externals(view: &View, spec: &ServiceSpec) -> Result<(), ControlError> {
-    let mut names = spec.task.networks.iter().filter_map(|attachment| match &attachment.target {
+    let mut names = spec.task.networks.iter().filter_map(|joined| match &joined.target {
         NetworkTarget::Name(name) => Some(name),
         NetworkTarget::Id(_) => None,
     });

@@ -24,7 +24,7 @@ use super::status::StatusWriter;
 use super::{announce, assignments, clock, liveness, needed};
 use crate::doctor::Checkups;
 use crate::images::ImageCatalogue;
-use crate::relay::Exchange;
+use crate::relay::CallQueue;
 
 /// The status message of a node that is about to stop.
 const LEAVING: &str = "the node is stopping in order";
@@ -41,7 +41,7 @@ pub struct Dispatcher {
     status: StatusWriter,
     pub(super) checkups: Arc<Checkups>,
     pub(super) notes: Arc<HostNotes>,
-    calls: Arc<Exchange>,
+    calls: Arc<CallQueue>,
     pub(super) images: ImageCatalogue,
     loops: Latest<Vec<Arc<Task<()>>>>,
 }
@@ -155,7 +155,7 @@ impl Dispatcher {
     }
 
     /// The users' calls to single nodes.
-    pub(crate) fn calls(&self) -> &Exchange {
+    pub(crate) fn calls(&self) -> &CallQueue {
         &self.calls
     }
 

@@ -14,12 +14,12 @@ use skep_wire::{Session, SessionUpdate};
 use tokio::sync::Notify;
 use tokio::sync::mpsc::Sender;
 
-use super::concerned::News;
-use super::endpoints::{EndpointNews, SentEndpoints};
+use super::concerned::Pending;
+use super::endpoints::{EndpointDelta, SentEndpoints};
 use super::session::Sessions;
 use crate::ca::manager_addresses;
 use crate::doctor::Checkups;
-use crate::relay::Exchange;
+use crate::relay::CallQueue;
 
 /// How long stopping a task waits until other nodes have stopped sending new connections to it.
 const DRAIN_WAIT_MAX: Duration = Duration::from_secs(2);
@@ -52,7 +52,7 @@ pub(super) struct Feed {
     pub(super) writer: StoreWriter,
     pub(super) sessions: Arc<Sessions>,
     pub(super) checkups: Arc<Checkups>,
-    pub(super) calls: Arc<Exchange>,
+    pub(super) calls: Arc<CallQueue>,
     pub(super) node: NodeId,
     pub(super) session: Session,
     /// Notified when something concerns the node.
@@ -63,7 +63,7 @@ pub(super) struct Feed {
 
 /// What goes to a node besides its tasks.
 struct Extras {
-    endpoints: Option<EndpointNews>,
+    endpoints: Option<EndpointDelta>,
     checkup: Option<Checkup>,
     calls: Vec<RelayedCall>,
 }
@@ -71,7 +71,7 @@ struct Extras {
 /// Sends updates until the session ends: first the complete state, then differences.
 pub(super) async fn run(feed: Feed, endpoints: SentEndpoints, updates: Sender<SessionUpdate>) {
     let Feed { env, writer, sessions, checkups, calls, node, session, wake, leaving } = feed;
-    let mut told = SentState {
+    let mut delivered = SentState {
         node,
         session,
         leaving,
@@ -89,24 +89,25 @@ pub(super) async fn run(feed: Feed, endpoints: SentEndpoints, updates: Sender<Se
     let mut sent_at = None;
     // Ignore checkups that were requested before this session.
     let mut asked = checkups.asked().get_versioned().0;
-    let mut calls_told = 0;
+    let mut calls_sent = 0;
     // Read what has changed before the state, so that a change in between ends the wait below.
-    while let Some(news) = sessions.take_news(node, session.id) {
+    while let Some(delta) = sessions.take_pending(node, session.id) {
         acknowledged = sessions.acknowledged().get_versioned().0.max(acknowledged);
         let (now_asked, checkup) = checkups.asked().get_versioned();
         let checkup = checkup.filter(|_| now_asked > asked);
         asked = now_asked;
-        let (newest, asked_calls) = calls.news(node, calls_told);
-        calls_told = newest;
-        let (endpoints, current) = sessions.endpoint_index().news(writer.store(), node, &mut told.endpoints);
-        told.current = current;
-        if let Some(sent) = told.endpoints.sent() {
+        let (newest, asked_calls) = calls.delta(node, calls_sent);
+        calls_sent = newest;
+        let (endpoints, current) =
+            sessions.endpoint_index().delta(writer.store(), node, &mut delivered.endpoints);
+        delivered.current = current;
+        if let Some(sent) = delivered.endpoints.sent() {
             sessions.table_sent(node, sent, current);
         }
         let view = writer.view();
-        let update = told.update(
+        let update = delivered.update(
             &view,
-            &news,
+            &delta,
             Extras { endpoints, checkup, calls: asked_calls },
             &sessions,
             env.now(),
@@ -117,7 +118,7 @@ pub(super) async fn run(feed: Feed, endpoints: SentEndpoints, updates: Sender<Se
             }
             sent_at = Some(env.uptime());
         }
-        let deadline = told.draining.values().min().map(|since| since.plus(DRAIN_WAIT_MAX));
+        let deadline = delivered.draining.values().min().map(|since| since.plus(DRAIN_WAIT_MAX));
         tokio::select! {
             biased;
             () = updates.closed() => return,
@@ -129,7 +130,7 @@ pub(super) async fn run(feed: Feed, endpoints: SentEndpoints, updates: Sender<Se
     }
 }
 
-/// Waits until there is news for the session. What is not urgent waits for more if it has just sent an update.
+/// Waits until there are changes for the session. What is not urgent waits for more if it has just sent an update.
 async fn woken(
     env: &Env,
     sessions: &Sessions,
@@ -165,13 +166,13 @@ impl SentState {
     fn update(
         &mut self,
         view: &View,
-        news: &News,
+        delta: &Pending,
         Extras { endpoints, checkup, calls }: Extras,
         sessions: &Sessions,
         now: Timestamp,
     ) -> Option<SessionUpdate> {
-        let looked = self.tasks_to_look_at(view, news);
-        let assign = self.assignments_news(view, &looked, sessions, now);
+        let looked = self.tasks_to_look_at(view, delta);
+        let assign = self.assignments_delta(view, &looked, sessions, now);
         let known = |id: &TaskId| view.task(*id).is_some_and(|task| task.node == Some(self.node));
         let forget: Vec<TaskId> =
             looked.into_iter().filter(|id| self.tasks.contains_key(id) && !known(id)).collect();
@@ -180,7 +181,7 @@ impl SentState {
             self.draining.remove(id);
         }
         let complete = std::mem::take(&mut self.complete);
-        let swarm = self.swarm_news(view);
+        let swarm = self.swarm_delta(view);
         self.looked = view.version();
         let of_node = endpoints.is_some() || swarm.is_some() || checkup.is_some() || !calls.is_empty();
         let anything = complete || of_node || !assign.is_empty() || !forget.is_empty();
@@ -188,8 +189,8 @@ impl SentState {
         let has_contents =
             !self.contents.is_empty() || assign.iter().any(|task| task.spec.contents().next().is_some());
         let (contents, contents_gone) =
-            if anything && has_contents { self.content_news(view) } else { Default::default() };
-        let (endpoints, backends) = endpoints.map(|news| (news.table, news.backends)).unzip();
+            if anything && has_contents { self.content_delta(view) } else { Default::default() };
+        let (endpoints, backends) = endpoints.map(|delta| (delta.table, delta.backends)).unzip();
         anything.then_some(SessionUpdate {
             session,
             complete,
@@ -206,9 +207,9 @@ impl SentState {
     }
 
     /// The tasks that may differ from what the node was told.
-    fn tasks_to_look_at(&self, view: &View, news: &News) -> BTreeSet<TaskId> {
-        let changed = news.tasks.iter().chain(self.draining.keys()).copied();
-        if !news.all_tasks {
+    fn tasks_to_look_at(&self, view: &View, delta: &Pending) -> BTreeSet<TaskId> {
+        let changed = delta.tasks.iter().chain(self.draining.keys()).copied();
+        if !delta.all_tasks {
             return changed.collect();
         }
         changed
@@ -219,7 +220,7 @@ impl SentState {
 
     /// The secrets and configs that the node's tasks need but it does not have, and those that are no longer
     /// needed.
-    fn content_news(&mut self, view: &View) -> (Vec<AssignedContent>, Vec<ContentKey>) {
+    fn content_delta(&mut self, view: &View) -> (Vec<AssignedContent>, Vec<ContentKey>) {
         let specs: Vec<_> =
             view.specs_on_node(self.node).map(|(service, version, _)| (service, version)).collect();
         let needs = |(service, version): &(ServiceId, u64)| {
@@ -236,7 +237,7 @@ impl SentState {
         (new, gone)
     }
 
-    fn swarm_news(&mut self, view: &View) -> Option<SwarmView> {
+    fn swarm_delta(&mut self, view: &View) -> Option<SwarmView> {
         let changed_at = view.changed_at(Kind::Node).max(view.changed_at(Kind::Cluster));
         if self.swarm.is_some() && changed_at <= self.looked {
             return None;
@@ -246,24 +247,24 @@ impl SentState {
         Some(now)
     }
 
-    fn assignments_news(
+    fn assignments_delta(
         &mut self,
         view: &View,
         looked: &BTreeSet<TaskId>,
         sessions: &Sessions,
         now: Timestamp,
     ) -> Vec<TaskAssignment> {
-        let mut news = Vec::new();
+        let mut delta = Vec::new();
         let node = Some(self.node);
         let here = looked.iter().filter_map(|id| view.task(*id)).filter(|task| task.node == node);
         for task in here.filter(|task| task.status.state >= TaskState::Assigned) {
-            let told = self.tasks.get(&task.id).copied();
-            if told == Some(task.desired) || self.must_drain(task, told, sessions, now) {
+            let delivered = self.tasks.get(&task.id).copied();
+            if delivered == Some(task.desired) || self.must_drain(task, delivered, sessions, now) {
                 continue;
             }
             // The tasks of a node that leaves may be stopped before its first update, which must name them all. Other
             // nodes are never told that a stopped task should run: after a reboot they would start it.
-            let runs_on = told.is_none()
+            let runs_on = delivered.is_none()
                 && self.leaving
                 && self.must_drain(task, Some(TaskState::Running), sessions, now);
             if let Some(assignment) = assignment(view, task, self.node) {
@@ -272,22 +273,22 @@ impl SentState {
                 if !runs_on {
                     self.draining.remove(&task.id);
                 }
-                news.push(TaskAssignment { desired, ..assignment });
+                delta.push(TaskAssignment { desired, ..assignment });
             }
         }
-        news
+        delta
     }
 
     /// Whether stopping the task must wait because other nodes may still send new connections to it.
     fn must_drain(
         &mut self,
         task: &Task,
-        told: Option<TaskState>,
+        delivered: Option<TaskState>,
         sessions: &Sessions,
         now: Timestamp,
     ) -> bool {
-        let stops =
-            task.desired > TaskState::Complete && told.is_some_and(|told| told <= TaskState::Complete);
+        let stops = task.desired > TaskState::Complete
+            && delivered.is_some_and(|delivered| delivered <= TaskState::Complete);
         if !stops || task.status.state != TaskState::Running {
             return false;
         }
@@ -334,7 +335,7 @@ fn assignment(view: &View, task: &Task, node: NodeId) -> Option<TaskAssignment> 
     let networks: Vec<_> = task.networks.iter().map(|place| (place.network, place.address)).collect();
     let open = |id| view.network(id).is_some_and(|network| !network.spec.internal && !network.spec.ingress);
     // A task that names no network reaches the outside.
-    let own = spec.task.networks.iter().filter_map(|attachment| attachment.target.id());
+    let own = spec.task.networks.iter().filter_map(|joined| joined.target.id());
     let egress = networks.iter().any(|place| open(place.0)) || own.count() == 0;
     Some(TaskAssignment {
         id: task.id,

@@ -8,7 +8,7 @@ use skep_store::Event;
 
 /// What a session has to look at.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct News {
+pub(super) struct Pending {
     /// Tasks that were changed and are, or were, on the node.
     pub(super) tasks: BTreeSet<TaskId>,
     /// Whether all tasks of the node must be looked at.
@@ -21,7 +21,7 @@ pub(super) struct News {
     pub(super) urgent: bool,
 }
 
-impl News {
+impl Pending {
     /// For a session that knows nothing yet.
     pub(super) fn everything() -> Self {
         Self { all_tasks: true, urgent: true, ..Self::default() }
@@ -48,10 +48,10 @@ impl News {
 /// What was changed, by the nodes that it concerns.
 #[derive(Debug, Default)]
 pub(super) struct Concerned {
-    /// The news for every node.
-    pub(super) everybody: News,
-    /// The news for single nodes.
-    pub(super) nodes: BTreeMap<NodeId, News>,
+    /// The changes for every node.
+    pub(super) everybody: Pending,
+    /// The changes for single nodes.
+    pub(super) nodes: BTreeMap<NodeId, Pending>,
 }
 
 impl Concerned {
@@ -86,7 +86,7 @@ impl Concerned {
     }
 
     /// A node is told when it gets a task, when the task's desired state changes, and when nothing of it is
-    /// left. What the node itself reports of the task in between is no news for it.
+    /// left. What the node itself reports of the task in between is no change for it.
     fn note_task(&mut self, both: [Option<&Task>; 2]) {
         let place = |task: &Task| Some((task.node?, task.status.state >= TaskState::Assigned));
         let known = both.map(|task| {
@@ -101,9 +101,9 @@ impl Concerned {
         let urgent = was_given || after.is_none_or(|task| !task.is_wanted());
         for task in both.into_iter().flatten() {
             if let Some((node, _)) = place(task) {
-                let news = self.nodes.entry(node).or_default();
-                news.tasks.insert(task.id);
-                news.urgent |= urgent;
+                let delta = self.nodes.entry(node).or_default();
+                delta.tasks.insert(task.id);
+                delta.urgent |= urgent;
             }
         }
     }
@@ -125,6 +125,6 @@ impl Concerned {
 
     /// Notes that commits were missed, so that everything must be looked at.
     pub(super) fn tell_everything(&mut self) {
-        self.everybody = News::everything();
+        self.everybody = Pending::everything();
     }
 }

@@ -5,7 +5,7 @@ use skep_runtime::Env;
 use skep_store::StoreWriter;
 use skep_store::testing::DirectProposer;
 
-use super::concerned::{Concerned, News};
+use super::concerned::{Concerned, Pending};
 use super::dispatcher_test;
 use super::endpoints::EndpointIndex;
 
@@ -49,8 +49,8 @@ impl World {
 
 /// The nodes that must be told something, with whether it can wait.
 fn woken(concerned: &Concerned) -> Vec<(u128, bool)> {
-    assert_eq!(concerned.everybody, News::default());
-    concerned.nodes.iter().map(|(node, news)| (node.value(), !news.urgent)).collect()
+    assert_eq!(concerned.everybody, Pending::default());
+    concerned.nodes.iter().map(|(node, delta)| (node.value(), !delta.urgent)).collect()
 }
 
 #[tokio::test]

@@ -326,11 +326,11 @@ async fn a_stop_waits_in_the_first_update_of_a_node_that_leaves() {
     write(&writer, vec![Change::Create(Task { status, desired: TaskState::Shutdown, ..task(1) }.into())])
         .await;
     let mut updates = dispatcher.session(NODE, Arrival { leaving: true, ..arrival(&env) }).await.unwrap();
-    let mut told = Vec::new();
-    while told.last() != Some(&TaskState::Shutdown) {
-        told.extend(updates.next().await.unwrap().assign.iter().map(|task| task.desired));
+    let mut delivered = Vec::new();
+    while delivered.last() != Some(&TaskState::Shutdown) {
+        delivered.extend(updates.next().await.unwrap().assign.iter().map(|task| task.desired));
     }
-    assert_eq!(told, [TaskState::Running, TaskState::Shutdown]);
+    assert_eq!(delivered, [TaskState::Running, TaskState::Shutdown]);
 }
 
 #[tokio::test(start_paused = true)]

@@ -12,7 +12,7 @@ use skep_plan::{Allocator, Driver};
 use skep_runtime::Latest;
 use skep_store::{Command, ProposeError, Proposer, StoreWriter};
 
-use super::concerned::{Concerned, News};
+use super::concerned::{Concerned, Pending};
 use super::dispatcher_test::{arrival, env, node, task, writer};
 use super::session::Sessions;
 use super::{Arrival, DispatchError, Dispatcher};
@@ -231,15 +231,15 @@ fn further_backends_wait_for_a_slow_node_but_tasks_and_removals_do_not() {
     };
     let ends: [&dyn Fn(&Sessions); 3] = [
         &|sessions| assert!(sessions.touch(NODE, id, Duration::ZERO, 5)),
-        &|sessions| tell(sessions, News { tasks: [TaskId::new(1)].into(), ..News::default() }),
-        &|sessions| tell(sessions, News { urgent: true, ..News::default() }),
+        &|sessions| tell(sessions, Pending { tasks: [TaskId::new(1)].into(), ..Pending::default() }),
+        &|sessions| tell(sessions, Pending { urgent: true, ..Pending::default() }),
     ];
     for end in ends {
         let sessions = Sessions::default();
         let wake = sessions.open(NODE, id, Duration::ZERO, false);
-        sessions.take_news(NODE, id);
+        sessions.take_pending(NODE, id);
         sessions.table_sent(NODE, 5, 5);
-        tell(&sessions, News { backends: true, ..News::default() });
+        tell(&sessions, Pending { backends: true, ..Pending::default() });
         assert!(wake.notified().now_or_never().is_some());
         assert_eq!(sessions.pause(NODE, id), Duration::from_secs(5));
         end(&sessions);

@@ -9,7 +9,7 @@ use skep_runtime::Latest;
 use tokio::sync::Notify;
 
 use super::admission::Unanswered;
-use super::concerned::{Concerned, News};
+use super::concerned::{Concerned, Pending};
 use super::endpoints::EndpointIndex;
 use super::liveness::Heard;
 
@@ -41,8 +41,8 @@ struct Open {
     /// Holds the node's turn until its first heartbeat or report.
     unanswered: Option<Unanswered>,
     /// What the session has not looked at yet.
-    news: News,
-    /// The store versions of the first and the last commit with such news; none if there is none.
+    delta: Pending,
+    /// The store versions of the first and the last commit with such changes; none if there is none.
     unseen: Option<(u64, u64)>,
     /// Wakes the session.
     wake: Arc<Notify>,
@@ -76,7 +76,7 @@ impl Default for Sessions {
 }
 
 impl Sessions {
-    /// Opens a session, which begins with everything as news. An earlier one of the same node ends.
+    /// Opens a session, which begins with everything as changes. An earlier one of the same node ends.
     pub(super) fn open(&self, node: NodeId, id: SessionId, now: Duration, leaving: bool) -> Arc<Notify> {
         let wake = Arc::new(Notify::new());
         let open = Open {
@@ -88,7 +88,7 @@ impl Sessions {
             leaving,
             clock_doubt: None,
             unanswered: None,
-            news: News::everything(),
+            delta: Pending::everything(),
             unseen: None,
             wake: Arc::clone(&wake),
         };
@@ -102,51 +102,51 @@ impl Sessions {
     pub(super) fn announce(&self, concerned: &Concerned, version: u64) {
         let mut state = self.lock();
         let first = state.announced + 1;
-        let add = |open: &mut Open, news: &News| {
-            // A session with news is awake or in a pause, which only some news make shorter.
-            let first_tasks = open.news.tasks.is_empty() && !news.tasks.is_empty();
-            if open.news.is_empty() || news.urgent || first_tasks {
+        let add = |open: &mut Open, delta: &Pending| {
+            // A session with changes is awake or in a pause, which only some changes make shorter.
+            let first_tasks = open.delta.tasks.is_empty() && !delta.tasks.is_empty();
+            if open.delta.is_empty() || delta.urgent || first_tasks {
                 open.wake.notify_one();
             }
-            open.news.add(news);
-            if !news.is_only_tunnels() {
+            open.delta.add(delta);
+            if !delta.is_only_tunnels() {
                 open.unseen = Some((open.unseen.map_or(first, |unseen| unseen.0), version));
             }
         };
         if !concerned.everybody.is_empty() {
             state.open.values_mut().for_each(|open| add(open, &concerned.everybody));
         }
-        for (node, news) in &concerned.nodes {
-            state.open.get_mut(node).into_iter().for_each(|open| add(open, news));
+        for (node, delta) in &concerned.nodes {
+            state.open.get_mut(node).into_iter().for_each(|open| add(open, delta));
         }
         state.announced = version;
         drop(state);
         self.acknowledged.update(|count| *count += 1);
     }
 
-    /// Lets the node's session look for news at once.
+    /// Lets the node's session look for changes at once.
     pub(super) fn wake(&self, node: NodeId) {
         if let Some(open) = self.lock().open.get_mut(&node) {
-            open.news.urgent = true;
+            open.delta.urgent = true;
             open.wake.notify_one();
         }
     }
 
     /// What the session has not looked at yet; none if it has ended.
-    pub(super) fn take_news(&self, node: NodeId, id: SessionId) -> Option<News> {
+    pub(super) fn take_pending(&self, node: NodeId, id: SessionId) -> Option<Pending> {
         let mut state = self.lock();
         let open = state.open.get_mut(&node).filter(|open| open.id == id)?;
-        Some(std::mem::take(&mut open.news))
+        Some(std::mem::take(&mut open.delta))
     }
 
     /// How long a session that has just sent an update may sleep on: not at all if it has ended or has urgent
-    /// news. Further backends wait until the node has applied the last ones, so that a slow node gets fewer
+    /// changes. Further backends wait until the node has applied the last ones, so that a slow node gets fewer
     /// tables instead of falling behind.
     pub(super) fn pause(&self, node: NodeId, id: SessionId) -> Duration {
         let state = self.lock();
         let sessions = u32::try_from(state.open.len()).unwrap_or(u32::MAX);
-        match state.open.get(&node).filter(|open| open.id == id && !open.news.urgent) {
-            Some(open) if open.news.backends && open.news.tasks.is_empty() && open.applied < open.sent => {
+        match state.open.get(&node).filter(|open| open.id == id && !open.delta.urgent) {
+            Some(open) if open.delta.backends && open.delta.tasks.is_empty() && open.applied < open.sent => {
                 PAUSE_LONGEST
             }
             Some(_) => PAUSE_EACH.saturating_mul(sessions).min(PAUSE_LONGEST),
@@ -207,19 +207,19 @@ impl Sessions {
 
     /// Records a sign of life. Returns false if this is not the node's current session.
     pub(super) fn touch(&self, node: NodeId, id: SessionId, now: Duration, applied: u64) -> bool {
-        let news = {
+        let delta = {
             let mut state = self.lock();
             let Some(open) = state.open.get_mut(&node).filter(|open| open.id == id) else { return false };
             open.seen = now;
             open.unanswered = None;
-            let news = applied > open.applied;
+            let delta = applied > open.applied;
             open.applied = open.applied.max(applied);
-            if news && open.news.backends {
+            if delta && open.delta.backends {
                 open.wake.notify_one();
             }
-            news
+            delta
         };
-        if news {
+        if delta {
             self.acknowledged.update(|count| *count += 1);
         }
         true

@@ -99,6 +99,6 @@ fn change(view: &View, task: TaskId, node: NodeId, status: &TaskStatus, now: Tim
         // A restarted agent reports the state that it found, with a new time. Keep the earlier one.
         status.at = known.status.at;
     }
-    let news = known.status.state.may_become(status.state) || (same_state && known.status != status);
-    news.then(|| Change::Update(Object::Task(Arc::new(Task { status, ..Task::clone(known) }))))
+    let is_new = known.status.state.may_become(status.state) || (same_state && known.status != status);
+    is_new.then(|| Change::Update(Object::Task(Arc::new(Task { status, ..Task::clone(known) }))))
 }

@@ -80,11 +80,11 @@ impl Checkups {
         paths.sort_unstable_by_key(|path| path.peer);
         let mut known = self.lock();
         let before = known.get(&node).map(Vec::as_slice).unwrap_or_default();
-        let news = |path: &&PathReport| match before.iter().find(|old| old.peer == path.peer) {
+        let is_new = |path: &&PathReport| match before.iter().find(|old| old.peer == path.peer) {
             Some(old) => !old.is_like(path),
             None => !path.is_sound(),
         };
-        let changed = paths.iter().filter(news).cloned().collect();
+        let changed = paths.iter().filter(is_new).cloned().collect();
         known.insert(node, paths);
         changed
     }

@@ -100,7 +100,7 @@ fn with_paths(change: impl Fn(u128, &mut PathReport)) -> Vec<Finding> {
 }
 
 #[test]
-fn what_nodes_noted_is_told_without_what_they_did_not() {
+fn what_nodes_noted_is_reported_without_what_they_did_not() {
     let view = view();
     let known = |answers: &BTreeMap<NodeId, Answer>| {
         texts(&recalled(&evidence(&view, answers.clone(), &[1, 2, 3])).findings)
@@ -133,7 +133,7 @@ fn where_all_is_well_nothing_is_found() {
 }
 
 #[test]
-fn a_blocked_port_is_told_once_with_its_direction() {
+fn a_blocked_port_is_reported_once_with_its_direction() {
     // Nothing from host1 arrives at host2: neither its probes nor its answers.
     let found = with_paths(|from, path| match (from, path.peer.value()) {
         (1, 2) => *path = silent(2),
@@ -228,7 +228,7 @@ fn a_node_that_says_nothing_is_named_and_its_ways_are_not() {
 }
 
 #[test]
-fn clocks_certificates_and_what_nodes_say_of_themselves_are_told() {
+fn clocks_certificates_and_what_nodes_say_of_themselves_are_reported() {
     let mut answers = healthy();
     let [one, two, three] = [1, 2, 3].map(NodeId::new);
     answers.get_mut(&one).unwrap().report.clock = NOW.plus(Duration::from_secs(3));

@@ -97,8 +97,8 @@ async fn begun(env: &Env, mut line: Duplex<CallPiece>) -> Result<Duplex<CallPiec
         Ok(Some(CallPiece::Begun)) => Ok(line),
         Ok(Some(CallPiece::Failed { missing, exit_code, reason })) => {
             // Nodes of released versions do not send the code, but these words.
-            let told = || reason.contains("executable file not found").then_some(127);
-            Err(RelayCallError::Refused { missing, exit_code: exit_code.or_else(told), reason })
+            let reported = || reason.contains("executable file not found").then_some(127);
+            Err(RelayCallError::Refused { missing, exit_code: exit_code.or_else(reported), reason })
         }
         Ok(_) | Err(_) => Err(RelayCallError::Silent),
     }
@@ -110,7 +110,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_missing_command_is_known_by_its_code_or_by_the_text_of_a_released_node() {
-        let told = async |exit_code, reason: &str| {
+        let reported = async |exit_code, reason: &str| {
             let (own, there) = Duplex::new(1);
             let failed = CallPiece::Failed { missing: false, exit_code, reason: reason.to_owned() };
             there.outgoing.send(failed).await.unwrap();
@@ -119,8 +119,8 @@ mod tests {
                 other => panic!("{other:?}"),
             }
         };
-        assert_eq!(told(Some(127), "no such program").await, Some(127));
-        assert_eq!(told(None, "run x: executable file not found").await, Some(127));
-        assert_eq!(told(None, "the container has ended").await, None);
+        assert_eq!(reported(Some(127), "no such program").await, Some(127));
+        assert_eq!(reported(None, "run x: executable file not found").await, Some(127));
+        assert_eq!(reported(None, "the container has ended").await, None);
     }
 }

@@ -2,16 +2,16 @@
 //! leader's memory.
 //!
 //! 1. The API on any member asks the leader (`client.rs`).
-//! 2. The leader announces the call in the node's session (`exchange.rs`).
+//! 2. The leader announces the call in the node's session (`queue.rs`).
 //! 3. The node joins it with a call of its own (`worker/agent/src/calls.rs`), and its engine answers.
 //! 4. The leader forwards the messages (`CallPiece`) in both directions.
 //!
 //! If one end disconnects, the other end notices. A node that does not join within five seconds is given up.
 
 mod client;
-mod exchange;
+mod queue;
 mod server;
 
 pub use client::{RelayCallError, call};
-pub(crate) use exchange::Exchange;
+pub(crate) use queue::CallQueue;
 pub(crate) use server::RelayServer;

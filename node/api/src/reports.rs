@@ -75,8 +75,11 @@ async fn own(api: &Api, path: &str) -> Result<Download, Refusal> {
         return Ok(answer.into_body().into_data_stream().map_err(io::Error::other).boxed());
     }
     let body = axum::body::to_bytes(answer.into_body(), PIECE_BYTES_MAX).await.unwrap_or_default();
-    let told = serde_json::from_slice::<ErrorMessage>(&body);
-    Err(Refusal::new(status, told.map_or_else(|_| "the node has no such report".into(), |told| told.message)))
+    let reported = serde_json::from_slice::<ErrorMessage>(&body);
+    Err(Refusal::new(
+        status,
+        reported.map_or_else(|_| "the node has no such report".into(), |reported| reported.message),
+    ))
 }
 
 /// Answers the calls of managers until it is dropped.

@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn what_people_do_and_notice_is_told() {
+    fn what_people_do_and_notice_is_reported() {
         let drained = update(|node| node.spec.availability = Availability::Drain).unwrap();
         assert_eq!(drained.actor.attributes.get("availability.new").map(String::as_str), Some("drain"));
         let labelled = update(|node| {
@@ -208,10 +208,11 @@ mod tests {
         let (key, none) = (object.key(), None::<Object>);
         let some = || Some(object.clone());
         let steps = [(none.clone(), some()), (some(), some()), (some(), none)];
-        let told = steps.into_iter().filter_map(|(before, after)| {
+        let reported = steps.into_iter().filter_map(|(before, after)| {
             event(&Change { key, before, after }, Timestamp::from_nanos(1_000_000_000))
         });
-        told.map(|it| format!("{} {} {} {}", it.scope, it.kind, it.action, it.actor.attributes["name"]))
+        reported
+            .map(|it| format!("{} {} {} {}", it.scope, it.kind, it.action, it.actor.attributes["name"]))
             .collect()
     }
 
@@ -227,8 +228,8 @@ mod tests {
             address_cursor: 0,
             removing: false,
         };
-        let told = life(network.into());
-        assert_eq!(told, ["swarm network create key", "swarm network remove key"]);
+        let reported = life(network.into());
+        assert_eq!(reported, ["swarm network create key", "swarm network remove key"]);
     }
 
     #[test]

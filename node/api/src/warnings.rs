@@ -128,7 +128,7 @@ mod tests {
     fn only_a_container_with_such_a_limit_is_told_of_a_missing_controller() {
         let host = HostFacts { missing_controllers: vec!["memory".into()], ..HostFacts::default() };
         assert!(of_container(&host, &HostConfig { nano_cpus: 1, ..HostConfig::default() }).is_empty());
-        let told = of_container(&host, &HostConfig { memory_reservation: 1, ..HostConfig::default() });
-        assert!(told[0].starts_with("memory limits have no effect"), "{told:?}");
+        let reported = of_container(&host, &HostConfig { memory_reservation: 1, ..HostConfig::default() });
+        assert!(reported[0].starts_with("memory limits have no effect"), "{reported:?}");
     }
 }

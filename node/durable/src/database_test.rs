@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_that_sled_sees_is_told_with_advice() {
+    fn damage_that_sled_sees_is_reported_with_advice() {
         let error = reopened("conf", |bytes| bytes.iter_mut().for_each(|byte| *byte ^= 0x5A)).unwrap_err();
         assert!(matches!(error, Error::Damaged { .. }), "{error:?}");
         assert!(error.to_string().contains("move that directory away"));

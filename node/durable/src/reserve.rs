@@ -10,21 +10,21 @@ const FILES: usize = 16;
 /// Size of each file in bytes.
 const FILE_BYTES: usize = 128 << 10;
 
-fn folder(directory: &Path) -> PathBuf {
+fn dir(directory: &Path) -> PathBuf {
     directory.join("reserve")
 }
 
 /// Reserves the space, as far as the disk has any.
 pub(crate) fn keep(directory: &Path) {
-    if let Err(error) = make(&folder(directory)) {
+    if let Err(error) = make(&dir(directory)) {
         tracing::warn!(%error, directory = %directory.display(), "cannot reserve disk space for a start on a full disk");
     }
 }
 
-fn make(folder: &Path) -> io::Result<()> {
-    fs::create_dir_all(folder)?;
+fn make(dir: &Path) -> io::Result<()> {
+    fs::create_dir_all(dir)?;
     for number in 0..FILES {
-        let path = folder.join(number.to_string());
+        let path = dir.join(number.to_string());
         if fs::metadata(&path).is_ok_and(|found| found.len() >= FILE_BYTES as u64) {
             continue;
         }
@@ -36,7 +36,7 @@ fn make(folder: &Path) -> io::Result<()> {
 
 /// Frees the reserved space. Returns false if there was none. The next start reserves it again.
 pub(crate) fn release(directory: &Path) -> bool {
-    let released = fs::remove_dir_all(folder(directory)).is_ok();
+    let released = fs::remove_dir_all(dir(directory)).is_ok();
     if released {
         tracing::warn!(directory = %directory.display(), "the disk is full: using the space that was reserved for this start");
     }
@@ -59,12 +59,12 @@ mod tests {
         assert!(!release(directory.path()));
         keep(directory.path());
         keep(directory.path());
-        let kept: u64 = fs::read_dir(folder(directory.path()))
+        let kept: u64 = fs::read_dir(dir(directory.path()))
             .unwrap()
             .map(|file| file.unwrap().metadata().unwrap().len())
             .sum();
         assert_eq!(kept, (FILES * FILE_BYTES) as u64);
-        assert!(release(directory.path()) && !folder(directory.path()).exists());
+        assert!(release(directory.path()) && !dir(directory.path()).exists());
         assert!(is_full(&io::Error::other("No space left on device (os error 28)")));
     }
 }

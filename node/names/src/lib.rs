@@ -8,13 +8,13 @@
 //! resolver.rs     the order of the sources, and of the addresses found
 //! hosts_file.rs   /etc/hosts
 //! settings.rs     /etc/resolv.conf: servers, search domains, time limits
-//! exchange.rs     queries to one DNS server
+//! query.rs        queries to one DNS server
 //! ```
 
 mod address;
 mod error;
-mod exchange;
 mod hosts_file;
+mod query;
 mod resolver;
 mod settings;
 

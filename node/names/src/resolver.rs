@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use hickory_proto::rr::Name;
 
-use crate::exchange::{Answer, ask};
+use crate::query::{Answer, ask};
 use crate::settings::Settings;
 use crate::{LookupError, address, hosts_file};
 

@@ -10,7 +10,7 @@ use super::*;
 
 struct Lab {
     resolver: Resolver,
-    _folder: tempfile::TempDir,
+    _dir: tempfile::TempDir,
 }
 
 impl Lab {
@@ -24,9 +24,9 @@ impl Lab {
         let port = udp.local_addr().unwrap().port();
         std::thread::spawn(move || serve_udp(&udp));
         std::thread::spawn(move || serve_tcp(&tcp));
-        let folder = tempfile::tempdir().unwrap();
-        let (hosts, settings) = (folder.path().join("hosts"), folder.path().join("resolv.conf"));
-        Self { resolver: Resolver { hosts, settings, port }, _folder: folder }
+        let dir = tempfile::tempdir().unwrap();
+        let (hosts, settings) = (dir.path().join("hosts"), dir.path().join("resolv.conf"));
+        Self { resolver: Resolver { hosts, settings, port }, _dir: dir }
     }
 
     fn configure(&self, text: &str) {
@@ -134,7 +134,7 @@ fn a_truncated_answer_is_fetched_over_tcp() {
 }
 
 #[test]
-fn a_failing_server_is_told_from_an_unknown_name() {
+fn a_failing_server_is_distinguished_from_an_unknown_name() {
     let lab = Lab::new();
     assert_eq!(lab.find("db.broken.test."), Err(LookupError::NoAnswer));
     for name in ["nothing.test", "", "a..b", "a b", &"x".repeat(300)] {

@@ -9,7 +9,7 @@ use skep_build::{
     BuildRequest, Channel, Keyring, Network, Output, Platform, Progress, Secret, decode_file, read_dockerfile,
 };
 use skep_engine::BuildMachine;
-use skep_image::UnpackedFolder;
+use skep_image::UnpackedDirectory;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
@@ -37,11 +37,11 @@ async fn start(node: &Node, build: ImageBuild, context: Upload) -> Result<BuildE
     let engine = engine(node).await?;
     let archive = Box::pin(StreamReader::new(context.into_stream()));
     let unpacked = receiving(node, move |images| {
-        let folder = images.unpack_folder(SyncIoBridge::new(archive))?;
-        Ok(request(&build, &folder).map(|request| (request, folder)))
+        let dir = images.unpack_directory(SyncIoBridge::new(archive))?;
+        Ok(request(&build, &dir).map(|request| (request, dir)))
     });
-    let (request, folder) = unpacked.await??;
-    let machine = BuildMachine::open(engine, folder, request.keyring.clone()).await.map_err(refused)?;
+    let (request, dir) = unpacked.await??;
+    let machine = BuildMachine::open(engine, dir, request.keyring.clone()).await.map_err(refused)?;
     let (sender, receiver) = channel(LINES_WAITING);
     let lines = Lines(sender.clone());
     let own = node.own();
@@ -66,7 +66,7 @@ async fn start(node: &Node, build: ImageBuild, context: Upload) -> Result<BuildE
 }
 
 /// Blocks.
-fn request(build: &ImageBuild, folder: &UnpackedFolder) -> Result<BuildRequest, HostError> {
+fn request(build: &ImageBuild, dir: &UnpackedDirectory) -> Result<BuildRequest, HostError> {
     let invalid = |text: String| HostError::new(HostErrorKind::Invalid, text);
     Platform::default()
         .check(build.platform.as_deref().unwrap_or_default())
@@ -74,11 +74,11 @@ fn request(build: &ImageBuild, folder: &UnpackedFolder) -> Result<BuildRequest, 
     let read = match &build.file {
         Some(file) => decode_file(&file.dockerfile, &build.dockerfile)
             .and_then(|text| Ok((text, Some(decode_file(&file.ignore, ".dockerignore")?)))),
-        None => read_dockerfile(folder.path(), &build.dockerfile),
+        None => read_dockerfile(dir.path(), &build.dockerfile),
     };
     let (dockerfile, ignore) = read.map_err(|error| invalid(error.to_string()))?;
     Ok(BuildRequest {
-        context: folder.path().to_owned(),
+        context: dir.path().to_owned(),
         dockerfile,
         ignore,
         target: build.target.clone(),

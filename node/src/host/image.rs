@@ -73,7 +73,7 @@ pub(super) async fn remove(
         Ok((image.id, images.remove_unused(&reference, force, |image| user(&own, image))?))
     });
     let (id, removed) = removed.await?;
-    Ok(told(node, &id.to_string(), removed))
+    Ok(reported(node, &id.to_string(), removed))
 }
 
 /// Removes those of these images that no container uses. Images that services need and no registry has are kept,
@@ -95,7 +95,7 @@ pub(super) async fn prune(node: &Node, wanted: Vec<String>) -> Result<(Vec<Delet
             Removed::Deleted(id) => {
                 let id = id.to_string();
                 let all = std::mem::take(&mut untagged).into_iter().chain([removed]);
-                deleted.extend(told(node, &id, all.collect()));
+                deleted.extend(reported(node, &id, all.collect()));
             }
         }
     }
@@ -108,7 +108,7 @@ fn user(node: &Weak<Node>, image: &Image) -> Option<String> {
 }
 
 /// Reports the removed names and images as events, and converts them for the answer.
-fn told(node: &Node, id: &str, removed: Vec<Removed>) -> Vec<DeletedImage> {
+fn reported(node: &Node, id: &str, removed: Vec<Removed>) -> Vec<DeletedImage> {
     let line = |removed: Removed| match removed {
         Removed::Untagged(name) => {
             announce(node, "untag", id, Some(&name));

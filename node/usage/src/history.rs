@@ -18,7 +18,7 @@ const CONTAINERS: usize = 100;
 /// The history of one node. Times are seconds since 1970.
 #[derive(Debug)]
 pub struct History {
-    folder: PathBuf,
+    dir: PathBuf,
     recent: Ring,
     day: Ring,
     last: Option<Reading>,
@@ -28,13 +28,13 @@ pub struct History {
 }
 
 impl History {
-    /// The history in this folder. Nothing is read or written yet.
-    pub fn new(folder: PathBuf) -> Self {
+    /// The history in this directory. Nothing is read or written yet.
+    pub fn new(dir: PathBuf) -> Self {
         let ring =
-            |name, steps: u64| Ring { path: folder.join(name), capacity: steps as usize * (CONTAINERS + 1) };
+            |name, steps: u64| Ring { path: dir.join(name), capacity: steps as usize * (CONTAINERS + 1) };
         // Another format gets other names.
         let (recent, day) = (ring("recent.1", RECENT / RECENT_STEP), ring("day.1", DAY / DAY_STEP));
-        Self { folder, recent, day, last: None, open: BTreeMap::new(), open_seconds: 0 }
+        Self { dir, recent, day, last: None, open: BTreeMap::new(), open_seconds: 0 }
     }
 
     /// When the next reading is due. All nodes read at the same moments, so their loads can be added.
@@ -58,7 +58,7 @@ impl History {
         self.open_seconds = self.open_seconds.saturating_add(seconds);
         let step = DAY_STEP * stretch(records.len() - 1);
         let closed = (now % step < u64::from(seconds)).then(|| self.close(until));
-        std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.folder)?;
+        std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.dir)?;
         self.recent.append(&records)?;
         closed.map_or(Ok(()), |records| self.day.append(&records))
     }

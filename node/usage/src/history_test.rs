@@ -12,8 +12,8 @@ const DAY: u64 = 86_400;
 
 /// Runs a daemon for these seconds after [`START`]. The node and each container send 5 bytes a second, and every
 /// second container belongs to `web`.
-fn run(folder: &Path, time: Range<u64>, containers: usize) {
-    let mut history = History::new(folder.to_owned());
+fn run(dir: &Path, time: Range<u64>, containers: usize) {
+    let mut history = History::new(dir.to_owned());
     let mut now = START + time.start;
     while now <= START + time.end {
         let (at, counters) =
@@ -28,8 +28,8 @@ fn run(folder: &Path, time: Range<u64>, containers: usize) {
     }
 }
 
-fn sent(folder: &Path, subject: &Subject, seconds: u64, until: u64) -> Vec<Option<u32>> {
-    let read = History::new(folder.to_owned()).read(subject, Window::new(seconds, START + until).unwrap());
+fn sent(dir: &Path, subject: &Subject, seconds: u64, until: u64) -> Vec<Option<u32>> {
+    let read = History::new(dir.to_owned()).read(subject, Window::new(seconds, START + until).unwrap());
     read.unwrap().points.iter().map(|point| point.map(|load| load.sent.round() as u32)).collect()
 }
 
@@ -40,46 +40,46 @@ fn web() -> Subject {
 #[test]
 fn a_whole_day_fits_into_ten_megabytes_however_many_containers_run() {
     for (containers, together) in [(100, 250), (250, 625)] {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let end = DAY + 3600;
-        run(folder.path(), 0..end, containers);
-        let files = std::fs::read_dir(folder.path()).unwrap();
+        run(dir.path(), 0..end, containers);
+        let files = std::fs::read_dir(dir.path()).unwrap();
         assert!(files.map(|file| file.unwrap().metadata().unwrap().len()).sum::<u64>() < 10_000_000);
-        assert_eq!(sent(folder.path(), &web(), DAY, end), [Some(together); 180]);
-        assert_eq!(sent(folder.path(), &Subject::Container("7".into()), 900, end), [Some(5); 90]);
+        assert_eq!(sent(dir.path(), &web(), DAY, end), [Some(together); 180]);
+        assert_eq!(sent(dir.path(), &Subject::Container("7".into()), 900, end), [Some(5); 90]);
     }
 }
 
 #[test]
 fn a_restart_leaves_a_gap_and_tasks_that_are_gone_still_count() {
-    let folder = tempfile::tempdir().unwrap();
-    assert_eq!(sent(folder.path(), &web(), 20, 20), [None, None]);
-    run(folder.path(), 0..20, 4);
-    run(folder.path(), 33..50, 0);
-    assert_eq!(sent(folder.path(), &web(), 50, 57), [Some(10), Some(10), None, Some(0), Some(0)]);
-    assert_eq!(sent(folder.path(), &Subject::Node, 30, 50), [None, Some(5), Some(5)]);
+    let dir = tempfile::tempdir().unwrap();
+    assert_eq!(sent(dir.path(), &web(), 20, 20), [None, None]);
+    run(dir.path(), 0..20, 4);
+    run(dir.path(), 33..50, 0);
+    assert_eq!(sent(dir.path(), &web(), 50, 57), [Some(10), Some(10), None, Some(0), Some(0)]);
+    assert_eq!(sent(dir.path(), &Subject::Node, 30, 50), [None, Some(5), Some(5)]);
 }
 
 #[test]
 fn damage_costs_only_the_damaged_records() {
-    let folder = tempfile::tempdir().unwrap();
-    run(folder.path(), 0..40, 0);
-    let path = folder.path().join("recent.1");
+    let dir = tempfile::tempdir().unwrap();
+    run(dir.path(), 0..40, 0);
+    let path = dir.path().join("recent.1");
     let mut bytes = std::fs::read(&path).unwrap();
     bytes[..4].fill(0xff);
     bytes[2 * 64 + 30] ^= 1;
     std::fs::write(&path, &bytes[..bytes.len() - 9]).unwrap();
-    run(folder.path(), 40..50, 0);
-    assert_eq!(sent(folder.path(), &Subject::Node, 50, 50), [Some(5), None, Some(5), None, Some(5)]);
+    run(dir.path(), 40..50, 0);
+    assert_eq!(sent(dir.path(), &Subject::Node, 50, 50), [Some(5), None, Some(5), None, Some(5)]);
 }
 
 #[test]
 fn any_window_is_answered_or_refused() {
-    let folder = tempfile::tempdir().unwrap();
-    run(folder.path(), 0..120, 1);
+    let dir = tempfile::tempdir().unwrap();
+    run(dir.path(), 0..120, 1);
     assert_eq!([0, DAY + 1, u64::MAX].map(|seconds| Window::new(seconds, START)), [None; 3]);
     for (seconds, until) in [(1, 0), (901, 5), (DAY, 0), (DAY, u64::MAX)] {
-        let read = History::new(folder.path().to_owned()).read(&web(), Window::new(seconds, until).unwrap());
+        let read = History::new(dir.path().to_owned()).read(&web(), Window::new(seconds, until).unwrap());
         assert!(read.unwrap().points.iter().all(Option::is_none));
     }
 }

@@ -25,7 +25,7 @@ pub const MANAGERS_LISTED: Duration = Duration::from_secs(8);
 /// How long a joining node waits before it tries the managers again.
 pub const MANAGERS_ASKED_AGAIN: Duration = Duration::from_millis(250);
 /// How long a leaving node waits for a manager to confirm. After that the node leaves anyway.
-pub const LEAVE_TOLD: Duration = Duration::from_secs(5);
+pub const LEAVE_NOTICE: Duration = Duration::from_secs(5);
 
 // A manager that waits for the leader's confirmation must not give up before the leader does.
 const _: () = assert!(LEADER_CONFIRMED.as_millis() <= LEADER_WAIT.as_millis());
@@ -36,7 +36,7 @@ const _: () = assert!(WRITE.as_millis() < CERTIFICATE_CALL.as_millis());
 // The manager connects to the joining node while that node waits for the certificate.
 const _: () = assert!(JOIN_DIAL.as_millis() < CERTIFICATE_CALL.as_millis());
 // An election must not keep the swarm from hearing that a node leaves.
-const _: () = assert!(LEADER_WAIT.as_millis() < LEAVE_TOLD.as_millis());
+const _: () = assert!(LEADER_WAIT.as_millis() < LEAVE_NOTICE.as_millis());
 // A manager that dies counts as down before the joining node gives up.
 const _: () = assert!(
     HEARTBEAT_PERIOD_DEFAULT.as_millis() * HEARTBEATS_MISSED_MAX as u128 + 1000 < MANAGERS_LISTED.as_millis()
@@ -44,7 +44,7 @@ const _: () = assert!(
 // Every manager is tried at least once.
 const _: () = assert!(JOIN_DIAL.as_millis() < MANAGERS_LISTED.as_millis());
 // The node stops waiting before the call itself fails.
-const _: () = assert!(LEAVE_TOLD.as_millis() < CERTIFICATE_CALL.as_millis());
+const _: () = assert!(LEAVE_NOTICE.as_millis() < CERTIFICATE_CALL.as_millis());
 
 // Agents and their sessions.
 
@@ -112,7 +112,7 @@ pub const RELAY_BEGUN: Duration = Duration::from_secs(6);
 /// any.
 pub const ADDRESS_GIVEN: Duration = Duration::from_secs(4);
 /// How long it then waits until other nodes can reach it. Nodes that do not respond cannot delay it longer.
-pub const ADDRESS_TOLD: Duration = Duration::from_secs(2);
+pub const ADDRESS_ANNOUNCED: Duration = Duration::from_secs(2);
 /// How long a node waits for the leader to attach a container.
 pub const ATTACHMENT_CALL: Duration = Duration::from_secs(10);
 /// How long a member waits for a diagnosis. The leader may have to finish another one first.
@@ -121,7 +121,8 @@ pub const DOCTOR_CALL: Duration = Duration::from_secs(2 * DOCTOR_DEADLINE.as_sec
 // The caller must hear from the leader that the node did not join.
 const _: () = assert!(RELAY_JOINED.as_millis() < RELAY_BEGUN.as_millis());
 // The leader does both before it answers.
-const _: () = assert!(ADDRESS_GIVEN.as_millis() + ADDRESS_TOLD.as_millis() < ATTACHMENT_CALL.as_millis());
+const _: () =
+    assert!(ADDRESS_GIVEN.as_millis() + ADDRESS_ANNOUNCED.as_millis() < ATTACHMENT_CALL.as_millis());
 // The leader waits for all nodes, twice if another checkup runs.
 const _: () = assert!(2 * DOCTOR_DEADLINE.as_millis() < DOCTOR_CALL.as_millis());
 

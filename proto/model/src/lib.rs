@@ -77,14 +77,14 @@ pub use spec::{
     Availability, BALANCE_LABEL, Balance, ClusterSpec, ConfigReference, Constraint, ContainerSpec,
     ContentReference, ContentSpec, Dependency, DependencyCondition, Device, DeviceKind, DeviceRule,
     DiskLimit, DiskLimitKind, DnsConfig, EndpointMode, EndpointSpec, FailureAction, FileTarget, GenericCount,
-    GenericResource, GenericValue, HealthCheck, HealthTest, Hook, ImageCommand, ImageMount, LOG_DRIVERS,
-    Labels, Limits, LogDriver, LogFiles, Mount, MountKind, NamedNetwork, NamespaceMode, Neighbours,
-    NetworkAttachment, NetworkMode, NetworkSpec, NetworkTarget, NodeSpec, PREFER_LOCAL_LABEL, Placement,
-    Platform, PortConfig, PortMode, Propagation, Protocol, PullPolicy, Recursion, RequestedNetwork,
-    Reservations, Resources, RestartCondition, RestartMode, RestartPolicy, STACK_LABEL, STOPPED_LABEL,
-    SeccompMode, SecretReference, ServiceMode, ServiceSpec, SharedMemory, Shares, StackContent, StackSpec,
-    StandaloneNetwork, StandaloneSpec, Subject, Surroundings, TaskSpec, Ulimit, UpdateConfig, UpdateOrder,
-    VendorDevice, VolumeMount, VolumesFrom, parse_size,
+    GenericResource, GenericValue, HealthCheck, HealthTest, Hook, HostSettings, ImageCommand, ImageMount,
+    LOG_DRIVERS, Labels, Limits, LogDriver, LogFiles, Mount, MountKind, NamedNetwork, NamespaceMode,
+    Neighbours, NetworkMode, NetworkSpec, NetworkTarget, NodeSpec, PREFER_LOCAL_LABEL, Placement, Platform,
+    PortConfig, PortMode, Propagation, Protocol, PullPolicy, Recursion, RequestedNetwork, Reservations,
+    Resources, RestartCondition, RestartMode, RestartPolicy, STACK_LABEL, STOPPED_LABEL, SeccompMode,
+    SecretReference, ServiceMode, ServiceNetwork, ServiceSpec, SharedMemory, Shares, StackContent, StackSpec,
+    StandaloneNetwork, StandaloneSpec, Subject, TaskSpec, Ulimit, UpdateConfig, UpdateOrder, VendorDevice,
+    VolumeMount, VolumesFrom, parse_size,
 };
 pub use subnet6::Subnet6;
 pub use swarm_view::SwarmView;

@@ -210,7 +210,7 @@ pub const NODE_FAILURES_MAX: usize = 5;
 pub const NODE_FAILURES_WINDOW: Duration = Duration::from_secs(300);
 /// How long after a node's last change managers check it for tasks that no longer fit it.
 pub const NODE_ENFORCED_WITHIN: Duration = Duration::from_secs(300);
-/// How long a node must be down before managers give up waiting for news of its tasks (as in Docker Swarm).
+/// How long a node must be down before managers give up waiting for changes of its tasks (as in Docker Swarm).
 pub const NODE_DOWN_FOR_GOOD: Duration = Duration::from_secs(24 * 3600);
 /// How long a node must be ready before running tasks are moved to it automatically.
 pub const REBALANCE_READY: Duration = Duration::from_secs(30);

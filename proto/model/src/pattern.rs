@@ -32,7 +32,7 @@ enum Token {
     /// `**` that takes any text.
     Deep,
     /// `**` that takes whole directories or nothing. [`Token::Inside`] follows it.
-    Folders,
+    Directories,
     Inside,
     Class {
         negated: bool,
@@ -154,7 +154,7 @@ impl Pattern {
         while places.add(place) {
             match self.tokens.get(place) {
                 Some(Token::Star | Token::Deep) => place += 1,
-                Some(Token::Folders) => {
+                Some(Token::Directories) => {
                     places.add(place + 1);
                     place += 2;
                 }
@@ -218,13 +218,13 @@ impl Places {
 
 /// Reads what follows `**`.
 fn deep(chars: &mut Peekable<Chars<'_>>, tokens: &mut Vec<Token>) {
-    let folder = chars.next_if_eq(&'/').is_some();
+    let dir = chars.next_if_eq(&'/').is_some();
     let plain = chars.clone().all(|c| !matches!(c, '*' | '?' | '[' | '\\'));
     // `**.log` at the start takes every name that ends so, as users of `.dockerignore` expect.
-    if chars.peek().is_none() || (!folder && tokens.is_empty() && plain) {
+    if chars.peek().is_none() || (!dir && tokens.is_empty() && plain) {
         tokens.push(Token::Deep);
     } else {
-        tokens.extend([Token::Folders, Token::Inside]);
+        tokens.extend([Token::Directories, Token::Inside]);
     }
 }
 

@@ -283,7 +283,7 @@ mod tests {
 
     #[test]
     fn what_is_not_there_is_named() {
-        for (text, told) in [
+        for (text, reported) in [
             ("{{.Service.Name", "template: '{{.Service.Name' has no '}}'"),
             ("{{.Service.Nam}}", "template: there is no .Service.Nam"),
             (r#"{{index .Service.Labels "x"}}"#, r#"template: there is no index .Service.Labels "x""#),
@@ -297,7 +297,7 @@ mod tests {
             (r#"{{env "a" "b"}}"#, "template: 'env \"a\" \"b\"' is not understood: "),
         ] {
             let error = filled(text).unwrap_err();
-            assert!(error.starts_with(told), "{text}: {error}");
+            assert!(error.starts_with(reported), "{text}: {error}");
         }
     }
 

@@ -175,7 +175,7 @@ impl ContainerCreate {
             tty: self.tty,
             open_stdin: self.open_stdin,
             health: self.healthcheck.map(TryInto::try_into).transpose()?,
-            surroundings: model::Surroundings { domain: self.domainname, ..host.surroundings()? },
+            host_settings: model::HostSettings { domain: self.domainname, ..host.host_settings()? },
             ..model::ContainerSpec::default()
         };
         host.fill(&mut container)?;
@@ -251,9 +251,9 @@ mod tests {
         assert!(stays_open(r#"{"OpenStdin":true}"#) && !stays_open(r#"{"OpenStdin":true,"StdinOnce":true}"#));
         // What `--security-opt systempaths=unconfined` becomes.
         let open = read(r#"{"HostConfig":{"MaskedPaths":[],"ReadonlyPaths":[]}}"#).unwrap();
-        let open = open.container.surroundings;
+        let open = open.container.host_settings;
         assert_eq!((open.masked_paths, open.readonly_paths), (Some(vec![]), Some(vec![])));
-        assert_eq!(container.surroundings.masked_paths, None);
+        assert_eq!(container.host_settings.masked_paths, None);
         let volumes = read(
             r#"{"Image":"web","Volumes":{"/own":{},"/d":{}},"HostConfig":{"Binds":["data:/d:ro,nocopy","/a:/b:rslave"]}}"#,
         );
@@ -302,7 +302,7 @@ mod tests {
         assert_eq!(container.mounts[0].kind, memory);
         let limits = spec.resources.limits;
         assert_eq!((limits.swap_bytes, limits.nano_cpus), (Some(50), 500_000_000));
-        let shares = &container.surroundings.shares;
+        let shares = &container.host_settings.shares;
         assert_eq!((shares.cpus.as_str(), shares.disk_weight, shares.swappiness), ("0-1", 300, Some(0)));
         assert_eq!(spec.restart, model::RestartMode::OnFailure(3));
         assert_eq!((spec.log.name.as_str(), spec.log.options["max-size"].as_str()), ("local", "1m"));
@@ -315,7 +315,7 @@ mod tests {
 
     #[test]
     fn what_is_not_known_is_refused_by_name_with_the_reason() {
-        for (fields, told) in [
+        for (fields, reported) in [
             (r#""MacAddress":"x""#, "MacAddress is not supported"),
             (r#""HostConfig":{"Runtime":"x"}"#, "HostConfig.Runtime: 'x': Skep runs"),
             (r#""HostConfig":{"VolumesFrom":["x:y"]}"#, "HostConfig.VolumesFrom: 'x:y'"),
@@ -356,7 +356,7 @@ mod tests {
             ),
         ] {
             let refused = read(&format!(r#"{{"Image":"web",{fields}}}"#)).unwrap_err();
-            assert!(refused.starts_with(told), "{fields}: {refused}");
+            assert!(refused.starts_with(reported), "{fields}: {refused}");
         }
     }
 

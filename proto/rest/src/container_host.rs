@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use skep_model as model;
 
-use crate::container_surroundings::{DeviceRequest, ThrottleDevice, WeightDevice};
+use crate::container_host_settings::{DeviceRequest, ThrottleDevice, WeightDevice};
 use crate::error::Unsupported;
 use crate::spec::{Device, Mount, Ulimit};
 

@@ -119,7 +119,7 @@ fn host(text: &str) -> Result<String, Unsupported> {
     Ok(format!("{address} {name}"))
 }
 
-/// Whether a mode names the node's namespace. The other modes are among the surroundings.
+/// Whether a mode names the node's namespace. The other modes are among the host settings.
 fn of_node(mode: &str) -> NamespaceMode {
     if mode == "host" { NamespaceMode::Host } else { NamespaceMode::Own }
 }
@@ -132,7 +132,7 @@ fn secure(container: &mut model::ContainerSpec, option: &str) -> Result<(), Unsu
         ("no-new-privileges", "false") => container.no_new_privileges = false,
         ("seccomp", "unconfined") => container.seccomp = SeccompMode::Unconfined,
         ("seccomp", "builtin" | "default") => container.seccomp = SeccompMode::Default,
-        // It is read with the surroundings.
+        // It is read with the host settings.
         ("seccomp", profile) if profile.trim_start().starts_with('{') => {}
         ("seccomp", _) => {
             let reason = format!(

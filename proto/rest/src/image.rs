@@ -82,7 +82,7 @@ pub struct ImageConfig {
     pub working_dir: String,
     /// Ports that its program listens on, e.g. `80/tcp`.
     pub exposed_ports: Option<BTreeMap<String, Value>>,
-    /// Folders that get a volume each.
+    /// Directories that get a volume each.
     pub volumes: Option<BTreeMap<String, Value>>,
     /// Its labels.
     pub labels: Option<BTreeMap<String, String>>,

@@ -10,12 +10,12 @@ mod container_create;
 mod container_files;
 mod container_health;
 mod container_host;
+mod container_host_settings;
 mod container_mounts;
 mod container_networks;
 mod container_options;
 mod container_ports;
 mod container_stats;
-mod container_surroundings;
 mod container_update;
 mod content;
 mod disk_usage;
@@ -56,6 +56,7 @@ pub use container_create::{ContainerCreate, ContainerCreated, ContainersPruned, 
 pub use container_files::{FileChange, PATH_STAT_HEADER, PathStat};
 pub use container_health::{Health, HealthSummary, HealthcheckResult};
 pub use container_host::{HostConfig, LogDriver, PortBinding, RestartPolicyName};
+pub use container_host_settings::{DeviceRequest, ThrottleDevice, WeightDevice};
 pub use container_networks::{
     EndpointAddress, EndpointSettings, NetworkConnect, NetworkDisconnect, NetworkingConfig,
 };
@@ -63,7 +64,6 @@ pub use container_stats::{
     ContainerStats, CpuStats, CpuUsage, DiskStats, DiskTransfer, InterfaceStats, MemoryStats, PidsStats,
     Throttling,
 };
-pub use container_surroundings::{DeviceRequest, ThrottleDevice, WeightDevice};
 pub use container_update::ContainerUpdated;
 pub use content::{ContentCreated, ContentObject, ContentRotate, ContentRotated, ContentSpec, Templating};
 pub use disk_usage::{BuildCacheEntry, DiskUsage};

@@ -259,7 +259,7 @@ mod tests {
 
     #[test]
     fn what_is_not_known_is_refused_by_name_with_the_reason() {
-        for (field, told) in [
+        for (field, reported) in [
             (
                 r#""Driver":"macvlan""#,
                 "Driver: 'macvlan' is not a network driver of Skep; use overlay or bridge",
@@ -301,7 +301,7 @@ mod tests {
             ),
         ] {
             let refused = read(&format!(r#"{{"Name":"web",{field}}}"#)).unwrap_err();
-            assert!(refused.starts_with(told), "{field}: {refused}");
+            assert!(refused.starts_with(reported), "{field}: {refused}");
         }
     }
 }

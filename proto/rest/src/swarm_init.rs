@@ -202,9 +202,9 @@ mod tests {
             assert_eq!(u32::from(port(right).unwrap().data_path_port), right);
         }
         for wrong in [1, 1023, 49_152, 65_536, u32::MAX] {
-            let told =
+            let reported =
                 format!("DataPathPort: Datapath port number is not in valid range (1024-49151) : {wrong}");
-            assert_eq!(port(wrong).unwrap_err().to_string(), told);
+            assert_eq!(port(wrong).unwrap_err().to_string(), reported);
         }
     }
 }

@@ -6,8 +6,8 @@
 //! instead of ignoring it.
 
 use skep_model::{
-    Change, Cluster, ContainerSpec, Mount, MountKind, NamespaceMode, NetworkMode, Object, PullPolicy,
-    SeccompMode, Service, Surroundings, Transaction,
+    Change, Cluster, ContainerSpec, HostSettings, Mount, MountKind, NamespaceMode, NetworkMode, Object,
+    PullPolicy, SeccompMode, Service, Transaction,
 };
 
 /// The newest format that this version reads and writes. Increase it when adding the first field or message
@@ -93,7 +93,7 @@ fn fifth(service: &Service) -> Option<&'static str> {
         |mount: &Mount| matches!(&mount.kind, MountKind::Tmpfs { options, .. } if !options.is_empty());
     let used = [
         (
-            container.surroundings != Surroundings::default(),
+            container.host_settings != HostSettings::default(),
             "a setting for the node's CPUs, disks, devices or kernel",
         ),
         (!task.network_of.is_empty(), "the network of another service"),
@@ -151,7 +151,7 @@ mod tests {
         confined.task.container.mounts.push(Mount { target: "/run".into(), kind, read_only: false });
         assert_eq!(needed(&creates(confined)), (5, "an option of a tmpfs"));
         let mut pinned = ServiceSpec::default();
-        pinned.task.container.surroundings.shares.cpus = "0".into();
+        pinned.task.container.host_settings.shares.cpus = "0".into();
         assert_eq!(needed(&creates(pinned)).0, 5);
     }
 }

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use anyhow::{Context, Result, ensure};
 use nix::sys::signal::{SaFlags, SigAction, SigHandler, SigSet, Signal, sigaction};
 
-static TOLD_TO_STOP: AtomicBool = AtomicBool::new(false);
+static INTERRUPTED: AtomicBool = AtomicBool::new(false);
 
 /// Makes SIGINT, SIGTERM and SIGHUP end the run at its next wait, so that everything it has started is
 /// removed. Signals are not blocked, because started programs would inherit that.
@@ -23,11 +23,11 @@ pub fn listen() -> Result<()> {
 }
 
 extern "C" fn tell(_signal: i32) {
-    TOLD_TO_STOP.store(true, Ordering::Relaxed);
+    INTERRUPTED.store(true, Ordering::Relaxed);
 }
 
 /// Fails if the run was interrupted.
 pub(crate) fn check() -> Result<()> {
-    ensure!(!TOLD_TO_STOP.load(Ordering::Relaxed), "told to stop");
+    ensure!(!INTERRUPTED.load(Ordering::Relaxed), "told to stop");
     Ok(())
 }

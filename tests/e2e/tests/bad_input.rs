@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn no_daemon_and_no_swarm_are_told_apart() {
+    fn no_daemon_and_no_swarm_are_distinguished() {
         let host = Host::new();
         let nobody = host.skep(&["service", "ls"]).failed();
         assert!(nobody.contains("daemon") && nobody.contains("skep daemon"), "{nobody}");
@@ -135,8 +135,8 @@ mod tests {
                 .args(before)
                 .args(["system", "purge", "-f"]);
             let ended = command.env("SKEP_HOST", variable.unwrap_or_default()).output().unwrap();
-            let told = String::from_utf8_lossy(&ended.stderr);
-            assert!(!ended.status.success() && told.contains("nothing was changed"), "{told}");
+            let reported = String::from_utf8_lossy(&ended.stderr);
+            assert!(!ended.status.success() && reported.contains("nothing was changed"), "{reported}");
         };
         purge(&["-H", &other], None);
         purge(&[], Some(&other));

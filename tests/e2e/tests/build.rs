@@ -32,25 +32,25 @@ CMD [\"/srv/all\"]
         host
     }
 
-    /// A folder with a Dockerfile and a file to copy.
+    /// A directory with a Dockerfile and a file to copy.
     fn context(host: &Host, dockerfile: &str) -> PathBuf {
-        let folder = host.path("context");
-        fs::create_dir_all(folder.join("src")).unwrap();
-        fs::write(folder.join("Dockerfile"), dockerfile).unwrap();
-        fs::write(folder.join("src/text"), "text\n").unwrap();
+        let dir = host.path("context");
+        fs::create_dir_all(dir.join("src")).unwrap();
+        fs::write(dir.join("Dockerfile"), dockerfile).unwrap();
+        fs::write(dir.join("src/text"), "text\n").unwrap();
         fs::write(host.path("key"), "hidden\n").unwrap();
-        folder
+        dir
     }
 
     #[test]
     fn an_image_is_built_in_stages_and_only_changes_are_built_again() {
         let host = host();
-        let folder = context(&host, STAGES);
+        let dir = context(&host, STAGES);
         let secret = format!("id=key,src={}", host.path("key").display());
         let build = |who: &str| {
             let argument = format!("WHO={who}");
             let words = ["build", "-t", "shop:1", "--build-arg", &argument, "--secret", &secret];
-            host.skep(&[&words[..], &[folder.to_str().unwrap()]].concat()).ok()
+            host.skep(&[&words[..], &[dir.to_str().unwrap()]].concat()).ok()
         };
         let first = build("me");
         assert!(first.contains("Successfully tagged shop:1"), "{first}");
@@ -59,7 +59,7 @@ CMD [\"/srv/all\"]
         assert!(second.contains("CACHED") && !second.contains(" run\n"), "{second}");
         let id = |text: &str| text.split("Successfully built ").nth(1).unwrap().to_owned();
         assert_eq!(id(&first), id(&second), "the same build is the same image");
-        fs::write(folder.join("src/text"), "new\n").unwrap();
+        fs::write(dir.join("src/text"), "new\n").unwrap();
         let third = build("you");
         assert!(third.matches(" run\n").count() == 2, "the cache mount is kept: {third}");
         assert_eq!(host.skep(&["run", "--rm", "shop:1"]).ok(), "new\nhidden\nyou\n");
@@ -75,16 +75,16 @@ CMD [\"/srv/all\"]
     }
 
     #[test]
-    fn a_mistake_is_told_with_its_place() {
+    fn a_mistake_is_reported_with_its_place() {
         let host = host();
-        for (text, told) in [
+        for (text, reported) in [
             ("FROM busybox\nRUNN x\n", "Dockerfile:2:1: unknown instruction: RUNN: did you mean RUN?"),
             ("FROM busybox\nRUN exit 3\n", "Dockerfile:2:1: RUN exit 3: the command failed with exit code 3"),
             ("FROM busybox\n\nCOPY nothing /\n", "Dockerfile:3:1: COPY nothing /: "),
         ] {
-            let folder = context(&host, text);
-            let refused = host.skep(&["build", "-q", folder.to_str().unwrap()]).failed();
-            assert!(refused.contains(told), "{refused}");
+            let dir = context(&host, text);
+            let refused = host.skep(&["build", "-q", dir.to_str().unwrap()]).failed();
+            assert!(refused.contains(reported), "{refused}");
         }
         assert_eq!(host.skep(&["ps", "-aq"]).ok(), "", "no container of a build is left");
     }
@@ -92,12 +92,12 @@ CMD [\"/srv/all\"]
     #[test]
     fn dockers_client_builds() {
         let host = host();
-        let folder = context(&host, "FROM busybox\nCOPY src/text /\nCMD [\"cat\", \"/text\"]\n");
+        let dir = context(&host, "FROM busybox\nCOPY src/text /\nCMD [\"cat\", \"/text\"]\n");
         let client = Command::new("docker")
             .args(["-H", &format!("unix://{}", host.socket().display()), "build", "-t", "old:1", "."])
             .env("DOCKER_BUILDKIT", "0")
             .env("DOCKER_CONFIG", host.path("docker"))
-            .current_dir(folder)
+            .current_dir(dir)
             .output();
         let Ok(built) = client else {
             assert!(std::env::var_os("SKEP_TEST_NO_SKIP").is_none(), "there is no docker client");
@@ -107,8 +107,8 @@ CMD [\"/srv/all\"]
         assert_eq!(host.skep(&["run", "--rm", "old:1"]).ok(), "text\n");
     }
     /// A flat repository with a package that has one file.
-    fn repository(folder: &Path, version: &str) {
-        let (package, repo) = (folder.join("package"), folder.join("repo"));
+    fn repository(dir: &Path, version: &str) {
+        let (package, repo) = (dir.join("package"), dir.join("repo"));
         for place in [package.join("DEBIAN"), package.join("usr/share/tool"), repo.clone()] {
             fs::create_dir_all(place).unwrap();
         }
@@ -141,9 +141,9 @@ CMD [\"cat\", \"/usr/share/tool/version\"]
 ";
         let host = Host::started();
         host.import_packaged(&APT, "apt");
-        let folder = context(&host, TEXT);
-        let build = || host.skep(&["build", "-t", "tools", folder.to_str().unwrap()]).ok();
-        repository(&folder, "1.0");
+        let dir = context(&host, TEXT);
+        let build = || host.skep(&["build", "-t", "tools", dir.to_str().unwrap()]).ok();
+        repository(&dir, "1.0");
         let first = build();
         assert!(first.contains("Setting up tool (1.0)"), "{first}");
         assert_eq!(host.skep(&["run", "--rm", "tools"]).ok(), "1.0");
@@ -151,7 +151,7 @@ CMD [\"cat\", \"/usr/share/tool/version\"]
         let left =
             host.skep(&["run", "--rm", "tools", "find", "/repo", "/var/cache/apt", "/var/lib/apt/lists"]);
         assert!(!left.out.contains("tool"), "the mounts are not in the image: {}", left.out);
-        repository(&folder, "2.0");
+        repository(&dir, "2.0");
         assert!(build().contains("Setting up tool (2.0)"));
         let pruned = host.skep(&["builder", "prune", "-f"]).ok();
         assert!(pruned.contains("Total reclaimed space: ") && !pruned.contains(" 0B"), "{pruned}");
@@ -186,15 +186,15 @@ CMD [\"cat\", \"/usr/share/tool/version\"]
         let text = format!(
             "FROM busybox\nADD {address}/files/page.txt?x=1 /srv/\nRUN busybox stat -c '%Y %a' /srv/page.txt >/look\n"
         );
-        let folder = context(&host, &text);
-        let build = || host.skep(&["build", "-t", "web", folder.to_str().unwrap()]).ok();
+        let dir = context(&host, &text);
+        let build = || host.skep(&["build", "-t", "web", dir.to_str().unwrap()]).ok();
         build();
         let shown = host.skep(&["run", "--rm", "web", "cat", "/srv/page.txt", "/look"]).ok();
         assert_eq!(shown, "from the web\n1000000000 600\n");
         assert_eq!(build().matches("CACHED").count(), 2);
         let wrong = text.replace("ADD ", &format!("ADD --checksum=sha256:{} ", "0".repeat(64)));
-        let folder = context(&host, &wrong);
-        let refused = host.skep(&["build", folder.to_str().unwrap()]).failed();
+        let dir = context(&host, &wrong);
+        let refused = host.skep(&["build", dir.to_str().unwrap()]).failed();
         assert!(
             refused.contains("Dockerfile:2:1") && refused.contains("has the checksum sha256:"),
             "{refused}"
@@ -207,26 +207,26 @@ CMD [\"cat\", \"/usr/share/tool/version\"]
         RUN --mount=type=cache,target=/meet --mount=type=secret,id=key,env=KEY \
         echo $KEY >/meet/key; until [ -e /meet/go ]; do sleep 0.05; done\nRUN cat /one\n";
 
-    /// Starts a build, and returns with the step's folder when it waits.
+    /// Starts a build, and returns with the step's directory when it waits.
     fn meet(host: &Host) -> (std::process::Child, PathBuf) {
-        let folder = context(host, MEET);
+        let dir = context(host, MEET);
         fs::write(host.path("key"), SECRET).unwrap();
         let secret = format!("id=key,src={}", host.path("key").display());
         let mut command = host.command();
-        command.args(["build", "-t", "met", "--secret", &secret]).arg(folder).stdout(Stdio::null());
+        command.args(["build", "-t", "met", "--secret", &secret]).arg(dir).stdout(Stdio::null());
         let build = command.spawn().unwrap();
-        let folder = until("the step waits", || {
+        let dir = until("the step waits", || {
             let mut caches =
                 fs::read_dir(host.path("data/builds/caches")).ok()?.flatten().map(|entry| entry.path());
             caches.find(|cache| fs::read_to_string(cache.join("key")).is_ok_and(|key| key.trim() == SECRET))
         });
-        fs::remove_file(folder.join("key")).unwrap();
-        (build, folder)
+        fs::remove_file(dir.join("key")).unwrap();
+        (build, dir)
     }
 
-    /// The files below a folder that contain a word.
-    fn holding(folder: &Path, word: &str) -> Vec<PathBuf> {
-        let entries = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+    /// The files below a directory that contain a word.
+    fn holding(dir: &Path, word: &str) -> Vec<PathBuf> {
+        let entries = fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
         let search = |path: PathBuf| match path.symlink_metadata() {
             Ok(metadata) if metadata.is_dir() => holding(&path, word),
             Ok(metadata) if metadata.is_file() => {
@@ -242,10 +242,10 @@ CMD [\"cat\", \"/usr/share/tool/version\"]
     #[test]
     fn a_running_build_keeps_its_secrets_and_layers() {
         let host = host();
-        let (mut build, folder) = meet(&host);
+        let (mut build, dir) = meet(&host);
         assert_eq!(holding(&host.path("data"), SECRET), Vec::<PathBuf>::new(), "the secret is on the disk");
         host.skep(&["image", "prune", "-a", "-f"]).ok();
-        fs::write(folder.join("go"), "").unwrap();
+        fs::write(dir.join("go"), "").unwrap();
         assert!(build.wait().unwrap().success());
         assert_eq!(host.skep(&["run", "--rm", "met", "cat", "/one"]).ok(), "one\n");
     }
@@ -259,11 +259,11 @@ CMD [\"cat\", \"/usr/share/tool/version\"]
         host.start();
         assert_eq!(host.skep(&["ps", "-aq"]).ok(), "");
         // A client that goes away ends its build.
-        let (mut build, folder) = meet(&host);
+        let (mut build, dir) = meet(&host);
         build.kill().unwrap();
         build.wait().unwrap();
         until("the step has ended", || host.skep(&["ps", "-aq"]).ok().is_empty().then_some(()));
-        fs::write(folder.join("go"), "").unwrap();
+        fs::write(dir.join("go"), "").unwrap();
         let again = host.skep(&["build", "-t", "met", host.path("context").to_str().unwrap()]).ok();
         assert_eq!(again.matches("CACHED").count(), 1, "what was built before counts: {again}");
     }
@@ -271,10 +271,10 @@ CMD [\"cat\", \"/usr/share/tool/version\"]
     #[test]
     fn a_dockerfile_that_is_a_pipe_is_refused() {
         let host = Host::started();
-        let folder = host.path("context");
-        fs::create_dir(&folder).unwrap();
+        let dir = host.path("context");
+        fs::create_dir(&dir).unwrap();
         let script = "mkfifo Dockerfile && tar -cf - Dockerfile";
-        let archive = Command::new("sh").args(["-c", script]).current_dir(&folder).output().unwrap().stdout;
+        let archive = Command::new("sh").args(["-c", script]).current_dir(&dir).output().unwrap().stdout;
         let api = skep_harness::Api::new(host.socket());
         let answer = api.answer("POST", "/build", "application/x-tar", &archive).unwrap();
         assert!(answer.status == 400 && answer.body.contains("must be a plain file"), "{}", answer.body);

@@ -25,8 +25,8 @@ CMD cd /src && cat /said link hard && stat -c '%a %u' tool && wc -c <large && ls
         let host = Host::started();
         host.import_busybox("busybox");
         let context = host.path("shop");
-        for folder in ["many", "größe"] {
-            fs::create_dir_all(context.join(folder)).unwrap();
+        for dir in ["many", "größe"] {
+            fs::create_dir_all(context.join(dir)).unwrap();
         }
         let rules = "# Not these.\n/größe\n.dockerignore\n";
         for (name, text) in [

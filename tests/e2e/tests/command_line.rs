@@ -25,7 +25,7 @@ mod tests {
         }
         for (flag, file) in [("--tlscacert", "ca.pem"), ("--tlscert", "cert.pem"), ("--tlskey", "key.pem")] {
             host.flag(flag);
-            host.flag(&certificates.folder.join(file).display().to_string());
+            host.flag(&certificates.dir.join(file).display().to_string());
         }
         host.start();
         host.import_busybox("bb:1");
@@ -57,8 +57,11 @@ mod tests {
             .env("SKEP_HOST", format!("unix://{}", host.socket().display()))
             .uid(NOBODY)
             .gid(NOBODY);
-        let (_, told) = text(&command.current_dir("/").output().unwrap());
-        assert!(told.contains("Permission denied") && told.contains("usermod -aG skep"), "{told}");
+        let (_, reported) = text(&command.current_dir("/").output().unwrap());
+        assert!(
+            reported.contains("Permission denied") && reported.contains("usermod -aG skep"),
+            "{reported}"
+        );
     }
 
     fn services_restart(host: &Host) {
@@ -74,13 +77,12 @@ mod tests {
     }
 
     fn bash_completes(host: &Host) {
-        let folder = bin(host);
+        let dir = bin(host);
         let found = |line: &str| {
             let mut bash = Command::new("bash");
             let script = r#"source <(skep completion bash)
                 COMP_LINE=$1 COMP_POINT=${#1}; _skep skep; printf '%s\n' "${COMPREPLY[@]}""#;
-            bash.args(["-c", script, "bash", line])
-                .env("PATH", format!("{}:/usr/bin:/bin", folder.display()));
+            bash.args(["-c", script, "bash", line]).env("PATH", format!("{}:/usr/bin:/bin", dir.display()));
             bash.env("SKEP_HOST", format!("unix://{}", host.socket().display()));
             let output = bash.output().unwrap();
             let (out, err) = text(&output);
@@ -94,17 +96,17 @@ mod tests {
         assert_eq!(gone, "\n", "nothing is said where no daemon answers");
     }
 
-    /// A folder with `skep` and an `ssh` that runs the command on this host.
+    /// A directory with `skep` and an `ssh` that runs the command on this host.
     fn bin(host: &Host) -> PathBuf {
-        let folder = host.path("bin");
-        if !folder.exists() {
-            fs::create_dir(&folder).unwrap();
-            std::os::unix::fs::symlink(skep_binary(), folder.join("skep")).unwrap();
+        let dir = host.path("bin");
+        if !dir.exists() {
+            fs::create_dir(&dir).unwrap();
+            std::os::unix::fs::symlink(skep_binary(), dir.join("skep")).unwrap();
             let ssh = "#!/bin/sh\nwhile [ \"$1\" != -- ]; do shift; done\nshift 2\nexec sh -c \"$*\"\n";
-            fs::write(folder.join("ssh"), ssh).unwrap();
-            fs::set_permissions(folder.join("ssh"), fs::Permissions::from_mode(0o755)).unwrap();
+            fs::write(dir.join("ssh"), ssh).unwrap();
+            fs::set_permissions(dir.join("ssh"), fs::Permissions::from_mode(0o755)).unwrap();
         }
-        folder
+        dir
     }
 
     /// Runs `skep` as on a laptop: it has a home directory and an ssh, but no socket.
@@ -144,9 +146,9 @@ mod tests {
     }
 
     fn certificates_open_the_port(host: &Host, certificates: &Certificates) {
-        let folder = certificates.folder.display();
+        let dir = certificates.dir.display();
         let files = |cert: &str| {
-            format!("host={PORT},ca={folder}/ca.pem,cert={folder}/{cert}.pem,key={folder}/{cert}-key.pem")
+            format!("host={PORT},ca={dir}/ca.pem,cert={dir}/{cert}.pem,key={dir}/{cert}-key.pem")
         };
         let (code, _, err) =
             on_laptop(host, &["context", "create", "port", "--docker", &files("client")], "");
@@ -166,14 +168,14 @@ mod tests {
 
     /// Certificates of a CA for the daemon and a client, and one of another CA.
     struct Certificates {
-        folder: PathBuf,
+        dir: PathBuf,
     }
 
     impl Certificates {
         fn new(host: &Host) -> Self {
-            let folder = host.path("certificates");
-            fs::create_dir_all(&folder).unwrap();
-            let write = |name: &str, text: String| fs::write(folder.join(name), text).unwrap();
+            let dir = host.path("certificates");
+            fs::create_dir_all(&dir).unwrap();
+            let write = |name: &str, text: String| fs::write(dir.join(name), text).unwrap();
             let ca = || {
                 let mut params = CertificateParams::new(Vec::new()).unwrap();
                 params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -197,7 +199,7 @@ mod tests {
                 write(cert, certificate);
                 write(key, private);
             }
-            Self { folder }
+            Self { dir }
         }
     }
 }

@@ -129,7 +129,7 @@ int main(int count, char **calls) {
             "1,3\n",
         ),
         (
-            "folders about its hardware are empty",
+            "directories about its hardware are empty",
             "ls -A /proc/acpi /proc/asound /proc/scsi /sys/firmware /sys/devices/virtual/powercap 2>/dev/null |
                grep -v -e : -e '^$'; true",
             "",
@@ -174,15 +174,15 @@ int main(int count, char **calls) {
     fn a_container_is_kept_apart_from_its_node() {
         let host = Host::started();
         host.import_busybox("made");
-        let folder = host.path("image");
-        fs::create_dir(&folder).unwrap();
-        fs::write(folder.join("caller.c"), CALLER).unwrap();
+        let dir = host.path("image");
+        fs::create_dir(&dir).unwrap();
+        fs::write(dir.join("caller.c"), CALLER).unwrap();
         let compiled =
-            Command::new("cc").args(["-static", "-o", "caller", "caller.c"]).current_dir(&folder).status();
+            Command::new("cc").args(["-static", "-o", "caller", "caller.c"]).current_dir(&dir).status();
         assert!(compiled.unwrap().success(), "a C compiler is there (gcc, libc6-dev)");
         let dockerfile = "FROM made\nRUN busybox --install -s /bin\nCOPY caller /bin/\n";
-        fs::write(folder.join("Dockerfile"), dockerfile).unwrap();
-        host.skep(&["build", "-q", "-t", "tools", folder.to_str().unwrap()]).ok();
+        fs::write(dir.join("Dockerfile"), dockerfile).unwrap();
+        host.skep(&["build", "-q", "-t", "tools", dir.to_str().unwrap()]).ok();
 
         host.skep(&["run", "-d", "--name", "inside", "tools", "sleep", "1000"]).ok();
         let inside = |words: &[&str]| host.skep(&[&["exec", "inside"], words].concat());
@@ -217,17 +217,16 @@ int main(int count, char **calls) {
     fn links_of_an_image_do_not_lead_to_the_nodes_files() {
         let host = Host::started();
         host.import_busybox("made");
-        let (folder, outside) = (host.path("image"), host.path("outside"));
-        fs::create_dir_all(folder.join("links")).unwrap();
+        let (dir, outside) = (host.path("image"), host.path("outside"));
+        fs::create_dir_all(dir.join("links")).unwrap();
         fs::create_dir(&outside).unwrap();
         fs::write(outside.join("file"), "the node's\n").unwrap();
-        symlink(&outside, folder.join("links/absolute")).unwrap();
-        symlink(format!("../../../../../../../..{}", outside.display()), folder.join("links/relative"))
-            .unwrap();
-        symlink(outside.join("file"), folder.join("file")).unwrap();
+        symlink(&outside, dir.join("links/absolute")).unwrap();
+        symlink(format!("../../../../../../../..{}", outside.display()), dir.join("links/relative")).unwrap();
+        symlink(outside.join("file"), dir.join("file")).unwrap();
         let built = |dockerfile: &str| {
-            fs::write(folder.join("Dockerfile"), dockerfile).unwrap();
-            host.skep(&["build", "-t", "links", folder.to_str().unwrap()])
+            fs::write(dir.join("Dockerfile"), dockerfile).unwrap();
+            host.skep(&["build", "-t", "links", dir.to_str().unwrap()])
         };
         // The image has the same path as the node.
         let place = outside.display();
@@ -244,7 +243,7 @@ int main(int count, char **calls) {
                 assert_eq!(host.skep(&words).ok(), "own\nx\n", "{flags:?}");
             }
         }
-        // A build does not follow a link out of its folder either.
+        // A build does not follow a link out of its directory either.
         let read = built("FROM made\nCOPY file /data/file\nRUN cat /data/file\n");
         assert!(!read.out.contains("the node's") && !read.err.contains("the node's"), "{read:?}");
 

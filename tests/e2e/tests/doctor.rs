@@ -23,8 +23,9 @@ mod tests {
         let began = Instant::now();
         let ran = cluster.host(asked).skep(&["doctor", "--json"]);
         assert!(began.elapsed() < PATIENCE, "it took {:?}", began.elapsed());
-        let told: Value = serde_json::from_str(&ran.out).unwrap_or_else(|error| panic!("{error}: {ran:?}"));
-        (told["Findings"].as_array().cloned().unwrap_or_default(), ran.code)
+        let reported: Value =
+            serde_json::from_str(&ran.out).unwrap_or_else(|error| panic!("{error}: {ran:?}"));
+        (reported["Findings"].as_array().cloned().unwrap_or_default(), ran.code)
     }
 
     /// Waits until the findings of one check concern exactly these places. Returns their lines.
@@ -101,9 +102,9 @@ mod tests {
             if warned { Ok(()) } else { Err(format!("{listed:?}")) }
         });
         let lines = until_found(&cluster, 0, "paths", &["host1 -> host2"]);
-        let told = format!("allow incoming UDP port 4789 on host2 from {}", addresses[1]);
+        let reported = format!("allow incoming UDP port 4789 on host2 from {}", addresses[1]);
         assert!(
-            lines[0].starts_with("FAULT") && lines[0].contains("cause: ") && lines[0].contains(&told),
+            lines[0].starts_with("FAULT") && lines[0].contains("cause: ") && lines[0].contains(&reported),
             "{lines:?}"
         );
         cluster.set_rules(2, "");

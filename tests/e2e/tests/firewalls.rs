@@ -140,14 +140,14 @@ mod tests {
 
     fn until_doctor_is_content(cluster: &Cluster) {
         eventually(|| {
-            let told: serde_json::Value =
+            let reported: serde_json::Value =
                 serde_json::from_str(&cluster.host(0).skep(&["doctor", "--json"]).out).unwrap();
             let is_fault = |finding: &serde_json::Value| {
                 finding["Severity"] == "FAULT"
                     && ["firewall", "paths", "ports"].iter().any(|check| finding["Check"] == *check)
             };
-            if told["Findings"].as_array().unwrap().iter().any(is_fault) {
-                Err(told.to_string())
+            if reported["Findings"].as_array().unwrap().iter().any(is_fault) {
+                Err(reported.to_string())
             } else {
                 Ok(())
             }

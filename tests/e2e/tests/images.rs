@@ -177,7 +177,7 @@ services:
     }
 
     #[test]
-    fn the_history_of_an_image_is_told() {
+    fn the_history_of_an_image_is_reported() {
         let host = imported();
         let history = host.skep(&["history", "--no-trunc", "bb:1"]).ok();
         assert!(

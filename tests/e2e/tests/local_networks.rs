@@ -61,9 +61,9 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_is_told() {
+    fn what_cannot_be_is_reported() {
         let host = host();
-        let told = |words: &str| host.skep(&words.split(' ').collect::<Vec<_>>()).failed();
+        let reported = |words: &str| host.skep(&words.split(' ').collect::<Vec<_>>()).failed();
         host.skep(&["network", "create", "--subnet", "172.20.0.0/24", "app"]).ok();
         for (words, reason) in [
             ("network create app", "already exists"),
@@ -77,7 +77,7 @@ mod tests {
             ("run --rm --network container:nobody busybox true", "No such container: nobody"),
             ("run --rm --network host --network app busybox true", "cannot be on other networks"),
         ] {
-            let text = told(words);
+            let text = reported(words);
             assert!(text.contains(reason), "{words}: {text}");
         }
     }

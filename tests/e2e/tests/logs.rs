@@ -42,7 +42,7 @@ mod tests {
     }
 
     #[test]
-    fn a_services_log_is_read_on_all_nodes_and_a_dead_one_is_told() {
+    fn a_services_log_is_read_on_all_nodes_and_a_dead_one_is_reported() {
         let mut cluster = cluster();
         let read = |cluster: &Cluster, arguments: &[&str]| {
             let all = [&["service", "logs"], arguments, &["talk"]].concat();
@@ -62,8 +62,8 @@ mod tests {
         cluster.host_mut(2).kill_everything();
         eventually(|| {
             let ran = cluster.host(0).skep(&["service", "logs", "--tail", "1", "talk"]);
-            let (text, told) = (&ran.out, &ran.err);
-            let missing = told.contains("missing");
+            let (text, reported) = (&ran.out, &ran.err);
+            let missing = reported.contains("missing");
             if nodes(text).len() >= 2 && missing { Ok(()) } else { Err(format!("{ran:?}")) }
         });
     }

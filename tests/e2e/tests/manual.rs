@@ -16,7 +16,7 @@
 //! <!-- no daemon -->            anywhere on the page: its hosts have no running daemon at first
 //! ```
 //!
-//! A page that names the image `busybox` finds it on `host1`. In scripts and files, `/run/skep` and `/var/lib/skep` stand for the folders of the test host.
+//! A page that names the image `busybox` finds it on `host1`. In scripts and files, `/run/skep` and `/var/lib/skep` stand for the directories of the test host.
 
 #[cfg(test)]
 mod expected;
@@ -81,13 +81,13 @@ mod tests {
 
     #[test]
     fn every_page_is_followed_and_in_the_contents() {
-        let folder = workspace().join("docs");
-        let names = std::fs::read_dir(&folder)
+        let dir = workspace().join("docs");
+        let names = std::fs::read_dir(&dir)
             .unwrap()
             .filter_map(|entry| entry.unwrap().file_name().to_str()?.strip_suffix(".md").map(str::to_owned));
         let followed = PAGES.iter().map(|page| (*page).to_owned()).collect::<BTreeSet<_>>();
         assert_eq!(names.collect::<BTreeSet<_>>(), followed);
-        let contents = std::fs::read_to_string(folder.join("README.md")).unwrap();
+        let contents = std::fs::read_to_string(dir.join("README.md")).unwrap();
         for page in followed.iter().filter(|page| *page != "README") {
             assert!(contents.contains(&format!("({page}.md)")), "docs/README.md does not lead to {page}.md");
         }

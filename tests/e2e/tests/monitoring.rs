@@ -77,9 +77,9 @@ mod tests {
         let mut lines =
             BufReader::new(overview).lines().map(Result::unwrap).filter(|line| line.starts_with('{'));
         while roles.values().filter(|role| *role == "manager").count() < 2 {
-            let news: Value = serde_json::from_str(&lines.next().unwrap()).unwrap();
+            let delta: Value = serde_json::from_str(&lines.next().unwrap()).unwrap();
             roles.extend(
-                news["Nodes"]
+                delta["Nodes"]
                     .as_object()
                     .unwrap()
                     .iter()

@@ -122,8 +122,8 @@ mod tests {
                 Ok(text) if text.contains("I am outside") => Ok(()),
                 other => Err(format!("outgoing: {other:?}")),
             });
-            let told = ask("inside").unwrap();
-            assert!(told.contains("Status: 502") && told.contains("Error: "), "{told}");
+            let reported = ask("inside").unwrap();
+            assert!(reported.contains("Status: 502") && reported.contains("Error: "), "{reported}");
         });
         host.skep(&["stack", "rm", "shop"]).ok();
     }

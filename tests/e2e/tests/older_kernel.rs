@@ -80,7 +80,7 @@ while ! skep info >/dev/null 2>&1; do sleep 0.1; done
         fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
     }
 
-    /// Puts busybox and links to it in a folder.
+    /// Puts busybox and links to it in a directory.
     fn commands(root: &Path, names: &[&str]) {
         fs::create_dir_all(root.join("bin")).unwrap();
         fs::copy(BUSYBOX, root.join("bin/busybox")).unwrap();
@@ -107,8 +107,8 @@ while ! skep info >/dev/null 2>&1; do sleep 0.1; done
     }
 
     /// Makes the machine's files, as an archive that the kernel unpacks into memory.
-    fn files(kernel: &Path, folder: &Path) -> PathBuf {
-        let (image, root) = (folder.join("image"), folder.join("root"));
+    fn files(kernel: &Path, dir: &Path) -> PathBuf {
+        let (image, root) = (dir.join("image"), dir.join("root"));
         commands(&image, &["sh", "cat", "httpd"]);
         fs::write(image.join("bin/greeting"), "hello").unwrap();
         commands(&root, &APPLETS);
@@ -125,7 +125,7 @@ while ! skep info >/dev/null 2>&1; do sleep 0.1; done
             .enumerate()
             .map(|(number, (command, _))| format!("echo \"[{number}] $({{ {command}; }} 2>&1)\"\n"));
         write(&root.join("checks"), &format!("{START}{}poweroff -f\n", checks.collect::<String>()));
-        let archive = folder.join("files");
+        let archive = dir.join("files");
         let pack = "find . | busybox cpio -o -H newc";
         done(
             Command::new("sh")
@@ -146,7 +146,7 @@ while ! skep info >/dev/null 2>&1; do sleep 0.1; done
         }
         let boot = fs::read_dir(kernel.join("boot")).unwrap().map(|file| file.unwrap().path());
         let boot = boot.into_iter().find(|path| path.to_string_lossy().contains("vmlinuz")).unwrap();
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let output = Command::new("timeout")
             .args(["300", "qemu-system-x86_64", "-accel", "tcg", "-cpu", "max", "-smp", "2", "-m", "1500"])
             .args([
@@ -158,7 +158,7 @@ while ! skep info >/dev/null 2>&1; do sleep 0.1; done
                 "console=ttyS0 quiet panic=-1",
                 "-initrd",
             ])
-            .arg(files(&kernel, folder.path()))
+            .arg(files(&kernel, dir.path()))
             .arg("-kernel")
             .arg(boot)
             .stdin(Stdio::null())

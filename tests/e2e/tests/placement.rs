@@ -29,13 +29,17 @@ mod tests {
     }
 
     /// Waits until a stopped task of the service gives this reason.
-    fn until_told(host: &Host, service: &str, why: &str) {
+    fn until_reported(host: &Host, service: &str, why: &str) {
         eventually(|| {
             let stopped = ["service", "ps", "-q", "--no-trunc", "-f", "desired-state=shutdown", service];
-            let told: Vec<String> =
+            let reported: Vec<String> =
                 host.skep(&stopped).out.lines().map(|task| host.skep(&["why", task]).out).collect();
             let wanted = format!("it was stopped: {why}");
-            if told.iter().any(|text| text.contains(&wanted)) { Ok(()) } else { Err(format!("{told:#?}")) }
+            if reported.iter().any(|text| text.contains(&wanted)) {
+                Ok(())
+            } else {
+                Err(format!("{reported:#?}"))
+            }
         });
     }
 
@@ -62,7 +66,7 @@ mod tests {
             if again.out == "web_web: nothing to move\n" { Ok(()) } else { Err(format!("{again:?}")) }
         });
 
-        until_told(manager, "web_web", "it was moved to node host2 to spread the service");
+        until_reported(manager, "web_web", "it was moved to node host2 to spread the service");
 
         // The node gets a label that the service excludes, so its tasks must move.
         manager
@@ -71,7 +75,7 @@ mod tests {
         manager.skep(&["node", "update", "--label-add", "old=yes", "host2"]).ok();
         until_spread(manager, "web_web", &[("host0", 3), ("host1", 3)]);
         Census::until_as_wanted(&cluster, 0, 6);
-        until_told(manager, "web_web", "its node host2 does not meet node.labels.old != yes");
+        until_reported(manager, "web_web", "its node host2 does not meet node.labels.old != yes");
     }
 
     #[test]

@@ -121,7 +121,7 @@ mod tests {
         );
         assert!(lines[3].starts_with("texts.1."), "{out}");
 
-        for (options, told) in [
+        for (options, reported) in [
             (
                 json!({ "Env": ["A={{.Task.Nam}}"] }),
                 "task.container.environment[0]: template: there is no .Task.Nam",
@@ -139,7 +139,7 @@ mod tests {
             container["Image"] = json!(IMAGE);
             let spec = json!({ "Name": "bad", "TaskTemplate": { "ContainerSpec": container } });
             let error = Api::new(host.socket()).post("/services/create", &spec).unwrap_err().to_string();
-            assert!(error.contains(": 400 ") && error.contains(told), "{error}");
+            assert!(error.contains(": 400 ") && error.contains(reported), "{error}");
         }
     }
 
@@ -155,8 +155,8 @@ mod tests {
         let _ = ran_with(&host, "silent", "echo gone", json!({}), none);
         let id =
             ended(&host, "silent")["Status"]["ContainerStatus"]["ContainerID"].as_str().unwrap().to_owned();
-        let told = host.skep(&["logs", &id]).failed();
-        assert!(told.contains("configured logging driver does not support reading"), "{told}");
+        let reported = host.skep(&["logs", &id]).failed();
+        assert!(reported.contains("configured logging driver does not support reading"), "{reported}");
         let spec = json!({
             "Name": "bad",
             "TaskTemplate": { "ContainerSpec": { "Image": IMAGE }, "LogDriver": { "Name": "fluentd" } },

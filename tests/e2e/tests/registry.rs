@@ -189,9 +189,9 @@ configs:
             // By a name, which only the daemon's own resolver knows.
             let (base, built) = (format!("base-{compression}:1"), format!("built-{compression}:1"));
             let named = |image: &str| format!("registry.localhost:5000/{image}");
-            let folder = format!("oci:{}", host.path(compression).display());
-            skopeo(&["--dest-compress-format", compression, &format!("docker://{HERE}/plain:1"), &folder]);
-            skopeo(&["--preserve-digests", &folder, &format!("docker://{HERE}/{base}")]);
+            let dir = format!("oci:{}", host.path(compression).display());
+            skopeo(&["--dest-compress-format", compression, &format!("docker://{HERE}/plain:1"), &dir]);
+            skopeo(&["--preserve-digests", &dir, &format!("docker://{HERE}/{base}")]);
             fs::write(context.join("Dockerfile"), format!("FROM {}\nCOPY Dockerfile /\n", named(&base)))
                 .unwrap();
             host.skep(&["build", "-t", &named(&built), &context.display().to_string()]).ok();
@@ -200,7 +200,7 @@ configs:
             push.env_remove("HOME").env_remove("DOCKER_CONFIG").args(["push", &named(&built)]);
             let pushed = push.output().unwrap();
             assert!(String::from_utf8_lossy(&pushed.stdout).contains("already exists"), "{pushed:?}");
-            skopeo(&[&format!("docker://{HERE}/{built}"), &format!("{folder}-built")]);
+            skopeo(&[&format!("docker://{HERE}/{built}"), &format!("{dir}-built")]);
         }
     }
 }

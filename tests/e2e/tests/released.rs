@@ -42,7 +42,7 @@ mod tests {
         serde_json::from_str::<Vec<Value>>(&text).unwrap().remove(0)
     }
 
-    fn the_overlap_is_told_and_can_be_cured(host: &Host) {
+    fn the_overlap_is_reported_and_can_be_cured(host: &Host) {
         let fault = "overlaps the route to 10.0.0.0/16";
         eventually(|| match host.skep(&["doctor"]) {
             ran if ran.code == 1 && ran.out.contains(fault) => Ok(()),
@@ -95,7 +95,7 @@ mod tests {
             logs if logs.ends_with("one\ntwo\nplain\none\ntwo\nplain\n") => Ok(()),
             logs => Err(logs),
         });
-        the_overlap_is_told_and_can_be_cured(&host);
+        the_overlap_is_reported_and_can_be_cured(&host);
     }
 
     #[test]

@@ -172,13 +172,13 @@ mod tests {
         cluster.host(0).skep(&["network", "create", "closed"]).ok();
         for number in 0..2 {
             let host = cluster.host(number);
-            for (network, told) in [
+            for (network, reported) in [
                 ("closed", "network closed not manually attachable"),
                 ("ingress", "network ingress not manually attachable"),
                 ("nowhere", "network nowhere not found"),
             ] {
                 let ran = run(host, &format!("--name refused-{network} --network {network}"), "true");
-                assert!(ran.code == 125 && ran.err.contains(told), "host{number} {network}: {ran:?}");
+                assert!(ran.code == 125 && ran.err.contains(reported), "host{number} {network}: {ran:?}");
             }
             let ran = run(host, "--network none --network shared", "true");
             assert!(

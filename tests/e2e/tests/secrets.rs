@@ -50,8 +50,8 @@ mod tests {
         let shown = host.skep(&["secret", "inspect", "key"]).ok();
         assert!(!shown.contains("b25l"), "{shown}");
 
-        let told = host.skep_with_input(&["secret", "update", "--update-from", "-", "key"], "two\n").ok();
-        assert!(told.contains("version 2") && told.contains("Updating service web"), "{told}");
+        let reported = host.skep_with_input(&["secret", "update", "--update-from", "-", "key"], "two\n").ok();
+        assert!(reported.contains("version 2") && reported.contains("Updating service web"), "{reported}");
         eventually(|| match logs(&host) {
             ran if ran.out.contains("two\nweb 1 own two\n") => Ok(()),
             ran => Err(format!("{ran:?}")),

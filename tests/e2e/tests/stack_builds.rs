@@ -31,28 +31,28 @@ CMD [\"busybox\", \"httpd\", \"-f\", \"-h\", \"/data\"]
     fn a_stack_is_built_deployed_stopped_and_started() {
         let host = Host::started();
         host.import_busybox("busybox");
-        let folder = host.path("shop");
-        fs::create_dir_all(folder.join("web")).unwrap();
+        let dir = host.path("shop");
+        fs::create_dir_all(dir.join("web")).unwrap();
         for (name, text) in [
             ("compose.yml", FILE),
             (".env", "WHO=you\n"),
             ("web/Dockerfile", DOCKERFILE),
             ("web/page", "hello\n"),
         ] {
-            fs::write(folder.join(name), text).unwrap();
+            fs::write(dir.join(name), text).unwrap();
         }
         let here = |words: &[&str]| {
             let mut command = host.command();
-            let output = command.args(words).current_dir(&folder).output().unwrap();
+            let output = command.args(words).current_dir(&dir).output().unwrap();
             assert!(output.status.success(), "{words:?}: {}", String::from_utf8_lossy(&output.stderr));
             String::from_utf8(output.stdout).unwrap()
         };
         let refused = |words: &[&str]| {
-            let output = host.command().args(words).current_dir(&folder).output().unwrap();
+            let output = host.command().args(words).current_dir(&dir).output().unwrap();
             assert!(!output.status.success(), "{words:?}");
             String::from_utf8(output.stderr).unwrap()
         };
-        // Without a path, it is the images of the stack file; a folder comes before a service with its name.
+        // Without a path, it is the images of the stack file; a directory comes before a service with its name.
         let built = here(&["build"]);
         assert!(built.contains("Building web") && built.contains("Building job"), "{built}");
         assert!(here(&["images"]).contains("shop-web"));
@@ -62,7 +62,8 @@ CMD [\"busybox\", \"httpd\", \"-f\", \"-h\", \"/data\"]
         assert!(!here(&["build", "web"]).contains("Building web"));
         assert_eq!(here(&["build", "-q"]).matches("sha256:").count(), 2);
         assert!(
-            refused(&["build", "-t", "name"]).contains("--tag is for an image that is built from a folder")
+            refused(&["build", "-t", "name"])
+                .contains("--tag is for an image that is built from a directory")
         );
         assert!(refused(&["build", "job", "other"]).contains("has no service 'other'"));
         let outside = host.skep(&["build"]).failed();
@@ -76,7 +77,7 @@ CMD [\"busybox\", \"httpd\", \"-f\", \"-h\", \"/data\"]
         shows("hello\nyou\n");
         let again = here(&["up"]);
         assert!(again.contains("CACHED") && again.contains("Service shop_web is unchanged"), "{again}");
-        fs::write(folder.join("web/page"), "bye\n").unwrap();
+        fs::write(dir.join("web/page"), "bye\n").unwrap();
         let changed = here(&["up"]);
         assert!(changed.contains("Updating service shop_web"), "{changed}");
         assert!(changed.contains("Service shop_job is unchanged"), "{changed}");

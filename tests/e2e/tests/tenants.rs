@@ -23,10 +23,10 @@ mod tests {
         host.skep(&line.split(' ').collect::<Vec<_>>())
     }
 
-    /// Makes directories inside each other, below a folder of the daemon's.
-    fn nest(host: &Host, folder: &str, depth: usize) {
-        fs::create_dir_all(host.path(folder)).unwrap();
-        let mut here = OwnedFd::from(File::open(host.path(folder)).unwrap());
+    /// Makes directories inside each other, below a directory of the daemon's.
+    fn nest(host: &Host, dir: &str, depth: usize) {
+        fs::create_dir_all(host.path(dir)).unwrap();
+        let mut here = OwnedFd::from(File::open(host.path(dir)).unwrap());
         for _ in 0..depth {
             mkdirat(&here, "d", Mode::S_IRWXU).unwrap();
             here = openat(&here, "d", OFlag::O_DIRECTORY | OFlag::O_CLOEXEC, Mode::empty()).unwrap();
@@ -45,8 +45,11 @@ mod tests {
         nest(&host, "data/volumes/deep/_data", 1000);
         let out = host.path("out").display().to_string();
         for line in [format!("cp deep:/data {out}"), format!("export -o {out} deep")] {
-            let told = skep(&host, &line).failed();
-            assert!(told.contains("more than 500 directories are inside each other"), "{line}: {told}");
+            let reported = skep(&host, &line).failed();
+            assert!(
+                reported.contains("more than 500 directories are inside each other"),
+                "{line}: {reported}"
+            );
         }
         for line in ["system df", "rm deep", "volume rm deep"] {
             skep(&host, line).ok();
@@ -54,10 +57,10 @@ mod tests {
         skep(&host, &format!("create {IMAGE} true")).ok();
         host.stop_daemon();
         let left = ["data/containers/.going-a", "data/volumes/.going-a", "data/images/making/0"];
-        left.iter().for_each(|folder| nest(&host, folder, 300));
+        left.iter().for_each(|dir| nest(&host, dir, 300));
         host.start();
         skep(&host, &format!("run --rm {IMAGE} true")).ok();
-        assert!(left.iter().all(|folder| !host.path(folder).exists()));
+        assert!(left.iter().all(|dir| !host.path(dir).exists()));
     }
 
     #[test]
@@ -119,8 +122,8 @@ mod tests {
         skep(&host, &format!("cp {task}:/d/marker {copy}")).ok();
         assert_eq!(fs::read_to_string(&copy).unwrap(), "part\n");
         fs::rename(host.path("data/volumes/v/_data/ok"), host.path("data/volumes/v/_data/moved")).unwrap();
-        let told = skep(&host, &format!("cp {copy} {task}:/d/")).failed();
-        assert!(told.contains("there is no ok in"), "{told}");
+        let reported = skep(&host, &format!("cp {copy} {task}:/d/")).failed();
+        assert!(reported.contains("there is no ok in"), "{reported}");
     }
 
     #[test]

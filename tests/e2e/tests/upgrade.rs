@@ -14,10 +14,10 @@ mod tests {
 
     /// The version to start with: the one named by `SKEP_TEST_OLDER_BINARY`, or else a copy of the current
     /// one.
-    fn older(folder: &std::path::Path) -> PathBuf {
+    fn older(dir: &std::path::Path) -> PathBuf {
         std::env::var_os("SKEP_TEST_OLDER_BINARY").map_or_else(
             || {
-                let copy = folder.join("skep");
+                let copy = dir.join("skep");
                 std::fs::copy(skep_binary(), &copy).unwrap();
                 copy
             },
@@ -117,8 +117,8 @@ mod tests {
 
     #[test]
     fn a_swarm_is_upgraded_host_by_host_under_load() {
-        let folder = tempfile::tempdir().unwrap();
-        let older = older(folder.path());
+        let dir = tempfile::tempdir().unwrap();
+        let older = older(dir.path());
         let mut cluster = Cluster::of(&older, 3, 2);
         deploy(&cluster);
         add_database(&cluster);

@@ -113,8 +113,8 @@ mod tests {
                 (["out:/srv", "out:/x"], "copying between containers is not supported"),
                 (["/a", "/b"], "must specify at least one container source"),
             ] {
-                let told = copy(host, &words).failed();
-                assert!(told.contains(expected), "{words:?}: {told}");
+                let reported = copy(host, &words).failed();
+                assert!(reported.contains(expected), "{words:?}: {reported}");
             }
             fs::remove_dir_all(&place).unwrap();
             fs::create_dir(&place).unwrap();
@@ -156,11 +156,11 @@ mod tests {
                 ("in:/ro/file", "read-only"),
                 ("in:/tmp/none/", "no such directory"),
             ] {
-                let told = copy(host, &[&at("file"), to]).failed();
-                assert!(told.contains(expected), "{to}: {told}");
+                let reported = copy(host, &[&at("file"), to]).failed();
+                assert!(reported.contains(expected), "{to}: {reported}");
             }
-            let told = copy(host, &[&at("tree"), "in:/tmp/mine"]).failed();
-            assert!(told.contains("cannot copy a directory"), "{told}");
+            let reported = copy(host, &[&at("tree"), "in:/tmp/mine"]).failed();
+            assert!(reported.contains("cannot copy a directory"), "{reported}");
             if stopped {
                 host.skep(&["start", "in"]).ok();
             }
@@ -276,8 +276,8 @@ mod tests {
         let format = "{{.Name}} {{.MemUsage}} {{.PIDs}} {{.CPUPerc}}";
         // On a loaded machine, one sample may find the container waiting for a CPU.
         until("the container's CPU time is counted", || {
-            let told = host.skep(&["stats", "--no-stream", "--format", format, "busy"]).ok();
-            let words: Vec<&str> = told.split_whitespace().collect();
+            let reported = host.skep(&["stats", "--no-stream", "--format", format, "busy"]).ok();
+            let words: Vec<&str> = reported.split_whitespace().collect();
             let ["busy", _, "/", "32MiB", "2", cpu] = words[..] else { return None };
             (1.0..130.0).contains(&cpu.trim_end_matches('%').parse::<f64>().unwrap()).then_some(())
         });
@@ -320,8 +320,8 @@ mod tests {
             (&["--restart", "often"], "'often'"),
             (&["--cpuset-cpus", "999"], "cpuset"),
         ] {
-            let told = host.skep(&[&["update"], flags, &["limited"]].concat()).failed();
-            assert!(told.contains(expected), "{flags:?}: {told}");
+            let reported = host.skep(&[&["update"], flags, &["limited"]].concat()).failed();
+            assert!(reported.contains(expected), "{flags:?}: {reported}");
         }
         host.skep(&["rm", "-f", "limited"]).ok();
     }

@@ -210,7 +210,7 @@ mod tests {
             let place = host.skep(&["volume", "inspect", "--format", "{{.Mountpoint}}", "memory"]).ok();
             (!mounts.contains(place.trim())).then_some(())
         });
-        for (words, told) in [
+        for (words, reported) in [
             (&["volume", "create", "-o", "colour=red", "x1"][..], "invalid option: \"colour\""),
             (&["volume", "create", "-o", "o=ro", "x1"], "missing required option: \"device\""),
             (&["volume", "create", "a/b"], "includes invalid characters for a local volume name"),
@@ -221,7 +221,7 @@ mod tests {
             (&["volume", "rm", "none"], "get none: no such volume"),
         ] {
             let error = host.skep(words).failed();
-            assert!(error.contains(told), "{words:?}: {error}");
+            assert!(error.contains(reported), "{words:?}: {error}");
         }
         host.skep(&["volume", "rm", "memory", id.trim()]).ok();
         assert_eq!(host.skep(&["volume", "rm", "-f", "memory"]).ok(), "memory\n");

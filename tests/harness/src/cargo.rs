@@ -7,11 +7,11 @@ use std::process::Command;
 pub fn cargo() -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     let names = std::env::vars_os().map(|(name, _)| name);
-    let told = |name: &std::ffi::OsString| {
+    let reported = |name: &std::ffi::OsString| {
         let name = name.to_string_lossy();
         name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_")
     };
-    names.filter(told).for_each(|name| {
+    names.filter(reported).for_each(|name| {
         command.env_remove(name);
     });
     command

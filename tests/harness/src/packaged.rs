@@ -119,9 +119,9 @@ impl Host {
 }
 
 fn archive(image: &Packaged) -> PathBuf {
-    let folder = workspace().join("target/test-images");
-    let path = folder.join(format!("{}.tar", image.name.replace(':', "-")));
-    std::fs::create_dir_all(&folder).expect("a folder");
+    let dir = workspace().join("target/test-images");
+    let path = dir.join(format!("{}.tar", image.name.replace(':', "-")));
+    std::fs::create_dir_all(&dir).expect("a directory");
     // Tests in other processes may want the same image.
     let making = std::fs::File::create(path.with_extension("lock")).expect("a lock file");
     making.lock().expect("a lock");
@@ -132,7 +132,7 @@ fn archive(image: &Packaged) -> PathBuf {
 }
 
 fn make(image: &Packaged, path: &Path) {
-    let work = tempfile::tempdir().expect("a folder");
+    let work = tempfile::tempdir().expect("a directory");
     let root = work.path().join("root");
     let (script, text) = image.script;
     // A shell script, because almost every step runs another program.
@@ -173,8 +173,8 @@ cp /bin/busybox "$root/bin/busybox"
 for applet in $(/bin/busybox --list); do
   [ -e "$root/bin/$applet" ] || [ -e "$root/usr/bin/$applet" ] || ln -s busybox "$root/bin/$applet"
 done
-for folder in "$root"/usr/lib/postgresql/*/bin; do
-  [ ! -d "$folder" ] || for program in "$folder"/*; do ln -sf "${program#"$root"}" "$root/bin/$(basename "$program")"; done
+for directory in "$root"/usr/lib/postgresql/*/bin; do
+  [ ! -d "$directory" ] || for program in "$directory"/*; do ln -sf "${program#"$root"}" "$root/bin/$(basename "$program")"; done
 done
 rm -rf "$root/var/run"; ln -s ../run "$root/var/run"
 printf 'root:x:0:0::/root:/bin/sh\npostgres:x:101:101::/var/lib/postgresql:/bin/sh\n' > "$root/etc/passwd"

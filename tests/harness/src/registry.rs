@@ -38,11 +38,11 @@ impl Registry {
     }
 
     fn with(host: &Host, more: &str) -> Self {
-        let (folder, file) = (host.path("registry"), host.path("registry.yml"));
+        let (dir, file) = (host.path("registry"), host.path("registry.yml"));
         let text = format!(
             "version: 0.1\nlog: {{level: error}}\nstorage: {{filesystem: {{rootdirectory: {}}}, delete: {{enabled: true}}}}\n\
              http: {{addr: \"0.0.0.0:{PORT}\"}}\n{more}",
-            folder.display()
+            dir.display()
         );
         std::fs::write(&file, text).expect("a file");
         let log = std::fs::File::create(host.path("registry.log")).expect("a log");

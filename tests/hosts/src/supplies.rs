@@ -14,16 +14,16 @@ use crate::lab::Lab;
 use crate::program::output;
 use crate::system::System;
 
-/// A read-only disk with `skep.deb`, the folders `examples` and `web`, and `data` and `tests` if a check needs them.
+/// A read-only disk with `skep.deb`, the directories `examples` and `web`, and `data` and `tests` if a check needs them.
 #[derive(Debug)]
 pub(crate) struct Supplies {
-    folder: TempDir,
+    dir: TempDir,
 }
 
 impl Supplies {
     pub(crate) fn make(lab: &Lab, system: System, checks: &[Check]) -> Result<Self> {
-        let own = Self { folder: tempfile::Builder::new().prefix("skep-supplies-").tempdir()? };
-        let work = tempfile::tempdir_in(own.folder.path())?;
+        let own = Self { dir: tempfile::Builder::new().prefix("skep-supplies-").tempdir()? };
+        let work = tempfile::tempdir_in(own.dir.path())?;
         let root = work.path().join("root");
         fs::create_dir(&root)?;
         fs::rename(package(system, work.path())?, root.join("skep.deb"))?;
@@ -42,7 +42,7 @@ impl Supplies {
     }
 
     pub(crate) fn disk(&self) -> PathBuf {
-        self.folder.path().join("disk")
+        self.dir.path().join("disk")
     }
 }
 
@@ -60,7 +60,7 @@ fn package(system: System, work: &Path) -> Result<PathBuf> {
 
 /// Builds the tests of the keeper and the engine. Those that start the keeper know it by its path on this
 /// machine, so `other` has it below that path.
-fn test_programs(folder: &Path) -> Result<()> {
+fn test_programs(dir: &Path) -> Result<()> {
     let mut build = cargo();
     build.args(["test", "--no-run", "-p", "skep-keeper", "-p", "skep-engine"]);
     build.args(["--message-format", "json-render-diagnostics"]);
@@ -68,10 +68,10 @@ fn test_programs(folder: &Path) -> Result<()> {
         let message: Value = serde_json::from_str(line)?;
         let Some(program) = message["executable"].as_str().map(Path::new) else { continue };
         let copy = match message["profile"]["test"].as_bool() {
-            Some(true) => folder.join("programs").join(program.file_name().context("a program has no name")?),
-            _ => folder.join("other").join(program.strip_prefix("/")?),
+            Some(true) => dir.join("programs").join(program.file_name().context("a program has no name")?),
+            _ => dir.join("other").join(program.strip_prefix("/")?),
         };
-        fs::create_dir_all(copy.parent().unwrap_or(folder))?;
+        fs::create_dir_all(copy.parent().unwrap_or(dir))?;
         strip(program, &copy)?;
     }
     Ok(())

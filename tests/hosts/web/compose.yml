@@ -1,4 +1,4 @@
-# A web server on the manager and one on the worker. Hosts have this folder at /mnt/web.
+# A web server on the manager and one on the worker. Hosts have this directory at /mnt/web.
 name: web
 
 services:

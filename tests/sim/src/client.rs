@@ -75,7 +75,7 @@ impl Client {
         let (spec, wish) = service(&name, replicas, 1);
         let control = manager.core.control();
         let answer = self.ask(&manager, async move { control.create_service(spec).await.map(drop) }).await;
-        if self.told(&manager, "create", &name, wish, answer) {
+        if self.record_reply(&manager, "create", &name, wish, answer) {
             self.services.push((name, replicas, 1));
         }
     }
@@ -89,14 +89,14 @@ impl Client {
             let wish = service(&name, replicas, image).1;
             let scaling = async move { control.scale_service(&own, replicas).await };
             let answer = self.ask(&manager, scaling).await;
-            if self.told(&manager, "scale", &name, wish, answer) {
+            if self.record_reply(&manager, "scale", &name, wish, answer) {
                 self.services.push((name, replicas, image));
             }
         } else {
             let (spec, wish) = service(&name, replicas, image + 1);
             let updating = async move { control.update_service(&own, None, spec).await };
             let answer = self.ask(&manager, updating).await;
-            if self.told(&manager, "update", &name, wish, answer) {
+            if self.record_reply(&manager, "update", &name, wish, answer) {
                 self.services.push((name, replicas, image + 1));
             }
         }
@@ -108,7 +108,7 @@ impl Client {
         let own = name.clone();
         let removing = async move { control.remove_service(&own).await.map(drop) };
         let answer = self.ask(&manager, removing).await;
-        self.told(&manager, "remove", &name, None, answer);
+        self.record_reply(&manager, "remove", &name, None, answer);
     }
 
     /// Has a manager carry out a request. The manager may die right after its answer.
@@ -128,7 +128,14 @@ impl Client {
     }
 
     /// Records the outcome before the client uses it. Returns true if the service exists as requested.
-    fn told(&mut self, manager: &Running, verb: &str, name: &str, wish: Wish, answer: Answer) -> bool {
+    fn record_reply(
+        &mut self,
+        manager: &Running,
+        verb: &str,
+        name: &str,
+        wish: Wish,
+        answer: Answer,
+    ) -> bool {
         let (world, own, site) = (&self.world, self.number, manager.site);
         match answer {
             Answer::Done => {

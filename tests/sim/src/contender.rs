@@ -6,8 +6,8 @@ use std::time::Duration;
 use futures::future::join_all;
 use skep_manager::{ControlApi, ControlError};
 use skep_model::{
-    Content, ContentSpec, FileTarget, NetworkAttachment, NetworkSpec, NetworkTarget, PortConfig, PortMode,
-    Protocol, SecretId, SecretReference, ServiceMode, ServiceSpec,
+    Content, ContentSpec, FileTarget, NetworkSpec, NetworkTarget, PortConfig, PortMode, Protocol, SecretId,
+    SecretReference, ServiceMode, ServiceNetwork, ServiceSpec,
 };
 
 use crate::world::{Stream, World};
@@ -54,7 +54,7 @@ async fn request(control: ControlApi, kind: u64, name: String) -> Result<(), Con
         5 => spec
             .task
             .networks
-            .push(NetworkAttachment { target: NetworkTarget::Name(CONTESTED.into()), aliases: Vec::new() }),
+            .push(ServiceNetwork { target: NetworkTarget::Name(CONTESTED.into()), aliases: Vec::new() }),
         6 => {
             let secret = ContentSpec { name: CONTESTED.into(), ..ContentSpec::default() };
             return control.create_content::<SecretId>(secret, Content(b"x".to_vec())).await.map(drop);

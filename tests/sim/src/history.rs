@@ -29,7 +29,7 @@ pub(crate) enum Wish {
 
 /// The outcome that the user was told.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Told {
+pub(crate) enum Reply {
     /// The object as read, or `None` if it does not exist.
     Found(Option<Seen>),
     /// The operation succeeded.
@@ -52,7 +52,7 @@ pub(crate) enum Moment {
     /// The user sends the request.
     Asked(usize, Wish),
     /// The user gets the outcome.
-    Told(usize, Told),
+    Reply(usize, Reply),
 }
 
 /// The histories of all shared objects, by name.
@@ -80,11 +80,11 @@ impl Histories {
     }
 
     /// Records the outcome of an operation.
-    pub(crate) fn told(&self, object: &str, number: usize, told: Told) {
+    pub(crate) fn reply(&self, object: &str, number: usize, reply: Reply) {
         let mut objects = self.lock();
         let held = objects.entry(object.to_owned()).or_default();
-        held.unknown += usize::from(told == Told::Unknown);
-        held.moments.push(Moment::Told(number, told));
+        held.unknown += usize::from(reply == Reply::Unknown);
+        held.moments.push(Moment::Reply(number, reply));
     }
 
     /// The name of the shared object at a place. It changes when the object's history gets long or has too

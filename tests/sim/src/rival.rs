@@ -11,7 +11,7 @@ use skep_store::View;
 use crate::chance::Chance;
 use crate::client::is_certain;
 use crate::faults::AT_ANSWER;
-use crate::history::{Seen, Told, Value, Wish};
+use crate::history::{Reply, Seen, Value, Wish};
 use crate::managers::Running;
 use crate::plant::Plant;
 use crate::world::{Stream, World};
@@ -75,17 +75,17 @@ impl Rival {
         let plant = self.world.plant;
         let asked = manager.life.spawn(perform(Arc::clone(&manager.core), object.clone(), wish, plant));
         let patience = if self.chance.below(4) == 0 { self.chance.millis(10, 500) } else { PATIENCE };
-        let told = match (tokio::time::timeout(patience, asked).await, wish) {
-            (Ok(Ok(told)), _) => told,
-            (_, Wish::Read) => Told::Failed,
-            _ => Told::Unknown,
+        let reply = match (tokio::time::timeout(patience, asked).await, wish) {
+            (Ok(Ok(reply)), _) => reply,
+            (_, Wish::Read) => Reply::Failed,
+            _ => Reply::Unknown,
         };
-        histories.told(&object, number, told);
-        self.world.events.note(format_args!("{object} {number} {wish:?} at {site}: {told:?}"));
-        if let Told::Found(Some(seen)) = told {
+        histories.reply(&object, number, reply);
+        self.world.events.note(format_args!("{object} {number} {wish:?} at {site}: {reply:?}"));
+        if let Reply::Found(Some(seen)) = reply {
             self.seen.insert(object, seen);
         }
-        if told == Told::Done && self.world.faults.strike(&manager.life, AT_ANSWER) {
+        if reply == Reply::Done && self.world.faults.strike(&manager.life, AT_ANSWER) {
             manager.life.kill();
         }
     }
@@ -93,18 +93,18 @@ impl Rival {
 
 /// Carries out a request on a manager. Like the API, it waits for all earlier acknowledged writes before it
 /// reads the state.
-async fn perform(core: Arc<Core>, name: String, wish: Wish, plant: Option<Plant>) -> Told {
+async fn perform(core: Arc<Core>, name: String, wish: Wish, plant: Option<Plant>) -> Reply {
     let waits = match wish {
         Wish::Create(_) => false,
         Wish::Read => !skips_barrier(plant, &core),
         Wish::Update(..) | Wish::Replace(_) | Wish::Remove => true,
     };
     if waits && core.quorum().read_barrier(READ_LIMIT).await.is_err() {
-        return Told::Failed;
+        return Reply::Failed;
     }
     let control = core.control();
     let result = match wish {
-        Wish::Read => return Told::Found(found(&control.view(), &name)),
+        Wish::Read => return Reply::Found(found(&control.view(), &name)),
         Wish::Create(value) => control.create_service(spec(&name, value)).await.map(drop),
         Wish::Update((_, version), value) => {
             control.update_service(&name, Some(version), spec(&name, value)).await
@@ -113,12 +113,12 @@ async fn perform(core: Arc<Core>, name: String, wish: Wish, plant: Option<Plant>
         Wish::Remove => control.remove_service(&name).await.map(drop),
     };
     match result {
-        Ok(()) => Told::Done,
-        Err(ControlError::NotFound(_)) => Told::Missing,
-        Err(ControlError::NameTaken { .. }) => Told::Taken,
-        Err(ControlError::OutOfSequence) => Told::Changed,
-        Err(ControlError::Unavailable(error)) if !is_certain(&error) => Told::Unknown,
-        Err(_) => Told::Failed,
+        Ok(()) => Reply::Done,
+        Err(ControlError::NotFound(_)) => Reply::Missing,
+        Err(ControlError::NameTaken { .. }) => Reply::Taken,
+        Err(ControlError::OutOfSequence) => Reply::Changed,
+        Err(ControlError::Unavailable(error)) if !is_certain(&error) => Reply::Unknown,
+        Err(_) => Reply::Failed,
     }
 }
 

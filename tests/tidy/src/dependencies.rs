@@ -15,7 +15,7 @@ fn every_dependency_is_used() {
     let sources = rust_files();
     let mut unused = Vec::new();
     for package in &metadata.packages {
-        let folder = package.manifest_path.parent().unwrap().strip_prefix(root()).unwrap().to_owned();
+        let dir = package.manifest_path.parent().unwrap().strip_prefix(root()).unwrap().to_owned();
         for dependency in package.dependencies.iter().filter(|one| !GENERATED.contains(&one.name.as_str())) {
             let name = dependency.rename.as_ref().unwrap_or(&dependency.name).replace('-', "_");
             let parts: &[&str] = match dependency.kind {
@@ -24,7 +24,7 @@ fn every_dependency_is_used() {
                 _ => &["src"],
             };
             let of_package =
-                |path: &std::path::Path| parts.iter().any(|part| path.starts_with(folder.join(part)));
+                |path: &std::path::Path| parts.iter().any(|part| path.starts_with(dir.join(part)));
             let used = sources.iter().any(|(path, text)| of_package(path) && names(text, &name));
             if !used {
                 unused.push(format!("{}: {}", package.name, dependency.name));

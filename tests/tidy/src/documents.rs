@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use crate::tree::{files, root, rust_files};
 
-/// The folders whose files are named with their path from the root.
+/// The directories whose files are named with their path from the root.
 const TOPS: [&str; 8] =
     ["proto/", "node/", "manager/", "worker/", "cli/", "tests/", "docs/", "stacks-examples/"];
 
@@ -13,11 +13,11 @@ const TOPS: [&str; 8] =
 fn every_link_leads_to_a_file() {
     let mut broken = Vec::new();
     for (path, text) in documents() {
-        let folder = root().join(&path).parent().map(Path::to_path_buf).unwrap_or_default();
+        let dir = root().join(&path).parent().map(Path::to_path_buf).unwrap_or_default();
         let targets = text.split("](").skip(1).filter_map(|rest| rest.split([')', '#']).next());
         let own = targets.filter(|target| !target.is_empty() && !target.starts_with("http"));
         broken.extend(
-            own.filter(|target| !folder.join(target).exists()).map(|t| format!("{}: {t}", path.display())),
+            own.filter(|target| !dir.join(target).exists()).map(|t| format!("{}: {t}", path.display())),
         );
     }
     assert!(broken.is_empty(), "links to files that do not exist:\n{}", broken.join("\n"));
@@ -41,9 +41,9 @@ fn unknown(path: &Path, line: &str) -> Vec<String> {
     let words = line.split(|letter: char| !letter.is_ascii_alphanumeric() && !"/._-<>{}*".contains(letter));
     let paths =
         words.filter(|word| TOPS.iter().any(|top| word.starts_with(top)) && !word.contains(['<', '{', '*']));
-    let near: Vec<PathBuf> = path.ancestors().map(|folder| root().join(folder)).collect();
+    let near: Vec<PathBuf> = path.ancestors().map(|dir| root().join(dir)).collect();
     // A dot at the end is the end of a sentence.
-    let exists = |word: &&str| near.iter().any(|folder| folder.join(word.trim_end_matches('.')).exists());
+    let exists = |word: &&str| near.iter().any(|dir| dir.join(word.trim_end_matches('.')).exists());
     paths.filter(|word| !exists(word)).map(|word| format!("{}: {word}", path.display())).collect()
 }
 

@@ -21,5 +21,5 @@ fn what_a_crate_must_not_know_stands_apart_from_what_it_is() {
     // The text before the first `|` and after the last one is empty.
     let unknown = rows.filter_map(|row| row.split('|').nth(3));
     let wrong: Vec<&str> = unknown.filter(|cell| cell.contains('`')).collect();
-    assert!(wrong.is_empty(), "the last column names folders: {wrong:?}");
+    assert!(wrong.is_empty(), "the last column names directories: {wrong:?}");
 }

@@ -13,7 +13,7 @@ pub(crate) fn rust_files() -> Vec<(PathBuf, String)> {
     files("rs")
 }
 
-/// Every file with this extension in a folder of the project, with its path from the root and its text.
+/// Every file with this extension in a directory of the project, with its path from the root and its text.
 pub(crate) fn files(extension: &str) -> Vec<(PathBuf, String)> {
     let mut files = Vec::new();
     for top in ["proto", "node", "manager", "worker", "cli", "tests", "docs", "stacks-examples"] {

@@ -116,7 +116,7 @@ async fn keep_session(shared: &Shared, managers: &dyn Managers, tasks: &mut Task
             | SessionError::Busy
             | SessionError::NoSession(_)
             | SessionError::Executor(_)
-            | SessionError::News => tracing::info!(%error, "session ended"),
+            | SessionError::DescriptionChanged => tracing::info!(%error, "session ended"),
         }
         // Tell readers once that the last known state is no longer kept up to date.
         if shared.swarm.get().is_some() {

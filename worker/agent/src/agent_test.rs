@@ -202,9 +202,10 @@ async fn managers_hear_of_a_new_key_in_another_session() {
     bench.reported(TaskId::new(7), TaskState::Running).await;
     let key = TunnelKey([3; 32]);
     bench.executor.change_key(key);
-    let told = bench.script.keys.wait_for(|keys| keys.len() > 1);
-    let told = tokio::time::timeout(Duration::from_secs(20), told).await.expect("another session is opened");
-    assert_eq!(told, [None, Some(key)]);
+    let reported = bench.script.keys.wait_for(|keys| keys.len() > 1);
+    let reported =
+        tokio::time::timeout(Duration::from_secs(20), reported).await.expect("another session is opened");
+    assert_eq!(reported, [None, Some(key)]);
     assert_eq!(bench.executor.containers().len(), 1, "what runs goes on");
     bench.shutdown.cancel();
     agent.join().await.unwrap().unwrap();

@@ -34,7 +34,7 @@ pub enum SessionError {
     NoSession(String),
     /// No error: the node's description has changed, and a new session is needed to report it.
     #[error("this node's description has changed, so it opens a new session")]
-    News,
+    DescriptionChanged,
     /// This node cannot do what the manager asks for.
     #[error("this node cannot follow the manager: {0}")]
     Executor(#[from] ControllerError),

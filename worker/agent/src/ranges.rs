@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_route_that_flaps_is_no_news_and_one_that_is_gone_is_forgotten() {
+    fn a_route_that_flaps_is_no_change_and_one_that_is_gone_is_forgotten() {
         let (up, mut recent) = (HostRanges::new([], "10.8.0.0/24".parse()), Recent(VecDeque::new()));
         for _ in 0..3 {
             assert_eq!(recent.with(up.clone()), up);

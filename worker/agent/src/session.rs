@@ -46,7 +46,7 @@ pub(crate) async fn run(shared: &Shared, manager: Arc<dyn Manager>, tasks: &mut 
                 error = tell_clock(&*manager, session.id, shared.env.now()) => error,
                 error = diagnose(shared, &*manager, session.id, asked) => error,
                 error = report_ranges(shared, &*manager, session.id, ranges) => error,
-                () = shared.executor.description_changed() => SessionError::News,
+                () = shared.executor.description_changed() => SessionError::DescriptionChanged,
                 error = heartbeats.join() => error.unwrap_or_else(|lost| SessionError::Unreachable(lost.to_string())),
             }
         }

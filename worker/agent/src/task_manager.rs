@@ -125,7 +125,7 @@ impl TaskManager {
             let (version, message) = tokio::select! {
                 biased;
                 done = &mut preparing => return done,
-                news = controller.progress(seen) => news,
+                changed = controller.progress(seen) => changed,
             };
             seen = version;
             self.status.message = message.into();

@@ -9,7 +9,7 @@ use crate::{BuildError, rooted};
 /// The most bytes that are read of `/etc/passwd` and `/etc/group`.
 const MAX_ACCOUNTS: u64 = 16 << 20;
 
-/// The numbers of a text such as `app`, `1000` or `app:staff`. `root` is the folder with the image's files, if it has
+/// The numbers of a text such as `app`, `1000` or `app:staff`. `root` is the directory with the image's files, if it has
 /// any. A user's name alone brings the user's group; a number alone is the group's number too.
 pub(crate) fn owner(text: &str, root: Option<&Path>) -> Result<(u32, u32), BuildError> {
     let (user, group) = text.split_once(':').map_or((text, None), |(user, group)| (user, Some(group)));

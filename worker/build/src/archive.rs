@@ -28,31 +28,31 @@ fn is_header(block: &[u8]) -> bool {
     Header::from_byte_slice(block).cksum().is_ok_and(|expected| expected == sum + 8 * u32::from(b' '))
 }
 
-/// Writes what an archive holds below a folder. Owners stay unless `owner` is given.
+/// Writes what an archive holds below a directory. Owners stay unless `owner` is given.
 pub(crate) fn unpack(
     path: &Path,
     content: impl Read,
-    folder: &Path,
+    dir: &Path,
     owner: Option<(u32, u32)>,
     layer: &mut Layer,
 ) -> Result<(), BuildError> {
     let wrong = || BuildError::file("unpack", path);
     let mut archive = tar::Archive::new(BufReader::with_capacity(1 << 18, content));
-    layer.folder(folder, Look::new(0o755, owner.unwrap_or_default()), false)?;
+    layer.dir(dir, Look::new(0o755, owner.unwrap_or_default()), false)?;
     for entry in archive.entries().map_err(wrong())? {
         let mut entry = entry.map_err(wrong())?;
         let name = inside(&entry.path().map_err(wrong())?)?;
         if name.as_os_str().is_empty() {
             continue;
         }
-        let place = folder.join(name);
+        let place = dir.join(name);
         let look = look(entry.header(), owner).map_err(wrong())?;
         let link = entry.link_name().map_err(wrong())?.map(std::borrow::Cow::into_owned);
         match (entry.header().entry_type(), link) {
-            (EntryType::Directory, _) => drop(layer.folder(&place, look, true)?),
+            (EntryType::Directory, _) => drop(layer.dir(&place, look, true)?),
             (EntryType::Symlink, Some(link)) => layer.link(&place, EntryType::Symlink, &link, look)?,
             (EntryType::Link, Some(link)) => {
-                layer.link(&place, EntryType::Link, &folder.join(inside(&link)?), look)?;
+                layer.link(&place, EntryType::Link, &dir.join(inside(&link)?), look)?;
             }
             (EntryType::Char | EntryType::Block | EntryType::Fifo, _) => {
                 let header = entry.header().clone();

@@ -20,8 +20,8 @@ use crate::scratch::Scratch;
 use crate::state::State;
 use crate::tree::Tree;
 use crate::{
-    Base, BuildError, BuildRequest, Built, NewImage, Output, Platform, Progress, StepOutput, Workshop, clock,
-    stage,
+    Base, BuildError, BuildHost, BuildRequest, Built, NewImage, Output, Platform, Progress, StepOutput,
+    clock, stage,
 };
 
 /// What all stages of a build share.
@@ -56,7 +56,7 @@ pub(crate) struct Build<'a> {
 /// See [`BuildError`]. An instruction that failed is named with its place in the Dockerfile.
 pub async fn build(
     request: BuildRequest,
-    workshop: &dyn Workshop,
+    build_host: &dyn BuildHost,
     output: &dyn Output,
 ) -> Result<Built, BuildError> {
     let (request, file, ignore) = blocking(move || {
@@ -73,7 +73,7 @@ pub async fn build(
     for warning in &warnings {
         output.report(Progress::Warning(warning)).await;
     }
-    let mut build = Build::new(&request, &file, ignore, workshop, output)?;
+    let mut build = Build::new(&request, &file, ignore, build_host, output)?;
     let target = build.target()?;
     let needed = file.needed_stages(target, &build.images);
     build.needed =
@@ -93,7 +93,7 @@ impl<'a> Build<'a> {
         request: &'a BuildRequest,
         file: &'a Dockerfile,
         ignore: Ignore,
-        workshop: &'a dyn Workshop,
+        build_host: &'a dyn BuildHost,
         output: &'a dyn Output,
     ) -> Result<Self, BuildError> {
         let mut globals = platform_args(&request.platform);
@@ -116,9 +116,9 @@ impl<'a> Build<'a> {
         Ok(Self {
             images: file.stages.iter().map(image).collect::<Result<_, _>>()?,
             stages: file.stages.iter().map(|_| OnceCell::new()).collect(),
-            cache: Cache::new(workshop, output, !request.no_cache),
+            cache: Cache::new(build_host, output, !request.no_cache),
             context: Tree::context(request.context.clone(), ignore),
-            scratch: Scratch::new(&workshop.scratch())?,
+            scratch: Scratch::new(&build_host.scratch())?,
             needed: Vec::new(),
             triggered: AtomicUsize::new(0),
             bases: Mutex::default(),
@@ -170,7 +170,7 @@ impl<'a> Build<'a> {
             let mut bases = self.bases.lock().unwrap_or_else(PoisonError::into_inner);
             Arc::clone(bases.entry(name.to_owned()).or_default())
         };
-        cell.get_or_try_init(|| self.cache.workshop.base(name, self.request.pull, output)).await.cloned()
+        cell.get_or_try_init(|| self.cache.build_host.base(name, self.request.pull, output)).await.cloned()
     }
 
     pub(crate) fn next_step(&self) -> usize {
@@ -208,7 +208,7 @@ impl<'a> Build<'a> {
         let State { mut image, layers, .. } = state;
         image.config.labels.extend(self.request.labels.clone());
         // The same image keeps its time, so that it has the same id again.
-        let config = serde_json::to_string(&image).map_err(BuildError::workshop)?;
+        let config = serde_json::to_string(&image).map_err(BuildError::build_host)?;
         if config.len() > IMAGE_DOCUMENT_BYTES_MAX {
             let limit = IMAGE_DOCUMENT_BYTES_MAX >> 20;
             return Err(BuildError::Refused(format!(
@@ -216,11 +216,11 @@ impl<'a> Build<'a> {
             )));
         }
         let key = Digest::new("image").with_all(layers.iter().map(|layer| &layer.0)).with(config).finish();
-        let known = self.cache.workshop.remembered(&key).filter(|_| self.cache.used);
+        let known = self.cache.build_host.remembered(&key).filter(|_| self.cache.used);
         let created = known.unwrap_or_else(clock::now);
-        self.cache.workshop.remember(&key, &created);
+        self.cache.build_host.remember(&key, &created);
         let image = NewImage { layers, config: image.finish(&created)? };
-        self.cache.workshop.finish(image, &self.request.names).await
+        self.cache.build_host.finish(image, &self.request.names).await
     }
 }
 

@@ -5,11 +5,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use tokio::sync::Mutex as Turn;
 
-use crate::{BuildError, LayerId, Output, Progress, Workshop};
+use crate::{BuildError, BuildHost, LayerId, Output, Progress};
 
 /// The results of steps by their keys.
 pub(crate) struct Cache<'a> {
-    pub(crate) workshop: &'a dyn Workshop,
+    pub(crate) build_host: &'a dyn BuildHost,
     pub(crate) output: &'a dyn Output,
     /// Whether results of earlier builds count.
     pub(crate) used: bool,
@@ -18,8 +18,8 @@ pub(crate) struct Cache<'a> {
 }
 
 impl<'a> Cache<'a> {
-    pub(crate) fn new(workshop: &'a dyn Workshop, output: &'a dyn Output, used: bool) -> Self {
-        Self { workshop, output, used, steps: Mutex::default() }
+    pub(crate) fn new(build_host: &'a dyn BuildHost, output: &'a dyn Output, used: bool) -> Self {
+        Self { build_host, output, used, steps: Mutex::default() }
     }
 
     /// The layer of a step, from an earlier build or from `make`. Stages that have the same step wait for each other.
@@ -41,18 +41,18 @@ impl<'a> Cache<'a> {
             return Ok(layer);
         }
         let layer = make.await?;
-        self.workshop.remember(key, layer.as_ref().map_or("", |layer| &layer.0));
+        self.build_host.remember(key, layer.as_ref().map_or("", |layer| &layer.0));
         *done = true;
         Ok(layer)
     }
 
     /// What a step made. The inner value is `None` if it changed nothing.
     async fn find(&self, key: &str) -> Option<Option<LayerId>> {
-        let name = self.workshop.remembered(key)?;
+        let name = self.build_host.remembered(key)?;
         if name.is_empty() {
             return Some(None);
         }
         let layer = LayerId(name);
-        self.workshop.has(std::slice::from_ref(&layer)).await.then_some(Some(layer))
+        self.build_host.has(std::slice::from_ref(&layer)).await.then_some(Some(layer))
     }
 }

@@ -34,7 +34,7 @@ pub(crate) fn read_text(path: &Path, name: &str) -> Result<Option<String>, Build
     // A link could lead out of the context, and opening a pipe would wait forever.
     if !metadata.is_file() {
         return Err(BuildError::Refused(format!(
-            "{name} must be a plain file, not a link, folder, pipe or device"
+            "{name} must be a plain file, not a link, directory, pipe or device"
         )));
     }
     check_size(metadata.len(), name)?;

@@ -161,15 +161,15 @@ async fn transfer_files(
     Ok(format!("{name} {} {}", sources.join(" "), transfer.destination.display()))
 }
 
-/// Stores the layer that `work` writes to a pipe. It gets the folder with the image's files, if any.
+/// Stores the layer that `work` writes to a pipe. It gets the directory with the image's files, if any.
 pub(crate) async fn write(
     build: &Build<'_>,
     layers: &[LayerId],
     work: impl FnOnce(Option<PathBuf>, PipeWriter) -> Result<(), BuildError> + Send + 'static,
 ) -> Result<Option<LayerId>, BuildError> {
-    let _turn = WRITING.acquire().await.map_err(BuildError::workshop)?;
-    let workshop = build.cache.workshop;
-    let target = if layers.is_empty() { None } else { Some(Tree::of_view(workshop.view(layers).await?)) };
+    let _turn = WRITING.acquire().await.map_err(BuildError::build_host)?;
+    let build_host = build.cache.build_host;
+    let target = if layers.is_empty() { None } else { Some(Tree::of_view(build_host.view(layers).await?)) };
     let (mut reader, writer) = io::pipe().map_err(BuildError::file("open", Path::new("a pipe")))?;
     let writing = blocking(move || {
         let written = work(target.as_ref().map(|tree| tree.root.clone()), writer);
@@ -184,7 +184,7 @@ pub(crate) async fn write(
             Ok((read > 0).then(|| Cursor::new(start).chain(reader)))
         });
         match start.await? {
-            Some(archive) => workshop.store(Box::new(archive)).await.map(Some),
+            Some(archive) => build_host.store(Box::new(archive)).await.map(Some),
             None => Ok(None),
         }
     };

@@ -21,8 +21,8 @@ pub(crate) fn write(selected: &Selected, path: &Path, owners: bool) -> Result<()
         let to = place(entry);
         copy(entry, &to, owners).map_err(BuildError::file("copy", &entry.path))?;
     }
-    // Last and from the inside out, because a folder may forbid to write to it.
-    for entry in selected.entries.iter().rev().filter(|entry| entry.is_folder()) {
+    // Last and from the inside out, because a directory may forbid to write to it.
+    for entry in selected.entries.iter().rev().filter(|entry| entry.is_directory()) {
         let to = place(entry);
         fs::set_permissions(&to, Permissions::from_mode(entry.look.mode))
             .map_err(BuildError::file("change", &to))?;
@@ -32,7 +32,7 @@ pub(crate) fn write(selected: &Selected, path: &Path, owners: bool) -> Result<()
 
 fn copy(entry: &Entry, to: &Path, owners: bool) -> std::io::Result<()> {
     match &entry.kind {
-        Kind::Folder => fs::create_dir(to)?,
+        Kind::Directory => fs::create_dir(to)?,
         Kind::Link(target) => symlink(target, to)?,
         Kind::File => {
             fs::copy(&entry.path, to)?;
@@ -53,8 +53,8 @@ fn copy(entry: &Entry, to: &Path, owners: bool) -> std::io::Result<()> {
     Ok(())
 }
 
-/// Makes a folder if it is missing, and gives it its mode and owner.
-pub(crate) fn folder(path: &Path, access: Access) -> Result<(), BuildError> {
+/// Makes a directory if it is missing, and gives it its mode and owner.
+pub(crate) fn dir(path: &Path, access: Access) -> Result<(), BuildError> {
     fs::create_dir_all(path)
         .and_then(|()| match (access.uid, access.gid) {
             (0, 0) => Ok(()),

@@ -24,7 +24,7 @@ pub(crate) struct Entry {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Kind {
-    Folder,
+    Directory,
     File,
     Link(PathBuf),
 }
@@ -63,7 +63,7 @@ impl Entry {
         metadata: &Metadata,
     ) -> Result<Option<Self>, BuildError> {
         let kind = if metadata.is_dir() {
-            Kind::Folder
+            Kind::Directory
         } else if metadata.is_symlink() {
             Kind::Link(fs::read_link(&path).map_err(BuildError::file("read", &path))?)
         } else if metadata.is_file() {
@@ -75,15 +75,15 @@ impl Entry {
         Ok(Some(Self { name, path, kind, look: Look::of(metadata), number }))
     }
 
-    pub(crate) fn is_folder(&self) -> bool {
-        self.kind == Kind::Folder
+    pub(crate) fn is_directory(&self) -> bool {
+        self.kind == Kind::Directory
     }
 }
 
-/// What a folder holds, sorted by name.
-pub(crate) fn list(folder: &Path) -> Result<Vec<fs::DirEntry>, BuildError> {
-    let entries = fs::read_dir(folder).and_then(Iterator::collect::<Result<Vec<_>, _>>);
-    let mut entries = entries.map_err(BuildError::file("read", folder))?;
+/// What a directory holds, sorted by name.
+pub(crate) fn list(dir: &Path) -> Result<Vec<fs::DirEntry>, BuildError> {
+    let entries = fs::read_dir(dir).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+    let mut entries = entries.map_err(BuildError::file("read", dir))?;
     entries.sort_by_key(fs::DirEntry::file_name);
     Ok(entries)
 }

@@ -46,15 +46,15 @@ pub enum BuildError {
         /// What the system says.
         source: io::Error,
     },
-    /// The workshop failed. Its own message counts.
+    /// The build host failed. Its own message counts.
     #[error(transparent)]
-    Workshop(Box<dyn std::error::Error + Send + Sync>),
+    BuildHost(Box<dyn std::error::Error + Send + Sync>),
 }
 
 impl BuildError {
-    /// Something that the workshop could not do. Takes a text or an error.
-    pub fn workshop(error: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> Self {
-        Self::Workshop(error.into())
+    /// Something that the build host could not do. Takes a text or an error.
+    pub fn build_host(error: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> Self {
+        Self::BuildHost(error.into())
     }
 
     /// The exit code of the command that made the build fail.

@@ -112,7 +112,7 @@ impl Image {
         for entry in &mut self.history {
             entry.created.get_or_insert_with(|| created.to_owned());
         }
-        let mut config = serde_json::to_value(self).map_err(BuildError::workshop)?;
+        let mut config = serde_json::to_value(self).map_err(BuildError::build_host)?;
         if let Some(fields) = config.as_object_mut() {
             fields.insert("created".to_owned(), created.into());
             fields.insert("rootfs".to_owned(), json!({ "type": "layers", "diff_ids": [] }));

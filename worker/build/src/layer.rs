@@ -17,12 +17,12 @@ const DELETED: &str = ".wh.";
 /// A layer that grows on top of an image.
 pub(crate) struct Layer {
     archive: Archive,
-    /// The folder with the image's files, if it has any.
+    /// The directory with the image's files, if it has any.
     target: Option<PathBuf>,
-    /// The owner of folders that are made on the way.
+    /// The owner of directories that are made on the way.
     owner: (u32, u32),
-    /// Where the folders that were written really are.
-    folders: BTreeMap<PathBuf, PathBuf>,
+    /// Where the directories that were written really are.
+    dirs: BTreeMap<PathBuf, PathBuf>,
     /// Where the files with several names were written first, and the same by path.
     linked: BTreeMap<(u64, u64), PathBuf>,
     firsts: BTreeMap<PathBuf, (u64, u64)>,
@@ -31,14 +31,14 @@ pub(crate) struct Layer {
 }
 
 impl Layer {
-    /// A layer that is written to a pipe. `target` is the folder with the image's files, if it has any, and `owner` that
-    /// of folders that are made on the way.
+    /// A layer that is written to a pipe. `target` is the directory with the image's files, if it has any, and `owner` that
+    /// of directories that are made on the way.
     pub(crate) fn new(pipe: PipeWriter, target: Option<PathBuf>, owner: (u32, u32)) -> Self {
         Self {
             archive: Archive::Empty(Some(pipe)),
             target,
             owner,
-            folders: BTreeMap::new(),
+            dirs: BTreeMap::new(),
             linked: BTreeMap::new(),
             firsts: BTreeMap::new(),
             attributes: Vec::new(),
@@ -59,15 +59,15 @@ impl Layer {
         Ok(fs::symlink_metadata(target.join(&real)).ok().map(|metadata| (real, metadata)))
     }
 
-    /// Makes sure that a folder and those above it are in the layer, and returns where it really is. What the image has
+    /// Makes sure that a directory and those above it are in the layer, and returns where it really is. What the image has
     /// keeps its look, or gets that of `copied`.
-    pub(crate) fn folder(&mut self, path: &Path, new: Look, copied: bool) -> Result<PathBuf, BuildError> {
+    pub(crate) fn dir(&mut self, path: &Path, new: Look, copied: bool) -> Result<PathBuf, BuildError> {
         rooted::check_length(path)?;
         let path = path.strip_prefix("/").unwrap_or(path);
         let mut real = PathBuf::new();
         let mut open = Vec::new();
         for above in path.ancestors() {
-            match self.folders.get(above) {
+            match self.dirs.get(above) {
                 Some(known) if above != path || !copied => {
                     real.clone_from(known);
                     break;
@@ -79,17 +79,17 @@ impl Layer {
             let last = above == path;
             let look = if last { new } else { Look::new(0o755, self.owner) };
             real = self.enter(real.join(name), look, last && copied)?;
-            self.folders.insert(above.to_owned(), real.clone());
+            self.dirs.insert(above.to_owned(), real.clone());
         }
         Ok(real)
     }
 
-    /// Writes one folder. Those above it are written, and no part of their path is a link.
+    /// Writes one directory. Those above it are written, and no part of their path is a link.
     fn enter(&mut self, place: PathBuf, new: Look, copied: bool) -> Result<PathBuf, BuildError> {
         let there = self.at(&place);
         let there = match there {
             Some(metadata) if metadata.is_symlink() => match self.existing(&place)? {
-                Some((real, metadata)) if metadata.is_dir() => return self.folder(&real, new, copied),
+                Some((real, metadata)) if metadata.is_dir() => return self.dir(&real, new, copied),
                 // A link that leads nowhere gives way.
                 found => found.map(|(_, metadata)| metadata),
             },
@@ -97,7 +97,8 @@ impl Layer {
         };
         let look = match there {
             Some(metadata) if !metadata.is_dir() => {
-                let message = format!("/{} is a file in the image, so it can't be a folder", place.display());
+                let message =
+                    format!("/{} is a file in the image, so it can't be a directory", place.display());
                 return Err(BuildError::Refused(message));
             }
             Some(metadata) if !copied => Look::of(&metadata),
@@ -115,7 +116,7 @@ impl Layer {
         fs::symlink_metadata(self.target.as_ref()?.join(place)).ok()
     }
 
-    /// Writes a file, folder or link of a tree to a path. From an image, files bring their attributes, and names of the
+    /// Writes a file, directory or link of a tree to a path. From an image, files bring their attributes, and names of the
     /// same file stay such.
     pub(crate) fn copy(
         &mut self,
@@ -135,7 +136,7 @@ impl Layer {
             self.firsts.insert(path.to_owned(), number);
         }
         match &entry.kind {
-            Kind::Folder => self.folder(path, look, true).map(drop),
+            Kind::Directory => self.dir(path, look, true).map(drop),
             Kind::Link(target) => self.link(path, EntryType::Symlink, target, look),
             Kind::File => {
                 let opened = File::open(&entry.path).and_then(|file| Ok((file.metadata()?.len(), file)));
@@ -204,16 +205,16 @@ impl Layer {
             .map_err(BuildError::file("copy", path))
     }
 
-    /// Where a new file really goes. The folder for it is made.
+    /// Where a new file really goes. The directory for it is made.
     fn place(&mut self, path: &Path) -> Result<PathBuf, BuildError> {
         check_name(path)?;
         let (Some(above), Some(name)) = (path.parent(), path.file_name()) else {
-            return Err(BuildError::Refused("/ is a folder, so a file can't take its place".to_owned()));
+            return Err(BuildError::Refused("/ is a directory, so a file can't take its place".to_owned()));
         };
-        let place = self.folder(above, Look::new(0o755, self.owner), false)?.join(name);
+        let place = self.dir(above, Look::new(0o755, self.owner), false)?.join(name);
         if self.at(&place).is_some_and(|metadata| metadata.is_dir()) {
             let message =
-                format!("/{} is a folder in the image, so a file can't take its place", place.display());
+                format!("/{} is a directory in the image, so a file can't take its place", place.display());
             return Err(BuildError::Refused(message));
         }
         Ok(place)

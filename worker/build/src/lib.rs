@@ -1,24 +1,25 @@
-//! Builds images from Dockerfiles, on a [`Workshop`] that runs commands and stores layers.
+//! Builds images from Dockerfiles, on a [`BuildHost`] that runs commands and stores layers.
 //!
 //! [`build`] reads the Dockerfile, builds the stages that the target needs, those that do not depend on each other at
-//! the same time, and has the workshop make the image. What a step made is found again by the content that it depends
-//! on: see [`Workshop::remembered`].
+//! the same time, and has the build host make the image. What a step made is found again by the content that it depends
+//! on: see [`BuildHost::remembered`].
 
 mod accounts;
 mod archive;
 mod arguments;
 mod attributes;
 mod build;
+mod build_host;
 mod cache;
 mod clock;
 mod context_file;
 mod copy;
 mod digest;
+mod dirs;
 mod duplicate;
 mod entry;
 mod environment;
 mod error;
-mod folders;
 mod image;
 mod keyring;
 mod layer;
@@ -39,16 +40,15 @@ mod transfer;
 mod tree;
 mod wildcard;
 mod workdir;
-mod workshop;
 
 #[cfg(test)]
 mod tests;
 
 pub use build::build;
+pub use build_host::{Base, BuildHost, Download, LayerId, MountSource, NewImage, RunMount, RunRequest, View};
 pub use context_file::{decode_file, read_dockerfile};
 pub use error::BuildError;
 pub use keyring::Keyring;
 pub use output::{Channel, Output, Progress, Step, StepOutput};
 pub use request::{BuildRequest, Built, Platform, Secret};
 pub use skep_dockerfile::{Network, Position, Problem};
-pub use workshop::{Base, Download, LayerId, MountSource, NewImage, RunMount, RunRequest, View, Workshop};

@@ -31,10 +31,10 @@ impl Mode {
     }
 
     /// What a mode becomes.
-    pub(crate) fn apply(&self, old: u32, folder: bool) -> u32 {
+    pub(crate) fn apply(&self, old: u32, dir: bool) -> u32 {
         match self {
             Self::Fixed(mode) => *mode,
-            Self::Changes(changes) => changes.iter().fold(old, |mode, change| change.apply(mode, folder)),
+            Self::Changes(changes) => changes.iter().fold(old, |mode, change| change.apply(mode, dir)),
         }
     }
 }
@@ -49,7 +49,7 @@ fn change(text: &str) -> Option<Change> {
 }
 
 impl Change {
-    fn apply(&self, mode: u32, folder: bool) -> u32 {
+    fn apply(&self, mode: u32, dir: bool) -> u32 {
         let is_for = |who: char| self.who.is_empty() || self.who.contains(['a', who]);
         let (mut bits, mut all) = (0, 0);
         for (who, shift, special) in [('u', 6, 0o4000), ('g', 3, 0o2000), ('o', 0, 0)] {
@@ -62,7 +62,7 @@ impl Change {
                     'r' => 0o4 << shift,
                     'w' => 0o2 << shift,
                     'x' => 0o1 << shift,
-                    'X' if folder || mode & 0o111 != 0 => 0o1 << shift,
+                    'X' if dir || mode & 0o111 != 0 => 0o1 << shift,
                     's' => special,
                     't' => 0o1000,
                     _ => 0,
@@ -83,7 +83,7 @@ mod tests {
 
     #[test]
     fn modes_are_numbers_or_changes() {
-        let apply = |text: &str, old, folder| Mode::read(text).unwrap().apply(old, folder);
+        let apply = |text: &str, old, dir| Mode::read(text).unwrap().apply(old, dir);
         assert_eq!(apply("0750", 0o644, false), 0o750);
         assert_eq!(apply("u=rwX,go=rX", 0o600, false), 0o644);
         assert_eq!(apply("u=rwX,go=rX", 0o700, true), 0o755);

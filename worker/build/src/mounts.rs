@@ -13,7 +13,7 @@ use crate::origin::{Origin, blocking};
 use crate::state::State;
 use crate::transfer::Transfer;
 use crate::tree::Tree;
-use crate::{BuildError, Channel, MountSource, RunMount, Secret, StepOutput, duplicate, folders, rooted};
+use crate::{BuildError, Channel, MountSource, RunMount, Secret, StepOutput, dirs, duplicate, rooted};
 
 /// The mounts of a command, before anything is mounted.
 pub(crate) struct Mounts(Vec<Planned>);
@@ -95,7 +95,7 @@ impl Mounts {
 
     pub(crate) async fn prepare(&self, build: &Build<'_>) -> Result<Prepared, BuildError> {
         let mut prepared = Prepared::default();
-        let folders = folders::take(build.cache.workshop, self.caches(), &mut prepared.turns).await;
+        let dirs = dirs::take(build.cache.build_host, self.caches(), &mut prepared.turns).await;
         for planned in &self.0 {
             let source = match &planned.mount.kind {
                 MountKind::Bind { source, .. } => {
@@ -106,10 +106,10 @@ impl Mounts {
                     MountSource::Path(path)
                 }
                 MountKind::Cache { id, source, access, .. } => {
-                    let Some(folder) = folders.get(id).cloned() else { continue };
+                    let Some(dir) = dirs.get(id).cloned() else { continue };
                     let files = planned.files.as_ref().map(|(origin, _)| origin);
-                    fill(build, &folder, files, source.as_deref(), *access).await?;
-                    MountSource::Path(folder)
+                    fill(build, &dir, files, source.as_deref(), *access).await?;
+                    MountSource::Path(dir)
                 }
                 MountKind::Tmpfs { size } => MountSource::Tmpfs { size: *size },
                 MountKind::Secret { id, env, required, access } => {
@@ -180,15 +180,15 @@ async fn bind(
     Ok(path)
 }
 
-/// Makes the folder of a cache when it is new.
+/// Makes the directory of a cache when it is new.
 async fn fill(
     build: &Build<'_>,
-    folder: &Path,
+    dir: &Path,
     files: Option<&Origin>,
     source: Option<&str>,
     access: Access,
 ) -> Result<(), BuildError> {
-    if folder.exists() {
+    if dir.exists() {
         return Ok(());
     }
     let tree = match files {
@@ -197,16 +197,16 @@ async fn fill(
         None => None,
     };
     // It appears at once under its name, with all that belongs in it.
-    let mut new = folder.as_os_str().to_owned();
+    let mut new = dir.as_os_str().to_owned();
     new.push(format!(".{}", build.scratch.unique()));
-    let (folder, new, source) = (folder.to_owned(), PathBuf::from(new), plain(source.unwrap_or("/")));
+    let (dir, new, source) = (dir.to_owned(), PathBuf::from(new), plain(source.unwrap_or("/")));
     blocking(move || {
         let found = tree.as_ref().map(|tree| tree.select(&source, &Ignore::default())).transpose()?;
         let written = found.iter().flatten().try_for_each(|selected| duplicate::write(selected, &new, true));
-        let done = written.and_then(|()| duplicate::folder(&new, access)).and_then(|()| {
-            let renamed = fs::rename(&new, &folder);
+        let done = written.and_then(|()| duplicate::dir(&new, access)).and_then(|()| {
+            let renamed = fs::rename(&new, &dir);
             // Another command may have been faster.
-            if folder.exists() { Ok(()) } else { renamed.map_err(BuildError::file("make", &folder)) }
+            if dir.exists() { Ok(()) } else { renamed.map_err(BuildError::file("make", &dir)) }
         });
         // Nothing is left there if all went well.
         let _ = skep_trees::remove(&new);

@@ -40,7 +40,7 @@ impl Origin {
             Self::Layers(layers) if layers.is_empty() => {
                 Err(BuildError::Refused("there are no files to copy from: that stage is empty".to_owned()))
             }
-            Self::Layers(layers) => build.cache.workshop.view(layers).await.map(Tree::of_view),
+            Self::Layers(layers) => build.cache.build_host.view(layers).await.map(Tree::of_view),
         }
     }
 
@@ -58,7 +58,7 @@ impl Origin {
                 Some(digest.with(format!("{:?}", transfer.exclude)).finish())
             }
         };
-        if let Some(known) = key.as_ref().and_then(|key| build.cache.workshop.remembered(key)) {
+        if let Some(known) = key.as_ref().and_then(|key| build.cache.build_host.remembered(key)) {
             return Ok((known, None));
         }
         let tree = self.open(build).await?;
@@ -73,7 +73,7 @@ impl Origin {
         })
         .await?;
         if let Some(key) = key {
-            build.cache.workshop.remember(&key, &digest);
+            build.cache.build_host.remember(&key, &digest);
         }
         Ok((digest, Some((tree, found))))
     }
@@ -83,5 +83,5 @@ impl Origin {
 pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, BuildError> + Send + 'static,
 ) -> Result<T, BuildError> {
-    tokio::task::spawn_blocking(work).await.map_err(BuildError::workshop)?
+    tokio::task::spawn_blocking(work).await.map_err(BuildError::build_host)?
 }

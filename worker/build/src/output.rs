@@ -21,7 +21,7 @@ pub enum Progress<'a> {
         /// The step.
         id: usize,
     },
-    /// A command wrote a line, or the workshop says how a pull goes.
+    /// A command wrote a line, or the build host says how a pull goes.
     Line {
         /// The step.
         id: usize,
@@ -71,7 +71,7 @@ impl Display for Step {
     }
 }
 
-/// The output of one step, for the workshop to write to.
+/// The output of one step, for the build host to write to.
 #[derive(Clone, Copy)]
 pub struct StepOutput<'a> {
     output: &'a dyn Output,

@@ -84,19 +84,19 @@ impl Remote {
         if let Some(digest) = digest {
             return Ok(Self { url, digest: digest.clone(), checked: true, file: None });
         }
-        let workshop = build.cache.workshop;
+        let build_host = build.cache.build_host;
         let key = Digest::new("url").with(&url).finish();
-        let known = workshop.remembered(&key).filter(|_| build.cache.used);
+        let known = build_host.remembered(&key).filter(|_| build.cache.used);
         let known = known.as_deref().and_then(|known| known.split_once(' '));
         let path = build.scratch.path();
-        let Some(download) = workshop.download(&url, known.map(|(_, etag)| etag), &path, output).await?
+        let Some(download) = build_host.download(&url, known.map(|(_, etag)| etag), &path, output).await?
         else {
             let digest = known.map_or_else(String::new, |(digest, _)| digest.to_owned());
             return Ok(Self { url, digest, checked: false, file: None });
         };
         let (file, digest) = received(path, download.modified).await?;
         if let Some(etag) = download.etag {
-            workshop.remember(&key, &format!("{digest} {etag}"));
+            build_host.remember(&key, &format!("{digest} {etag}"));
         }
         Ok(Self { url, digest, checked: false, file: Some(file) })
     }
@@ -115,7 +115,7 @@ impl Remote {
                 let shown = without_logins(&url);
                 let changed =
                     || BuildError::Refused(format!("{shown} changed during the build: build again"));
-                let download = build.cache.workshop.download(&url, None, &path, output).await?;
+                let download = build.cache.build_host.download(&url, None, &path, output).await?;
                 let (file, found) = received(path, download.ok_or_else(changed)?.modified).await?;
                 if found != digest && checked {
                     let message = format!("{shown} has the checksum sha256:{found}, not sha256:{digest}");

@@ -12,7 +12,7 @@ use crate::{BuildError, Keyring};
 /// What to build.
 #[derive(Debug, Clone, Default)]
 pub struct BuildRequest {
-    /// A folder with the files that the build may copy. It must not change while the build runs.
+    /// A directory with the files that the build may copy. It must not change while the build runs.
     pub context: PathBuf,
     /// The text of the Dockerfile.
     pub dockerfile: String,

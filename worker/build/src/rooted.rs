@@ -1,4 +1,4 @@
-//! Paths inside a folder that stands for a whole file system.
+//! Paths inside a directory that stands for a whole file system.
 
 use std::ffi::OsString;
 use std::fs;

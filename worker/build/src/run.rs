@@ -67,7 +67,7 @@ pub(crate) async fn run(
                 gid: 0,
             },
         }));
-        let layer = build.cache.workshop.run(&layers, command, &output).await;
+        let layer = build.cache.build_host.run(&layers, command, &output).await;
         // What is mounted must stay until here.
         drop(prepared);
         layer

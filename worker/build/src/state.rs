@@ -36,7 +36,7 @@ impl State {
 
     /// Draws on the budget for what a new stage has copied from its base. Any number of stages can copy the same.
     pub(crate) fn pay_for_copy(&self) -> Result<(), BuildError> {
-        let json = serde_json::to_string(&(&self.image, &self.args)).map_err(BuildError::workshop)?;
+        let json = serde_json::to_string(&(&self.image, &self.args)).map_err(BuildError::build_host)?;
         // Commas separate the values.
         Ok(self.budget.spend(json.matches(',').count() + self.layers.len(), json.len())?)
     }

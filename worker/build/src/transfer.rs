@@ -19,12 +19,12 @@ pub(crate) struct Transfer {
     pub(crate) files: Vec<(String, String)>,
     /// An absolute path without a `/` at its end.
     pub(crate) destination: PathBuf,
-    /// Whether the destination must be a folder.
+    /// Whether the destination must be a directory.
     pub(crate) into: bool,
     pub(crate) owner: Option<String>,
     pub(crate) mode: Option<Mode>,
     pub(crate) exclude: Ignore,
-    /// Whether the folders above a source are kept.
+    /// Whether the directories above a source are kept.
     pub(crate) parents: bool,
     /// Whether tar archives of the context are unpacked.
     pub(crate) unpack: bool,
@@ -45,7 +45,7 @@ impl Transfer {
         self.sources.iter().map(select).collect()
     }
 
-    /// Writes the layer. `target` is the folder with the image's files, if it has any.
+    /// Writes the layer. `target` is the directory with the image's files, if it has any.
     pub(crate) fn write(
         &self,
         found: &Found,
@@ -57,12 +57,12 @@ impl Transfer {
             self.owner.as_deref().map(|owner| accounts::owner(owner, target.as_deref())).transpose()?;
         let layer = Layer::new(archive, target, owner.unwrap_or_default());
         let mut writer = Writer { transfer: self, layer, owner, keep_owners };
-        let single = |found: &&Selected| !found.is_folder();
+        let single = |found: &&Selected| !found.is_directory();
         let files = found.iter().flat_map(|(_, all)| all).filter(single).count() + self.files.len();
-        let into = self.into || writer.has_folder()?;
+        let into = self.into || writer.has_directory()?;
         if files > 1 && !into && !self.parents {
             let message = format!(
-                "{files} files can't all become {0}: end it with / to copy them into a folder",
+                "{files} files can't all become {0}: end it with / to copy them into a directory",
                 self.destination.display()
             );
             return Err(BuildError::Refused(message));
@@ -90,8 +90,8 @@ struct Writer<'a> {
 }
 
 impl Writer<'_> {
-    /// Whether the image has a folder at the destination.
-    fn has_folder(&self) -> Result<bool, BuildError> {
+    /// Whether the image has a directory at the destination.
+    fn has_directory(&self) -> Result<bool, BuildError> {
         let root = self.transfer.destination.parent().is_none();
         let there = self.layer.existing(&self.transfer.destination)?;
         Ok(root || there.is_some_and(|(_, metadata)| metadata.is_dir()))
@@ -112,7 +112,7 @@ impl Writer<'_> {
         let destination = self.transfer.destination.clone();
         let Some((first, rest)) = selected.entries.split_first() else { return Ok(()) };
         let kept = self.transfer.parents.then(|| destination.join(kept(source, &selected.name)));
-        if !first.is_folder() {
+        if !first.is_directory() {
             let Transfer { unpack, unpack_remote, .. } = self.transfer;
             if (if remote::is_url(source) { *unpack_remote } else { *unpack })
                 && let Some(file) = archive::open(&first.path)?
@@ -123,7 +123,7 @@ impl Writer<'_> {
             return self.layer.copy(first, self.look(first), &place, self.keep_owners);
         }
         let top = kept.unwrap_or(destination);
-        self.layer.folder(&top, self.look(first), false)?;
+        self.layer.dir(&top, self.look(first), false)?;
         for entry in rest {
             self.layer.copy(entry, self.look(entry), &top.join(&entry.name), self.keep_owners)?;
         }
@@ -133,7 +133,8 @@ impl Writer<'_> {
     fn look(&self, entry: &Entry) -> Look {
         let own = (entry.look.uid, entry.look.gid);
         let (uid, gid) = self.owner.unwrap_or(if self.keep_owners { own } else { (0, 0) });
-        let changed = self.transfer.mode.as_ref().map(|mode| mode.apply(entry.look.mode, entry.is_folder()));
+        let changed =
+            self.transfer.mode.as_ref().map(|mode| mode.apply(entry.look.mode, entry.is_directory()));
         Look { mode: changed.unwrap_or(entry.look.mode), uid, gid, ..entry.look }
     }
 }

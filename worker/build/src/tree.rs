@@ -30,13 +30,13 @@ pub(crate) struct Tree {
 pub(crate) struct Selected {
     /// Its path in the tree.
     pub(crate) name: PathBuf,
-    /// All of it. A folder comes before what it holds. Never empty.
+    /// All of it. A directory comes before what it holds. Never empty.
     pub(crate) entries: Vec<Entry>,
 }
 
 impl Selected {
-    pub(crate) fn is_folder(&self) -> bool {
-        self.entries.first().is_some_and(Entry::is_folder)
+    pub(crate) fn is_directory(&self) -> bool {
+        self.entries.first().is_some_and(Entry::is_directory)
     }
 }
 
@@ -60,8 +60,8 @@ impl Tree {
             match entries.first() {
                 None if plain => return Err(self.missing(source, &name)),
                 None => {}
-                // Below a folder that was named, the patterns count from there on.
-                Some(first) if plain && first.is_folder() => all.push(Selected { name, entries }),
+                // Below a directory that was named, the patterns count from there on.
+                Some(first) if plain && first.is_directory() => all.push(Selected { name, entries }),
                 Some(_) if exclude.excludes(&last_name(&name)) => {}
                 Some(_) => all.push(Selected { name, entries }),
             }
@@ -89,7 +89,7 @@ impl Tree {
         let mut wanted = Wanted::default();
         let mut open: Vec<Entry> = Entry::read(PathBuf::new(), path, &metadata)?.into_iter().collect();
         if let Some(root) = open.first_mut().filter(|_| start.as_os_str().is_empty()) {
-            // The mode of the folder that holds the tree means nothing.
+            // The mode of the directory that holds the tree means nothing.
             root.look.mode = 0o755;
         }
         while let Some(entry) = open.pop() {
@@ -100,7 +100,7 @@ impl Tree {
             let excluded = exclude.excludes(&text(&entry.name));
             let exceptions =
                 (!ignored || self.ignore.has_exceptions()) && (!excluded || exclude.has_exceptions());
-            if entry.is_folder() && exceptions {
+            if entry.is_directory() && exceptions {
                 for child in list(&entry.path)?.into_iter().rev() {
                     let metadata = child.metadata().map_err(BuildError::file("read", &child.path()))?;
                     open.extend(Entry::read(entry.name.join(child.file_name()), child.path(), &metadata)?);
@@ -128,7 +128,7 @@ impl Tree {
                     }
                 }
                 match &entry.kind {
-                    Kind::Folder => digest.add("folder"),
+                    Kind::Directory => digest.add("folder"),
                     Kind::File => digest.add(self.file_digest(&entry.path)?),
                     Kind::Link(target) => digest.add(target.as_os_str().as_bytes()),
                 }
@@ -155,7 +155,7 @@ impl Tree {
     }
 }
 
-/// Collects entries. A folder that is not wanted itself comes along if something in it is.
+/// Collects entries. A directory that is not wanted itself comes along if something in it is.
 #[derive(Default)]
 struct Wanted {
     entries: Vec<Entry>,
@@ -164,13 +164,13 @@ struct Wanted {
 
 impl Wanted {
     fn add(&mut self, entry: Entry, wanted: bool) {
-        while self.waiting.last().is_some_and(|folder| !entry.name.starts_with(&folder.name)) {
+        while self.waiting.last().is_some_and(|dir| !entry.name.starts_with(&dir.name)) {
             self.waiting.pop();
         }
         if wanted {
             self.entries.append(&mut self.waiting);
             self.entries.push(entry);
-        } else if entry.is_folder() {
+        } else if entry.is_directory() {
             self.waiting.push(entry);
         }
     }

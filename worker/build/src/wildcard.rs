@@ -18,13 +18,13 @@ pub(crate) fn find(tree: &Tree, source: &str) -> Result<(bool, Vec<PathBuf>), Bu
     let (start, depth) = reach(source);
     let mut found = Vec::new();
     let mut open = vec![(start, 0)];
-    while let Some((folder, level)) = open.pop() {
-        let place = tree.root.join(rooted::resolve(&tree.root, &folder)?);
+    while let Some((dir, level)) = open.pop() {
+        let place = tree.root.join(rooted::resolve(&tree.root, &dir)?);
         if !place.is_dir() {
             continue;
         }
         for child in list(&place)? {
-            let path = folder.join(child.file_name());
+            let path = dir.join(child.file_name());
             if pattern.matches(&path.to_string_lossy()) {
                 found.push(path);
             } else if level + 1 < depth && worth(tree, &path, &child) {
@@ -36,7 +36,7 @@ pub(crate) fn find(tree: &Tree, source: &str) -> Result<(bool, Vec<PathBuf>), Bu
     Ok((false, found))
 }
 
-/// The folder in which the search starts, and how many levels it goes down.
+/// The directory in which the search starts, and how many levels it goes down.
 fn reach(source: &str) -> (PathBuf, usize) {
     let names: Vec<&str> = source.split('/').filter(|name| !matches!(*name, "" | ".")).collect();
     if names.contains(&"..") {

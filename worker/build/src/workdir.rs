@@ -11,7 +11,7 @@ use crate::stage::Place;
 use crate::state::State;
 use crate::{BuildError, accounts};
 
-/// Enters a folder, and makes it if the image lacks it. It belongs to the current user.
+/// Enters a directory, and makes it if the image lacks it. It belongs to the current user.
 pub(crate) async fn workdir(
     build: &Build<'_>,
     state: &mut State,
@@ -38,7 +38,7 @@ pub(crate) async fn workdir(
         if layer.existing(&path)?.is_some_and(|(_, metadata)| metadata.is_dir()) {
             return Ok(());
         }
-        layer.folder(&path, Look::new(0o755, owner), false)?;
+        layer.dir(&path, Look::new(0o755, owner), false)?;
         layer.finish()
     });
     let layer = build.cache.layer(place.step, &key, make).await?;

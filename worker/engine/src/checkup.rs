@@ -65,7 +65,7 @@ impl Engine {
     }
 
     fn unreadable_containers(&self) -> impl Iterator<Item = Finding> {
-        let all = self.containers.registry.all().into_iter();
+        let all = self.containers.table.all().into_iter();
         all.filter_map(|container| {
             Some(judge_damage(&container.info.name, &container.damage.as_ref()?.reason))
         })

@@ -16,7 +16,7 @@ const FULL_INODES: u64 = 64;
 /// Open files reserved for calls and managers; containers may not use them.
 const FILES_KEPT: u64 = 128;
 
-/// Free and total space on the disk with a node's data folder.
+/// Free and total space on the disk with a node's data directory.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DiskSpace {
     /// Bytes that are free.
@@ -30,12 +30,12 @@ pub struct DiskSpace {
 }
 
 impl DiskSpace {
-    /// Reads it for the disk that holds this folder.
+    /// Reads it for the disk that holds this directory.
     ///
     /// # Errors
     /// When the file system cannot be queried.
-    pub fn of(folder: &Path) -> io::Result<Self> {
-        let disk = nix::sys::statvfs::statvfs(folder)?;
+    pub fn of(dir: &Path) -> io::Result<Self> {
+        let disk = nix::sys::statvfs::statvfs(dir)?;
         let unit = disk.fragment_size();
         Ok(Self {
             bytes_free: disk.blocks_available().saturating_mul(unit),

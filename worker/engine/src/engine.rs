@@ -10,12 +10,13 @@ use skep_runtime::{Env, Latest};
 use skep_transfer::Transfers;
 use tokio::sync::RwLock;
 
+use crate::build_host;
 use crate::containers::api_socket::ApiListeners;
 use crate::containers::apparmor::AppArmor;
 use crate::containers::container::Container;
-use crate::containers::registry::Registry;
 use crate::containers::standalone::StandaloneRecord;
 use crate::containers::state::Phase;
+use crate::containers::table::ContainerTable;
 use crate::containers::{Containers, Parts};
 use crate::error::EngineError;
 use crate::event::EngineEvents;
@@ -23,7 +24,6 @@ use crate::images::Images;
 use crate::networks::Networks;
 use crate::tasks::ReportCalls;
 use crate::volumes::Volumes;
-use crate::workshop;
 
 /// Options for opening an engine.
 #[derive(Clone, Debug)]
@@ -46,8 +46,8 @@ pub struct EngineOptions {
     pub database: Database,
     /// Generic resources that the operator declares for this node.
     pub generic: Vec<GenericResource>,
-    /// Folders with files that describe devices (Container Device Interface).
-    pub cdi_folders: Vec<PathBuf>,
+    /// Directories with files that describe devices (Container Device Interface).
+    pub cdi_directories: Vec<PathBuf>,
     /// What is let through the host's other firewalls.
     pub firewall: FirewallMode,
     /// Limits for processes whose container does not set them.
@@ -77,7 +77,7 @@ pub struct Engine {
     pub(crate) labels: Latest<Labels>,
     pub(crate) generic: Vec<GenericResource>,
     pub(crate) reports: ReportCalls,
-    /// Held for reading by each build, and for writing while the folders of cache mounts are removed.
+    /// Held for reading by each build, and for writing while the directories of cache mounts are removed.
     pub(crate) builds: Arc<RwLock<()>>,
 }
 
@@ -87,15 +87,15 @@ impl Engine {
     /// # Errors
     /// When the keeper, the network or the disk cannot be used.
     pub async fn open(options: EngineOptions) -> Result<Arc<Self>, EngineError> {
-        let (env, events, registry) = (&options.env, &options.events, Arc::new(Registry::default()));
+        let (env, events, table) = (&options.env, &options.events, Arc::new(ContainerTable::default()));
         let images = Arc::new(Images::new(env.clone(), options.transfers.clone()));
         let root = options.data_root.join("volumes");
-        let volumes = Volumes::open(env, events, (root, options.database.clone()), registry.clone());
+        let volumes = Volumes::open(env, events, (root, options.database.clone()), table.clone());
         let volumes = Arc::new(volumes.await?);
         let networks =
-            Arc::new(Networks::open(env, events, options.data_root.join("networks"), registry.clone())?);
+            Arc::new(Networks::open(env, events, options.data_root.join("networks"), table.clone())?);
         let parts =
-            Parts { registry, images: images.clone(), volumes: volumes.clone(), networks: networks.clone() };
+            Parts { table, images: images.clone(), volumes: volumes.clone(), networks: networks.clone() };
         let containers = Containers::open(&options, parts).await?;
         let EngineOptions { env, data_root, exec_root, labels, generic, reports, .. } = options;
         let engine = Arc::new(Self {
@@ -111,7 +111,7 @@ impl Engine {
             reports,
             builds: Arc::default(),
         });
-        workshop::remove_left(&engine).await;
+        build_host::remove_left(&engine).await;
         Ok(engine)
     }
 
@@ -128,7 +128,7 @@ impl Engine {
     /// The first failure; everything else is still removed.
     pub async fn leave_swarm(self: &Arc<Self>) -> Result<bool, EngineError> {
         let mut first: Result<(), EngineError> = Ok(());
-        for container in self.containers.registry.all() {
+        for container in self.containers.table.all() {
             let done = match &container.info.standalone {
                 // Also one that waits to be started again.
                 Some(standalone) if self.is_on_swarm(standalone) => {
@@ -143,7 +143,7 @@ impl Engine {
             };
             first = first.and(done);
         }
-        if !self.containers.registry.all().is_empty() {
+        if !self.containers.table.all().is_empty() {
             let forgotten = self.forget_services().await;
             return first.and(forgotten).map(|()| true);
         }
@@ -176,8 +176,7 @@ impl Engine {
     /// Stops the containers of all tasks and removes the routes to services, when managers no longer use this
     /// node. Other containers keep running.
     pub async fn stop_tasks(&self) {
-        let tasks =
-            self.containers.registry.all().into_iter().filter(|container| container.info.task.is_some());
+        let tasks = self.containers.table.all().into_iter().filter(|container| container.info.task.is_some());
         let stop = async |container: Arc<Container>| {
             let grace = std::time::Duration::from_millis(container.info.stop_grace_ms);
             if let Err(error) = self.containers.end_process(&container, grace).await {
@@ -200,7 +199,7 @@ impl Engine {
             Phase::Running => true,
             Phase::Making | Phase::Created => container.info.standalone.is_none(),
         };
-        if self.containers.registry.all().iter().any(running) {
+        if self.containers.table.all().iter().any(running) {
             return Ok(());
         }
         self.end_keeper().await

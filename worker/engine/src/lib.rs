@@ -12,12 +12,13 @@
 //! volumes/       directories that outlive containers
 //! networks/      the node's own networks, ports, and the containers' links
 //! tasks/         the executor's traits: a task as a container
-//! workshop/      runs the steps of image builds in containers
+//! build_host/      runs the steps of image builds in containers
 //! keeper.rs      calls to the keeper process, and starting it
 //! disk_space.rs  whether disk and open files allow another container
 //! checkup.rs     checks of the host for `skep doctor`, with confinement_check.rs
 //! ```
 
+mod build_host;
 mod checkup;
 mod confinement_check;
 mod containers;
@@ -34,8 +35,8 @@ mod sizes;
 mod stored_mount;
 mod tasks;
 mod volumes;
-mod workshop;
 
+pub use build_host::BuildMachine;
 pub use checkup::{check_host, unreadable_images};
 pub use confinement_check::check_confinement;
 pub use containers::Containers;
@@ -47,7 +48,7 @@ pub use containers::files::{ContainerFile, RootFiles, Unpacking};
 pub use containers::forwarding::{ForwardTarget, GelfTarget, JournaldTarget, SyslogTarget};
 pub use containers::health::{Health, HealthPlan, HealthResult, HealthStatus};
 pub use containers::logs::{LogLines, LogRequest};
-pub use containers::making::StoredSurroundings;
+pub use containers::making::StoredHostSettings;
 pub use containers::making::programs::Programs;
 pub use containers::processes::PROCESS_TITLES;
 pub use containers::standalone::{
@@ -70,4 +71,3 @@ pub use skep_network::{host_ranges, is_container_link};
 pub use stored_mount::StoredMount;
 pub use tasks::{EngineExecutor, ReportCalls};
 pub use volumes::{Volume, Volumes};
-pub use workshop::BuildMachine;

@@ -12,10 +12,10 @@ use crate::error::EngineError;
 const AT_ONCE: usize = 4;
 
 /// The size in bytes of the files in each directory, by its name.
-pub(crate) async fn measured(folders: Vec<(String, PathBuf)>) -> Result<BTreeMap<String, u64>, EngineError> {
+pub(crate) async fn measured(dirs: Vec<(String, PathBuf)>) -> Result<BTreeMap<String, u64>, EngineError> {
     let one = |(name, path): (String, PathBuf)| async move {
         let size = tokio::task::spawn_blocking(move || size_bytes(&path)).await;
         size.map(|size| (name, size)).map_err(|_| EngineError::Stopped)
     };
-    stream::iter(folders).map(one).buffer_unordered(AT_ONCE).try_collect().await
+    stream::iter(dirs).map(one).buffer_unordered(AT_ONCE).try_collect().await
 }

@@ -12,11 +12,11 @@ pub enum ExchangeError {
     /// The image store refused the image, or its disk failed.
     #[error(transparent)]
     Image(#[from] skep_image::Error),
-    /// The folder for unfinished layers cannot be used.
-    #[error("cannot keep parts of the image in {folder}: {source}")]
-    Folder {
-        /// The folder.
-        folder: String,
+    /// The directory for unfinished layers cannot be used.
+    #[error("cannot keep parts of the image in {dir}: {source}")]
+    Directory {
+        /// The directory.
+        dir: String,
         /// Why.
         source: std::io::Error,
     },

@@ -38,8 +38,8 @@ pub struct ExchangeOptions {
     pub images: ImageStore,
     /// The address on which it listens.
     pub listen: IpAddr,
-    /// The folder for unfinished layers, used by nobody else.
-    pub folder: PathBuf,
+    /// The directory for unfinished layers, used by nobody else.
+    pub dir: PathBuf,
     /// One permit for each piece that may be fetched at the same time.
     pub downloads: Arc<Semaphore>,
     /// The same for sending.
@@ -60,9 +60,9 @@ impl Exchange {
     /// # Errors
     /// If there is no port on this address.
     pub fn start(options: ExchangeOptions) -> io::Result<Self> {
-        let ExchangeOptions { env, cluster, identity, images, listen, folder, downloads, uploads } = options;
+        let ExchangeOptions { env, cluster, identity, images, listen, dir, downloads, uploads } = options;
         let (listener, port) = port::open(listen)?;
-        let shelf = Arc::new(Shelf::new(images, folder));
+        let shelf = Arc::new(Shelf::new(images, dir));
         let fetcher = Arc::new(Fetcher {
             env: env.clone(),
             identity: identity.clone(),

@@ -26,8 +26,8 @@ type SharedList = Arc<OnceCell<Arc<PieceList>>>;
 #[derive(Debug)]
 pub(crate) struct Shelf {
     images: ImageStore,
-    /// The folder for unfinished layers.
-    folder: PathBuf,
+    /// The directory for unfinished layers.
+    dir: PathBuf,
     unfinished: Mutex<BTreeMap<String, Weak<Spool>>>,
     lists: Mutex<BTreeMap<String, SharedList>>,
     /// By layer, with the time of the last request.
@@ -35,9 +35,9 @@ pub(crate) struct Shelf {
 }
 
 impl Shelf {
-    pub(crate) fn new(images: ImageStore, folder: PathBuf) -> Self {
+    pub(crate) fn new(images: ImageStore, dir: PathBuf) -> Self {
         let (unfinished, lists, ledgers) = Default::default();
-        Self { images, folder, unfinished, lists, ledgers }
+        Self { images, dir, unfinished, lists, ledgers }
     }
 
     pub(crate) fn images(&self) -> &ImageStore {
@@ -93,7 +93,7 @@ impl Shelf {
         // Others ask for the list, too, as soon as the layer is complete.
         self.list_cell(layer).set(Arc::new(list.clone())).unwrap_or_default();
         let name = layer.rsplit(':').next().unwrap_or_default();
-        let spool = Arc::new(Spool::open(&self.folder, name, list).map_err(|error| self.failed(error))?);
+        let spool = Arc::new(Spool::open(&self.dir, name, list).map_err(|error| self.failed(error))?);
         let mut unfinished = self.lock_unfinished();
         unfinished.retain(|_, spool| spool.strong_count() > 0);
         unfinished.insert(layer.to_owned(), Arc::downgrade(&spool));
@@ -103,7 +103,7 @@ impl Shelf {
     /// Deletes what abandoned attempts left. Blocks.
     pub(crate) fn sweep(&self) {
         let used: Vec<String> = self.lock_unfinished().keys().cloned().collect();
-        spool::sweep(&self.folder, |name| used.iter().any(|layer| layer.ends_with(name)));
+        spool::sweep(&self.dir, |name| used.iter().any(|layer| layer.ends_with(name)));
     }
 
     /// The pieces that a node should get next, and from whom.
@@ -123,7 +123,7 @@ impl Shelf {
     }
 
     pub(crate) fn failed(&self, source: io::Error) -> ExchangeError {
-        ExchangeError::Folder { folder: self.folder.display().to_string(), source }
+        ExchangeError::Directory { dir: self.dir.display().to_string(), source }
     }
 
     fn list_cell(&self, layer: &str) -> SharedList {

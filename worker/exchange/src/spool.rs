@@ -23,11 +23,11 @@ pub(crate) struct Spool {
 }
 
 impl Spool {
-    /// Opens the file of a layer in `folder`; `name` is the digits of its digest. Pieces from an earlier attempt
+    /// Opens the file of a layer in `dir`; `name` is the digits of its digest. Pieces from an earlier attempt
     /// are kept if they are intact.
-    pub(crate) fn open(folder: &Path, name: &str, list: PieceList) -> io::Result<Self> {
-        fs::create_dir_all(folder)?;
-        let path = folder.join(name);
+    pub(crate) fn open(dir: &Path, name: &str, list: PieceList) -> io::Result<Self> {
+        fs::create_dir_all(dir)?;
+        let path = dir.join(name);
         let file = File::options().read(true).write(true).create(true).truncate(false).open(&path)?;
         let have = Mutex::new(PieceSet::none(list.count()));
         let spool = Self { list, path, file, have };
@@ -106,9 +106,9 @@ impl Read for SpoolReader {
     }
 }
 
-/// Deletes files in `folder` that nobody has added to for an hour, except those that `is_used` names.
-pub(crate) fn sweep(folder: &Path, is_used: impl Fn(&str) -> bool) {
-    let Ok(entries) = fs::read_dir(folder) else { return };
+/// Deletes files in `dir` that nobody has added to for an hour, except those that `is_used` names.
+pub(crate) fn sweep(dir: &Path, is_used: impl Fn(&str) -> bool) {
+    let Ok(entries) = fs::read_dir(dir) else { return };
     for entry in entries.flatten() {
         let age = entry
             .metadata()
@@ -129,30 +129,30 @@ mod tests {
 
     #[test]
     fn pieces_survive_a_restart_unless_they_were_damaged() {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let bytes: Vec<u8> = (0..900_000_u32).map(|number| (number / 7) as u8).collect();
         let list = listed(&bytes);
         let part = |index: usize| {
             let range = list.range(index).unwrap();
             &bytes[range.start as usize..range.end as usize]
         };
-        let spool = Spool::open(folder.path(), "a", list.clone()).unwrap();
+        let spool = Spool::open(dir.path(), "a", list.clone()).unwrap();
         assert!(!spool.add(1, part(2)).unwrap(), "wrong bytes");
         for index in [3, 1, 2] {
             assert!(spool.add(index, part(index)).unwrap());
         }
         assert_eq!(spool.piece(0).unwrap(), None);
         drop(spool);
-        let file = File::options().write(true).open(folder.path().join("a")).unwrap();
+        let file = File::options().write(true).open(dir.path().join("a")).unwrap();
         file.write_all_at(b"xx", list.range(2).unwrap().start + 5).unwrap();
-        let spool = Spool::open(folder.path(), "a", list.clone()).unwrap();
+        let spool = Spool::open(dir.path(), "a", list.clone()).unwrap();
         assert_eq!(spool.have().iter().collect::<Vec<_>>(), [1, 3]);
         assert_eq!(spool.piece(3).unwrap().as_deref(), Some(part(3)));
 
         file.set_modified(SystemTime::now() - 2 * KEPT).unwrap();
-        sweep(folder.path(), |name| name == "a");
-        assert!(folder.path().join("a").exists());
-        sweep(folder.path(), |_| false);
-        assert!(!folder.path().join("a").exists());
+        sweep(dir.path(), |name| name == "a");
+        assert!(dir.path().join("a").exists());
+        sweep(dir.path(), |_| false);
+        assert!(!dir.path().join("a").exists());
     }
 }

@@ -21,7 +21,7 @@ mod tests {
         holder: ImageHolder,
         images: ImageStore,
         exchange: Exchange,
-        folder: TempDir,
+        dir: TempDir,
     }
 
     /// An id with letters, as nodes have them.
@@ -43,28 +43,28 @@ mod tests {
             key_pem,
             root_pem: root.certificate_pem.clone(),
         };
-        let folder = tempfile::tempdir().unwrap();
-        let images = ImageStore::open(&folder.path().join("images")).unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let images = ImageStore::open(&dir.path().join("images")).unwrap();
         let exchange = Exchange::start(ExchangeOptions {
             env,
             cluster: who.0,
             identity: LiveIdentity::new(identity).unwrap(),
             images: images.clone(),
             listen: LOCAL,
-            folder: folder.path().join("arriving"),
+            dir: dir.path().join("arriving"),
             downloads: Arc::new(Semaphore::new(3)),
             uploads: Arc::new(Semaphore::new(5)),
         });
         let exchange = exchange.unwrap();
         let address = format!("{LOCAL}:{}", exchange.port());
-        Node { holder: ImageHolder { node: who.1, address }, images, exchange, folder }
+        Node { holder: ImageHolder { node: who.1, address }, images, exchange, dir }
     }
 
     /// Makes an image with this much data.
     fn import(node: &Node, bytes: usize) -> Image {
         let mut builder = Builder::new(Vec::new());
         let content: Vec<u8> = (0..bytes).map(|at| (at * at / 251) as u8).collect();
-        for name in ["a", "folder/b"] {
+        for name in ["a", "directory/b"] {
             let mut header = Header::new_gnu();
             header.set_size(content.len() as u64);
             header.set_mode(0o644);
@@ -99,7 +99,7 @@ mod tests {
             let copy = node.images.find(&format!("web:1@{}", image.id)).unwrap();
             assert_eq!((&copy.layers, copy.references.len()), (&image.layers, 0));
             assert!(node.images.send(&copy.id.to_string()).unwrap().is_original());
-            assert_eq!(std::fs::read_dir(node.folder.path().join("arriving")).unwrap().count(), 0);
+            assert_eq!(std::fs::read_dir(node.dir.path().join("arriving")).unwrap().count(), 0);
         }
         // The first one is gone, so the next in the list takes its place.
         let gone = ImageHolder { address: format!("{LOCAL}:1"), ..one.holder.clone() };

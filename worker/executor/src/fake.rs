@@ -49,12 +49,12 @@ struct Machine {
 pub struct FakeExecutor {
     machine: Arc<Mutex<Machine>>,
     /// Number of changes to the description since it was last read.
-    news: Latest<u32>,
+    descriptions: Latest<u32>,
 }
 
 impl Default for FakeExecutor {
     fn default() -> Self {
-        Self { machine: Arc::default(), news: Latest::new(0) }
+        Self { machine: Arc::default(), descriptions: Latest::new(0) }
     }
 }
 
@@ -99,7 +99,7 @@ impl FakeExecutor {
     /// Gives the machine a new tunnel key, which managers should hear about.
     pub fn change_key(&self, key: TunnelKey) {
         self.lock().tunnel_key = Some(key);
-        self.news.update(|news| *news += 1);
+        self.descriptions.update(|descriptions| *descriptions += 1);
     }
 
     /// The state of one container.
@@ -125,7 +125,7 @@ impl FakeExecutor {
 #[async_trait]
 impl Executor for FakeExecutor {
     async fn describe(&self) -> Result<NodeDescription, ControllerError> {
-        self.news.update(|news| *news = 0);
+        self.descriptions.update(|descriptions| *descriptions = 0);
         let machine = self.lock();
         Ok(NodeDescription {
             hostname: "fake".into(),
@@ -146,7 +146,7 @@ impl Executor for FakeExecutor {
     }
 
     async fn description_changed(&self) {
-        self.news.wait_for(|news| *news > 0).await;
+        self.descriptions.wait_for(|descriptions| *descriptions > 0).await;
     }
 
     async fn controller(&self, assignment: &TaskAssignment) -> Result<Arc<dyn Controller>, ControllerError> {
@@ -191,7 +191,7 @@ impl Controller for FakeController {
         }
         for volume in self.task.spec.slot_volumes(self.task.service, self.task.slot) {
             if machine.volumes.insert(volume.name) {
-                self.executor.news.update(|news| *news += 1);
+                self.executor.descriptions.update(|descriptions| *descriptions += 1);
             }
         }
         machine.containers.entry(self.task.id).or_insert_with(|| Latest::new(FakeContainer::Prepared));

@@ -31,8 +31,8 @@ impl BuildLayers {
         self.layers.find(name).is_some()
     }
 
-    /// The folder with a layer's files.
-    pub fn folder(&self, name: &str) -> PathBuf {
+    /// The directory with a layer's files.
+    pub fn dir(&self, name: &str) -> PathBuf {
         self.layers.place_of(name).unwrap_or_else(|| self.store.layer(name))
     }
 
@@ -42,37 +42,37 @@ impl BuildLayers {
     /// When the archive is damaged, or the disk fails.
     pub fn unpack(&self, archive: impl Read) -> Result<String, Error> {
         let stated = ExpectedLayer { name: "the new layer", ..ExpectedLayer::default() };
-        let (layer, _) = self.store.told(self.layers.unpack(archive, stated))?;
+        let (layer, _) = self.store.reported(self.layers.unpack(archive, stated))?;
         Ok(layer.name)
     }
 
-    /// Makes a layer of what overlayfs has written to a folder. The folder stays as it is.
+    /// Makes a layer of what overlayfs has written to a directory. The directory stays as it is.
     ///
     /// # Errors
-    /// When the folder cannot be read, or the disk fails.
-    pub fn copy(&self, folder: &Path) -> Result<String, Error> {
+    /// When the directory cannot be read, or the disk fails.
+    pub fn copy(&self, dir: &Path) -> Result<String, Error> {
         let (reader, writer) = io::pipe().map_err(Error::file("open a pipe"))?;
         let (kept, written) = std::thread::scope(|scope| {
-            let writing = scope.spawn(move || write_plain(folder, BufWriter::new(writer)));
+            let writing = scope.spawn(move || write_plain(dir, BufWriter::new(writer)));
             (self.unpack(reader), writing.join())
         });
         match written {
             // A broken pipe means that the other end failed, which says why.
-            Ok(Err(error)) if kept.is_ok() => Err(Error::file(format!("read {}", folder.display()))(error)),
+            Ok(Err(error)) if kept.is_ok() => Err(Error::file(format!("read {}", dir.display()))(error)),
             _ => kept,
         }
     }
 
-    /// The same, but takes the folder away if it is on the store's disk. Nothing may be mounted on it.
+    /// The same, but takes the directory away if it is on the store's disk. Nothing may be mounted on it.
     ///
     /// # Errors
     /// As for [`BuildLayers::copy`].
-    pub fn take(&self, folder: &Path) -> Result<String, Error> {
+    pub fn take(&self, dir: &Path) -> Result<String, Error> {
         let place = self.store.temporary_directory()?;
-        match fs::rename(folder, place.join("root")) {
-            Ok(()) => self.store.told(self.layers.take(place)).map(|layer| layer.name),
-            Err(error) if error.kind() == ErrorKind::CrossesDevices => self.copy(folder),
-            Err(error) => Err(Error::file(format!("move {}", folder.display()))(error)),
+        match fs::rename(dir, place.join("root")) {
+            Ok(()) => self.store.reported(self.layers.take(place)).map(|layer| layer.name),
+            Err(error) if error.kind() == ErrorKind::CrossesDevices => self.copy(dir),
+            Err(error) => Err(Error::file(format!("move {}", dir.display()))(error)),
         }
     }
 
@@ -96,7 +96,7 @@ impl BuildLayers {
         let raw = serde_json::to_vec(&config)
             .map_err(|error| Error::Archive(format!("the image's configuration: {error}")))?;
         let _change = self.layers.place()?;
-        self.store.told(self.store.keep(&raw, found, names))
+        self.store.reported(self.store.keep(&raw, found, names))
     }
 
     /// Keeps the layers that this build made for later ones. An image with the label [`BUILD_LABEL`] holds them.
@@ -114,7 +114,7 @@ impl BuildLayers {
         let comment = "layers for later builds".to_owned();
         let raw = ConfigFile::new(&config, Timestamp::now().to_string(), diff_ids, comment).bytes()?;
         let _change = self.layers.place()?;
-        self.store.told(self.store.keep(&raw, made, &[])).map(drop)
+        self.store.reported(self.store.keep(&raw, made, &[])).map(drop)
     }
 }
 
@@ -122,11 +122,11 @@ impl BuildLayers {
 mod tests {
     use super::*;
 
-    fn folder(home: &Path, name: &str) -> PathBuf {
-        let folder = home.join(name);
-        fs::create_dir(&folder).unwrap();
-        fs::write(folder.join(name), name).unwrap();
-        folder
+    fn dir(home: &Path, name: &str) -> PathBuf {
+        let dir = home.join(name);
+        fs::create_dir(&dir).unwrap();
+        fs::write(dir.join(name), name).unwrap();
+        dir
     }
 
     #[test]
@@ -134,17 +134,17 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let store = ImageStore::open(&home.path().join("store")).unwrap();
         let build = BuildLayers::new(&store);
-        let (a, b) = (folder(home.path(), "a"), folder(home.path(), "b"));
+        let (a, b) = (dir(home.path(), "a"), dir(home.path(), "b"));
         let copied = build.copy(&b).unwrap();
         let layers = [build.take(&a).unwrap(), build.take(&b).unwrap()];
         assert_eq!(copied, layers[1], "both ways give the same layer");
         assert!(!a.exists() && build.has(&layers[0]) && !build.has("c"));
-        assert_eq!(fs::read(build.folder(&layers[1]).join("b")).unwrap(), b"b");
+        assert_eq!(fs::read(build.dir(&layers[1]).join("b")).unwrap(), b"b");
         let config = json!({ "architecture": "amd64", "os": "linux", "config": { "Cmd": ["x"] } });
         let id = build.compose(config.clone(), &layers, &["shop:1".parse().unwrap()]).unwrap();
         let image = store.find("shop:1").unwrap();
         assert_eq!((image.id, image.layers, image.config.cmd), (id, layers.to_vec(), vec!["x".to_owned()]));
-        assert_eq!(fs::read(build.folder(&layers[1]).join("b")).unwrap(), b"b");
+        assert_eq!(fs::read(build.dir(&layers[1]).join("b")).unwrap(), b"b");
         let gone = build.compose(config, &["c".to_owned()], &[]).unwrap_err().to_string();
         assert!(gone.contains("build again"), "{gone}");
         build.remember().unwrap();
@@ -157,14 +157,14 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let store = ImageStore::open(&home.path().join("store")).unwrap();
         let first = BuildLayers::new(&store);
-        let layer = first.take(&folder(home.path(), "a")).unwrap();
+        let layer = first.take(&dir(home.path(), "a")).unwrap();
         first.remember().unwrap();
         drop(first);
         let second = BuildLayers::new(&store);
         assert!(second.has(&layer));
         let all: Vec<String> = store.list().iter().map(|image| image.id.to_string()).collect();
         assert_eq!(store.prune(&all, |_| false).unwrap().removed.len(), 1);
-        assert!(second.folder(&layer).join("a").exists(), "the second build still needs it");
+        assert!(second.dir(&layer).join("a").exists(), "the second build still needs it");
         let config = json!({ "architecture": "amd64", "os": "linux" });
         second.compose(config, std::slice::from_ref(&layer), &["kept".parse().unwrap()]).unwrap();
         drop(second);

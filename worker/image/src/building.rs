@@ -18,13 +18,13 @@ impl Image {
 
 /// An unpacked archive. Its files are removed when this is dropped.
 #[derive(Debug)]
-pub struct UnpackedFolder {
+pub struct UnpackedDirectory {
     path: PathBuf,
     _place: TemporaryDirectory,
 }
 
-impl UnpackedFolder {
-    /// The folder with its files.
+impl UnpackedDirectory {
+    /// The directory with its files.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -35,11 +35,11 @@ impl ImageStore {
     ///
     /// # Errors
     /// When it is damaged or cannot be written.
-    pub fn unpack_folder(&self, archive: impl Read) -> Result<UnpackedFolder, Error> {
+    pub fn unpack_directory(&self, archive: impl Read) -> Result<UnpackedDirectory, Error> {
         let place = self.temporary_directory()?;
         let path = place.directory("root")?;
-        self.told(unpack::unpack_files(self.binary(), &path, archive))?;
-        Ok(UnpackedFolder { path, _place: place })
+        self.reported(unpack::unpack_files(self.binary(), &path, archive))?;
+        Ok(UnpackedDirectory { path, _place: place })
     }
 }
 
@@ -60,12 +60,12 @@ mod tests {
             header.set_mode(0o644);
             archive.append_data(&mut header, name, b"x".as_slice()).unwrap();
         }
-        let folder = store.unpack_folder(archive.into_inner().unwrap().as_slice()).unwrap();
-        let path = folder.path().to_owned();
+        let dir = store.unpack_directory(archive.into_inner().unwrap().as_slice()).unwrap();
+        let path = dir.path().to_owned();
         assert_eq!(fs::read(path.join("a/.wh.b")).unwrap(), b"x");
         assert!(path.join(".wh..wh..opq").exists());
-        drop(folder);
+        drop(dir);
         assert!(!path.exists());
-        assert!(store.unpack_folder(b"no archive".as_slice()).is_err());
+        assert!(store.unpack_directory(b"no archive".as_slice()).is_err());
     }
 }

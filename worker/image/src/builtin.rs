@@ -29,7 +29,7 @@ pub fn is_reference(text: &str) -> bool {
 /// # Errors
 /// When the binary cannot be read or the store cannot be written.
 pub fn ensure(store: &ImageStore) -> Result<ImageId, Error> {
-    store.told(make(store))
+    store.reported(make(store))
 }
 
 /// Updates the image if it exists and was made from another binary. If that fails, the old one remains

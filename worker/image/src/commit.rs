@@ -24,10 +24,10 @@ pub struct Commit {
 }
 
 impl ImageStore {
-    /// Makes an image of the layers of `base` and of what overlayfs has written to a folder.
+    /// Makes an image of the layers of `base` and of what overlayfs has written to a directory.
     ///
     /// # Errors
-    /// When a change is not possible, the folder cannot be read, or the store cannot be written.
+    /// When a change is not possible, the directory cannot be read, or the store cannot be written.
     pub fn commit(
         &self,
         base: &Image,
@@ -69,21 +69,21 @@ mod tests {
     fn what_a_container_wrote_is_a_layer_of_the_new_image() {
         let home = tempfile::tempdir().unwrap();
         let store = ImageStore::open(&home.path().join("store")).unwrap();
-        let folder = |name: &str| {
-            let folder = home.path().join(name);
-            fs::create_dir(&folder).unwrap();
-            fs::write(folder.join(name), name).unwrap();
-            folder
+        let dir = |name: &str| {
+            let dir = home.path().join(name);
+            fs::create_dir(&dir).unwrap();
+            fs::write(dir.join(name), name).unwrap();
+            dir
         };
         let layers = BuildLayers::new(&store);
-        let layer = layers.copy(&folder("a")).unwrap();
+        let layer = layers.copy(&dir("a")).unwrap();
         let config =
             json!({ "architecture": "amd64", "os": "linux", "history": [{ "created_by": "first" }] });
         let base = layers.compose(config, &[layer], &[]).unwrap();
         let base = store.find(&base.to_string()).unwrap();
         let commit =
             Commit { changes: vec!["CMD [\"b\"]".into()], created_by: "sh".into(), ..Commit::default() };
-        let id = store.commit(&base, &folder("b"), commit, Some("kept:1".parse().unwrap())).unwrap();
+        let id = store.commit(&base, &dir("b"), commit, Some("kept:1".parse().unwrap())).unwrap();
         let image = store.find("kept:1").unwrap();
         assert_eq!(
             (image.id.clone(), image.layers.len(), image.config.cmd.clone()),

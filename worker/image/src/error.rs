@@ -104,7 +104,7 @@ pub enum Error {
         layer.display()
     )]
     Damaged {
-        /// The layer's folder.
+        /// The layer's directory.
         layer: PathBuf,
         /// The expected digest.
         expected: String,
@@ -117,11 +117,11 @@ pub enum Error {
     /// The disk with the store is full.
     #[error(
         "no space left on the disk of {}: remove images that are not needed ('skep image prune'), or free space in another way",
-        folder.display()
+        dir.display()
     )]
     Full {
-        /// The store's folder.
-        folder: PathBuf,
+        /// The store's directory.
+        dir: PathBuf,
     },
     /// The process that unpacks layers failed.
     #[error("the process that unpacks layers: {0}")]
@@ -141,15 +141,15 @@ impl Error {
         move |source| Self::File { what: what.into(), source }
     }
 
-    /// The error for a full disk, when the store's folder is not known.
+    /// The error for a full disk, when the store's directory is not known.
     pub(crate) fn no_room(what: &str) -> Self {
         Self::file(what)(io::ErrorKind::StorageFull.into())
     }
 
-    /// Adds the store's folder to the error if the disk is full.
-    pub(crate) fn in_store(self, folder: &Path) -> Self {
+    /// Adds the store's directory to the error if the disk is full.
+    pub(crate) fn in_store(self, dir: &Path) -> Self {
         match self {
-            Self::File { source, .. } if is_full(&source) => Self::Full { folder: folder.to_owned() },
+            Self::File { source, .. } if is_full(&source) => Self::Full { dir: dir.to_owned() },
             other => other,
         }
     }

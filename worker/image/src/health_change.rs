@@ -79,7 +79,7 @@ mod tests {
 
     #[test]
     fn what_is_wrong_is_said() {
-        for (text, told) in [
+        for (text, reported) in [
             ("true", "'true' is neither"),
             ("CMD", "CMD has no command"),
             ("--retries=x CMD a", "'x' is not a number"),
@@ -90,7 +90,7 @@ mod tests {
             ("--retries CMD a", "'--retries' has no value"),
             ("--retries=1", "it has no CMD"),
         ] {
-            assert!(healthcheck(text).unwrap_err().starts_with(told), "{text}");
+            assert!(healthcheck(text).unwrap_err().starts_with(reported), "{text}");
         }
     }
 }

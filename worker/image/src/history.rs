@@ -37,8 +37,8 @@ impl ImageStore {
             let size_bytes = if step.empty_layer { 0 } else { sizes.next().unwrap_or_default() };
             steps.push(shown(step, size_bytes));
         }
-        let untold = Step { created: file.created.clone(), comment: file.comment(), ..Step::default() };
-        steps.extend(sizes.map(|size_bytes| shown(&untold, size_bytes)));
+        let unlisted = Step { created: file.created.clone(), comment: file.comment(), ..Step::default() };
+        steps.extend(sizes.map(|size_bytes| shown(&unlisted, size_bytes)));
         steps.reverse();
         Ok(steps)
     }

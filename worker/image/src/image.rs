@@ -65,7 +65,7 @@ pub struct Config {
     pub working_dir: String,
     /// The ports that its program uses: `80/tcp`.
     pub exposed_ports: Vec<String>,
-    /// Folders whose content should outlive the container: each gets a volume.
+    /// Directories whose content should outlive the container: each gets a volume.
     #[serde(default)]
     pub volumes: Vec<String>,
     /// Its labels.

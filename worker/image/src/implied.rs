@@ -1,8 +1,8 @@
-//! Folders that a layer only implies: it has `tmp/file`, but no entry for `tmp`.
+//! Directories that a layer only implies: it has `tmp/file`, but no entry for `tmp`.
 //!
-//! overlayfs shows a folder with the owner and mode that it has in the topmost layer, so the made-up `tmp` would hide
+//! overlayfs shows a directory with the owner and mode that it has in the topmost layer, so the made-up `tmp` would hide
 //! a lower one with mode 1777. The layer cannot take the lower one's mode, because images with different lower layers
-//! share it. Instead, a stack in which this matters gets one more layer on top, with nothing but these folders.
+//! share it. Instead, a stack in which this matters gets one more layer on top, with nothing but these directories.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Metadata};
@@ -16,31 +16,31 @@ use crate::{ImageStore, digest, files, provenance, store_files};
 
 /// One layer of a stack.
 struct Level<'a> {
-    folder: &'a Path,
+    dir: &'a Path,
     implied: BTreeSet<PathBuf>,
 }
 
 impl ImageStore {
-    /// Completes the folders of layers, the topmost first, to a stack for overlayfs.
-    pub fn stack(&self, mut folders: Vec<PathBuf>) -> Vec<PathBuf> {
-        let level = |folder| {
-            let name = Path::file_name(folder).unwrap_or_default().to_string_lossy();
-            Level { folder, implied: provenance::implied(&store_files::archive(self.root(), &name)) }
+    /// Completes the directories of layers, the topmost first, to a stack for overlayfs.
+    pub fn stack(&self, mut dirs: Vec<PathBuf>) -> Vec<PathBuf> {
+        let level = |dir| {
+            let name = Path::file_name(dir).unwrap_or_default().to_string_lossy();
+            Level { dir, implied: provenance::implied(&store_files::archive(self.root(), &name)) }
         };
-        let levels: Vec<Level<'_>> = folders.iter().map(PathBuf::as_path).map(level).collect();
+        let levels: Vec<Level<'_>> = dirs.iter().map(PathBuf::as_path).map(level).collect();
         let corrections = corrections(&levels);
         // If the disk is full, containers still start, with the modes that the layers have.
         if !corrections.is_empty()
             && let Ok(top) = self.layer_with(&corrections)
         {
-            folders.insert(0, top);
+            dirs.insert(0, top);
         }
-        folders
+        dirs
     }
 
-    /// The layer with these folders. It is named after them, and stays for all stacks that need the same.
-    fn layer_with(&self, folders: &BTreeMap<&Path, Metadata>) -> io::Result<PathBuf> {
-        let described: Vec<_> = folders.iter().map(|(path, like)| (path, rights(like))).collect();
+    /// The layer with these directories. It is named after them, and stays for all stacks that need the same.
+    fn layer_with(&self, dirs: &BTreeMap<&Path, Metadata>) -> io::Result<PathBuf> {
+        let described: Vec<_> = dirs.iter().map(|(path, like)| (path, rights(like))).collect();
         let name = digest::of(format!("{described:?}").as_bytes());
         let all = self.root().join("implied");
         let place = all.join(name.trim_start_matches("sha256:"));
@@ -49,7 +49,7 @@ impl ImageStore {
         }
         let aside = self.temporary_directory().map_err(io::Error::other)?;
         let root = aside.directory("root").map_err(io::Error::other)?;
-        for (path, like) in folders {
+        for (path, like) in dirs {
             let path = root.join(path);
             fs::create_dir(&path)?;
             chown(&path, Some(like.uid()), Some(like.gid()))?;
@@ -63,7 +63,7 @@ impl ImageStore {
     }
 }
 
-/// The folders that would show the wrong owner or mode, and their parents; each with the folder that it should be like.
+/// The directories that would show the wrong owner or mode, and their parents; each with the directory that it should be like.
 fn corrections<'a>(levels: &'a [Level<'_>]) -> BTreeMap<&'a Path, Metadata> {
     // Parents come before their children.
     let paths: BTreeSet<&Path> =
@@ -76,32 +76,32 @@ fn corrections<'a>(levels: &'a [Level<'_>]) -> BTreeMap<&'a Path, Metadata> {
             Some(parent) if parent.as_os_str().is_empty() => parts_of(path, levels.iter()),
             Some(parent) => parts_of(path, merged.get(parent).into_iter().flatten().map(|(level, _)| *level)),
         };
-        // A folder of a single layer hides nothing, and neither does anything in it.
+        // A directory of a single layer hides nothing, and neither does anything in it.
         if parts.len() < 2 {
             continue;
         }
-        let shown = parts.first().map(|(_, folder)| rights(folder));
+        let shown = parts.first().map(|(_, dir)| rights(dir));
         merged.insert(path, parts);
         let stated = |path: &'a Path| {
             let parts = merged.get(path)?;
             let part = parts.iter().find(|(level, _)| !level.implied.contains(path)).or(parts.first())?;
             Some((path, part.1.clone()))
         };
-        if stated(path).map(|(_, folder)| rights(&folder)) != shown {
+        if stated(path).map(|(_, dir)| rights(&dir)) != shown {
             found.extend(path.ancestors().filter_map(stated));
         }
     }
     found
 }
 
-/// The folders at `path` that overlayfs merges. `levels` are those that make up its parent, so no link is followed.
+/// The directories at `path` that overlayfs merges. `levels` are those that make up its parent, so no link is followed.
 fn parts_of<'a, 'b>(
     path: &Path,
     levels: impl Iterator<Item = &'a Level<'b>>,
 ) -> Vec<(&'a Level<'b>, Metadata)> {
     let mut parts = Vec::new();
     for level in levels {
-        let place = level.folder.join(path);
+        let place = level.dir.join(path);
         let Ok(found) = fs::symlink_metadata(&place) else { continue };
         if !found.is_dir() {
             break;
@@ -114,8 +114,8 @@ fn parts_of<'a, 'b>(
     parts
 }
 
-fn rights(folder: &Metadata) -> (u32, u32, u32) {
-    (folder.uid(), folder.gid(), folder.mode())
+fn rights(dir: &Metadata) -> (u32, u32, u32) {
+    (dir.uid(), dir.gid(), dir.mode())
 }
 
 #[cfg(test)]
@@ -126,7 +126,7 @@ mod tests {
     use super::*;
     use crate::RemoteLayer;
 
-    /// A layer with these paths and modes. Paths that end with a slash are folders, of user 7.
+    /// A layer with these paths and modes. Paths that end with a slash are directories, of user 7.
     fn layer(entries: &[(&str, u32)]) -> Vec<u8> {
         let mut builder = Builder::new(Vec::new());
         for (path, mode) in entries {
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn each_image_shows_the_folders_of_its_own_lower_layers() {
+    fn each_image_shows_the_directories_of_its_own_lower_layers() {
         let home = tempfile::tempdir().unwrap();
         let store = ImageStore::open(home.path()).unwrap();
         let shared = layer(&[("var/tmp/file", 0o644), ("opt/file", 0o644), ("opt/", 0o711)]);
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn a_removed_folder_does_not_come_back() {
+    fn a_removed_directory_does_not_come_back() {
         let home = tempfile::tempdir().unwrap();
         let store = ImageStore::open(home.path()).unwrap();
         let (base, implying) =

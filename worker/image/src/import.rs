@@ -23,7 +23,7 @@ impl ImageStore {
     ) -> Result<ImageId, Error> {
         let mut config = Config::default();
         changes::apply_all(&mut config, changes)?;
-        self.told(self.take_in(archive, reference, &config))
+        self.reported(self.take_in(archive, reference, &config))
     }
 
     fn take_in(

@@ -28,8 +28,8 @@ impl ImageStore {
         if hold.take(&name).is_none() {
             return Ok(None);
         }
-        let folder = store_files::archive(self.root(), &name);
-        let size = provenance::size(&folder).filter(|_| store_files::outline(&folder).exists());
+        let dir = store_files::archive(self.root(), &name);
+        let size = provenance::size(&dir).filter(|_| store_files::outline(&dir).exists());
         Ok(size.map(|size| LayerArchive { store: self.clone(), name, size, _hold: hold }))
     }
 }

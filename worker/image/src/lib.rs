@@ -6,7 +6,7 @@
 //! `receive.rs` (registries and other nodes). `send.rs` reads images out of the store, `layer_archive.rs` parts of
 //! their layers, and `save.rs` makes archives of them. `origin.rs` tells which images no registry has.
 //! `names.rs` and `budget.rs` remove images. `building.rs` keeps the layers of builds. `store_files.rs` knows where all files are. `unreadable.rs` keeps
-//! files of images whose records cannot be read. `tree/` copies files out of and into any folder.
+//! files of images whose records cannot be read. `tree/` copies files out of and into any directory.
 //!
 //! The crate blocks by design: the engine calls it from threads.
 
@@ -55,7 +55,7 @@ mod unreadable;
 
 pub use budget::Pruned;
 pub use build_layers::BuildLayers;
-pub use building::{BUILD_LABEL, UnpackedFolder};
+pub use building::{BUILD_LABEL, UnpackedDirectory};
 pub use commit::Commit;
 pub use error::Error;
 pub use extract::{Owners, Rules};

@@ -26,7 +26,7 @@ impl ImageStore {
     /// When the archive cannot be read, is damaged or forged, has no image for this machine, or the store
     /// cannot be written.
     pub fn load(&self, archive: impl Read) -> Result<Vec<Loaded>, Error> {
-        self.told(self.take_out_of(archive))
+        self.reported(self.take_out_of(archive))
     }
 
     fn take_out_of(&self, archive: impl Read) -> Result<Vec<Loaded>, Error> {

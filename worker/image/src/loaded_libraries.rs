@@ -40,7 +40,7 @@ unsafe extern "C" fn note(
     0
 }
 
-/// Copies libraries to the same paths below `root`; returns their size in bytes. Where the host lists a library's folder
+/// Copies libraries to the same paths below `root`; returns their size in bytes. Where the host lists a library's directory
 /// in its loader's settings, which the image does not have, a link beside the C library leads to it: there every
 /// loader looks.
 pub(crate) fn copy(libraries: &[PathBuf], root: &Path) -> io::Result<u64> {
@@ -50,14 +50,14 @@ pub(crate) fn copy(libraries: &[PathBuf], root: &Path) -> io::Result<u64> {
     let mut bytes = 0;
     for library in libraries {
         let place = inside(library);
-        if let Some(folder) = place.parent() {
-            fs::create_dir_all(folder)?;
+        if let Some(dir) = place.parent() {
+            fs::create_dir_all(dir)?;
         }
         bytes += fs::copy(library, &place)?;
-        if let (Some(folder), Some(name)) = (common, library.file_name())
-            && library.parent() != Some(folder)
+        if let (Some(dir), Some(name)) = (common, library.file_name())
+            && library.parent() != Some(dir)
         {
-            std::os::unix::fs::symlink(library, inside(&folder.join(name)))?;
+            std::os::unix::fs::symlink(library, inside(&dir.join(name)))?;
         }
     }
     Ok(bytes)

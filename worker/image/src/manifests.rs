@@ -27,14 +27,14 @@ impl ImageStore {
     }
 
     fn write_manifest(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
-        let folder = self.manifests();
-        fs::create_dir_all(&folder)?;
-        let mut files: Vec<fs::DirEntry> = fs::read_dir(&folder)?.flatten().collect();
+        let dir = self.manifests();
+        fs::create_dir_all(&dir)?;
+        let mut files: Vec<fs::DirEntry> = fs::read_dir(&dir)?.flatten().collect();
         if files.len() >= FILES_MAX {
             files.sort_by_cached_key(|file| file.metadata().and_then(|facts| facts.modified()).ok());
             files.iter().rev().skip(FILES_MAX - 1).try_for_each(|file| fs::remove_file(file.path()))?;
         }
-        fs::write(folder.join(name), bytes)
+        fs::write(dir.join(name), bytes)
     }
 
     fn manifests(&self) -> PathBuf {

@@ -36,7 +36,7 @@ impl ImageStore {
         }
         let _change = self.change();
         let image = self.find(source)?;
-        self.told(self.name(image, std::slice::from_ref(target)))
+        self.reported(self.name(image, std::slice::from_ref(target)))
     }
 
     /// Removes a name. With the last name, also removes the image and the layers that no other image uses. If
@@ -75,7 +75,7 @@ impl ImageStore {
         }
         let gone = names(&image).filter(|name| !names(&left).any(|kept| kept == *name));
         let untagged = gone.map(|name| Removed::Untagged(shown(name))).collect();
-        self.told(self.write(left))?;
+        self.reported(self.write(left))?;
         Ok(untagged)
     }
 

@@ -51,7 +51,7 @@ impl NewLayers {
         made.or_else(|| self.hold.take(name))
     }
 
-    /// The folder of a layer that was unpacked here, until it is moved to its place.
+    /// The directory of a layer that was unpacked here, until it is moved to its place.
     pub(crate) fn place_of(&self, name: &str) -> Option<PathBuf> {
         self.made().get(name).map(|made| made.place.join("root")).filter(|place| place.exists())
     }
@@ -61,7 +61,7 @@ impl NewLayers {
         self.made().values().map(|made| made.layer.clone()).collect()
     }
 
-    /// Takes over a layer that is unpacked already, in the folder `root` of a temporary directory.
+    /// Takes over a layer that is unpacked already, in the directory `root` of a temporary directory.
     pub(crate) fn take(&self, place: TemporaryDirectory) -> Result<Layer, Error> {
         let archive = place.directory("archive")?;
         let unpacked = outline::measure(&place.join("root"), &store_files::outline(&archive))?;

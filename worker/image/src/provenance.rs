@@ -1,4 +1,4 @@
-//! Information about a layer's archive: its size, the folders that it only implies, and which registries have it.
+//! Information about a layer's archive: its size, the directories that it only implies, and which registries have it.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -42,45 +42,45 @@ struct Archive {
     bytes: u64,
 }
 
-/// Records the size of a layer's uncompressed archive. The caller that moves the folder to its place syncs it
+/// Records the size of a layer's uncompressed archive. The caller that moves the directory to its place syncs it
 /// to disk.
-pub(crate) fn note_size(folder: &Path, bytes: u64) -> Result<(), Error> {
-    write(&folder.join(ARCHIVE), &Archive { bytes })
+pub(crate) fn note_size(dir: &Path, bytes: u64) -> Result<(), Error> {
+    write(&dir.join(ARCHIVE), &Archive { bytes })
 }
 
 /// The size of a layer's uncompressed archive in bytes; unknown for layers that an older version unpacked.
-pub(crate) fn size(folder: &Path) -> Option<u64> {
-    read::<Archive>(&folder.join(ARCHIVE)).map(|archive| archive.bytes)
+pub(crate) fn size(dir: &Path) -> Option<u64> {
+    read::<Archive>(&dir.join(ARCHIVE)).map(|archive| archive.bytes)
 }
 
-/// Records the folders for which a layer's archive has no entry, like [`note_size`].
-pub(crate) fn note_implied(folder: &Path, paths: &[String]) -> Result<(), Error> {
-    if paths.is_empty() { Ok(()) } else { write(&folder.join(IMPLIED), &paths) }
+/// Records the directories for which a layer's archive has no entry, like [`note_size`].
+pub(crate) fn note_implied(dir: &Path, paths: &[String]) -> Result<(), Error> {
+    if paths.is_empty() { Ok(()) } else { write(&dir.join(IMPLIED), &paths) }
 }
 
-/// The folders for which a layer's archive has no entry; none for layers that an older version unpacked.
-pub(crate) fn implied(folder: &Path) -> BTreeSet<PathBuf> {
-    read(&folder.join(IMPLIED)).unwrap_or_default()
+/// The directories for which a layer's archive has no entry; none for layers that an older version unpacked.
+pub(crate) fn implied(dir: &Path) -> BTreeSet<PathBuf> {
+    read(&dir.join(IMPLIED)).unwrap_or_default()
 }
 
 /// The repositories that have a layer, the newest last.
-pub(crate) fn sources(folder: &Path) -> Vec<LayerSource> {
-    read(&folder.join(SOURCES)).unwrap_or_default()
+pub(crate) fn sources(dir: &Path) -> Vec<LayerSource> {
+    read(&dir.join(SOURCES)).unwrap_or_default()
 }
 
 /// Records that a repository has a layer. A crash may lose the record; then the layer is sent there again.
-pub(crate) fn add_source(folder: &Path, repository: &str, layer: RemoteLayer) -> Result<(), Error> {
+pub(crate) fn add_source(dir: &Path, repository: &str, layer: RemoteLayer) -> Result<(), Error> {
     let source = LayerSource { repository: repository.to_owned(), layer };
-    let mut sources = sources(folder);
+    let mut sources = sources(dir);
     if sources.contains(&source) {
         return Ok(());
     }
     sources.retain(|known| known.repository != source.repository);
     sources.push(source);
     sources.drain(..sources.len().saturating_sub(SOURCES_MAX));
-    // Layers from older versions have no folder yet.
-    fs::create_dir_all(folder).map_err(Error::file(format!("create {}", folder.display())))?;
-    write(&folder.join(SOURCES), &sources)
+    // Layers from older versions have no directory yet.
+    fs::create_dir_all(dir).map_err(Error::file(format!("create {}", dir.display())))?;
+    write(&dir.join(SOURCES), &sources)
 }
 
 fn read<T: DeserializeOwned>(path: &Path) -> Option<T> {
@@ -101,14 +101,14 @@ mod tests {
 
     #[test]
     fn the_last_repositories_are_remembered() {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let layer = |size| RemoteLayer { size, ..RemoteLayer::default() };
         for number in 0..40 {
-            add_source(folder.path(), &format!("r/{number}"), layer(1)).unwrap();
+            add_source(dir.path(), &format!("r/{number}"), layer(1)).unwrap();
         }
-        add_source(folder.path(), "r/39", layer(2)).unwrap();
-        let known = sources(folder.path());
+        add_source(dir.path(), "r/39", layer(2)).unwrap();
+        let known = sources(dir.path());
         assert_eq!((known.len(), known[0].repository.as_str(), known[31].layer.size), (32, "r/8", 2));
-        assert_eq!(size(folder.path()), None);
+        assert_eq!(size(dir.path()), None);
     }
 }

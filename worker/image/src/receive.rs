@@ -92,7 +92,7 @@ impl Receiving {
             blob: Some((&remote.digest, remote.size)),
             diff_id: Some(diff_id),
         };
-        self.store.told(self.new_layers.unpack(blob, stated)).map(drop)
+        self.store.reported(self.new_layers.unpack(blob, stated)).map(drop)
     }
 
     /// Adds the image to the store, synced to disk, and assigns the names, which other images lose.
@@ -101,7 +101,7 @@ impl Receiving {
     /// # Errors
     /// When layers are missing, the name with the digest is malformed, or the store cannot be written.
     pub fn finish(self, names: &[Reference], repository_digest: Option<String>) -> Result<ImageId, Error> {
-        self.store.told(self.keep(names, repository_digest))
+        self.store.reported(self.keep(names, repository_digest))
     }
 
     /// Adds an image that another node sent, like [`Receiving::finish`]. Services use it by its id under the
@@ -118,7 +118,7 @@ impl Receiving {
             let _change = self.new_layers.place()?;
             self.store.keep(&self.config, layers, &names)
         };
-        self.store.told(add())
+        self.store.reported(add())
     }
 
     /// All layers, the lowest first.
@@ -158,7 +158,7 @@ impl ImageStore {
         if self.known_layer(name).is_none() {
             return Ok(());
         }
-        self.told(self.add_source(name, repository, layer))
+        self.reported(self.add_source(name, repository, layer))
     }
 
     /// Records that a registry has an image now, under a name with the digest of its manifest. Services that
@@ -172,7 +172,7 @@ impl ImageStore {
         let _change = self.change();
         let known = self.images().get(id).cloned();
         // It may have been removed meanwhile.
-        known.map_or(Ok(()), |image| self.told(self.name(image, &[by_id, name])))
+        known.map_or(Ok(()), |image| self.reported(self.name(image, &[by_id, name])))
     }
 
     fn add_source(&self, name: &str, repository: &str, layer: RemoteLayer) -> Result<(), Error> {

@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn every_part_is_told() {
+    fn every_part_is_reported() {
         let digest = format!("sha256:{}", "0a".repeat(32));
         let both = parsed(&format!("[::1]:5000/a/b:1.25@{digest}"));
         assert_eq!((both.domain(), both.path()), ("[::1]:5000", "a/b"));

@@ -87,8 +87,8 @@ impl Saving {
         archive.file("oci-layout", br#"{"imageLayoutVersion":"1.0.0"}"#).map_err(failed())?;
         archive.file("index.json", self.index().to_string().as_bytes()).map_err(failed())?;
         archive.file("manifest.json", self.docker_manifest().to_string().as_bytes()).map_err(failed())?;
-        for folder in ["blobs/", "blobs/sha256/"] {
-            archive.header(folder, EntryType::Directory, 0).map_err(failed())?;
+        for dir in ["blobs/", "blobs/sha256/"] {
+            archive.header(dir, EntryType::Directory, 0).map_err(failed())?;
         }
         for image in &self.images {
             archive.blob(&image.manifest).map_err(failed())?;

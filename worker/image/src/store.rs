@@ -21,7 +21,7 @@ use crate::{Error, Image, ImageId, Reference, builtin, digest, files, store_file
 /// - `configs/` has the images' original configurations; the modification time of a file is the time of the
 ///   image's last use.
 /// - `images/` has our records of the images.
-/// - `implied/` has small layers that correct the modes of folders (`implied.rs`).
+/// - `implied/` has small layers that correct the modes of directories (`implied.rs`).
 /// - `manifests/` is a cache of what registries have sent.
 /// - `making/` has files that are not part of the store yet.
 #[derive(Clone, Debug)]
@@ -239,7 +239,7 @@ impl ImageStore {
         self.inner.changing.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A folder for temporary files on the store's disk. What a crash leaves there is removed when the store
+    /// A directory for temporary files on the store's disk. What a crash leaves there is removed when the store
     /// is opened.
     ///
     /// # Errors
@@ -289,8 +289,8 @@ impl ImageStore {
         self.inner.held.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Prepares a result for callers outside the crate: the error for a full disk names the store's folder.
-    pub(crate) fn told<T>(&self, outcome: Result<T, Error>) -> Result<T, Error> {
+    /// Prepares a result for callers outside the crate: the error for a full disk names the store's directory.
+    pub(crate) fn reported<T>(&self, outcome: Result<T, Error>) -> Result<T, Error> {
         outcome.map_err(|error| error.in_store(self.root()))
     }
 

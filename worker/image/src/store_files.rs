@@ -18,7 +18,7 @@ pub(crate) struct Recovered {
 /// Images with the time at which their record was written, and images whose record cannot be read.
 type Records = (Vec<(SystemTime, Image)>, Vec<Unreadable>);
 
-/// The folder in which things are prepared before they become part of the store.
+/// The directory in which things are prepared before they become part of the store.
 pub(crate) fn making(root: &Path) -> PathBuf {
     root.join("making")
 }
@@ -39,7 +39,7 @@ pub(crate) fn archive(root: &Path, name: &str) -> PathBuf {
     root.join("archives").join(name)
 }
 
-/// The outline in a layer's archive folder (see `outline/`).
+/// The outline in a layer's archive directory (see `outline/`).
 pub(crate) fn outline(archive: &Path) -> PathBuf {
     archive.join("outline.gz")
 }
@@ -159,9 +159,9 @@ fn settle_names(root: &Path, images: &mut [(SystemTime, Image)]) {
     }
 }
 
-/// Removes everything else from one of the store's folders.
-fn keep_only(root: &Path, folder: &str, names: &BTreeSet<String>) -> Result<(), Error> {
-    let directory = root.join(folder);
+/// Removes everything else from one of the store's directories.
+fn keep_only(root: &Path, dir: &str, names: &BTreeSet<String>) -> Result<(), Error> {
+    let directory = root.join(dir);
     let failed = || Error::file(format!("tidy {}", directory.display()));
     for entry in fs::read_dir(&directory).map_err(failed())? {
         let entry = entry.map_err(failed())?;

@@ -4,7 +4,7 @@ use hickory_proto::rr::RecordType;
 
 use crate::lab::{Cell, in_lab, on, on6, service, table};
 use crate::name_test::{addresses, by_udp, code};
-use crate::{Address, Attachment};
+use crate::{Address, Sandbox};
 
 fn named(entry: Address, name: &str) -> Address {
     Address { names: vec![name.to_owned()], ..entry }
@@ -23,7 +23,7 @@ fn a_running_container_changes_its_networks() {
         assert!(mover.ask(near.address(), 80).is_ok());
         assert!(mover.ask(far.address(), 80).is_err(), "on another network");
 
-        let with = |addresses| Attachment { addresses, ..mover.attachment() };
+        let with = |addresses| Sandbox { addresses, ..mover.sandbox() };
         let both = || vec![on(1, 6), named(on(2, 6), "guest")];
         network.change(with(both())).await.unwrap();
         assert_eq!(mover.ask(near.address(), 80).unwrap(), "near 10.0.1.6");
@@ -53,7 +53,7 @@ fn containers_share_a_name_and_know_names_of_their_own() {
         assert_eq!(addresses(&by_udp(&one, "web", RecordType::A)), ["10.0.1.5", "10.0.1.6"]);
         let linked = Cell::new("linked", vec![on(1, 7)]);
         let links = vec![("db".to_owned(), "two-name".to_owned())];
-        network.attach(Attachment { links, ..linked.attachment() }).await.unwrap();
+        network.attach(Sandbox { links, ..linked.sandbox() }).await.unwrap();
         assert_eq!(addresses(&by_udp(&linked, "DB", RecordType::A)), ["10.0.1.6"]);
         assert!(addresses(&by_udp(&one, "db", RecordType::A)).is_empty());
         network.detach("two").await.unwrap();
@@ -68,7 +68,7 @@ fn ipv6_comes_and_goes_with_the_network() {
         let far = Cell::attached(&network, "far", vec![on6(2, 5)]).await;
         far.serve(80);
         let mover = Cell::attached(&network, "mover", vec![on(1, 6)]).await;
-        let with = |addresses| Attachment { addresses, ..mover.attachment() };
+        let with = |addresses| Sandbox { addresses, ..mover.sandbox() };
         network.change(with(vec![on(1, 6), on6(2, 6)])).await.unwrap();
         assert!(mover.ask(far.address6(), 80).is_ok());
         assert_eq!(addresses(&by_udp(&mover, "far-name", RecordType::AAAA)).len(), 1);

@@ -20,7 +20,7 @@ fn a_port_on_the_loopback_address_is_closed_to_neighbours() {
         let mut cell = Cell::new("local", vec![on(1, 5)]);
         let address = Some(Ipv4Addr::LOCALHOST.into());
         cell.published.push(PublishedPort { protocol: Protocol::Tcp, published: 8081, target: 80, address });
-        network.attach(cell.attachment()).await.unwrap();
+        network.attach(cell.sandbox()).await.unwrap();
         cell.serve(80);
         // The lab's client sends packets for 127.0.0.1 to the lab's host.
         run(&lab.client, "ip address del 127.0.0.1/8 dev lo");

@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_table_that_is_nearly_full_is_told() {
+    fn a_table_that_is_nearly_full_is_reported() {
         assert_eq!(judge((80, 100)), None);
         assert_eq!(judge((0, 0)), None);
         let finding = judge((900, 1000)).unwrap();

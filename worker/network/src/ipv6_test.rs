@@ -185,7 +185,7 @@ fn a_container_of_its_own_may_publish() {
         let mut cell = Cell::new("alone", vec![on6(1, 5)]);
         let published = 8081;
         cell.published.push(PublishedPort { protocol: Protocol::Tcp, published, target: 80, address: None });
-        network.attach(cell.attachment()).await.unwrap();
+        network.attach(cell.sandbox()).await.unwrap();
         cell.serve(80);
         assert_eq!(ask(&lab.client, host6(), 8081).unwrap(), format!("alone {}", client6()));
         network.apply(&table(1, vec![])).await.unwrap();
@@ -248,7 +248,7 @@ fn flows_of_datagrams_follow_to_the_next_task() {
         let network = lab.open().await;
         let cells = [("a", 5), ("b", 6)].map(|(id, part)| Cell::new(id, vec![on6(1, part)]));
         for cell in &cells {
-            network.attach(cell.attachment()).await.unwrap();
+            network.attach(cell.sandbox()).await.unwrap();
             serve(cell);
         }
         let socket = crate::lab::datagrams_to(&lab.client, host6(), 5353).unwrap();

@@ -17,7 +17,7 @@ use crate::family::Family;
 use crate::host::links;
 use crate::netlink::{Message, NetlinkSocket, rtm};
 use crate::nft::Table;
-use crate::{Address, Attachment, FirewallMode, MemoryStore, Network, Options};
+use crate::{Address, FirewallMode, MemoryStore, Network, Options, Sandbox};
 
 mod disturbance;
 mod forged;
@@ -267,12 +267,12 @@ impl Cell {
     /// Creates a container and attaches it to the network.
     pub(crate) async fn attached(network: &Network, id: &str, addresses: Vec<Address>) -> Self {
         let cell = Self::new(id, addresses);
-        network.attach(cell.attachment()).await.unwrap();
+        network.attach(cell.sandbox()).await.unwrap();
         cell
     }
 
-    pub(crate) fn attachment(&self) -> Attachment {
-        Attachment {
+    pub(crate) fn sandbox(&self) -> Sandbox {
+        Sandbox {
             container: self.id.clone(),
             task: None,
             namespace: self.namespace.try_clone().unwrap(),

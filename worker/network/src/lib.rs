@@ -24,7 +24,6 @@
 //! continues to work. The next daemon calls [`Network::open`], [`Network::readopt`] for each running
 //! container, [`Network::collect`] and [`Network::apply`].
 
-mod attachment;
 mod check;
 mod conntrack;
 mod conntrack_usage;
@@ -42,6 +41,7 @@ mod nft;
 mod pace;
 mod probe;
 mod reserve;
+mod sandbox;
 mod seal;
 mod store;
 mod sysctl;
@@ -92,7 +92,6 @@ mod tunnel_restart_test;
 #[cfg(test)]
 mod tunnel_test;
 
-pub use attachment::{Address, Attached, Attachment, mac_of};
 pub use check::{check_basics, check_host, check_node_ports, check_port, check_published_ports};
 #[doc(hidden)]
 pub use dns::fuzzing;
@@ -104,5 +103,6 @@ pub use listeners::Listeners;
 pub use namespace::{in_namespace, namespace_of, new_namespace};
 pub use network::{Network, Options, upstreams_of_host};
 pub use reserve::{PortHold, PortInUse, reserve};
+pub use sandbox::{Address, Attached, Sandbox, mac_of};
 pub use seal::{SealedPeer, TunnelReport};
 pub use store::{DescriptorStore, MemoryStore};

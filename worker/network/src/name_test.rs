@@ -163,7 +163,7 @@ fn other_names_go_to_the_hosts_servers() {
         // A container with its own DNS servers does not use the host's.
         let mut own = Cell::new("own", vec![on(1, 6)]);
         own.nameservers = vec![Ipv4Addr::new(192, 0, 2, 99).into()];
-        network.attach(own.attachment()).await.unwrap();
+        network.attach(own.sandbox()).await.unwrap();
         assert_eq!(code(&by_udp(&own, "example.com", RecordType::A)), ResponseCode::ServFail);
         // No TCP server listens there.
         assert_eq!(code(&by_tcp(&asker, "example.com", RecordType::A)), ResponseCode::ServFail);
@@ -198,7 +198,7 @@ fn queries_wait_while_the_daemon_is_away() {
             let question = scope.spawn(|| by_udp(&asker, "back", RecordType::A));
             let again = async {
                 let network = lab.open().await;
-                network.readopt(asker.attachment()).await.unwrap();
+                network.readopt(asker.sandbox()).await.unwrap();
                 network.apply(&back()).await.unwrap();
                 network
             };

@@ -18,7 +18,7 @@ use crate::namespace::in_namespace;
 use crate::probe::Prober;
 use crate::watch::Watcher;
 use crate::{
-    Address, Applied, Attached, Attachment, DescriptorStore, Deviation, NetworkError, Observed, Result,
+    Address, Applied, Attached, DescriptorStore, Deviation, NetworkError, Observed, Result, Sandbox,
     TunnelReport,
 };
 
@@ -111,23 +111,23 @@ impl Network {
     ///
     /// # Errors
     /// When the namespace is gone, the kernel refuses, or one of its ports is taken. Nothing is left behind.
-    pub async fn attach(&self, attachment: Attachment) -> Result<Attached> {
-        self.connect(attachment, false).await
+    pub async fn attach(&self, sandbox: Sandbox) -> Result<Attached> {
+        self.connect(sandbox, false).await
     }
 
     /// Takes over a container that a previous daemon attached, without changing its side or its connections.
     /// If its link is gone it is attached again. A port that was taken meanwhile is only logged. If
-    /// `attachment` has no addresses, the container keeps its present ones.
+    /// `sandbox` has no addresses, the container keeps its present ones.
     ///
     /// # Errors
     /// When the kernel refuses; the container keeps its connections.
-    pub async fn readopt(&self, mut attachment: Attachment) -> Result<Attached> {
-        if attachment.addresses.is_empty() {
-            let link = links::link_name(&attachment.container);
-            attachment.addresses = self.host.call(move |host| host.left_addresses(&link)).await?;
-            attachment.egress |= !attachment.addresses.is_empty();
+    pub async fn readopt(&self, mut sandbox: Sandbox) -> Result<Attached> {
+        if sandbox.addresses.is_empty() {
+            let link = links::link_name(&sandbox.container);
+            sandbox.addresses = self.host.call(move |host| host.left_addresses(&link)).await?;
+            sandbox.egress |= !sandbox.addresses.is_empty();
         }
-        self.connect(attachment, true).await
+        self.connect(sandbox, true).await
     }
 
     /// Gives a running container other addresses, names or ports. Its link, and its connections on addresses that
@@ -136,62 +136,62 @@ impl Network {
     /// # Errors
     /// When the container is not attached, the kernel refuses, or a new port is taken. Call it with the former
     /// attachment to go back.
-    pub async fn change(&self, mut attachment: Attachment) -> Result<Attached> {
+    pub async fn change(&self, mut sandbox: Sandbox) -> Result<Attached> {
         if !self.ipv6 {
-            attachment.addresses.iter_mut().for_each(|entry| entry.subnet6 = None);
+            sandbox.addresses.iter_mut().for_each(|entry| entry.subnet6 = None);
         }
-        let container = attachment.container.clone();
+        let container = sandbox.container.clone();
         let former = self.host.call(move |host| Ok(host.addresses_of(&container))).await?;
-        let (addresses, source) = (attachment.addresses.clone(), attachment.egress_source());
-        let failure = |source| NetworkError::Listener { container: attachment.container.clone(), source };
-        let namespace = Arc::new(attachment.namespace.try_clone().map_err(failure)?);
+        let (addresses, source) = (sandbox.addresses.clone(), sandbox.egress_source());
+        let failure = |source| NetworkError::Listener { container: sandbox.container.clone(), source };
+        let namespace = Arc::new(sandbox.namespace.try_clone().map_err(failure)?);
         in_namespace(namespace, move || links::change_container(&former, &addresses, source)).await??;
-        let names = self.served().get(&attachment.container).map(|resolver| resolver.places.clone());
+        let names = self.served().get(&sandbox.container).map(|resolver| resolver.places.clone());
         self.directory.remove_container(&names.unwrap_or_default());
-        self.connect(attachment, true).await
+        self.connect(sandbox, true).await
     }
 
-    async fn connect(&self, mut attachment: Attachment, adopt: bool) -> Result<Attached> {
-        let container = attachment.container.clone();
+    async fn connect(&self, mut sandbox: Sandbox, adopt: bool) -> Result<Attached> {
+        let container = sandbox.container.clone();
         let id_letters = |letter: u8| letter.is_ascii_alphanumeric() || b"-_.".contains(&letter);
         if container.is_empty() || container.starts_with('.') || !container.bytes().all(id_letters) {
             return Err(NetworkError::Container(container));
         }
         if !self.ipv6 {
-            attachment.addresses.iter_mut().for_each(|entry| entry.subnet6 = None);
+            sandbox.addresses.iter_mut().for_each(|entry| entry.subnet6 = None);
         }
         let link = links::link_name(&container);
-        let mac = links::shown_mac(links::container_mac(&attachment.addresses));
-        let egress_source = attachment.egress_source();
+        let mac = links::shown_mac(links::container_mac(&sandbox.addresses));
+        let egress_source = sandbox.egress_source();
         let container_link = ContainerLink {
             index: 0,
             link: link.clone(),
-            addresses: attachment.addresses.clone(),
+            addresses: sandbox.addresses.clone(),
             egress_source,
-            published: attachment.published,
-            name: attachment.names.first().unwrap_or(&container).clone(),
-            of_task: attachment.task.is_some(),
-            mtu: attachment.mtu,
+            published: sandbox.published,
+            name: sandbox.names.first().unwrap_or(&container).clone(),
+            of_task: sandbox.task.is_some(),
+            mtu: sandbox.mtu,
         };
         if !adopt {
             self.end_dns(&container);
         }
         let id = container.clone();
-        let namespace = Arc::new(attachment.namespace);
+        let namespace = Arc::new(sandbox.namespace);
         let far = Arc::clone(&namespace);
         let (adopted, index) =
             self.host.call(move |host| host.connect(&id, container_link, far.as_fd(), adopt)).await?;
         let inside = Inside {
             container: container.clone(),
             namespace,
-            addresses: attachment.addresses,
+            addresses: sandbox.addresses,
             egress_source,
-            nameservers: attachment.nameservers,
-            links: attachment.links,
-            network_names: attachment.network_names,
+            nameservers: sandbox.nameservers,
+            links: sandbox.links,
+            network_names: sandbox.network_names,
             adopted,
         };
-        let names = names_of(&container, attachment.task, attachment.names);
+        let names = names_of(&container, sandbox.task, sandbox.names);
         let name = link.clone();
         let served = async {
             self.serve(inside, names).await?;

@@ -157,7 +157,7 @@ fn the_background_finds_it_by_itself() {
 }
 
 #[test]
-fn a_blocked_port_is_told_from_a_host_that_is_not_there() {
+fn a_blocked_port_is_distinguished_from_a_host_that_is_not_there() {
     in_lab(|lab| async move {
         let [one, two] = Node::several(&lab).await;
         follow(1, &[&one, &two], &[]).await;

@@ -60,7 +60,7 @@ fn a_restart_under_traffic_loses_nothing() {
             drop::<Network>(network);
             network = lab.open().await;
             for cell in &cells {
-                network.readopt(cell.attachment()).await.unwrap();
+                network.readopt(cell.sandbox()).await.unwrap();
             }
             network.collect(&ids(&[&cells[0], &cells[1]])).await.unwrap();
             network.apply(&table(version, vec![web()])).await.unwrap();
@@ -78,7 +78,7 @@ fn what_is_left_of_dead_containers_is_collected() {
         let lost = Cell::attached(&network, "lost", vec![on(1, 6)]).await;
         drop(network);
         let network = lab.open().await;
-        network.readopt(kept.attachment()).await.unwrap();
+        network.readopt(kept.sandbox()).await.unwrap();
         network.collect(&ids(&[&kept])).await.unwrap();
         assert_eq!(network.observed().await.unwrap().links.len(), 1);
         assert_eq!(lab.store.names(), ["dns-kept"]);
@@ -102,9 +102,9 @@ fn a_container_of_which_nothing_is_known_keeps_its_addresses() {
         network.apply(&table(1, vec![web()])).await.unwrap();
         drop(network);
         let network = lab.open().await;
-        network.readopt(cells[0].attachment()).await.unwrap();
-        let attachment = cells[1].attachment();
-        network.readopt(crate::Attachment { addresses: Vec::new(), ..attachment }).await.unwrap();
+        network.readopt(cells[0].sandbox()).await.unwrap();
+        let sandbox = cells[1].sandbox();
+        network.readopt(crate::Sandbox { addresses: Vec::new(), ..sandbox }).await.unwrap();
         network.collect(&ids(&[&cells[0], &cells[1]])).await.unwrap();
         network.apply(&table(2, vec![web()])).await.unwrap();
         assert_eq!(network.audit(false).await.unwrap(), []);
@@ -144,15 +144,15 @@ fn a_failed_attachment_leaves_nothing() {
             target: 80,
             address: None,
         });
-        let error = network.attach(cell.attachment()).await.unwrap_err();
+        let error = network.attach(cell.sandbox()).await.unwrap_err();
         assert!(matches!(error, NetworkError::Port(_)), "{error}");
         drop(taken);
         assert!(network.observed().await.unwrap().links.is_empty());
         assert!(lab.store.names().is_empty());
         cell.id = "../etc".into();
-        assert!(matches!(network.attach(cell.attachment()).await, Err(NetworkError::Container(_))));
+        assert!(matches!(network.attach(cell.sandbox()).await, Err(NetworkError::Container(_))));
         cell.id = "web".into();
-        network.attach(cell.attachment()).await.unwrap();
+        network.attach(cell.sandbox()).await.unwrap();
     });
 }
 
@@ -165,7 +165,7 @@ fn a_hundred_attachments_cost_the_same_each() {
         for part in 1..=100 {
             let cell = Cell::new(&format!("cell{part}"), vec![on(1, part)]);
             let start = std::time::Instant::now();
-            network.attach(cell.attachment()).await.unwrap();
+            network.attach(cell.sandbox()).await.unwrap();
             times.push(start.elapsed());
             cells.push(cell);
         }
@@ -209,7 +209,7 @@ fn the_first_packet_to_a_new_container_arrives() {
         for part in 1..=30 {
             let cell = Cell::new(&format!("cell{part}"), vec![on(1, part)]);
             crate::lab::echo(&cell.namespace, 9, "here");
-            network.attach(cell.attachment()).await.unwrap();
+            network.attach(cell.sandbox()).await.unwrap();
             socket.send_to(b"?", (cell.address(), 9)).unwrap();
             assert_eq!(socket.recv(&mut [0; 8]).unwrap(), 4, "container {part}");
         }
@@ -224,7 +224,7 @@ fn containers_may_come_and_go_at_the_same_time() {
             let network = std::sync::Arc::clone(&network);
             tokio::spawn(async move {
                 let cell = Cell::new(&format!("cell{part}"), vec![on(1, part)]);
-                network.attach(cell.attachment()).await.unwrap();
+                network.attach(cell.sandbox()).await.unwrap();
                 if part.is_multiple_of(2) {
                     network.detach(&cell.id).await.unwrap();
                 }

@@ -134,7 +134,7 @@ fn without_the_right_key_nothing_goes_and_nothing_goes_plain() {
 }
 
 #[test]
-fn a_sealed_link_that_cannot_be_had_is_told_and_nothing_goes_plain() {
+fn a_sealed_link_that_cannot_be_had_is_reported_and_nothing_goes_plain() {
     in_lab(|lab| async move {
         let [one, two] = Node::several(&lab).await;
         let nodes = [&one, &two];

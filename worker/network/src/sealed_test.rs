@@ -40,7 +40,7 @@ fn an_encrypted_network_works_as_any_other_and_nobody_on_the_way_can_read_it() {
 }
 
 #[test]
-fn what_a_task_refuses_is_told_and_not_in_the_clear() {
+fn what_a_task_refuses_is_reported_and_not_in_the_clear() {
     in_lab(|lab| async move {
         let [one, two] = Node::several(&lab).await;
         let asker = one.cell("asker", vec![on(1, 5)]).await;

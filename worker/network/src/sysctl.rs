@@ -11,7 +11,7 @@ use crate::{NetworkError, Result};
 
 const FORWARD: (&str, &str) = ("net/ipv4/ip_forward", "1");
 const FORWARD6: (&str, &str) = ("net/ipv6/conf/all/forwarding", "1");
-/// Folder with the IPv6 settings of each link.
+/// Directory with the IPv6 settings of each link.
 const LINKS6: &str = "net/ipv6/conf";
 
 /// The `rp_filter` of a link: a packet's source needs a route back, but through any link. The kernel uses the

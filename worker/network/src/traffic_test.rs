@@ -108,7 +108,7 @@ fn a_container_of_its_own_may_publish() {
             target: 80,
             address: None,
         });
-        network.attach(cell.attachment()).await.unwrap();
+        network.attach(cell.sandbox()).await.unwrap();
         cell.serve(80);
         assert_eq!(ask(&lab.client, HOST, 8081).unwrap(), format!("alone {CLIENT}"));
         network.apply(&table(1, vec![])).await.unwrap();
@@ -228,7 +228,7 @@ fn a_steady_udp_sender_is_answered_whenever_its_port_leads_somewhere() {
             let mut cell = Cell::new(id, vec![on(1, part)]);
             cell.published.push(port(5353));
             echo(&cell.namespace, 53, id);
-            network.attach(cell.attachment()).await.unwrap();
+            network.attach(cell.sandbox()).await.unwrap();
             until_answer(&socket, id);
             network.detach(id).await.unwrap();
         }
@@ -286,8 +286,8 @@ fn a_connection_to_a_drained_task_goes_on_until_the_task_ends() {
         drop(network);
         let network = lab.open().await;
         assert_eq!(line.exchange().unwrap(), "old hello\n");
-        network.readopt(old.attachment()).await.unwrap();
-        network.readopt(new.attachment()).await.unwrap();
+        network.readopt(old.sandbox()).await.unwrap();
+        network.readopt(new.sandbox()).await.unwrap();
         network.apply(&table(3, vec![web(&new)])).await.unwrap();
         assert_eq!(line.exchange().unwrap(), "old hello\n");
         network.detach("old").await.unwrap();
@@ -330,7 +330,7 @@ fn calls_may_be_made_from_any_task() {
     in_lab(|lab| async move {
         let network = lab.open().await;
         let cell = Cell::new("one", vec![on(1, 5)]);
-        let attach = network.attach(cell.attachment());
+        let attach = network.attach(cell.sandbox());
         sendable(&attach);
         attach.await.unwrap();
         let empty = table(1, vec![]);

@@ -143,7 +143,7 @@ fn tasks_without_ipv6_get_none_of_its_connections() {
 }
 
 #[test]
-fn what_a_task_refuses_is_told_across_hosts() {
+fn what_a_task_refuses_is_reported_across_hosts() {
     in_lab(|lab| async move {
         let [one, two] = Node::several(&lab).await;
         let asker = one.cell("asker", vec![on6(1, 5)]).await;

@@ -61,7 +61,7 @@ fn what_a_former_daemon_left_goes_with_the_first_table() {
 }
 
 #[test]
-fn a_taken_port_is_told_and_the_rest_of_the_table_holds() {
+fn a_taken_port_is_reported_and_the_rest_of_the_table_holds() {
     in_lab(|lab| async move {
         let [one, two] = Node::several(&lab).await;
         let here = one.cell("here", vec![on(1, 5)]).await;

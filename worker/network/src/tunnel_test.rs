@@ -65,7 +65,7 @@ fn hosts_that_check_sources_strictly_are_no_hindrance() {
 }
 
 #[test]
-fn what_a_task_refuses_is_told_across_hosts() {
+fn what_a_task_refuses_is_reported_across_hosts() {
     in_lab(|lab| async move {
         let [one, two] = Node::several(&lab).await;
         let asker = one.cell("asker", vec![on(1, 5)]).await;

@@ -11,7 +11,7 @@ pub struct Settings {
     /// Registries whose certificates are not checked and that may use plain HTTP, as in dockerd's
     /// `insecure-registries`: `HOST[:PORT]` or a CIDR range. Loopback addresses are always included.
     pub insecure: Vec<String>,
-    /// Folders with the layout of Docker's `certs.d`: `HOST[:PORT]/*.crt` are authorities, `*.cert` with
-    /// `*.key` are client certificates. For each registry the first folder that has an entry for it is used.
+    /// Directories with the layout of Docker's `certs.d`: `HOST[:PORT]/*.crt` are authorities, `*.cert` with
+    /// `*.key` are client certificates. For each registry the first directory that has an entry for it is used.
     pub certificates: Vec<PathBuf>,
 }

@@ -90,7 +90,7 @@ async fn old_and_too_large_manifests_are_refused_by_name() {
 }
 
 #[tokio::test]
-async fn what_does_not_exist_is_told_apart() {
+async fn what_does_not_exist_is_distinguished() {
     let server = Server::start();
     server.push_image("a/app", "v1", &[]);
     let error = repository(&server).resolve("v2").await.unwrap_err();

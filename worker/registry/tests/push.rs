@@ -36,13 +36,13 @@ async fn a_blob_arrives_whole_and_tells_how_far_it_is() {
         let (file, descriptor, bytes) = file(&server, 1 << 20);
         let repository = repository(&server);
         assert!(!repository.has_blob(&descriptor.digest).await.unwrap());
-        let told = Mutex::new(Vec::new());
+        let reported = Mutex::new(Vec::new());
         repository
-            .push_blob(&descriptor, file.path(), &|sent| told.lock().unwrap().push(sent))
+            .push_blob(&descriptor, file.path(), &|sent| reported.lock().unwrap().push(sent))
             .await
             .unwrap();
         assert!(server.blob("a/app", &descriptor.digest).unwrap() == bytes, "{only_parts}");
-        assert_eq!(told.lock().unwrap().last(), Some(&descriptor.size));
+        assert_eq!(reported.lock().unwrap().last(), Some(&descriptor.size));
         assert!(repository.has_blob(&descriptor.digest).await.unwrap());
     }
 }

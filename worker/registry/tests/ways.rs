@@ -102,14 +102,14 @@ async fn a_mirror_with_wrong_content_is_left_out_afterwards() {
 async fn a_registrys_own_authority_is_trusted_once_it_is_in_certs_d() {
     let server = Server::start_tls();
     let digest = server.push_image("app", "v1", &[]);
-    let folder = tempfile::tempdir().unwrap();
-    let certificates = vec![PathBuf::from("/nonexistent"), folder.path().to_owned()];
+    let dir = tempfile::tempdir().unwrap();
+    let certificates = vec![PathBuf::from("/nonexistent"), dir.path().to_owned()];
     let client = checking_registries(Settings { certificates, ..Settings::default() }).unwrap();
     let repository = client.repository(server.address(), "app", None);
     let error = repository.resolve("v1").await.unwrap_err();
     assert!(matches!(error, Error::Certificate { .. }), "{error}");
     assert!(error.to_string().contains("certs.d/127.0.0.1:"), "{error}");
-    let own = folder.path().join(server.address());
+    let own = dir.path().join(server.address());
     std::fs::create_dir(&own).unwrap();
     std::fs::write(own.join("ca.crt"), server.authority().unwrap()).unwrap();
     assert_eq!(repository.resolve("v1").await.unwrap().digest, digest);
@@ -120,11 +120,11 @@ async fn a_tag_is_not_looked_up_without_encryption() {
     let (server, plain) = (Server::start_tls(), Server::start());
     let digest = plain.push_image("app", "v1", &[]);
     server.faults(|faults| faults.manifests_at = Some(plain.url()));
-    let folder = tempfile::tempdir().unwrap();
-    let own = folder.path().join(server.address());
+    let dir = tempfile::tempdir().unwrap();
+    let own = dir.path().join(server.address());
     std::fs::create_dir(&own).unwrap();
     std::fs::write(own.join("ca.crt"), server.authority().unwrap()).unwrap();
-    let certificates = vec![folder.path().to_owned()];
+    let certificates = vec![dir.path().to_owned()];
     let client = checking_registries(Settings { certificates, ..Settings::default() }).unwrap();
     let repository = client.repository(server.address(), "app", None);
     for error in [repository.resolve("v1").await.unwrap_err(), repository.manifest("v1").await.unwrap_err()] {

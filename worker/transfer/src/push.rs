@@ -98,8 +98,8 @@ impl Target<'_> {
             }
         }
         counter.set(LayerStep::Moving);
-        let (folder, source) = (self.transfers.images.scratch()?, Arc::clone(&sending));
-        let (file, layer) = tokio::task::spawn_blocking(move || compress(&source, index, &folder))
+        let (dir, source) = (self.transfers.images.scratch()?, Arc::clone(&sending));
+        let (file, layer) = tokio::task::spawn_blocking(move || compress(&source, index, &dir))
             .await
             .map_err(|_| TransferError::Stopped)??;
         let entry = Entry::new(&layer.media_type, layer.digest.clone(), layer.size);
@@ -138,12 +138,12 @@ impl Target<'_> {
         let bytes = sending.config();
         let entry = Entry::new(DOCKER_CONFIG, digest(&Sha256::digest(bytes)), bytes.len() as u64);
         if !self.repository.has_blob(&entry.digest).await? {
-            let folder = self.transfers.images.scratch()?;
-            let file = NamedTempFile::new_in(&folder).and_then(|file| {
+            let dir = self.transfers.images.scratch()?;
+            let file = NamedTempFile::new_in(&dir).and_then(|file| {
                 std::fs::write(file.path(), bytes)?;
                 Ok(file)
             });
-            let file = file.map_err(failed(&folder))?;
+            let file = file.map_err(failed(&dir))?;
             self.repository.push_blob(&entry.descriptor(), file.path(), &|_| {}).await?;
         }
         Ok(entry)
@@ -155,14 +155,14 @@ impl Target<'_> {
 fn compress(
     sending: &Sending,
     index: usize,
-    folder: &Path,
+    dir: &Path,
 ) -> Result<(NamedTempFile, RemoteLayer), TransferError> {
-    let file = NamedTempFile::new_in(folder).map_err(failed(folder))?;
+    let file = NamedTempFile::new_in(dir).map_err(failed(dir))?;
     let target = Digesting { file: file.as_file(), hasher: Sha256::new(), bytes: 0 };
     // Networks are usually faster than the higher compression levels.
     let mut encoder = GzEncoder::new(target, Compression::fast());
     sending.tar(index, &mut encoder)?;
-    let Digesting { hasher, bytes: size, .. } = encoder.finish().map_err(failed(folder))?;
+    let Digesting { hasher, bytes: size, .. } = encoder.finish().map_err(failed(dir))?;
     let layer = RemoteLayer { media_type: DOCKER_LAYER.to_owned(), digest: digest(&hasher.finalize()), size };
     Ok((file, layer))
 }
@@ -192,7 +192,7 @@ fn digest(hash: &[u8]) -> String {
     format!("sha256:{digits}")
 }
 
-fn failed(folder: &Path) -> impl FnOnce(std::io::Error) -> TransferError {
-    let directory = PathBuf::from(folder).display().to_string();
+fn failed(dir: &Path) -> impl FnOnce(std::io::Error) -> TransferError {
+    let directory = PathBuf::from(dir).display().to_string();
     move |source| TransferError::Compress { directory, source }
 }

@@ -36,8 +36,8 @@ mod tests {
     fn links_are_removed_but_not_followed() {
         let home = tempfile::tempdir().unwrap();
         let path = |name: &str| home.path().join(name);
-        for folder in ["outside", "top/a/b", "top/c"] {
-            fs::create_dir_all(path(folder)).unwrap();
+        for dir in ["outside", "top/a/b", "top/c"] {
+            fs::create_dir_all(path(dir)).unwrap();
         }
         fs::write(path("outside/kept"), "kept").unwrap();
         fs::write(path("top/a/b/file"), "123").unwrap();

@@ -18,9 +18,9 @@ pub struct StackBuild {
     pub names: Vec<String>,
     /// True if the file names the image, so that a registry may have it.
     pub is_named: bool,
-    /// The absolute path of the folder with the files to copy.
+    /// The absolute path of the directory with the files to copy.
     pub context: PathBuf,
-    /// The Dockerfile, if it is not the one in that folder.
+    /// The Dockerfile, if it is not the one in that directory.
     pub dockerfile: Option<PathBuf>,
     /// The Dockerfile's text, if it is in the stack file.
     pub inline: Option<String>,
@@ -87,7 +87,7 @@ pub(super) fn build(
     }
     build.dockerfile = build.dockerfile.map(|path| build.context.join(path));
     if is_remote(&build.context.to_string_lossy()) {
-        field.refuse(out, "a repository cannot be built directly: clone it, and name its folder");
+        field.refuse(out, "a repository cannot be built directly: clone it, and name its directory");
     }
     if build.dockerfile.is_some() && build.inline.is_some() {
         field.refuse(out, "dockerfile and dockerfile_inline exclude each other: leave out one of them");

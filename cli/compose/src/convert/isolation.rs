@@ -24,14 +24,14 @@ pub(super) fn isolation(
                     .text(&mut Findings::default())
                     .filter(|text| !text.starts_with('/') && text.contains('='))
                 {
-                    Some(name) => spec.surroundings.vendor_devices.push(VendorDevice::Named(name)),
+                    Some(name) => spec.host_settings.vendor_devices.push(VendorDevice::Named(name)),
                     None => spec.devices.extend(device(&item, out)),
                 }
             }
         }
         "device_cgroup_rules" => {
             let rule = |text: &str| text.parse::<DeviceRule>().map_err(|error| error.reason);
-            spec.surroundings.device_rules =
+            spec.host_settings.device_rules =
                 entry.items(out).iter().filter_map(|item| item.parsed(out, rule)).collect();
         }
         "shm_size" => spec.shm_bytes = entry.parsed(out, parse_bytes).unwrap_or_default(),
@@ -91,7 +91,7 @@ fn security(item: &Field<'_>, spec: &mut ContainerSpec, caller: Caller<'_>, out:
         ("seccomp", "unconfined") => spec.seccomp = SeccompMode::Unconfined,
         ("seccomp", "builtin" | "default") => spec.seccomp = SeccompMode::Default,
         ("seccomp", path) if text != "seccomp" => match seccomp_profile(path, caller) {
-            Ok(profile) => spec.surroundings.seccomp_profile = Some(profile),
+            Ok(profile) => spec.host_settings.seccomp_profile = Some(profile),
             Err(reason) => item.refuse(out, reason),
         },
         ("apparmor", profile) if text != "apparmor" => profile.clone_into(&mut spec.apparmor),

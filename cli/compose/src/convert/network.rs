@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use skep_model::{NetworkAttachment, NetworkMode, NetworkSpec, NetworkTarget, STACK_LABEL};
+use skep_model::{NetworkMode, NetworkSpec, NetworkTarget, STACK_LABEL, ServiceNetwork};
 
 use super::environment::labels;
 use super::ipam::{driver_opts, ipam};
@@ -46,11 +46,11 @@ impl Networks {
         service: &str,
         mode: &mut NetworkMode,
         out: &mut Findings,
-    ) -> Vec<NetworkAttachment> {
+    ) -> Vec<ServiceNetwork> {
         let before = out.all.len();
         let mut only_bridge = true;
         let fields = field.map(|field| field.entries(out)).unwrap_or_default();
-        let mut attachments: Vec<NetworkAttachment> = Vec::new();
+        let mut attachments: Vec<ServiceNetwork> = Vec::new();
         let mut attached = BTreeSet::new();
         for entry in &fields {
             let name_bytes = self.declared.get(entry.key).map_or(0, |network| network.spec.name.len());
@@ -73,7 +73,7 @@ impl Networks {
                 (_, name) if !attached.insert(name.to_owned()) => {
                     entry.refuse_key(out, "is the same network as another one here: remove one of them");
                 }
-                _ => attachments.push(NetworkAttachment { target, aliases }),
+                _ => attachments.push(ServiceNetwork { target, aliases }),
             }
             only_bridge = false;
         }
@@ -83,7 +83,7 @@ impl Networks {
         {
             network.used = true;
             let target = NetworkTarget::Name(network.spec.name.clone());
-            attachments.push(NetworkAttachment { target, aliases: vec![service.to_owned()] });
+            attachments.push(ServiceNetwork { target, aliases: vec![service.to_owned()] });
         }
         attachments
     }

@@ -75,7 +75,7 @@ fn container(
 ) {
     if process(entry, spec, caller, out)
         || isolation(entry, spec, caller, out)
-        || sharing(entry, &mut spec.surroundings, out)
+        || sharing(entry, &mut spec.host_settings, out)
     {
         return;
     }

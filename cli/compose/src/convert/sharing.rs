@@ -1,12 +1,12 @@
 //! Converts the keys that say how a container shares its node's CPUs, disks and graphics cards.
 
-use skep_model::{DiskLimit, DiskLimitKind, Surroundings, VendorDevice};
+use skep_model::{DiskLimit, DiskLimitKind, HostSettings, VendorDevice};
 
 use crate::reader::{Field, Findings};
 use crate::words::parse_bytes;
 
 /// Reads one of these keys. Returns false if the key is a different one.
-pub(super) fn sharing(entry: &Field<'_>, spec: &mut Surroundings, out: &mut Findings) -> bool {
+pub(super) fn sharing(entry: &Field<'_>, spec: &mut HostSettings, out: &mut Findings) -> bool {
     match entry.key {
         "cpu_shares" => spec.shares.cpu_shares = entry.number(out).unwrap_or_default(),
         "cpuset" => spec.shares.cpus = entry.word(out).unwrap_or_default(),
@@ -35,7 +35,7 @@ fn is_of_node(text: &str) -> Result<bool, String> {
     }
 }
 
-fn disks(part: &Field<'_>, spec: &mut Surroundings, out: &mut Findings) {
+fn disks(part: &Field<'_>, spec: &mut HostSettings, out: &mut Findings) {
     let kind = match part.key {
         "weight" => {
             spec.shares.disk_weight =

@@ -74,8 +74,8 @@ fn tell(root: &Node, path: &[&str], message: String, out: &mut Findings) {
     let at = root.locate(path);
     let path = path.join(".");
     // Errors of single values were already reported when they were read.
-    let told = |finding: &Finding| finding.path == path || finding.path.starts_with(&format!("{path}["));
-    if !out.all.iter().any(told) {
+    let reported = |finding: &Finding| finding.path == path || finding.path.starts_with(&format!("{path}["));
+    if !out.all.iter().any(reported) {
         out.all.push(Finding::new(at, &path, message));
     }
 }
@@ -105,8 +105,8 @@ fn service_path<'a>(service: &'a ServiceSpec, caller: Caller<'_>, error: &Invali
         ("task.container.shares.cpu_shares", &["cpu_shares"]),
         ("task.container.shares.swappiness", &["mem_swappiness"]),
         ("task.container.shares.disk_weight", &["blkio_config"]),
-        ("task.container.surroundings.disks", &["blkio_config"]),
-        ("task.container.surroundings.domain", &["domainname"]),
+        ("task.container.host_settings.disks", &["blkio_config"]),
+        ("task.container.host_settings.domain", &["domainname"]),
         ("task.log_driver", &["logging"]),
         ("task.placement", &["deploy", "placement"]),
         ("task.container.stop_grace", &["stop_grace_period"]),

@@ -31,7 +31,7 @@ pub(super) fn container(spec: &mut Fields, declared: &mut Declared<'_>, out: &mu
             file(found, declared.config(&name))
         }),
     );
-    surroundings(spec, out);
+    host_settings(spec, out);
     isolation(spec, out);
 }
 
@@ -52,7 +52,7 @@ fn process(spec: &mut Fields, out: &mut Section) {
     out.put("pre_stop", spec.each("PreStop", hook));
 }
 
-fn surroundings(spec: &mut Fields, out: &mut Section) {
+fn host_settings(spec: &mut Fields, out: &mut Section) {
     let hosts = spec.words("Hosts").into_iter().flat_map(|line| host_names(&line)).collect::<Vec<_>>();
     out.put("extra_hosts", hosts);
     spec.within("DNSConfig", |dns| {

@@ -10,7 +10,7 @@ use super::network;
 use super::section::Section;
 use super::swarm::SwarmObjects;
 
-/// Folder beside the stack files with the contents of configs.
+/// Directory beside the stack files with the contents of configs.
 const CONFIGS: &str = "configs";
 
 /// One section of a stack file that services refer to, by its keys.

@@ -21,7 +21,7 @@ pub struct StackFile {
     pub before: Vec<String>,
     /// What the file cannot say, or what Skep does not have.
     pub lost: Vec<String>,
-    /// The names of the configs whose content must be in the folder `configs` beside the file, in files of that
+    /// The names of the configs whose content must be in the directory `configs` beside the file, in files of that
     /// name.
     pub configs: BTreeSet<String>,
 }

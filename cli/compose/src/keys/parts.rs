@@ -11,8 +11,8 @@ pub(super) const ENV_FILE: &[Key] = &[
 
 /// `build`.
 pub(super) const BUILD: &[Key] = &[
-    honoured("context", "The folder with the files to copy"),
-    honoured("dockerfile", "The Dockerfile, if it is not the one in that folder"),
+    honoured("context", "The directory with the files to copy"),
+    honoured("dockerfile", "The Dockerfile, if it is not the one in that directory"),
     honoured("dockerfile_inline", "The Dockerfile's text"),
     honoured("args", "Build arguments; without a value, that of the environment is used"),
     honoured("target", "The stage to build").of(Shape::Text),
@@ -23,7 +23,7 @@ pub(super) const BUILD: &[Key] = &[
     honoured("pull", "Whether base images are always pulled").of(Shape::Switch),
     honoured("tags", "Additional names of the image"),
     honoured("secrets", "Secrets for `RUN --mount=type=secret`").of(Shape::Keys(CONTENT)),
-    ignored("additional_contexts", "Copy the files into the folder first"),
+    ignored("additional_contexts", "Copy the files into the directory first"),
     ignored("cache_from", "Results of earlier builds are used anyway"),
     ignored("cache_to", "Results of earlier builds are kept anyway"),
     ignored("entitlements", "Steps have a container's usual rights"),
@@ -81,7 +81,7 @@ pub(super) const MOUNT: &[Key] = &[
     honoured("volume", "Options of volumes").of(Shape::Keys(&[
         honoured("nocopy", "Whether a new volume stays empty instead of getting the image's files")
             .of(Shape::Switch),
-        honoured("subpath", "The folder of the volume that is mounted"),
+        honoured("subpath", "The directory of the volume that is mounted"),
         honoured("labels", "Labels of a new volume"),
     ])),
     honoured("tmpfs", "Options of in-memory file systems")

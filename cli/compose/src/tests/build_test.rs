@@ -44,14 +44,14 @@ secrets: {key: {file: key.txt}, word: {environment: TOKEN}}
 }
 
 #[test]
-fn what_cannot_be_built_is_told() {
-    for (build, told) in [
-        ("https://example.com/app.git", "clone it, and name its folder"),
+fn what_cannot_be_built_is_reported() {
+    for (build, reported) in [
+        ("https://example.com/app.git", "clone it, and name its directory"),
         ("{dockerfile: a, dockerfile_inline: FROM b}", "exclude each other"),
         ("{contex: .}", "did you mean 'context'?"),
         ("{secrets: [nobody]}", "'nobody' is not declared"),
     ] {
         let refused = world().builds(&format!("services: {{web: {{build: {build}}}}}")).unwrap_err();
-        assert!(refused.contains(told), "{build}: {refused}");
+        assert!(refused.contains(reported), "{build}: {refused}");
     }
 }

@@ -77,9 +77,9 @@ fn a_name_from_a_variable_that_is_not_set_is_none() {
 }
 
 #[test]
-fn what_is_wrong_with_a_content_is_told_where_it_stands() {
+fn what_is_wrong_with_a_content_is_reported_where_it_stands() {
     let large = "x".repeat(skep_model::limits::CONFIG_BYTES_MAX + 1);
-    for (section, content, told) in [
+    for (section, content, reported) in [
         ("secrets", "{file: none.txt}", "2:21: secrets.c.file: cannot read /srv/app/none.txt: "),
         ("secrets", "{file: empty}", "secrets.c.file: is empty: a secret has at least one byte"),
         ("secrets", "{environment: NONE}", "secrets.c.environment: the variable NONE is not set"),
@@ -91,7 +91,7 @@ fn what_is_wrong_with_a_content_is_told_where_it_stands() {
     ] {
         let text = format!("services: {{web: {{image: a}}}}\n{section}: {{c: {content}}}");
         let error = world().load(&[&text]).unwrap_err();
-        assert!(error.contains(told), "{section}: {error}");
+        assert!(error.contains(reported), "{section}: {error}");
     }
 }
 

@@ -35,10 +35,10 @@ fn a_misspelt_dependency_is_refused() {
     for settings in
         ["condition: service_completed_successfully", "condition: service_healthy", "required: true"]
     {
-        let told = load(&format!("{{migarte: {{{settings}}}}}")).unwrap_err();
+        let reported = load(&format!("{{migarte: {{{settings}}}}}")).unwrap_err();
         assert!(
-            told.ends_with("there is no service 'migarte' in the stack: did you mean 'migrate'?"),
-            "{told}"
+            reported.ends_with("there is no service 'migarte' in the stack: did you mean 'migrate'?"),
+            "{reported}"
         );
     }
     assert!(load("{other: {condition: service_healthy, required: false}}").unwrap().warnings.is_empty());

@@ -59,8 +59,8 @@ fn what_compose_does_and_skep_does_not_is_named() {
         ("entrypoint: []", "entrypoint: has no effect without 'command'"),
         ("volumes: ['/a:/b', '/c:/b/']", "volumes: has no effect: the item in line 1 replaces it"),
     ] {
-        let told = warnings(&world.up(&[&web(keys)]).unwrap());
-        assert!(told.contains(words) && told.lines().count() == 1, "{keys}: {told}");
+        let reported = warnings(&world.up(&[&web(keys)]).unwrap());
+        assert!(reported.contains(words) && reported.lines().count() == 1, "{keys}: {reported}");
     }
     let shared = web("network_mode: 'container:vpn'");
     assert!(world.up(&[&shared]).unwrap_err().contains("'container:vpn' is not supported"));
@@ -76,15 +76,15 @@ fn a_service_shares_the_network_of_another() {
     let [app, vpn] = &loaded.spec.services[..] else { panic!("two services") };
     assert_eq!((&app.task.network_of, &app.depends_on[0].service), (&vpn.name, &vpn.name));
     assert!(app.task.networks.is_empty() && app.endpoint.ports.is_empty());
-    let told = warnings(&loaded);
-    assert!(told.contains("publish the ports on") && told.contains("set it on 'vpn'"), "{told}");
+    let reported = warnings(&loaded);
+    assert!(reported.contains("publish the ports on") && reported.contains("set it on 'vpn'"), "{reported}");
     for (app, vpn, error) in [
         ("network_mode: 'service:vnp'", "", "no service 'vnp' in the stack"),
         ("network_mode: 'service:app'", "", "cannot share its own network"),
         ("network_mode: 'service:vpn'", "network_mode: 'service:app'", "wait for each other"),
     ] {
-        let told = world.up(&[&file(app, vpn)]).unwrap_err();
-        assert!(told.contains(error), "{told}");
+        let reported = world.up(&[&file(app, vpn)]).unwrap_err();
+        assert!(reported.contains(error), "{reported}");
     }
 }
 
@@ -96,10 +96,10 @@ fn only_some_bind_mounts_ask_for_their_directory() {
     let paths = World::default().as_compose(|caller| outline(&sources(&[&text]), caller)).host_paths;
     let paths: Vec<_> = paths.iter().map(|wanted| wanted.path.to_str().unwrap()).collect();
     assert_eq!(paths, ["/srv/app/short", "/asked"]);
-    let told = warnings(&World::default().load(&[&text]).unwrap());
+    let reported = warnings(&World::default().load(&[&text]).unwrap());
     assert!(
-        told.contains("volumes[3]: create_host_path has no effect") && told.lines().count() == 1,
-        "{told}"
+        reported.contains("volumes[3]: create_host_path has no effect") && reported.lines().count() == 1,
+        "{reported}"
     );
 }
 

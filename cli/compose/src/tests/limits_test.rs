@@ -21,16 +21,16 @@ fn with_file(text: String) -> World {
 
 /// Checks that the only error is this one, and returns it with its place.
 fn refused(world: &World, text: &str, message: &str) -> String {
-    let told = world.load(&[text]).map(drop).unwrap_err();
-    assert!(told.ends_with(message) && told.lines().count() == 1, "{told:.300}");
-    told
+    let reported = world.load(&[text]).map(drop).unwrap_err();
+    assert!(reported.ends_with(message) && reported.lines().count() == 1, "{reported:.300}");
+    reported
 }
 
 #[test]
 fn port_ranges_are_limited() {
     let text = web(&format!("ports: [{}]", "'1-65535', ".repeat(200)));
-    let told = refused(&World::default(), &text, VALUES);
-    assert!(told.contains("services.web.ports: "), "{told}");
+    let reported = refused(&World::default(), &text, VALUES);
+    assert!(reported.contains("services.web.ports: "), "{reported}");
 }
 
 #[test]
@@ -46,8 +46,8 @@ fn aliases_are_limited_in_bytes_and_depth() {
 fn variables_are_limited() {
     let doubled = each(16, |level| format!("A{}=$A{level}$A{level}\n", level + 1));
     let file = format!("A0=123456789012345\n{doubled}{}", each(5000, |index| format!("B{index}=$A16\n")));
-    let (line, told) = read_variables(&file, &|_| None, &|_| None).map(drop).unwrap_err();
-    assert!(line < 100 && told.ends_with("the limit of 64 MiB"), "{line}: {told}");
+    let (line, reported) = read_variables(&file, &|_| None, &|_| None).map(drop).unwrap_err();
+    assert!(line < 100 && reported.ends_with("the limit of 64 MiB"), "{line}: {reported}");
     assert!(refused(&with_file(file), &web("env_file: file"), BYTES).contains("services.web.env_file[0]: "));
     let world = World { variables: [("A", &*"x".repeat(1_000_000).leak())].into(), ..World::default() };
     refused(&world, &web(&format!("command: [{}]", "$A, ".repeat(5000))), BYTES);

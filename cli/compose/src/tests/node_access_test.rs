@@ -90,8 +90,8 @@ fn services_wait_for_others() {
     assert!(db.required);
     assert_eq!(whole("depends_on: [db]").depends_on[0].condition, DependencyCondition::Started);
     let circle = "services: {a: {image: a, depends_on: [b]}, b: {image: b, depends_on: [a]}}";
-    let told = World::default().load(&[circle]).unwrap_err();
-    assert!(told.contains("these services wait for each other: app_a -> app_b -> app_a"), "{told}");
+    let reported = World::default().load(&[circle]).unwrap_err();
+    assert!(reported.contains("these services wait for each other: app_a -> app_b -> app_a"), "{reported}");
 }
 
 #[test]
@@ -119,7 +119,7 @@ fn the_nodes_own_network_has_no_published_ports() {
 }
 
 #[test]
-fn folders_in_memory_are_mounts() {
+fn directories_in_memory_are_mounts() {
     let mounts = whole("tmpfs: [/run, \"/tmp:size=1m,mode=755\"]").task.container.mounts;
     assert_eq!(mounts[0].kind, MountKind::Tmpfs { size_bytes: None, mode: None, options: Vec::new() });
     assert_eq!(
@@ -129,8 +129,8 @@ fn folders_in_memory_are_mounts() {
 }
 
 #[test]
-fn what_has_no_effect_is_told_once_with_its_place() {
-    for (body, told) in [
+fn what_has_no_effect_is_reported_once_with_its_place() {
+    for (body, reported) in [
         ("container_name: x", "compose.yml:4:5: services.web.container_name: has no effect: "),
         (
             "build: {cache_from: [a]}",
@@ -151,7 +151,7 @@ fn what_has_no_effect_is_told_once_with_its_place() {
         ("secrets: []\n    pull_policy: daily", "'daily' has no effect"),
     ] {
         let (_, warnings) = web(body);
-        assert!(warnings.len() == 1 && warnings[0].contains(told), "{body}: {warnings:?}");
+        assert!(warnings.len() == 1 && warnings[0].contains(reported), "{body}: {warnings:?}");
     }
     assert!(web("links: []").1.is_empty());
 }
@@ -179,7 +179,7 @@ fn cpus_disks_and_graphics_cards_are_shared_as_with_run() {
     devices: [vendor.com/card=one]
     blkio_config: {device_read_bps: [{path: /dev/sda, rate: 1mb}]}",
     );
-    let own = spec.task.container.surroundings;
+    let own = spec.task.container.host_settings;
     assert_eq!((own.shares.cpu_shares, &own.shares.cpus[..], own.shares.swappiness), (512, "0-1", None));
     assert!(own.node_cgroups && own.domain == "example.com");
     assert_eq!(format!("{:?}", own.vendor_devices), r#"[Gpus(Some(2)), Named("vendor.com/card=one")]"#);
@@ -189,7 +189,7 @@ fn cpus_disks_and_graphics_cards_are_shared_as_with_run() {
 #[test]
 fn device_rules_quotas_and_seccomp_profiles_take_effect() {
     let spec = whole("device_cgroup_rules: ['c 189:* rmw']\n    cpu_quota: 25000\n    cpu_period: 50ms");
-    assert_eq!(spec.task.container.surroundings.device_rules[0].major, Some(189));
+    assert_eq!(spec.task.container.host_settings.device_rules[0].major, Some(189));
     assert_eq!(spec.task.resources.limits.nano_cpus, 500_000_000);
     assert_eq!(whole("cpu_quota: 25000").task.resources.limits.nano_cpus, 250_000_000);
     assert_eq!(whole("cpu_quota: 25000\n    cpus: 2").task.resources.limits.nano_cpus, 2_000_000_000);
@@ -199,7 +199,7 @@ fn device_rules_quotas_and_seccomp_profiles_take_effect() {
     let world = World { files: files.into(), ..World::default() };
     let load = |keys: &str| world.load(&[&format!("services:\n  web: {{image: a, {keys}}}")]);
     let loaded = load("security_opt: [seccomp=./good.json]").unwrap();
-    let profile = loaded.spec.services[0].task.container.surroundings.seccomp_profile.as_deref();
+    let profile = loaded.spec.services[0].task.container.host_settings.seccomp_profile.as_deref();
     assert_eq!(profile, Some(r#"{"defaultAction":"SCMP_ACT_ALLOW"}"#));
     for (keys, error) in [
         ("security_opt: [seccomp=bad.json]", "bad.json is not a seccomp profile"),

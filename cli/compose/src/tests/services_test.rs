@@ -140,7 +140,7 @@ fn a_variable_without_a_value_takes_the_callers_or_removes_the_images() {
 }
 
 #[test]
-fn texts_from_other_systems_are_told_apart() {
+fn texts_from_other_systems_are_distinguished() {
     let refused =
         |service: &str| World::default().load(&[&format!("services:\n  web:\n{service}")]).unwrap_err();
     for path in ["C:\\data:/data", "c:/data:/data:ro"] {
@@ -180,9 +180,9 @@ secrets: {key: {external: true}}
 }
 
 #[test]
-fn what_cannot_be_is_told_where_it_stands() {
+fn what_cannot_be_is_reported_where_it_stands() {
     let service = |body: &str| read(&format!("services: {{web: {{image: a, {body}}}}}")).unwrap_err();
-    for (body, told) in [
+    for (body, reported) in [
         ("secrets: [none]", "'none' is not declared"),
         ("volumes: [\"none:/x\"]", "volume 'none' is not declared"),
         ("healthcheck: {test: [RUN, x]}", "starts with CMD"),
@@ -196,7 +196,7 @@ fn what_cannot_be_is_told_where_it_stands() {
         ("volumes: [{type: bind, source: /a, target: /b, volume: {nocopy: true}}]", "for type volume only"),
     ] {
         let error = service(body);
-        assert!(error.contains(told), "{body}: {error}");
+        assert!(error.contains(reported), "{body}: {error}");
     }
     let file = read("services: {web: {image: a, secrets: [s]}}\nsecrets: {s: {file: ./s}}").unwrap_err();
     assert!(file.starts_with("compose.yml:2:21: secrets.s.file: cannot read /srv/app/s: "), "{file}");
@@ -205,12 +205,15 @@ fn what_cannot_be_is_told_where_it_stands() {
 }
 
 #[test]
-fn values_in_curly_quotes_are_told() {
+fn values_in_curly_quotes_are_reported() {
     let text = "services:\n  web:\n    image: a\n    command: [“sh”, '“b”']\n    env_file: [.env]\n";
     let world = World { files: [("/srv/app/.env", "A=“1”\n")].into(), ..World::default() };
     let warnings = world.load(&[text]).unwrap().warnings;
-    let told: Vec<String> = warnings.iter().map(ToString::to_string).collect();
-    assert!(told[0].starts_with("compose.yml:4:15: services.web.command[0]: the curly quotes"), "{told:?}");
-    assert!(told[1].contains("/srv/app/.env, line 1: the curly quotes"), "{told:?}");
-    assert_eq!(told.len(), 2);
+    let reported: Vec<String> = warnings.iter().map(ToString::to_string).collect();
+    assert!(
+        reported[0].starts_with("compose.yml:4:15: services.web.command[0]: the curly quotes"),
+        "{reported:?}"
+    );
+    assert!(reported[1].contains("/srv/app/.env, line 1: the curly quotes"), "{reported:?}");
+    assert_eq!(reported.len(), 2);
 }

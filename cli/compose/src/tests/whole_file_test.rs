@@ -96,15 +96,15 @@ fn a_network_is_encrypted_by_dockers_word() {
 }
 
 #[test]
-fn every_problem_is_told_with_its_place() {
+fn every_problem_is_reported_with_its_place() {
     let text = "services:\n  web:\n    image: a\n    volume_driver: b\n    deploy:\n      replicas: many\n  db:\n    imag: true\n";
-    let told = read(text).unwrap_err();
+    let reported = read(text).unwrap_err();
     for part in [
         "compose.yml:4:5: services.web.volume_driver",
         "services.web.deploy.replicas",
         "did you mean 'image'?",
     ] {
-        assert!(told.contains(part), "{part} is not in\n{told}");
+        assert!(reported.contains(part), "{part} is not in\n{reported}");
     }
     assert!(read("services: [").unwrap_err().starts_with("compose.yml:"));
     assert!(read("").is_err());
@@ -138,8 +138,8 @@ networks:
 }
 
 #[test]
-fn what_a_network_cannot_be_is_told_with_its_place() {
-    for (network, told) in [
+fn what_a_network_cannot_be_is_reported_with_its_place() {
+    for (network, reported) in [
         ("{enable_ipv6: maybe}", "networks.app.enable_ipv6"),
         ("{ipam: {config: [{subnet: \"fd00:1::/64\"}]}}", "enable IPv6 for the network"),
         ("{enable_ipv6: true, ipam: {config: [{subnet: \"ff02::/64\"}]}}", "is not for hosts"),
@@ -158,12 +158,12 @@ fn what_a_network_cannot_be_is_told_with_its_place() {
         let text =
             format!("services: {{web: {{image: a, networks: [app]}}}}\nnetworks: {{app: {network}}}\n");
         let refused = read(&text).unwrap_err();
-        assert!(refused.starts_with("compose.yml:2:") && refused.contains(told), "{network}: {refused}");
+        assert!(refused.starts_with("compose.yml:2:") && refused.contains(reported), "{network}: {refused}");
     }
 }
 
 #[test]
-fn folders_make_names() {
+fn directories_make_names() {
     assert_eq!(normalise_project("My App.2"), "myapp2");
     assert_eq!(normalise_project("_x_"), "x");
 }

@@ -34,15 +34,15 @@ impl World {
 
     /// Loads files as `skep up` does.
     pub(super) fn up(&self, texts: &[&str]) -> Result<Loaded, String> {
-        self.as_compose(|caller| load(&sources(texts), caller)).map_err(|problems| told(&problems))
+        self.as_compose(|caller| load(&sources(texts), caller)).map_err(|problems| reported(&problems))
     }
 
     pub(super) fn load(&self, texts: &[&str]) -> Result<Loaded, String> {
-        self.with(|caller| load(&sources(texts), caller)).map_err(|problems| told(&problems))
+        self.with(|caller| load(&sources(texts), caller)).map_err(|problems| reported(&problems))
     }
 
     pub(super) fn builds(&self, text: &str) -> Result<Vec<StackBuild>, String> {
-        self.with(|caller| builds(&sources(&[text]), caller)).map_err(|problems| told(&problems))
+        self.with(|caller| builds(&sources(&[text]), caller)).map_err(|problems| reported(&problems))
     }
 }
 
@@ -58,9 +58,9 @@ pub(super) fn service<'a>(loaded: &'a Loaded, key: &str) -> &'a ServiceSpec {
 
 /// All warnings, one on each line.
 pub(super) fn warnings(loaded: &Loaded) -> String {
-    told(&loaded.warnings)
+    reported(&loaded.warnings)
 }
 
-fn told(problems: &[Problem]) -> String {
+fn reported(problems: &[Problem]) -> String {
     problems.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
 }

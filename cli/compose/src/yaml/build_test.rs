@@ -64,7 +64,7 @@ fn a_merged_block_and_serde_yaml_agree() {
 }
 
 #[test]
-fn duplicate_keys_are_told_with_both_places() {
+fn duplicate_keys_are_reported_with_both_places() {
     let findings = parse("services:\n  web: {}\n  api: {}\n  web: {}\n").unwrap_err();
     assert_eq!(findings.len(), 1);
     assert_eq!(findings[0].at, Position { file: 0, line: 4, column: 3 });

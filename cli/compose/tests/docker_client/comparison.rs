@@ -19,7 +19,7 @@ fn asked_by_client(files: &[PathBuf]) -> Result<Objects, String> {
         .arg("app")
         .env_remove("DOCKER_HOST")
         .env("HOSTNAME", "box")
-        .env("DOCKER_CONFIG", server.folder())
+        .env("DOCKER_CONFIG", server.dir())
         .output()
         .unwrap();
     let asked = server.finish();
@@ -43,8 +43,8 @@ fn both_ask_for_the_same_objects() {
         println!("skipped: there is no docker client here (apt-get install docker.io)");
         return;
     }
-    let folder = files::written();
-    let at = |name: &str| folder.path().join(name);
+    let dir = files::written();
+    let at = |name: &str| dir.path().join(name);
     assert!(asked_by_client(&[at("whole.yml")]).is_ok());
     compare(&[at("whole.yml")]);
     compare(&[at("whole.yml"), at("over.yml")]);
@@ -58,9 +58,8 @@ fn both_ask_for_the_same_objects() {
     }
 }
 
-fn entries(folder: &Path) -> Vec<PathBuf> {
-    let mut all: Vec<PathBuf> =
-        std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
+fn entries(dir: &Path) -> Vec<PathBuf> {
+    let mut all: Vec<PathBuf> = std::fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path()).collect();
     all.sort();
     all
 }

@@ -84,11 +84,11 @@ secrets:
 
 /// Writes the files to a temporary directory.
 pub(crate) fn written() -> TempDir {
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let files =
         [("whole.yml", WHOLE), ("over.yml", OVER), ("web.env", "A=0\nE=5\n"), ("key", "k"), ("site", "s")];
     for (name, text) in files {
-        std::fs::write(folder.path().join(name), text).unwrap();
+        std::fs::write(dir.path().join(name), text).unwrap();
     }
-    folder
+    dir
 }

@@ -12,15 +12,15 @@ use skep_model::SecretId;
 pub(crate) type Asked = Vec<(String, Value)>;
 
 pub(crate) struct Server {
-    folder: tempfile::TempDir,
+    dir: tempfile::TempDir,
     asked: Arc<Mutex<Asked>>,
     thread: JoinHandle<()>,
 }
 
 impl Server {
     pub(crate) fn start() -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        let listener = UnixListener::bind(folder.path().join("socket")).unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let listener = UnixListener::bind(dir.path().join("socket")).unwrap();
         let asked = Arc::new(Mutex::new(Asked::new()));
         let written = Arc::clone(&asked);
         let thread = std::thread::spawn(move || {
@@ -35,21 +35,21 @@ impl Server {
             }
             clients.into_iter().for_each(|client| client.join().unwrap());
         });
-        Self { folder, asked, thread }
+        Self { dir, asked, thread }
     }
 
     /// The temporary directory of the server.
-    pub(crate) fn folder(&self) -> &std::path::Path {
-        self.folder.path()
+    pub(crate) fn dir(&self) -> &std::path::Path {
+        self.dir.path()
     }
 
     pub(crate) fn address(&self) -> String {
-        format!("unix://{}", self.folder.path().join("socket").display())
+        format!("unix://{}", self.dir.path().join("socket").display())
     }
 
     /// Stops the server and returns the recorded requests.
     pub(crate) fn finish(self) -> Asked {
-        drop(UnixStream::connect(self.folder.path().join("socket")).unwrap());
+        drop(UnixStream::connect(self.dir.path().join("socket")).unwrap());
         self.thread.join().unwrap();
         std::mem::take(&mut self.asked.lock().unwrap())
     }

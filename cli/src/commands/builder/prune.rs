@@ -8,7 +8,7 @@ use crate::commands::confirm::confirmed;
 use crate::failure::Failure;
 use crate::output::{self, decimal_size};
 
-/// Remove the build cache: layers that no image has, and the folders of cache mounts.
+/// Remove the build cache: layers that no image has, and the directories of cache mounts.
 #[derive(Debug, Args)]
 pub(crate) struct Prune {
     /// Accepted for compatibility with Docker: the whole cache is removed in any case.

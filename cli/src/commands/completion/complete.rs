@@ -72,8 +72,8 @@ fn candidates(words: Vec<String>) -> Vec<CompletionCandidate> {
     let root = places::with_names(root, &Names::of_line(&words));
     let at = words.len().saturating_sub(1);
     let words: Vec<OsString> = words.into_iter().map(OsString::from).collect();
-    let folder = std::env::current_dir().ok();
-    let mut found = engine::complete(&mut { root }, words, at, folder.as_deref()).unwrap_or_default();
+    let dir = std::env::current_dir().ok();
+    let mut found = engine::complete(&mut { root }, words, at, dir.as_deref()).unwrap_or_default();
     // Flags would hide the names among them: they come after a dash.
     if !typed.starts_with('-') {
         found.retain(|candidate| !candidate.get_value().to_string_lossy().starts_with('-'));

@@ -46,7 +46,7 @@ _skep() {
 complete -F _skep skep
 "#;
 
-/// The last lines serve both ways to load it: `source`, and a file `_skep` in a folder of `fpath`.
+/// The last lines serve both ways to load it: `source`, and a file `_skep` in a directory of `fpath`.
 const ZSH: &str = r#"#compdef skep
 # Completion for skep in zsh.
 _skep() {

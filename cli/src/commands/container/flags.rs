@@ -8,12 +8,12 @@ use skep_model::{DetachKeys, PortConfig};
 use skep_rest::{ContainerCreate, HealthConfig, HostConfig, LogDriver, NetworkingConfig, PortBinding, Words};
 
 use super::attached::Session;
+use super::host_settings::HostSettings;
 use super::network_flag::{self, NetworkFlag};
 use super::refused::Refused;
 use super::settings::Settings;
 use super::shares::Shares;
 use super::signals::OnSignal;
-use super::surroundings::Surroundings;
 use crate::client::{Client, Query};
 use crate::commands::service::flags::{Health, Logging, variables};
 use crate::commands::{Program, image, mount_flag, pairs};
@@ -102,7 +102,7 @@ pub(super) struct Flags {
     #[command(flatten)]
     settings: Settings,
     #[command(flatten)]
-    surroundings: Surroundings,
+    host_settings: HostSettings,
     #[command(flatten)]
     refused: Refused,
     #[command(flatten)]
@@ -233,7 +233,7 @@ impl Flags {
         };
         self.shares.put(&mut host);
         self.settings.put(&mut host)?;
-        self.surroundings.put(&mut host);
+        self.host_settings.put(&mut host);
         Ok(host)
     }
 

@@ -75,7 +75,7 @@ mod tests {
     #[test]
     fn the_keys_are_those_of_docker() {
         assert_eq!(host(&["host=ssh://ann@node1", "skip-tls-verify=false"]).unwrap(), "ssh://ann@node1");
-        for (words, told) in [
+        for (words, reported) in [
             (&["ca=/no/file"][..], "add host=ADDRESS"),
             (&["host=node1"], "'node1' is not a valid daemon address"),
             (&["host=tcp://node1:2376"], "needs certificates"),
@@ -84,7 +84,7 @@ mod tests {
             (&["hots=unix:///a"], "'hots' is not a key"),
         ] {
             let failure = host(words).unwrap_err().to_string();
-            assert!(failure.contains(told), "{failure}");
+            assert!(failure.contains(reported), "{failure}");
         }
     }
 }

@@ -54,7 +54,7 @@ pub(crate) struct Build {
     pub(super) quiet: bool,
     #[command(flatten)]
     pub(super) usual: DockerFlags,
-    /// The folder with the files that the build may copy, or - for a tar archive or a Dockerfile from standard input. Without it, the
+    /// The directory with the files that the build may copy, or - for a tar archive or a Dockerfile from standard input. Without it, the
     /// images of the compose file in this directory are built; names of its services choose some of them.
     #[arg(value_name = "PATH")]
     pub(super) path: Vec<PathBuf>,

@@ -38,9 +38,9 @@ pub(super) fn read(path: &Path, file: Option<&Path>) -> Result<(Body, String, Op
             let empty = tempfile::tempdir().map_err(failed)?;
             let mut dockerfile = tempfile::NamedTempFile::new().map_err(failed)?;
             dockerfile.write_all(&start).map_err(failed)?;
-            let (folder, file) =
+            let (dir, file) =
                 (if has_no_context { empty.path() } else { path }.to_owned(), dockerfile.path().to_owned());
-            let packed = context::pack(&folder, Some(&file), (empty, dockerfile));
+            let packed = context::pack(&dir, Some(&file), (empty, dockerfile));
             packed.map(|(body, name, sending)| (body, name, Some(sending)))
         }
     }

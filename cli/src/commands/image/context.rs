@@ -12,7 +12,7 @@ use crate::client::{Body, body_written};
 use crate::failure::Failure;
 use crate::text_file::read_text;
 
-/// The name of a Dockerfile that is outside the folder.
+/// The name of a Dockerfile that is outside the directory.
 const OUTSIDE: &str = ".skep-dockerfile";
 
 /// The files of a build on their way to the daemon.
@@ -28,49 +28,49 @@ impl Sending {
     }
 }
 
-/// What a build needs of a folder.
+/// What a build needs of a directory.
 struct Context {
     root: PathBuf,
     dockerfile: PathBuf,
-    /// The Dockerfile's path in the folder, if it is there.
+    /// The Dockerfile's path in the directory, if it is there.
     inside: Option<String>,
     rules: String,
     ignore: Ignore,
 }
 
-/// Packs a folder without the files that its `.dockerignore` names. Returns the archive as a request's body, the
+/// Packs a directory without the files that its `.dockerignore` names. Returns the archive as a request's body, the
 /// Dockerfile's path in it, and what becomes of the packing. `temporary` is kept until then.
 ///
 /// # Errors
 /// When there is no Dockerfile, or the rules cannot be read.
 pub(super) fn pack(
-    folder: &Path,
+    dir: &Path,
     dockerfile: Option<&Path>,
     temporary: impl Send + 'static,
 ) -> Result<(Body, String, Sending), Failure> {
-    let context = Context::read(folder, dockerfile)?;
+    let context = Context::read(dir, dockerfile)?;
     let name = context.inside.clone().unwrap_or_else(|| OUTSIDE.to_owned());
     let (body, packing) = body_written(move |out| context.write(out).map(|()| drop(temporary)));
     Ok((body, name, Sending(packing)))
 }
 
 impl Context {
-    fn read(folder: &Path, dockerfile: Option<&Path>) -> Result<Self, Failure> {
-        let chosen = dockerfile.map_or_else(|| folder.join("Dockerfile"), Path::to_owned);
+    fn read(dir: &Path, dockerfile: Option<&Path>) -> Result<Self, Failure> {
+        let chosen = dockerfile.map_or_else(|| dir.join("Dockerfile"), Path::to_owned);
         if !chosen.is_file() {
             let text = format!("there is no Dockerfile at {}: name it with -f FILE", chosen.display());
             return Err(Failure::Invalid(text));
         }
         let real = |path: &Path| fs::canonicalize(path).map_err(|error| Failure::file(path, error));
-        let (root, dockerfile) = (real(folder)?, real(&chosen)?);
+        let (root, dockerfile) = (real(dir)?, real(&chosen)?);
         let inside = dockerfile.strip_prefix(&root).ok().map(|path| path.display().to_string());
         let own = chosen.with_file_name(format!("{}.dockerignore", file_name(&chosen)));
         let list = if own.is_file() { own } else { root.join(".dockerignore") };
         let rules = if list.is_file() { read_text(&list)? } else { String::new() };
         let ignore = Ignore::parse(&rules).map_err(|problems| {
-            let told: Vec<String> =
+            let reported: Vec<String> =
                 problems.iter().map(|problem| format!("{}, {problem}", list.display())).collect();
-            Failure::Invalid(told.join("\n"))
+            Failure::Invalid(reported.join("\n"))
         })?;
         Ok(Self { root, dockerfile, inside, rules, ignore })
     }
@@ -87,14 +87,14 @@ impl Context {
         archive.into_inner()?.flush()
     }
 
-    /// Adds what is in a folder, in the order of the names.
-    fn add(&self, archive: &mut Builder<impl Write>, folder: &Path) -> io::Result<()> {
-        let place = self.root.join(folder);
+    /// Adds what is in a directory, in the order of the names.
+    fn add(&self, archive: &mut Builder<impl Write>, dir: &Path) -> io::Result<()> {
+        let place = self.root.join(dir);
         let mut entries = fs::read_dir(&place).and_then(Iterator::collect::<io::Result<Vec<_>>>);
         let entries = entries.as_mut().map_err(|error| named(&place, error))?;
         entries.sort_by_key(fs::DirEntry::file_name);
         for entry in entries {
-            let (path, whole) = (folder.join(entry.file_name()), entry.path());
+            let (path, whole) = (dir.join(entry.file_name()), entry.path());
             let metadata = entry.metadata().map_err(|error| named(&whole, &error))?;
             if !self.wants(&path.to_string_lossy(), metadata.is_dir()) {
                 continue;
@@ -114,14 +114,14 @@ impl Context {
         Ok(())
     }
 
-    fn wants(&self, path: &str, is_folder: bool) -> bool {
+    fn wants(&self, path: &str, is_directory: bool) -> bool {
         // The daemon reads the Dockerfile and the rules, even if the rules name them.
         let own = path.strip_suffix(".dockerignore").unwrap_or(path);
         let leads = |own: &String| own.strip_prefix(path).is_some_and(|rest| rest.starts_with('/'));
         path == ".dockerignore"
             || self.inside.as_deref() == Some(own)
             || !self.ignore.excludes(path)
-            || (is_folder && (self.ignore.has_exceptions() || self.inside.as_ref().is_some_and(leads)))
+            || (is_directory && (self.ignore.has_exceptions() || self.inside.as_ref().is_some_and(leads)))
     }
 }
 
@@ -168,8 +168,8 @@ mod tests {
 
     use super::*;
 
-    fn packed(folder: &Path, dockerfile: Option<&Path>) -> (Vec<PathBuf>, Option<String>) {
-        let context = Context::read(folder, dockerfile).unwrap();
+    fn packed(dir: &Path, dockerfile: Option<&Path>) -> (Vec<PathBuf>, Option<String>) {
+        let context = Context::read(dir, dockerfile).unwrap();
         let mut bytes = Vec::new();
         context.write(&mut bytes).unwrap();
         let mut archive = tar::Archive::new(bytes.as_slice());
@@ -180,15 +180,15 @@ mod tests {
     #[test]
     fn ignored_files_stay_here_but_not_the_dockerfile() {
         let home = tempfile::tempdir().unwrap();
-        let folder = home.path().join("app");
+        let dir = home.path().join("app");
         for place in ["src", "target/deep", "docs"] {
-            fs::create_dir_all(folder.join(place)).unwrap();
+            fs::create_dir_all(dir.join(place)).unwrap();
         }
         for file in ["Dockerfile", "src/main", "target/deep/big", "docs/a.md", "docs/keep.md"] {
-            fs::write(folder.join(file), file).unwrap();
+            fs::write(dir.join(file), file).unwrap();
         }
-        fs::write(folder.join(".dockerignore"), "target\nDockerfile\ndocs\n!docs/keep.md\n").unwrap();
-        let (paths, inside) = packed(&folder, None);
+        fs::write(dir.join(".dockerignore"), "target\nDockerfile\ndocs\n!docs/keep.md\n").unwrap();
+        let (paths, inside) = packed(&dir, None);
         assert_eq!(inside.as_deref(), Some("Dockerfile"));
         for there in ["Dockerfile", ".dockerignore", "src/main", "docs/keep.md"] {
             assert!(paths.contains(&there.into()), "{there}: {paths:?}");
@@ -196,7 +196,7 @@ mod tests {
         assert!(!paths.iter().any(|path| path.ends_with("big") || path.ends_with("a.md")), "{paths:?}");
         let outside = home.path().join("other");
         fs::write(&outside, "FROM scratch").unwrap();
-        let (paths, inside) = packed(&folder, Some(&outside));
+        let (paths, inside) = packed(&dir, Some(&outside));
         assert!(inside.is_none() && paths.contains(&OUTSIDE.into()), "{paths:?}");
         let missing = Context::read(home.path(), None).err().unwrap().to_string();
         assert!(missing.contains("name it with -f"), "{missing}");

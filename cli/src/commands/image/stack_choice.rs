@@ -1,4 +1,4 @@
-//! Finds out whether `skep build` means a folder or the images of the compose file in this directory.
+//! Finds out whether `skep build` means a directory or the images of the compose file in this directory.
 
 use std::path::{Path, PathBuf};
 
@@ -9,15 +9,15 @@ use crate::commands::stack::{Project, ProjectFlags};
 use crate::failure::Failure;
 use crate::output;
 
-/// The images of the compose file that this command builds; none if it builds one from a folder.
+/// The images of the compose file that this command builds; none if it builds one from a directory.
 ///
 /// # Errors
-/// If it names neither a folder nor services, or has flags that a compose file's images do not take.
+/// If it names neither a directory nor services, or has flags that a compose file's images do not take.
 pub(super) fn chosen(build: &Build) -> Result<Option<Vec<StackBuild>>, Failure> {
     let here = || ProjectFlags::default().open(None);
     let project = match build.path.as_slice() {
         [path] if path == Path::new("-") || path.exists() => return Ok(None),
-        // A missing folder is reported as one, unless a service has its name.
+        // A missing directory is reported as one, unless a service has its name.
         [path] => match here() {
             Ok(project) if declares(&project, path) => project,
             _ => return Ok(None),
@@ -26,12 +26,12 @@ pub(super) fn chosen(build: &Build) -> Result<Option<Vec<StackBuild>>, Failure> 
     };
     if let Some(flag) = own_flag(build) {
         return Err(Failure::Invalid(format!(
-            "{flag} is for an image that is built from a folder: name that too, for example: skep build -t NAME ."
+            "{flag} is for an image that is built from a directory: name that too, for example: skep build -t NAME ."
         )));
     }
     if let Some(word) = build.path.iter().find(|word| !declares(&project, word)) {
         return Err(Failure::Invalid(format!(
-            "the compose file in this directory has no service '{}': name one folder to build from, or only services",
+            "the compose file in this directory has no service '{}': name one directory to build from, or only services",
             word.display()
         )));
     }
@@ -57,7 +57,7 @@ fn declares(project: &Project, service: &Path) -> bool {
 fn with_advice(failure: Failure) -> Failure {
     match failure {
         Failure::Invalid(text) => Failure::Invalid(format!(
-            "{text}. To build from a Dockerfile, name its folder, for example: skep build -t NAME ."
+            "{text}. To build from a Dockerfile, name its directory, for example: skep build -t NAME ."
         )),
         other => other,
     }

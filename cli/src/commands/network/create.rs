@@ -195,7 +195,10 @@ mod tests {
         assert_eq!((create.enable_ipv6, create.enable_ipv4), (Some(true), Some(false)));
         assert!(create.config_only && create.ingress && create.config_from.is_some());
         assert!(create.ipam.unwrap().config.unwrap()[0].auxiliary_addresses.is_some());
-        let told = asked("--gateway 10.0.0.1 app").unwrap_err().to_string();
-        assert!(told.contains("every ip-range or gateway must have a corresponding subnet"), "{told}");
+        let reported = asked("--gateway 10.0.0.1 app").unwrap_err().to_string();
+        assert!(
+            reported.contains("every ip-range or gateway must have a corresponding subnet"),
+            "{reported}"
+        );
     }
 }

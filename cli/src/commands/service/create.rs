@@ -8,7 +8,7 @@ use super::flags::{
     Data, Generics, Health, Identity, Logging, Networks, PlacementFlags, Process, ProcessLists, Resources,
     Restart, Rollback, Rollout, Waiting,
 };
-use super::registry::Registry;
+use super::registry::RegistryFlags;
 use crate::client::Client;
 use crate::commands::Program;
 use crate::failure::{Failure, WAITING_CODES};
@@ -59,7 +59,7 @@ pub(crate) struct Create {
     #[command(flatten)]
     logging: Logging,
     #[command(flatten)]
-    registry: Registry,
+    registry: RegistryFlags,
     #[command(flatten)]
     waiting: Waiting,
     #[command(flatten)]

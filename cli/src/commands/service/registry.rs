@@ -10,7 +10,7 @@ use crate::failure::Failure;
 
 /// How registries are used for a service's image.
 #[derive(Debug, Args)]
-pub(crate) struct Registry {
+pub(crate) struct RegistryFlags {
     /// Do not query the registry to resolve image digest and supported platforms.
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true", value_name = "BOOL")]
     no_resolve_image: Option<bool>,
@@ -19,7 +19,7 @@ pub(crate) struct Registry {
     with_registry_auth: bool,
 }
 
-impl Registry {
+impl RegistryFlags {
     /// Replaces the image's tag with its digest, unless --no-resolve-image is given.
     pub(crate) async fn pin(&self, client: &Client, spec: &mut ServiceSpec) -> Result<(), Failure> {
         if self.no_resolve_image != Some(true) {

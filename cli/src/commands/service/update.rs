@@ -10,7 +10,7 @@ use super::flags::{
     ProcessChanges, Resources, Restart, Rollback, Rollout, Waiting,
 };
 use super::inspect::path;
-use super::registry::Registry;
+use super::registry::RegistryFlags;
 use super::rollback;
 use crate::client::{Client, Query};
 use crate::failure::{Failure, WAITING_CODES};
@@ -76,7 +76,7 @@ pub(crate) struct Update {
     #[command(flatten)]
     logging: Logging,
     #[command(flatten)]
-    registry: Registry,
+    registry: RegistryFlags,
     #[command(flatten)]
     waiting: Waiting,
     /// Name or id.

@@ -30,7 +30,7 @@ pub(super) async fn announce(client: &Client, stack: &str, before: &[Service]) -
         tokio::time::sleep(PAUSE).await;
         after = read(client, stack).await?;
     }
-    news(stack, before, &after).iter().try_for_each(output::line)
+    delta(stack, before, &after).iter().try_for_each(output::line)
 }
 
 /// Whether all requested ports are assigned. A port without a fixed number gets one shortly after the
@@ -47,7 +47,7 @@ fn has_its_ports(service: &Service) -> bool {
 }
 
 /// One line for each port that the stack did not publish before, sorted by port number.
-fn news(stack: &str, before: &[Service], after: &[Service]) -> Vec<String> {
+fn delta(stack: &str, before: &[Service], after: &[Service]) -> Vec<String> {
     let old = lines(stack, before);
     let mut new = lines(stack, after);
     new.retain(|line| !old.contains(line));
@@ -97,11 +97,11 @@ mod tests {
         let before = [service("app_web", &[8080], &[8080])];
         let after = [service("app_web", &[8080, 9000], &[8080, 9000]), service("app_api", &[0], &[30_000])];
         assert_eq!(
-            news("app", &before, &after),
+            delta("app", &before, &after),
             ["published 0.0.0.0:9000/tcp -> web:80", "published 0.0.0.0:30000/tcp -> api:80"]
         );
-        assert_eq!(news("app", &[], &before), ["published 0.0.0.0:8080/tcp -> web:80"]);
-        assert!(news("app", &before, &before).is_empty());
+        assert_eq!(delta("app", &[], &before), ["published 0.0.0.0:8080/tcp -> web:80"]);
+        assert!(delta("app", &before, &before).is_empty());
     }
 
     #[test]

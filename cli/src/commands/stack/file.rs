@@ -79,7 +79,7 @@ impl ComposeFile {
 
     /// The stack that the files describe. Prints warnings about settings that have no effect.
     pub(crate) fn spec(&self, name: &str) -> Result<StackSpec, Failure> {
-        self.told(self.loaded(name))
+        self.reported(self.loaded(name))
     }
 
     /// The same without printing anything.
@@ -99,7 +99,7 @@ impl ComposeFile {
 
     /// All files merged into one. Prints warnings about settings that have no effect.
     pub(super) fn config(&self, name: &str, variables_stay: bool) -> Result<String, Failure> {
-        self.told(self.with(name, |sources, caller| config(sources, caller, variables_stay)))
+        self.reported(self.with(name, |sources, caller| config(sources, caller, variables_stay)))
     }
 
     fn sources(&self) -> Vec<Source<'_>> {
@@ -111,7 +111,7 @@ impl ComposeFile {
         work(&self.sources(), Caller { project, dialect, base_dir: &self.base, variable, read: &start_of })
     }
 
-    fn told<T>(&self, loaded: Result<Loaded<T>, Vec<Problem>>) -> Result<T, Failure> {
+    fn reported<T>(&self, loaded: Result<Loaded<T>, Vec<Problem>>) -> Result<T, Failure> {
         self.warnings.iter().chain(&self.passed_over()).for_each(|warning| output::warning(warning));
         let Loaded { spec, warnings } = loaded.map_err(Failure::Compose)?;
         warnings.iter().for_each(|warning| output::warning(&warning.to_string()));
@@ -165,15 +165,15 @@ mod tests {
 
     #[test]
     fn what_only_up_reads_is_named() {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let base = "services: {web: {image: 'nginx:${SKEP_TEST_TAG:-1}'}}";
         let over = "services: {web: {image: other}}";
         for (name, text) in
             [("compose.yml", base), ("compose.override.yml", over), (".env", "SKEP_TEST_TAG=2\nB=3")]
         {
-            std::fs::write(folder.path().join(name), text).unwrap();
+            std::fs::write(dir.path().join(name), text).unwrap();
         }
-        let file = ComposeFile::read_all(&[folder.path().to_owned()]).unwrap();
+        let file = ComposeFile::read_all(&[dir.path().to_owned()]).unwrap();
         assert_eq!(file.spec("app").unwrap().services[0].task.container.image, "nginx:1");
         assert!(file.warnings[0].ends_with("compose.override.yml is not read: add it with -c"));
         assert!(file.passed_over()[0].contains(".env sets SKEP_TEST_TAG, but is not read with -c"));
@@ -181,10 +181,10 @@ mod tests {
 
     #[test]
     fn several_files_are_read_as_one() {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let write = |name: &str, text: &str| {
-            std::fs::write(folder.path().join(name), text).unwrap();
-            folder.path().join(name)
+            std::fs::write(dir.path().join(name), text).unwrap();
+            dir.path().join(name)
         };
         let base =
             write("base.yml", "services: {web: {image: a, configs: [c]}}\nconfigs: {c: {file: c.txt}}");

@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn built_images_are_told_from_pulled_ones() {
+    fn built_images_are_distinguished_from_pulled_ones() {
         let digest = |digit: &str| format!("sha256:{}", digit.repeat(64));
         let image = |id: &str, tag: &str, repo_digests| ImageSummary {
             id: digest(id),

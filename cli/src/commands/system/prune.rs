@@ -69,16 +69,16 @@ impl Prune {
             client.post::<Nothing>(query(path, filters).as_str(), &Nothing::Null).await
         };
         let containers: ContainersPruned = read(call("/containers/prune", filters).await?)?;
-        told("Deleted Containers:", containers.containers_deleted)?;
+        reported("Deleted Containers:", containers.containers_deleted)?;
         let mut freed = containers.space_reclaimed;
         // Only managers know the networks.
         match call("/networks/prune", filters).await {
             Err(Failure::Daemon { status: 503, .. }) => {}
-            networks => told("Deleted Networks:", read::<NetworksPruned>(networks?)?.networks_deleted)?,
+            networks => reported("Deleted Networks:", read::<NetworksPruned>(networks?)?.networks_deleted)?,
         }
         if self.volumes {
             let volumes: VolumesPruned = read(call("/volumes/prune", filters).await?)?;
-            told("Deleted Volumes:", volumes.volumes_deleted)?;
+            reported("Deleted Volumes:", volumes.volumes_deleted)?;
             freed += volumes.space_reclaimed;
         }
         let which = filters.clone().with("dangling", if self.all { "false" } else { "true" });
@@ -92,7 +92,7 @@ impl Prune {
         // What is kept for builds has neither labels nor an age to choose by.
         if self.filter.is_empty() {
             let cache: BuildPruned = read(call("/build/prune", &Filters::default()).await?)?;
-            told("Deleted build cache objects:", cache.caches_deleted)?;
+            reported("Deleted build cache objects:", cache.caches_deleted)?;
             freed += cache.space_reclaimed;
         }
         Ok(freed)
@@ -104,7 +104,7 @@ fn read<T: serde::de::DeserializeOwned>(answer: Nothing) -> Result<T, Failure> {
         .map_err(|error| Failure::operation("the daemon's answer cannot be read", error))
 }
 
-fn told(title: &str, names: Option<Vec<String>>) -> Result<(), Failure> {
+fn reported(title: &str, names: Option<Vec<String>>) -> Result<(), Failure> {
     let names = names.unwrap_or_default();
     if names.is_empty() {
         return Ok(());

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use proptest::prelude::*;
 use skep_model::{
-    Change, Cluster, ClusterId, ClusterSpec, Content, JoinTokens, Meta, Network, NetworkAttachment,
-    NetworkId, NetworkSpec, NetworkTarget, Object, ObjectKey, RootCa, Service, ServiceEndpoint, ServiceId,
+    Change, Cluster, ClusterId, ClusterSpec, Content, JoinTokens, Meta, Network, NetworkId, NetworkSpec,
+    NetworkTarget, Object, ObjectKey, RootCa, Service, ServiceEndpoint, ServiceId, ServiceNetwork,
     ServiceRevision, ServiceSpec, Subnet, Task, TaskId, TaskNetwork, TaskState, TaskStatus, Timestamp,
     Transaction, UnlockKey, limits,
 };
@@ -106,7 +106,7 @@ impl World {
     }
 
     pub(super) fn service(&mut self, id: u128, networks: &[u128]) {
-        let place = |id: &u128| NetworkAttachment {
+        let place = |id: &u128| ServiceNetwork {
             target: NetworkTarget::Id(NetworkId::new(*id)),
             aliases: Vec::new(),
         };

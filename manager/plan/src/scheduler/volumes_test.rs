@@ -79,7 +79,7 @@ fn a_slot_goes_back_to_its_own_volume() {
 }
 
 #[test]
-fn a_volume_that_nobody_told_of_yet_counts() {
+fn a_volume_that_nobody_has_reported_yet_counts() {
     let mut world = Fixture::new(2, with_volume(&[]));
     let first = world.on(WEB, 2, TaskState::Failed);
     let slot = world.view().task(first).unwrap().slot;

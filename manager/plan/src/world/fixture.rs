@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    CertIssuer, Change, Cluster, ClusterId, ClusterSpec, JoinTokens, Meta, Network, NetworkAttachment,
-    NetworkId, NetworkSpec, NetworkTarget, Node, NodeId, Object, RootCa, Service, ServiceId, ServiceMode,
+    CertIssuer, Change, Cluster, ClusterId, ClusterSpec, JoinTokens, Meta, Network, NetworkId, NetworkSpec,
+    NetworkTarget, Node, NodeId, Object, RootCa, Service, ServiceId, ServiceMode, ServiceNetwork,
     ServiceSpec, Task, TaskState, TaskStatus, Timestamp, Transaction, UpdateStatus,
 };
 use skep_store::{Store, View};
@@ -197,7 +197,7 @@ pub(super) fn spec(replicas: u64) -> ServiceSpec {
     let mut spec = ServiceSpec { name: "web".into(), ..ServiceSpec::default() };
     spec.task.container.image = "web:1".into();
     spec.task.networks =
-        vec![NetworkAttachment { target: NetworkTarget::Id(NetworkId::new(2)), aliases: Vec::new() }];
+        vec![ServiceNetwork { target: NetworkTarget::Id(NetworkId::new(2)), aliases: Vec::new() }];
     spec.mode = ServiceMode::Replicated { replicas };
     spec
 }

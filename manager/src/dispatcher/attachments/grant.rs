@@ -18,7 +18,7 @@ use crate::dispatcher::endpoints::endpoint_network;
 /// Maximum length of a container id in bytes. Ours have 64 digits.
 const ID_BYTES_MAX: usize = 128;
 /// Time between two checks whether other nodes can reach it.
-const TOLD_LOOK: Duration = Duration::from_millis(20);
+const ANNOUNCED_POLL: Duration = Duration::from_millis(20);
 
 impl Dispatcher {
     /// Attaches a container to these networks, replacing its earlier attachment. Also returns the networks.
@@ -43,7 +43,7 @@ impl Dispatcher {
         self.writer.change(|view| Ok::<_, AttachmentError>((wished(view, node, id, wish)?, ()))).await?;
         match self.addressed(id).await {
             Ok(attachment) => {
-                self.told(attachment.meta.version).await;
+                self.reported(attachment.meta.version).await;
                 let view = self.writer.view();
                 let networks = attachment.places.iter().map(|place| network_of(&view, place.network));
                 Ok((Arc::clone(&attachment), networks.collect::<Result<_, _>>()?))
@@ -103,13 +103,13 @@ impl Dispatcher {
     }
 
     /// Waits until all nodes have applied this version of the store, but only for a limited time.
-    async fn told(&self, version: u64) {
-        let told = async {
+    async fn reported(&self, version: u64) {
+        let reported = async {
             while !self.sessions.all_applied(version, None) {
-                self.env.sleep(TOLD_LOOK).await;
+                self.env.sleep(ANNOUNCED_POLL).await;
             }
         };
-        if self.env.timeout(deadlines::ADDRESS_TOLD, told).await.is_err() {
+        if self.env.timeout(deadlines::ADDRESS_ANNOUNCED, reported).await.is_err() {
             tracing::info!("a container starts before all nodes can reach it");
         }
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use skep_model::NetworkId;
 
 use super::listeners::Listeners;
-use crate::dispatcher::concerned::{Concerned, News};
+use crate::dispatcher::concerned::{Concerned, Pending};
 
 /// The nodes that are told about a service.
 #[derive(Clone, Debug, PartialEq)]
@@ -22,13 +22,13 @@ impl Audience {
         !self.everybody && self.networks.is_empty()
     }
 
-    /// Notes that there is news for these nodes.
-    pub(super) fn tell(&self, news: &News, listeners: &Listeners, concerned: &mut Concerned) {
+    /// Notes that there are changes for these nodes.
+    pub(super) fn tell(&self, delta: &Pending, listeners: &Listeners, concerned: &mut Concerned) {
         if self.everybody {
-            concerned.everybody.add(news);
+            concerned.everybody.add(delta);
         }
         for network in &self.networks {
-            listeners.on(*network).for_each(|node| concerned.nodes.entry(node).or_default().add(news));
+            listeners.on(*network).for_each(|node| concerned.nodes.entry(node).or_default().add(delta));
         }
     }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use skep_model::{Backend, BackendChanges, NodeId, ServiceId, TaskId};
 
 use super::versioned_map::VersionedMap;
-use crate::dispatcher::concerned::News;
+use crate::dispatcher::concerned::Pending;
 
 /// Number of removed backends that are remembered for each service, beyond the number that it has.
 const GONE_KEPT: usize = 64;
@@ -34,22 +34,22 @@ impl Receiver {
 }
 
 impl Backends {
-    /// Sets or removes the backend of a task. Returns the news for the service's nodes.
+    /// Sets or removes the backend of a task. Returns the changes for the service's nodes.
     pub(super) fn set(
         &mut self,
         revision: u64,
         service: ServiceId,
         task: TaskId,
         backend: Option<(Backend, bool)>,
-    ) -> News {
+    ) -> Pending {
         let all = self.services.entry(service).or_insert_with(|| VersionedMap::keeping(GONE_KEPT));
         // A new backend can wait for a moment while another one takes the connections.
         let can_wait = all.get(task).is_none() && all.iter().any(|(_, one)| one.0.ready);
         if !all.set(revision, task, backend) {
-            return News::default();
+            return Pending::default();
         }
         self.revisions.set(revision, service, Some(revision));
-        News { backends: can_wait, urgent: !can_wait, ..News::default() }
+        Pending { backends: can_wait, urgent: !can_wait, ..Pending::default() }
     }
 
     /// Forgets a service.

@@ -10,8 +10,8 @@ use super::{EndpointIndex, SentEndpoints};
 const NODE: NodeId = NodeId::new(1);
 
 /// A published service with this many tasks, of which the node was told.
-fn told_of(tasks: u128, takes_changes: bool) -> (Store, EndpointIndex, SentEndpoints) {
-    let (store, index, mut told) =
+fn knowing(tasks: u128, takes_changes: bool) -> (Store, EndpointIndex, SentEndpoints) {
+    let (store, index, mut delivered) =
         (Store::default(), EndpointIndex::default(), SentEndpoints::new(takes_changes));
     let first = [node(1, 1, "192.0.2.1", NodeState::Ready).into(), service(1, &[], 80).into()];
     write(
@@ -19,8 +19,8 @@ fn told_of(tasks: u128, takes_changes: bool) -> (Store, EndpointIndex, SentEndpo
         (1..=tasks).map(|id| task(id, 1, 1, &[]).into()).chain(first).map(Change::Create).collect(),
     );
     index.concerned(&store);
-    index.news(&store, NODE, &mut told);
-    (store, index, told)
+    index.delta(&store, NODE, &mut delivered);
+    (store, index, delivered)
 }
 
 fn add_one(store: &Store) {
@@ -37,12 +37,12 @@ fn remove(store: &Store, tasks: u128) {
 #[test]
 fn one_more_task_costs_the_same_in_a_service_of_any_size() {
     let [small, large] = [3, 900].map(|tasks| {
-        let (store, index, mut told) = told_of(tasks, true);
+        let (store, index, mut delivered) = knowing(tasks, true);
         let before = visits();
         add_one(&store);
-        let news = index.news(&store, NODE, &mut told).0.unwrap();
-        assert_eq!((news.table.services.len(), news.backends[0].changed.len()), (0, 1));
-        assert_eq!(told.sent(), Some(2), "the node has to confirm it");
+        let delta = index.delta(&store, NODE, &mut delivered).0.unwrap();
+        assert_eq!((delta.table.services.len(), delta.backends[0].changed.len()), (0, 1));
+        assert_eq!(delivered.sent(), Some(2), "the node has to confirm it");
         visits() - before
     });
     assert_eq!(small, large);
@@ -51,20 +51,20 @@ fn one_more_task_costs_the_same_in_a_service_of_any_size() {
 #[test]
 fn an_older_node_and_one_that_is_far_behind_get_the_whole_service() {
     for (takes_changes, removed, left) in [(false, 1, 899), (true, 890, 10)] {
-        let (store, index, mut told) = told_of(900, takes_changes);
+        let (store, index, mut delivered) = knowing(900, takes_changes);
         remove(&store, removed);
-        let news = index.news(&store, NODE, &mut told).0.unwrap();
-        assert_eq!((news.table.services[0].backends.len(), news.backends.len()), (left, 0));
+        let delta = index.delta(&store, NODE, &mut delivered).0.unwrap();
+        assert_eq!((delta.table.services[0].backends.len(), delta.backends.len()), (left, 0));
     }
 }
 
 #[test]
 fn only_further_backends_can_wait() {
     for (tasks, urgent) in [(0, true), (1, false)] {
-        let (store, index, _) = told_of(tasks, true);
+        let (store, index, _) = knowing(tasks, true);
         add_one(&store);
-        let news = index.concerned(&store).0.everybody;
-        assert_eq!((news.is_empty(), news.urgent), (false, urgent));
+        let delta = index.concerned(&store).0.everybody;
+        assert_eq!((delta.is_empty(), delta.urgent), (false, urgent));
         write(&store, vec![Change::Remove { key: ObjectKey::Task(TaskId::new(9_000)), version: 2 }]);
         assert!(index.concerned(&store).0.everybody.urgent);
     }

@@ -16,7 +16,7 @@ use super::listeners::Listeners;
 use super::outdated::Outdated;
 use super::sent_endpoints::SentEndpoints;
 use super::versioned_map::VersionedMap;
-use crate::dispatcher::concerned::{Concerned, News};
+use crate::dispatcher::concerned::{Concerned, Pending};
 
 /// All endpoints of the swarm. A change in the store is processed once for all sessions and costs only as
 /// much as it affects.
@@ -45,7 +45,7 @@ struct Pages {
 
 /// What a node is told.
 #[derive(Debug)]
-pub(in crate::dispatcher) struct EndpointNews {
+pub(in crate::dispatcher) struct EndpointDelta {
     pub(in crate::dispatcher) table: EndpointTable,
     /// The services of which only backends have changed. They are not in the table.
     pub(in crate::dispatcher) backends: Vec<BackendChanges>,
@@ -54,16 +54,16 @@ pub(in crate::dispatcher) struct EndpointNews {
 impl EndpointIndex {
     /// What the node does not know yet, and the store version up to which it is then up to date. The returned
     /// table counts as told.
-    pub(in crate::dispatcher) fn news(
+    pub(in crate::dispatcher) fn delta(
         &self,
         store: &Store,
         node: NodeId,
-        told: &mut SentEndpoints,
-    ) -> (Option<EndpointNews>, u64) {
+        delivered: &mut SentEndpoints,
+    ) -> (Option<EndpointDelta>, u64) {
         let mut pages = self.pages.lock().unwrap_or_else(PoisonError::into_inner);
         let pages = pages.get_or_insert_with(|| Pages::new(store));
         pages.catch_up(store);
-        (pages.news(node, told), pages.watch.seen())
+        (pages.delta(node, delivered), pages.watch.seen())
     }
 
     /// The nodes that all commits since the last call concern, and the version of the latest one.
@@ -154,12 +154,13 @@ impl Pages {
         for (id, tasks) in &outdated.services {
             let before = self.audiences.get(*id).cloned();
             let urgent = self.look_at_service(*id);
-            let mut news = self.look_at_backends(*id, Some(tasks).filter(|_| !urgent && !outdated.all_tasks));
-            news.urgent |= urgent;
-            if !news.is_empty() {
+            let mut delta =
+                self.look_at_backends(*id, Some(tasks).filter(|_| !urgent && !outdated.all_tasks));
+            delta.urgent |= urgent;
+            if !delta.is_empty() {
                 changed = true;
                 for audience in before.iter().filter(|_| urgent).chain(self.audiences.get(*id)) {
-                    audience.tell(&news, &self.listeners, &mut self.concerned);
+                    audience.tell(&delta, &self.listeners, &mut self.concerned);
                 }
             }
         }
@@ -187,11 +188,11 @@ impl Pages {
     }
 
     /// Computes the backends of these tasks again, or of all if none are given.
-    fn look_at_backends(&mut self, id: ServiceId, tasks: Option<&BTreeSet<TaskId>>) -> News {
-        let (view, revision, mut news) = (&self.view, self.revision + 1, News::default());
+    fn look_at_backends(&mut self, id: ServiceId, tasks: Option<&BTreeSet<TaskId>>) -> Pending {
+        let (view, revision, mut delta) = (&self.view, self.revision + 1, Pending::default());
         if self.services.get(id).is_none() {
             self.backends.remove(revision, id);
-            return news;
+            return delta;
         }
         let backends: Vec<_> = match view.service(id) {
             Some(service) => {
@@ -211,9 +212,9 @@ impl Pages {
         };
         for (task, backend) in backends {
             let reached = backend.as_ref().map(|backend| self.peers.get(backend.node).is_some());
-            news.add(&self.backends.set(revision, id, task, backend.zip(reached)));
+            delta.add(&self.backends.set(revision, id, task, backend.zip(reached)));
         }
-        news
+        delta
     }
 
     /// The node itself as a tunnel endpoint. None if there are no other nodes, or if others cannot reach this
@@ -222,22 +223,23 @@ impl Pages {
         self.peers.get(node).copied().filter(|_| self.peers.len() > 1)
     }
 
-    fn news(&mut self, node: NodeId, told: &mut SentEndpoints) -> Option<EndpointNews> {
+    fn delta(&mut self, node: NodeId, delivered: &mut SentEndpoints) -> Option<EndpointDelta> {
         let own = self.own(node);
         let changed_at = self.view.node_changed_at(node).max(self.view.changed_at(Kind::Network));
-        let unchanged = told.revision.is_some() && changed_at <= told.looked;
-        let networks = if unchanged { told.networks.clone() } else { networks_of(&self.view, node) };
-        told.looked = self.view.version();
+        let unchanged = delivered.revision.is_some() && changed_at <= delivered.looked;
+        let networks = if unchanged { delivered.networks.clone() } else { networks_of(&self.view, node) };
+        delivered.looked = self.view.version();
         self.listeners.set(node, &networks);
         let tunnel_port = compute::tunnel_port(&self.view);
-        let since = told.revision.filter(|revision| {
+        let since = delivered.revision.filter(|revision| {
             let remembered = self.services.remembers(*revision)
                 && self.audiences.remembers(*revision)
                 && self.networks.remembers(*revision)
                 && self.peers.remembers(*revision);
-            remembered && own.is_some() == told.own.is_some()
+            remembered && own.is_some() == delivered.own.is_some()
         });
-        let same = told.networks == networks && told.own == own && told.tunnel_port == tunnel_port;
+        let same =
+            delivered.networks == networks && delivered.own == own && delivered.tunnel_port == tunnel_port;
         if since == Some(self.revision) && same {
             return None;
         }
@@ -247,20 +249,21 @@ impl Pages {
         match since {
             None => self.whole(to, &networks, &mut table),
             Some(revision) => {
-                self.difference(to, revision, (&told.networks, &networks), &mut table);
-                backends = self.backend_changes(to, (revision, told.takes_changes), &networks, &mut table);
+                self.difference(to, revision, (&delivered.networks, &networks), &mut table);
+                backends =
+                    self.backend_changes(to, (revision, delivered.takes_changes), &networks, &mut table);
             }
         }
-        let news = since.is_none() || !same || says_anything(&table) || !backends.is_empty();
-        told.revision = Some(self.revision);
-        (told.networks, told.own, told.tunnel_port) = (networks, own, tunnel_port);
-        if !news {
+        let delta = since.is_none() || !same || says_anything(&table) || !backends.is_empty();
+        delivered.revision = Some(self.revision);
+        (delivered.networks, delivered.own, delivered.tunnel_port) = (networks, own, tunnel_port);
+        if !delta {
             return None;
         }
         if table.says_services() || !backends.is_empty() {
-            told.sent = version;
+            delivered.sent = version;
         }
-        Some(EndpointNews { table, backends })
+        Some(EndpointDelta { table, backends })
     }
 
     /// A service with the backends that a node can reach.
@@ -280,7 +283,7 @@ impl Pages {
         let whole: BTreeSet<ServiceId> = table.services.iter().map(|service| service.id).collect();
         let mut all = Vec::new();
         for id in
-            self.backends.since(revision).filter(|id| self.is_told(*id, networks) && !whole.contains(id))
+            self.backends.since(revision).filter(|id| self.is_sent(*id, networks) && !whole.contains(id))
         {
             match self.backends.changes(id, to, revision).filter(|_| takes_changes) {
                 Some(changes) => all.push(changes),
@@ -292,7 +295,7 @@ impl Pages {
 
     fn whole(&self, to: Receiver, networks: &BTreeSet<NetworkId>, table: &mut EndpointTable) {
         let Receiver { node, alone } = to;
-        let known = self.services.iter().filter(|(id, _)| self.is_told(*id, networks));
+        let known = self.services.iter().filter(|(id, _)| self.is_sent(*id, networks));
         table.services = known.filter_map(|(id, _)| self.service(id, to)).collect();
         table.networks = networks.iter().filter_map(|id| self.networks.get(*id)).cloned().collect();
         if !alone {
@@ -314,13 +317,14 @@ impl Pages {
         services.extend(&audience_changed);
         if before != now {
             services.extend(
-                self.audiences.keys().filter(|id| self.is_told(*id, before) != self.is_told(*id, now)),
+                self.audiences.keys().filter(|id| self.is_sent(*id, before) != self.is_sent(*id, now)),
             );
         }
-        let (told, not_told): (Vec<_>, Vec<_>) = services.into_iter().partition(|id| self.is_told(*id, now));
-        table.services = told.into_iter().filter_map(|id| self.service(id, to)).collect();
-        let left = |id: &ServiceId| audience_changed.contains(id) || self.is_told(*id, before);
-        table.services_gone = not_told.into_iter().filter(left).chain(self.services.gone(revision)).collect();
+        let (delivered, not_sent): (Vec<_>, Vec<_>) =
+            services.into_iter().partition(|id| self.is_sent(*id, now));
+        table.services = delivered.into_iter().filter_map(|id| self.service(id, to)).collect();
+        let left = |id: &ServiceId| audience_changed.contains(id) || self.is_sent(*id, before);
+        table.services_gone = not_sent.into_iter().filter(left).chain(self.services.gone(revision)).collect();
 
         let changed = self.networks.since(revision).map(|(id, _)| id).filter(|id| now.contains(id));
         let added = now.difference(before).copied();
@@ -335,7 +339,7 @@ impl Pages {
         }
     }
 
-    fn is_told(&self, service: ServiceId, networks: &BTreeSet<NetworkId>) -> bool {
+    fn is_sent(&self, service: ServiceId, networks: &BTreeSet<NetworkId>) -> bool {
         self.audiences.get(service).is_some_and(|audience| audience.includes(networks))
     }
 }

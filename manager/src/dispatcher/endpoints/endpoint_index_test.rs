@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use skep_model::{
     AttachedNetwork, Attachment, AttachmentId, Backend, CertIssuer, Change, Cluster, ClusterId, ClusterSpec,
-    Content, EndpointService, EndpointTable, JoinTokens, KnownServices, Meta, Network, NetworkAttachment,
-    NetworkId, NetworkSpec, NetworkTarget, Node, NodeDescription, NodeId, NodeRole, NodeSpec, NodeState,
-    NodeStatus, ObjectKey, PortConfig, PortMode, Protocol, RootCa, Service, ServiceEndpoint, ServiceId,
+    Content, EndpointService, EndpointTable, JoinTokens, KnownServices, Meta, Network, NetworkId,
+    NetworkSpec, NetworkTarget, Node, NodeDescription, NodeId, NodeRole, NodeSpec, NodeState, NodeStatus,
+    ObjectKey, PortConfig, PortMode, Protocol, RootCa, Service, ServiceEndpoint, ServiceId, ServiceNetwork,
     ServiceSpec, Task, TaskId, TaskNetwork, TaskState, TaskStatus, Timestamp, Transaction, TunnelKey,
     UnlockKey,
 };
@@ -60,7 +60,7 @@ fn cluster() -> Cluster {
 
 /// A service on these networks. It publishes `port` unless that is 0.
 pub(super) fn service(id: u128, networks: &[u128], port: u16) -> Service {
-    let attach = |network: &u128| NetworkAttachment {
+    let attach = |network: &u128| ServiceNetwork {
         target: NetworkTarget::Id(NetworkId::new(*network)),
         aliases: Vec::new(),
     };
@@ -165,19 +165,19 @@ fn whole(view: &View, node: NodeId) -> EndpointTable {
 /// What a node has after all updates that it was sent.
 #[derive(Default)]
 struct Agent {
-    told: SentEndpoints,
+    delivered: SentEndpoints,
     services: KnownServices,
     table: EndpointTable,
 }
 
 impl Agent {
     fn hear(&mut self, endpoint_index: &EndpointIndex, store: &Store, node: NodeId) -> Option<EndpointTable> {
-        let (news, current) = endpoint_index.news(store, node, &mut self.told);
+        let (delta, current) = endpoint_index.delta(store, node, &mut self.delivered);
         assert_eq!(current, store.view().version());
-        let mut news = news?;
-        self.services.complete(&mut news.table, news.backends).unwrap();
-        self.table.merge(news.table.clone());
-        Some(news.table)
+        let mut delta = delta?;
+        self.services.complete(&mut delta.table, delta.backends).unwrap();
+        self.table.merge(delta.table.clone());
+        Some(delta.table)
     }
 }
 
@@ -292,7 +292,7 @@ fn a_network_is_encrypted_on_request_or_with_all() {
 }
 
 #[test]
-fn a_change_is_told_alone_and_only_to_those_whom_it_concerns() {
+fn a_change_is_reported_alone_and_only_to_those_whom_it_concerns() {
     let store = Store::default();
     let nodes = (1..=2_u16).map(|id| node(id, id, &format!("192.0.2.{id}"), NodeState::Ready));
     let mut changes: Vec<Change> = nodes.map(|node| Change::Create(node.into())).collect();
@@ -307,8 +307,10 @@ fn a_change_is_told_alone_and_only_to_those_whom_it_concerns() {
     assert_eq!(first.hear(&endpoint_index, &store, one), None);
 
     write(&store, vec![Change::Create(task(2, 7, 1, &[2]).into())]);
-    let news = first.hear(&endpoint_index, &store, one).unwrap();
-    assert!(news.partial && news.services.len() == 1 && news.networks.is_empty() && news.peers.is_empty());
+    let delta = first.hear(&endpoint_index, &store, one).unwrap();
+    assert!(
+        delta.partial && delta.services.len() == 1 && delta.networks.is_empty() && delta.peers.is_empty()
+    );
     assert_eq!(second.hear(&endpoint_index, &store, two), None, "it is not on that network");
 
     let starting = TaskStatus { state: TaskState::Starting, ..TaskStatus::default() };
@@ -318,7 +320,7 @@ fn a_change_is_told_alone_and_only_to_those_whom_it_concerns() {
 }
 
 #[test]
-fn a_plain_container_is_told_as_a_name_with_an_address_once_it_has_one() {
+fn a_plain_container_is_reported_as_a_name_with_an_address_once_it_has_one() {
     let store = Store::default();
     let nodes = (1..=2_u16).map(|id| node(id, id, &format!("192.0.2.{id}"), NodeState::Ready));
     let mut changes: Vec<Change> = nodes.map(|node| Change::Create(node.into())).collect();
@@ -337,10 +339,13 @@ fn a_plain_container_is_told_as_a_name_with_an_address_once_it_has_one() {
     assert_eq!(first.hear(&endpoint_index, &store, one), None, "it has no address yet");
     let meta = store.view().attachment(made.id).unwrap().meta;
     write(&store, vec![Change::Update(Attachment { meta, ..made.clone() }.into())]);
-    let news = first.hear(&endpoint_index, &store, one).unwrap();
-    let told = &news.services[0];
-    assert_eq!((told.name.as_str(), told.vips[0].address, told.vips[0].aliases.len()), ("plain1", None, 1));
-    assert_eq!((told.backends[0].node, told.backends[0].ready), (two, true));
+    let delta = first.hear(&endpoint_index, &store, one).unwrap();
+    let delivered = &delta.services[0];
+    assert_eq!(
+        (delivered.name.as_str(), delivered.vips[0].address, delivered.vips[0].aliases.len()),
+        ("plain1", None, 1)
+    );
+    assert_eq!((delivered.backends[0].node, delivered.backends[0].ready), (two, true));
     // The container is the reason why its node is on the network.
     assert_eq!(second.hear(&endpoint_index, &store, two).unwrap().services.len(), 2);
     let version = store.view().attachment(made.id).unwrap().meta.version;
@@ -441,7 +446,8 @@ fn whatever_happens_nodes_know_what_a_look_at_the_whole_would_say() {
     for seed in 0..60 {
         let (store, endpoint_index) = (Store::default(), EndpointIndex::default());
         let mut world = World { random: Random::seeded(seed), next: 0 };
-        let agent = |takes_changes| Agent { told: SentEndpoints::new(takes_changes), ..Agent::default() };
+        let agent =
+            |takes_changes| Agent { delivered: SentEndpoints::new(takes_changes), ..Agent::default() };
         let mut agents = [true, true, true, false].map(agent);
         let mut woken = [true; 4];
         for _ in 0..150 {
@@ -458,11 +464,11 @@ fn whatever_happens_nodes_know_what_a_look_at_the_whole_would_say() {
                 }
                 let id = NodeId::new(at as u128 + 1);
                 let before = sorted(agent.table.clone());
-                let news = agent.hear(&endpoint_index, &store, id).is_some();
+                let delta = agent.hear(&endpoint_index, &store, id).is_some();
                 let same = before == sorted(agent.table.clone());
                 assert!(same || woken[at], "seed {seed}: there is news for a node that sleeps");
                 woken[at] = false;
-                heard += u32::from(news);
+                heard += u32::from(delta);
                 assert_eq!(sorted(agent.table.clone()), sorted(whole(&store.view(), id)), "seed {seed}");
             }
         }

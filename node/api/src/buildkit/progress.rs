@@ -36,22 +36,22 @@ impl Vertices {
 
     /// What the client is told of an event.
     pub(crate) fn tell(&mut self, event: &BuildEvent) -> Progress {
-        let mut told = Progress::default();
+        let mut reported = Progress::default();
         match event {
             BuildEvent::Started { step, name } => {
-                told.vertices.extend(self.end(LOADING));
-                told.vertices.push(self.begin(*step, name));
+                reported.vertices.extend(self.end(LOADING));
+                reported.vertices.push(self.begin(*step, name));
             }
             BuildEvent::Cached { step } => {
                 self.open.get_mut(step).into_iter().for_each(|it| it.cached = true)
             }
-            BuildEvent::Finished { step } => told.vertices.extend(self.end(*step)),
+            BuildEvent::Finished { step } => reported.vertices.extend(self.end(*step)),
             BuildEvent::Line { step, is_error, text } => {
                 let (stream, text) = (1 + i64::from(*is_error), format!("{text}\n").into());
-                told.logs.push(VertexLog { vertex: self.digest(*step), at: self.now(), stream, text });
+                reported.logs.push(VertexLog { vertex: self.digest(*step), at: self.now(), stream, text });
             }
             BuildEvent::Warning(text) => {
-                told.warnings.push(VertexWarning {
+                reported.warnings.push(VertexWarning {
                     vertex: self.digest(LOADING),
                     level: 1,
                     text: text.clone().into(),
@@ -59,7 +59,7 @@ impl Vertices {
             }
             BuildEvent::Built(id) => {
                 self.begin(EXPORTING, "exporting to image");
-                told.vertices.extend(self.end(EXPORTING));
+                reported.vertices.extend(self.end(EXPORTING));
                 let named = self.names.iter().map(|name| format!("naming to {name}"));
                 let part = |id| VertexStatus {
                     id,
@@ -68,11 +68,12 @@ impl Vertices {
                     started: self.now(),
                     completed: self.now(),
                 };
-                told.statuses = [format!("writing image {id}")].into_iter().chain(named).map(part).collect();
+                reported.statuses =
+                    [format!("writing image {id}")].into_iter().chain(named).map(part).collect();
             }
-            BuildEvent::Failed(error) => told.vertices = self.fail(error),
+            BuildEvent::Failed(error) => reported.vertices = self.fail(error),
         }
-        told
+        reported
     }
 
     /// Ends all steps. Clients show the output of the one that failed again, and mark the others as canceled.

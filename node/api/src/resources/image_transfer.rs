@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tags_and_digests_are_told_apart() {
+    fn tags_and_digests_are_distinguished() {
         assert_eq!(with_tag("nginx", "1"), "nginx:1");
         assert_eq!(with_tag("nginx", "sha256:ab"), "nginx@sha256:ab");
         assert!(has_tag("localhost:5000/a:1") && has_tag("a@sha256:ab"));

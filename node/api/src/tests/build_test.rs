@@ -9,8 +9,8 @@ async fn a_build_gets_what_the_client_asks_for() {
         let answer = bench.post(&format!("/build?{query}"), "tar").await;
         String::from_utf8_lossy(&answer.body).into_owned()
     };
-    let told = lines("t=a:1&t=b&dockerfile=other&buildargs=%7B%22A%22%3Anull%7D").await;
-    assert!(told.contains("a:1+b other 3") && told.contains("Successfully tagged b"), "{told}");
+    let reported = lines("t=a:1&t=b&dockerfile=other&buildargs=%7B%22A%22%3Anull%7D").await;
+    assert!(reported.contains("a:1+b other 3") && reported.contains("Successfully tagged b"), "{reported}");
     let quiet = lines("q=1").await;
     assert!(quiet.matches("stream").count() == 1 && quiet.contains(r#""stream":"sha256:1\n""#), "{quiet}");
     assert!(lines("version=2").await.contains(r#""id":"moby.image.id""#));

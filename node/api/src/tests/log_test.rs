@@ -151,7 +151,7 @@ async fn away(bench: &Bench, number: u128, node: u128, state: NodeState) -> skep
 }
 
 #[tokio::test]
-async fn lines_come_from_all_nodes_and_those_that_are_missing_are_told() {
+async fn lines_come_from_all_nodes_and_those_that_are_missing_are_reported() {
     let bench = Bench::manager().await;
     bench.service("web").await;
     bench.task("web", 1).await;
@@ -167,10 +167,16 @@ async fn lines_come_from_all_nodes_and_those_that_are_missing_are_told() {
     let says = vec![piece(1, "first\n"), piece(3, "last\n")];
     bench.host.node().others.insert(NodeId::new(8), says);
     let mut shown = frames(&bench.get("/services/web/logs?stdout=1&stderr=1").await.body);
-    let told = shown.split_off(3);
+    let reported = shown.split_off(3);
     assert_eq!(shown, ["1:first", "1:here", "1:last"]);
-    assert!(told.contains(&"2:skep: node host3 is down, and its lines are missing".to_owned()), "{told:?}");
-    assert!(told.iter().any(|line| line.starts_with("2:skep: lines of node host4 are missing")), "{told:?}");
+    assert!(
+        reported.contains(&"2:skep: node host3 is down, and its lines are missing".to_owned()),
+        "{reported:?}"
+    );
+    assert!(
+        reported.iter().any(|line| line.starts_with("2:skep: lines of node host4 are missing")),
+        "{reported:?}"
+    );
     let one = bench.get(&format!("/tasks/{there}/logs?stdout=1")).await;
     assert_eq!(frames(&one.body), ["1:first", "1:last"]);
 }
@@ -211,7 +217,7 @@ async fn a_followed_log_does_not_hang_on_what_is_gone() {
 }
 
 #[tokio::test]
-async fn a_node_that_breaks_off_is_told_after_what_it_said() {
+async fn a_node_that_breaks_off_is_reported_after_what_it_said() {
     let bench = Bench::manager().await;
     bench.service("web").await;
     away(&bench, 2, 8, NodeState::Ready).await;
@@ -220,6 +226,6 @@ async fn a_node_that_breaks_off_is_told_after_what_it_said() {
     let others = vec![said, CallPiece::Failed { missing: false, exit_code: None, reason }];
     bench.host.node().others.insert(NodeId::new(8), others);
     let shown = frames(&bench.get("/services/web/logs?stdout=1&stderr=1").await.body);
-    let told = "2:skep: further lines of node host2 are missing: the connection to the node was lost";
-    assert_eq!(shown, ["1:first", told]);
+    let reported = "2:skep: further lines of node host2 are missing: the connection to the node was lost";
+    assert_eq!(shown, ["1:first", reported]);
 }

@@ -101,7 +101,7 @@ async fn a_network_shows_what_was_asked_for_and_who_is_on_it() {
 async fn what_cannot_be_is_refused_and_overlaps_are_named() {
     let bench = Bench::manager().await;
     network(&bench).await;
-    for (body, status, told) in [
+    for (body, status, reported) in [
         (r#"{"Name":"x","IPAM":{"Config":[{"Subnet":"10.5.0.0/16"}]}}"#, 400, "10.5.0.0/24 of network app"),
         (r#"{"Name":"x","IPAM":{"Config":[{"Subnet":"10.6.0.1/24"}]}}"#, 400, "write 10.6.0.0/24"),
         (
@@ -117,7 +117,7 @@ async fn what_cannot_be_is_refused_and_overlaps_are_named() {
     ] {
         let body = body.replacen('{', r#"{"Driver":"overlay","#, 1);
         let (found, text) = bench.post("/networks/create", &body).await.message();
-        assert!(found == status && text.contains(told), "{body}: {found} {text}");
+        assert!(found == status && text.contains(reported), "{body}: {found} {text}");
     }
 }
 

@@ -53,15 +53,15 @@ async fn what_is_not_there_is_said() {
 }
 
 #[tokio::test]
-async fn what_is_wrong_is_told_with_cause_and_fix() {
+async fn what_is_wrong_is_reported_with_cause_and_fix() {
     let bench = Bench::alone();
     let finding =
         Finding::fault(Check::Paths, "no packet arrives").cause("a wall").fix("a door").at("a -> b");
     bench.host.node().diagnosis = Diagnosis { checks: 12, findings: vec![finding], ..Diagnosis::default() };
-    let told = bench.get("/v1.51/doctor").await.json();
-    assert_eq!((&told["Checks"], &told["Findings"][0]["Severity"]), (&12.into(), &"FAULT".into()));
+    let reported = bench.get("/v1.51/doctor").await.json();
+    assert_eq!((&reported["Checks"], &reported["Findings"][0]["Severity"]), (&12.into(), &"FAULT".into()));
     let line = "FAULT  a -> b: no packet arrives; cause: a wall; fix: a door";
-    assert_eq!(told["Findings"][0]["Line"], line);
+    assert_eq!(reported["Findings"][0]["Line"], line);
 }
 
 #[tokio::test]

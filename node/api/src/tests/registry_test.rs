@@ -23,12 +23,12 @@ async fn names_tags_and_logins_reach_the_node() {
     let bench = Bench::alone();
     // The header is {"username":"ann","password":"p"}
     let ann = "eyJ1c2VybmFtZSI6ImFubiIsInBhc3N3b3JkIjoicCJ9";
-    for (query, login, told) in [
+    for (query, login, reported) in [
         ("fromImage=nginx&tag=1", "", "nginx:1 false "),
         ("fromImage=nginx&tag=sha256:ab", "e30=", "nginx@sha256:ab false "),
         ("fromImage=nginx", ann, "nginx true ann"),
     ] {
-        assert_eq!(pulled(&bench, query, login).await, (200, told.to_owned()));
+        assert_eq!(pulled(&bench, query, login).await, (200, reported.to_owned()));
     }
     let (status, message) = pulled(&bench, "fromImage=nginx", "?").await;
     assert!(status == 400 && message.contains("X-Registry-Auth"), "{status} {message}");

@@ -60,7 +60,7 @@ async fn files_are_copied_as_archives() {
 }
 
 #[tokio::test]
-async fn use_is_told_once_or_again_and_again() {
+async fn use_is_reported_once_or_again_and_again() {
     let bench = bench();
     let once = bench.get("/containers/db/stats?stream=0&one-shot=1").await.json();
     assert_eq!((once["id"].as_str(), once["preread"].as_str()), (Some("db"), Some("")));
@@ -93,7 +93,7 @@ async fn space_is_counted_by_kind() {
     let bench = bench();
     let all = bench.get("/system/df").await.json();
     let expected = serde_json::json!([9, 5, 14, 7, 1, "sha256:b"]);
-    let told = serde_json::json!([
+    let reported = serde_json::json!([
         all["LayersSize"],
         all["Containers"][0]["SizeRw"],
         all["Containers"][0]["SizeRootFs"],
@@ -101,7 +101,7 @@ async fn space_is_counted_by_kind() {
         all["Volumes"][0]["UsageData"]["RefCount"],
         all["BuildCache"][0]["ID"],
     ]);
-    assert_eq!((told, all["Images"].as_array().unwrap().len()), (expected, 1));
+    assert_eq!((reported, all["Images"].as_array().unwrap().len()), (expected, 1));
     let volumes = bench.get("/system/df?type=volume").await.json();
     assert!(volumes["Images"].is_null() && volumes["Volumes"].is_array());
     assert_eq!(bench.get("/system/df?type=x").await.status, 400);

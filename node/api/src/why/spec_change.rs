@@ -119,9 +119,9 @@ mod tests {
     #[test]
     fn a_long_value_is_cut_around_its_change() {
         let long = |word: &str| format!("{}{word}{}", "a".repeat(100), "z".repeat(100));
-        let told = |word: &str| cut(&long(word), 100);
-        assert_eq!(told("one"), format!("...{}one{}...", "a".repeat(20), "z".repeat(37)));
-        assert_eq!(told("two"), format!("...{}two{}...", "a".repeat(20), "z".repeat(37)));
+        let reported = |word: &str| cut(&long(word), 100);
+        assert_eq!(reported("one"), format!("...{}one{}...", "a".repeat(20), "z".repeat(37)));
+        assert_eq!(reported("two"), format!("...{}two{}...", "a".repeat(20), "z".repeat(37)));
         assert_eq!(cut("short", 3), "short");
         assert!(cut(&long("x"), 201).ends_with('z'));
     }

@@ -35,8 +35,8 @@ impl Acks {
 pub(crate) fn collect(pipe: impl Read, mut first: impl FnMut()) -> BTreeMap<u64, u64> {
     let mut last = BTreeMap::new();
     for line in BufReader::new(pipe).lines().map_while(Result::ok) {
-        let Some((_, told)) = line.split_once(MARK) else { continue };
-        let Some((stream, number)) = told.split_once(' ') else { continue };
+        let Some((_, reported)) = line.split_once(MARK) else { continue };
+        let Some((stream, number)) = reported.split_once(' ') else { continue };
         if let (Ok(stream), Ok(number)) = (stream.parse(), number.parse()) {
             if last.is_empty() {
                 first();

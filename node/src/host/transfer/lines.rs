@@ -27,7 +27,7 @@ pub(super) const PUSH: LayerTexts =
     LayerTexts { waiting: "Preparing", moving: "Pushing", done: "Pushed", exists: "Layer already exists" };
 
 /// A line for each layer whose progress has changed.
-pub(super) fn news(words: LayerTexts, before: &Snapshot, now: &Snapshot) -> Vec<TransferLine> {
+pub(super) fn delta(words: LayerTexts, before: &Snapshot, now: &Snapshot) -> Vec<TransferLine> {
     let known = |index: usize| before.layers.get(index);
     let layers = now.layers.iter().enumerate();
     layers.filter_map(|(index, layer)| line(words, known(index), layer)).collect()
@@ -78,14 +78,14 @@ mod tests {
     }
 
     #[test]
-    fn only_news_are_told() {
+    fn only_changes_are_reported() {
         let (waiting, half) = (snapshot(LayerStep::Waiting, 0), snapshot(LayerStep::Moving, 1_000_000));
-        assert_eq!(news(PULL, &Snapshot::default(), &waiting)[0].status, "Pulling fs layer");
-        let lines = news(PULL, &waiting, &half);
+        assert_eq!(delta(PULL, &Snapshot::default(), &waiting)[0].status, "Pulling fs layer");
+        let lines = delta(PULL, &waiting, &half);
         assert_eq!((lines[0].status.as_str(), lines[0].id.as_str()), ("Downloading", "abc"));
         assert!(lines[0].progress.starts_with("[========================>  "), "{}", lines[0].progress);
         assert!(lines[0].progress.ends_with(" ]  1.0MB/2.0MB"), "{}", lines[0].progress);
-        assert!(news(PULL, &half, &half).is_empty());
-        assert_eq!(news(PUSH, &half, &snapshot(LayerStep::Done, 2_000_000))[0].status, "Pushed");
+        assert!(delta(PULL, &half, &half).is_empty());
+        assert_eq!(delta(PUSH, &half, &snapshot(LayerStep::Done, 2_000_000))[0].status, "Pushed");
     }
 }

@@ -51,9 +51,10 @@ pub(super) async fn follow<T: Clone + Send + Sync + 'static>(
         }
     }
     let first = texts.first.clone();
-    let told = ProgressReport { env, transfer, texts, snapshot: Snapshot::default(), is_over: false };
-    let rest =
-        stream::unfold(told, |told| async move { if told.is_over { None } else { Some(told.next().await) } });
+    let reported = ProgressReport { env, transfer, texts, snapshot: Snapshot::default(), is_over: false };
+    let rest = stream::unfold(reported, |reported| async move {
+        if reported.is_over { None } else { Some(reported.next().await) }
+    });
     Ok(stream::iter([first]).chain(rest.map(stream::iter).flatten()).boxed())
 }
 
@@ -62,14 +63,14 @@ impl<T: Clone + Send + Sync + 'static> ProgressReport<T> {
     async fn next(mut self) -> (Vec<TransferLine>, Self) {
         let ended = self.env.timeout(INTERVAL, self.transfer.outcome()).await;
         let now = self.transfer.progress().snapshot();
-        let mut news = lines::news(self.texts.words, &self.snapshot, &now);
+        let mut delta = lines::delta(self.texts.words, &self.snapshot, &now);
         self.snapshot = now;
         self.is_over = ended.is_ok();
         match ended {
-            Ok(Ok(done)) => news.extend((self.texts.last)(done)),
-            Ok(Err(error)) => news.push(TransferLine::failed(error.to_string())),
+            Ok(Ok(done)) => delta.extend((self.texts.last)(done)),
+            Ok(Err(error)) => delta.push(TransferLine::failed(error.to_string())),
             Err(_) => {}
         }
-        (news, self)
+        (delta, self)
     }
 }

@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_and_goes_by_itself_is_no_news() {
+    fn what_comes_and_goes_by_itself_is_no_change() {
         let path = sound();
         assert!(path.is_sound() && !path.is_silent());
         assert!(path.is_like(&PathReport { round_trip_us: 7, answered: 9, heard: false, ..sound() }));

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use crate::{
-    ConfigReference, Device, DnsConfig, HealthCheck, Hook, Labels, Mount, NamespaceMode, PullPolicy,
-    SeccompMode, SecretReference, Surroundings, Ulimit,
+    ConfigReference, Device, DnsConfig, HealthCheck, Hook, HostSettings, Labels, Mount, NamespaceMode,
+    PullPolicy, SeccompMode, SecretReference, Ulimit,
 };
 
 /// The container that a task runs.
@@ -94,5 +94,5 @@ pub struct ContainerSpec {
     /// When the image is pulled.
     pub pull: PullPolicy,
     /// Its settings for the node's CPUs, disks, devices and kernel.
-    pub surroundings: Surroundings,
+    pub host_settings: HostSettings,
 }

@@ -50,6 +50,6 @@ impl ConfigReference {
     }
 }
 
-fn below(folder: &str, path: &str) -> String {
-    if path.is_empty() || path.starts_with('/') { path.to_owned() } else { format!("{folder}{path}") }
+fn below(dir: &str, path: &str) -> String {
+    if path.is_empty() || path.starts_with('/') { path.to_owned() } else { format!("{dir}{path}") }
 }

@@ -4,7 +4,7 @@
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct Device {
-    /// The absolute path on the node, e.g. `/dev/ttyUSB0`. A folder means all devices in it.
+    /// The absolute path on the node, e.g. `/dev/ttyUSB0`. A directory means all devices in it.
     pub source: String,
     /// The absolute path in the container.
     pub target: String,

@@ -142,7 +142,7 @@ mod tests {
         let away = [("syslog-address", "udp://10.0.0.1:514"), ("cache-max-file", "5"), ("tag", "x")];
         assert_eq!(read("syslog", &away), Ok((default.size_max_bytes, 5)));
         assert_eq!(read("gelf", &[("gelf-address", "udp://10.0.0.1:12201")]), read("", &[]));
-        for (name, options, told) in [
+        for (name, options, reported) in [
             ("splunk", &[][..], "name: 'splunk' is not one of json-file, local, none"),
             (
                 "local",
@@ -156,7 +156,7 @@ mod tests {
             ("local", &[("max-file", "0")], "options: max-file: '0' is not a number"),
         ] {
             let error = read(name, options).unwrap_err();
-            assert!(error.starts_with(told), "{error}");
+            assert!(error.starts_with(reported), "{error}");
         }
     }
 }

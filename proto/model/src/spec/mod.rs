@@ -10,6 +10,7 @@ mod dependency;
 mod endpoint;
 mod health;
 mod hook;
+mod host_settings;
 mod isolation;
 mod log_files;
 mod mount;
@@ -25,7 +26,6 @@ mod service;
 mod service_mode;
 mod stack;
 mod standalone;
-mod surroundings;
 mod update;
 
 pub use balance::{BALANCE_LABEL, Balance, PREFER_LOCAL_LABEL};
@@ -38,11 +38,14 @@ pub use dependency::{Dependency, DependencyCondition};
 pub use endpoint::{EndpointMode, EndpointSpec, PortConfig, PortMode, Protocol};
 pub use health::{HealthCheck, HealthTest};
 pub use hook::Hook;
+pub use host_settings::{
+    DeviceKind, DeviceRule, DiskLimit, DiskLimitKind, HostSettings, Shares, VendorDevice,
+};
 pub use isolation::{Device, NamespaceMode, NetworkMode, SeccompMode};
 pub use log_files::{LOG_DRIVERS, LogFiles, parse_size};
 pub use mount::{Mount, MountKind, Propagation, Recursion, VolumeMount};
 pub use neighbours::{Neighbours, SharedMemory, VolumesFrom};
-pub use network::{NetworkAttachment, NetworkSpec, NetworkTarget};
+pub use network::{NetworkSpec, NetworkTarget, ServiceNetwork};
 pub use node::{Availability, NodeSpec};
 pub use placement::{Placement, Platform};
 pub use process::{DnsConfig, LogDriver, Ulimit};
@@ -54,9 +57,6 @@ pub use service_mode::ServiceMode;
 pub use stack::{STACK_LABEL, StackContent, StackSpec};
 pub use standalone::{
     ImageCommand, ImageMount, NamedNetwork, RequestedNetwork, RestartMode, StandaloneNetwork, StandaloneSpec,
-};
-pub use surroundings::{
-    DeviceKind, DeviceRule, DiskLimit, DiskLimitKind, Shares, Surroundings, VendorDevice,
 };
 pub use update::{FailureAction, UpdateConfig, UpdateOrder};
 

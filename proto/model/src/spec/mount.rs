@@ -18,7 +18,7 @@ pub struct Mount {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub enum MountKind {
-    /// A file or folder of the node, which must exist.
+    /// A file or directory of the node, which must exist.
     Bind {
         /// The absolute path on the node.
         source: String,
@@ -33,7 +33,7 @@ pub enum MountKind {
     Tmpfs {
         /// Maximum size in bytes; half of the node's memory if none.
         size_bytes: Option<u64>,
-        /// The mode bits of its root folder; 01777 if none.
+        /// The mode bits of its root directory; 01777 if none.
         mode: Option<u32>,
         /// Further mount options, such as `exec` or `uid=1000`. Without any it is `noexec`, `nosuid` and `nodev`.
         options: Vec<String>,
@@ -59,7 +59,7 @@ pub struct VolumeMount {
     pub name: String,
     /// True if a new volume stays empty. Otherwise the image's files at the target are copied into it.
     pub no_copy: bool,
-    /// The folder inside the volume to mount, as a relative path; the whole volume if empty.
+    /// The directory inside the volume to mount, as a relative path; the whole volume if empty.
     pub subpath: String,
     /// Labels for the volume if it has to be created.
     pub labels: Labels,

@@ -49,7 +49,7 @@ impl NetworkSpec {
 /// A service's connection to a network.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
-pub struct NetworkAttachment {
+pub struct ServiceNetwork {
     /// Which network.
     pub target: NetworkTarget,
     /// Additional names of the service on this network.

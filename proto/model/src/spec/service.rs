@@ -2,8 +2,8 @@
 
 use crate::image_name::familiar_image;
 use crate::{
-    ContainerSpec, ContentKey, Dependency, EndpointSpec, Labels, LogDriver, NetworkAttachment, NetworkMode,
-    Placement, Resources, RestartCondition, RestartPolicy, ServiceMode, UpdateConfig,
+    ContainerSpec, ContentKey, Dependency, EndpointSpec, Labels, LogDriver, NetworkMode, Placement,
+    Resources, RestartCondition, RestartPolicy, ServiceMode, ServiceNetwork, UpdateConfig,
 };
 
 /// The label of a stopped service, with the number of replicas that it had.
@@ -96,7 +96,7 @@ pub struct TaskSpec {
     /// When it is restarted.
     pub restart: RestartPolicy,
     /// The swarm networks that it is connected to.
-    pub networks: Vec<NetworkAttachment>,
+    pub networks: Vec<ServiceNetwork>,
     /// The kind of network that it uses.
     pub network_mode: NetworkMode,
     /// The name of the service whose network namespace it shares; empty for none. `network_mode` is then `None`, so a

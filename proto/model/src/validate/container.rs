@@ -2,10 +2,10 @@
 
 use super::content::validate_contents;
 use super::health::{validate_health, validate_hooks};
+use super::host_settings::validate_host_settings;
 use super::isolation::validate_isolation;
 use super::mount::validate_mounts;
 use super::process::validate_process;
-use super::surroundings::validate_surroundings;
 use crate::template::is_template;
 use crate::{ContainerSpec, Invalid, Labels, MountKind, TaskTemplate, limits};
 use crate::{ImageName, task_template::check_task_template};
@@ -24,7 +24,7 @@ pub(crate) fn validate_container(spec: &ContainerSpec, service: Option<&Labels>)
     validate_mounts(&spec.mounts)?;
     validate_process(spec)?;
     validate_isolation(spec)?;
-    validate_surroundings(spec)?;
+    validate_host_settings(spec)?;
     if let Some(check) = &spec.health {
         validate_health(check).map_err(|error| error.within("health"))?;
     }

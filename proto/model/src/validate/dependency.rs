@@ -79,7 +79,7 @@ mod tests {
             [service("a", &["b", "c"]), service("b", &["d"]), service("c", &["d", "x"]), service("d", &[])];
         assert_eq!(validate_no_cycle(&diamond), Ok(()));
         let circle = [service("a", &["b"]), service("b", &["c"]), service("c", &["b"])];
-        let told = validate_no_cycle(&circle).unwrap_err().to_string();
-        assert_eq!(told, "depends_on: these services wait for each other: b -> c -> b");
+        let reported = validate_no_cycle(&circle).unwrap_err().to_string();
+        assert_eq!(reported, "depends_on: these services wait for each other: b -> c -> b");
     }
 }

@@ -53,7 +53,7 @@ mod tests {
         assert_eq!(validate_health(&short).unwrap_err().path, "interval");
         let hook = Hook { command: vec!["true".into()], ..Hook::default() };
         assert_eq!(validate_hooks("pre_stop", &[hook.clone(), hook.clone()]), Ok(()));
-        let told = validate_hooks("pre_stop", &[hook, Hook::default()]).unwrap_err();
-        assert_eq!(told.path, "pre_stop[1].command");
+        let reported = validate_hooks("pre_stop", &[hook, Hook::default()]).unwrap_err();
+        assert_eq!(reported.path, "pre_stop[1].command");
     }
 }

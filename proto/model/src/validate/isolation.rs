@@ -36,7 +36,7 @@ fn stays_below(path: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn told(source: &str, target: &str, permissions: &str) -> Result<(), String> {
+    fn reported(source: &str, target: &str, permissions: &str) -> Result<(), String> {
         let device = Device { source: source.into(), target: target.into(), permissions: permissions.into() };
         let spec = ContainerSpec { devices: vec![device], ..ContainerSpec::default() };
         validate_isolation(&spec).map_err(|error| error.path)
@@ -44,7 +44,7 @@ mod tests {
 
     #[test]
     fn devices_have_absolute_paths_and_rights() {
-        assert_eq!(told("/dev/fuse", "/dev/x", "rw"), Ok(()));
+        assert_eq!(reported("/dev/fuse", "/dev/x", "rw"), Ok(()));
         for (source, target, permissions, path) in [
             ("fuse", "/dev/x", "r", "devices[0].source"),
             ("/dev/fuse", "/dev/../x", "r", "devices[0].target"),
@@ -52,7 +52,7 @@ mod tests {
             ("/dev/fuse", "/dev/x", "rr", "devices[0].permissions"),
             ("/dev/fuse", "/dev/x", "x", "devices[0].permissions"),
         ] {
-            assert_eq!(told(source, target, permissions), Err(path.into()));
+            assert_eq!(reported(source, target, permissions), Err(path.into()));
         }
     }
 }

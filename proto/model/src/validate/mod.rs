@@ -6,6 +6,7 @@ mod content;
 mod content_spec;
 mod dependency;
 mod health;
+mod host_settings;
 mod isolation;
 mod mount;
 mod name;
@@ -15,7 +16,6 @@ mod process;
 mod service;
 mod stack;
 mod standalone;
-mod surroundings;
 
 pub use cluster::validate_cluster;
 pub use container::validate_image;

@@ -191,8 +191,8 @@ mod tests {
             ("10.5.0.0/24", "", "10.5.0.0", "gateway: 10.5.0.0 is the first or last address"),
             ("10.5.0.0/24", "", "10.5.0.255", "gateway: 10.5.0.255 is the first or last address"),
         ] {
-            let told = reason(subnet, range, gateway);
-            assert!(told.starts_with(wanted), "{subnet} {range} {gateway}: {told}");
+            let reported = reason(subnet, range, gateway);
+            assert!(reported.starts_with(wanted), "{subnet} {range} {gateway}: {reported}");
         }
         let ingress = NetworkSpec { attachable: true, ingress: true, ..spec("", "", "") };
         assert_eq!(validate_network(&ingress).map_err(|error| error.path), Err("attachable".into()));
@@ -210,12 +210,12 @@ mod tests {
             removing: false,
         };
         let others = [network("one", Some("10.1.0.0/16"), ""), network("new", None, "10.2.0.0/24")];
-        let told =
+        let reported =
             |subnet: &str| validate_no_overlap(&spec(subnet, "", ""), &others).map_err(|error| error.reason);
-        assert_eq!(told("10.3.0.0/24"), Ok(()));
-        assert_eq!(told(""), Ok(()));
-        assert!(told("10.1.7.0/24").unwrap_err().contains("10.1.0.0/16 of network one"));
-        assert!(told("10.0.0.0/8").unwrap_err().contains("network one"));
-        assert!(told("10.2.0.0/25").unwrap_err().contains("10.2.0.0/24 of network new"));
+        assert_eq!(reported("10.3.0.0/24"), Ok(()));
+        assert_eq!(reported(""), Ok(()));
+        assert!(reported("10.1.7.0/24").unwrap_err().contains("10.1.0.0/16 of network one"));
+        assert!(reported("10.0.0.0/8").unwrap_err().contains("network one"));
+        assert!(reported("10.2.0.0/25").unwrap_err().contains("10.2.0.0/24 of network new"));
     }
 }

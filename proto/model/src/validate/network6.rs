@@ -98,8 +98,8 @@ mod tests {
             ("fd00::1/64", "host bits set: write fd00::/64"),
             ("2000::/16", "/16 is shorter than /32"),
         ] {
-            let told = validate_network(&spec(subnet)).unwrap_err().to_string();
-            assert!(told.starts_with("subnet: ") && told.contains(wanted), "{subnet}: {told}");
+            let reported = validate_network(&spec(subnet)).unwrap_err().to_string();
+            assert!(reported.starts_with("subnet: ") && reported.contains(wanted), "{subnet}: {reported}");
         }
         let off = NetworkSpec { ipv6: false, ..spec("fd00:1::/64") };
         assert!(validate_network(&off).unwrap_err().reason.contains("--ipv6"));
@@ -109,14 +109,14 @@ mod tests {
 
     #[test]
     fn what_the_swarm_needs_is_refused() {
-        let told = |subnet: &str, bits| {
+        let reported = |subnet: &str, bits| {
             validate_ipv6_in_swarm(&spec(subnet), ClusterId::new(7), bits).map_err(|error| error.reason)
         };
-        assert_eq!(told("", 24), Ok(()));
-        assert_eq!(told("fd00:1::/120", 24), Ok(()));
-        assert!(told("fd00:1::/120", 16).unwrap_err().contains("is too small"));
-        assert!(told("fd00:0:7::/64", 24).unwrap_err().contains("the swarm's own prefix fd00:0:7::/48"));
-        assert!(told("fd00::/40", 24).unwrap_err().contains("own prefix"));
+        assert_eq!(reported("", 24), Ok(()));
+        assert_eq!(reported("fd00:1::/120", 24), Ok(()));
+        assert!(reported("fd00:1::/120", 16).unwrap_err().contains("is too small"));
+        assert!(reported("fd00:0:7::/64", 24).unwrap_err().contains("the swarm's own prefix fd00:0:7::/48"));
+        assert!(reported("fd00::/40", 24).unwrap_err().contains("own prefix"));
     }
 
     #[test]
@@ -131,10 +131,11 @@ mod tests {
             removing: false,
         };
         let others = [network("one", "fd00:1::/64", ""), network("new", "", "fd00:2::/64")];
-        let told = |subnet: &str| validate_no_overlap(&spec(subnet), &others).map_err(|error| error.reason);
-        assert_eq!(told("fd00:3::/64"), Ok(()));
-        assert!(told("fd00:1::/120").unwrap_err().contains("fd00:1::/64 of network one"));
-        assert!(told("fd00:1::/32").unwrap_err().contains("network one"));
-        assert!(told("fd00:2::/64").unwrap_err().contains("network new"));
+        let reported =
+            |subnet: &str| validate_no_overlap(&spec(subnet), &others).map_err(|error| error.reason);
+        assert_eq!(reported("fd00:3::/64"), Ok(()));
+        assert!(reported("fd00:1::/120").unwrap_err().contains("fd00:1::/64 of network one"));
+        assert!(reported("fd00:1::/32").unwrap_err().contains("network one"));
+        assert!(reported("fd00:2::/64").unwrap_err().contains("network new"));
     }
 }

@@ -125,13 +125,13 @@ mod tests {
 
     #[test]
     fn what_a_container_cannot_have_is_refused_with_the_reason() {
-        let told = |change: &dyn Fn(&mut ContainerSpec)| {
+        let reported = |change: &dyn Fn(&mut ContainerSpec)| {
             let mut spec = ContainerSpec::default();
             change(&mut spec);
             validate_process(&spec).map_err(|error| error.to_string())
         };
         let limit = |name: &str, soft, hard| Ulimit { name: name.into(), soft, hard };
-        let good = told(&|spec| {
+        let good = reported(&|spec| {
             spec.capability_add = vec!["CAP_NET_ADMIN".into(), "all".into()];
             spec.sysctls.insert("net.core.somaxconn".into(), "1".into());
             spec.sysctls.insert("kernel.shmmax".into(), "1".into());
@@ -141,25 +141,28 @@ mod tests {
             spec.oom_score_adj = -1000;
         });
         assert_eq!(good, Ok(()));
-        let starts = |told: Result<(), String>, wanted: &str| {
-            let told = told.unwrap_err();
-            assert!(told.starts_with(wanted), "{told}");
+        let starts = |reported: Result<(), String>, wanted: &str| {
+            let reported = reported.unwrap_err();
+            assert!(reported.starts_with(wanted), "{reported}");
         };
-        starts(told(&|spec| spec.capability_drop = vec!["A B".into()]), "capability_drop: 'A B'");
+        starts(reported(&|spec| spec.capability_drop = vec!["A B".into()]), "capability_drop: 'A B'");
         for key in ["kernel.hostname", "vm.swappiness", "net.../x", "kernel.shm", "fs.file-max"] {
             starts(
-                told(&|spec| drop(spec.sysctls.insert(key.into(), "1".into()))),
+                reported(&|spec| drop(spec.sysctls.insert(key.into(), "1".into()))),
                 &format!("sysctls: '{key}' would change the whole node"),
             );
         }
         starts(
-            told(&|spec| spec.ulimits = vec![limit("files", 1, 1)]),
+            reported(&|spec| spec.ulimits = vec![limit("files", 1, 1)]),
             "ulimits: 'files' is not one of as, core",
         );
-        starts(told(&|spec| spec.ulimits = vec![limit("core", 2, 1)]), "ulimits: core: the soft limit (2)");
-        starts(told(&|spec| spec.hosts = vec!["db 10.0.0.1".into()]), "hosts: 'db 10.0.0.1'");
-        starts(told(&|spec| spec.dns.nameservers = vec!["x".into()]), "dns.nameservers: 'x'");
-        starts(told(&|spec| spec.dns.search = vec!["a b".into()]), "dns: 'a b'");
-        starts(told(&|spec| spec.oom_score_adj = 1001), "oom_score_adj: '1001'");
+        starts(
+            reported(&|spec| spec.ulimits = vec![limit("core", 2, 1)]),
+            "ulimits: core: the soft limit (2)",
+        );
+        starts(reported(&|spec| spec.hosts = vec!["db 10.0.0.1".into()]), "hosts: 'db 10.0.0.1'");
+        starts(reported(&|spec| spec.dns.nameservers = vec!["x".into()]), "dns.nameservers: 'x'");
+        starts(reported(&|spec| spec.dns.search = vec!["a b".into()]), "dns: 'a b'");
+        starts(reported(&|spec| spec.oom_score_adj = 1001), "oom_score_adj: '1001'");
     }
 }

@@ -227,8 +227,8 @@ mod tests {
         assert_eq!(validate_service(&bad), Ok(()));
 
         bad.task.container.environment = vec!["A={{.Task.Nam}}".into()];
-        let told = validate_service(&bad).unwrap_err().to_string();
-        assert_eq!(told, "task.container.environment[0]: template: there is no .Task.Nam");
+        let reported = validate_service(&bad).unwrap_err().to_string();
+        assert_eq!(reported, "task.container.environment[0]: template: there is no .Task.Nam");
         bad.task.container.environment = vec!["A={{.Task.Name}}".into()];
         bad.task.container.hostname = "{{.Service.Name}}-{{.Task.Slot}}".into();
         assert_eq!(validate_service(&bad), Ok(()));
@@ -248,14 +248,17 @@ mod tests {
         bad.labels.insert("a".into(), "x".repeat(100_000));
         let uses = |count: usize| format!("A={}", "{{.Service.Labels.a}}".repeat(count));
         bad.task.container.environment = vec![uses(20_000)];
-        let told = validate_service(&bad).unwrap_err().to_string();
+        let reported = validate_service(&bad).unwrap_err().to_string();
         assert!(
-            told.starts_with("task.container.environment[0]: ") && told.contains("the limit of"),
-            "{told}"
+            reported.starts_with("task.container.environment[0]: ") && reported.contains("the limit of"),
+            "{reported}"
         );
         bad.task.container.environment = vec![uses(1); 20_000];
-        let told = validate_service(&bad).unwrap_err().to_string();
-        assert!(told.starts_with("task.container.environment[10]: ") && told.ends_with("1 MiB"), "{told}");
+        let reported = validate_service(&bad).unwrap_err().to_string();
+        assert!(
+            reported.starts_with("task.container.environment[10]: ") && reported.ends_with("1 MiB"),
+            "{reported}"
+        );
     }
 
     #[test]

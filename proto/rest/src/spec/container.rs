@@ -177,7 +177,7 @@ impl From<&model::ContainerSpec> for ContainerSpec {
                 model::PullPolicy::Missing => String::new(),
                 policy => policy.to_string(),
             },
-            host_config: TaskHostConfig::of(&spec.surroundings).map(Box::new),
+            host_config: TaskHostConfig::of(&spec.host_settings).map(Box::new),
         }
     }
 }
@@ -233,7 +233,7 @@ impl TryFrom<ContainerSpec> for model::ContainerSpec {
             seccomp,
             apparmor,
             pull,
-            surroundings: spec.host_config.map(|host| host.into_model()).transpose()?.unwrap_or_default(),
+            host_settings: spec.host_config.map(|host| host.into_model()).transpose()?.unwrap_or_default(),
         })
     }
 }

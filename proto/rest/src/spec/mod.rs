@@ -6,6 +6,7 @@ mod dependency;
 mod endpoint;
 mod file_reference;
 mod health;
+mod host_settings;
 mod isolation;
 mod mount;
 mod mount_options;
@@ -15,7 +16,6 @@ mod resources;
 mod restart;
 mod service;
 mod service_mode;
-mod surroundings;
 mod task;
 #[cfg(test)]
 mod tests;
@@ -26,6 +26,7 @@ pub use dependency::Dependency;
 pub use endpoint::{EndpointSpec, PortConfig};
 pub use file_reference::{ConfigFile, FileTarget, SecretReference};
 pub use health::HealthConfig;
+pub use host_settings::TaskHostConfig;
 pub(crate) use isolation::namespace;
 pub use isolation::{AppArmor, Device, Seccomp};
 pub use mount::Mount;
@@ -39,7 +40,6 @@ pub use resources::{
 pub use restart::RestartPolicy;
 pub use service::ServiceSpec;
 pub use service_mode::{Nothing, Replicated, ReplicatedJob, ServiceMode};
-pub use surroundings::TaskHostConfig;
 pub use task::{NetworkAttachmentConfig, TaskSpec};
 pub use update::UpdateConfig;
 

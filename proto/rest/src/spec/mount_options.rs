@@ -41,7 +41,7 @@ pub struct VolumeOptions {
     /// Driver and options for a new volume.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub driver_config: Option<VolumeDriver>,
-    /// The folder inside the volume to mount.
+    /// The directory inside the volume to mount.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub subpath: String,
 }
@@ -65,7 +65,7 @@ pub struct TmpfsOptions {
     /// Maximum size in bytes; 0 for unlimited.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub size_bytes: Option<u64>,
-    /// The mode bits of its root folder.
+    /// The mode bits of its root directory.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mode: Option<u32>,
     /// Further mount options, each as `[NAME]` or `[NAME, VALUE]`.

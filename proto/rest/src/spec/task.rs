@@ -55,12 +55,12 @@ pub struct NetworkAttachmentConfig {
 
 impl From<&model::TaskSpec> for TaskSpec {
     fn from(spec: &model::TaskSpec) -> Self {
-        let networks = spec.networks.iter().map(|attachment| NetworkAttachmentConfig {
-            target: match &attachment.target {
+        let networks = spec.networks.iter().map(|joined| NetworkAttachmentConfig {
+            target: match &joined.target {
                 NetworkTarget::Id(id) => id.to_string(),
                 NetworkTarget::Name(name) => name.clone(),
             },
-            aliases: filled(attachment.aliases.clone()),
+            aliases: filled(joined.aliases.clone()),
         });
         let apart = match spec.network_mode {
             NetworkMode::Swarm => None,
@@ -105,7 +105,7 @@ impl TryFrom<TaskSpec> for model::TaskSpec {
         if network_mode != NetworkMode::Swarm {
             asked.retain(|config| config.target != HOST && config.target != NONE);
         }
-        let networks = asked.into_iter().map(|config| model::NetworkAttachment {
+        let networks = asked.into_iter().map(|config| model::ServiceNetwork {
             target: config.target.parse().map_or(NetworkTarget::Name(config.target), NetworkTarget::Id),
             aliases: config.aliases.unwrap_or_default(),
         });

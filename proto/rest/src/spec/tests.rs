@@ -13,7 +13,7 @@ fn cut(duration: &mut std::time::Duration) {
 /// Removes differences that the API's format cannot express.
 fn normal(mut spec: model::ServiceSpec) -> model::ServiceSpec {
     // Only valid ones can be written. They have a test of their own.
-    spec.task.container.surroundings = model::Surroundings::default();
+    spec.task.container.host_settings = model::HostSettings::default();
     cut(&mut spec.task.restart.delay);
     cut(&mut spec.task.restart.window);
     if let Some(grace) = &mut spec.task.container.stop_grace {
@@ -30,8 +30,8 @@ fn normal(mut spec: model::ServiceSpec) -> model::ServiceSpec {
             cut(duration);
         }
     }
-    for attachment in &mut spec.task.networks {
-        if let model::NetworkTarget::Name(name) = &mut attachment.target {
+    for joined in &mut spec.task.networks {
+        if let model::NetworkTarget::Name(name) = &mut joined.target {
             name.insert(0, '-');
         }
     }

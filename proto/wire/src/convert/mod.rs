@@ -7,6 +7,7 @@ mod common;
 mod content;
 mod dispatcher;
 mod doctor;
+mod host_settings;
 mod images;
 mod macros;
 mod object;
@@ -15,7 +16,6 @@ mod relay;
 mod round_trip_test;
 mod spec;
 mod store;
-mod surroundings;
 mod wire;
 
 pub use ca::Certified;

@@ -1,6 +1,6 @@
 //! Conversions of specs.
 
-use skep_model::{NetworkAttachment, NetworkTarget, PortConfig};
+use skep_model::{NetworkTarget, PortConfig, ServiceNetwork};
 
 use super::common::{node_address_from_wire, node_address_to_wire};
 use super::{Wire, defaulted_words, message, words};
@@ -62,7 +62,7 @@ message!(ContainerSpec {
     seccomp,
     apparmor,
     pull,
-    surroundings,
+    host_settings,
 } nested { dns });
 message!(UpdateConfig { parallelism, failure_action, max_failure_ppm, order } nested { delay, monitor });
 message!(Placement { constraints, spread, max_replicas_per_node, platforms });
@@ -127,16 +127,16 @@ impl Wire for PortConfig {
     }
 }
 
-impl Wire for NetworkAttachment {
-    type Form = v1::NetworkAttachment;
-    fn to_wire(&self) -> v1::NetworkAttachment {
+impl Wire for ServiceNetwork {
+    type Form = v1::ServiceNetwork;
+    fn to_wire(&self) -> v1::ServiceNetwork {
         let target = match &self.target {
             NetworkTarget::Name(name) => v1::network_attachment::Target::Name(name.clone()),
             NetworkTarget::Id(id) => v1::network_attachment::Target::Id(id.to_wire()),
         };
-        v1::NetworkAttachment { target: Some(target), aliases: self.aliases.clone() }
+        v1::ServiceNetwork { target: Some(target), aliases: self.aliases.clone() }
     }
-    fn from_wire(form: v1::NetworkAttachment) -> Result<Self, WireError> {
+    fn from_wire(form: v1::ServiceNetwork) -> Result<Self, WireError> {
         let target = match form.target.ok_or(WireError::Missing { field: "NetworkAttachment.target" })? {
             v1::network_attachment::Target::Name(name) => NetworkTarget::Name(name),
             v1::network_attachment::Target::Id(id) => NetworkTarget::Id(Wire::from_wire(id)?),

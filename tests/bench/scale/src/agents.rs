@@ -45,7 +45,10 @@ pub(crate) async fn run(words: &Words) -> Result<()> {
                 println!("ok");
             }
             ("connected", _) => {
-                println!("ok count={}", nodes.iter().filter(|node| node.told.read(Option::is_some)).count())
+                println!(
+                    "ok count={}",
+                    nodes.iter().filter(|node| node.reported.read(Option::is_some)).count()
+                )
             }
             _ => {
                 let (all, again) = swarm.started.count();
@@ -59,7 +62,7 @@ pub(crate) async fn run(words: &Words) -> Result<()> {
 /// A node whose agent runs.
 struct Node {
     /// What it is told of its swarm.
-    told: Latest<Option<SwarmView>>,
+    reported: Latest<Option<SwarmView>>,
     fake: FakeExecutor,
 }
 
@@ -105,7 +108,7 @@ impl Swarm {
                     swarm: swarm.clone(),
                 });
                 env.spawn("agent", agent.run(Shutdown::new())).detach();
-                anyhow::Ok(Node { told: swarm, fake })
+                anyhow::Ok(Node { reported: swarm, fake })
             }));
         }
         let mut nodes = Vec::new();

@@ -81,10 +81,11 @@ pub(crate) async fn managers(directory: &Path, count: usize) -> Result<(Vec<Role
             arguments.extend([format!("join={first}"), format!("token={manager_token}")]);
         }
         let mut role = Role::start(directory, &name, &arguments)?;
-        let told = role.answer().await?;
-        addresses.push(told.text("address").to_owned());
+        let reported = role.answer().await?;
+        addresses.push(reported.text("address").to_owned());
         if number == 0 {
-            (manager_token, worker_token) = (told.text("manager").to_owned(), told.text("worker").to_owned());
+            (manager_token, worker_token) =
+                (reported.text("manager").to_owned(), reported.text("worker").to_owned());
         }
         roles.push(role);
     }

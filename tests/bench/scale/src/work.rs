@@ -7,8 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, bail};
 use skep_manager::{ControlApi, Manager};
 use skep_model::{
-    NetworkAttachment, NetworkSpec, NetworkTarget, NodeState, RestartCondition, ServiceMode, ServiceSpec,
-    Subnet,
+    NetworkSpec, NetworkTarget, NodeState, RestartCondition, ServiceMode, ServiceNetwork, ServiceSpec, Subnet,
 };
 
 use crate::words::Words;
@@ -90,14 +89,14 @@ async fn create(control: ControlApi, words: &Words) -> Result<()> {
 }
 
 /// Creates a network with room for more than twice these tasks.
-async fn network(control: &ControlApi, number: u64, tasks: u64) -> Result<NetworkAttachment> {
+async fn network(control: &ControlApi, number: u64, tasks: u64) -> Result<ServiceNetwork> {
     let bits = (tasks * 2).max(2048).ilog2() + 1;
     let address = u32::try_from(u64::from(FIRST_NETWORK.to_bits()) + (number << bits))?.into();
     let subnet = Some(Subnet { address, prefix_bits: u8::try_from(32_u32.saturating_sub(bits))? });
     let id = control
         .create_network(NetworkSpec { name: format!("n{number}"), subnet, ..NetworkSpec::default() })
         .await?;
-    Ok(NetworkAttachment { target: NetworkTarget::Id(id), aliases: Vec::new() })
+    Ok(ServiceNetwork { target: NetworkTarget::Id(id), aliases: Vec::new() })
 }
 
 /// Waits until exactly this many tasks run. It looks after each commit.

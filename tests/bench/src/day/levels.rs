@@ -34,10 +34,10 @@ impl fmt::Display for Levels {
     }
 }
 
-/// MiB of all files below a folder. A file that is removed meanwhile counts as empty.
-fn size(folder: &Path) -> Result<f64> {
+/// MiB of all files below a directory. A file that is removed meanwhile counts as empty.
+fn size(dir: &Path) -> Result<f64> {
     let mut sum = 0.0;
-    for entry in std::fs::read_dir(folder).with_context(|| format!("read {}", folder.display()))?.flatten() {
+    for entry in std::fs::read_dir(dir).with_context(|| format!("read {}", dir.display()))?.flatten() {
         let Ok(data) = entry.metadata() else { continue };
         #[expect(clippy::cast_precision_loss, reason = "some millions")]
         let bytes = data.len() as f64;

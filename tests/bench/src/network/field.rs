@@ -182,8 +182,8 @@ impl Field {
         rest(AUDIT_TIME)?;
         let mut found = self.brought_back().split_off(before);
         let ran = self.cluster.host(0).skep(&["doctor", "--json"]);
-        let told: Value = serde_json::from_str(&ran.out).with_context(|| format!("doctor: {ran:?}"))?;
-        let findings = told["Findings"].as_array().context("doctor tells no findings")?;
+        let reported: Value = serde_json::from_str(&ran.out).with_context(|| format!("doctor: {ran:?}"))?;
+        let findings = reported["Findings"].as_array().context("doctor tells no findings")?;
         let faults = findings.iter().filter(|finding| finding["Severity"] == "FAULT");
         found.extend(faults.map(|finding| format!("doctor: {} {}", finding["Place"], finding["Line"])));
         Ok(found)

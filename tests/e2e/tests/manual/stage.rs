@@ -97,7 +97,7 @@ impl Stage {
         &self.hosts[usize::from(number) - 1]
     }
 
-    /// Runs a script with the host's name, network and folders. Returns its exit code and all it has printed.
+    /// Runs a script with the host's name, network and directories. Returns its exit code and all it has printed.
     fn run(&self, number: u8, script: &str) -> (Option<i32>, String) {
         let host = self.host(number);
         let script = self.meant(number, script);
@@ -117,7 +117,7 @@ impl Stage {
         host.enter(&mut command);
         let code = command.status().unwrap().code();
         let mut output = String::from_utf8_lossy(&std::fs::read(log).unwrap()).into_owned();
-        for (shown, real) in folders(host) {
+        for (shown, real) in dirs(host) {
             output = output.replace(&real, shown);
         }
         (code, output)
@@ -126,13 +126,13 @@ impl Stage {
     /// A text of the page with what its words stand for.
     fn meant(&self, number: u8, text: &str) -> String {
         let words = self.words.iter().map(|(word, meaning)| (word.as_str(), meaning.clone()));
-        let all = words.chain(folders(self.host(number)));
+        let all = words.chain(dirs(self.host(number)));
         all.fold(text.to_owned(), |text, (word, meaning)| text.replace(word, &meaning))
     }
 }
 
-/// The folders that a page names, and those of the test host.
-fn folders(host: &Host) -> [(&'static str, String); 2] {
+/// The directories that a page names, and those of the test host.
+fn dirs(host: &Host) -> [(&'static str, String); 2] {
     [("/run/skep", "run"), ("/var/lib/skep", "data")]
         .map(|(shown, name)| (shown, host.path(name).display().to_string()))
 }

@@ -9,8 +9,8 @@ use skep_harness::workspace;
 const PIECE_LETTERS_MIN: usize = 8;
 
 /// The text of all source files, as the program writes it: without breaks within texts and without escapes.
-fn read(folder: &Path, all: &mut String) {
-    for entry in fs::read_dir(folder).unwrap() {
+fn read(dir: &Path, all: &mut String) {
+    for entry in fs::read_dir(dir).unwrap() {
         let path = entry.unwrap().path();
         if path.is_dir() {
             read(&path, all);
@@ -26,8 +26,8 @@ fn read(folder: &Path, all: &mut String) {
 #[test]
 fn errors_on_the_page_are_those_of_the_program() {
     let mut program = String::new();
-    for folder in ["proto", "node", "manager", "worker", "cli"] {
-        read(&workspace().join(folder), &mut program);
+    for dir in ["proto", "node", "manager", "worker", "cli"] {
+        read(&workspace().join(dir), &mut program);
     }
     let program = program.replace("\\\"", "\"");
     let page = fs::read_to_string(workspace().join("docs/trouble.md")).unwrap();

@@ -1,5 +1,5 @@
 //! Archives: layers of images, uploads and build contexts, and the archives of `docker save`. Any bytes are unpacked or
-//! refused. Nothing appears outside the folder, and what was unpacked gives the same archive again.
+//! refused. Nothing appears outside the directory, and what was unpacked gives the same archive again.
 #![cfg_attr(feature = "libfuzzer", no_main)]
 
 use std::fs::{self, File};
@@ -17,7 +17,7 @@ const SUM: std::ops::Range<usize> = 148..156;
 /// Most bytes that are decompressed.
 const PLAIN_BYTES: u64 = 64 << 20;
 
-/// An empty folder of this process, and an image store beside it.
+/// An empty directory of this process, and an image store beside it.
 static PLACE: LazyLock<(PathBuf, ImageStore)> = LazyLock::new(|| {
     let target = std::env::var_os("CARGO_TARGET_DIR")
         .unwrap_or_else(|| concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/fuzz").into());
@@ -45,11 +45,11 @@ fuzz_target!(|bytes: &[u8]| {
     copy(place, &bytes);
 });
 
-/// Unpacks an archive into a folder, and copies that with another archive.
+/// Unpacks an archive into a directory, and copies that with another archive.
 fn copy(place: &Path, bytes: &[u8]) {
     let (first, second) = (place.join("first"), place.join("second"));
-    for folder in [first.join("in"), second.clone()] {
-        fs::create_dir_all(folder).expect("the folder was empty");
+    for dir in [first.join("in"), second.clone()] {
+        fs::create_dir_all(dir).expect("the directory was empty");
     }
     let root = File::open(&first).expect("it was made");
     let into = Rules { below: vec!["in".into()], keeps_kinds: true, ..Rules::default() };
@@ -59,13 +59,13 @@ fn copy(place: &Path, bytes: &[u8]) {
         tree::unpack(&root, &archive[..], Rules::default()).expect("it was packed here");
         assert!(packed(&root).as_ref() == Some(&archive), "the copy differs");
     }
-    assert_eq!(fs::read_dir(place).expect("it was made").count(), 2, "a file outside the folder");
-    for folder in [first, second] {
-        fs::remove_dir_all(folder).expect("all of it can be removed");
+    assert_eq!(fs::read_dir(place).expect("it was made").count(), 2, "a file outside the directory");
+    for dir in [first, second] {
+        fs::remove_dir_all(dir).expect("all of it can be removed");
     }
 }
 
-/// None if the folders are too deep.
+/// None if the directories are too deep.
 fn packed(root: &File) -> Option<Vec<u8>> {
     let mut archive = Vec::new();
     let found = find(root, "in".as_ref()).expect("it was made");

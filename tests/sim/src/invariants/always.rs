@@ -62,8 +62,9 @@ impl Always {
     ) -> Result<(), String> {
         self.restarts.note(programs);
         let views = running.iter().map(|manager| manager.core.control().view());
-        let is_news = |view: &View| self.newest.as_ref().is_none_or(|known| known.version() < view.version());
-        let Some(view) = views.max_by_key(View::version).filter(is_news) else { return Ok(()) };
+        let is_newer =
+            |view: &View| self.newest.as_ref().is_none_or(|known| known.version() < view.version());
+        let Some(view) = views.max_by_key(View::version).filter(is_newer) else { return Ok(()) };
         self.data.check(&view)?;
         self.restarts.check(&view)?;
         // The leader measures by the clocks how long a new task has run.

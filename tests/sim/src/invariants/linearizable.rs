@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use skep_store::View;
 use todc_utils::{Action, History, Specification, WGLChecker};
 
-use crate::history::{Moment, Seen, Told, Value, Wish};
+use crate::history::{Moment, Reply, Seen, Value, Wish};
 use crate::rival::found;
 use crate::world::World;
 
@@ -26,7 +26,7 @@ struct State {
 #[derive(Clone, Copy, Debug)]
 struct Operation {
     wish: Wish,
-    told: Told,
+    reply: Reply,
 }
 
 struct OneMachine;
@@ -40,13 +40,13 @@ impl Specification for OneMachine {
     }
 
     fn apply(operation: &Operation, state: &State) -> (bool, State) {
-        let after = match (operation.wish, operation.told) {
-            (Wish::Read, Told::Found(found)) => read(found, *state),
-            (_, Told::Done) => done(operation.wish, *state),
+        let after = match (operation.wish, operation.reply) {
+            (Wish::Read, Reply::Found(found)) => read(found, *state),
+            (_, Reply::Done) => done(operation.wish, *state),
             // If the operation was not possible in this state, it changed nothing.
-            (_, Told::Unknown) => Some(done(operation.wish, *state).unwrap_or(*state)),
-            (_, Told::Missing) => state.value.is_none().then_some(*state),
-            (_, Told::Taken | Told::Changed) => state.value.is_some().then_some(*state),
+            (_, Reply::Unknown) => Some(done(operation.wish, *state).unwrap_or(*state)),
+            (_, Reply::Missing) => state.value.is_none().then_some(*state),
+            (_, Reply::Taken | Reply::Changed) => state.value.is_some().then_some(*state),
             _ => Some(*state),
         };
         (after.is_some(), after.unwrap_or(*state))
@@ -80,7 +80,7 @@ pub(crate) fn histories_fit_one_order(world: &World, view: &View) -> Result<(), 
     for (object, mut moments) in world.histories.all() {
         let last = moments.len();
         moments.push(Moment::Asked(last, Wish::Read));
-        moments.push(Moment::Told(last, Told::Found(found(view, &object))));
+        moments.push(Moment::Reply(last, Reply::Found(found(view, &object))));
         linearizable(&object, &moments)?;
     }
     Ok(())
@@ -98,10 +98,10 @@ fn linearizable(object: &str, moments: &[Moment]) -> Result<(), String> {
 /// Converts a history for the checker. Each operation is a separate process, and its outcome is known from
 /// the start.
 fn actions(moments: &[Moment]) -> Vec<(usize, Action<Operation>)> {
-    let outcomes: BTreeMap<usize, Told> = moments
+    let outcomes: BTreeMap<usize, Reply> = moments
         .iter()
         .filter_map(|moment| match moment {
-            Moment::Told(number, told) => Some((*number, *told)),
+            Moment::Reply(number, reply) => Some((*number, *reply)),
             Moment::Asked(..) => None,
         })
         .collect();
@@ -110,15 +110,15 @@ fn actions(moments: &[Moment]) -> Vec<(usize, Action<Operation>)> {
     for moment in moments {
         match *moment {
             Moment::Asked(number, wish) => {
-                let told = outcomes.get(&number).copied().unwrap_or(Told::Unknown);
-                open.insert(number, Operation { wish, told });
-                actions.push((number, Action::Call(Operation { wish, told })));
+                let reply = outcomes.get(&number).copied().unwrap_or(Reply::Unknown);
+                open.insert(number, Operation { wish, reply });
+                actions.push((number, Action::Call(Operation { wish, reply })));
             }
-            Moment::Told(number, told) if told != Told::Unknown => {
+            Moment::Reply(number, reply) if reply != Reply::Unknown => {
                 let ended = open.remove(&number);
                 actions.extend(ended.map(|operation| (number, Action::Response(operation))));
             }
-            Moment::Told(..) => {}
+            Moment::Reply(..) => {}
         }
     }
     actions.extend(open.into_iter().map(|(number, operation)| (number, Action::Response(operation))));
@@ -128,7 +128,7 @@ fn actions(moments: &[Moment]) -> Vec<(usize, Action<Operation>)> {
 fn shown(moments: &[Moment]) -> String {
     let line = |moment: &Moment| match moment {
         Moment::Asked(number, wish) => format!("{number}? {wish:?}"),
-        Moment::Told(number, told) => format!("{number}: {told:?}"),
+        Moment::Reply(number, reply) => format!("{number}: {reply:?}"),
     };
     moments.iter().map(line).collect::<Vec<_>>().join("; ")
 }
@@ -138,56 +138,55 @@ mod tests {
     use super::*;
 
     /// Checks operations that run one after the other.
-    fn check(operations: &[(Wish, Told)]) -> bool {
-        let moments = operations
-            .iter()
-            .enumerate()
-            .flat_map(|(number, (wish, told))| [Moment::Asked(number, *wish), Moment::Told(number, *told)]);
+    fn check(operations: &[(Wish, Reply)]) -> bool {
+        let moments = operations.iter().enumerate().flat_map(|(number, (wish, reply))| {
+            [Moment::Asked(number, *wish), Moment::Reply(number, *reply)]
+        });
         linearizable("it", &moments.collect::<Vec<_>>()).is_ok()
     }
 
-    fn found(value: Value, version: u64) -> (Wish, Told) {
-        (Wish::Read, Told::Found(Some((value, version))))
+    fn found(value: Value, version: u64) -> (Wish, Reply) {
+        (Wish::Read, Reply::Found(Some((value, version))))
     }
 
-    const NOTHING: (Wish, Told) = (Wish::Read, Told::Found(None));
+    const NOTHING: (Wish, Reply) = (Wish::Read, Reply::Found(None));
 
     #[test]
     fn what_is_acknowledged_is_read() {
-        let made = (Wish::Create(1), Told::Done);
-        let changed = (Wish::Replace(2), Told::Done);
+        let made = (Wish::Create(1), Reply::Done);
+        let changed = (Wish::Replace(2), Reply::Done);
         assert!(check(&[NOTHING, made, found(1, 5), found(1, 6), changed, found(2, 7)]));
         assert!(!check(&[made, NOTHING]));
         assert!(!check(&[made, changed, found(1, 6)]), "a stale read");
         assert!(!check(&[made, found(1, 6), found(1, 5)]), "a version that goes back");
         assert!(
-            !check(&[made, (Wish::Replace(2), Told::Failed), found(2, 6)]),
+            !check(&[made, (Wish::Replace(2), Reply::Failed), found(2, 6)]),
             "it was said not to have happened"
         );
-        assert!(!check(&[made, (Wish::Remove, Told::Missing)]));
-        assert!(!check(&[made, (Wish::Remove, Told::Done), (Wish::Create(2), Told::Taken)]));
+        assert!(!check(&[made, (Wish::Remove, Reply::Missing)]));
+        assert!(!check(&[made, (Wish::Remove, Reply::Done), (Wish::Create(2), Reply::Taken)]));
         assert!(!check(&[made, made]));
     }
 
     #[test]
     fn an_update_counts_only_on_what_was_seen() {
-        let made = (Wish::Create(1), Told::Done);
-        let update = (Wish::Update((1, 5), 3), Told::Done);
+        let made = (Wish::Create(1), Reply::Done);
+        let update = (Wish::Update((1, 5), 3), Reply::Done);
         assert!(check(&[made, found(1, 5), update, found(3, 6)]));
-        assert!(!check(&[made, found(1, 5), (Wish::Replace(2), Told::Done), update]));
+        assert!(!check(&[made, found(1, 5), (Wish::Replace(2), Reply::Done), update]));
         assert!(check(&[made, found(1, 5), found(1, 6), update]), "the swarm itself changed it");
-        let replaced = (Wish::Replace(1), Told::Done);
+        let replaced = (Wish::Replace(1), Reply::Done);
         assert!(!check(&[made, found(1, 5), replaced, update]), "a user changed it, to the same value");
-        assert!(check(&[made, found(1, 6), (Wish::Update((1, 5), 3), Told::Changed), found(1, 6)]));
+        assert!(check(&[made, found(1, 6), (Wish::Update((1, 5), 3), Reply::Changed), found(1, 6)]));
     }
 
     #[test]
     fn an_unknown_outcome_may_come_true_once_and_at_any_time() {
-        let made = (Wish::Create(1), Told::Done);
-        let unknown = (Wish::Replace(2), Told::Unknown);
+        let made = (Wish::Create(1), Reply::Done);
+        let unknown = (Wish::Replace(2), Reply::Unknown);
         assert!(check(&[made, unknown, found(1, 5), found(2, 6), found(2, 6)]));
         assert!(check(&[made, unknown, found(1, 5)]));
         assert!(!check(&[made, unknown, found(2, 6), found(1, 7)]));
-        assert!(!check(&[made, unknown, found(2, 6), (Wish::Replace(3), Told::Done), found(2, 8)]));
+        assert!(!check(&[made, unknown, found(2, 6), (Wish::Replace(3), Reply::Done), found(2, 8)]));
     }
 }

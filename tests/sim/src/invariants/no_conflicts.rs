@@ -7,7 +7,7 @@ use skep_store::{Reference, View};
 /// Checks one manager's state.
 pub(crate) fn check(view: &View) -> Result<(), String> {
     for Reference { spec, .. } in view.references().filter(Reference::is_in_use) {
-        let mut networks = spec.task.networks.iter().filter_map(|attachment| attachment.target.id());
+        let mut networks = spec.task.networks.iter().filter_map(|joined| joined.target.id());
         if let Some(network) = networks.find(|id| view.network(*id).is_none()) {
             return Err(format!("service {} uses network {network}, which is gone", spec.name));
         }

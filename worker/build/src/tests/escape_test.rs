@@ -7,7 +7,7 @@ use tempfile::TempDir;
 
 use super::site::Site;
 
-/// A context, and a folder beside it with a file that no build may see.
+/// A context, and a directory beside it with a file that no build may see.
 fn site() -> (Site, TempDir) {
     let (site, outside) = (Site::new(&[("dir/a", "a")]), TempDir::new().unwrap());
     fs::write(outside.path().join("key"), "key").unwrap();
@@ -21,17 +21,17 @@ async fn sources_stay_in_the_context() {
     symlink(&key, site.context.path().join("absolute")).unwrap();
     let name = outside.path().file_name().unwrap().to_str().unwrap().to_owned();
     symlink(format!("../{name}/key"), site.context.path().join("relative")).unwrap();
-    symlink(outside.path(), site.context.path().join("folder")).unwrap();
+    symlink(outside.path(), site.context.path().join("directory")).unwrap();
     let (up, key) = (format!("../{name}/key"), key.to_str().unwrap().to_owned());
-    for source in ["absolute", "relative", "folder/key", &up, &key, &format!("dir/../..{key}")] {
+    for source in ["absolute", "relative", "directory/key", &up, &key, &format!("dir/../..{key}")] {
         let error = site.error(&format!("FROM scratch\nCOPY {source} /n")).await;
         assert!(error.contains("is not in the build's context"), "{source}: {error}");
         let text = format!("FROM base\nRUN --mount=source={source},target=/m show /m");
         assert!(site.error(&text).await.contains("is not in the build's context"), "{source}");
     }
-    site.build("FROM scratch\nCOPY folder/* /n/\nCOPY */key /n/").await;
+    site.build("FROM scratch\nCOPY directory/* /n/\nCOPY */key /n/").await;
     assert!(site.layers().is_empty());
-    // A folder keeps its links as links.
+    // A directory keeps its links as links.
     site.build("FROM scratch\nCOPY . /n").await;
     assert!(site.files().iter().all(|line| !line.ends_with(" key")), "{:?}", site.files());
 }
@@ -61,7 +61,7 @@ async fn links_of_the_image_lead_nowhere_else() {
 }
 
 #[tokio::test]
-async fn archives_can_not_leave_their_folder() {
+async fn archives_can_not_leave_their_directory() {
     let (site, _outside) = site();
     let mut archive = tar::Builder::new(File::create(site.context.path().join("t.tar")).unwrap());
     let mut header = tar::Header::new_gnu();

@@ -1,4 +1,4 @@
-//! A workshop without containers.
+//! A build host without containers.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -13,13 +13,13 @@ use tokio::sync::Barrier;
 
 use crate::digest::hex;
 use crate::{
-    Base, BuildError, Channel, Download, LayerId, MountSource, NewImage, RunRequest, StepOutput, View,
-    Workshop,
+    Base, BuildError, BuildHost, Channel, Download, LayerId, MountSource, NewImage, RunRequest, StepOutput,
+    View,
 };
 
-/// Keeps layers in a folder. Its shell runs lines of `write PATH TEXT`, `show PATH`, `fail CODE`, `meet` and `nothing`.
+/// Keeps layers in a directory. Its shell runs lines of `write PATH TEXT`, `show PATH`, `fail CODE`, `meet` and `nothing`.
 pub(crate) struct Fake {
-    pub(crate) folder: TempDir,
+    pub(crate) dir: TempDir,
     pub(crate) notes: Mutex<Notes>,
     /// Two commands can wait here for each other.
     meeting: Barrier,
@@ -46,24 +46,24 @@ impl View for Unpacked {
     }
 }
 
-/// Gives all folders the same time again, as real layers have.
-fn still(folder: &Path) {
-    let folders = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap());
-    folders.filter(|entry| entry.file_type().unwrap().is_dir()).for_each(|entry| still(&entry.path()));
-    File::open(folder).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
+/// Gives all directories the same time again, as real layers have.
+fn still(dir: &Path) {
+    let dirs = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap());
+    dirs.filter(|entry| entry.file_type().unwrap().is_dir()).for_each(|entry| still(&entry.path()));
+    File::open(dir).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
 }
 
 impl Fake {
     pub(crate) fn new() -> Self {
-        let folder = TempDir::new().unwrap();
+        let dir = TempDir::new().unwrap();
         for name in ["layers", "scratch", "caches"] {
-            fs::create_dir(folder.path().join(name)).unwrap();
+            fs::create_dir(dir.path().join(name)).unwrap();
         }
-        Self { folder, notes: Mutex::default(), meeting: Barrier::new(2) }
+        Self { dir, notes: Mutex::default(), meeting: Barrier::new(2) }
     }
 
     pub(crate) fn archive(&self, layer: &LayerId) -> PathBuf {
-        self.folder.path().join("layers").join(&layer.0)
+        self.dir.path().join("layers").join(&layer.0)
     }
 
     /// Makes a layer of files. `-> a` is a link to `a`, and `=> a` another name of it.
@@ -88,8 +88,8 @@ impl Fake {
                     archive.append_link(&mut header, path, target).unwrap();
                 }
                 None => {
-                    let folder = path.ends_with('/');
-                    header.set_entry_type(if folder {
+                    let dir = path.ends_with('/');
+                    header.set_entry_type(if dir {
                         tar::EntryType::Directory
                     } else {
                         tar::EntryType::Regular
@@ -118,9 +118,9 @@ impl Fake {
             ["show", path] => {
                 let mount = command.mounts.iter().find(|mount| path.starts_with(&mount.target)).unwrap();
                 let text = match &mount.source {
-                    MountSource::Path(folder) => {
+                    MountSource::Path(dir) => {
                         let rest = path.strip_prefix(&mount.target).unwrap().trim_start_matches('/');
-                        let file = if rest.is_empty() { folder.clone() } else { folder.join(rest) };
+                        let file = if rest.is_empty() { dir.clone() } else { dir.join(rest) };
                         fs::read_to_string(file).unwrap_or_else(|_| "nothing".to_owned())
                     }
                     MountSource::File { content, .. } => String::from_utf8(content.0.clone()).unwrap(),
@@ -136,7 +136,7 @@ impl Fake {
 }
 
 #[async_trait]
-impl Workshop for Fake {
+impl BuildHost for Fake {
     async fn base(&self, name: &str, fresh: bool, _output: &StepOutput<'_>) -> Result<Base, BuildError> {
         let mut notes = self.notes.lock().unwrap();
         notes.pulls.push((name.to_owned(), fresh));
@@ -144,21 +144,21 @@ impl Workshop for Fake {
             .bases
             .get(name)
             .cloned()
-            .ok_or_else(|| BuildError::workshop(format!("there is no image {name}")))
+            .ok_or_else(|| BuildError::build_host(format!("there is no image {name}")))
     }
 
     async fn view(&self, layers: &[LayerId]) -> Result<Box<dyn View>, BuildError> {
         assert!(!layers.is_empty());
         self.notes.lock().unwrap().views += 1;
-        let folder = TempDir::new_in(self.folder.path()).unwrap();
+        let dir = TempDir::new_in(self.dir.path()).unwrap();
         for layer in layers {
             let mut archive = tar::Archive::new(File::open(self.archive(layer)).unwrap());
             archive.set_preserve_permissions(true);
             archive.set_preserve_ownerships(true);
-            archive.unpack(folder.path()).unwrap();
+            archive.unpack(dir.path()).unwrap();
         }
-        still(folder.path());
-        Ok(Box::new(Unpacked(folder)))
+        still(dir.path());
+        Ok(Box::new(Unpacked(dir)))
     }
 
     async fn run(
@@ -184,7 +184,7 @@ impl Workshop for Fake {
         _output: &StepOutput<'_>,
     ) -> Result<Option<Download>, BuildError> {
         let mut notes = self.notes.lock().unwrap();
-        let text = notes.pages.get(url).cloned().ok_or_else(|| BuildError::workshop("not found"))?;
+        let text = notes.pages.get(url).cloned().ok_or_else(|| BuildError::build_host("not found"))?;
         if etag == Some(&text) {
             return Ok(None);
         }
@@ -222,10 +222,10 @@ impl Workshop for Fake {
     }
 
     fn scratch(&self) -> PathBuf {
-        self.folder.path().join("scratch")
+        self.dir.path().join("scratch")
     }
 
-    fn cache_folder(&self, id: &str) -> PathBuf {
-        self.folder.path().join("caches").join(id.replace('/', "_"))
+    fn cache_directory(&self, id: &str) -> PathBuf {
+        self.dir.path().join("caches").join(id.replace('/', "_"))
     }
 }

@@ -1,4 +1,4 @@
-//! Builds on a workshop that keeps layers as tar archives and knows a few commands.
+//! Builds on a build host that keeps layers as tar archives and knows a few commands.
 
 mod cache_test;
 mod context_file_test;

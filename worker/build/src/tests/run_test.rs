@@ -6,7 +6,7 @@ use super::site::{Site, args};
 use crate::{MountSource, Network, Secret};
 
 #[tokio::test]
-async fn commands_get_their_surroundings() {
+async fn commands_get_their_host_settings() {
     let site = Site::new(&[]);
     let text = "FROM base\nARG V=1\nARG A=arg\nENV E=$V\nUSER app\nSHELL [\"sh\", \"-e\"]\nRUN one $V\n\
         RUN --network=none [\"two\", \"$V\"]\nRUN <<EOF\n#!/bin/x\nthree\nEOF\n";
@@ -77,7 +77,7 @@ async fn mounts_bring_files() {
     }
     site.build("FROM base\nRUN --mount=target=/m show /m/hidden").await;
     assert!(site.log.0.lock().unwrap().contains(&"> nothing".to_owned()), "ignored files are not mounted");
-    assert_eq!(fs::read_dir(site.fake.folder.path().join("caches")).unwrap().count(), 2);
+    assert_eq!(fs::read_dir(site.fake.dir.path().join("caches")).unwrap().count(), 2);
 }
 
 #[tokio::test]

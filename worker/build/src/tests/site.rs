@@ -1,4 +1,4 @@
-//! A context and a workshop, and what builds there gave.
+//! A context and a build host, and what builds there gave.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, Permissions};
@@ -38,7 +38,7 @@ impl Output for Log {
 }
 
 impl Site {
-    /// A context with these files, and an image `base` with accounts, a folder and links.
+    /// A context with these files, and an image `base` with accounts, a directory and links.
     pub(crate) fn new(files: &[(&str, &str)]) -> Self {
         let site = Self { context: TempDir::new().unwrap(), fake: Fake::new(), log: Log::default() };
         files.iter().for_each(|(path, text)| site.write(path, text));
@@ -79,7 +79,7 @@ impl Site {
     pub(crate) async fn run(&self, request: BuildRequest) -> Result<Built, BuildError> {
         self.log.0.lock().unwrap().clear();
         let built = build(request, &self.fake, &self.log).await;
-        let left = fs::read_dir(self.fake.folder.path().join("scratch")).unwrap().count();
+        let left = fs::read_dir(self.fake.dir.path().join("scratch")).unwrap().count();
         assert_eq!(left, 0, "temporary files are left");
         built
     }

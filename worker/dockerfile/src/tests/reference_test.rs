@@ -157,7 +157,7 @@ fn comments_and_empty_lines_go_but_blanks_stay() {
 }
 
 #[test]
-fn wrong_instructions_are_told_with_their_place() {
+fn wrong_instructions_are_reported_with_their_place() {
     let cases = [
         ("COPY\t\n", "line 2, column 5"),
         ("ONBUILD FROM scratch", "line 2, column 9"),
@@ -175,8 +175,11 @@ fn wrong_instructions_are_told_with_their_place() {
         ("ADD --chown a b", "line 2, column 5"),
     ];
     for (text, place) in cases {
-        let told = problems(&format!("FROM a\n{text}"));
-        assert!(told.len() == 1 && told[0].starts_with(&format!("{place}: ")), "{text:?}: {told:?}");
+        let reported = problems(&format!("FROM a\n{text}"));
+        assert!(
+            reported.len() == 1 && reported[0].starts_with(&format!("{place}: ")),
+            "{text:?}: {reported:?}"
+        );
     }
 }
 

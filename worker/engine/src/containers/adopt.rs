@@ -36,7 +36,7 @@ impl Containers {
                 );
             }
             let damage = damage.map(Arc::new);
-            let container = self.registry.insert_found(Container { damage, ..Container::new(info, state) });
+            let container = self.table.insert_found(Container { damage, ..Container::new(info, state) });
             if let Some(end) = end {
                 self.note_end(&container, end);
             }
@@ -72,7 +72,7 @@ impl Containers {
 
     /// Removes the mounts that belong to no container, and takes over the containers' API socket. Blocks.
     fn sweep(&self) {
-        self.contents.sweep(&self.registry.all().iter().map(|container| container.info.id.clone()).collect());
+        self.contents.sweep(&self.table.all().iter().map(|container| container.info.id.clone()).collect());
         self.api_socket.resume();
     }
 
@@ -94,8 +94,8 @@ impl Containers {
         if !container.info.has_own_network() {
             return Ok(());
         }
-        let attachment = network_connections::attachment(&container.info, namespace_of(pid)?);
-        self.links.readopt(attachment).await
+        let sandbox = network_connections::sandbox(&container.info, namespace_of(pid)?);
+        self.links.readopt(sandbox).await
     }
 }
 
@@ -135,7 +135,7 @@ mod tests {
     use skep_keeper::config::{ContainerConfig, LogConfig, ProcessConfig, RootFs};
 
     use super::*;
-    use crate::containers::making::StoredSurroundings;
+    use crate::containers::making::StoredHostSettings;
     use crate::containers::standalone::{StandaloneRecord, StoredNetwork};
 
     fn info(started: Option<bool>) -> ContainerInfo {
@@ -155,7 +155,7 @@ mod tests {
                 started,
                 attachment: None,
                 joined: Vec::new(),
-                surroundings: StoredSurroundings::default(),
+                host_settings: StoredHostSettings::default(),
             })
         });
         ContainerInfo { standalone, ..ContainerInfo::default() }

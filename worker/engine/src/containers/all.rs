@@ -16,9 +16,9 @@ use super::directory::Directories;
 use super::exits;
 use super::leaving::Leaving;
 use super::logs::{LogLines, LogRequest};
-use super::registry::Registry;
 use super::standalone::RestartQueue;
 use super::state::Phase;
+use super::table::ContainerTable;
 use crate::descriptors::KeeperStore;
 use crate::engine::EngineOptions;
 use crate::error::EngineError;
@@ -33,7 +33,7 @@ const MADE_AT_ONCE: usize = 4;
 
 /// The other parts of the engine, and the list of containers from which they learn what is in use.
 pub(crate) struct Parts {
-    pub(crate) registry: Arc<Registry>,
+    pub(crate) table: Arc<ContainerTable>,
     pub(crate) images: Arc<Images>,
     pub(crate) volumes: Arc<Volumes>,
     pub(crate) networks: Arc<Networks>,
@@ -47,7 +47,7 @@ pub struct Containers {
     pub(super) images: Arc<Images>,
     pub(super) volumes: Arc<Volumes>,
     pub(super) networks: Arc<Networks>,
-    pub(crate) registry: Arc<Registry>,
+    pub(crate) table: Arc<ContainerTable>,
     pub(crate) keeper: Arc<Keeper>,
     pub(crate) links: Links,
     pub(crate) directories: Directories,
@@ -65,7 +65,7 @@ pub struct Containers {
     pub(super) attachments: Latest<u64>,
     /// Standalone containers that are to be started again.
     pub(super) restarts: RestartQueue,
-    /// Held from the choice of a container's ports until the registry has them.
+    /// Held from the choice of a container's ports until the table has them.
     pub(super) choosing_ports: Mutex<()>,
 }
 
@@ -87,7 +87,7 @@ impl Containers {
             images: parts.images,
             volumes: parts.volumes,
             networks: parts.networks,
-            registry: parts.registry,
+            table: parts.table,
             links: Links::open(env, exec_root.join("network"), Arc::new(store()), options.firewall).await?,
             directories: Directories::open(data_root.join("containers"))?,
             contents: Contents::new(exec_root.join("contents")),
@@ -97,7 +97,7 @@ impl Containers {
             leaving: Leaving::default(),
             data_root: data_root.clone(),
             cgroup_parent,
-            cdi: CdiStore::new(options.cdi_folders.clone()),
+            cdi: CdiStore::new(options.cdi_directories.clone()),
             apparmor: AppArmor::default(),
             default_ulimits: options.default_ulimits.clone(),
             search: search_of_host(),
@@ -113,11 +113,7 @@ impl Containers {
 
     /// All containers, by id.
     pub fn all(&self) -> Vec<Arc<Container>> {
-        self.registry
-            .all()
-            .into_iter()
-            .filter(|container| container.state.get().phase > Phase::Making)
-            .collect()
+        self.table.all().into_iter().filter(|container| container.state.get().phase > Phase::Making).collect()
     }
 
     /// Finds a container by id, name or unique prefix of its id.
@@ -125,7 +121,7 @@ impl Containers {
     /// # Errors
     /// When there is none, or more than one.
     pub fn find(&self, reference: &str) -> Result<Arc<Container>, EngineError> {
-        self.registry.find(reference)
+        self.table.find(reference)
     }
 
     /// Reads a container's log.
@@ -133,7 +129,7 @@ impl Containers {
     /// # Errors
     /// When there is no such container, or its log cannot be read.
     pub async fn logs(&self, id: &str, request: LogRequest) -> Result<LogLines, EngineError> {
-        let container = self.registry.find(id)?;
+        let container = self.table.find(id)?;
         if !container.info.logs {
             return Err(EngineError::State("configured logging driver does not support reading".into()));
         }
@@ -153,11 +149,7 @@ impl Containers {
                 || container.info.mounts.iter().any(|mount| mount.image_id == image_id)
                 || container.damage.as_ref().is_some_and(|damage| damage.any_image)
         };
-        self.registry
-            .all()
-            .iter()
-            .find(|container| using(container))
-            .map(|container| container.info.id.clone())
+        self.table.all().iter().find(|container| using(container)).map(|container| container.info.id.clone())
     }
 
     /// Waits until containers that have ended release the ports that this one wants, which takes a moment

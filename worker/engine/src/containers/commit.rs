@@ -12,8 +12,8 @@ use crate::error::EngineError;
 
 /// Marks a container that a commit has paused, and not a user.
 const COMMITTING: &str = "committing";
-/// How long the news of a container's end may take to arrive.
-const END_NEWS: Duration = Duration::from_secs(5);
+/// How long the changes of a container's end may take to arrive.
+const EXIT_REPORT_WAIT: Duration = Duration::from_secs(5);
 
 impl Containers {
     /// Makes an image of a container's files and settings. The container is paused meanwhile, if `still`.
@@ -27,7 +27,7 @@ impl Containers {
         name: Option<Reference>,
         still: bool,
     ) -> Result<ImageId, EngineError> {
-        let container = self.registry.find(reference)?;
+        let container = self.table.find(reference)?;
         let id = container.info.id.clone();
         let state = container.state.get();
         let mut pauses = still && state.phase == Phase::Running && !state.paused;
@@ -68,7 +68,7 @@ impl Containers {
     ) -> Result<(), EngineError> {
         let Err(error) = outcome else { return Ok(()) };
         let ended = container.state.wait_for(|state| state.phase != Phase::Running);
-        self.env.timeout(END_NEWS, ended).await.map(drop).map_err(|_| error)
+        self.env.timeout(EXIT_REPORT_WAIT, ended).await.map(drop).map_err(|_| error)
     }
 
     /// Thaws a container if the previous daemon ended while it was making an image of it.

@@ -122,7 +122,7 @@ impl ContainerInfo {
 
     /// The domain name that belongs to its host name; empty for none.
     pub fn domain(&self) -> &str {
-        self.standalone.as_ref().map_or(&self.domain, |standalone| &standalone.surroundings.domain)
+        self.standalone.as_ref().map_or(&self.domain, |standalone| &standalone.host_settings.domain)
     }
 
     /// The settings that it was made with, completed with those of its image. Records of earlier versions have only a part

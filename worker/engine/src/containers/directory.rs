@@ -53,7 +53,7 @@ pub(crate) struct FoundContainer {
     pub(crate) damage: Option<Damage>,
 }
 
-/// The folder with the directories of all containers.
+/// The directory with the directories of all containers.
 #[derive(Clone, Debug)]
 pub(crate) struct Directories {
     root: PathBuf,

@@ -50,7 +50,7 @@ impl Containers {
     }
 
     async fn forget(self: &Arc<Self>, id: &str, volumes: bool) -> Result<(), EngineError> {
-        if let Some(container) = self.registry.remove(id) {
+        if let Some(container) = self.table.remove(id) {
             container.state.update(|state| state.removed = true);
             if container.state.get().phase > Phase::Making {
                 self.announce("destroy", &container);
@@ -76,7 +76,7 @@ impl Containers {
 
     /// Records the end of a container. Called by the thread that reads the keeper's events.
     pub(crate) fn exited(self: &Arc<Self>, record: &Record) {
-        let Some(container) = self.registry.get(&record.id) else { return };
+        let Some(container) = self.table.get(&record.id) else { return };
         self.note_end(&container, ContainerState::of(record));
         let containers = Arc::clone(self);
         self.env.spawn("tidy", async move { containers.tidy(&container).await }).detach();
@@ -86,7 +86,7 @@ impl Containers {
     /// unknown containers.
     pub(crate) fn reconcile(self: &Arc<Self>, records: &[Record]) {
         let now = self.env.now().as_nanos();
-        for container in self.registry.all() {
+        for container in self.table.all() {
             let state = container.state.get();
             // The keeper knows a standalone container only once it is started.
             let at_keeper = state.phase == Phase::Running
@@ -98,7 +98,7 @@ impl Containers {
                 self.note_end(&container, state.lost(now));
             }
         }
-        for record in records.iter().filter(|record| self.registry.get(&record.id).is_none()) {
+        for record in records.iter().filter(|record| self.table.get(&record.id).is_none()) {
             let (containers, id) = (Arc::clone(self), record.id.clone());
             tracing::info!(container = id, "removing an unknown container");
             let remove = async move {

@@ -58,7 +58,7 @@ impl Containers {
         reference: &str,
         spec: &ExecSpec,
     ) -> Result<Duplex<CallPiece>, EngineError> {
-        let container = self.registry.find(reference)?;
+        let container = self.table.find(reference)?;
         let mut process = hook_process(&spec.command, &container.info.programs.base);
         process.terminal = spec.tty;
         add_ulimits(&mut process, &self.default_ulimits);

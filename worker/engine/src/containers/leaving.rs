@@ -85,7 +85,7 @@ impl Containers {
     }
 
     fn running(&self) -> Vec<Arc<Container>> {
-        let all = self.registry.all().into_iter();
+        let all = self.table.all().into_iter();
         all.filter(|container| container.state.get().phase == Phase::Running).collect()
     }
 }

@@ -1,7 +1,7 @@
 //! The containers of this node, of tasks and standalone ones alike.
 //!
 //! ```text
-//! all.rs          `Containers`; registry.rs lists them in memory, container.rs and state.rs describe one
+//! all.rs          `Containers`; table.rs lists them in memory, container.rs and state.rs describe one
 //! making/         the one way from a spec and an image to a process that waits for its start
 //! standalone/     what only containers without a task have: names, restarts, consoles
 //! process.rs      a container's process: start, signals, stop; run_program.rs and exec.rs run others beside it
@@ -41,10 +41,10 @@ pub(crate) mod making;
 pub(crate) mod network_connections;
 mod process;
 pub(crate) mod processes;
-pub(crate) mod registry;
 mod run_program;
 pub(crate) mod standalone;
 pub(crate) mod state;
+pub(crate) mod table;
 pub(crate) mod usage;
 
 pub use all::Containers;

@@ -4,19 +4,19 @@ use std::os::fd::OwnedFd;
 
 use skep_model::limits::INGRESS_NAME;
 use skep_model::{PortConfig, PublishedPort, Subnet};
-use skep_network::{Address, Attachment};
+use skep_network::{Address, Sandbox};
 
 use crate::containers::container::ContainerInfo;
 use crate::networks::{HostPort, MTU_BYTES, NetworkConnection};
 
 /// What the network needs to know about a container.
-pub(crate) fn attachment(info: &ContainerInfo, namespace: OwnedFd) -> Attachment {
+pub(crate) fn sandbox(info: &ContainerInfo, namespace: OwnedFd) -> Sandbox {
     let short: String = info.id.chars().take(12).collect();
     let mut names = vec![info.name.clone(), short];
     if !names.contains(&info.hostname) {
         names.push(info.hostname.clone());
     }
-    Attachment {
+    Sandbox {
         container: info.id.clone(),
         task: info.task_id(),
         namespace,

@@ -18,7 +18,7 @@ impl Containers {
     /// # Errors
     /// When there is no such container, or it does not run.
     pub async fn processes(&self, reference: &str) -> Result<Vec<Vec<String>>, EngineError> {
-        let container = self.registry.find(reference)?;
+        let container = self.table.find(reference)?;
         let id = &container.info.id;
         if container.state.get().phase != Phase::Running {
             return Err(EngineError::State(format!("container {id} is not running")));
@@ -41,8 +41,8 @@ fn rows(container: &str) -> Result<Vec<Vec<String>>, EngineError> {
 
 /// A process, if it belongs to the container. One that ends meanwhile is left out.
 fn row(pid: u32, container: &str) -> Option<Vec<String>> {
-    let folder = Path::new("/proc").join(pid.to_string());
-    let read = |name: &str| fs::read_to_string(folder.join(name)).ok();
+    let dir = Path::new("/proc").join(pid.to_string());
+    let read = |name: &str| fs::read_to_string(dir.join(name)).ok();
     if !read("cgroup")?.contains(container) {
         return None;
     }

@@ -43,7 +43,7 @@ impl Containers {
         self: &Arc<Self>,
         reference: &str,
     ) -> Result<(Arc<Container>, Option<Usage>), EngineError> {
-        let container = self.registry.find(reference)?;
+        let container = self.table.find(reference)?;
         let containers = Arc::clone(self);
         let measured = tokio::task::spawn_blocking(move || {
             let usage = containers.measure(&container, node_cpu(&text("/proc/stat"), nanos_of_tick()))?;

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use skep_model::{Protocol, PublishedPort};
 use skep_network::{
-    Attachment, DescriptorStore, FirewallMode, Network, NetworkError, Options, upstreams_of_host,
+    DescriptorStore, FirewallMode, Network, NetworkError, Options, Sandbox, upstreams_of_host,
 };
 use skep_runtime::Env;
 
@@ -40,28 +40,28 @@ impl Links {
     }
 
     /// Connects a new container.
-    pub(crate) async fn attach(&self, mut attachment: Attachment) -> Result<(), EngineError> {
-        self.relay(&mut attachment).await?;
-        match self.host.attach(attachment).await {
+    pub(crate) async fn attach(&self, mut sandbox: Sandbox) -> Result<(), EngineError> {
+        self.relay(&mut sandbox).await?;
+        match self.host.attach(sandbox).await {
             Err(NetworkError::Port(taken)) => Err(taken.into()),
             other => Ok(other.map(drop)?),
         }
     }
 
     /// Takes over a container that a previous daemon connected. A port that was taken meanwhile is only logged.
-    pub(crate) async fn readopt(&self, mut attachment: Attachment) -> Result<(), EngineError> {
-        if let Err(error) = self.relay(&mut attachment).await {
-            tracing::warn!(container = attachment.container, %error, "a port of a running container is not published");
+    pub(crate) async fn readopt(&self, mut sandbox: Sandbox) -> Result<(), EngineError> {
+        if let Err(error) = self.relay(&mut sandbox).await {
+            tracing::warn!(container = sandbox.container, %error, "a port of a running container is not published");
         }
-        Ok(self.host.readopt(attachment).await.map(drop)?)
+        Ok(self.host.readopt(sandbox).await.map(drop)?)
     }
 
     /// Gives a running container other addresses or names.
-    pub(crate) async fn change(&self, mut attachment: Attachment) -> Result<(), EngineError> {
-        let (container, wanted) = (attachment.container.clone(), relayed(&mut attachment));
+    pub(crate) async fn change(&self, mut sandbox: Sandbox) -> Result<(), EngineError> {
+        let (container, wanted) = (sandbox.container.clone(), relayed(&mut sandbox));
         // A port may pass from a relay to the kernel's rules, or the other way.
         self.close_others(&container, &wanted).await;
-        self.host.change(attachment).await?;
+        self.host.change(sandbox).await?;
         self.open_missing(&container, wanted).await
     }
 
@@ -71,9 +71,9 @@ impl Links {
         Ok(self.host.detach(container).await?)
     }
 
-    async fn relay(&self, attachment: &mut Attachment) -> Result<(), EngineError> {
-        let wanted = relayed(attachment);
-        self.open_missing(&attachment.container, wanted).await
+    async fn relay(&self, sandbox: &mut Sandbox) -> Result<(), EngineError> {
+        let wanted = relayed(sandbox);
+        self.open_missing(&sandbox.container, wanted).await
     }
 
     async fn open_missing(
@@ -106,15 +106,15 @@ impl Links {
 }
 
 /// Takes the ports that need a relay out of an attachment, and returns the host's and the container's end of each.
-fn relayed(attachment: &mut Attachment) -> Vec<(SocketAddr, SocketAddr)> {
-    let has_ipv6 = attachment.addresses.iter().any(|entry| entry.subnet6.is_some());
-    let own = attachment.addresses.iter().find(|entry| !entry.internal).map(|entry| entry.address);
-    let Some(own) = own.filter(|_| !has_ipv6 && attachment.task.is_none()) else { return Vec::new() };
+fn relayed(sandbox: &mut Sandbox) -> Vec<(SocketAddr, SocketAddr)> {
+    let has_ipv6 = sandbox.addresses.iter().any(|entry| entry.subnet6.is_some());
+    let own = sandbox.addresses.iter().find(|entry| !entry.internal).map(|entry| entry.address);
+    let Some(own) = own.filter(|_| !has_ipv6 && sandbox.task.is_none()) else { return Vec::new() };
     let ends = |port: &PublishedPort| {
         let address = port.address.filter(|address| address.is_ipv6() && port.protocol == Protocol::Tcp)?;
         Some((SocketAddr::new(address, port.published), SocketAddr::from((own, port.target))))
     };
-    let all = attachment.published.iter().filter_map(ends).collect();
-    attachment.published.retain(|port| ends(port).is_none());
+    let all = sandbox.published.iter().filter_map(ends).collect();
+    sandbox.published.retain(|port| ends(port).is_none());
     all
 }

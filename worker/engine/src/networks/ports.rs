@@ -15,7 +15,7 @@ const ANY: IpAddr = IpAddr::V4(Ipv4Addr::UNSPECIFIED);
 /// is free.
 pub fn port_in_use(protocol: Protocol, port: u16) -> Option<String> {
     let taken = skep_network::reserve(protocol, Ipv4Addr::UNSPECIFIED, port).err()?;
-    // This node holds the port of a service that was removed a moment ago, until it has the news. No process is found
+    // This node holds the port of a service that was removed a moment ago, until it has the changes. No process is found
     // then.
     let is_held_here = taken.source == Errno::EADDRINUSE && taken.holder.is_none();
     (!is_held_here).then(|| taken.to_string())

@@ -56,7 +56,7 @@ impl ContainerController {
     }
 
     fn container(&self) -> Option<Arc<Container>> {
-        self.containers.registry.get(&self.id)
+        self.containers.table.get(&self.id)
     }
 
     /// The container, once it is made.
@@ -83,7 +83,7 @@ impl ContainerController {
     /// about to replace this task.
     async fn until_network_owner_runs(&self) -> Result<(), ControllerError> {
         let Some(task) = self.assignment.network_of else { return Ok(()) };
-        if let Some(owner) = self.containers.registry.get(&task_spec::container_id(task))
+        if let Some(owner) = self.containers.table.get(&task_spec::container_id(task))
             && owner.state.wait_for(|state| state.phase >= Phase::Running).await.phase == Phase::Running
         {
             return Ok(());
@@ -102,7 +102,7 @@ impl ContainerController {
         if self.container().is_some() {
             self.containers.destroy(&self.id, true).await.map_err(temporary)?;
         }
-        let container = self.containers.registry.insert(self.connected(info)?, ContainerState::default());
+        let container = self.containers.table.insert(self.connected(info)?, ContainerState::default());
         if let Err(error) = self.create(&container, (spec, launch), files).await {
             if let Err(error) = self.containers.destroy(&self.id, true).await {
                 tracing::warn!(container = self.id, %error, "cannot remove a container that could not be created");

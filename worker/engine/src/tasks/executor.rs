@@ -147,7 +147,7 @@ impl Executor for EngineExecutor {
 
     async fn retain(&self, tasks: &BTreeSet<TaskId>) -> Result<(), ControllerError> {
         let wanted: BTreeSet<String> = tasks.iter().map(|task| container_id(*task)).collect();
-        for container in self.engine.containers.registry.all() {
+        for container in self.engine.containers.table.all() {
             if container.info.task.is_some() && !wanted.contains(&container.info.id) {
                 self.engine.containers.destroy(&container.info.id, true).await.map_err(temporary)?;
             }

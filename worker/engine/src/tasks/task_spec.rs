@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn texts_are_filled_in_and_resources_told() {
+    fn texts_are_filled_in_and_resources_reported() {
         let mut spec = ServiceSpec { name: "web".into(), ..ServiceSpec::default() };
         spec.task.container.hostname = "{{.Service.Name}}-{{.Task.Slot}}".into();
         spec.task.container.environment = vec!["NODE={{.Node.Hostname}}".into()];

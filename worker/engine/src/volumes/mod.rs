@@ -1,7 +1,7 @@
-//! The node's volumes: folders that outlive containers.
+//! The node's volumes: directories that outlive containers.
 //!
 //! A volume's data is in `volumes/<name>/_data` in the node's data directory; its options and labels are in
-//! the node's database. A folder that the database does not know is also a volume, so that data is never
+//! the node's database. A directory that the database does not know is also a volume, so that data is never
 //! deleted because the database lost an entry.
 //!
 //! ```text

@@ -34,7 +34,7 @@ const FLAGS: [(&str, MsFlags, bool); 17] = [
 /// What messages show in place of a password.
 const HIDDEN: &str = "********";
 
-/// Mounts the file system that a volume's options name at its data folder, unless it is mounted already.
+/// Mounts the file system that a volume's options name at its data directory, unless it is mounted already.
 pub(super) fn mount(volume: &Volume, data: &Path) -> Result<(), EngineError> {
     if volume.options.is_empty() || is_mounted(data)? {
         return Ok(());
@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn flags_are_told_from_a_file_systems_options() {
+    fn flags_are_distinguished_from_a_file_systems_options() {
         let (flags, rest) = parse("ro,uid=3,nosuid,suid,size=1m");
         assert_eq!((flags, rest.as_str()), (MsFlags::MS_RDONLY, "uid=3,size=1m"));
         let (flags, rest) = parse("defaults,rbind");
@@ -160,8 +160,8 @@ mod tests {
         let wrong =
             [("type", "nothing"), ("device", "x")].map(|(key, value)| (key.to_owned(), value.to_owned()));
         let wrong = Volume { options: wrong.into(), ..volume };
-        let told = mount(&wrong, home.path()).unwrap_err().to_string();
-        assert!(told.starts_with("mount x (type nothing, o ) for volume t: "), "{told}");
+        let reported = mount(&wrong, home.path()).unwrap_err().to_string();
+        assert!(reported.starts_with("mount x (type nothing, o ) for volume t: "), "{reported}");
     }
 
     #[test]
@@ -170,9 +170,9 @@ mod tests {
         let o = "username=ann%pw1,password=pw2,,pw3,ro,secret=pw4";
         let options = [("type", "nothing"), ("device", "//ann:pw5@server/share"), ("o", o)];
         let options = options.map(|(key, value)| (key.to_owned(), value.to_owned())).into();
-        let told = mount(&Volume { options, ..Volume::default() }, home.path()).unwrap_err().to_string();
+        let reported = mount(&Volume { options, ..Volume::default() }, home.path()).unwrap_err().to_string();
         let shown = "mount //ann:********@server/share (type nothing, o username=ann%********,password=********,ro,\
                      secret=********)";
-        assert!(told.starts_with(shown) && !told.contains("pw"), "{told}");
+        assert!(reported.starts_with(shown) && !reported.contains("pw"), "{reported}");
     }
 }

@@ -14,7 +14,7 @@ use super::volume::Volume;
 use super::{data_of, mounting};
 use crate::error::EngineError;
 
-/// Prefix of folders that are being removed; no volume name starts with it.
+/// Prefix of directories that are being removed; no volume name starts with it.
 const GOING: &str = ".going-";
 
 /// The node's volumes. All calls except plain lookups block: on the disk, on a file server, or on another
@@ -50,7 +50,7 @@ impl VolumeStore {
             locks: VolumeLocks::default(),
             named: Latest::new(Vec::new()),
         };
-        volumes.find_folders()?;
+        volumes.find_directories()?;
         Ok(volumes)
     }
 
@@ -117,10 +117,10 @@ impl VolumeStore {
             return Err(EngineError::VolumeInUse { name: name.to_owned(), containers });
         }
         mounting::unmount(&data_of(&self.root, name))?;
-        let (folder, going) = (self.root.join(name), self.root.join(format!("{GOING}{name}")));
+        let (dir, going) = (self.root.join(name), self.root.join(format!("{GOING}{name}")));
         // On a full disk there may be no space for another name.
-        let moved = fs::rename(&folder, &going);
-        delete(if moved.is_ok() { &going } else { &folder })?;
+        let moved = fs::rename(&dir, &going);
+        delete(if moved.is_ok() { &going } else { &dir })?;
         let removed = self.lock().remove(name);
         if let Some(volume) = removed {
             self.note(&volume, false);
@@ -142,7 +142,7 @@ impl VolumeStore {
         })
     }
 
-    /// Size of a volume's data folder in bytes. A file system that is not mounted does not count.
+    /// Size of a volume's data directory in bytes. A file system that is not mounted does not count.
     pub(crate) fn size_bytes(&self, name: &str) -> u64 {
         skep_trees::size_bytes(&data_of(&self.root, name))
     }
@@ -155,8 +155,8 @@ impl VolumeStore {
         Ok(self.tree.put(volume.name.as_bytes(), &bytes)?)
     }
 
-    /// Finishes removals that a crash interrupted, and adds folders that the database does not know.
-    fn find_folders(&self) -> Result<(), EngineError> {
+    /// Finishes removals that a crash interrupted, and adds directories that the database does not know.
+    fn find_directories(&self) -> Result<(), EngineError> {
         let failed = || EngineError::file(format!("read {}", self.root.display()));
         let mut known = self.lock();
         for entry in fs::read_dir(&self.root).map_err(failed())? {
@@ -173,7 +173,7 @@ impl VolumeStore {
         }
         for name in known.keys() {
             if let Err(error) = fs::create_dir_all(data_of(&self.root, name)) {
-                tracing::warn!(volume = name, %error, "cannot create the missing folder of a volume");
+                tracing::warn!(volume = name, %error, "cannot create the missing directory of a volume");
             }
         }
         let named = known.values().filter(|volume| !volume.is_anonymous());
@@ -241,14 +241,14 @@ mod tests {
     }
 
     #[test]
-    fn damaged_folders_do_not_keep_the_others_from_opening() {
+    fn damaged_directories_do_not_keep_the_others_from_opening() {
         let home = tempfile::tempdir().unwrap();
         let database = Database::open(home.path().join("db")).unwrap();
         let root = home.path().join("volumes");
         VolumeStore::open(root.clone(), &database).unwrap().ensure(named("data"), false).unwrap();
         skep_trees::remove(root.join("data")).unwrap();
         for name in ["data", ".going-x"] {
-            fs::write(root.join(name), "a file in place of the folder").unwrap();
+            fs::write(root.join(name), "a file in place of the directory").unwrap();
         }
         assert_eq!(VolumeStore::open(root, &database).unwrap().named().get(), ["data"]);
     }

@@ -16,7 +16,7 @@ pub struct Volume {
     pub name: String,
     /// Its labels.
     pub labels: Labels,
-    /// Options of a mounted file system: `type`, `device` and `o`; empty for a plain folder.
+    /// Options of a mounted file system: `type`, `device` and `o`; empty for a plain directory.
     pub options: Labels,
     /// When it was made, nanoseconds since the epoch.
     pub created_ns: u64,
@@ -36,7 +36,7 @@ impl Volume {
     }
 }
 
-/// The folder with a volume's data.
+/// The directory with a volume's data.
 pub(crate) fn data_of(root: &Path, name: &str) -> PathBuf {
     root.join(name).join("_data")
 }

@@ -11,7 +11,7 @@ use crate::{Error, digest};
 
 /// The file that identifies the format.
 pub(super) const MANIFEST: &str = "manifest.json";
-/// Folder in which newer versions store files, named by their digests.
+/// Directory in which newer versions store files, named by their digests.
 const BLOBS: &str = "blobs/sha256/";
 
 #[derive(Deserialize)]
@@ -61,7 +61,7 @@ fn image(spool: &Spool, item: Item) -> Result<Archived, Error> {
     Ok(Archived { config, references, layers })
 }
 
-/// The digest that a file's name states: `<digits>.json`, or `<digits>` in the folder of blobs.
+/// The digest that a file's name states: `<digits>.json`, or `<digits>` in the directory of blobs.
 fn stated(name: &str) -> Option<String> {
     let digits = name.strip_prefix(BLOBS).or_else(|| name.strip_suffix(".json"))?;
     digest::are_digits(digits).then(|| format!("sha256:{digits}"))

@@ -127,8 +127,8 @@ fn part(entry: &Entry, offset: u64) -> Option<(String, Part)> {
         Kind::HardLink => Part::Link(normal(link()?)),
         // Older versions of `docker save` store a link for a layer that two images share.
         Kind::Symlink => {
-            let folder = name.rsplit_once('/').map_or("", |(folder, _)| folder);
-            Part::Link(normal(&format!("{folder}/{}", link()?)))
+            let dir = name.rsplit_once('/').map_or("", |(dir, _)| dir);
+            Part::Link(normal(&format!("{dir}/{}", link()?)))
         }
         _ => return None,
     };

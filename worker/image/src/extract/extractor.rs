@@ -1,4 +1,4 @@
-//! Creates the files, folders and links for the entries of a layer.
+//! Creates the files, directories and links for the entries of a layer.
 
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
@@ -27,7 +27,7 @@ const BOOKKEEPING: &[u8] = b".wh..wh.";
 /// Attributes that control where overlayfs looks for files. Layers must not set them.
 const OVERLAY_XATTR: &[u8] = b"trusted.overlay.";
 const OPAQUE_XATTR: &str = "trusted.overlay.opaque";
-/// Most implied folders that are recorded for a layer. They are looked up whenever a container is created.
+/// Most implied directories that are recorded for a layer. They are looked up whenever a container is created.
 const IMPLIED_MAX: usize = 1000;
 
 /// The caller adds the entry's path to the error.
@@ -70,32 +70,31 @@ impl<'a> Extractor<'a> {
     pub(crate) fn put(&mut self, entry: &Entry, content: &mut impl Read) -> Result<()> {
         let rules = Rc::clone(&self.rules);
         let path = rules.place(parts(&entry.path)?);
-        let Some((name, folder)) = path.as_deref().and_then(<[_]>::split_last) else {
+        let Some((name, dir)) = path.as_deref().and_then(<[_]>::split_last) else {
             return if self.layer { self.put_root(entry) } else { Ok(()) };
         };
         if self.layer {
             if let Some(hidden) = name.as_bytes().strip_prefix(WHITEOUT) {
-                return self.put_mark(folder, name.as_bytes(), OsStr::from_bytes(hidden));
+                return self.put_mark(dir, name.as_bytes(), OsStr::from_bytes(hidden));
             }
         } else if rules.keeps_kinds {
-            self.check_kind(entry, folder, name)?;
+            self.check_kind(entry, dir, name)?;
         }
         match entry.kind {
             Kind::Directory => {
-                self.put_directory(entry, folder, name)?;
-                let owned: Vec<OsString> =
-                    folder.iter().chain([name]).map(|part| (*part).to_owned()).collect();
+                self.put_directory(entry, dir, name)?;
+                let owned: Vec<OsString> = dir.iter().chain([name]).map(|part| (*part).to_owned()).collect();
                 self.root.implied.remove(&owned.join(OsStr::new("/")));
                 self.times.push((owned, times(entry)));
                 Ok(())
             }
-            Kind::HardLink => self.put_link(entry, folder, name),
-            Kind::File => self.put_file(entry, folder, name, content),
-            _ => self.put_special(entry, folder, name),
+            Kind::HardLink => self.put_link(entry, dir, name),
+            Kind::File => self.put_file(entry, dir, name, content),
+            _ => self.put_special(entry, dir, name),
         }
     }
 
-    /// The folders that were made for the entries in them, and have no entry of their own. Of very many, the outer
+    /// The directories that were made for the entries in them, and have no entry of their own. Of very many, the outer
     /// ones: lower layers rarely have the others.
     pub(super) fn implied(&self) -> Vec<String> {
         let mut paths: Vec<&str> = self.root.implied.iter().filter_map(|path| path.to_str()).collect();
@@ -107,18 +106,18 @@ impl<'a> Extractor<'a> {
     /// file still exists.
     pub(crate) fn finish(mut self) -> Result<(u64, bool)> {
         for (path, times) in std::mem::take(&mut self.times) {
-            let Some((name, folder)) = path.split_last() else {
+            let Some((name, dir)) = path.split_last() else {
                 let root =
-                    self.root.folder(&[], false).and_then(readable).map_err(failed_to("open the layer"))?;
+                    self.root.dir(&[], false).and_then(readable).map_err(failed_to("open the layer"))?;
                 futimens(root, &times).map_err(failed_to("set the layer's time"))?;
                 continue;
             };
-            let folder: Vec<&OsStr> = folder.iter().map(OsString::as_os_str).collect();
+            let dir: Vec<&OsStr> = dir.iter().map(OsString::as_os_str).collect();
             // A later entry may have replaced the directory.
-            if let Ok(folder) = self.root.folder(&folder, false)
-                && look(folder, name).is_ok_and(|found| found.is_some_and(|found| is_directory(&found)))
+            if let Ok(dir) = self.root.dir(&dir, false)
+                && look(dir, name).is_ok_and(|found| found.is_some_and(|found| is_directory(&found)))
             {
-                utimensat(folder, name.as_os_str(), &times, AtFlags::SYMLINK_NOFOLLOW)
+                utimensat(dir, name.as_os_str(), &times, AtFlags::SYMLINK_NOFOLLOW)
                     .map_err(failed_to("set a directory's time"))?;
             }
         }
@@ -129,16 +128,16 @@ impl<'a> Extractor<'a> {
         if entry.kind != Kind::Directory {
             return Err("the layer's root is not a directory".into());
         }
-        let root = self.root.folder(&[], false).and_then(readable).map_err(failed_to("open the layer"))?;
+        let root = self.root.dir(&[], false).and_then(readable).map_err(failed_to("open the layer"))?;
         self.describe(&root, entry)?;
         self.times.push((Vec::new(), times(entry)));
         Ok(())
     }
 
-    /// Refuses to replace a folder by something else, or something else by a folder.
+    /// Refuses to replace a directory by something else, or something else by a directory.
     fn check_kind(&mut self, entry: &Entry, path: &[&OsStr], name: &OsStr) -> Result<()> {
-        let Ok(folder) = self.root.folder(path, false) else { return Ok(()) };
-        let found = look(folder, name).map_err(failed_to("look for it"))?;
+        let Ok(dir) = self.root.dir(path, false) else { return Ok(()) };
+        let found = look(dir, name).map_err(failed_to("look for it"))?;
         match found.map(|found| (is_directory(&found), entry.kind == Kind::Directory)) {
             Some((true, false)) => Err("it would replace a directory: remove that first".into()),
             Some((false, true)) => {
@@ -149,15 +148,15 @@ impl<'a> Extractor<'a> {
     }
 
     fn put_directory(&mut self, entry: &Entry, path: &[&OsStr], name: &OsStr) -> Result<()> {
-        let folder = self.folder(path)?;
-        let found = look(&folder, name).map_err(failed_to("look for it"))?;
+        let dir = self.dir(path)?;
+        let found = look(&dir, name).map_err(failed_to("look for it"))?;
         if !found.as_ref().is_some_and(is_directory) {
             if found.is_some() {
-                self.clear(&folder, name)?;
+                self.clear(&dir, name)?;
             }
-            mkdirat(&folder, name, Mode::RWXU).map_err(failed_to("make the directory"))?;
+            mkdirat(&dir, name, Mode::RWXU).map_err(failed_to("make the directory"))?;
         }
-        let made = open_directory(&folder, name).map_err(failed_to("open the directory"))?;
+        let made = open_directory(&dir, name).map_err(failed_to("open the directory"))?;
         if self.layer && found.as_ref().is_some_and(is_whiteout) {
             // The layer removed this name earlier, and now creates it again: the lower layers' content must
             // stay hidden.
@@ -173,13 +172,13 @@ impl<'a> Extractor<'a> {
         name: &OsStr,
         content: &mut impl Read,
     ) -> Result<()> {
-        let folder = self.folder(path)?;
+        let dir = self.dir(path)?;
         let flags = OFlags::CREATE | OFlags::EXCL | OFlags::WRONLY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
         // A file on which another is mounted, such as a container's /etc/hosts, can only be written anew.
-        let mounted = !self.layer && unlinkat(&folder, name, AtFlags::empty()) == Err(Errno::BUSY);
+        let mounted = !self.layer && unlinkat(&dir, name, AtFlags::empty()) == Err(Errno::BUSY);
         let made = match mounted {
-            true => emptied(&folder, name).map_err(failed_to("write it"))?,
-            false => self.place(&folder, name, || openat(&folder, name, flags, Mode::RUSR | Mode::WUSR))?,
+            true => emptied(&dir, name).map_err(failed_to("write it"))?,
+            false => self.place(&dir, name, || openat(&dir, name, flags, Mode::RUSR | Mode::WUSR))?,
         };
         let mut file = File::from(made);
         let written = match &entry.sparse {
@@ -194,23 +193,22 @@ impl<'a> Extractor<'a> {
 
     /// Creates a symbolic link, pipe or device.
     fn put_special(&mut self, entry: &Entry, path: &[&OsStr], name: &OsStr) -> Result<()> {
-        let folder = self.folder(path)?;
+        let dir = self.dir(path)?;
         let mode = Mode::from_raw_mode(entry.mode);
-        let node = |kind, device| mknodat(&folder, name, kind, mode, device);
-        self.place(&folder, name, || match entry.kind {
+        let node = |kind, device| mknodat(&dir, name, kind, mode, device);
+        self.place(&dir, name, || match entry.kind {
             Kind::Character(major, minor) => node(FileType::CharacterDevice, makedev(major, minor)),
             Kind::Block(major, minor) => node(FileType::BlockDevice, makedev(major, minor)),
             Kind::Fifo => node(FileType::Fifo, 0),
-            _ => symlinkat(entry.link.as_slice(), &folder, name),
+            _ => symlinkat(entry.link.as_slice(), &dir, name),
         })?;
         let (owner, group) = owner(entry, self.rules.owners);
-        chownat(&folder, name, owner, group, AtFlags::SYMLINK_NOFOLLOW)
-            .map_err(failed_to("set its owner"))?;
+        chownat(&dir, name, owner, group, AtFlags::SYMLINK_NOFOLLOW).map_err(failed_to("set its owner"))?;
         if entry.kind != Kind::Symlink {
             // It was just created and is not a link. The umask had been applied to its mode.
-            chmodat(&folder, name, mode, AtFlags::empty()).map_err(failed_to("set its mode"))?;
+            chmodat(&dir, name, mode, AtFlags::empty()).map_err(failed_to("set its mode"))?;
         }
-        utimensat(&folder, name, &times(entry), AtFlags::SYMLINK_NOFOLLOW).map_err(failed_to("set its time"))
+        utimensat(&dir, name, &times(entry), AtFlags::SYMLINK_NOFOLLOW).map_err(failed_to("set its time"))
     }
 
     fn put_link(&mut self, entry: &Entry, path: &[&OsStr], name: &OsStr) -> Result<()> {
@@ -222,66 +220,65 @@ impl<'a> Extractor<'a> {
         let rules = Rc::clone(&self.rules);
         let target = rules.place(target).unwrap_or_default();
         let (target_name, target_path) = target.split_last().ok_or_else(nowhere)?;
-        let from = self.root.folder(target_path, false).and_then(keep).map_err(|_| nowhere())?;
+        let from = self.root.dir(target_path, false).and_then(keep).map_err(|_| nowhere())?;
         let found =
             look(&from, target_name).map_err(failed_to("look for the link's target"))?.ok_or_else(nowhere)?;
-        let folder = self.folder(path)?;
-        let same = look(&folder, name).map_err(failed_to("look for it"))?;
+        let dir = self.dir(path)?;
+        let same = look(&dir, name).map_err(failed_to("look for it"))?;
         if same.is_some_and(|same| (same.st_dev, same.st_ino) == (found.st_dev, found.st_ino)) {
             return Ok(());
         }
-        self.place(&folder, name, || linkat(&from, *target_name, &folder, name, AtFlags::empty()))
+        self.place(&dir, name, || linkat(&from, *target_name, &dir, name, AtFlags::empty()))
     }
 
     /// Handles an entry that marks a removed name.
     fn put_mark(&mut self, path: &[&OsStr], mark: &[u8], hidden: &OsStr) -> Result<()> {
         // The layer has put a file in the directory's place, which hides all that was in it.
-        if matches!(self.root.folder(path, false), Err(Errno::NOTDIR)) {
+        if matches!(self.root.dir(path, false), Err(Errno::NOTDIR)) {
             return Ok(());
         }
         if mark == OPAQUE {
-            let folder = self
-                .folder(path)
-                .and_then(|folder| readable(folder).map_err(failed_to("open the folder")))?;
-            return set_opaque(&folder);
+            let dir =
+                self.dir(path).and_then(|dir| readable(dir).map_err(failed_to("open the directory")))?;
+            return set_opaque(&dir);
         }
         if mark.starts_with(BOOKKEEPING) {
             return Ok(());
         }
         if matches!(hidden.as_bytes(), b"" | b"." | b"..") {
-            return Err("it marks a folder itself as removed, which is not allowed".into());
+            return Err("it marks a directory itself as removed, which is not allowed".into());
         }
-        let folder = self.folder(path)?;
-        match look(&folder, hidden).map_err(failed_to("look for what it removes"))? {
-            // If this layer itself creates the name, it is kept. A folder is made opaque, to hide what the
+        let dir = self.dir(path)?;
+        match look(&dir, hidden).map_err(failed_to("look for what it removes"))? {
+            // If this layer itself creates the name, it is kept. A directory is made opaque, to hide what the
             // lower layers have in it.
             Some(found) if is_directory(&found) => {
-                set_opaque(&open_directory(&folder, hidden).map_err(failed_to("open the folder"))?)
+                set_opaque(&open_directory(&dir, hidden).map_err(failed_to("open the directory"))?)
             }
             Some(_) => Ok(()),
-            None => mknodat(&folder, hidden, FileType::CharacterDevice, Mode::empty(), 0)
+            None => mknodat(&dir, hidden, FileType::CharacterDevice, Mode::empty(), 0)
                 .map_err(failed_to("mark the name as removed")),
         }
     }
 
-    fn folder(&mut self, path: &[&OsStr]) -> Result<OwnedFd> {
+    fn dir(&mut self, path: &[&OsStr]) -> Result<OwnedFd> {
         let reason = |error| match error {
-            Errno::EXIST => "a folder of its path is a link that leads nowhere".into(),
-            error => failed_to("make its folder")(error),
+            Errno::EXIST => "a directory of its path is a link that leads nowhere".into(),
+            error => failed_to("make its directory")(error),
         };
-        self.root.folder(path, true).and_then(keep).map_err(reason)
+        self.root.dir(path, true).and_then(keep).map_err(reason)
     }
 
     /// Creates a new object; an existing one with the same name is removed first.
     fn place<T>(
         &mut self,
-        folder: &OwnedFd,
+        dir: &OwnedFd,
         name: &OsStr,
         make: impl Fn() -> rustix::io::Result<T>,
     ) -> Result<T> {
         match make() {
             Err(Errno::EXIST) => {
-                self.clear(folder, name)?;
+                self.clear(dir, name)?;
                 make()
             }
             made => made,
@@ -289,11 +286,11 @@ impl<'a> Extractor<'a> {
         .map_err(failed_to("make it"))
     }
 
-    fn clear(&mut self, folder: &OwnedFd, name: &OsStr) -> Result<()> {
+    fn clear(&mut self, dir: &OwnedFd, name: &OsStr) -> Result<()> {
         self.root.forget();
         // Removing a whiteout loses nothing: the archive's outline contains it.
-        self.replaced |= !look(folder, name).is_ok_and(|found| found.as_ref().is_some_and(is_whiteout));
-        remove(folder, name).map_err(failed_to("remove what had its name"))
+        self.replaced |= !look(dir, name).is_ok_and(|found| found.as_ref().is_some_and(is_whiteout));
+        remove(dir, name).map_err(failed_to("remove what had its name"))
     }
 
     /// Sets owner, mode and attributes, in this order: a change of the owner clears set-id bits and capabilities.
@@ -320,7 +317,7 @@ impl<'a> Extractor<'a> {
 
 fn set_opaque(directory: &OwnedFd) -> Result<()> {
     fsetxattr(directory, OPAQUE_XATTR, b"y", XattrFlags::empty())
-        .map_err(failed_to("mark the folder as opaque"))
+        .map_err(failed_to("mark the directory as opaque"))
 }
 
 /// The owner and group to set; none leaves them as they are.
@@ -338,24 +335,24 @@ fn times(entry: &Entry) -> Timestamps {
     Timestamps { last_access: time, last_modification: time }
 }
 
-/// A duplicate of the folder's descriptor, which outlives the cached one.
-fn keep(folder: impl AsFd) -> rustix::io::Result<OwnedFd> {
-    rustix::io::fcntl_dupfd_cloexec(folder, 0)
+/// A duplicate of the directory's descriptor, which outlives the cached one.
+fn keep(dir: impl AsFd) -> rustix::io::Result<OwnedFd> {
+    rustix::io::fcntl_dupfd_cloexec(dir, 0)
 }
 
-/// Opens the folder again with a descriptor that allows setting attributes.
-fn readable(folder: impl AsFd) -> rustix::io::Result<OwnedFd> {
-    open_directory(folder, OsStr::new("."))
+/// Opens the directory again with a descriptor that allows setting attributes.
+fn readable(dir: impl AsFd) -> rustix::io::Result<OwnedFd> {
+    open_directory(dir, OsStr::new("."))
 }
 
-fn open_directory(folder: impl AsFd, name: &OsStr) -> rustix::io::Result<OwnedFd> {
+fn open_directory(dir: impl AsFd, name: &OsStr) -> rustix::io::Result<OwnedFd> {
     let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
-    openat(folder, name, flags, Mode::empty())
+    openat(dir, name, flags, Mode::empty())
 }
 
 /// Opens a file to write it anew. Only a regular file is opened, because opening a device may do something.
-fn emptied(folder: &OwnedFd, name: &OsStr) -> rustix::io::Result<OwnedFd> {
-    let found = openat(folder, name, OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty())?;
+fn emptied(dir: &OwnedFd, name: &OsStr) -> rustix::io::Result<OwnedFd> {
+    let found = openat(dir, name, OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty())?;
     if FileType::from_raw_mode(fstat(&found)?.st_mode) != FileType::RegularFile {
         return Err(Errno::BUSY);
     }

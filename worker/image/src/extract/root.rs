@@ -17,9 +17,9 @@ const NEW_DIRECTORY: Mode = Mode::from_raw_mode(0o755);
 /// A directory in which all paths stay inside.
 pub(crate) struct Root<'a> {
     directory: BorrowedFd<'a>,
-    /// The folder of the last request, cached because entries of the same folder usually follow each other.
+    /// The directory of the last request, cached because entries of the same directory usually follow each other.
     last: Option<(OsString, OwnedFd)>,
-    /// The paths of the folders that it has created.
+    /// The paths of the directories that it has created.
     pub(super) implied: BTreeSet<OsString>,
 }
 
@@ -28,8 +28,8 @@ impl<'a> Root<'a> {
         Self { directory, last: None, implied: BTreeSet::new() }
     }
 
-    /// Opens the folder with this path. With `make`, missing folders are created.
-    pub(super) fn folder(&mut self, parts: &[&OsStr], make: bool) -> Result<BorrowedFd<'_>> {
+    /// Opens the directory with this path. With `make`, missing directories are created.
+    pub(super) fn dir(&mut self, parts: &[&OsStr], make: bool) -> Result<BorrowedFd<'_>> {
         let path = parts.join(OsStr::new("/"));
         let known = self.last.take().filter(|(known, _)| *known == path);
         let found = match known {
@@ -52,20 +52,20 @@ impl<'a> Root<'a> {
     }
 
     fn make(&mut self, parts: &[&OsStr]) -> Result<OwnedFd> {
-        let mut folder = self.resolve(OsStr::new(""))?;
+        let mut dir = self.resolve(OsStr::new(""))?;
         for (at, name) in parts.iter().enumerate() {
             let path = parts.get(..=at).unwrap_or_default().join(OsStr::new("/"));
-            folder = match self.resolve(&path) {
+            dir = match self.resolve(&path) {
                 Err(Errno::NOENT) => {
                     // Fails if there is a symbolic link whose target is missing; this is intended.
-                    mkdirat(&folder, *name, NEW_DIRECTORY)?;
+                    mkdirat(&dir, *name, NEW_DIRECTORY)?;
                     self.implied.insert(path.clone());
                     self.resolve(&path)?
                 }
                 found => found?,
             };
         }
-        Ok(folder)
+        Ok(dir)
     }
 }
 
@@ -94,16 +94,16 @@ pub(crate) fn reopen(file: &OwnedFd, flags: OFlags) -> Result<OwnedFd> {
 pub(crate) fn open_file(root: &mut Root<'_>, path: &[u8]) -> io::Result<File> {
     let missing = || io::Error::from(io::ErrorKind::NotFound);
     let path = parts(path).map_err(io::Error::other)?;
-    let (name, folder) = path.split_last().ok_or_else(missing)?;
+    let (name, dir) = path.split_last().ok_or_else(missing)?;
     // Opening a pipe would block.
     let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
-    let file = File::from(openat(root.folder(folder, false)?, *name, flags, Mode::empty())?);
+    let file = File::from(openat(root.dir(dir, false)?, *name, flags, Mode::empty())?);
     if file.metadata()?.is_file() { Ok(file) } else { Err(missing()) }
 }
 
-/// The status of this name in a folder, without following links; none if it does not exist.
-pub(super) fn look(folder: impl AsFd, name: &OsStr) -> Result<Option<Stat>> {
-    match statat(folder, name, AtFlags::SYMLINK_NOFOLLOW) {
+/// The status of this name in a directory, without following links; none if it does not exist.
+pub(super) fn look(dir: impl AsFd, name: &OsStr) -> Result<Option<Stat>> {
+    match statat(dir, name, AtFlags::SYMLINK_NOFOLLOW) {
         Ok(found) => Ok(Some(found)),
         Err(Errno::NOENT) => Ok(None),
         Err(error) => Err(error),
@@ -111,8 +111,8 @@ pub(super) fn look(folder: impl AsFd, name: &OsStr) -> Result<Option<Stat>> {
 }
 
 /// Removes this name with everything below it.
-pub(super) fn remove(folder: impl AsFd, name: &OsStr) -> Result<()> {
-    skep_trees::remove_at(folder, name).map_err(|error| Errno::from_io_error(&error).unwrap_or(Errno::IO))
+pub(super) fn remove(dir: impl AsFd, name: &OsStr) -> Result<()> {
+    skep_trees::remove_at(dir, name).map_err(|error| Errno::from_io_error(&error).unwrap_or(Errno::IO))
 }
 
 /// The parts of an archive's path. As usual in archives, a leading slash means the root.

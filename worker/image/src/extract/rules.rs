@@ -5,7 +5,7 @@ use std::ffi::{OsStr, OsString};
 /// How an archive is unpacked.
 #[derive(Clone, Debug, Default)]
 pub struct Rules {
-    /// The folder for the archive's files, as a path in the root. It may have links and `..`.
+    /// The directory for the archive's files, as a path in the root. It may have links and `..`.
     pub below: Vec<OsString>,
     /// Another name for the archive's topmost entry, and whether its paths have such an entry.
     pub renamed: Option<(OsString, bool)>,
@@ -28,7 +28,7 @@ pub enum Owners {
 }
 
 impl Rules {
-    /// The path for an entry; none for the folder itself.
+    /// The path for an entry; none for the directory itself.
     pub(super) fn place<'a>(&'a self, path: Vec<&'a OsStr>) -> Option<Vec<&'a OsStr>> {
         let (name, left_out) = match &self.renamed {
             Some((name, topmost)) => (Some(name.as_os_str()), usize::from(*topmost)),

@@ -200,8 +200,8 @@ fn later_entries_replace_earlier_ones() {
         (read("a"), read("d/in"), read("other"), read("e"), read("s")),
         ("file now".into(), "1".into(), "untouched".into(), "own".into(), "no link".into())
     );
-    let folder = fs::symlink_metadata(root.path().join("dir")).unwrap();
-    assert_eq!((folder.is_dir(), folder.mtime()), (true, 2_000_000));
+    let dir = fs::symlink_metadata(root.path().join("dir")).unwrap();
+    assert_eq!((dir.is_dir(), dir.mtime()), (true, 2_000_000));
 }
 
 #[test]
@@ -272,7 +272,7 @@ fn a_layer_that_is_cut_is_an_error() {
 }
 
 #[test]
-fn a_folder_keeps_its_mode_while_it_is_filled() {
+fn a_directory_keeps_its_mode_while_it_is_filled() {
     let (root, _) = Layer::new()
         .raw(EntryType::Directory, "d", "", b"", |header| header.set_mode(0o500))
         .file("d/a", "1")
@@ -298,14 +298,14 @@ fn sparse_files_of_gnu_tar_keep_their_content_and_their_holes() {
         let archive = tar.output().unwrap().stdout;
         assert!(archive.len() < 1 << 20, "{format}: the archive is sparse");
         let (target, mut outline, mut played) = (tempfile::tempdir().unwrap(), Vec::new(), Vec::new());
-        let folder = open_directory(target.path()).unwrap();
-        extract(&folder, archive.as_slice(), &mut outline).unwrap();
+        let dir = open_directory(target.path()).unwrap();
+        extract(&dir, archive.as_slice(), &mut outline).unwrap();
         for name in ["holes", "next"] {
-            let read = |folder: &TempDir| fs::read(folder.path().join(name)).unwrap();
+            let read = |dir: &TempDir| fs::read(dir.path().join(name)).unwrap();
             assert!(read(&target) == read(&source), "{format}: {name}");
         }
         assert!(fs::metadata(target.path().join("holes")).unwrap().blocks() * 512 < 1 << 20, "{format}");
-        crate::outline::play(outline.as_slice(), &folder, 0..u64::MAX, &mut played).unwrap();
+        crate::outline::play(outline.as_slice(), &dir, 0..u64::MAX, &mut played).unwrap();
         assert!(played == archive, "{format}: the archive can be restored");
     }
 }

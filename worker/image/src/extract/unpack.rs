@@ -26,7 +26,7 @@ pub(crate) struct Unpacked {
     /// Whether the archive can be restored from the outline and the files. This is not possible if one file
     /// of the layer replaced another.
     pub(crate) playable: bool,
-    /// The paths of folders that have no entry of their own.
+    /// The paths of directories that have no entry of their own.
     #[serde(default)]
     pub(crate) implied: Vec<String>,
 }

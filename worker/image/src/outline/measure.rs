@@ -12,15 +12,14 @@ use crate::tar_reader::TarReader;
 
 const BUFFER_BYTES: usize = 256 * 1024;
 
-/// Reads a folder as if it had been unpacked from the archive that [`write_plain`] makes of it, and writes the outline
+/// Reads a directory as if it had been unpacked from the archive that [`write_plain`] makes of it, and writes the outline
 /// to a new file.
-pub(crate) fn measure(folder: &Path, outline: &Path) -> Result<Unpacked, Error> {
-    let failed = || Error::file(format!("read {}", folder.display()));
+pub(crate) fn measure(dir: &Path, outline: &Path) -> Result<Unpacked, Error> {
+    let failed = || Error::file(format!("read {}", dir.display()));
     let outline = File::create(outline).map_err(Error::file(format!("create {}", outline.display())))?;
     let (reader, writer) = io::pipe().map_err(failed())?;
     let (measured, written) = std::thread::scope(|scope| {
-        let writing =
-            scope.spawn(move || write_plain(folder, BufWriter::with_capacity(BUFFER_BYTES, writer)));
+        let writing = scope.spawn(move || write_plain(dir, BufWriter::with_capacity(BUFFER_BYTES, writer)));
         (read(BufReader::with_capacity(BUFFER_BYTES, reader), outline), writing.join())
     });
     match written {

@@ -21,10 +21,10 @@ const REMOVED_MARK: &str = ".wh.";
 const XATTR_MAX_BYTES: usize = 64 * 1024;
 
 /// Writes a new archive of an unpacked layer. Overlayfs's markers for removed names are converted to those of
-/// archives. The same folder always gives the same archive.
+/// archives. The same directory always gives the same archive.
 ///
 /// # Errors
-/// When the folder cannot be read, or `out` fails.
+/// When the directory cannot be read, or `out` fails.
 pub(crate) fn write_plain(directory: &Path, out: impl Write) -> io::Result<()> {
     let mut archive = Plain { root: directory, builder: Builder::new(out), linked: HashMap::new() };
     archive.entry(Path::new("."), &fs::symlink_metadata(directory)?)?;
@@ -41,15 +41,15 @@ struct Plain<'a, W: Write> {
 }
 
 impl<W: Write> Plain<'_, W> {
-    /// Writes everything below the root, each folder followed by its contents.
+    /// Writes everything below the root, each directory followed by its contents.
     fn contents(&mut self) -> io::Result<()> {
         let mut waiting = self.paths_in(Path::new(""))?;
         while let Some(path) = waiting.pop() {
             let found = fs::symlink_metadata(self.root.join(&path))?;
             let kind = found.file_type();
             if kind.is_char_device() && found.rdev() == 0 {
-                let (folder, name) = (path.parent(), path.file_name().unwrap_or_default());
-                self.mark(folder.unwrap_or(Path::new("")), &[OsStr::new(REMOVED_MARK), name])?;
+                let (dir, name) = (path.parent(), path.file_name().unwrap_or_default());
+                self.mark(dir.unwrap_or(Path::new("")), &[OsStr::new(REMOVED_MARK), name])?;
             } else if !kind.is_socket() {
                 // A socket is useless without the process that created it, and archives cannot contain one.
                 self.entry(&path, &found)?;
@@ -61,12 +61,12 @@ impl<W: Write> Plain<'_, W> {
         Ok(())
     }
 
-    /// The paths of a folder's entries, in descending order.
-    fn paths_in(&self, folder: &Path) -> io::Result<Vec<PathBuf>> {
-        let names = fs::read_dir(self.root.join(folder))?.map(|entry| Ok(entry?.file_name()));
+    /// The paths of a directory's entries, in descending order.
+    fn paths_in(&self, dir: &Path) -> io::Result<Vec<PathBuf>> {
+        let names = fs::read_dir(self.root.join(dir))?.map(|entry| Ok(entry?.file_name()));
         let mut names = names.collect::<io::Result<Vec<OsString>>>()?;
         names.sort_unstable();
-        Ok(names.into_iter().rev().map(|name| folder.join(name)).collect())
+        Ok(names.into_iter().rev().map(|name| dir.join(name)).collect())
     }
 
     fn entry(&mut self, path: &Path, found: &Metadata) -> io::Result<()> {
@@ -118,12 +118,12 @@ impl<W: Write> Plain<'_, W> {
         Ok(())
     }
 
-    fn mark(&mut self, folder: &Path, name: &[&OsStr]) -> io::Result<()> {
+    fn mark(&mut self, dir: &Path, name: &[&OsStr]) -> io::Result<()> {
         let name: Vec<u8> = name.iter().flat_map(|part| part.as_bytes()).copied().collect();
         let mut header = Header::new_gnu();
         header.set_mode(0o600);
         header.set_size(0);
-        self.builder.append_data(&mut header, folder.join(OsStr::from_bytes(&name)), io::empty())
+        self.builder.append_data(&mut header, dir.join(OsStr::from_bytes(&name)), io::empty())
     }
 
     /// What does not fit into the header: fractions of seconds, times before 1970, and extended attributes.

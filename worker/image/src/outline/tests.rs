@@ -58,8 +58,8 @@ fn append(builder: &mut Builder<Vec<u8>>, at: usize, item: &Item) {
         Item::File(path, content) => plain(EntryType::Regular, path, content),
         Item::Directory(path) => plain(EntryType::Directory, path, b""),
         Item::Whiteout(path) => {
-            let (folder, name) = path.rsplit_once('/').unwrap_or((".", path));
-            plain(EntryType::Regular, &format!("{folder}/.wh.{name}"), b"");
+            let (dir, name) = path.rsplit_once('/').unwrap_or((".", path));
+            plain(EntryType::Regular, &format!("{dir}/.wh.{name}"), b"");
         }
         Item::Long(content) => plain(EntryType::Regular, &format!("{at}/{}", "long".repeat(60)), content),
         Item::Extended(value) => {
@@ -107,7 +107,7 @@ fn round(bytes: &[u8]) -> Option<(Unpacked, io::Result<Vec<u8>>, String)> {
         out.outcome().0
     };
     let first = plain();
-    assert_eq!(first, plain(), "the same folder gives the same archive");
+    assert_eq!(first, plain(), "the same directory gives the same archive");
     Some((unpacked, played, first))
 }
 

@@ -11,7 +11,7 @@ use rustix::io::Errno;
 use super::pack::{DEPTH_MAX, names};
 use crate::extract::reopen;
 
-/// The attribute of a folder that hides what the layers below have there.
+/// The attribute of a directory that hides what the layers below have there.
 const OPAQUE: &str = "trusted.overlay.opaque";
 
 /// How a path differs from the image.
@@ -25,21 +25,20 @@ pub enum Difference {
     Removed,
 }
 
-/// Compares what overlayfs has written to a folder with the files of the layers below, sorted by path. `own` are paths
+/// Compares what overlayfs has written to a directory with the files of the layers below, sorted by path. `own` are paths
 /// that are made in every container, to mount something there: they do not count as long as they are empty.
 ///
 /// # Errors
-/// If a folder cannot be read.
+/// If a directory cannot be read.
 pub fn compare(
     written: impl AsFd,
     below: impl AsFd,
     own: &[&str],
 ) -> io::Result<Vec<(OsString, Difference)>> {
-    let open = |folder: std::os::fd::BorrowedFd<'_>| {
-        openat(folder, ".", OFlags::PATH | OFlags::CLOEXEC, Mode::empty())
-    };
+    let open =
+        |dir: std::os::fd::BorrowedFd<'_>| openat(dir, ".", OFlags::PATH | OFlags::CLOEXEC, Mode::empty());
     let mut comparison = Comparison { own, found: Vec::new() };
-    comparison.folder(&open(written.as_fd())?, Some(&open(below.as_fd())?), b"", 0)?;
+    comparison.dir(&open(written.as_fd())?, Some(&open(below.as_fd())?), b"", 0)?;
     Ok(comparison.found.into_iter().map(|(path, kind)| (OsString::from_vec(path), kind)).collect())
 }
 
@@ -49,7 +48,7 @@ struct Comparison<'a> {
 }
 
 impl Comparison<'_> {
-    fn folder(
+    fn dir(
         &mut self,
         written: &OwnedFd,
         below: Option<&OwnedFd>,
@@ -62,7 +61,7 @@ impl Comparison<'_> {
         let mut all = names(&readable(written)?)?;
         let own = all.len();
         if let Some(below) = below.filter(|_| hides(written)) {
-            // What is below this folder is gone, unless it was made anew.
+            // What is below this directory is gone, unless it was made anew.
             let gone = names(&readable(below)?)?;
             all.extend(gone.into_iter().filter(|name| all.binary_search(name).is_err()).collect::<Vec<_>>());
         }
@@ -98,8 +97,8 @@ impl Comparison<'_> {
         let is_own = old.is_none() && self.own.iter().any(|own| OsStr::from_bytes(&path) == *own);
         let unchanged = if kind == FileType::Directory {
             let before = old.filter(|(_, old)| FileType::from_raw_mode(old.st_mode) == FileType::Directory);
-            self.folder(&new, before.as_ref().map(|(old, _)| old), &path, depth + 1)?;
-            // A folder is also written when something in it is read-only changed, or a new file is removed again.
+            self.dir(&new, before.as_ref().map(|(old, _)| old), &path, depth + 1)?;
+            // A directory is also written when something in it is read-only changed, or a new file is removed again.
             let same = |old: &Stat| {
                 (old.st_mode, old.st_uid, old.st_gid) == (stat.st_mode, stat.st_uid, stat.st_gid)
             };
@@ -114,8 +113,8 @@ impl Comparison<'_> {
     }
 }
 
-fn look(folder: &OwnedFd, name: &CStr) -> io::Result<Option<(OwnedFd, Stat)>> {
-    match openat(folder, name, OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty()) {
+fn look(dir: &OwnedFd, name: &CStr) -> io::Result<Option<(OwnedFd, Stat)>> {
+    match openat(dir, name, OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty()) {
         Ok(file) => {
             let stat = fstat(&file)?;
             Ok(Some((file, stat)))
@@ -125,13 +124,13 @@ fn look(folder: &OwnedFd, name: &CStr) -> io::Result<Option<(OwnedFd, Stat)>> {
     }
 }
 
-fn readable(folder: &OwnedFd) -> rustix::io::Result<OwnedFd> {
-    reopen(folder, OFlags::RDONLY | OFlags::DIRECTORY)
+fn readable(dir: &OwnedFd) -> rustix::io::Result<OwnedFd> {
+    reopen(dir, OFlags::RDONLY | OFlags::DIRECTORY)
 }
 
-fn hides(folder: &OwnedFd) -> bool {
+fn hides(dir: &OwnedFd) -> bool {
     let mut value = [0_u8; 1];
-    readable(folder).and_then(|folder| fgetxattr(&folder, OPAQUE, &mut value)).is_ok() && value == *b"y"
+    readable(dir).and_then(|dir| fgetxattr(&dir, OPAQUE, &mut value)).is_ok() && value == *b"y"
 }
 
 #[cfg(test)]
@@ -144,7 +143,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_written_is_told_apart() {
+    fn what_was_written_is_distinguished() {
         let home = tempfile::tempdir().unwrap();
         let (written, below) = (home.path().join("written"), home.path().join("below"));
         for file in ["etc/passwd", "etc/kept", "srv/old", "srv/again", "gone/x", "same/deep/x"] {
@@ -166,7 +165,7 @@ mod tests {
         fs::write(written.join("srv/again"), "z").unwrap();
         setxattr(written.join("srv"), OPAQUE, b"y", XattrFlags::empty()).unwrap();
         let open = |path| File::open(path).unwrap();
-        let told = || {
+        let reported = || {
             let found = compare(open(&written), open(&below), &["/etc/hosts", "/proc"]).unwrap();
             let word =
                 |(path, kind): (OsString, Difference)| format!("{} {kind:?}", path.into_string().unwrap());
@@ -182,10 +181,10 @@ mod tests {
             "/srv/again Changed",
             "/srv/old Removed",
         ];
-        assert_eq!(told(), expected);
+        assert_eq!(reported(), expected);
         fs::write(written.join("etc/hosts"), "own").unwrap();
         fs::set_permissions(written.join("same"), fs::Permissions::from_mode(0o700)).unwrap();
-        let more = told();
+        let more = reported();
         assert!(
             more.contains(&"/etc/hosts Added".into()) && more.contains(&"/same Changed".into()),
             "{more:?}"

@@ -98,10 +98,10 @@ fn target(root: BorrowedFd<'_>, parts: &[&OsStr], path: &OsStr, link: &OwnedFd) 
         return Ok(OsString::from_vec(inside.filter(|path| !path.is_empty()).unwrap_or(b"/").to_vec()));
     }
     let text = readlinkat(link, "", Vec::new())?.into_bytes();
-    let folder = parts.get(..parts.len().saturating_sub(1)).unwrap_or_default().join(OsStr::new("/"));
+    let dir = parts.get(..parts.len().saturating_sub(1)).unwrap_or_default().join(OsStr::new("/"));
     let whole = match text.first() {
         Some(b'/') => text,
-        _ => [folder.as_bytes(), b"/", &text].concat(),
+        _ => [dir.as_bytes(), b"/", &text].concat(),
     };
     let parts = self::parts(OsStr::from_bytes(&whole)).join(OsStr::new("/"));
     Ok(OsString::from_vec([b"/", parts.as_bytes()].concat()))
@@ -135,22 +135,22 @@ mod tests {
         }
         let root = fs::File::open(home.path()).unwrap();
         let found = |path: &str| find(&root, OsStr::new(path));
-        let told = |path: &str| {
+        let reported = |path: &str| {
             let found = found(path).unwrap();
             let text = |text: OsString| text.into_string().unwrap();
             let is_directory = found.is_directory();
             (text(found.name), is_directory, text(found.link_target))
         };
         let is = |name: &str, directory, target: &str| (name.to_owned(), directory, target.to_owned());
-        assert_eq!(told("/"), is("/", true, ""));
-        assert_eq!(told("."), is(".", true, ""));
-        assert_eq!(told("srv/none/../app"), is("app", true, ""));
-        assert_eq!(told("/app"), is("app", false, "/srv/app"));
-        assert_eq!(told("/app/"), is("app", true, ""));
-        assert_eq!(told("/app/."), is(".", true, ""));
-        assert_eq!(told("/up"), is("up", false, "/srv/app/file"));
-        assert_eq!(told("/srv/gone"), is("gone", false, "/srv/nowhere"));
-        assert_eq!(told("/out"), is("out", false, "/etc/shadow"), "this is the path inside");
+        assert_eq!(reported("/"), is("/", true, ""));
+        assert_eq!(reported("."), is(".", true, ""));
+        assert_eq!(reported("srv/none/../app"), is("app", true, ""));
+        assert_eq!(reported("/app"), is("app", false, "/srv/app"));
+        assert_eq!(reported("/app/"), is("app", true, ""));
+        assert_eq!(reported("/app/."), is(".", true, ""));
+        assert_eq!(reported("/up"), is("up", false, "/srv/app/file"));
+        assert_eq!(reported("/srv/gone"), is("gone", false, "/srv/nowhere"));
+        assert_eq!(reported("/out"), is("out", false, "/etc/shadow"), "this is the path inside");
         assert_eq!(found("/app/file").unwrap().size, 4);
         for missing in ["/none", "/out/", "/srv/app/file/", "/srv/app/file/x"] {
             assert!(found(missing).is_err(), "{missing}");

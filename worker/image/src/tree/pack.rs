@@ -61,10 +61,10 @@ pub fn pack(found: FoundFile, name: &OsStr, out: impl Write) -> io::Result<u64> 
 ///
 /// # Errors
 /// The same.
-pub fn pack_folder(folder: impl AsFd, out: impl Write) -> io::Result<()> {
-    let folder = openat(folder, ".", OFlags::PATH | OFlags::CLOEXEC, Mode::empty())?;
-    let mut packer = Packer::new(out, &fstat(&folder)?);
-    packer.folder(&folder, None, 0)?;
+pub fn pack_directory(dir: impl AsFd, out: impl Write) -> io::Result<()> {
+    let dir = openat(dir, ".", OFlags::PATH | OFlags::CLOEXEC, Mode::empty())?;
+    let mut packer = Packer::new(out, &fstat(&dir)?);
+    packer.dir(&dir, None, 0)?;
     packer.builder.into_inner()?.flush()
 }
 
@@ -138,7 +138,7 @@ impl<W: Write> Packer<W> {
                 header.set_entry_type(EntryType::Directory);
                 more.extend(attributes(&reopen(file, OFlags::RDONLY | OFlags::DIRECTORY)?)?);
                 self.write(header, &[name, b"/"].concat(), b"", more, io::empty())?;
-                self.folder(file, Some(name), depth)
+                self.dir(file, Some(name), depth)
             }
             FileType::RegularFile => {
                 let content = reopen(file, OFlags::RDONLY | OFlags::NONBLOCK)?;
@@ -170,7 +170,7 @@ impl<W: Write> Packer<W> {
     }
 
     /// Writes what is in a directory, in the order of the names. `name` is the directory's own, if it has one.
-    fn folder(&mut self, file: &OwnedFd, name: Option<&[u8]>, depth: usize) -> io::Result<()> {
+    fn dir(&mut self, file: &OwnedFd, name: Option<&[u8]>, depth: usize) -> io::Result<()> {
         let kind = file_system(file)?;
         if MADE_UP.contains(&kind) {
             return Ok(());

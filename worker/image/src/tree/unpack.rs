@@ -1,4 +1,4 @@
-//! Unpacks an archive into a folder that is in use.
+//! Unpacks an archive into a directory that is in use.
 
 use std::io::Read;
 use std::os::fd::AsFd;

@@ -51,7 +51,7 @@ pub(crate) fn config(command: &str, architecture: &str, layers: &[&[u8]]) -> Vec
     config.to_string().into_bytes()
 }
 
-/// The format that `docker save` wrote before version 25: each layer in its own folder, shared ones as links.
+/// The format that `docker save` wrote before version 25: each layer in its own directory, shared ones as links.
 pub(crate) fn docker_archive(tags: &[&str], config: &[u8], layers: &[&[u8]]) -> Vec<u8> {
     let mut builder = Builder::new(Vec::new());
     let mut add = |path: &str, content: &[u8]| {

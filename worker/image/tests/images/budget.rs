@@ -99,7 +99,7 @@ fn a_full_disk_is_named_and_leaves_nothing() {
             store.load(archive.as_slice()).unwrap_err(),
         ];
         for error in errors {
-            assert!(matches!(&error, Error::Full { folder } if *folder == root), "{error}");
+            assert!(matches!(&error, Error::Full { dir } if *dir == root), "{error}");
             assert!(error.to_string().contains("no space left"), "{error}");
         }
         for part in ["layers", "archives", "images", "configs", "making"] {

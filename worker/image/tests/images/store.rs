@@ -200,10 +200,10 @@ fn leftovers_that_cannot_be_removed_do_not_keep_the_store_from_working() {
     use rustix::fs::{IFlags, ioctl_getflags, ioctl_setflags};
 
     let directory = tempfile::tempdir().unwrap();
-    let stuck = ["making/0", "making/1", "layers/orphan"].map(|folder| {
-        let folder = directory.path().join(folder);
-        fs::create_dir_all(&folder).unwrap();
-        fs::File::create(folder.join("stuck")).unwrap()
+    let stuck = ["making/0", "making/1", "layers/orphan"].map(|dir| {
+        let dir = directory.path().join(dir);
+        fs::create_dir_all(&dir).unwrap();
+        fs::File::create(dir.join("stuck")).unwrap()
     });
     let set_immutable = |immutable| {
         for file in &stuck {

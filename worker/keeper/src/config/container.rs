@@ -25,7 +25,7 @@ pub struct ContainerConfig {
     pub devices: Vec<Device>,
     /// Limits.
     pub resources: Resources,
-    /// Folder of the container's cgroups below each hierarchy's root, for example `skep/<daemon id>`.
+    /// Directory of the container's cgroups below each hierarchy's root, for example `skep/<daemon id>`.
     pub cgroup_parent: String,
     /// System call filter.
     pub seccomp: Seccomp,
@@ -184,7 +184,7 @@ impl ContainerConfig {
     }
 }
 
-/// Whether `path` names a folder below a hierarchy's root, never the root itself.
+/// Whether `path` names a directory below a hierarchy's root, never the root itself.
 pub(crate) fn is_cgroup_path(path: &str) -> bool {
     path.split('/').all(plain_name)
 }

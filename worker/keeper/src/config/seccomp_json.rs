@@ -233,7 +233,7 @@ mod tests {
     fn mistakes_are_named_with_their_place() {
         let call =
             |fields: &str| format!(r#"{{"defaultAction":"SCMP_ACT_ERRNO","syscalls":[{{{fields}}}]}}"#);
-        for (text, told) in [
+        for (text, reported) in [
             ("{".to_owned(), "seccomp profile: it is not valid: EOF"),
             ("{}".into(), "seccomp profile: defaultAction is missing"),
             (r#"{"defaultAction":"DENY"}"#.into(), "seccomp profile: defaultAction: 'DENY' is not known"),
@@ -266,7 +266,7 @@ mod tests {
             (" ".repeat(LENGTH_MAX + 1), "seccomp profile: it has more than 1 MB"),
         ] {
             let refused = refused(&text);
-            assert!(refused.starts_with(told), "{refused}");
+            assert!(refused.starts_with(reported), "{refused}");
         }
     }
 }

@@ -11,7 +11,7 @@ pub struct Options {
     pub socket: PathBuf,
     /// File for its process id, if wanted.
     pub pid_file: Option<PathBuf>,
-    /// Folders of control groups that only this keeper uses. At its start everything in them is killed and
+    /// Directories of control groups that only this keeper uses. At its start everything in them is killed and
     /// removed: it was left by a killed keeper.
     pub cgroup_parents: Vec<String>,
 }

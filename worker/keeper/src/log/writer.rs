@@ -18,13 +18,13 @@ pub(crate) struct LogWriter {
     size: u64,
     lost: u64,
     /// How many of the lost bytes the log has mentioned.
-    told: u64,
+    reported: u64,
 }
 
 impl LogWriter {
     /// Opens or creates the file; for `/dev/null` nothing is written.
     pub(crate) fn open(config: LogConfig) -> io::Result<Self> {
-        let mut writer = Self { config, file: None, size: 0, lost: 0, told: 0 };
+        let mut writer = Self { config, file: None, size: 0, lost: 0, reported: 0 };
         writer.reopen()?;
         Ok(writer)
     }
@@ -87,7 +87,7 @@ impl LogWriter {
     }
 
     fn tell_loss(&mut self) -> io::Result<()> {
-        if self.told == self.lost {
+        if self.reported == self.lost {
             return Ok(());
         }
         // The failed write may have left half a line.
@@ -95,7 +95,7 @@ impl LogWriter {
         let text = b"skep: lines are missing here: the log could not be written";
         write_line(now_ns(), Stream::Stderr, text, false, &mut line);
         self.append(&line)?;
-        self.told = self.lost;
+        self.reported = self.lost;
         Ok(())
     }
 

@@ -28,22 +28,22 @@ pub(super) fn mount(root: &Root, hierarchies: &Hierarchies, flags: MountAttrFlag
 
 fn mount_v1(root: &Root, hierarchies: &Hierarchies, flags: MountAttrFlags) -> io::Result<()> {
     let writable = flags.difference(MountAttrFlags::MOUNT_ATTR_RDONLY);
-    let folder = new_mount("tmpfs", writable, &[("mode", "755")])?;
-    put(&folder, &root.directory(Path::new(PLACE))?)?;
+    let dir = new_mount("tmpfs", writable, &[("mode", "755")])?;
+    put(&dir, &root.directory(Path::new(PLACE))?)?;
     for hierarchy in &hierarchies.v1 {
         let Some(name) = hierarchy.root.file_name().and_then(|name| name.to_str()) else { continue };
         // A controller is a flag, the name of a hierarchy without controllers is a value.
         let options: Vec<(&str, &str)> =
             hierarchy.controllers.iter().map(|text| text.split_once('=').unwrap_or((text, ""))).collect();
-        mkdirat(&folder, name, Mode::from_raw_mode(0o755))?;
+        mkdirat(&dir, name, Mode::from_raw_mode(0o755))?;
         put(&new_mount("cgroup", flags, &options)?, &root.place(format!("{PLACE}/{name}"))?)?;
         // Programs look for `cpu` where the node has `cpu,cpuacct`.
         for controller in hierarchy.controllers.iter().filter(|text| *text != name && !text.contains('=')) {
-            symlinkat(name, &folder, controller.as_str())?;
+            symlinkat(name, &dir, controller.as_str())?;
         }
     }
     if flags.contains(MountAttrFlags::MOUNT_ATTR_RDONLY) {
-        sys::set_mount(&folder, libc::MOUNT_ATTR_RDONLY, 0, false)?;
+        sys::set_mount(&dir, libc::MOUNT_ATTR_RDONLY, 0, false)?;
     }
     Ok(())
 }

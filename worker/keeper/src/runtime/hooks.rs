@@ -61,10 +61,10 @@ fn one(hook: &Hook, state: &str) -> Result<(), Failure> {
         Ok(None) => format!("it did not end within {} s", limit.as_secs()),
         Err(error) => plain(&error),
     };
-    let mut told = String::new();
-    let _ = messages.rewind().and_then(|()| messages.take(SHOWN_MAX).read_to_string(&mut told));
-    let told = if told.trim().is_empty() { String::new() } else { format!(": {}", told.trim()) };
-    Err(Failure::new(system, format!("{}: {reason}{told}", what())))
+    let mut reported = String::new();
+    let _ = messages.rewind().and_then(|()| messages.take(SHOWN_MAX).read_to_string(&mut reported));
+    let reported = if reported.trim().is_empty() { String::new() } else { format!(": {}", reported.trim()) };
+    Err(Failure::new(system, format!("{}: {reason}{reported}", what())))
 }
 
 /// Waits for a process, and kills it after the time limit.

@@ -113,13 +113,13 @@ fn above(rootfs: RootFs) -> io::Result<RootFs> {
     let RootFs { lower, upper, work, .. } = rootfs;
     let memory = standard::new_mount("tmpfs", MountAttrFlags::empty(), &[("mode", "755")])?;
     mounts::put(&memory, &open(&work, DIRECTORY, Mode::empty())?)?;
-    let folder = |name: &str| -> io::Result<_> {
+    let dir = |name: &str| -> io::Result<_> {
         let path = work.join(name);
         fs::create_dir(&path)?;
         Ok(path)
     };
     let lower = std::iter::once(upper).chain(lower).collect();
-    Ok(RootFs { lower, upper: folder("upper")?, work: folder("work")?, readonly: false })
+    Ok(RootFs { lower, upper: dir("upper")?, work: dir("work")?, readonly: false })
 }
 
 /// Runs this in a thread of its own, which may change its namespaces.

@@ -57,7 +57,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_that_is_not_there_is_told_as_without_it() {
+    fn a_command_that_is_not_there_is_reported_as_without_it() {
         let mut world = World::new();
         for (args, kind) in [
             (["nothing-there"], FailureKind::CommandNotFound),

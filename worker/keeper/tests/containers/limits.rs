@@ -11,7 +11,7 @@ mod tests {
     use crate::world::{PATIENCE, World, eventually, exited, text};
 
     #[test]
-    fn out_of_memory_is_told_apart_from_a_kill() {
+    fn out_of_memory_is_distinguished_from_a_kill() {
         let mut world = World::new();
         let mut config = world.config(&["dd", "if=/dev/zero", "of=/dev/null", "bs=200M"]);
         config.resources.memory_bytes = Some(16 << 20);

@@ -91,8 +91,10 @@ mod tests {
             world.sh("mkdir /x 2>&1; touch /y && echo made; unshare -U true && echo allowed; sleep 1000");
         config.seccomp = seccomp.clone();
         world.start(&config);
-        let told = "mkdir: can't create directory '/x': No space left on device\nmade\nallowed\n";
-        eventually("the answers", || crate::world::text(&config, skep_keeper::log::Stream::Stdout) == told);
+        let reported = "mkdir: can't create directory '/x': No space left on device\nmade\nallowed\n";
+        eventually("the answers", || {
+            crate::world::text(&config, skep_keeper::log::Stream::Stdout) == reported
+        });
         // Later processes have the same filter.
         let process = skep_keeper::config::ProcessConfig::new(["mkdir", "/x"]);
         let exec = world.client.exec(&config.id, &process, None).unwrap();

@@ -45,7 +45,7 @@ mod tests {
     }
 
     /// Removes accepted differences: access times; the flags of the empty directories over masked ones and of
-    /// the folder of control groups, where ours are stricter; ignored signals, which runc inherits from its
+    /// the directory of control groups, where ours are stricter; ignored signals, which runc inherits from its
     /// caller.
     fn normal(text: &str) -> Vec<String> {
         let same = |line: &&str| !line.starts_with("SigIgn");

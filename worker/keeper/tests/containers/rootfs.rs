@@ -113,7 +113,7 @@ mod tests {
 
     #[test]
     fn slave_mounts_follow_the_node_and_private_ones_do_not() {
-        // Needs a shared mount on the node. It is created in the test's own folder and unmounted at the end.
+        // Needs a shared mount on the node. It is created in the test's own directory and unmounted at the end.
         let mut world = World::new();
         let base = world.dir.path().join("base");
         fs::create_dir_all(&base).unwrap();

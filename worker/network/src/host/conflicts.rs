@@ -90,7 +90,7 @@ mod tests {
     async fn refused(network: &Network, id: &str, port: super::PublishedPort) -> Option<String> {
         let mut cell = Cell::new(id, vec![on(1, 9)]);
         cell.published.push(port);
-        match network.attach(cell.attachment()).await {
+        match network.attach(cell.sandbox()).await {
             Err(NetworkError::Port(taken)) => Some(taken.to_string()),
             outcome => {
                 outcome.unwrap();
@@ -115,17 +115,20 @@ mod tests {
                 address: address.map(Into::into),
             };
             let (tcp, local) = (port(Protocol::Tcp, 8088, None), Some(Ipv4Addr::LOCALHOST));
-            let told = refused(&network, "other", tcp).await.unwrap();
-            assert!(told.contains("8088/tcp") && told.contains("the service shop uses it"), "{told}");
+            let reported = refused(&network, "other", tcp).await.unwrap();
+            assert!(
+                reported.contains("8088/tcp") && reported.contains("the service shop uses it"),
+                "{reported}"
+            );
             assert!(refused(&network, "other", port(Protocol::Tcp, 8088, local)).await.is_some());
             assert_eq!(refused(&network, "other", port(Protocol::Udp, 8088, None)).await, None);
             assert_eq!(ask(&lab.client, HOST, 8088).unwrap()[..3], *"web");
 
             let mut own = Cell::new("own", vec![on(1, 6)]);
             own.published.push(port(Protocol::Tcp, 9000, local));
-            network.attach(own.attachment()).await.unwrap();
-            let told = refused(&network, "other", port(Protocol::Tcp, 9000, None)).await.unwrap();
-            assert!(told.contains("the container own-name uses it"), "{told}");
+            network.attach(own.sandbox()).await.unwrap();
+            let reported = refused(&network, "other", port(Protocol::Tcp, 9000, None)).await.unwrap();
+            assert!(reported.contains("the container own-name uses it"), "{reported}");
             assert_eq!(refused(&network, "other", port(Protocol::Tcp, 9000, Some(HOST))).await, None);
             // A service that is created later gets the port when the container is gone.
             let late = || published(service("late", 101, &[&web]), 9000, 80);

@@ -15,10 +15,10 @@ use super::links;
 use super::own_table::OwnTable;
 use super::range::Range;
 use super::ruleset::{EGRESS, OWN, SOURCES};
-use crate::attachment::Address;
 use crate::conntrack::Stale;
 use crate::family::{Family, octets};
 use crate::nft::{Batch, Element, elements};
+use crate::sandbox::Address;
 use crate::{NetworkError, Result};
 
 /// A container's link and everything that belongs to it.

@@ -7,9 +7,9 @@ use std::os::fd::{AsRawFd, BorrowedFd};
 
 use nix::errno::Errno;
 
-use crate::attachment::Address;
 use crate::family::{Family, from_octets};
 use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm, text};
+use crate::sandbox::Address;
 use crate::sysctl::{self, LOOSE};
 use crate::{NetworkError, Result};
 

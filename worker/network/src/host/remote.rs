@@ -8,7 +8,7 @@ use tokio::sync::watch;
 
 use super::Host;
 use super::tunnel::Number;
-use crate::attachment::Address;
+use crate::sandbox::Address;
 use crate::{Result, TunnelReport};
 
 impl Host {

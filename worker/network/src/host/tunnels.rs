@@ -19,7 +19,7 @@ pub(crate) struct Tunnels {
     /// Why a link could not be created.
     faults: BTreeMap<Kind, String>,
     /// The errors that are already logged.
-    told: BTreeSet<String>,
+    reported: BTreeSet<String>,
 }
 
 impl Tunnels {
@@ -30,7 +30,7 @@ impl Tunnels {
             sealed: Tunnel::new(Kind::Encrypted),
             seal: Seal::open(directory)?,
             faults: BTreeMap::new(),
-            told: BTreeSet::new(),
+            reported: BTreeSet::new(),
         })
     }
 
@@ -185,13 +185,13 @@ impl Tunnels {
 
     fn tell(&mut self, tunnel_plan: &TunnelPlan) {
         let faults: BTreeSet<String> = self.faults(tunnel_plan).into_iter().collect();
-        for fault in faults.difference(&self.told) {
+        for fault in faults.difference(&self.reported) {
             tracing::error!("{fault}; trying again");
         }
-        for fault in self.told.difference(&faults) {
+        for fault in self.reported.difference(&faults) {
             tracing::info!(was = fault, "the connection to other nodes works again");
         }
-        self.told = faults;
+        self.reported = faults;
     }
 
     fn link(&mut self, kind: Kind) -> &mut Tunnel {

@@ -97,7 +97,7 @@ impl Node {
     pub(crate) async fn cell(&self, id: &str, addresses: Vec<Address>) -> Cell {
         let mut cell = Cell::new(id, addresses);
         cell.node = self.id();
-        self.network.attach(cell.attachment()).await.unwrap();
+        self.network.attach(cell.sandbox()).await.unwrap();
         cell
     }
 
@@ -175,7 +175,7 @@ impl Node {
         meanwhile.await;
         let network = open(&self.namespace, options.clone());
         for cell in cells {
-            network.readopt(cell.attachment()).await.unwrap();
+            network.readopt(cell.sandbox()).await.unwrap();
         }
         let live: BTreeSet<_> = cells.iter().map(|cell| cell.id.clone()).collect();
         network.collect(&live).await.unwrap();

@@ -86,8 +86,8 @@ impl Prober {
     /// See [`crate::Network::next_paths`].
     pub(crate) async fn next(&self, seen: u64) -> (u64, Vec<PathReport>) {
         let mut known = self.shared.known.subscribe();
-        let news = known.wait_for(|(version, _)| *version > seen).await.is_ok();
-        if !news {
+        let is_new = known.wait_for(|(version, _)| *version > seen).await.is_ok();
+        if !is_new {
             // The sender lives as long as this value.
             std::future::pending::<()>().await;
         }
@@ -170,9 +170,9 @@ impl Shared {
             self.known.send_if_modified(|(version, known)| {
                 let count = known.len();
                 known.retain(|node, _| peers.contains_key(node));
-                let news = known.len() != count;
-                *version += u64::from(news);
-                news
+                let is_new = known.len() != count;
+                *version += u64::from(is_new);
+                is_new
             });
         }
         // Opened at once, so that other nodes get answers.

@@ -1,4 +1,4 @@
-//! Reads the certificates for a registry from folders like Docker's `certs.d`.
+//! Reads the certificates for a registry from directories like Docker's `certs.d`.
 
 use std::fs;
 use std::io;
@@ -9,7 +9,7 @@ use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 
 use crate::Error;
 
-/// The content of a folder such as `certs.d/registry.example:5000`.
+/// The content of a directory such as `certs.d/registry.example:5000`.
 #[derive(Debug, Default)]
 pub(super) struct Certificates {
     /// From `*.crt`: authorities that may sign the registry's certificate, in addition to the system's.
@@ -20,18 +20,18 @@ pub(super) struct Certificates {
 }
 
 impl Certificates {
-    /// Reads the first existing folder for any of the names.
-    pub(super) fn read(folders: &[PathBuf], names: &[String]) -> Result<Self, Error> {
-        let of_folder = |folder: &PathBuf| names.iter().map(|name| folder.join(name)).collect::<Vec<_>>();
-        match folders.iter().flat_map(of_folder).find(|folder| folder.is_dir()) {
-            Some(folder) => Self::of_folder(&folder),
+    /// Reads the first existing directory for any of the names.
+    pub(super) fn read(dirs: &[PathBuf], names: &[String]) -> Result<Self, Error> {
+        let of_directory = |dir: &PathBuf| names.iter().map(|name| dir.join(name)).collect::<Vec<_>>();
+        match dirs.iter().flat_map(of_directory).find(|dir| dir.is_dir()) {
+            Some(dir) => Self::of_directory(&dir),
             None => Ok(Self::default()),
         }
     }
 
-    fn of_folder(folder: &Path) -> Result<Self, Error> {
-        let entries = fs::read_dir(folder).and_then(Iterator::collect::<io::Result<Vec<_>>>);
-        let entries = entries.map_err(|source| Error::File { path: folder.to_owned(), source })?;
+    fn of_directory(dir: &Path) -> Result<Self, Error> {
+        let entries = fs::read_dir(dir).and_then(Iterator::collect::<io::Result<Vec<_>>>);
+        let entries = entries.map_err(|source| Error::File { path: dir.to_owned(), source })?;
         let mut files: Vec<PathBuf> = entries.into_iter().map(|entry| entry.path()).collect();
         files.sort();
         let mut found = Self::default();
@@ -70,29 +70,29 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_folder_that_exists_is_read() {
+    fn the_first_directory_that_exists_is_read() {
         let place = tempfile::tempdir().unwrap();
-        let folders = ["a", "b"].map(|name| place.path().join(name));
-        fs::create_dir_all(folders[1].join("reg:5000")).unwrap();
+        let dirs = ["a", "b"].map(|name| place.path().join(name));
+        fs::create_dir_all(dirs[1].join("reg:5000")).unwrap();
         let names = ["reg:5000".to_owned()];
-        assert!(Certificates::read(&folders, &names).unwrap().authorities.is_empty());
-        fs::write(folders[1].join("reg:5000/ca.crt"), "nonsense").unwrap();
-        let error = Certificates::read(&folders, &names).unwrap_err().to_string();
+        assert!(Certificates::read(&dirs, &names).unwrap().authorities.is_empty());
+        fs::write(dirs[1].join("reg:5000/ca.crt"), "nonsense").unwrap();
+        let error = Certificates::read(&dirs, &names).unwrap_err().to_string();
         assert!(error.contains("ca.crt"), "{error}");
-        fs::create_dir_all(folders[0].join("reg:5000")).unwrap();
-        Certificates::read(&folders, &names).unwrap();
+        fs::create_dir_all(dirs[0].join("reg:5000")).unwrap();
+        Certificates::read(&dirs, &names).unwrap();
     }
 
     #[test]
     fn a_client_certificate_needs_its_key() {
         let place = tempfile::tempdir().unwrap();
-        let folder = place.path().join("reg");
-        fs::create_dir(&folder).unwrap();
+        let dir = place.path().join("reg");
+        fs::create_dir(&dir).unwrap();
         let own = rcgen::generate_simple_self_signed(["reg".to_owned()]).unwrap();
-        fs::write(folder.join("client.cert"), own.cert.pem()).unwrap();
+        fs::write(dir.join("client.cert"), own.cert.pem()).unwrap();
         let read = || Certificates::read(&[place.path().to_owned()], &["reg".to_owned()]);
         assert!(read().unwrap_err().to_string().contains("client.key"));
-        fs::write(folder.join("client.key"), own.signing_key.serialize_pem()).unwrap();
+        fs::write(dir.join("client.key"), own.signing_key.serialize_pem()).unwrap();
         assert!(read().unwrap().client.is_some());
     }
 }

@@ -39,14 +39,14 @@ impl Transport {
     pub(crate) async fn open(
         address: &Address,
         insecure: &Insecure,
-        folders: &[PathBuf],
+        dirs: &[PathBuf],
     ) -> Result<Self, Failed> {
         let name = address.name.clone();
         let Some(base) = address.base.clone() else {
             return Err(Error::Name { what: "registry", value: name }.into());
         };
         let (is_own, insecure) = (insecure.is_own(&base), insecure.holds(&base).await);
-        let tls = tls(&name, &base, insecure, folders.to_owned()).await?;
+        let tls = tls(&name, &base, insecure, dirs.to_owned()).await?;
         let client = client(tls, is_own).map_err(|error| setup(&name, &error))?;
         let transport = Self { name, client, base, insecure };
         if address.fixed || !insecure { Ok(transport) } else { transport.with_found_scheme().await }
@@ -81,10 +81,10 @@ impl Transport {
 }
 
 /// Reading the system's certificates can take a while, since they may be hundreds of small files.
-async fn tls(name: &str, base: &Url, insecure: bool, folders: Vec<PathBuf>) -> Result<ClientConfig, Error> {
+async fn tls(name: &str, base: &Url, insecure: bool, dirs: Vec<PathBuf>) -> Result<ClientConfig, Error> {
     let names = [host_and_port(base), name.to_owned()];
     let made = tokio::task::spawn_blocking(move || {
-        let certificates = Certificates::read(&folders, &names)?;
+        let certificates = Certificates::read(&dirs, &names)?;
         Ok::<_, Error>(tls::config(certificates, insecure))
     });
     made.await.map_err(|error| setup(name, &error))??.map_err(|error| setup(name, &error))

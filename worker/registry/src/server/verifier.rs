@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     /// Checks a self-signed server certificate.
-    fn told(is_held: bool, name: &str, year: u64) -> Result<(), rustls::Error> {
+    fn reported(is_held: bool, name: &str, year: u64) -> Result<(), rustls::Error> {
         let mut parameters = rcgen::CertificateParams::new(vec!["registry.lan".to_owned()]).unwrap();
         parameters.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
         parameters.not_before = rcgen::date_time_ymd(2020, 1, 1);
@@ -137,12 +137,12 @@ mod tests {
 
     #[test]
     fn a_registrys_own_certificate_is_trusted_if_the_host_holds_it() {
-        assert_eq!(told(true, "registry.lan", 2026), Ok(()));
-        assert!(told(false, "registry.lan", 2026).is_err());
+        assert_eq!(reported(true, "registry.lan", 2026), Ok(()));
+        assert!(reported(false, "registry.lan", 2026).is_err());
         for (year, wrong) in [(2019, CertificateError::NotValidYet), (2031, CertificateError::Expired)] {
-            assert_eq!(told(true, "registry.lan", year), Err(wrong.into()));
+            assert_eq!(reported(true, "registry.lan", year), Err(wrong.into()));
         }
-        let other = told(true, "other.lan", 2026).unwrap_err();
+        let other = reported(true, "other.lan", 2026).unwrap_err();
         assert!(matches!(other, rustls::Error::InvalidCertificate(_)), "{other}");
     }
 }

@@ -58,12 +58,11 @@ impl Copy<'_> {
         let text = local.to_string_lossy();
         let there = local_place(local)?;
         let target = Target::of(Source { is_directory: stat.is_directory() }, &text, there)?;
-        let folder = fs::canonicalize(&target.folder).map_err(|error| {
-            Failure::operation(format!("cannot copy to {text}: {}", target.folder), error)
-        })?;
+        let dir = fs::canonicalize(&target.dir)
+            .map_err(|error| Failure::operation(format!("cannot copy to {text}: {}", target.dir), error))?;
         let topmost = !matches!(stat.name.as_str(), "." | "/");
         let rules = Rules {
-            below: FoundFile::parts(folder.as_os_str()),
+            below: FoundFile::parts(dir.as_os_str()),
             renamed: target.renamed.map(|name| (name.into(), topmost)),
             owners: if self.owners { Owners::Archived } else { Owners::Own },
             keeps_kinds: true,
@@ -82,7 +81,7 @@ impl Copy<'_> {
         let found = self.local_file(local)?;
         let (there, path) = self.container_place(name, path).await?;
         let target = Target::of(Source { is_directory: found.is_directory() }, &path, there)?;
-        let archive = self.unpack_path(name, &target.folder).await?;
+        let archive = self.unpack_path(name, &target.dir).await?;
         let own = if found.name == "/" { OsString::from(".") } else { found.name.clone() };
         let top = target.renamed.map_or(own, OsString::from);
         let (body, written) = body_written(move |out| tree::pack(found, &top, out));
@@ -147,11 +146,11 @@ impl Copy<'_> {
         Ok((There::Nothing, path))
     }
 
-    async fn unpack_path(&self, name: &str, folder: &str) -> Result<String, Failure> {
+    async fn unpack_path(&self, name: &str, dir: &str) -> Result<String, Failure> {
         let name = on_this_node(self.client, name).await?;
         let query = Query::new(format!("/containers/{}/archive", Query::segment(&name)));
-        let folder = if folder.is_empty() { "/" } else { folder };
-        let query = query.with("path", folder).with("noOverwriteDirNonDir", "true");
+        let dir = if dir.is_empty() { "/" } else { dir };
+        let query = query.with("path", dir).with("noOverwriteDirNonDir", "true");
         Ok(query.with_flag("copyUIDGID", self.owners).as_str().to_owned())
     }
 }
@@ -193,14 +192,14 @@ mod tests {
 
     #[test]
     fn no_file_is_overwritten_through_a_link() {
-        let folder = tempfile::tempdir().unwrap();
-        fs::write(folder.path().join("file"), "").unwrap();
-        for (link, target) in [("to-file", "file"), ("to-folder", "."), ("to-nothing", "none")] {
-            std::os::unix::fs::symlink(target, folder.path().join(link)).unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        fs::write(dir.path().join("file"), "").unwrap();
+        for (link, target) in [("to-file", "file"), ("to-directory", "."), ("to-nothing", "none")] {
+            std::os::unix::fs::symlink(target, dir.path().join(link)).unwrap();
         }
-        let there = |name: &str| local_place(folder.path().join(name).as_os_str());
+        let there = |name: &str| local_place(dir.path().join(name).as_os_str());
         assert!(there("to-file").unwrap_err().to_string().contains("to-file is a symbolic link to file"));
-        let others = ["file", "to-folder/", "to-nothing"].map(|name| there(name).unwrap());
+        let others = ["file", "to-directory/", "to-nothing"].map(|name| there(name).unwrap());
         assert_eq!(others, [There::File, There::Directory, There::Nothing]);
     }
 }

@@ -20,7 +20,7 @@ pub(super) enum There {
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Target {
     /// The directory that they are put into.
-    pub(super) folder: String,
+    pub(super) dir: String,
     /// The name of the file or directory there; none keeps the source's name.
     pub(super) renamed: Option<String>,
 }
@@ -33,7 +33,7 @@ impl Target {
     pub(super) fn of(source: Source, destination: &str, there: There) -> Result<Self, Failure> {
         let trimmed = destination.trim_end_matches('/');
         match there {
-            There::Directory => return Ok(Self { folder: destination.to_owned(), renamed: None }),
+            There::Directory => return Ok(Self { dir: destination.to_owned(), renamed: None }),
             There::File if source.is_directory => {
                 let text = format!("cannot copy a directory: {destination} is a file");
                 return Err(Failure::Invalid(text));
@@ -46,12 +46,12 @@ impl Target {
             }
             _ => {}
         }
-        let (folder, name) = match trimmed.rsplit_once('/') {
+        let (dir, name) = match trimmed.rsplit_once('/') {
             Some(("", name)) => ("/", name),
-            Some((folder, name)) => (folder, name),
+            Some((dir, name)) => (dir, name),
             None => (".", trimmed),
         };
-        Ok(Self { folder: folder.to_owned(), renamed: Some(name.to_owned()) })
+        Ok(Self { dir: dir.to_owned(), renamed: Some(name.to_owned()) })
     }
 }
 
@@ -62,9 +62,9 @@ mod tests {
     #[test]
     fn files_go_where_cp_puts_them() {
         let (file, directory) = (Source { is_directory: false }, Source { is_directory: true });
-        let told = |source, path: &str, there| {
+        let reported = |source, path: &str, there| {
             let target = Target::of(source, path, there).ok()?;
-            Some(format!("{} {}", target.folder, target.renamed.unwrap_or_else(|| "-".into())))
+            Some(format!("{} {}", target.dir, target.renamed.unwrap_or_else(|| "-".into())))
         };
         for (source, path, there, expected) in [
             (file, "/a/b", There::Nothing, Some("/a b")),
@@ -78,7 +78,7 @@ mod tests {
             (directory, "/a/b/", There::Nothing, Some("/a b")),
             (directory, "/a/b", There::File, None),
         ] {
-            assert_eq!(told(source, path, there).as_deref(), expected, "{path} {there:?}");
+            assert_eq!(reported(source, path, there).as_deref(), expected, "{path} {there:?}");
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Service flags for networks, ports and DNS.
 
 use clap::Args;
-use skep_model::{EndpointMode, NetworkAttachment, NetworkTarget, PortConfig, PortMode, ServiceSpec};
+use skep_model::{EndpointMode, NetworkTarget, PortConfig, PortMode, ServiceNetwork, ServiceSpec};
 
 use super::lists::{add_words, put_items, remove_items, remove_words};
 use super::network_flag::{RemovedPort, host, network, ports, removed_port};
@@ -13,7 +13,7 @@ use crate::failure::Failure;
 pub(crate) struct Networks {
     /// Networks to attach the service to.
     #[arg(long, value_name = "NETWORK|name=NETWORK,alias=NAME", value_parser = network)]
-    network: Vec<NetworkAttachment>,
+    network: Vec<ServiceNetwork>,
     /// Publish a port as a node port.
     #[arg(short, long, value_name = "[[ADDRESS:]PORT:]TARGET[/udp]|target=PORT,published=PORT", value_parser = ports)]
     publish: Vec<Vec<PortConfig>>,
@@ -39,7 +39,7 @@ pub(crate) struct Networks {
 pub(crate) struct NetworkChanges {
     /// Add a network.
     #[arg(long, value_name = "NETWORK|name=NETWORK,alias=NAME", value_parser = network)]
-    network_add: Vec<NetworkAttachment>,
+    network_add: Vec<ServiceNetwork>,
     /// Remove a network.
     #[arg(long, value_name = "NETWORK")]
     network_rm: Vec<String>,

@@ -2,18 +2,18 @@
 
 use std::net::IpAddr;
 
-use skep_model::{NetworkAttachment, NetworkTarget, PortConfig, PortMode, Protocol};
+use skep_model::{NetworkTarget, PortConfig, PortMode, Protocol, ServiceNetwork};
 
 use super::fields::{needed, pair, split};
 
 /// Parses a network: a name or id, or `name=N,alias=A,...`.
-pub(super) fn network(text: &str) -> Result<NetworkAttachment, String> {
+pub(super) fn network(text: &str) -> Result<ServiceNetwork, String> {
     let target = |name: &str| match name.parse() {
         Ok(id) => NetworkTarget::Id(id),
         Err(_) => NetworkTarget::Name(name.to_owned()),
     };
     if !text.contains('=') {
-        return Ok(NetworkAttachment { target: target(text), aliases: Vec::new() });
+        return Ok(ServiceNetwork { target: target(text), aliases: Vec::new() });
     }
     let (mut name, mut aliases) = (None, Vec::new());
     for field in split(text)? {
@@ -26,7 +26,7 @@ pub(super) fn network(text: &str) -> Result<NetworkAttachment, String> {
         }
     }
     let name = name.ok_or("the network's name is missing: add name=NETWORK")?;
-    Ok(NetworkAttachment { target: target(&name), aliases })
+    Ok(ServiceNetwork { target: target(&name), aliases })
 }
 
 /// Parses ports: the short form, or `target=80,published=8080,protocol=tcp,mode=host`.

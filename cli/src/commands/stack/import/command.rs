@@ -6,21 +6,21 @@ use clap::Args;
 use serde_json::Value;
 use skep_compose::{StackFile, SwarmObjects, stack_files};
 
+use super::dir;
 use super::engine::Engine;
-use super::folder;
 use crate::failure::Failure;
 use crate::output;
 
 /// Write stack files from the services of a running Docker Swarm.
 ///
 /// Writes STACK.yml for each stack, and rest.yml for services without a stack. Contents of configs are saved in the
-/// folder configs. Changes nothing in the swarm that it reads.
+/// directory configs. Changes nothing in the swarm that it reads.
 #[derive(Debug, Args)]
 pub(crate) struct Import {
     /// Socket of a manager of the swarm.
     #[arg(long, value_name = "unix://PATH", default_value = "unix:///var/run/docker.sock")]
     from: String,
-    /// Folder for the files; created if it does not exist.
+    /// Directory for the files; created if it does not exist.
     #[arg(default_value = ".")]
     directory: PathBuf,
 }
@@ -45,7 +45,7 @@ impl Import {
                 "the swarm at {from} has no services, so there is nothing to write"
             )));
         }
-        for path in folder::save(&self.directory, &files, &contents(&swarm.configs, &files)?)? {
+        for path in dir::save(&self.directory, &files, &contents(&swarm.configs, &files)?)? {
             output::line(path.display().to_string())?;
         }
         files.iter().for_each(tell);

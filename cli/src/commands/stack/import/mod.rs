@@ -1,7 +1,7 @@
 //! `skep stack import`.
 
 mod command;
+mod dir;
 mod engine;
-mod folder;
 
 pub(crate) use command::Import;

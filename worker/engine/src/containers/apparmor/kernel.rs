@@ -14,7 +14,7 @@ use crate::containers::state::Phase;
 
 /// The kernel's interface. It exists only while AppArmor is on.
 const INTERFACE: &str = "/sys/kernel/security/apparmor";
-/// The program that compiles profiles. It is not searched in `PATH`, which may lack these folders.
+/// The program that compiles profiles. It is not searched in `PATH`, which may lack these directories.
 const PARSERS: [&str; 3] = ["/usr/sbin/apparmor_parser", "/sbin/apparmor_parser", "/usr/bin/apparmor_parser"];
 const ABI: &str = "/etc/apparmor.d/abi/3.0";
 
@@ -99,7 +99,7 @@ fn is_loaded(name: &str) -> bool {
     all.lines().any(|line| without_mode(line) == name)
 }
 
-/// The profile of the process with this folder in `/proc`.
+/// The profile of the process with this directory in `/proc`.
 fn label(process: &Path) -> Option<String> {
     Some(without_mode(&fs::read_to_string(process.join("attr/apparmor/current")).ok()?).to_owned())
 }

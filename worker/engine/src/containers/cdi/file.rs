@@ -34,7 +34,7 @@ pub(super) struct Edits {
     pub(super) env: Vec<String>,
     /// Device nodes.
     pub(super) device_nodes: Vec<DeviceNode>,
-    /// Files and folders of the host.
+    /// Files and directories of the host.
     pub(super) mounts: Vec<CdiMount>,
     /// Programs of the host that prepare the container.
     pub(super) hooks: Vec<CdiHook>,
@@ -135,14 +135,14 @@ mod tests {
 
     #[test]
     fn mistakes_are_named() {
-        for (text, told) in [
+        for (text, reported) in [
             ("kind: a/b", "cdiVersion is missing"),
             ("cdiVersion: 0.6.0\nkind: gpu", "kind: 'gpu' is not"),
             ("cdiVersion: 0.6.0\nkind: a/b\ndevices: [{name: 'x y'}]", "devices: 'x y' is not a name"),
             ("cdiVersion: 0.6.0\nkind: [", ""),
         ] {
             let refused = CdiFile::read(text).unwrap_err();
-            assert!(refused.starts_with(told), "{refused}");
+            assert!(refused.starts_with(reported), "{refused}");
         }
     }
 }

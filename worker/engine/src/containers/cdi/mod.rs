@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! file.rs    text -> what one file says
-//! store.rs   the files of the node's folders, and which one counts
+//! store.rs   the files of the node's directories, and which one counts
 //! choose.rs  what a user asked for -> full names of devices
 //! edits.rs   adds a device to the keeper's configuration
 //! ```

@@ -1,4 +1,4 @@
-//! The files that describe devices, in the node's folders for them.
+//! The files that describe devices, in the node's directories for them.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -15,23 +15,23 @@ use crate::error::EngineError;
 /// The longest file that is read, in bytes. One for eight graphics cards has some 30 kB.
 const FILE_BYTES_MAX: u64 = 4 << 20;
 
-/// The folders with such files. Those of a later folder win.
+/// The directories with such files. Those of a later directory win.
 #[derive(Clone, Debug)]
 pub(crate) struct CdiStore {
-    folders: Vec<PathBuf>,
+    dirs: Vec<PathBuf>,
 }
 
 /// All files that could be read, and what was wrong with the others.
 #[derive(Debug, Default)]
 pub(super) struct Known {
-    /// Each with its path and the number of its folder.
+    /// Each with its path and the number of its directory.
     files: Vec<(PathBuf, usize, CdiFile)>,
     faults: Vec<String>,
 }
 
 impl CdiStore {
-    pub(crate) fn new(folders: Vec<PathBuf>) -> Self {
-        Self { folders }
+    pub(crate) fn new(dirs: Vec<PathBuf>) -> Self {
+        Self { dirs }
     }
 
     /// The full names of the devices that a user asked for. All of them are there.
@@ -68,8 +68,8 @@ impl CdiStore {
 
     fn read(&self) -> Known {
         let mut known = Known::default();
-        for (number, folder) in self.folders.iter().enumerate() {
-            let Ok(entries) = fs::read_dir(folder) else { continue };
+        for (number, dir) in self.dirs.iter().enumerate() {
+            let Ok(entries) = fs::read_dir(dir) else { continue };
             let mut paths: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
             paths.retain(|path| path.extension().is_some_and(|kind| kind == "json" || kind == "yaml"));
             paths.sort();
@@ -101,19 +101,19 @@ impl Known {
     /// The device with this full name.
     ///
     /// # Errors
-    /// When there is none, or two files of a folder describe it.
+    /// When there is none, or two files of a directory describe it.
     pub(super) fn find(&self, name: &str) -> Result<(&Path, &CdiFile, &CdiDevice), String> {
         let (kind, device) = name
             .split_once('=')
             .ok_or_else(|| format!("'{name}' is not a device's full name like vendor.com/class=name"))?;
         let found =
-            self.files.iter().filter(|(_, _, file)| file.kind == kind).flat_map(|(path, folder, file)| {
+            self.files.iter().filter(|(_, _, file)| file.kind == kind).flat_map(|(path, dir, file)| {
                 let named = file.devices.iter().filter(|one| one.name == device);
-                named.map(move |one| (*folder, path.as_path(), file, one))
+                named.map(move |one| (*dir, path.as_path(), file, one))
             });
         let found: Vec<_> = found.collect();
-        let last = found.iter().map(|(folder, ..)| *folder).max();
-        let mut found = found.into_iter().filter(|(folder, ..)| Some(*folder) == last);
+        let last = found.iter().map(|(dir, ..)| *dir).max();
+        let mut found = found.into_iter().filter(|(dir, ..)| Some(*dir) == last);
         match (found.next(), found.next()) {
             (Some((_, path, file, device)), None) => Ok((path, file, device)),
             (Some((_, one, ..)), Some((_, other, ..))) => Err(format!(
@@ -154,17 +154,17 @@ mod tests {
     }
 
     #[test]
-    fn the_later_folder_wins_and_common_edits_come_once() {
+    fn the_later_directory_wins_and_common_edits_come_once() {
         let root = tempfile::tempdir().unwrap();
-        let folders = ["etc", "run", "none"].map(|name| root.path().join(name)).to_vec();
-        for folder in &folders[..2] {
-            fs::create_dir(folder).unwrap();
+        let dirs = ["etc", "run", "none"].map(|name| root.path().join(name)).to_vec();
+        for dir in &dirs[..2] {
+            fs::create_dir(dir).unwrap();
         }
-        fs::write(folders[0].join("a.yaml"), file("a", "etc")).unwrap();
-        fs::write(folders[1].join("a.yaml"), file("a", "run")).unwrap();
-        fs::write(folders[1].join("bad.json"), "{").unwrap();
-        fs::write(folders[1].join("notes.txt"), "x").unwrap();
-        let store = CdiStore::new(folders.clone());
+        fs::write(dirs[0].join("a.yaml"), file("a", "etc")).unwrap();
+        fs::write(dirs[1].join("a.yaml"), file("a", "run")).unwrap();
+        fs::write(dirs[1].join("bad.json"), "{").unwrap();
+        fs::write(dirs[1].join("notes.txt"), "x").unwrap();
+        let store = CdiStore::new(dirs.clone());
         let wanted = [VendorDevice::Named("vendor.com/net=a".into())];
         let names = store.names(&wanted).unwrap();
         let rootfs = RootFs { lower: Vec::new(), upper: "/u".into(), work: "/w".into(), readonly: false };
@@ -175,7 +175,7 @@ mod tests {
 
         let missing = store.names(&[VendorDevice::Named("vendor.com/net=b".into())]).unwrap_err().to_string();
         assert!(missing.contains("vendor.com/net=a") && missing.contains("bad.json: "), "{missing}");
-        fs::write(folders[1].join("b.yaml"), file("a", "again")).unwrap();
+        fs::write(dirs[1].join("b.yaml"), file("a", "again")).unwrap();
         let twice = store.names(&wanted).unwrap_err().to_string();
         assert!(twice.contains("a.yaml and ") && twice.contains("b.yaml describe"), "{twice}");
     }

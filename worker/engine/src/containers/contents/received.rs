@@ -17,7 +17,7 @@ use crate::error::EngineError;
 #[derive(Debug)]
 pub(crate) struct Contents {
     received: Mutex<BTreeMap<ContentKey, AssignedContent>>,
-    /// Folder in which each container's tmpfs is mounted.
+    /// Directory in which each container's tmpfs is mounted.
     root: PathBuf,
 }
 
@@ -50,9 +50,9 @@ impl Contents {
 
     /// Writes a container's files to a tmpfs of its own, replacing earlier ones, and returns their mounts.
     pub(crate) fn write(&self, container: &str, files: &[ContentFile]) -> Result<Vec<Bind>, EngineError> {
-        let folder = self.root.join(container);
-        tmpfs::remove(&folder)?;
-        if files.is_empty() { Ok(Vec::new()) } else { tmpfs::write(&folder, files) }
+        let dir = self.root.join(container);
+        tmpfs::remove(&dir)?;
+        if files.is_empty() { Ok(Vec::new()) } else { tmpfs::write(&dir, files) }
     }
 
     /// Removes a container's files.

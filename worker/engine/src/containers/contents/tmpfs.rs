@@ -15,38 +15,38 @@ use crate::error::EngineError;
 const INODES_SPARE: usize = 2;
 
 /// Writes the files and returns a mount for each. Leaves nothing behind if it fails.
-pub(super) fn write(folder: &Path, files: &[ContentFile]) -> Result<Vec<Bind>, EngineError> {
-    let written = mounted(folder, files).and_then(|()| {
+pub(super) fn write(dir: &Path, files: &[ContentFile]) -> Result<Vec<Bind>, EngineError> {
+    let written = mounted(dir, files).and_then(|()| {
         let each = files.iter().enumerate();
-        each.map(|(index, file)| put(folder, index, file)).collect::<io::Result<Vec<Bind>>>()
+        each.map(|(index, file)| put(dir, index, file)).collect::<io::Result<Vec<Bind>>>()
     });
     written.map_err(|error| {
-        if let Err(left) = remove(folder) {
+        if let Err(left) = remove(dir) {
             tracing::warn!(error = %left, "cannot unmount the tmpfs of a container's secrets");
         }
-        EngineError::file(format!("write secrets and configs to {}", folder.display()))(error)
+        EngineError::file(format!("write secrets and configs to {}", dir.display()))(error)
     })
 }
 
 /// Unmounts and removes the tmpfs, if there is one.
-pub(super) fn remove(folder: &Path) -> Result<(), EngineError> {
-    let failed = || EngineError::file(format!("remove {}", folder.display()));
-    if !folder.exists() {
+pub(super) fn remove(dir: &Path) -> Result<(), EngineError> {
+    let failed = || EngineError::file(format!("remove {}", dir.display()));
+    if !dir.exists() {
         return Ok(());
     }
-    match umount2(folder, MntFlags::MNT_DETACH) {
+    match umount2(dir, MntFlags::MNT_DETACH) {
         // Nothing is mounted there.
         Ok(()) | Err(nix::errno::Errno::EINVAL) => {}
         Err(errno) => return Err(failed()(errno.into())),
     }
-    fs::remove_dir(folder).map_err(failed())
+    fs::remove_dir(dir).map_err(failed())
 }
 
-fn mounted(folder: &Path, files: &[ContentFile]) -> io::Result<()> {
-    fs::create_dir_all(folder)?;
+fn mounted(dir: &Path, files: &[ContentFile]) -> io::Result<()> {
+    fs::create_dir_all(dir)?;
     let options = options(files, page_bytes()?);
     let flags = MsFlags::MS_NOSUID | MsFlags::MS_NODEV | MsFlags::MS_NOEXEC;
-    Ok(mount(Some("tmpfs"), folder, Some("tmpfs"), flags, Some(options.as_str()))?)
+    Ok(mount(Some("tmpfs"), dir, Some("tmpfs"), flags, Some(options.as_str()))?)
 }
 
 /// The size of the kernel's pages: 4 KiB on x86_64, up to 64 KiB on other machines.
@@ -61,8 +61,8 @@ fn options(files: &[ContentFile], page_bytes: usize) -> String {
     format!("mode=700,size={},nr_inodes={}", (pages + 1) * page_bytes, files.len() + INODES_SPARE)
 }
 
-fn put(folder: &Path, index: usize, file: &ContentFile) -> io::Result<Bind> {
-    let path = folder.join(index.to_string());
+fn put(dir: &Path, index: usize, file: &ContentFile) -> io::Result<Bind> {
+    let path = dir.join(index.to_string());
     fs::write(&path, &file.bytes)?;
     // The owner first: changing it clears set-id bits.
     std::os::unix::fs::chown(&path, Some(file.uid), Some(file.gid))?;
@@ -90,13 +90,13 @@ mod tests {
     #[test]
     fn files_come_and_go_with_their_memory() {
         let home = tempfile::tempdir().unwrap();
-        let folder = home.path().join("c1");
-        let binds = write(&folder, &[file("/a", 1), file("/b", 5000)]).unwrap();
+        let dir = home.path().join("c1");
+        let binds = write(&dir, &[file("/a", 1), file("/b", 5000)]).unwrap();
         assert!(binds.iter().all(|bind| bind.readonly));
         let read = fs::metadata(&binds[1].source).unwrap();
         assert_eq!((read.len(), read.uid(), read.gid(), read.mode() & 0o7777), (5000, 3, 4, 0o440));
-        remove(&folder).unwrap();
-        assert!(!folder.exists());
-        remove(&folder).unwrap();
+        remove(&dir).unwrap();
+        assert!(!dir.exists());
+        remove(&dir).unwrap();
     }
 }

@@ -48,7 +48,7 @@ impl Containers {
     /// # Errors
     /// If there is no such container, or nothing is there.
     pub async fn file(self: &Arc<Self>, reference: &str, path: &str) -> Result<ContainerFile, EngineError> {
-        let container = self.registry.find(reference)?;
+        let container = self.table.find(reference)?;
         let (containers, path) = (Arc::clone(self), path.to_owned());
         let found = tokio::task::spawn_blocking(move || {
             let view = containers.readable(&container)?;
@@ -83,10 +83,10 @@ impl Containers {
         unpacking: Unpacking,
         archive: impl Read + Send + 'static,
     ) -> Result<(), EngineError> {
-        let container = self.registry.find(reference)?;
+        let container = self.table.find(reference)?;
         let rests = container.state.get().phase != Phase::Running;
         let turn = if rests { Some(Arc::clone(&container.turn).lock_owned().await) } else { None };
-        let container = self.registry.find(&container.info.id)?;
+        let container = self.table.find(&container.info.id)?;
         let (containers, path) = (Arc::clone(self), path.to_owned());
         let unpacked = self.env.spawn_waiting("copying files", move || {
             let _turn = turn;
@@ -100,7 +100,7 @@ impl Containers {
 
     /// Announces that somebody has read files of a container.
     pub fn announce_copy(&self, reference: &str) {
-        if let Ok(container) = self.registry.find(reference) {
+        if let Ok(container) = self.table.find(reference) {
             self.announce("archive-path", &container);
         }
     }
@@ -124,11 +124,11 @@ fn unpack(
 ) -> Result<(), EngineError> {
     find(view, container, path)?;
     let inside = format!("{}/.", path.trim_end_matches('/'));
-    let Ok(folder) = find(view, container, &inside) else {
+    let Ok(dir) = find(view, container, &inside) else {
         return Err(EngineError::Invalid("extraction point is not a directory".into()));
     };
-    let mount = fstatvfs(folder.file())
-        .map_err(|error| EngineError::file(format!("look at {path}"))(error.into()))?;
+    let mount =
+        fstatvfs(dir.file()).map_err(|error| EngineError::file(format!("look at {path}"))(error.into()))?;
     if mount.f_flag.contains(StatVfsMountFlags::RDONLY) {
         return Err(EngineError::ReadOnly(format!(
             "cannot write to {path} in container {}: the container's root file system or the volume there is marked \

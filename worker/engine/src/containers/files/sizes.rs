@@ -12,7 +12,7 @@ impl Containers {
     /// # Errors
     /// If the daemon is shutting down.
     pub async fn sizes(&self) -> Result<BTreeMap<String, u64>, EngineError> {
-        let all = self.registry.all().into_iter().map(|container| {
+        let all = self.table.all().into_iter().map(|container| {
             let id = container.info.id.clone();
             let path = self.directories.of(&id).path("upper");
             (id, path)

@@ -24,7 +24,7 @@ impl RootFiles {
     /// # Errors
     /// If something cannot be read, or `out` fails.
     pub fn pack(self, out: impl Write) -> io::Result<()> {
-        tree::pack_folder(&self.0, out)
+        tree::pack_directory(&self.0, out)
     }
 }
 
@@ -34,7 +34,7 @@ impl Containers {
     /// # Errors
     /// If there is no such container, its layers cannot be mounted, or its files cannot be packed.
     pub async fn root_files(self: &Arc<Self>, reference: &str) -> Result<RootFiles, EngineError> {
-        let (containers, container) = (Arc::clone(self), self.registry.find(reference)?);
+        let (containers, container) = (Arc::clone(self), self.table.find(reference)?);
         let opened = tokio::task::spawn_blocking(move || {
             let view = containers.root_alone(&container)?;
             tree::check_packable(&view).map_err(|error| {
@@ -54,7 +54,7 @@ impl Containers {
         self: &Arc<Self>,
         reference: &str,
     ) -> Result<Vec<(OsString, Difference)>, EngineError> {
-        let (containers, container) = (Arc::clone(self), self.registry.find(reference)?);
+        let (containers, container) = (Arc::clone(self), self.table.find(reference)?);
         let compared = tokio::task::spawn_blocking(move || {
             let path = containers.directories.of(&container.info.id).path("upper");
             let failed = || EngineError::file(format!("read {}", path.display()));

@@ -196,13 +196,13 @@ mod tests {
 
     #[test]
     fn what_is_wrong_is_named() {
-        for (name, options, told) in [
+        for (name, options, reported) in [
             ("gelf", &[][..], "gelf-address is missing"),
             ("gelf", &[("gelf-address", "udp://a"), ("gelf-compression-type", "x")], "'x' is not gzip"),
             ("syslog", &[("syslog-facility", "x")], "'x'"),
             ("syslog", &[("tag", "{{.Nothing}}")], "there is no .Nothing"),
         ] {
-            assert!(read(name, options).unwrap_err().contains(told), "{told}");
+            assert!(read(name, options).unwrap_err().contains(reported), "{reported}");
         }
     }
 }

@@ -47,8 +47,8 @@ mod tests {
     fn what_no_mount_can_be_at_is_refused() {
         for path in [".", "/", ""] {
             let config = Config { volumes: vec![path.into()], ..Config::default() };
-            let told = with_image_volumes(ContainerSpec::default(), &config).unwrap_err().to_string();
-            assert!(told.contains("VOLUME: '/' is not an absolute path below /"), "{told}");
+            let reported = with_image_volumes(ContainerSpec::default(), &config).unwrap_err().to_string();
+            assert!(reported.contains("VOLUME: '/' is not an absolute path below /"), "{reported}");
         }
     }
 }

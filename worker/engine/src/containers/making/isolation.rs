@@ -70,7 +70,7 @@ pub(crate) fn renew_devices(config: &mut ContainerConfig) {
     config.devices.extend(all.into_iter().filter(|device| !known.contains(&device.path)));
 }
 
-/// The device at this path, or all devices in this folder.
+/// The device at this path, or all devices in this directory.
 fn devices(source: &Path, target: &Path, access: &str) -> Vec<Device> {
     let mut found = Vec::new();
     collect(source, target, access, 0, &mut found);
@@ -78,7 +78,7 @@ fn devices(source: &Path, target: &Path, access: &str) -> Vec<Device> {
 }
 
 fn collect(source: &Path, target: &Path, access: &str, depth: u32, found: &mut Vec<Device>) {
-    // A symbolic link that was named itself, such as /dev/cdrom, is followed. Links within a folder are
+    // A symbolic link that was named itself, such as /dev/cdrom, is followed. Links within a directory are
     // skipped: their targets are found anyway.
     let metadata = if depth == 0 { fs::metadata(source) } else { fs::symlink_metadata(source) };
     let Ok(kind) = metadata.map(|metadata| metadata.file_type()) else { return };

@@ -10,7 +10,7 @@ use skep_keeper::config::{ContainerConfig, Mount};
 use skep_network::{namespace_of, new_namespace};
 use skep_runtime::Task;
 
-use super::{StoredSurroundings, isolation, recipe};
+use super::{StoredHostSettings, isolation, recipe};
 use crate::containers::container::{Container, ContainerInfo};
 use crate::containers::state::Phase;
 use crate::containers::{Containers, network_connections};
@@ -25,7 +25,7 @@ pub(crate) struct Launch {
     /// The configuration for the keeper.
     pub(crate) config: ContainerConfig,
     /// What is looked up on the node and added to it each time.
-    pub(crate) surroundings: StoredSurroundings,
+    pub(crate) host_settings: StoredHostSettings,
 }
 
 impl Containers {
@@ -86,8 +86,8 @@ impl Containers {
         launch: Launch,
         network: Option<&OwnedFd>,
     ) -> Result<i32, EngineError> {
-        let Launch { config, surroundings } = launch;
-        self.check_neighbours(&surroundings)?;
+        let Launch { config, host_settings } = launch;
+        self.check_neighbours(&host_settings)?;
         let beside = info.network_owner();
         let files = match beside {
             Some(other) => self.files_of(other)?,
@@ -103,8 +103,8 @@ impl Containers {
         // The daemon may run with other directories than when the container was created.
         let mut config = ContainerConfig { cgroup_parent: self.cgroup_parent.clone(), ..config };
         isolation::renew_devices(&mut config);
-        let mut config = surroundings.complete(config)?;
-        self.cdi.add(&surroundings.vendor_devices, &mut config)?;
+        let mut config = host_settings.complete(config)?;
+        self.cdi.add(&host_settings.vendor_devices, &mut config)?;
         // The keeper opens it by its number. The caller keeps it open until then, even if nobody waits any more.
         let path = |network: &OwnedFd| format!("/proc/{}/fd/{}", std::process::id(), network.as_raw_fd());
         config.later.network_at = network.map(|network| path(network).into());
@@ -123,7 +123,7 @@ impl Containers {
 
     /// Copies of the files that tell a running container names and addresses, for one that shares its network.
     fn files_of(&self, other: &str) -> Result<Vec<(&'static str, String)>, EngineError> {
-        let container = self.registry.find(other)?;
+        let container = self.table.find(other)?;
         if container.state.get().phase != Phase::Running {
             return Err(EngineError::State(format!(
                 "cannot join network of a non running container: {}: start it first",
@@ -141,7 +141,7 @@ impl Containers {
 
     async fn connect(self: &Arc<Self>, container: &Container, namespace: OwnedFd) -> Result<(), EngineError> {
         self.settle_ports(&container.info.ports).await;
-        self.links.attach(network_connections::attachment(&container.info, namespace)).await
+        self.links.attach(network_connections::sandbox(&container.info, namespace)).await
     }
 }
 

@@ -11,10 +11,11 @@
 //! settings.rs       merges a spec with its image's configuration (no I/O)
 //! recipe.rs         spec and image -> record and keeper's configuration, with mounts.rs, image_volumes.rs, programs.rs
 //! isolation.rs      how far it is isolated from its node
-//! surroundings.rs   what it uses of its node and of other containers
+//! host_settings.rs   what it uses of its node and of other containers
 //! node_defaults.rs  adds the AppArmor profile and the default ulimits
 //! ```
 
+mod host_settings;
 mod image_volumes;
 mod isolation;
 mod launch;
@@ -24,8 +25,7 @@ mod order;
 pub(crate) mod programs;
 pub(super) mod recipe;
 mod settings;
-mod surroundings;
 
+pub use host_settings::StoredHostSettings;
 pub(crate) use launch::Launch;
 pub(crate) use order::{Described, Order};
-pub use surroundings::StoredSurroundings;

@@ -93,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_volume_is_a_folder_that_may_be_filled() {
+    fn a_volume_is_a_directory_that_may_be_filled() {
         let mount = |volume| Mount { target: "/d".into(), kind: MountKind::Volume(volume), read_only: true };
         let named = VolumeMount { name: "data".into(), ..VolumeMount::default() };
         let KeeperMount::Bind(bind) = made("c", &mount(named.clone()), Path::new("/v")) else {

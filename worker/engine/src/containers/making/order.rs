@@ -78,11 +78,11 @@ impl Containers {
         let directory = self.directories.of(&info.id);
         let mut config = recipe::configuration(requested, &info, layers, &directory, &self.cgroup_parent);
         isolation::apply(&mut config, &spec, on_host_network)?;
-        let surroundings = self.surroundings(&spec.surroundings, neighbours, &mut config)?;
-        Ok(Described { info, launch: Launch { config, surroundings }, spec })
+        let host_settings = self.host_settings(&spec.host_settings, neighbours, &mut config)?;
+        Ok(Described { info, launch: Launch { config, host_settings }, spec })
     }
 
-    /// Creates the volumes and the directory of a container that is in the registry. Its record is on disk when this
+    /// Creates the volumes and the directory of a container that is in the table. Its record is on disk when this
     /// returns, as far as it has to outlive a power failure.
     pub(crate) async fn write_new(
         self: &Arc<Self>,

@@ -32,7 +32,7 @@ pub(crate) struct RequestedContainer<'a> {
     pub(crate) resources: &'a ModelResources,
     /// How much of its output is stored.
     pub(crate) log: LogFiles,
-    /// The folder with the node's volumes.
+    /// The directory with the node's volumes.
     pub(crate) volumes: &'a Path,
 }
 
@@ -50,7 +50,7 @@ pub(super) fn made_of(id: String, requested: RequestedContainer<'_>, image: &Ima
         working_directory: settings.working_dir.clone(),
         user: settings.user.clone(),
         hostname,
-        domain: spec.surroundings.domain.clone(),
+        domain: spec.host_settings.domain.clone(),
         labels: settings.labels.clone(),
         mounts: spec.mounts.iter().map(|mount| mounts::stored(&id, mount, requested.volumes)).collect(),
         stop_signal: settings.stop_signal.clone().unwrap_or_default(),
@@ -95,12 +95,12 @@ pub(crate) fn configuration(
     let mut config = ContainerConfig::new(info.id.clone(), root, process(spec, info), log);
     config.hostname.clone_from(&info.hostname);
     cgroup_parent.clone_into(&mut config.cgroup_parent);
-    let around = &spec.surroundings;
-    config.resources = bounds(requested.resources, &around.shares);
-    if let Some(paths) = &around.masked_paths {
+    let host_settings = &spec.host_settings;
+    config.resources = bounds(requested.resources, &host_settings.shares);
+    if let Some(paths) = &host_settings.masked_paths {
         config.masked_paths.clone_from(paths);
     }
-    if let Some(paths) = &around.readonly_paths {
+    if let Some(paths) = &host_settings.readonly_paths {
         config.readonly_paths.clone_from(paths);
     }
     config.sysctls.clone_from(&spec.sysctls);
@@ -365,8 +365,8 @@ mod tests {
     fn settings_for_the_node_reach_the_keeper() {
         let mut spec = ContainerSpec::default();
         assert!(made(&spec, LogFiles::default()).1.masked_paths.contains(&"/proc/kcore".to_owned()));
-        spec.surroundings.masked_paths = Some(Vec::new());
-        spec.surroundings.shares = Shares { cpu_shares: 512, cpus: "0".into(), ..Shares::default() };
+        spec.host_settings.masked_paths = Some(Vec::new());
+        spec.host_settings.shares = Shares { cpu_shares: 512, cpus: "0".into(), ..Shares::default() };
         let (_, config) = made(&spec, LogFiles::default());
         assert!(config.masked_paths.is_empty());
         assert_eq!(

@@ -19,15 +19,15 @@ impl Containers {
         validate_container_name("name", name).map_err(|error| EngineError::Invalid(error.reason))?;
         let container = self.standalone(reference, "rename")?;
         let _turn = container.turn.lock().await;
-        let container = self.registry.find(&container.info.id)?;
-        if let Ok(other) = self.registry.find(name)
+        let container = self.table.find(&container.info.id)?;
+        if let Ok(other) = self.table.find(name)
             && other.info.name == name
         {
             return Err(EngineError::NameTaken { name: name.to_owned(), container: other.info.id.clone() });
         }
         let renamed = ContainerInfo { name: name.to_owned(), ..container.info.clone() };
         self.change_network(&container, renamed).await?;
-        self.announce("rename", &*self.registry.find(&container.info.id)?);
+        self.announce("rename", &*self.table.find(&container.info.id)?);
         Ok(())
     }
 
@@ -36,7 +36,7 @@ impl Containers {
     /// # Errors
     /// When there is no such container, or it is not running or not paused.
     pub async fn pause(self: &Arc<Self>, reference: &str, paused: bool) -> Result<(), EngineError> {
-        let container = self.registry.find(reference)?;
+        let container = self.table.find(reference)?;
         let (id, state) = (container.info.id.clone(), container.state.get());
         if state.phase != Phase::Running {
             return Err(EngineError::State(format!("Container {id} is not running")));

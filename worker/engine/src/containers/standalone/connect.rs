@@ -37,7 +37,7 @@ impl Containers {
         validate_named_network(&place)?;
         let found = self.own_container(container, "connect")?;
         let _turn = found.turn.lock().await;
-        let container = self.registry.find(&found.info.id)?;
+        let container = self.table.find(&found.info.id)?;
         let (mut record, mut places) = places_of(&container)?;
         if let Some(network) = self.networks.local.find(&place.network)
             && places.iter().any(|other| self.networks.local.find(&other.network).as_ref() == Some(&network))
@@ -82,7 +82,7 @@ impl Containers {
     ) -> Result<(), EngineError> {
         let found = self.own_container(container, "disconnect")?;
         let _turn = found.turn.lock().await;
-        let container = self.registry.find(&found.info.id)?;
+        let container = self.table.find(&found.info.id)?;
         let (record, mut places) = places_of(&container)?;
         let local = self.networks.local.find(network);
         let mut names = vec![network.to_owned()];
@@ -177,7 +177,7 @@ impl Containers {
             }
         }
         let ended = (state.phase == Phase::Exited).then_some(state);
-        self.renote(info, ended).await
+        self.rewrite_record(info, ended).await
     }
 }
 

@@ -76,7 +76,7 @@ impl Containers {
         after_log: bool,
     ) -> Result<Console, EngineError> {
         let container =
-            if types { self.standalone(reference, "attach to")? } else { self.registry.find(reference)? };
+            if types { self.standalone(reference, "attach to")? } else { self.table.find(reference)? };
         let closes = types && container.info.standalone.as_ref().is_some_and(|own| !own.stdin_stays_open);
         let (state, ended_ns) = (container.state.clone(), container.state.get().finished_ns);
         let (sender, attached) = oneshot::channel();
@@ -122,7 +122,7 @@ impl Containers {
     /// # Errors
     /// When there is no such container, it does not run or has no terminal.
     pub async fn resize(&self, reference: &str, rows: u16, columns: u16) -> Result<(), EngineError> {
-        let container = self.registry.find(reference)?;
+        let container = self.table.find(reference)?;
         let id = container.info.id.clone();
         let resized = self.keeper.call(move |client| client.resize(&id, rows, columns)).await;
         resized.map_err(|error| EngineError::State(format!("cannot resize container {reference}: {error}")))

@@ -60,7 +60,7 @@ impl Containers {
         let mut spec = spec.clone();
         if let StandaloneNetwork::Container(other) = &mut spec.network {
             // It keeps the other container even if that gets another name, and has its host name, too.
-            let found = self.registry.find(other)?;
+            let found = self.table.find(other)?;
             other.clone_from(&found.info.id);
             spec.container.hostname.clone_from(&found.info.hostname);
         }
@@ -68,10 +68,10 @@ impl Containers {
             self.describe_standalone(name, &spec, (&image, layers)).await?;
         // Reserves the name. Others see the container only once its files exist.
         let info = complete(recipe::record(info, launch, &spec, &image.config.exposed_ports));
-        let container = self.registry.insert_named(info)?;
+        let container = self.table.insert_named(info)?;
         let id = container.info.id.clone();
         if let Err(error) = self.write_new(container.info.clone(), whole).await {
-            self.registry.remove(&id);
+            self.table.remove(&id);
             self.volumes.leave(&container.info.mounts, true).await?;
             return Err(error);
         }
@@ -87,7 +87,7 @@ impl Containers {
         (image, layers): (&Image, Vec<PathBuf>),
     ) -> Result<Described, EngineError> {
         let random = || self.env.random().id();
-        let free = || skep_model::free_name(random(), |name| self.registry.has_name(name));
+        let free = || skep_model::free_name(random(), |name| self.table.has_name(name));
         let mut described = self.describe(Order {
             id: format!("{:032x}{:032x}", random(), random()),
             name: name.map_or_else(free, str::to_owned),
@@ -110,7 +110,7 @@ impl Containers {
 
     /// Finds a standalone container by id, name or prefix of its id.
     pub(crate) fn standalone(&self, reference: &str, verb: &str) -> Result<Arc<Container>, EngineError> {
-        let container = self.registry.find(reference)?;
+        let container = self.table.find(reference)?;
         match &container.info.task {
             None => Ok(container),
             Some(task) => Err(EngineError::State(format!(
@@ -122,7 +122,7 @@ impl Containers {
     }
 
     /// Replaces the record of a standalone container in memory and on disk.
-    pub(crate) async fn renote(
+    pub(crate) async fn rewrite_record(
         self: &Arc<Self>,
         info: ContainerInfo,
         ended: Option<ContainerState>,
@@ -146,8 +146,8 @@ impl Containers {
         ended: Option<ContainerState>,
         durability: Durability,
     ) -> Result<(), EngineError> {
-        self.registry.replace(info.clone());
-        let (containers, container) = (Arc::clone(self), self.registry.find(&info.id)?);
+        self.table.replace(info.clone());
+        let (containers, container) = (Arc::clone(self), self.table.find(&info.id)?);
         let written =
             tokio::task::spawn_blocking(move || containers.write_record(&container, ended, durability));
         written.await.map_err(|_| EngineError::Stopped)?

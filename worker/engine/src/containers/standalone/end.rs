@@ -25,7 +25,7 @@ impl Containers {
         grace: Option<Duration>,
         signal: Option<&str>,
     ) -> Result<bool, EngineError> {
-        let container = self.registry.find(reference)?;
+        let container = self.table.find(reference)?;
         let signal = signal.map(str::to_ascii_uppercase);
         if let Some(wrong) = signal.as_ref().filter(|signal| signal_number(signal).is_none()) {
             return Err(EngineError::Invalid(format!("Invalid signal: {wrong}")));
@@ -51,7 +51,7 @@ impl Containers {
     /// # Errors
     /// When there is no such container or signal, it does not run, or it does not end.
     pub async fn kill(self: &Arc<Self>, reference: &str, signal: &str) -> Result<(), EngineError> {
-        let container = self.registry.find(reference)?;
+        let container = self.table.find(reference)?;
         let signal = if signal.is_empty() { "KILL" } else { signal };
         let number = signal_number(&signal.to_ascii_uppercase())
             .ok_or_else(|| EngineError::Invalid(format!("Invalid signal: {signal}")))?;
@@ -106,7 +106,7 @@ impl Containers {
         reference: &str,
         condition: WaitCondition,
     ) -> Result<impl Future<Output = i32> + Send + use<>, EngineError> {
-        let container = self.registry.find(reference)?;
+        let container = self.table.find(reference)?;
         let before_ns = container.state.get().finished_ns;
         let containers = Arc::clone(self);
         Ok(async move {
@@ -122,9 +122,7 @@ impl Containers {
         let mut tidied = container.turn.lock().await;
         let (id, state) = (&container.info.id, container.state.get());
         // The container may have been started again or removed meanwhile.
-        if state.phase != Phase::Exited
-            || *tidied == Some(state.finished_ns)
-            || self.registry.get(id).is_none()
+        if state.phase != Phase::Exited || *tidied == Some(state.finished_ns) || self.table.get(id).is_none()
         {
             return;
         }
@@ -167,7 +165,7 @@ impl Containers {
 
     /// The attachments of this node's containers; managers may drop all others.
     pub fn attachments(&self) -> BTreeSet<String> {
-        let all = self.registry.all();
+        let all = self.table.all();
         let records = all.iter().filter_map(|container| container.info.standalone.as_ref());
         records.flat_map(|standalone| standalone.attachments().cloned()).collect()
     }

@@ -92,7 +92,7 @@ pub(super) fn record(
         started: false,
         attachment: None,
         joined: Vec::new(),
-        surroundings: launch.surroundings,
+        host_settings: launch.host_settings,
     };
     ContainerInfo { standalone: Some(Box::new(standalone)), ..info }
 }

@@ -7,7 +7,7 @@ use skep_keeper::config::ContainerConfig;
 use skep_model::{NamedNetwork, StandaloneNetwork};
 
 use super::restart::Restarts;
-use crate::containers::making::{Launch, StoredSurroundings};
+use crate::containers::making::{Launch, StoredHostSettings};
 use crate::networks::connection::HostPort;
 
 /// What is needed to start a standalone container, and whether it was started. Part of the container's
@@ -45,14 +45,14 @@ pub struct StandaloneRecord {
     #[serde(default)]
     pub joined: Vec<(String, String)>,
     /// What it uses of its node and of other containers.
-    #[serde(default)]
-    pub surroundings: StoredSurroundings,
+    #[serde(default, rename = "surroundings")]
+    pub host_settings: StoredHostSettings,
 }
 
 impl StandaloneRecord {
     /// How its process is created.
     pub(super) fn launch(&self) -> Launch {
-        Launch { config: self.config.clone(), surroundings: self.surroundings.clone() }
+        Launch { config: self.config.clone(), host_settings: self.host_settings.clone() }
     }
 
     /// The managers' ids of all its attachments.

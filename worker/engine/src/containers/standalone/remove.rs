@@ -23,7 +23,7 @@ impl Containers {
         force: bool,
         volumes: bool,
     ) -> Result<(), EngineError> {
-        let found = self.registry.find(reference)?;
+        let found = self.table.find(reference)?;
         // The swarm keeps it only for its log.
         if found.info.task.is_some() && found.state.get().phase == Phase::Exited {
             return self.destroy(&found.info.id, true).await;
@@ -43,7 +43,7 @@ impl Containers {
             self.end_process(&container, Duration::ZERO).await?;
         }
         self.remove_ended(&container, volumes).await?;
-        match self.registry.get(&id) {
+        match self.table.get(&id) {
             None => Ok(()),
             Some(_) => Err(EngineError::State(format!("container {id} was started again: stop it first"))),
         }
@@ -59,7 +59,7 @@ impl Containers {
         wanted: impl Fn(&Container) -> bool + Send,
     ) -> Result<(Vec<String>, u64), EngineError> {
         let (mut removed, mut bytes) = (Vec::new(), 0);
-        for container in self.registry.all() {
+        for container in self.table.all() {
             // A container whose record cannot be read is removed only by name.
             let rests = matches!(container.state.get().phase, Phase::Created | Phase::Exited)
                 && container.damage.is_none()
@@ -69,7 +69,7 @@ impl Containers {
                 let size = tokio::task::spawn_blocking(move || size_bytes(&written));
                 let size = size.await.map_err(|_| EngineError::Stopped)?;
                 self.remove_ended(&container, false).await?;
-                if self.registry.get(&container.info.id).is_none() {
+                if self.table.get(&container.info.id).is_none() {
                     removed.push(container.info.id.clone());
                     bytes += size;
                 }
@@ -82,7 +82,7 @@ impl Containers {
     async fn remove_ended(self: &Arc<Self>, container: &Container, volumes: bool) -> Result<(), EngineError> {
         let _turn = container.turn.lock().await;
         let id = &container.info.id;
-        if self.registry.get(id).is_none() || container.state.get().phase == Phase::Running {
+        if self.table.get(id).is_none() || container.state.get().phase == Phase::Running {
             return Ok(());
         }
         self.destroy(id, volumes).await

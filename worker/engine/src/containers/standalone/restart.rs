@@ -119,15 +119,15 @@ impl Containers {
         let _alone = self.restarts.taking.lock().await;
         let mut delays = HashMap::new();
         let is_first = !self.restarts.begun.swap(true, Ordering::Relaxed);
-        for container in self.registry.all() {
+        for container in self.table.all() {
             if is_first {
                 self.forgive_stop(&container).await;
             }
-            self.restarts.offer(&self.registry.get(&container.info.id).unwrap_or(container));
+            self.restarts.offer(&self.table.get(&container.info.id).unwrap_or(container));
         }
         loop {
             let id = self.restarts.next().await;
-            let Some(container) = self.registry.get(&id) else {
+            let Some(container) = self.table.get(&id) else {
                 delays.remove(&id);
                 continue;
             };
@@ -154,7 +154,7 @@ impl Containers {
 
     /// Starts a container if nothing has happened to it since it ended at `finished_ns`.
     async fn start_again(self: &Arc<Self>, id: &str, finished_ns: u64, attachments: &dyn Attachments) {
-        let Some(container) = self.registry.get(id).filter(|_| !self.leaving.begun.get()) else { return };
+        let Some(container) = self.table.get(id).filter(|_| !self.leaving.begun.get()) else { return };
         if !container.waits_for_restart() || container.state.get().finished_ns != finished_ns {
             return;
         }
@@ -166,7 +166,7 @@ impl Containers {
     /// Records whether a container was stopped by a user, or that it is started again. Does nothing for one that
     /// is never started by itself.
     pub(super) async fn note_restarts(self: &Arc<Self>, container: &Container, restarts: Restarts) {
-        let Some(container) = self.registry.get(&container.info.id) else { return };
+        let Some(container) = self.table.get(&container.info.id) else { return };
         let Some(standalone) = &container.info.standalone else { return };
         if standalone.restarts.mode == StoredMode::Never || standalone.restarts == restarts {
             return;
@@ -178,7 +178,7 @@ impl Containers {
         };
         let state = container.state.get();
         let ended = (state.phase == Phase::Exited).then_some(state);
-        if let Err(error) = self.renote(info, ended).await {
+        if let Err(error) = self.rewrite_record(info, ended).await {
             tracing::warn!(container = container.info.id, %error, "cannot record a container's restart policy");
         }
     }

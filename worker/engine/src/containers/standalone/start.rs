@@ -50,9 +50,9 @@ impl Containers {
             found.refuse_damaged("start")?;
         }
         let id = found.info.id.clone();
-        let turn = Arc::clone(&self.registry.find(&id)?.turn);
+        let turn = Arc::clone(&self.table.find(&id)?.turn);
         let _turn = turn.lock().await;
-        let container = self.registry.find(&id)?;
+        let container = self.table.find(&id)?;
         let before = container.state.get();
         if before.phase == Phase::Running {
             return Ok(false);
@@ -89,7 +89,7 @@ impl Containers {
         let no_ipv6 = networks.iter().all(|one| one.subnet6.is_empty());
         let info = ContainerInfo { networks, standalone: Some(Box::new(noted)), ..container.info.clone() };
         // A failed start releases the addresses that are known here.
-        self.registry.replace(info.clone());
+        self.table.replace(info.clone());
         let wanted = info.standalone.as_ref().map(|standalone| standalone.ports.clone()).unwrap_or_default();
         let needs_ipv6 =
             |port: &HostPort| port.protocol == "udp" && port.address.is_some_and(|at| at.is_ipv6());
@@ -103,25 +103,22 @@ impl Containers {
         let info = self.with_ports(info, &wanted)?;
         self.note_run(info, None).await?;
         drop(_noting);
-        let container = self.registry.find(&container.info.id)?;
+        let container = self.table.find(&container.info.id)?;
         container.state.set(ContainerState { phase: Phase::Created, ..ContainerState::default() });
         self.launch(&container, launch, early).await.map_err(EngineError::of_start)?;
         self.run_process(&container).await.map_err(EngineError::of_start)
     }
 
-    /// Chooses a container's ports and puts them into the registry, so that one that starts at the same time takes others.
+    /// Chooses a container's ports and puts them into the table, so that one that starts at the same time takes others.
     fn with_ports(&self, info: ContainerInfo, wanted: &[HostPort]) -> Result<ContainerInfo, EngineError> {
         let _turn = self.choosing_ports.lock().unwrap_or_else(PoisonError::into_inner);
         let is_taken = |port: &HostPort| {
             let same =
                 |other: &HostPort| (other.published, &other.protocol) == (port.published, &port.protocol);
-            self.registry
-                .all()
-                .iter()
-                .any(|other| other.info.id != info.id && other.info.ports.iter().any(same))
+            self.table.all().iter().any(|other| other.info.id != info.id && other.info.ports.iter().any(same))
         };
         let info = ContainerInfo { ports: chosen(wanted, is_taken)?, ..info };
-        self.registry.replace(info.clone());
+        self.table.replace(info.clone());
         Ok(info)
     }
 
@@ -224,7 +221,7 @@ impl Containers {
     /// Releases the addresses of a standalone container that no longer runs, records its end, and removes the
     /// container if it has `auto_remove`. Its network and its entry at the keeper are gone already.
     pub(crate) async fn release(self: &Arc<Self>, id: &str, state: ContainerState) {
-        let Some(container) = self.registry.get(id) else { return };
+        let Some(container) = self.table.get(id) else { return };
         let Some(standalone) = &container.info.standalone else { return };
         self.networks.local.release(&container.info.networks);
         let (auto_remove, attached) = (standalone.auto_remove, standalone.attachments().next().is_some());
@@ -242,12 +239,12 @@ impl Containers {
             ..container.info.clone()
         };
         if auto_remove {
-            self.registry.replace(info);
+            self.table.replace(info);
         } else if let Err(error) = self.note_run(info, ended).await {
             tracing::warn!(container = id, %error, "cannot record how a container ended");
         }
         container.state.set(state);
-        if let Some(container) = self.registry.get(id) {
+        if let Some(container) = self.table.get(id) {
             self.restarts.offer(&container);
         }
         if attached {

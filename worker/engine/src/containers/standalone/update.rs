@@ -41,7 +41,7 @@ impl Containers {
         found.refuse_damaged("update")?;
         let turn = Arc::clone(&found.turn);
         let _turn = turn.lock().await;
-        let container = self.registry.find(&found.info.id)?;
+        let container = self.table.find(&found.info.id)?;
         let Some(standalone) = container.info.standalone.clone() else {
             return Err(EngineError::NoContainer(reference.to_owned()));
         };
@@ -69,8 +69,8 @@ impl Containers {
             standalone: Some(Box::new(standalone)),
             ..container.info.clone()
         };
-        self.renote(info, (state.phase == Phase::Exited).then_some(state)).await?;
-        if let Some(container) = self.registry.get(&container.info.id) {
+        self.rewrite_record(info, (state.phase == Phase::Exited).then_some(state)).await?;
+        if let Some(container) = self.table.get(&container.info.id) {
             self.announce("update", &container);
         }
         Ok(())

@@ -21,7 +21,7 @@ impl Containers {
         others: &[VolumesFrom],
     ) -> Result<ContainerSpec, EngineError> {
         for from in others {
-            let other = self.registry.find(&from.container)?;
+            let other = self.table.find(&from.container)?;
             for mount in &other.info.mounts {
                 let taken = spec.mounts.iter().any(|own| Path::new(&own.target) == Path::new(&mount.target));
                 let found = taken_over(&other.info, mount).filter(|_| !taken);

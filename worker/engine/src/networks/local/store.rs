@@ -51,7 +51,7 @@ pub fn default_network() -> Network {
 }
 
 impl LocalNetworks {
-    /// Loads the networks in this folder. A file that cannot be read is left alone.
+    /// Loads the networks in this directory. A file that cannot be read is left alone.
     pub(crate) fn open(root: PathBuf) -> Result<Self, EngineError> {
         let failed = || EngineError::file(format!("read {}", root.display()));
         let mut known = BTreeMap::from([Known::new(default_network())]);

@@ -1,4 +1,4 @@
-//! Who may use the folder of a cache mount.
+//! Who may use the directory of a cache mount.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -7,45 +7,45 @@ use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 use skep_dockerfile::Sharing;
 use tokio::sync::{Mutex as Turn, OwnedMutexGuard};
 
-use crate::Workshop;
+use crate::BuildHost;
 
-/// The folders that commands of this process used alone.
+/// The directories that commands of this process used alone.
 static TURNS: LazyLock<Mutex<BTreeMap<PathBuf, Arc<Turn<()>>>>> = LazyLock::new(Mutex::default);
 
-/// Finds a folder for every cache by its id, and waits for those that only one command may use at a time.
+/// Finds a directory for every cache by its id, and waits for those that only one command may use at a time.
 pub(crate) async fn take<'a>(
-    workshop: &dyn Workshop,
+    build_host: &dyn BuildHost,
     caches: impl Iterator<Item = (&'a str, Sharing)>,
     turns: &mut Vec<OwnedMutexGuard<()>>,
 ) -> BTreeMap<String, PathBuf> {
     // In the order of their names, so that two commands never wait for each other. One that has an id twice waits once.
     let caches: BTreeMap<&str, Sharing> = caches.collect();
-    let mut folders = BTreeMap::new();
+    let mut dirs = BTreeMap::new();
     for (id, sharing) in caches {
-        let mut folder = workshop.cache_folder(id);
+        let mut dir = build_host.cache_directory(id);
         match sharing {
             Sharing::Shared => {}
-            Sharing::Locked => turns.push(turn(&folder).lock_owned().await),
+            Sharing::Locked => turns.push(turn(&dir).lock_owned().await),
             Sharing::Private => {
                 let mut number = 1;
                 let free = loop {
-                    match turn(&folder).try_lock_owned() {
+                    match turn(&dir).try_lock_owned() {
                         Ok(free) => break free,
                         Err(_) => number += 1,
                     }
-                    folder = workshop.cache_folder(&format!("{id}#{number}"));
+                    dir = build_host.cache_directory(&format!("{id}#{number}"));
                 };
                 turns.push(free);
             }
         }
-        folders.insert(id.to_owned(), folder);
+        dirs.insert(id.to_owned(), dir);
     }
-    folders
+    dirs
 }
 
-fn turn(folder: &Path) -> Arc<Turn<()>> {
+fn turn(dir: &Path) -> Arc<Turn<()>> {
     let mut turns = TURNS.lock().unwrap_or_else(PoisonError::into_inner);
     // Nobody uses what only this list knows.
     turns.retain(|_, turn| Arc::strong_count(turn) > 1);
-    Arc::clone(turns.entry(folder.to_owned()).or_default())
+    Arc::clone(turns.entry(dir.to_owned()).or_default())
 }

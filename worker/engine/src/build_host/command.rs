@@ -24,7 +24,7 @@ use crate::error::EngineError;
 
 /// The name that such containers show as their image.
 const IMAGE: &str = "skep-build";
-/// What the engine mounts into every container, and folders that are always mounted.
+/// What the engine mounts into every container, and directories that are always mounted.
 const OWN_TARGETS: [&str; 6] = ["etc/hosts", "etc/hostname", "etc/resolv.conf", "proc", "sys", "dev"];
 
 /// A container that is removed with its files when this is dropped.
@@ -63,34 +63,31 @@ impl BuildMachine {
         output: &StepOutput<'_>,
     ) -> Result<Option<LayerId>, BuildError> {
         let targets: Vec<PathBuf> = command.mounts.iter().map(|mount| relative(&mount.target)).collect();
-        let (image, folders) = (Image::default(), self.folders(layers).await?);
+        let (image, dirs) = (Image::default(), self.dirs(layers).await?);
         let hidden = HiddenVariables(command.secrets.iter().map(variable).collect());
         let complete = |info| ContainerInfo { of_build: true, hidden, ..info };
-        let created = self
-            .engine
-            .containers
-            .create_of(None, &spec(&command), (&image, folders.clone()), complete)
-            .await;
-        let id = created.map_err(BuildError::workshop)?;
+        let created =
+            self.engine.containers.create_of(None, &spec(&command), (&image, dirs.clone()), complete).await;
+        let id = created.map_err(BuildError::build_host)?;
         let container = Passing { engine: Arc::clone(&self.engine), id: id.clone() };
-        self.add_files(&id, &command.mounts).await.map_err(BuildError::workshop)?;
-        let console = self.engine.containers.console(&id, false).await.map_err(BuildError::workshop)?;
+        self.add_files(&id, &command.mounts).await.map_err(BuildError::build_host)?;
+        let console = self.engine.containers.console(&id, false).await.map_err(BuildError::build_host)?;
         match self.engine.containers.start_standalone(&id, &NoNetworks).await {
             Ok(_) => {}
             Err(EngineError::Start { reason, exit_code }) => {
                 output.line(Channel::Stderr, &reason).await;
                 return Err(BuildError::Exit(exit_code));
             }
-            Err(error) => return Err(BuildError::workshop(error)),
+            Err(error) => return Err(BuildError::build_host(error)),
         }
-        let code = self.follow(&id, console, output).await.map_err(BuildError::workshop)?;
+        let code = self.follow(&id, console, output).await.map_err(BuildError::build_host)?;
         if code != 0 {
             return Err(BuildError::Exit(code));
         }
         let written = self.engine.containers.directories.of(&id).path("upper");
         let layer = self.keep(move |layers| {
             for target in targets.iter().map(PathBuf::as_path).chain(OWN_TARGETS.iter().map(Path::new)) {
-                targets::remove(&folders, &written, target);
+                targets::remove(&dirs, &written, target);
             }
             match fs::read_dir(&written).map(|mut entries| entries.next()) {
                 Ok(None) => Ok(None),
@@ -131,7 +128,7 @@ impl BuildMachine {
         Ok(self.engine.containers.wait(id, WaitCondition::NotRunning)?.await)
     }
 
-    /// Mounts secrets from memory, and scripts from the container's folder.
+    /// Mounts secrets from memory, and scripts from the container's directory.
     async fn add_files(&self, id: &str, mounts: &[RunMount]) -> Result<(), EngineError> {
         let (engine, name, mounts) = (Arc::clone(&self.engine), id.to_owned(), mounts.to_vec());
         let binds = tokio::task::spawn_blocking(move || write_files(&engine, &name, &mounts));
@@ -145,7 +142,7 @@ impl BuildMachine {
         config.mounts.extend(binds.into_iter().map(KeeperMount::Bind));
         self.engine
             .containers
-            .renote(ContainerInfo { standalone: Some(standalone), ..container.info.clone() }, None)
+            .rewrite_record(ContainerInfo { standalone: Some(standalone), ..container.info.clone() }, None)
             .await
     }
 }

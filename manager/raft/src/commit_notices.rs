@@ -39,9 +39,9 @@ pub(crate) fn thinned(
 }
 
 /// Tells this member's Raft of committed entries, each given by term and index. Ends with the node.
-pub(crate) async fn follow(node: Weak<Inner>, mut news: Receiver<(u64, u64)>) {
+pub(crate) async fn follow(node: Weak<Inner>, mut notices: Receiver<(u64, u64)>) {
     let mut all = Vec::new();
-    while news.recv_many(&mut all, usize::MAX).await > 0 {
+    while notices.recv_many(&mut all, usize::MAX).await > 0 {
         let (Some(inner), Some(committed)) = (node.upgrade(), all.drain(..).max()) else { return };
         let vote = inner.raft().server_metrics().borrow_watched().vote;
         let message = inner.log().last_id().and_then(|last| held_message(vote, last, committed));

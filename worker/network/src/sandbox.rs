@@ -9,7 +9,7 @@ use crate::host::links;
 
 /// A container's connection to the host's network.
 #[derive(Debug)]
-pub struct Attachment {
+pub struct Sandbox {
     /// The container's id: letters, digits, `-`, `_`, `.`.
     pub container: String,
     /// Its task, if it belongs to a service.
@@ -67,7 +67,7 @@ impl Address {
     }
 }
 
-impl Attachment {
+impl Sandbox {
     /// The source address of connections to the outside; none if the container may not make any.
     pub(crate) fn egress_source(&self) -> Option<Ipv4Addr> {
         let outside = self.addresses.iter().find(|address| !address.internal);

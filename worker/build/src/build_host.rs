@@ -11,10 +11,10 @@ use crate::{BuildError, Secret, StepOutput};
 
 /// The machine on which images are built. The builder calls it for several stages at once.
 ///
-/// Layers that it returned, or that [`Workshop::has`] confirmed, must stay until the build ends. A build is stopped by
+/// Layers that it returned, or that [`BuildHost::has`] confirmed, must stay until the build ends. A build is stopped by
 /// dropping its future: commands that run for it must end then.
 #[async_trait]
-pub trait Workshop: Send + Sync {
+pub trait BuildHost: Send + Sync {
     /// An image by its name. It is pulled if this node lacks it, and always if `fresh`.
     async fn base(&self, name: &str, fresh: bool, output: &StepOutput<'_>) -> Result<Base, BuildError>;
 
@@ -22,7 +22,7 @@ pub trait Workshop: Send + Sync {
     async fn view(&self, layers: &[LayerId]) -> Result<Box<dyn View>, BuildError>;
 
     /// Runs a command on top of layers and returns what it changed as a new layer, or `None` if nothing changed.
-    /// Without layers it starts from an empty folder.
+    /// Without layers it starts from an empty directory.
     ///
     /// # Errors
     ///
@@ -54,18 +54,18 @@ pub trait Workshop: Send + Sync {
     /// Makes the image and gives it names, if there are any. Returns its id. The context is not needed any more.
     async fn finish(&self, image: NewImage, names: &[String]) -> Result<String, BuildError>;
 
-    /// A text that [`Workshop::remember`] kept under this key, in this build or an earlier one.
+    /// A text that [`BuildHost::remember`] kept under this key, in this build or an earlier one.
     fn remembered(&self, key: &str) -> Option<String>;
 
     /// Keeps a short text under a key, in place of an older one. It may be forgotten at any time.
     fn remember(&self, key: &str, value: &str);
 
-    /// A folder that exists, for temporary files. The builder removes what it puts there.
+    /// A directory that exists, for temporary files. The builder removes what it puts there.
     fn scratch(&self) -> PathBuf;
 
-    /// The folder of the cache mount with this id, which may hold any characters. The builder makes the folder if it is
+    /// The directory of the cache mount with this id, which may hold any characters. The builder makes the directory if it is
     /// missing, at first under a longer name beside it; the one above it exists. It is kept between builds.
-    fn cache_folder(&self, id: &str) -> PathBuf;
+    fn cache_directory(&self, id: &str) -> PathBuf;
 }
 
 /// What a web server said of a file that was downloaded.
@@ -79,11 +79,11 @@ pub struct Download {
 
 /// Files to read, as long as the value lives. It may be dropped on any thread.
 pub trait View: Send + Sync {
-    /// The folder that holds them.
+    /// The directory that holds them.
     fn path(&self) -> &Path;
 }
 
-/// The name that the workshop gave a layer. Layers with the same name have the same files. Never empty.
+/// The name that the build host gave a layer. Layers with the same name have the same files. Never empty.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LayerId(pub String);
 
@@ -101,7 +101,7 @@ pub struct Base {
 pub struct NewImage {
     /// Its layers, lowest first.
     pub layers: Vec<LayerId>,
-    /// Its whole configuration, except that `rootfs.diff_ids` is empty: the workshop fills it in. The same build gives
+    /// Its whole configuration, except that `rootfs.diff_ids` is empty: the build host fills it in. The same build gives
     /// the same configuration again while its steps are remembered, so the image has the same id.
     pub config: serde_json::Value,
 }
@@ -149,9 +149,9 @@ pub struct RunMount {
 /// What is mounted for a command.
 #[derive(Debug, Clone)]
 pub enum MountSource {
-    /// A file or folder of this machine: a part of the context, of a stage, or the folder of a cache.
+    /// A file or directory of this machine: a part of the context, of a stage, or the directory of a cache.
     Path(PathBuf),
-    /// A folder in memory.
+    /// A directory in memory.
     Tmpfs {
         /// The most bytes it can hold.
         size: Option<u64>,

@@ -20,15 +20,15 @@ impl BuildMachine {
         output: &StepOutput<'_>,
     ) -> Result<Option<Download>, BuildError> {
         let started = self.engine.images.transfers.registries().download(url, etag).await;
-        let Some(mut download) = started.map_err(BuildError::workshop)? else { return Ok(None) };
+        let Some(mut download) = started.map_err(BuildError::build_host)? else { return Ok(None) };
         let failed = |source| BuildError::File { action: "write", path: to.to_owned(), source };
         let mut file = tokio::fs::File::create_new(to).await.map_err(failed)?;
-        let (total, mut received, mut told) = (download.size(), 0, self.engine.env.uptime());
-        while let Some(bytes) = download.next().await.map_err(BuildError::workshop)? {
+        let (total, mut received, mut reported) = (download.size(), 0, self.engine.env.uptime());
+        while let Some(bytes) = download.next().await.map_err(BuildError::build_host)? {
             file.write_all(&bytes).await.map_err(failed)?;
             received += bytes.len() as u64;
-            if self.engine.env.uptime() >= told + PROGRESS_PAUSE {
-                told = self.engine.env.uptime();
+            if self.engine.env.uptime() >= reported + PROGRESS_PAUSE {
+                reported = self.engine.env.uptime();
                 output.line(Channel::Stderr, &progress(received, total)).await;
             }
         }

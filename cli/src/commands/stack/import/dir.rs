@@ -1,4 +1,4 @@
-//! Saves stack files and the contents of configs in a folder.
+//! Saves stack files and the contents of configs in a directory.
 
 use std::fs::{DirBuilder, File};
 use std::io::Write;
@@ -15,22 +15,24 @@ use crate::failure::Failure;
 /// # Errors
 /// If a file exists already; then nothing is written.
 pub(super) fn save(
-    folder: &Path,
+    dir: &Path,
     files: &[StackFile],
     configs: &[(String, Vec<u8>)],
 ) -> Result<Vec<PathBuf>, Failure> {
-    let stacks = files.iter().map(|file| (folder.join(format!("{}.yml", file.stack)), file.text.as_bytes()));
+    let stacks = files.iter().map(|file| (dir.join(format!("{}.yml", file.stack)), file.text.as_bytes()));
     let stacks: Vec<(PathBuf, &[u8])> = stacks.collect();
     let mut all = stacks.clone();
     for (name, content) in configs {
         if !is_file_name(name) {
             return Err(Failure::Invalid(format!("the config '{name}' has a name that no file can have")));
         }
-        all.push((folder.join("configs").join(name), content));
+        all.push((dir.join("configs").join(name), content));
     }
     if let Some((path, _)) = all.iter().find(|(path, _)| path.exists()) {
         let path = path.display();
-        return Err(Failure::Invalid(format!("{path} exists already: name another folder, or move it away")));
+        return Err(Failure::Invalid(format!(
+            "{path} exists already: name another directory, or move it away"
+        )));
     }
     for (path, content) in all {
         write(&path, content).map_err(|error| Failure::file(&path, error))?;
@@ -44,8 +46,8 @@ fn is_file_name(name: &str) -> bool {
 }
 
 fn write(path: &Path, content: &[u8]) -> std::io::Result<()> {
-    if let Some(folder) = path.parent().filter(|folder| !folder.as_os_str().is_empty()) {
-        DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
+    if let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty()) {
+        DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
     }
     File::options().write(true).create_new(true).mode(0o600).open(path)?.write_all(content)
 }
@@ -55,9 +57,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_is_overwritten_and_no_name_leaves_the_folder() {
-        let folder = tempfile::tempdir().unwrap();
-        let place = folder.path().join("new");
+    fn nothing_is_overwritten_and_no_name_leaves_the_directory() {
+        let dir = tempfile::tempdir().unwrap();
+        let place = dir.path().join("new");
         let file = |text: &str| StackFile { stack: "app".into(), text: text.into(), ..StackFile::default() };
         let config = ("nginx.conf".to_owned(), b"x".to_vec());
         let written = save(&place, &[file("one")], std::slice::from_ref(&config)).unwrap();
@@ -67,7 +69,7 @@ mod tests {
         assert!(refused.contains("app.yml exists already"), "{refused}");
         assert_eq!(std::fs::read(place.join("app.yml")).unwrap(), b"one");
         for name in ["../up", "..", ""] {
-            assert!(save(folder.path(), &[], &[(name.to_owned(), Vec::new())]).is_err(), "{name}");
+            assert!(save(dir.path(), &[], &[(name.to_owned(), Vec::new())]).is_err(), "{name}");
         }
     }
 }

@@ -12,7 +12,7 @@ use crate::engine::Engine;
 use crate::error::EngineError;
 
 impl Engine {
-    /// Removes layers that only later builds would use, and the folders of cache mounts. The folders stay while a build
+    /// Removes layers that only later builds would use, and the directories of cache mounts. The directories stay while a build
     /// runs. Returns the names of what was removed, and how many bytes that freed.
     ///
     /// # Errors
@@ -41,10 +41,10 @@ impl Engine {
     }
 }
 
-/// Removes what is in a folder. Returns the names, and the sizes in bytes.
-fn empty(folder: &PathBuf) -> Result<Vec<(String, u64)>, EngineError> {
+/// Removes what is in a directory. Returns the names, and the sizes in bytes.
+fn empty(dir: &PathBuf) -> Result<Vec<(String, u64)>, EngineError> {
     let mut removed = Vec::new();
-    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+    for entry in fs::read_dir(dir).into_iter().flatten().flatten() {
         let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
         let size = size_bytes(&path);
         skep_trees::remove(&path).map_err(EngineError::file(format!("remove {}", path.display())))?;

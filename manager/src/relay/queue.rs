@@ -20,7 +20,7 @@ struct Waiting {
 
 /// The calls that are waiting for their nodes.
 #[derive(Debug, Default)]
-pub(crate) struct Exchange {
+pub(crate) struct CallQueue {
     state: Mutex<State>,
 }
 
@@ -31,7 +31,7 @@ struct State {
     newest: u64,
 }
 
-impl Exchange {
+impl CallQueue {
     /// Adds a call to a node and returns the caller's end of the line. If the node does not join in time, the call
     /// is dropped and the line closes without an answer.
     pub(crate) fn open(&self, id: CallId, node: NodeId, call: NodeCall) -> Duplex<CallPiece> {
@@ -50,7 +50,7 @@ impl Exchange {
     }
 
     /// The number of the latest call to any node, and the calls to a node after the one with this number.
-    pub(crate) fn news(&self, node: NodeId, after: u64) -> (u64, Vec<RelayedCall>) {
+    pub(crate) fn delta(&self, node: NodeId, after: u64) -> (u64, Vec<RelayedCall>) {
         let state = self.lock();
         let own = state.waiting.range((node, CallId::new(0))..=(node, CallId::new(u128::MAX)));
         let mut new: Vec<_> = own.filter(|(_, each)| each.number > after).collect();
@@ -77,17 +77,17 @@ mod tests {
 
     #[tokio::test]
     async fn a_node_hears_of_each_call_once_and_joins_its_own() {
-        let exchange = Exchange::default();
+        let queue = CallQueue::default();
         let (one, other) = (NodeId::new(1), NodeId::new(2));
         let logs = |task| NodeCall::Logs(TaskId::new(task), LogQuery::default());
-        let mut caller = exchange.open(CallId::new(7), one, logs(3));
-        let (seen, calls) = exchange.news(one, 0);
+        let mut caller = queue.open(CallId::new(7), one, logs(3));
+        let (seen, calls) = queue.delta(one, 0);
         assert_eq!(calls, [RelayedCall { id: CallId::new(7), call: logs(3) }]);
-        assert_eq!(exchange.news(one, seen).1, []);
-        assert_eq!(exchange.news(other, 0).1, []);
-        assert!(exchange.join(other, CallId::new(7)).is_none());
-        let mut node = exchange.join(one, CallId::new(7)).unwrap();
-        assert!(exchange.join(one, CallId::new(7)).is_none());
+        assert_eq!(queue.delta(one, seen).1, []);
+        assert_eq!(queue.delta(other, 0).1, []);
+        assert!(queue.join(other, CallId::new(7)).is_none());
+        let mut node = queue.join(one, CallId::new(7)).unwrap();
+        assert!(queue.join(one, CallId::new(7)).is_none());
         node.outgoing.send(CallPiece::Begun).await.unwrap();
         caller.outgoing.send(CallPiece::InputEnd).await.unwrap();
         assert_eq!(
@@ -100,11 +100,10 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_node_that_does_not_join_ends_the_call() {
-        let exchange = Exchange::default();
+        let queue = CallQueue::default();
         let id = CallId::new(7);
-        let mut caller =
-            exchange.open(id, NodeId::new(1), NodeCall::Logs(TaskId::new(1), LogQuery::default()));
-        exchange.give_up(&Env::real(), NodeId::new(1), id).await;
+        let mut caller = queue.open(id, NodeId::new(1), NodeCall::Logs(TaskId::new(1), LogQuery::default()));
+        queue.give_up(&Env::real(), NodeId::new(1), id).await;
         assert_eq!(caller.incoming.recv().await, None);
     }
 }

@@ -57,8 +57,8 @@ mod tests {
         fs::write(&file, profile).unwrap();
         let flags = format!("--security-opt seccomp={}", file.display());
         let script = "busybox mkdir /x 2>&1; busybox unshare -U true && echo open";
-        let told = "mkdir: can't create directory '/x': No space left on device\nopen\n";
-        assert_eq!(run(&host, &flags, script), told);
+        let reported = "mkdir: can't create directory '/x': No space left on device\nopen\n";
+        assert_eq!(run(&host, &flags, script), reported);
         assert_eq!(run(&host, "", "busybox unshare -U true 2>/dev/null || echo closed"), "closed\n");
         let command = "docker run --rm --security-opt seccomp=profile.json busybox sh -c 'busybox mkdir /x || echo refused'";
         if let Some(out) = docker(&host, command) {
@@ -132,8 +132,11 @@ mod tests {
         assert!(out.starts_with("sleep\nhost\n") && !out.ends_with("\n0\n"), "{out}");
         assert!(inspect(&host, "second", ".HostConfig.PidMode").contains("container:first"));
         host.skep(&["stop", "-t", "0", "other"]).ok();
-        let told = host.skep(&["start", "-a", "second"]).failed();
-        assert!(told.contains("shares the processes of other, which does not run: start it first"), "{told}");
+        let reported = host.skep(&["start", "-a", "second"]).failed();
+        assert!(
+            reported.contains("shares the processes of other, which does not run: start it first"),
+            "{reported}"
+        );
         host.skep(&["run", "-d", "--name", "closed", "busybox", "sleep", "1000"]).ok();
         assert!(refused(&host, "--ipc container:closed").contains("create it with --ipc shareable"));
     }
@@ -168,8 +171,8 @@ mod tests {
 
         let here = if cfg!(target_arch = "x86_64") { "linux/amd64" } else { "linux/arm64" };
         assert_eq!(run(&host, &format!("--platform {here}"), "echo here"), "here\n");
-        let told = refused(&host, "--platform linux/s390x");
-        assert!(told.contains("this machine cannot run programs for linux/s390x"), "{told}");
+        let reported = refused(&host, "--platform linux/s390x");
+        assert!(reported.contains("this machine cannot run programs for linux/s390x"), "{reported}");
 
         // The device of file systems in programs (FUSE). Opening it changes nothing.
         let rule = "busybox mknod /data/x c 10 229 && (: </data/x) 2>&1 | busybox grep -c 'not permitted'";
@@ -213,11 +216,11 @@ cdiVersion: "0.6.0"
 kind: hive.example/gpu
 containerEdits:
   env: [HIVE_DRIVER=7]
-  mounts: [{hostPath: FOLDER/lib, containerPath: /usr/lib/hive, options: [ro, nosuid, nodev, bind]}]
+  mounts: [{hostPath: DIRECTORY/lib, containerPath: /usr/lib/hive, options: [ro, nosuid, nodev, bind]}]
   hooks:
   - hookName: createContainer
     path: /bin/sh
-    args: [sh, FOLDER/link]
+    args: [sh, DIRECTORY/link]
     env: ["PATH=/usr/bin:/bin"]
 devices:
 - name: "0"
@@ -237,13 +240,13 @@ ln -s hive/driver "$root/usr/lib/driver"
     #[test]
     fn devices_come_with_what_their_vendor_describes() {
         let mut host = Host::new();
-        let folder = host.path("cdi");
-        fs::create_dir_all(folder.join("lib")).unwrap();
-        fs::write(folder.join("lib/driver"), "hum\n").unwrap();
-        fs::write(folder.join("link"), LINK).unwrap();
-        fs::write(folder.join("hive.yaml"), CARDS.replace("FOLDER", folder.to_str().unwrap())).unwrap();
+        let dir = host.path("cdi");
+        fs::create_dir_all(dir.join("lib")).unwrap();
+        fs::write(dir.join("lib/driver"), "hum\n").unwrap();
+        fs::write(dir.join("link"), LINK).unwrap();
+        fs::write(dir.join("hive.yaml"), CARDS.replace("DIRECTORY", dir.to_str().unwrap())).unwrap();
         host.flag("--cdi-spec-dir");
-        host.flag(folder.to_str().unwrap());
+        host.flag(dir.to_str().unwrap());
         host.start();
         host.import_busybox("busybox");
         let script = "echo $HIVE_DRIVER $HIVE_CARD; busybox ls /dev | busybox grep hive; cat /usr/lib/hive/driver /usr/lib/driver";

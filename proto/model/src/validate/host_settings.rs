@@ -2,9 +2,9 @@
 
 use crate::{ContainerSpec, DiskLimitKind, Invalid, NamespaceMode, Shares, limits};
 
-pub(super) fn validate_surroundings(spec: &ContainerSpec) -> Result<(), Invalid> {
-    validate_shares(&spec.surroundings.shares)?;
-    validate_node_settings(spec).map_err(|error| error.within("surroundings"))
+pub(super) fn validate_host_settings(spec: &ContainerSpec) -> Result<(), Invalid> {
+    validate_shares(&spec.host_settings.shares)?;
+    validate_node_settings(spec).map_err(|error| error.within("host_settings"))
 }
 
 fn validate_shares(shares: &Shares) -> Result<(), Invalid> {
@@ -28,19 +28,19 @@ fn validate_shares(shares: &Shares) -> Result<(), Invalid> {
 }
 
 fn validate_node_settings(spec: &ContainerSpec) -> Result<(), Invalid> {
-    let around = &spec.surroundings;
-    if !around.domain.is_empty() && spec.uts_mode == NamespaceMode::Host {
+    let settings = &spec.host_settings;
+    if !settings.domain.is_empty() && spec.uts_mode == NamespaceMode::Host {
         return Err(Invalid::new(
             "domain",
             "a container with its node's host name cannot have its own domain name",
         ));
     }
     let in_domain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_');
-    if around.domain.len() > limits::DOMAIN_BYTES_MAX || !around.domain.chars().all(in_domain) {
-        let reason = format!("'{}' is not a domain name like example.com", around.domain);
+    if settings.domain.len() > limits::DOMAIN_BYTES_MAX || !settings.domain.chars().all(in_domain) {
+        let reason = format!("'{}' is not a domain name like example.com", settings.domain);
         return Err(Invalid::new("domain", reason));
     }
-    for disk in &around.disks {
+    for disk in &settings.disks {
         if !disk.path.starts_with("/dev/") {
             let reason = format!("'{}' is not the path of a disk like /dev/sda", disk.path);
             return Err(Invalid::new("disks", reason));
@@ -59,29 +59,31 @@ fn validate_node_settings(spec: &ContainerSpec) -> Result<(), Invalid> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{DiskLimit, Surroundings};
+    use crate::{DiskLimit, HostSettings};
 
-    fn refused(around: Surroundings, container: ContainerSpec) -> String {
-        validate_surroundings(&ContainerSpec { surroundings: around, ..container }).unwrap_err().to_string()
+    fn refused(settings: HostSettings, container: ContainerSpec) -> String {
+        validate_host_settings(&ContainerSpec { host_settings: settings, ..container })
+            .unwrap_err()
+            .to_string()
     }
 
     #[test]
     fn what_contradicts_itself_is_refused() {
         let on_host = ContainerSpec { uts_mode: NamespaceMode::Host, ..ContainerSpec::default() };
-        let named = Surroundings { domain: "example.com".into(), ..Surroundings::default() };
-        assert!(refused(named, on_host).starts_with("surroundings.domain: "));
+        let named = HostSettings { domain: "example.com".into(), ..HostSettings::default() };
+        assert!(refused(named, on_host).starts_with("host_settings.domain: "));
     }
 
     #[test]
     fn values_have_their_ranges() {
         let limit = |path: &str, kind, value| {
             let disks = vec![DiskLimit { path: path.into(), kind, value }];
-            refused(Surroundings { disks, ..Surroundings::default() }, ContainerSpec::default())
+            refused(HostSettings { disks, ..HostSettings::default() }, ContainerSpec::default())
         };
         assert!(limit("sda", DiskLimitKind::Reads, 1).contains("'sda' is not the path of a disk"));
         assert!(limit("/dev/sda", DiskLimitKind::Reads, 0).contains("greater than zero"));
         assert!(limit("/dev/sda", DiskLimitKind::Weight, 5).contains("between 10 and 1000"));
-        let named = Surroundings { domain: "a b".into(), ..Surroundings::default() };
+        let named = HostSettings { domain: "a b".into(), ..HostSettings::default() };
         assert!(refused(named, ContainerSpec::default()).contains("'a b' is not a domain name"));
     }
 }

@@ -11,11 +11,11 @@ use crate::volumes::VolumeUsers;
 
 /// All containers of the node, by id.
 #[derive(Debug, Default)]
-pub(crate) struct Registry {
+pub(crate) struct ContainerTable {
     containers: Mutex<BTreeMap<String, Arc<Container>>>,
 }
 
-impl Registry {
+impl ContainerTable {
     pub(crate) fn insert(&self, info: ContainerInfo, state: ContainerState) -> Arc<Container> {
         self.insert_found(Container::new(info, state))
     }
@@ -87,7 +87,7 @@ impl Registry {
     }
 }
 
-impl VolumeUsers for Registry {
+impl VolumeUsers for ContainerTable {
     /// A container whose volumes are unknown counts too.
     fn of_volume(&self, name: &str) -> Vec<String> {
         let has = |container: &&Arc<Container>| {
@@ -98,7 +98,7 @@ impl VolumeUsers for Registry {
     }
 }
 
-impl NetworkUsers for Registry {
+impl NetworkUsers for ContainerTable {
     fn of_network(&self, id: &str) -> Vec<(String, String)> {
         let is_on = |container: &&Arc<Container>| container.info.networks.iter().any(|one| one.network == id);
         self.lock().values().filter(is_on).map(|one| (one.info.name.clone(), one.info.id.clone())).collect()
@@ -111,12 +111,12 @@ mod tests {
 
     #[test]
     fn containers_are_found_by_id_name_and_prefix() {
-        let registry = Registry::default();
+        let table = ContainerTable::default();
         for (id, name) in [("abc1", "one"), ("abc2", "two"), ("def", "three")] {
             let info = ContainerInfo { id: id.into(), name: name.into(), ..ContainerInfo::default() };
-            registry.insert(info, ContainerState::default());
+            table.insert(info, ContainerState::default());
         }
-        let name_of = |reference: &str| registry.find(reference).map(|found| found.info.name.clone());
+        let name_of = |reference: &str| table.find(reference).map(|found| found.info.name.clone());
         assert_eq!(name_of("abc2").unwrap(), "two");
         assert_eq!(name_of("/one").unwrap(), "one");
         assert_eq!(name_of("d").unwrap(), "three");
@@ -126,21 +126,21 @@ mod tests {
 
     #[test]
     fn a_name_is_had_once_and_what_is_known_of_its_container_changes() {
-        let registry = Registry::default();
+        let table = ContainerTable::default();
         let info = |id: &str| ContainerInfo { id: id.into(), name: "db".into(), ..ContainerInfo::default() };
-        let first = registry.insert_named(info("a1")).unwrap();
-        let taken = registry.insert_named(info("b2")).unwrap_err();
+        let first = table.insert_named(info("a1")).unwrap();
+        let taken = table.insert_named(info("b2")).unwrap_err();
         assert_eq!(
             taken.to_string(),
             "Conflict. The container name \"/db\" is already in use by container \"a1\". You have to remove (or rename) \
              that container to be able to reuse that name."
         );
-        registry.replace(ContainerInfo { egress: true, ..info("a1") });
+        table.replace(ContainerInfo { egress: true, ..info("a1") });
         first.state.update(|state| state.error = "seen".into());
-        let again = registry.find("db").unwrap();
+        let again = table.find("db").unwrap();
         assert!(again.info.egress && again.state.get().error == "seen");
-        registry.remove("a1");
-        registry.replace(info("a1"));
-        assert!(!registry.has_name("db"));
+        table.remove("a1");
+        table.replace(info("a1"));
+        assert!(!table.has_name("db"));
     }
 }

@@ -1,7 +1,7 @@
 //! The settings of a task's container that Docker has only for standalone containers.
 
 use serde::{Deserialize, Serialize};
-use skep_model::{DeviceKind, DeviceRule, DiskLimitKind, Surroundings, VendorDevice};
+use skep_model::{DeviceKind, DeviceRule, DiskLimitKind, HostSettings, VendorDevice};
 
 use super::{filled, is_zero};
 use crate::{DeviceRequest, HostConfig, ThrottleDevice, Unsupported, WeightDevice};
@@ -51,8 +51,8 @@ pub struct TaskHostConfig {
 
 impl TaskHostConfig {
     /// The settings, or none if all have their default value.
-    pub(super) fn of(around: &Surroundings) -> Option<Self> {
-        let disks = |kind| around.disks.iter().filter(move |disk| disk.kind == kind);
+    pub(super) fn of(host_settings: &HostSettings) -> Option<Self> {
+        let disks = |kind| host_settings.disks.iter().filter(move |disk| disk.kind == kind);
         let rates = |kind| {
             filled(
                 disks(kind)
@@ -64,20 +64,20 @@ impl TaskHostConfig {
             path: disk.path.clone(),
             weight: disk.value.try_into().unwrap_or(u16::MAX),
         });
-        (*around != Surroundings::default()).then(|| Self {
-            domainname: around.domain.clone(),
-            cpu_shares: around.shares.cpu_shares,
-            cpuset_cpus: around.shares.cpus.clone(),
-            cpuset_mems: around.shares.memory_nodes.clone(),
-            memory_swappiness: around.shares.swappiness,
-            oom_kill_disable: around.oom_kill_disabled,
-            cgroupns_mode: if around.node_cgroups { "host" } else { "" }.into(),
-            masked_paths: around.masked_paths.clone(),
-            readonly_paths: around.readonly_paths.clone(),
-            seccomp_profile: around.seccomp_profile.clone(),
-            device_cgroup_rules: filled(around.device_rules.iter().map(rule).collect()),
-            device_requests: filled(around.vendor_devices.iter().map(request).collect()),
-            blkio_weight: around.shares.disk_weight,
+        (*host_settings != HostSettings::default()).then(|| Self {
+            domainname: host_settings.domain.clone(),
+            cpu_shares: host_settings.shares.cpu_shares,
+            cpuset_cpus: host_settings.shares.cpus.clone(),
+            cpuset_mems: host_settings.shares.memory_nodes.clone(),
+            memory_swappiness: host_settings.shares.swappiness,
+            oom_kill_disable: host_settings.oom_kill_disabled,
+            cgroupns_mode: if host_settings.node_cgroups { "host" } else { "" }.into(),
+            masked_paths: host_settings.masked_paths.clone(),
+            readonly_paths: host_settings.readonly_paths.clone(),
+            seccomp_profile: host_settings.seccomp_profile.clone(),
+            device_cgroup_rules: filled(host_settings.device_rules.iter().map(rule).collect()),
+            device_requests: filled(host_settings.vendor_devices.iter().map(request).collect()),
+            blkio_weight: host_settings.shares.disk_weight,
             blkio_weight_device: filled(weights.collect()),
             blkio_device_read_bps: rates(DiskLimitKind::ReadBytes),
             blkio_device_write_bps: rates(DiskLimitKind::WriteBytes),
@@ -86,10 +86,10 @@ impl TaskHostConfig {
         })
     }
 
-    pub(super) fn into_model(self) -> Result<Surroundings, Unsupported> {
+    pub(super) fn into_model(self) -> Result<HostSettings, Unsupported> {
         let host = serde_json::to_value(&self).and_then(serde_json::from_value::<HostConfig>);
-        let around = host.map_err(|error| Unsupported::value("HostConfig", error))?.surroundings()?;
-        Ok(Surroundings { domain: self.domainname, seccomp_profile: self.seccomp_profile, ..around })
+        let host_settings = host.map_err(|error| Unsupported::value("HostConfig", error))?.host_settings()?;
+        Ok(HostSettings { domain: self.domainname, seccomp_profile: self.seccomp_profile, ..host_settings })
     }
 }
 
@@ -135,8 +135,9 @@ mod tests {
             "BlkioWeightDevice": [{ "Path": "/dev/sda", "Weight": 20 }], "BlkioDeviceReadBps": disk,
             "BlkioDeviceWriteBps": disk, "BlkioDeviceReadIOps": disk, "BlkioDeviceWriteIOps": disk,
         });
-        let around = serde_json::from_value::<TaskHostConfig>(sent.clone()).unwrap().into_model().unwrap();
-        assert_eq!(json!(TaskHostConfig::of(&around)), sent);
-        assert_eq!(TaskHostConfig::of(&Surroundings::default()), None);
+        let host_settings =
+            serde_json::from_value::<TaskHostConfig>(sent.clone()).unwrap().into_model().unwrap();
+        assert_eq!(json!(TaskHostConfig::of(&host_settings)), sent);
+        assert_eq!(TaskHostConfig::of(&HostSettings::default()), None);
     }
 }

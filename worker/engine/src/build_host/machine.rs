@@ -9,9 +9,9 @@ use std::time::{Duration, SystemTime};
 use async_trait::async_trait;
 use sha2::{Digest, Sha256};
 use skep_build::{
-    Base, BuildError, Channel, Download, Keyring, LayerId, NewImage, RunRequest, StepOutput, View, Workshop,
+    Base, BuildError, BuildHost, Channel, Download, Keyring, LayerId, NewImage, RunRequest, StepOutput, View,
 };
-use skep_image::{BuildLayers, Reference, UnpackedFolder};
+use skep_image::{BuildLayers, Reference, UnpackedDirectory};
 use skep_model::{Content, PullPolicy};
 use skep_runtime::Latest;
 use tokio::sync::OwnedRwLockReadGuard;
@@ -30,21 +30,21 @@ pub struct BuildMachine {
     pub(super) engine: Arc<Engine>,
     /// Results of steps, by key.
     steps: PathBuf,
-    /// Folders of cache mounts.
+    /// Directories of cache mounts.
     caches: PathBuf,
     layers: Arc<BuildLayers>,
     /// The files that the build may copy. They go before the image is written to the disk, to save writing them.
-    context: Mutex<Option<UnpackedFolder>>,
+    context: Mutex<Option<UnpackedDirectory>>,
     _running: OwnedRwLockReadGuard<()>,
     keyring: Option<Arc<dyn Keyring>>,
 }
 
-/// The folder with the results of steps.
+/// The directory with the results of steps.
 pub(super) fn steps(engine: &Engine) -> PathBuf {
     engine.data_root.join("builds/steps")
 }
 
-/// The folder with those of cache mounts.
+/// The directory with those of cache mounts.
 pub(super) fn caches(engine: &Engine) -> PathBuf {
     engine.data_root.join("builds/caches")
 }
@@ -53,10 +53,10 @@ impl BuildMachine {
     /// Opens what earlier builds have left.
     ///
     /// # Errors
-    /// When its folders cannot be made.
+    /// When its directories cannot be made.
     pub async fn open(
         engine: Arc<Engine>,
-        context: UnpackedFolder,
+        context: UnpackedDirectory,
         keyring: Option<Arc<dyn Keyring>>,
     ) -> Result<Self, EngineError> {
         let running = Arc::clone(&engine.builds).read_owned().await;
@@ -72,10 +72,10 @@ impl BuildMachine {
         tokio::task::spawn_blocking(move || machine.tidied()).await.map_err(|_| EngineError::Stopped)?
     }
 
-    /// Makes the folders, and removes old results from them. Blocks.
+    /// Makes the directories, and removes old results from them. Blocks.
     fn tidied(self) -> Result<Self, EngineError> {
-        for folder in [&self.steps, &self.caches] {
-            fs::create_dir_all(folder).map_err(EngineError::file(format!("create {}", folder.display())))?;
+        for dir in [&self.steps, &self.caches] {
+            fs::create_dir_all(dir).map_err(EngineError::file(format!("create {}", dir.display())))?;
         }
         if let Err(error) = forget_old(&self.steps, SystemTime::now()) {
             tracing::warn!(%error, "cannot remove old results of builds");
@@ -105,7 +105,7 @@ impl BuildMachine {
     }
 
     /// Dropping it removes its files, which blocks.
-    fn take_context(&self) -> Option<UnpackedFolder> {
+    fn take_context(&self) -> Option<UnpackedDirectory> {
         self.context.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
@@ -116,12 +116,12 @@ impl BuildMachine {
     ) -> Result<T, BuildError> {
         let layers = Arc::clone(&self.layers);
         let done = tokio::task::spawn_blocking(move || work(&layers)).await;
-        done.map_err(BuildError::workshop)?.map_err(BuildError::workshop)
+        done.map_err(BuildError::build_host)?.map_err(BuildError::build_host)
     }
 }
 
 #[async_trait]
-impl Workshop for BuildMachine {
+impl BuildHost for BuildMachine {
     async fn base(&self, name: &str, fresh: bool, output: &StepOutput<'_>) -> Result<Base, BuildError> {
         let policy = if fresh { PullPolicy::Always } else { PullPolicy::Missing };
         let (login, progress) =
@@ -132,7 +132,7 @@ impl Workshop for BuildMachine {
         let mut seen = progress.get_versioned().0;
         let image = loop {
             tokio::select! {
-                image = &mut obtained => break image.map_err(BuildError::workshop)?,
+                image = &mut obtained => break image.map_err(BuildError::build_host)?,
                 (version, text) = progress.changed(seen) => {
                     seen = version;
                     output.line(Channel::Stderr, &text).await;
@@ -141,10 +141,10 @@ impl Workshop for BuildMachine {
         };
         let (images, id) = (self.engine.images.store.clone(), image.id);
         let config = self.keep(move |_| images.raw_config(&id)).await?;
-        let config = serde_json::from_slice(&config).map_err(BuildError::workshop)?;
+        let config = serde_json::from_slice(&config).map_err(BuildError::build_host)?;
         let layers: Vec<LayerId> = image.layers.into_iter().map(LayerId).collect();
         if !self.has(&layers).await {
-            return Err(BuildError::workshop(format!(
+            return Err(BuildError::build_host(format!(
                 "the image {name} was removed a moment ago: build again"
             )));
         }
@@ -152,11 +152,11 @@ impl Workshop for BuildMachine {
     }
 
     async fn view(&self, layers: &[LayerId]) -> Result<Box<dyn View>, BuildError> {
-        let folders = self.folders(layers).await?;
+        let dirs = self.dirs(layers).await?;
         let place =
             self.engine.exec_root.join("builds").join(format!("{:016x}", self.engine.env.random().id()));
-        let made = tokio::task::spawn_blocking(move || view(&folders, &place)).await;
-        let made: MergedView = made.map_err(BuildError::workshop)?.map_err(BuildError::workshop)?;
+        let made = tokio::task::spawn_blocking(move || view(&dirs, &place)).await;
+        let made: MergedView = made.map_err(BuildError::build_host)?.map_err(BuildError::build_host)?;
         Ok(Box::new(made))
     }
 
@@ -189,7 +189,7 @@ impl Workshop for BuildMachine {
 
     async fn finish(&self, image: NewImage, names: &[String]) -> Result<String, BuildError> {
         let names = names.iter().map(|name| name.parse::<Reference>()).collect::<Result<Vec<_>, _>>();
-        let names = names.map_err(BuildError::workshop)?;
+        let names = names.map_err(BuildError::build_host)?;
         let layers: Vec<String> = image.layers.into_iter().map(|layer| layer.0).collect();
         let context = self.take_context();
         let compose = move |kept: &BuildLayers| {
@@ -217,22 +217,22 @@ impl Workshop for BuildMachine {
         self.engine.images.store.scratch().unwrap_or_else(|_| self.steps.clone())
     }
 
-    fn cache_folder(&self, id: &str) -> PathBuf {
+    fn cache_directory(&self, id: &str) -> PathBuf {
         self.caches.join(digits(id))
     }
 }
 
 impl BuildMachine {
-    /// The folders of layers, the topmost first and each once, as overlayfs needs them.
-    pub(super) async fn folders(&self, layers: &[LayerId]) -> Result<Vec<PathBuf>, BuildError> {
-        let mut folders: Vec<PathBuf> = Vec::new();
-        for folder in layers.iter().rev().map(|layer| self.layers.folder(&layer.0)) {
-            if !folders.contains(&folder) {
-                folders.push(folder);
+    /// The directories of layers, the topmost first and each once, as overlayfs needs them.
+    pub(super) async fn dirs(&self, layers: &[LayerId]) -> Result<Vec<PathBuf>, BuildError> {
+        let mut dirs: Vec<PathBuf> = Vec::new();
+        for dir in layers.iter().rev().map(|layer| self.layers.dir(&layer.0)) {
+            if !dirs.contains(&dir) {
+                dirs.push(dir);
             }
         }
         let images = self.engine.images.store.clone();
-        self.keep(move |_| Ok(images.stack(folders))).await
+        self.keep(move |_| Ok(images.stack(dirs))).await
     }
 }
 

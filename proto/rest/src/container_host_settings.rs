@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use skep_model::{
-    DeviceRule, DiskLimit, DiskLimitKind, Neighbours, SharedMemory, Surroundings, VendorDevice, VolumesFrom,
+    DeviceRule, DiskLimit, DiskLimitKind, HostSettings, Neighbours, SharedMemory, VendorDevice, VolumesFrom,
 };
 
 use crate::container_host::HostConfig;
@@ -48,7 +48,7 @@ pub struct ThrottleDevice {
 }
 
 impl HostConfig {
-    pub(crate) fn surroundings(&self) -> Result<Surroundings, Unsupported> {
+    pub(crate) fn host_settings(&self) -> Result<HostSettings, Unsupported> {
         let only = |field: &str, value: &str, known: &[&str], reason: &str| match known.contains(&value) {
             true => Ok(()),
             false => Err(Unsupported::value(field, format!("'{value}': {reason}"))),
@@ -79,7 +79,7 @@ impl HostConfig {
         let mut profiles =
             options.filter(|(key, text)| *key == "seccomp" && text.trim_start().starts_with('{'));
         let all = |list: &Option<Vec<String>>| list.clone().unwrap_or_default();
-        Ok(Surroundings {
+        Ok(HostSettings {
             seccomp_profile: profiles.next_back().map(|(_, text)| text.to_owned()),
             shares: self.shares()?,
             masked_paths: self.masked_paths.clone(),
@@ -219,16 +219,16 @@ fn rule(text: &str) -> Result<DeviceRule, Unsupported> {
 mod tests {
     use super::*;
 
-    fn read(text: &str) -> Result<(Surroundings, Neighbours), String> {
+    fn read(text: &str) -> Result<(HostSettings, Neighbours), String> {
         let host: HostConfig = crate::read_request(text.as_bytes()).map_err(|error| error.to_string())?;
-        host.surroundings()
-            .and_then(|around| Ok((around, host.neighbours()?)))
+        host.host_settings()
+            .and_then(|host_settings| Ok((host_settings, host.neighbours()?)))
             .map_err(|error| error.to_string())
     }
 
     #[test]
     fn what_dockers_client_sends_is_read() {
-        let around = read(
+        let host_settings = read(
             r#"{"VolumesFrom":["data:ro","other"],"PidMode":"container:db","IpcMode":"container:db","CgroupnsMode":"host",
             "UsernsMode":"host","SecurityOpt":["seccomp={\"defaultAction\":\"SCMP_ACT_ALLOW\"}"],"OomKillDisable":true,
             "DeviceCgroupRules":["c 42:* rmw"],"BlkioWeightDevice":[{"Path":"/dev/sda","Weight":300}],"VolumeDriver":"local",
@@ -237,29 +237,32 @@ mod tests {
               {"Driver":"","Count":-1,"DeviceIDs":null,"Capabilities":[["gpu"]],"Options":{}},
               {"Driver":"","Count":0,"DeviceIDs":["1"],"Capabilities":[["gpu"]],"Options":{}}]}"#,
         );
-        let (around, beside) = around.unwrap();
+        let (host_settings, beside) = host_settings.unwrap();
         let from = |container: &str, read_only| VolumesFrom { container: container.into(), read_only };
         assert_eq!(beside.volumes_from, [from("data", Some(true)), from("other", None)]);
-        assert_eq!((beside.pid_of.as_deref(), around.node_cgroups), (Some("db"), true));
+        assert_eq!((beside.pid_of.as_deref(), host_settings.node_cgroups), (Some("db"), true));
         assert_eq!(beside.memory, SharedMemory::Container("db".into()));
-        assert_eq!(around.seccomp_profile.as_deref(), Some(r#"{"defaultAction":"SCMP_ACT_ALLOW"}"#));
-        assert_eq!((around.device_rules[0].major, around.device_rules[0].minor), (Some(42), None));
-        let kinds: Vec<_> = around.disks.iter().map(|disk| (disk.kind, disk.value)).collect();
+        assert_eq!(host_settings.seccomp_profile.as_deref(), Some(r#"{"defaultAction":"SCMP_ACT_ALLOW"}"#));
+        assert_eq!(
+            (host_settings.device_rules[0].major, host_settings.device_rules[0].minor),
+            (Some(42), None)
+        );
+        let kinds: Vec<_> = host_settings.disks.iter().map(|disk| (disk.kind, disk.value)).collect();
         assert_eq!(kinds, [(DiskLimitKind::Reads, 5), (DiskLimitKind::Weight, 300)]);
         let devices = [
             VendorDevice::Named("vendor.com/net=a".into()),
             VendorDevice::Gpus(None),
             VendorDevice::Gpu("1".into()),
         ];
-        assert_eq!(around.vendor_devices, devices);
-        assert!(around.oom_kill_disabled);
+        assert_eq!(host_settings.vendor_devices, devices);
+        assert!(host_settings.oom_kill_disabled);
         assert_eq!(read("{}").unwrap(), Default::default());
         assert_eq!(read(r#"{"Runtime":"runc","Isolation":"default"}"#).unwrap(), Default::default());
     }
 
     #[test]
     fn mistakes_are_named() {
-        for (text, told) in [
+        for (text, reported) in [
             (r#"{"PidMode":"container:"}"#, "HostConfig.PidMode: 'container:' is not"),
             (r#"{"IpcMode":"none"}"#, "HostConfig.IpcMode: 'none' is not"),
             (r#"{"UsernsMode":"remap"}"#, "HostConfig.UsernsMode: 'remap': containers"),
@@ -275,7 +278,7 @@ mod tests {
             ),
         ] {
             let refused = read(text).unwrap_err();
-            assert!(refused.starts_with(told), "{refused}");
+            assert!(refused.starts_with(reported), "{refused}");
         }
     }
 }

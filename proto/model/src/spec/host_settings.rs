@@ -7,7 +7,7 @@ use crate::Invalid;
 /// A container's settings for its node's CPUs, disks, devices and kernel.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
-pub struct Surroundings {
+pub struct HostSettings {
     /// How it shares the node's CPUs and disks.
     pub shares: Shares,
     /// The system calls that it may make, in Docker's JSON; none for the default profile.

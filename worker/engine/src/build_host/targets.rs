@@ -4,19 +4,19 @@ use std::fs::{self, Metadata};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-/// The attribute of a folder that hides those with its name in lower layers.
+/// The attribute of a directory that hides those with its name in lower layers.
 const OPAQUE_XATTR: &str = "trusted.overlay.opaque";
 
-/// Removes the empty file or folder at which something was mounted, and then the folders above it that are empty and new,
-/// or as in the layers below but for their time. `layers` are the folders of those, the topmost first.
+/// Removes the empty file or directory at which something was mounted, and then the directories above it that are empty and new,
+/// or as in the layers below but for their time. `layers` are the directories of those, the topmost first.
 pub(super) fn remove(layers: &[PathBuf], written: &Path, target: &Path) {
     let mut path = Some(target);
     while let Some(place) = path.filter(|place| !place.as_os_str().is_empty()) {
         let whole = written.join(place);
-        // A target that the image has is only written if the command changed something in its folder.
+        // A target that the image has is only written if the command changed something in its directory.
         if let Ok(metadata) = whole.symlink_metadata() {
             let below = layers.iter().find_map(|layer| layer.join(place).symlink_metadata().ok());
-            let same = below.is_none_or(|below| is_same_folder(&whole, &metadata, &below));
+            let same = below.is_none_or(|below| is_same_directory(&whole, &metadata, &below));
             let removed = match metadata.is_dir() {
                 true if same => fs::remove_dir(&whole),
                 false if same && metadata.is_file() && metadata.len() == 0 => fs::remove_file(&whole),
@@ -30,7 +30,7 @@ pub(super) fn remove(layers: &[PathBuf], written: &Path, target: &Path) {
     }
 }
 
-fn is_same_folder(path: &Path, metadata: &Metadata, below: &Metadata) -> bool {
+fn is_same_directory(path: &Path, metadata: &Metadata, below: &Metadata) -> bool {
     let look = |metadata: &Metadata| (metadata.mode(), metadata.uid(), metadata.gid());
     metadata.is_dir()
         && look(metadata) == look(below)
@@ -47,8 +47,8 @@ mod tests {
     fn only_traces_of_mounts_go() {
         let home = tempfile::tempdir().unwrap();
         let (below, written) = (home.path().join("below"), home.path().join("written"));
-        for folder in ["below/etc", "below/root", "below/srv", "written/etc", "written/root/.cache/pip"] {
-            fs::create_dir_all(home.path().join(folder)).unwrap();
+        for dir in ["below/etc", "below/root", "below/srv", "written/etc", "written/root/.cache/pip"] {
+            fs::create_dir_all(home.path().join(dir)).unwrap();
         }
         fs::create_dir_all(written.join("srv/own")).unwrap();
         fs::create_dir_all(written.join("mode/new")).unwrap();

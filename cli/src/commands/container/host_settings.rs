@@ -7,7 +7,7 @@ use crate::commands::pairs;
 
 /// What the container uses of others, and its limits on single disks.
 #[derive(Debug, Args)]
-pub(super) struct Surroundings {
+pub(super) struct HostSettings {
     /// Mount volumes from another container, at the same places.
     #[arg(long, value_name = "CONTAINER[:ro]")]
     volumes_from: Vec<String>,
@@ -49,7 +49,7 @@ pub(super) struct Surroundings {
     annotation: Vec<String>,
 }
 
-impl Surroundings {
+impl HostSettings {
     /// Puts the flags into the request.
     pub(super) fn put(&self, host: &mut HostConfig) {
         fn list<T: Clone>(list: &[T]) -> Option<Vec<T>> {

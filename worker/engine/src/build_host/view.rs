@@ -1,4 +1,4 @@
-//! Shows the merged files of several layers in one folder.
+//! Shows the merged files of several layers in one directory.
 
 use std::fs::{self, File};
 use std::io;
@@ -23,9 +23,9 @@ pub(super) struct MergedView {
     mounted: bool,
 }
 
-/// Unmounts what builds of a previous daemon have left in a folder, as far as possible.
-pub(crate) fn sweep(folder: &Path) {
-    for path in fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()) {
+/// Unmounts what builds of a previous daemon have left in a directory, as far as possible.
+pub(crate) fn sweep(dir: &Path) {
+    for path in fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path()) {
         // Fails if nothing is mounted there.
         let _ = umount2(&path, MntFlags::MNT_DETACH);
         if let Err(error) = fs::remove_dir(&path) {
@@ -34,7 +34,7 @@ pub(crate) fn sweep(folder: &Path) {
     }
 }
 
-/// Mounts layers, the topmost first, at `place`. A single layer is its own folder.
+/// Mounts layers, the topmost first, at `place`. A single layer is its own directory.
 pub(super) fn view(layers: &[PathBuf], place: &Path) -> io::Result<MergedView> {
     if let [only] = layers {
         return Ok(MergedView { path: only.clone(), mounted: false });

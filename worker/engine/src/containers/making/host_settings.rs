@@ -10,7 +10,7 @@ use skep_keeper::config::{
     Seccomp, SeccompProfile, Throttle,
 };
 use skep_keeper::runtime::check_profile;
-use skep_model::{DeviceKind, DeviceRule, DiskLimitKind, Neighbours, SharedMemory, Surroundings};
+use skep_model::{DeviceKind, DeviceRule, DiskLimitKind, HostSettings, Neighbours, SharedMemory};
 
 use crate::containers::Containers;
 use crate::containers::state::Phase;
@@ -20,10 +20,10 @@ use crate::host_facts::read_host_facts;
 /// Where the kernel keeps the domain name that belongs to a host name.
 const DOMAIN: &str = "kernel.domainname";
 
-/// [`Surroundings`] as stored on disk, as far as a start needs them.
+/// [`HostSettings`] as stored on disk, as far as a start needs them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct StoredSurroundings {
+pub struct StoredHostSettings {
     /// The keeper's part. Its own configuration is stored without it.
     node_namespaces: NodeNamespaces,
     later: LaterSettings,
@@ -54,51 +54,51 @@ enum StoredKind {
 }
 
 impl Containers {
-    /// The record of a container's surroundings. Other containers are stored by their ids, so that they are found even
+    /// The record of a container's host settings. Other containers are stored by their ids, so that they are found even
     /// if they get other names.
     ///
     /// # Errors
     /// When a container is not there or does not share, or this node cannot do what is wanted.
-    pub(super) fn surroundings(
+    pub(super) fn host_settings(
         &self,
-        around: &Surroundings,
+        host_settings: &HostSettings,
         neighbours: &Neighbours,
         config: &mut ContainerConfig,
-    ) -> Result<StoredSurroundings, EngineError> {
-        let id = |name: &String| Ok::<_, EngineError>(self.registry.find(name)?.info.id.clone());
+    ) -> Result<StoredHostSettings, EngineError> {
+        let id = |name: &String| Ok::<_, EngineError>(self.table.find(name)?.info.id.clone());
         let ipc_of = match &neighbours.memory {
             SharedMemory::Container(other) => Some(self.shareable(other)?),
             SharedMemory::Private | SharedMemory::Shareable => None,
         };
-        if around.oom_kill_disabled && read_host_facts().cgroup_version == 2 {
+        if host_settings.oom_kill_disabled && read_host_facts().cgroup_version == 2 {
             let reason = "this node has control groups of version 2, which cannot turn off the out-of-memory killer: use \
                           --oom-score-adj -1000, which lets it kill other processes first";
             return Err(EngineError::Invalid(reason.into()));
         }
-        if let Some(text) = &around.seccomp_profile {
+        if let Some(text) = &host_settings.seccomp_profile {
             let refused = |failure: skep_keeper::Failure| EngineError::Invalid(failure.message);
             config.seccomp = Seccomp::Profile(Box::new(SeccompProfile::read(text).map_err(refused)?));
             check_profile(config).map_err(refused)?;
         }
-        if !around.domain.is_empty() {
-            config.sysctls.entry(DOMAIN.into()).or_insert_with(|| around.domain.clone());
+        if !host_settings.domain.is_empty() {
+            config.sysctls.entry(DOMAIN.into()).or_insert_with(|| host_settings.domain.clone());
         }
-        config.resources.device_rules.extend(around.device_rules.iter().flat_map(rules));
-        let vendor_devices = self.cdi.names(&around.vendor_devices)?;
+        config.resources.device_rules.extend(host_settings.device_rules.iter().flat_map(rules));
+        let vendor_devices = self.cdi.names(&host_settings.vendor_devices)?;
         // The same happens at each start. A container that could never start is not created.
         self.cdi.add(&vendor_devices, &mut config.clone())?;
-        let stored = StoredSurroundings {
+        let stored = StoredHostSettings {
             node_namespaces: config.node_namespaces,
             later: LaterSettings {
                 ipc_of,
                 pid_of: neighbours.pid_of.as_ref().map(id).transpose()?,
-                node_cgroups: around.node_cgroups,
-                oom_kill_disabled: around.oom_kill_disabled,
+                node_cgroups: host_settings.node_cgroups,
+                oom_kill_disabled: host_settings.oom_kill_disabled,
                 ..LaterSettings::default()
             },
             shareable: neighbours.memory == SharedMemory::Shareable,
-            domain: around.domain.clone(),
-            disks: around.disks.iter().map(StoredDisk::of).collect(),
+            domain: host_settings.domain.clone(),
+            disks: host_settings.disks.iter().map(StoredDisk::of).collect(),
             vendor_devices,
         };
         stored.complete(config.clone())?;
@@ -106,9 +106,9 @@ impl Containers {
     }
 
     fn shareable(&self, other: &str) -> Result<String, EngineError> {
-        let found = self.registry.find(other)?;
+        let found = self.table.find(other)?;
         let record = found.info.standalone.as_ref();
-        if record.is_some_and(|record| record.surroundings.shareable) {
+        if record.is_some_and(|record| record.host_settings.shareable) {
             return Ok(found.info.id.clone());
         }
         Err(EngineError::State(format!(
@@ -118,11 +118,11 @@ impl Containers {
     }
 
     /// Checks that the containers run whose processes or memory this one uses.
-    pub(super) fn check_neighbours(&self, around: &StoredSurroundings) -> Result<(), EngineError> {
-        let later = &around.later;
+    pub(super) fn check_neighbours(&self, host_settings: &StoredHostSettings) -> Result<(), EngineError> {
+        let later = &host_settings.later;
         for (other, what) in [(&later.pid_of, "processes"), (&later.ipc_of, "memory")] {
             let Some(other) = other else { continue };
-            let found = self.registry.find(other)?;
+            let found = self.table.find(other)?;
             if found.state.get().phase != Phase::Running {
                 return Err(EngineError::State(format!(
                     "the container shares the {what} of {}, which does not run: start it first",
@@ -134,7 +134,7 @@ impl Containers {
     }
 }
 
-impl StoredSurroundings {
+impl StoredHostSettings {
     /// Adds them to the keeper's configuration for a start.
     ///
     /// # Errors

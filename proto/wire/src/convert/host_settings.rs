@@ -1,9 +1,9 @@
 //! Conversions of a container's settings for its node.
 
-use skep_model::{Surroundings, VendorDevice};
+use skep_model::{HostSettings, VendorDevice};
 
 use super::{Wire, message, required, words};
-use crate::v1::surroundings::Paths;
+use crate::v1::host_settings::Paths;
 use crate::v1::vendor_device::Choice;
 use crate::{WireError, v1};
 
@@ -15,11 +15,11 @@ message!(DeviceRule { kind, major, minor, permissions });
 message!(DiskLimit { path, kind, value });
 
 /// Most containers have none of these settings, and their specs are then as in earlier formats.
-impl Wire for Surroundings {
-    type Form = Option<v1::Surroundings>;
+impl Wire for HostSettings {
+    type Form = Option<v1::HostSettings>;
     fn to_wire(&self) -> Self::Form {
         let paths = |paths: &Option<Vec<String>>| paths.clone().map(|paths| Paths { paths });
-        (*self != Self::default()).then(|| v1::Surroundings {
+        (*self != Self::default()).then(|| v1::HostSettings {
             shares: Some(self.shares.to_wire()),
             seccomp_profile: self.seccomp_profile.clone(),
             masked_paths: paths(&self.masked_paths),
