@@ -31,7 +31,6 @@ pub enum BackupError {
     /// The data is not a backup, or has a newer format.
     #[error("this is not a backup of a Skep swarm (or one of a newer version)")]
     NoBackup,
-    /// The backup is damaged.
     #[error("the backup is damaged: its checksum does not match its content; use another copy")]
     Damaged,
     /// The backup contains no swarm.
@@ -69,7 +68,6 @@ impl ControlApi {
 pub struct RestoringNode<'a> {
     /// Gives time and random numbers.
     pub env: &'a Env,
-    /// The node's description.
     pub description: NodeDescription,
     /// The address at which other members will reach it, `address:port`.
     pub address: String,

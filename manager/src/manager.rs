@@ -35,7 +35,6 @@ pub struct ManagerOptions {
     pub env: Env,
     /// The id of its swarm.
     pub cluster: ClusterId,
-    /// Its Raft id.
     pub raft_id: u64,
     /// Its certificate, including later renewals.
     pub identity: LiveIdentity,
@@ -62,20 +61,10 @@ pub enum ManagerError {
     Identity(#[from] IdentityError),
     /// The port for members could not be opened.
     #[error("cannot listen for members on {address}: {source}; choose another with --listen-addr")]
-    Listen {
-        /// The address.
-        address: SocketAddr,
-        /// Why.
-        source: std::io::Error,
-    },
+    Listen { address: SocketAddr, source: std::io::Error },
     /// The directory of the log cannot be used.
     #[error("cannot use the directory {}: {source}", directory.display())]
-    Directory {
-        /// The directory.
-        directory: PathBuf,
-        /// Why.
-        source: std::io::Error,
-    },
+    Directory { directory: PathBuf, source: std::io::Error },
     /// The thread for Raft could not be started.
     #[error("cannot start a thread: {0}")]
     Thread(#[source] std::io::Error),

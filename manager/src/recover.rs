@@ -34,7 +34,6 @@ pub struct Survivor {
     pub cluster: ClusterId,
     /// The id of its node.
     pub node: NodeId,
-    /// Its Raft id.
     pub raft_id: u64,
     /// The directory with its log and snapshot. Nothing else may have them open.
     pub directory: PathBuf,

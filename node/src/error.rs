@@ -44,7 +44,6 @@ pub enum DaemonError {
     Records {
         /// The database's directory.
         path: PathBuf,
-        /// Why.
         reason: String,
     },
     /// The member's keys cannot be used.

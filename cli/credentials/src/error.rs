@@ -17,7 +17,6 @@ pub enum Error {
     File {
         /// The path of the file.
         path: PathBuf,
-        /// Why.
         #[source]
         source: io::Error,
     },
@@ -39,7 +38,6 @@ pub enum Error {
         program: String,
         /// The file that names the program.
         path: PathBuf,
-        /// Why.
         #[source]
         source: io::Error,
     },

@@ -11,7 +11,6 @@ pub(crate) enum Named {
     Container(Box<ContainerInspect>),
     /// A task on any node.
     Task(Box<Task>),
-    /// A service.
     Service(Box<Service>),
     /// The services of a stack.
     Stack(Vec<Service>),

@@ -49,7 +49,6 @@ pub enum Error {
         "{file} has format {found}, this version reads up to {supported}: start the version that wrote it or a newer one"
     )]
     Format {
-        /// The file.
         file: String,
         /// The format number found.
         found: u8,

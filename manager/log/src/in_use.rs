@@ -9,9 +9,6 @@ use crate::header::{self, KEY_NUMBER_END};
 use crate::segment::path;
 
 /// The numbers of the keys that the directory's files were sealed with, including unfinished files.
-///
-/// # Errors
-/// File errors.
 pub fn keys_in_use(disk: &dyn Disk) -> Result<BTreeSet<u8>, Error> {
     let mut found = BTreeSet::new();
     for name in disk.list().map_err(Error::io("listing", disk.describe()))? {

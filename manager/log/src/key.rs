@@ -20,7 +20,6 @@ impl Key {
         Self { number, bytes: Arc::new(Zeroizing::new(bytes)) }
     }
 
-    /// The key's number.
     #[must_use]
     pub fn number(&self) -> u8 {
         self.number

@@ -215,9 +215,6 @@ impl SegmentedLog {
     /// Removes every record up to `last` (inclusive), durably. Only whole segments are deleted; purged
     /// records in the oldest remaining segment stay on disk but are no longer visible. `last` may be after
     /// the end of the log, which then continues after `last`.
-    ///
-    /// # Errors
-    /// File errors.
     pub fn purge_to(&mut self, last: u64) -> Result<(), Error> {
         if self.purged.is_some_and(|purged| purged >= last) {
             return Ok(());

@@ -48,9 +48,6 @@ impl std::fmt::Debug for SealedWriter {
 
 impl SealedWriter {
     /// Starts a file that will get the name `name`.
-    ///
-    /// # Errors
-    /// File errors.
     pub fn create(disk: Arc<dyn Disk>, keys: &Keys, name: &str) -> Result<Self, Error> {
         let (file, cipher) = keys.begin(|begun| {
             let (bytes, cipher) = header::create(Magic::Sealed, begun, 0)?;

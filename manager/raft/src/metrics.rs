@@ -40,9 +40,7 @@ pub struct MemberState {
 pub struct Metrics {
     /// This member's id.
     pub id: u64,
-    /// Its role.
     pub role: Role,
-    /// Its term.
     pub term: u64,
     /// The leader that it follows.
     pub leader: Option<u64>,

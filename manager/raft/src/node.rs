@@ -413,9 +413,6 @@ impl RaftNode {
 
     /// Makes versions of Skep that do not know this format refuse to open this member's directory; their
     /// error names the format. Otherwise they would read the state without its new parts.
-    ///
-    /// # Errors
-    /// File errors.
     pub async fn raise_format(&self, format: u8) -> std::io::Result<()> {
         self.inner.rekeying.raise_format(format).await
     }

@@ -13,7 +13,6 @@ use skep_runtime::Env;
 /// The node on which a swarm is created.
 #[derive(Clone, Debug)]
 pub struct FirstNode {
-    /// The node's description.
     pub description: NodeDescription,
     /// The node's settings, such as labels and availability.
     pub spec: NodeSpec,

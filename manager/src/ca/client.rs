@@ -26,7 +26,6 @@ pub enum CaCallError {
     Unreachable {
         /// The manager.
         address: String,
-        /// Why.
         source: ContactError,
     },
     /// The manager refused the request.
@@ -34,7 +33,6 @@ pub enum CaCallError {
     Refused {
         /// The manager.
         address: String,
-        /// Why.
         reason: String,
     },
     /// The manager refused the request because this node is not part of the swarm (any more).
@@ -42,7 +40,6 @@ pub enum CaCallError {
     UnknownNode {
         /// The manager.
         address: String,
-        /// Why.
         reason: String,
     },
     /// The address belongs to another swarm, or the token does.

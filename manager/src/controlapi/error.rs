@@ -31,7 +31,6 @@ pub enum ControlError {
     NameTaken {
         /// The kind of object.
         kind: Kind,
-        /// The name.
         name: String,
     },
     /// Somebody else has changed the object since it was read.

@@ -11,7 +11,6 @@ use super::ControlError;
 /// A root certificate provided by a user.
 #[derive(Clone, PartialEq, Eq)]
 pub struct GivenRoot {
-    /// Its certificate, PEM.
     pub certificate_pem: String,
     /// Its private key, PKCS#8 PEM; secret.
     pub key_pem: String,

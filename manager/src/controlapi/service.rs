@@ -17,7 +17,6 @@ use super::{ControlApi, ControlError};
 /// A user's request for a service.
 #[derive(Clone, Debug, Default)]
 pub struct ServiceRequest {
-    /// The service's spec.
     pub spec: ServiceSpec,
     /// Registry login for pulling the image (Docker's `AuthConfig` as JSON). With none, the service keeps its
     /// login.

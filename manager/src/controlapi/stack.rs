@@ -46,9 +46,7 @@ pub struct StackDeployed {
 /// The objects removed with a stack. All names are full names.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StackRemoved {
-    /// The services.
     pub services: Vec<String>,
-    /// The networks.
     pub networks: Vec<String>,
     /// The secrets, except those that other services use.
     pub secrets: Vec<String>,
@@ -59,7 +57,6 @@ pub struct StackRemoved {
 /// A user's request for a stack.
 #[derive(Clone, Debug, Default)]
 pub struct StackRequest {
-    /// The stack's spec.
     pub spec: StackSpec,
     /// Registry logins by service name. Services without an entry keep their login.
     pub registry_logins: BTreeMap<String, Content>,

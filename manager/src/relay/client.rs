@@ -33,7 +33,6 @@ pub enum RelayCallError {
         missing: bool,
         /// The exit code to show for a command that could not be run. None for other failures.
         exit_code: Option<i32>,
-        /// Why.
         reason: String,
     },
 }

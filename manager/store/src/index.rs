@@ -18,9 +18,7 @@ pub(crate) struct Indexes {
     pub(crate) names: OrdMap<NameKey, ObjectKey>,
     /// Services, networks, secrets and configs by the stack named in their label.
     pub(crate) stacks: OrdSet<(String, ObjectKey)>,
-    /// Indexes of tasks.
     pub(crate) tasks: TaskIndexes,
-    /// Indexes of nodes.
     pub(crate) nodes: NodeIndexes,
     /// Services by the name of the service whose network namespace they share.
     pub(crate) network_sharers: OrdSet<(String, ServiceId)>,

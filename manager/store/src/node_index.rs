@@ -11,7 +11,6 @@ use crate::task_index::TaskIndexes;
 /// Finds nodes by what they are.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct NodeIndexes {
-    /// The managers.
     pub(crate) managers: OrdSet<NodeId>,
     /// All nodes by their number in the tunnel. Those without one have 0.
     pub(crate) numbers: OrdSet<(u16, NodeId)>,

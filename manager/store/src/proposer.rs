@@ -77,8 +77,5 @@ pub enum ProposeError {
     },
     /// The manager is shutting down or its disk failed.
     #[error("this manager cannot write: {reason}")]
-    Stopped {
-        /// Why.
-        reason: String,
-    },
+    Stopped { reason: String },
 }

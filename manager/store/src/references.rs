@@ -28,7 +28,6 @@ pub struct Reference<'a> {
     pub hold: Hold,
     /// The service that it belongs to; none in a deployment of a stack, whose specs have names in place of ids.
     pub service: Option<ServiceId>,
-    /// The spec.
     pub spec: &'a ServiceSpec,
 }
 

@@ -26,7 +26,6 @@ pub enum Refused {
     NameTaken {
         /// The kind of object.
         kind: Kind,
-        /// The name.
         name: String,
     },
 }

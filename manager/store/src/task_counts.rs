@@ -5,7 +5,6 @@ use skep_model::{NodeId, Task, TaskState};
 /// Numbers of a service's tasks in different states.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TaskCounts {
-    /// All tasks.
     pub all: u32,
     /// Wanted tasks, whatever their state.
     pub wanted: u32,

@@ -21,7 +21,6 @@ pub(crate) struct TaskIndexes {
     pub(crate) waiting: OrdSet<(ServiceId, u64, u32, u32, TaskId)>,
     /// Number of tasks with each spec version, wanted or not.
     pub(crate) versions: OrdMap<(ServiceId, u64), u32>,
-    /// Wanted tasks by node.
     pub(crate) wanted_by_node: OrdSet<(NodeId, TaskId)>,
     /// Wanted tasks by slot, and within a slot by node.
     pub(crate) wanted: OrdSet<(ServiceId, u32, Option<NodeId>, TaskId)>,

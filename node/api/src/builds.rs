@@ -18,19 +18,14 @@ pub type BuildEvents = BoxStream<'static, BuildEvent>;
 pub enum BuildEvent {
     /// A step began.
     Started {
-        /// The step.
         step: usize,
         /// Such as `[build 2/5] RUN make`.
         name: String,
     },
     /// The result of an earlier build is used. `Finished` follows.
-    Cached {
-        /// The step.
-        step: usize,
-    },
+    Cached { step: usize },
     /// A step wrote a line.
     Line {
-        /// The step.
         step: usize,
         /// Whether it went to the standard error.
         is_error: bool,
@@ -38,10 +33,7 @@ pub enum BuildEvent {
         text: String,
     },
     /// A step ended well.
-    Finished {
-        /// The step.
-        step: usize,
-    },
+    Finished { step: usize },
     /// Something works, but is probably not meant so.
     Warning(String),
     /// The image with this id was built.

@@ -17,7 +17,6 @@ pub struct Processes {
 /// A request to make an image of a container.
 #[derive(Clone, Debug, Default)]
 pub struct ContainerCommit {
-    /// The container.
     pub container: String,
     /// The name that the image gets, if any.
     pub name: Option<String>,

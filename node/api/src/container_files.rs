@@ -11,7 +11,6 @@ use crate::host::{Download, Upload};
 /// A request to unpack an archive in a container.
 #[derive(Clone, Debug, Default)]
 pub struct FilesUpload {
-    /// The container.
     pub container: String,
     /// The directory for the files.
     pub path: String,

@@ -29,7 +29,6 @@ pub enum HostErrorKind {
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("{message}")]
 pub struct HostError {
-    /// The kind of error.
     pub kind: HostErrorKind,
     /// What failed, on what, why, and what to do.
     pub message: String,

@@ -57,7 +57,6 @@ pub struct FakeNode {
     pub logs: BTreeMap<String, Vec<LogLine>>,
     /// The answers of other nodes. A node that is not listed does not answer.
     pub others: BTreeMap<NodeId, Vec<CallPiece>>,
-    /// The node's images.
     pub images: Vec<ImageSummary>,
     /// The node's volumes, each with whether it is in use.
     pub volumes: Vec<(Volume, bool)>,

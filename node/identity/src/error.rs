@@ -11,7 +11,6 @@ pub enum IdentityError {
     Unusable {
         /// What cannot be used, e.g. `root certificate`.
         what: &'static str,
-        /// Why.
         reason: String,
     },
     /// The peer's certificate does not say who the peer is.

@@ -10,7 +10,6 @@ use crate::{IdentityError, certificate};
 pub struct Peer {
     /// The node's id.
     pub node: NodeId,
-    /// Its role.
     pub role: NodeRole,
     /// The id of its swarm.
     pub cluster: ClusterId,

@@ -30,7 +30,6 @@ pub(crate) enum KeyError {
     Unreadable {
         /// The file.
         path: PathBuf,
-        /// Why.
         reason: String,
     },
     /// The file cannot be read or written.
@@ -38,7 +37,6 @@ pub(crate) enum KeyError {
     File {
         /// The file.
         path: PathBuf,
-        /// Why.
         source: io::Error,
     },
     /// Encryption failed.

@@ -29,19 +29,16 @@ pub struct Counters {
 /// A running container with its counters.
 #[derive(Clone, Debug, Default)]
 pub struct ContainerReading {
-    /// Its name.
     pub name: String,
     /// The id of its task. This and the next three are empty where there is none.
     pub task: String,
     /// The id of its service.
     pub service: String,
-    /// The name of its service.
     pub service_name: String,
     /// The name of its stack.
     pub stack: String,
     /// How long it has been running.
     pub age: Duration,
-    /// Its limit of memory.
     pub memory_limit_bytes: Option<u64>,
     /// What it uses.
     pub counters: Counters,

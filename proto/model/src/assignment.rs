@@ -21,7 +21,6 @@ pub const TASK_ID_LABEL: &str = "com.docker.swarm.task.id";
 pub struct TaskAssignment {
     /// The task.
     pub id: TaskId,
-    /// Its service.
     pub service: ServiceId,
     /// Slot number among the service's replicas, from 1; 0 for global services.
     pub slot: u32,
@@ -74,7 +73,6 @@ impl TaskAssignment {
 #[derive(Clone, Debug, PartialEq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct TaskReport {
-    /// The task.
     pub task: TaskId,
     /// The status that the agent observed.
     pub status: TaskStatus,

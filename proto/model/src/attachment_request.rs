@@ -9,6 +9,5 @@ pub struct AttachmentRequest {
     pub container: String,
     /// Its name, under which other containers find it.
     pub name: String,
-    /// The networks.
     pub networks: Vec<RequestedNetwork>,
 }

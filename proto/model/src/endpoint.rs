@@ -42,7 +42,6 @@ pub struct EndpointTable {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct Peer {
-    /// The node.
     pub node: NodeId,
     /// The node's number, from 1 to [`crate::limits::PEER_NUMBER_MAX`], unique within the swarm at any one
     /// time.
@@ -180,7 +179,6 @@ pub struct EndpointService {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct Vip {
-    /// The network.
     pub network: NetworkId,
     /// The virtual address; none in endpoint mode `dnsrr`.
     pub address: Option<Ipv4Addr>,
@@ -207,7 +205,6 @@ pub struct PublishedPort {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct Backend {
-    /// The task.
     pub task: TaskId,
     /// The name shown to users, e.g. `shop_front.2`.
     pub name: Arc<str>,

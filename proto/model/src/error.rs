@@ -7,24 +7,13 @@ use thiserror::Error;
 pub enum IdError {
     /// The text has the wrong length.
     #[error("'{text}' is not an id: an id has 25 digits")]
-    Length {
-        /// The text.
-        text: String,
-    },
+    Length { text: String },
     /// The text has a character that is not a base-36 digit.
     #[error("'{text}' is not an id: '{character}' is neither a digit nor a lowercase letter")]
-    Character {
-        /// The text.
-        text: String,
-        /// The character.
-        character: char,
-    },
+    Character { text: String, character: char },
     /// The value does not fit into 128 bits.
     #[error("'{text}' is not an id: its value is too large")]
-    Range {
-        /// The text.
-        text: String,
-    },
+    Range { text: String },
 }
 
 /// A spec is not valid.
@@ -55,7 +44,6 @@ impl Invalid {
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("'{word}' is not one of {known}")]
 pub struct UnknownWord {
-    /// The word.
     pub word: String,
     /// The accepted words, separated by commas.
     pub known: &'static str,

@@ -17,7 +17,6 @@ pub struct HostFacts {
     pub operating_system: String,
     /// CPUs that this process may use.
     pub cpus: u64,
-    /// Bytes of memory.
     pub memory_bytes: u64,
     /// Version of the cgroup hierarchy in which limits are set, 1 or 2.
     pub cgroup_version: u8,

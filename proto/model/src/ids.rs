@@ -99,7 +99,6 @@ id_types! {
     NodeId,
     /// A group of services that were deployed together.
     StackId,
-    /// A service.
     ServiceId,
     /// One run of a service's container on one node.
     TaskId,
@@ -107,9 +106,7 @@ id_types! {
     NetworkId,
     /// The attachment of a standalone container to swarm networks.
     AttachmentId,
-    /// A secret.
     SecretId,
-    /// A config.
     ConfigId,
     /// The record of a volume in one slot of a service.
     VolumeId,

@@ -8,7 +8,6 @@ use crate::NodeId;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct ImageHolder {
-    /// The node.
     pub node: NodeId,
     /// Where it sends images to other nodes: `ADDRESS:PORT`.
     pub address: String,
@@ -56,7 +55,6 @@ pub struct ImageDuties {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct FoundImage {
-    /// Its id.
     pub id: String,
     /// The platform for which it was made: `linux/amd64`.
     pub platform: String,

@@ -70,12 +70,10 @@ pub enum CallPiece {
     Output {
         /// True if it was written to standard error.
         stderr: bool,
-        /// The bytes.
         bytes: Vec<u8>,
     },
     /// Input for a command.
     Input(Vec<u8>),
-    /// End of the input.
     InputEnd,
     /// The new size of the command's terminal.
     Resize {
@@ -92,7 +90,6 @@ pub enum CallPiece {
         missing: bool,
         /// The exit code to show for a command that could not be run. None for other failures.
         exit_code: Option<i32>,
-        /// Why.
         reason: String,
     },
 }

@@ -9,7 +9,6 @@ use crate::limits::DOCKERFILE_PATTERN_CHARACTERS_MAX as MAX_PATTERN;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{pattern:?} is not a valid pattern: {message}")]
 pub struct PatternError {
-    /// The pattern.
     pub pattern: String,
     /// What is wrong with it.
     pub message: String,

@@ -49,7 +49,6 @@ pub enum TaskState {
 pub enum StateOwner {
     /// Orchestrators, when they create a task.
     Orchestrator,
-    /// The scheduler.
     Scheduler,
     /// The agent of the task's node.
     Agent,

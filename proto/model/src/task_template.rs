@@ -6,9 +6,7 @@ use crate::{Budget, Labels, TaskAssignment, limits};
 /// The values for templates in a task's hostname, environment and mounts.
 #[derive(Clone, Copy, Debug)]
 pub struct TaskTemplate<'a> {
-    /// The task.
     pub task: &'a TaskAssignment,
-    /// The node's hostname.
     pub node_hostname: &'a str,
     /// The node's operating system.
     pub node_os: &'a str,

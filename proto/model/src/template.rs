@@ -33,7 +33,6 @@ pub enum Term<'a> {
     Call {
         /// The function, e.g. `secret`.
         function: &'a str,
-        /// Its argument.
         argument: String,
     },
 }

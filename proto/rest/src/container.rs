@@ -17,16 +17,13 @@ pub struct ContainerSummary {
     pub names: Vec<String>,
     /// The image as named when the container was created.
     pub image: String,
-    /// The image's id.
     #[serde(rename = "ImageID")]
     pub image_id: String,
     /// The command in one line.
     pub command: String,
     /// When it was created, in seconds since the epoch.
     pub created: i64,
-    /// Its ports.
     pub ports: Vec<PortSummary>,
-    /// Its labels.
     pub labels: BTreeMap<String, String>,
     /// `created`, `running`, `paused`, `exited`, `dead`.
     pub state: String,
@@ -34,7 +31,6 @@ pub struct ContainerSummary {
     pub status: String,
     /// Its networks by name.
     pub network_settings: Value,
-    /// The mounts.
     pub mounts: Vec<Value>,
     /// `{"NetworkMode": ...}`.
     pub host_config: Value,
@@ -69,7 +65,6 @@ pub struct PortSummary {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct ContainerInspect {
-    /// Its id.
     pub id: String,
     /// When it was created.
     pub created: String,
@@ -77,7 +72,6 @@ pub struct ContainerInspect {
     pub path: String,
     /// Its arguments.
     pub args: Vec<String>,
-    /// Its state.
     pub state: ContainerState,
     /// The image's id.
     pub image: String,
@@ -112,7 +106,6 @@ pub struct ContainerInspect {
     pub host_config: Value,
     /// Docker's `NetworkSettings`.
     pub network_settings: Value,
-    /// The mounts.
     pub mounts: Vec<Value>,
     /// Bytes that it has written; only if asked for.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -141,9 +134,7 @@ pub struct ContainerState {
     pub dead: bool,
     /// The id of its main process; 0 if it does not run.
     pub pid: u32,
-    /// The exit code.
     pub exit_code: i32,
-    /// What went wrong.
     pub error: String,
     /// When it was started.
     pub started_at: String,
@@ -158,6 +149,5 @@ pub struct ContainerState {
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct ExitResult {
-    /// The exit code.
     pub status_code: i32,
 }

@@ -15,7 +15,6 @@ use crate::spec::HealthConfig;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct ContainerCreate {
-    /// The image.
     pub image: String,
     /// Replaces the image's command.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -26,10 +25,8 @@ pub struct ContainerCreate {
     /// `NAME=value`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub env: Option<Vec<String>>,
-    /// Its labels.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub labels: Option<BTreeMap<String, String>>,
-    /// The hostname.
     pub hostname: String,
     /// The domain name that belongs to the hostname.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -41,7 +38,6 @@ pub struct ContainerCreate {
     pub user: String,
     /// The working directory.
     pub working_dir: String,
-    /// The stop signal.
     pub stop_signal: String,
     /// Seconds between that signal and SIGKILL; -1 for the longest time.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -89,7 +85,6 @@ pub enum Words {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct ContainerCreated {
-    /// Its id.
     pub id: String,
     /// Warnings for the user.
     pub warnings: Vec<String>,

@@ -43,7 +43,6 @@ pub struct PathStat {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct FileChange {
-    /// The path.
     pub path: String,
     /// 0 for changed, 1 for added, 2 for removed.
     pub kind: u8,

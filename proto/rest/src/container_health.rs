@@ -40,6 +40,5 @@ pub struct HealthcheckResult {
     pub end: String,
     /// The exit code. 0 means success, -1 that the check did not end by itself.
     pub exit_code: i32,
-    /// Its output.
     pub output: String,
 }

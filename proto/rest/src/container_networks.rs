@@ -42,7 +42,6 @@ pub struct EndpointSettings {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct EndpointAddress {
-    /// Its IPv4 address.
     #[serde(rename = "IPv4Address", skip_serializing_if = "String::is_empty")]
     pub ipv4_address: String,
 }
@@ -51,7 +50,6 @@ pub struct EndpointAddress {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct NetworkConnect {
-    /// The container.
     pub container: String,
     /// Its settings on the network.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -62,7 +60,6 @@ pub struct NetworkConnect {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct NetworkDisconnect {
-    /// The container.
     pub container: String,
     /// Has no effect: a container that cannot be reached is disconnected anyway.
     pub force: bool,

@@ -14,7 +14,6 @@ pub struct ContainerStats {
     pub preread: String,
     /// The container's name, with a leading slash.
     pub name: String,
-    /// Its id.
     pub id: String,
     /// Its processes and threads.
     pub pids_stats: PidsStats,

@@ -16,10 +16,8 @@ const TEMPLATE_DRIVER: &str = "golang";
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct ContentObject {
-    /// Its id.
     #[serde(rename = "ID")]
     pub id: String,
-    /// Its version.
     pub version: Version,
     /// When it was created.
     pub created_at: String,
@@ -36,9 +34,7 @@ pub struct ContentObject {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct ContentSpec {
-    /// Its name.
     pub name: String,
-    /// Its labels.
     pub labels: Option<BTreeMap<String, String>>,
     /// The content in base64. Never returned for a secret.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -59,7 +55,6 @@ pub struct Templating {
 /// The answer after creating one.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ContentCreated {
-    /// Its id.
     #[serde(rename = "ID")]
     pub id: String,
 }

@@ -10,7 +10,6 @@ use crate::{ContainerSummary, ImageSummary, Volume};
 pub struct DiskUsage {
     /// Bytes of all layers of images, each counted once.
     pub layers_size: u64,
-    /// The images.
     pub images: Option<Vec<ImageSummary>>,
     /// The containers, with their sizes.
     pub containers: Option<Vec<ContainerSummary>>,
@@ -24,7 +23,6 @@ pub struct DiskUsage {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct BuildCacheEntry {
-    /// Its id.
     #[serde(rename = "ID")]
     pub id: String,
     /// `regular`.

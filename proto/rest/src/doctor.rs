@@ -28,7 +28,6 @@ pub struct Finding {
     pub check: String,
     /// Where it is: a hostname, or two with an arrow between them.
     pub place: String,
-    /// What failed.
     pub failed: String,
     /// The cause, as far as it is known.
     pub cause: String,

@@ -39,7 +39,6 @@ pub struct Event {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct EventActor {
-    /// Its id.
     #[serde(rename = "ID")]
     pub id: String,
     /// More information about it.

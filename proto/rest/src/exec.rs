@@ -64,7 +64,6 @@ pub struct ExecStart {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct ExecInspect {
-    /// Its id.
     #[serde(rename = "ID")]
     pub id: String,
     /// Whether it is running.
@@ -94,7 +93,6 @@ pub struct ExecProcess {
     pub tty: bool,
     /// The program.
     pub entrypoint: String,
-    /// Its arguments.
     pub arguments: Vec<String>,
     /// Always false.
     pub privileged: bool,

@@ -28,7 +28,6 @@ pub struct ImageSummary {
     pub shared_size: i64,
     /// Number of containers of this image on the node; -1 if not counted.
     pub containers: i64,
-    /// Its labels.
     pub labels: Option<BTreeMap<String, String>>,
 }
 
@@ -48,7 +47,6 @@ pub struct ImageInspect {
     pub comment: String,
     /// When it was created.
     pub created: String,
-    /// Its author.
     pub author: String,
     /// The defaults for its containers.
     pub config: ImageConfig,
@@ -74,7 +72,6 @@ pub struct ImageConfig {
     pub user: String,
     /// `NAME=value`.
     pub env: Option<Vec<String>>,
-    /// The entrypoint.
     pub entrypoint: Option<Vec<String>>,
     /// The command.
     pub cmd: Option<Vec<String>>,
@@ -84,9 +81,7 @@ pub struct ImageConfig {
     pub exposed_ports: Option<BTreeMap<String, Value>>,
     /// Directories that get a volume each.
     pub volumes: Option<BTreeMap<String, Value>>,
-    /// Its labels.
     pub labels: Option<BTreeMap<String, String>>,
-    /// The stop signal.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub stop_signal: String,
     /// The health check.
@@ -163,7 +158,6 @@ pub struct ProgressLine {
     /// The image that a build made.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub aux: Option<BuiltImage>,
-    /// What went wrong.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
     /// The same error in the field where Docker's clients look for it.
@@ -184,7 +178,6 @@ impl ProgressLine {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct BuiltImage {
-    /// Its id.
     #[serde(rename = "ID")]
     pub id: String,
 }

@@ -11,9 +11,7 @@ use crate::rfc3339;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct Network {
-    /// Its name.
     pub name: String,
-    /// Its id.
     pub id: String,
     /// When it was created.
     pub created: String,
@@ -45,7 +43,6 @@ pub struct Network {
     /// The driver options as the user gave them. `encrypted` is included if traffic between nodes is
     /// encrypted.
     pub options: BTreeMap<String, String>,
-    /// Its labels.
     pub labels: BTreeMap<String, String>,
     /// The nodes that have tasks on it. Filled in by the caller.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -96,7 +93,6 @@ pub struct ConfigReference {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct NetworkContainer {
-    /// Its name.
     pub name: String,
     /// The task's id, because a task has one endpoint per network.
     #[serde(rename = "EndpointID")]
@@ -142,7 +138,6 @@ pub struct NetworkService {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct NetworkTask {
-    /// Its name.
     pub name: String,
     /// Its id, because a task has one endpoint per network.
     #[serde(rename = "EndpointID")]

@@ -22,7 +22,6 @@ const BRIDGE_OPTIONS: &[(&str, Option<&str>)] = &[
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct NetworkCreate {
-    /// Its name.
     pub name: String,
     /// `overlay` for a network of the swarm, `bridge` for one of this node. If it is empty, the scope decides,
     /// and without one it is `bridge`.
@@ -36,7 +35,6 @@ pub struct NetworkCreate {
     /// Not supported, because the ingress network is created together with the swarm.
     #[serde(skip_serializing_if = "is_false")]
     pub ingress: bool,
-    /// Its labels.
     pub labels: Option<BTreeMap<String, String>>,
     /// The driver options: `encrypted` for networks of the swarm. Those of Docker's bridges that ask for what is so
     /// anyway are accepted.
@@ -69,7 +67,6 @@ pub struct NetworkCreate {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct NetworkCreated {
-    /// Its id.
     pub id: String,
     /// A warning for the user.
     pub warning: String,

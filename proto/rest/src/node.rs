@@ -10,10 +10,8 @@ use crate::{GenericResource, TlsInfo, Unsupported, Version, rfc3339};
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct Node {
-    /// Its id.
     #[serde(rename = "ID")]
     pub id: String,
-    /// Its version.
     pub version: Version,
     /// When it joined.
     pub created_at: String,
@@ -34,7 +32,6 @@ pub struct Node {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct NodeSpec {
-    /// Labels.
     pub labels: BTreeMap<String, String>,
     /// `worker` or `manager`.
     pub role: String,
@@ -46,13 +43,11 @@ pub struct NodeSpec {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct NodeDescription {
-    /// Its hostname.
     pub hostname: String,
     /// Machine type and operating system.
     pub platform: Platform,
     /// CPUs and memory.
     pub resources: Resources,
-    /// Its engine.
     pub engine: EngineDescription,
     /// The root certificate that it trusts and the issuer of its own one.
     #[serde(rename = "TLSInfo")]
@@ -83,7 +78,6 @@ pub struct Resources {
     /// Billionths of a CPU.
     #[serde(rename = "NanoCPUs")]
     pub nano_cpus: u64,
-    /// Bytes.
     pub memory_bytes: u64,
     /// Generic resources, such as GPUs.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -94,7 +88,6 @@ pub struct Resources {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct EngineDescription {
-    /// Its version.
     pub engine_version: String,
     /// Its daemon's labels.
     pub labels: BTreeMap<String, String>,

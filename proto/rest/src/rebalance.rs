@@ -14,7 +14,6 @@ pub struct Rebalanced {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct TaskMove {
-    /// The task's id.
     #[serde(rename = "TaskID")]
     pub task_id: String,
     /// Slot number among the replicas.

@@ -9,10 +9,8 @@ use crate::{EndpointSpec, JobStatus, UpdateStatus, Version, rfc3339};
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct Service {
-    /// Its id.
     #[serde(rename = "ID")]
     pub id: String,
-    /// Its version.
     pub version: Version,
     /// When it was created.
     pub created_at: String,
@@ -20,7 +18,6 @@ pub struct Service {
     pub updated_at: String,
     /// The current spec.
     pub spec: ServiceSpec,
-    /// The previous spec.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub previous_spec: Option<ServiceSpec>,
     /// Its allocated ports and virtual addresses.
@@ -54,7 +51,6 @@ pub struct Endpoint {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct VirtualIp {
-    /// The network.
     #[serde(rename = "NetworkID")]
     pub network_id: String,
     /// The address with the network's prefix length.
@@ -65,7 +61,6 @@ pub struct VirtualIp {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct ServiceStatus {
-    /// Running tasks.
     pub running_tasks: u64,
     /// Wanted tasks.
     pub desired_tasks: u64,
@@ -77,7 +72,6 @@ pub struct ServiceStatus {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct ServiceCreated {
-    /// Its id.
     #[serde(rename = "ID")]
     pub id: String,
     /// Warnings for the user.

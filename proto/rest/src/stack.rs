@@ -81,7 +81,6 @@ pub struct StackPlan {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct StackSummary {
-    /// Its name.
     pub name: String,
     /// Number of its services.
     pub services: u64,
@@ -122,9 +121,7 @@ pub struct StackRevision {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct StackRemoved {
-    /// Its services.
     pub services: Vec<String>,
-    /// Its networks.
     pub networks: Vec<String>,
     /// Its secrets, except those that other services use.
     pub secrets: Vec<String>,

@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct EngineVersion {
-    /// The engine's version.
     pub version: String,
     /// The newest supported API version.
     pub api_version: String,
@@ -37,7 +36,6 @@ pub struct EngineVersion {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct VersionPlatform {
-    /// Its name.
     pub name: String,
 }
 
@@ -47,7 +45,6 @@ pub struct VersionPlatform {
 pub struct VersionComponent {
     /// Its name. Docker's clients show `Engine` first.
     pub name: String,
-    /// Its version.
     pub version: String,
     /// More details, under Docker's names.
     pub details: BTreeMap<String, String>,
@@ -92,7 +89,6 @@ pub struct Info {
     pub images: u64,
     /// The storage driver.
     pub driver: String,
-    /// The cgroup driver.
     pub cgroup_driver: String,
     /// `1` or `2`.
     pub cgroup_version: String,
@@ -161,13 +157,10 @@ pub struct Info {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct DriverNames {
-    /// Volume drivers.
     pub volume: Vec<String>,
-    /// Network drivers.
     pub network: Vec<String>,
     /// Authorization plugins.
     pub authorization: Option<Vec<String>>,
-    /// Log drivers.
     pub log: Vec<String>,
 }
 
@@ -220,7 +213,6 @@ fn is_zero(number: &u64) -> bool {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct Peer {
-    /// Its node id.
     #[serde(rename = "NodeID")]
     pub node_id: String,
     /// `address:port`.
@@ -231,10 +223,8 @@ pub struct Peer {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct ClusterInfo {
-    /// Its id.
     #[serde(rename = "ID")]
     pub id: String,
-    /// Its version.
     pub version: crate::Version,
     /// When it was created.
     pub created_at: String,

@@ -10,10 +10,8 @@ use crate::{Version, rfc3339};
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct Task {
-    /// Its id.
     #[serde(rename = "ID")]
     pub id: String,
-    /// Its version.
     pub version: Version,
     /// When it was created.
     pub created_at: String,
@@ -21,7 +19,6 @@ pub struct Task {
     pub updated_at: String,
     /// The spec that it runs.
     pub spec: TaskSpec,
-    /// Its service.
     #[serde(rename = "ServiceID")]
     pub service_id: String,
     /// Slot number among the replicas.
@@ -29,14 +26,12 @@ pub struct Task {
     /// The id of its node; empty if it has none yet.
     #[serde(rename = "NodeID", skip_serializing_if = "String::is_empty")]
     pub node_id: String,
-    /// Its status.
     pub status: TaskStatus,
     /// The state that managers want.
     pub desired_state: String,
     /// For a job's task, the run to which it belongs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub job_iteration: Option<Version>,
-    /// Its networks.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub networks_attachments: Vec<TaskNetwork>,
 }
@@ -45,7 +40,6 @@ pub struct Task {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct TaskNetwork {
-    /// The network.
     pub network: TaskNetworkId,
     /// The task's address with the network's prefix length, like `10.0.1.5/24`. Service discoveries parse it
     /// in this form.
@@ -56,7 +50,6 @@ pub struct TaskNetwork {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct TaskNetworkId {
-    /// The network's id.
     #[serde(rename = "ID")]
     pub id: String,
     /// A part of the network's settings.
@@ -67,7 +60,6 @@ pub struct TaskNetworkId {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct TaskNetworkSpec {
-    /// Its name.
     pub name: String,
     /// Whether it is the network for published ports.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -80,15 +72,12 @@ pub struct TaskNetworkSpec {
 pub struct TaskStatus {
     /// When it entered this state.
     pub timestamp: String,
-    /// Its state.
     pub state: String,
     /// What it is doing.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub message: String,
-    /// What went wrong.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub err: String,
-    /// Its container.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub container_status: Option<ContainerStatus>,
     /// Host-mode ports published for this task alone: `{"Ports": [...]}`, or empty.
@@ -103,13 +92,11 @@ pub struct TaskStatus {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct ContainerStatus {
-    /// Its id.
     #[serde(rename = "ContainerID")]
     pub container_id: String,
     /// Its process id; 0 if it does not run.
     #[serde(rename = "PID")]
     pub pid: u32,
-    /// The exit code.
     pub exit_code: i32,
     /// The last lines of its output if it failed. Docker does not have this field.
     #[serde(skip_serializing_if = "Vec::is_empty")]

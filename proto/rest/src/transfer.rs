@@ -71,7 +71,6 @@ pub struct DistributionInspect {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct DistributionDescriptor {
-    /// Its media type.
     pub media_type: String,
     /// `sha256:...`.
     pub digest: String,

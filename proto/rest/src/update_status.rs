@@ -37,10 +37,8 @@ impl UpdateStatus {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct UpdateFailure {
-    /// The task.
     #[serde(rename = "TaskID")]
     pub task_id: String,
-    /// What went wrong.
     pub error: String,
     /// The last lines of its output, oldest first.
     pub log_tail: Vec<String>,

@@ -10,7 +10,6 @@ use crate::error::Unsupported;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct Volume {
-    /// Its name.
     pub name: String,
     /// `local`.
     pub driver: String,
@@ -18,7 +17,6 @@ pub struct Volume {
     pub mountpoint: String,
     /// When it was created, RFC 3339.
     pub created_at: String,
-    /// Its labels.
     pub labels: Option<BTreeMap<String, String>>,
     /// `local`.
     pub scope: String,
@@ -62,7 +60,6 @@ pub struct VolumeCreate {
     /// Options of the driver: `type`, `device`, `o`. With them, the volume mounts something from elsewhere.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub driver_opts: Option<BTreeMap<String, String>>,
-    /// Its labels.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub labels: Option<BTreeMap<String, String>>,
 }
@@ -96,12 +93,10 @@ impl VolumeCreate {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct SwarmVolume {
-    /// The volume's name.
     pub name: String,
     /// The node with the data.
     #[serde(rename = "NodeID")]
     pub node_id: String,
-    /// Its hostname.
     pub hostname: String,
     /// Its state, or `removed`.
     pub node_state: String,
@@ -109,7 +104,6 @@ pub struct SwarmVolume {
     pub service: String,
     /// Whether that service still exists.
     pub in_use: bool,
-    /// The slot.
     pub slot: u32,
     /// The last task that was given the volume.
     #[serde(rename = "TaskID")]

@@ -26,16 +26,12 @@ pub enum WireError {
     },
     /// A required field is missing.
     #[error("the field {field} is missing")]
-    Missing {
-        /// The field.
-        field: &'static str,
-    },
+    Missing { field: &'static str },
     /// A field has an invalid value.
     #[error("the field {field} cannot be {value}")]
     Value {
         /// The field or type.
         field: &'static str,
-        /// The value.
         value: String,
     },
 }

@@ -97,7 +97,6 @@ impl Daemon {
         self.child.id()
     }
 
-    /// The daemon's API.
     pub(crate) fn api(&self) -> &Api {
         &self.api
     }

@@ -11,9 +11,6 @@ use crate::unit::Unit;
 const HEAD: [&str; 6] = ["measure", "Skep", "Docker", "ratio", "bound", "verdict"];
 
 /// Prints all results as one table, followed by how each was measured.
-///
-/// # Errors
-/// If writing fails.
 pub fn print(out: &mut impl Write, outcome: &Outcome) -> io::Result<()> {
     writeln!(
         out,

@@ -262,7 +262,6 @@ impl Host {
         self.directory.path().join(name)
     }
 
-    /// The daemon's log.
     pub fn daemon_log(&self) -> String {
         std::fs::read_to_string(self.path("daemon.log")).unwrap_or_default()
     }

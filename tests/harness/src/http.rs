@@ -16,7 +16,6 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 pub struct Answer {
     /// The HTTP status, e.g. 200.
     pub status: u16,
-    /// The body.
     pub body: String,
 }
 

@@ -138,7 +138,6 @@ impl Managers {
         raft_id.is_none_or(|id| id == found.raft_id).then_some((found.life, found.core))
     }
 
-    /// All running managers.
     pub(crate) fn all_running(&self) -> Vec<Running> {
         let all = self.lock();
         let running = all.iter().enumerate().filter_map(|(index, node)| {

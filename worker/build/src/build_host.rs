@@ -123,7 +123,6 @@ pub struct RunRequest {
     pub user: String,
     /// What to mount, in this order. Make missing targets, and leave them out of the new layer.
     pub mounts: Vec<RunMount>,
-    /// The network.
     pub network: Network,
     /// More lines for `/etc/hosts`, each `NAME:ADDRESS`.
     pub extra_hosts: Vec<String>,
@@ -158,7 +157,6 @@ pub enum MountSource {
     },
     /// A new file with this content, which must not reach a disk: a secret, or the script of a `RUN`.
     File {
-        /// The content.
         content: Secret,
         /// The bits of its mode.
         mode: u32,

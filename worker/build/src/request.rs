@@ -94,7 +94,6 @@ impl Debug for Secret {
 /// An image that was built.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Built {
-    /// Its id.
     pub id: String,
     /// What works, but is probably not meant so.
     pub warnings: Vec<String>,

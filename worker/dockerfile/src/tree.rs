@@ -91,7 +91,6 @@ pub enum Kind {
 /// An argument of `ARG`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Argument {
-    /// Its name.
     pub name: String,
     /// Its default value, if it has one.
     pub value: Option<String>,
@@ -208,7 +207,6 @@ pub struct Add {
 pub enum Healthcheck {
     /// No check, not even that of the base image.
     None,
-    /// A check.
     Check(Check),
 }
 

@@ -67,7 +67,6 @@ pub struct Engine {
     pub containers: Arc<Containers>,
     /// Finds and gets images.
     pub images: Arc<Images>,
-    /// Its volumes.
     pub volumes: Arc<Volumes>,
     /// Its own networks, and those of the swarm that it knows.
     pub networks: Arc<Networks>,

@@ -19,7 +19,6 @@ pub enum EngineError {
     Pull {
         /// The image's name.
         image: String,
-        /// Why.
         source: Arc<skep_transfer::TransferError>,
     },
     /// The node does not have the image, and did not get it from other nodes.
@@ -50,7 +49,6 @@ pub enum EngineError {
     /// A container has no such file (in Docker's words).
     #[error("Could not find the file {path} in container {container}")]
     NoFile {
-        /// The path.
         path: String,
         /// The container, as it was asked for.
         container: String,
@@ -76,7 +74,6 @@ pub enum EngineError {
          container to be able to reuse that name."
     )]
     NameTaken {
-        /// The name.
         name: String,
         /// The other container's id.
         container: String,
@@ -84,7 +81,6 @@ pub enum EngineError {
     /// A container's command could not be run.
     #[error("{}", not_run(reason, *exit_code))]
     Start {
-        /// Why.
         reason: String,
         /// The exit code to show, e.g. 127 for a command that is not there.
         exit_code: i32,

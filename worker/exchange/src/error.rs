@@ -17,7 +17,6 @@ pub enum ExchangeError {
     Directory {
         /// The directory.
         dir: String,
-        /// Why.
         source: std::io::Error,
     },
     /// The daemon is shutting down.

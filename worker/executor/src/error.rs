@@ -14,7 +14,6 @@ pub enum ControllerError {
     /// The container could not be started, or ended immediately.
     #[error("{reason}")]
     Failed {
-        /// Why.
         reason: String,
         /// The exit code to show, e.g. 127 if the command was not found.
         exit_code: Option<i32>,

@@ -14,7 +14,6 @@ use crate::{Controller, ControllerError, Executor};
 pub enum FakeContainer {
     /// Created but not started.
     Prepared,
-    /// Running.
     Running,
     /// Running but unhealthy, for this reason.
     Sick(String),
@@ -25,7 +24,6 @@ pub enum FakeContainer {
 /// What an agent did to a container.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FakeEvent {
-    /// It was started.
     Started,
     /// It was running, and was told to stop.
     Stopped,

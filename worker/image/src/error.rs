@@ -17,7 +17,6 @@ pub enum Error {
     /// A text is not an image reference.
     #[error("invalid reference format: '{text}': {reason}")]
     Reference {
-        /// The text.
         text: String,
         /// What is wrong with it.
         reason: &'static str,
@@ -94,7 +93,6 @@ pub enum Error {
     Conflict {
         /// The id's first digits.
         id: String,
-        /// The names.
         names: String,
     },
     /// Files of a layer were changed on the disk after it was unpacked.

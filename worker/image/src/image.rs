@@ -25,7 +25,6 @@ impl ImageId {
 /// One image.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Image {
-    /// Its id.
     pub id: ImageId,
     /// Its names, in canonical form.
     pub references: Vec<String>,
@@ -68,7 +67,6 @@ pub struct Config {
     /// Directories whose content should outlive the container: each gets a volume.
     #[serde(default)]
     pub volumes: Vec<String>,
-    /// Its labels.
     pub labels: BTreeMap<String, String>,
     /// The signal that asks it to stop.
     pub stop_signal: Option<String>,

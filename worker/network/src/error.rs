@@ -31,16 +31,10 @@ pub enum NetworkError {
     },
     /// The kernel's answer cannot be parsed.
     #[error("the kernel's answer to `{action}` cannot be read")]
-    Answer {
-        /// The action.
-        action: String,
-    },
+    Answer { action: String },
     /// A namespace could not be entered.
     #[error("cannot enter the network namespace: {source}; has the container ended?")]
-    Namespace {
-        /// The reason.
-        source: io::Error,
-    },
+    Namespace { source: io::Error },
     /// A kernel setting or a file of our state could not be read or written.
     #[error("cannot {action} {path}: {source}")]
     File {
@@ -48,7 +42,6 @@ pub enum NetworkError {
         action: &'static str,
         /// Which file.
         path: String,
-        /// The reason.
         source: io::Error,
     },
     /// A socket for a container's DNS could not be opened.
@@ -56,7 +49,6 @@ pub enum NetworkError {
     Listener {
         /// The container's id.
         container: String,
-        /// The reason.
         source: io::Error,
     },
     /// The id of a container is not valid as a file name.
@@ -67,7 +59,6 @@ pub enum NetworkError {
     Sealed {
         /// This host's address, and the port.
         at: SocketAddrV4,
-        /// The reason.
         source: io::Error,
     },
     /// The program of another firewall is missing or has failed.

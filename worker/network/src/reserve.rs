@@ -41,7 +41,6 @@ pub struct PortInUse {
     pub protocol: Protocol,
     /// The requested address; 0.0.0.0 stands for all IPv4 addresses, :: for all IPv6 addresses.
     pub address: IpAddr,
-    /// The port.
     pub port: u16,
     /// Who uses it, e.g. `nginx (process 4711)`, if /proc tells.
     pub holder: Option<String>,

@@ -83,7 +83,6 @@ pub enum Error {
     Unreachable {
         /// The host, with its port unless that is the default one.
         registry: String,
-        /// What went wrong.
         reason: Connection,
         /// The library's error.
         #[source]
@@ -127,10 +126,7 @@ pub enum Error {
     #[error(
         "{image} uses the old manifest format schema 1, which is not supported. Push the image again with a current tool"
     )]
-    Schema1 {
-        /// The image.
-        image: String,
-    },
+    Schema1 { image: String },
     /// An answer is larger than any valid one.
     #[error("the answer for {what} is larger than {limit} bytes")]
     TooLarge {

@@ -40,7 +40,6 @@ pub struct LayerProgress {
 /// All layers of a transfer, the lowest one first. Empty until the manifest has arrived.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Snapshot {
-    /// The layers.
     pub layers: Vec<LayerProgress>,
 }
 

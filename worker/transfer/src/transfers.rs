@@ -62,7 +62,6 @@ impl<T: Clone + Send + Sync + 'static> Transfer<T> {
         Self { progress, outcome: outcome.boxed().shared() }
     }
 
-    /// The progress of the transfer.
     pub fn progress(&self) -> &Progress {
         &self.progress
     }

@@ -11,7 +11,6 @@ use crate::scheduler::{Group, NodeSet};
 /// A task to be moved to another node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Move {
-    /// The task.
     pub task: TaskId,
     /// Slot number among the replicas.
     pub slot: u32,

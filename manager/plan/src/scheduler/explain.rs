@@ -12,9 +12,7 @@ use super::refusal::Refusal;
 /// The scheduler's verdict on one node for the next task of a service.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
-    /// The node.
     pub node: NodeId,
-    /// Its hostname.
     pub hostname: String,
     /// Its rank among the suitable nodes, from 1, or the first reason against it.
     pub rank: Result<usize, Refusal>,

@@ -32,7 +32,6 @@ pub enum Refusal {
     },
     /// A host-mode port of the task is already in use.
     HostPort {
-        /// The port.
         port: PortConfig,
         /// The service that uses the port.
         by: String,
@@ -48,19 +47,16 @@ pub enum MissingResource {
     Cpus {
         /// What the task reserves.
         asked: u64,
-        /// What is free.
         free: u64,
     },
     /// Memory, in bytes.
     Memory {
         /// What the task reserves.
         asked: u64,
-        /// What is free.
         free: u64,
     },
     /// A generic resource.
     Generic {
-        /// The kind.
         kind: String,
         /// Number that the task reserves.
         asked: u64,
@@ -78,7 +74,6 @@ pub enum Filter {
     Resource,
     /// Volume and log drivers.
     Plugin,
-    /// Constraints.
     Constraint,
     /// The image's platforms.
     Platform,

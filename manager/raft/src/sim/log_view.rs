@@ -15,7 +15,6 @@ use crate::types::Entry;
 /// An entry in the log of one member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LoggedEntry {
-    /// Its index.
     pub index: u64,
     /// The term of the leader that created it.
     pub term: u64,

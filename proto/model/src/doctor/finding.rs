@@ -15,7 +15,6 @@ pub struct Finding {
     /// Where it is: a hostname, or two with an arrow between them. Empty until a manager fills it in, because
     /// a node reports only on itself.
     pub place: String,
-    /// What failed.
     pub failed: String,
     /// The cause, as far as it is known.
     pub cause: String,

@@ -10,9 +10,7 @@ use crate::{AttachmentId, Meta, NetworkId, NodeId};
 #[derive(Clone, Debug, PartialEq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct Attachment {
-    /// Its id.
     pub id: AttachmentId,
-    /// Version and times.
     pub meta: Meta,
     /// The container's node.
     pub node: NodeId,
@@ -30,7 +28,6 @@ pub struct Attachment {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct AttachedNetwork {
-    /// The network.
     pub network: NetworkId,
     /// Additional names on this network, besides the container's own.
     pub aliases: Vec<String>,

@@ -19,7 +19,6 @@ pub struct CertIssuer {
 pub struct NodeCertificate {
     /// Who signed it.
     pub issuer: CertIssuer,
-    /// The root that the node trusts, PEM.
     pub trust_root_pem: String,
     /// When the leader asked the node to get a certificate from another root; none once it has one.
     pub renewal_asked_at: Option<Timestamp>,

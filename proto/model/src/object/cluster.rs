@@ -8,9 +8,7 @@ use crate::{CertIssuer, ClusterId, ClusterSpec, Meta, limits};
 #[derive(Clone, Debug, PartialEq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct Cluster {
-    /// Its id.
     pub id: ClusterId,
-    /// Version and times.
     pub meta: Meta,
     /// Its settings.
     pub spec: ClusterSpec,
@@ -85,7 +83,6 @@ impl Cluster {
 #[derive(Clone, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct RootCa {
-    /// The certificate, PEM.
     pub certificate_pem: String,
     /// Its private key, PKCS#8 PEM; secret.
     pub key_pem: String,

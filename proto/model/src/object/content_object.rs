@@ -6,9 +6,7 @@ use crate::{ConfigId, Content, ContentSpec, Meta, SecretId, Timestamp};
 #[derive(Clone, Debug, PartialEq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct ContentObject<I> {
-    /// Its id.
     pub id: I,
-    /// Version and times.
     pub meta: Meta,
     /// Its name and other settings from the user.
     pub spec: ContentSpec,

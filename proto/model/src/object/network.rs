@@ -9,9 +9,7 @@ use crate::{ClusterId, Meta, NetworkId, NetworkSpec, Subnet, Subnet6};
 #[derive(Clone, Debug, PartialEq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct Network {
-    /// Its id.
     pub id: NetworkId,
-    /// Version and times.
     pub meta: Meta,
     /// The settings from the user.
     pub spec: NetworkSpec,

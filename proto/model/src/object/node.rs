@@ -15,7 +15,6 @@ use crate::{
 pub struct Node {
     /// Its id, also the common name of its certificate.
     pub id: NodeId,
-    /// Version and times.
     pub meta: Meta,
     /// The settings from the operator.
     pub spec: NodeSpec,
@@ -122,7 +121,6 @@ pub struct NodeDescription {
     pub nano_cpus: u64,
     /// Its memory in bytes.
     pub memory_bytes: u64,
-    /// The version of its engine.
     pub engine_version: String,
     /// The labels set when its daemon was started.
     pub engine_labels: Labels,
@@ -146,7 +144,6 @@ pub struct NodeDescription {
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct NodeStatus {
-    /// Its state.
     pub state: NodeState,
     /// The reason for the state, for users.
     pub message: String,

@@ -12,15 +12,12 @@ use crate::{
 #[derive(Clone, Debug, PartialEq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct Service {
-    /// Its id.
     pub id: ServiceId,
-    /// Version and times.
     pub meta: Meta,
     /// The current spec.
     pub spec: Arc<ServiceSpec>,
     /// Number of the current spec. It grows by one with each change but of the replicas, and tasks refer to it.
     pub spec_version: u64,
-    /// The previous spec.
     pub previous_spec: Option<Arc<ServiceSpec>>,
     /// The allocated ports and virtual addresses.
     pub endpoint: ServiceEndpoint,
@@ -143,7 +140,6 @@ pub struct ServiceRevision {
     pub service: ServiceId,
     /// The service's `spec_version` for this spec.
     pub spec_version: u64,
-    /// Version and times.
     pub meta: Meta,
     /// The spec. Its number of replicas may be outdated.
     pub spec: Arc<ServiceSpec>,

@@ -8,9 +8,7 @@ use crate::{Meta, StackId, StackSpec, Timestamp};
 #[derive(Clone, Debug, PartialEq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct Stack {
-    /// Its id.
     pub id: StackId,
-    /// Version and times.
     pub meta: Meta,
     /// The most recently deployed spec.
     pub spec: Arc<StackSpec>,

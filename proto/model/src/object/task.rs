@@ -9,9 +9,7 @@ use crate::{GenericResource, Meta, NetworkId, NodeId, PortConfig, ServiceId, Tas
 #[derive(Clone, Debug, PartialEq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct Task {
-    /// Its id.
     pub id: TaskId,
-    /// Version and times.
     pub meta: Meta,
     /// Its service, which may have been removed.
     pub service: ServiceId,
@@ -44,7 +42,6 @@ pub struct Task {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct TaskNetwork {
-    /// The network.
     pub network: NetworkId,
     /// The task's address on it.
     pub address: Ipv4Addr,
@@ -54,7 +51,6 @@ pub struct TaskNetwork {
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct TaskStatus {
-    /// Its state.
     pub state: TaskState,
     /// When it entered this state.
     pub at: Timestamp,

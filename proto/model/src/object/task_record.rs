@@ -7,9 +7,7 @@ use crate::{Meta, NodeId, ServiceId, TaskId, TaskState, TaskStatus, Timestamp};
 #[derive(Clone, Debug, PartialEq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct TaskRecord {
-    /// The task's id.
     pub id: TaskId,
-    /// Version and times.
     pub meta: Meta,
     /// When the task was created.
     pub made_at: Timestamp,

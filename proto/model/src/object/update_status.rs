@@ -8,7 +8,6 @@ use crate::{TaskId, Timestamp};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct UpdateStatus {
-    /// Its state.
     pub state: UpdateState,
     /// When it began.
     pub started_at: Timestamp,
@@ -30,7 +29,6 @@ pub struct UpdateStatus {
 pub struct UpdateFailure {
     /// The task; none only in an empty record.
     pub task: Option<TaskId>,
-    /// What went wrong.
     pub error: String,
     /// The last lines of its output, oldest first.
     pub log_tail: Vec<String>,

@@ -9,7 +9,6 @@ use crate::{Meta, NodeId, TaskId, Timestamp, VolumeId};
 pub struct Volume {
     /// Its id, which follows from service, slot and name ([`Self::id_of`]).
     pub id: VolumeId,
-    /// Version and times.
     pub meta: Meta,
     /// The volume's name on the node, with templates filled in.
     pub name: String,

@@ -26,7 +26,6 @@ pub struct ContainerSpec {
     pub user: String,
     /// The working directory; the image's if empty.
     pub working_directory: String,
-    /// The container's labels.
     pub labels: Labels,
     /// What is mounted into it.
     pub mounts: Vec<Mount>,

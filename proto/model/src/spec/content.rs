@@ -8,7 +8,6 @@ use crate::Labels;
 pub struct ContentSpec {
     /// Its name, unique among secrets or among configs.
     pub name: String,
-    /// Its labels.
     pub labels: Labels,
     /// True if the content is a template that is filled in for each task (driver `golang`).
     pub templated: bool,

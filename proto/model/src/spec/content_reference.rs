@@ -22,7 +22,6 @@ pub struct FileTarget {
 pub struct ContentReference<I> {
     /// The id; none until the name has been looked up.
     pub id: Option<I>,
-    /// Its name.
     pub name: String,
     /// The version of the content: 0 until the name has been looked up, then the version current at that
     /// time.

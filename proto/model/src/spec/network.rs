@@ -10,7 +10,6 @@ use crate::{Labels, NetworkId, Subnet, Subnet6};
 pub struct NetworkSpec {
     /// Its name, unique in the swarm.
     pub name: String,
-    /// Its labels.
     pub labels: Labels,
     /// True if containers on it cannot reach outside.
     pub internal: bool,

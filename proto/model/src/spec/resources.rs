@@ -18,7 +18,6 @@ pub struct Resources {
 pub struct Limits {
     /// Billionths of a CPU.
     pub nano_cpus: u64,
-    /// Bytes of memory.
     pub memory_bytes: u64,
     /// Number of processes and threads.
     pub pids: u64,
@@ -33,7 +32,6 @@ pub struct Limits {
 pub struct Reservations {
     /// Billionths of a CPU.
     pub nano_cpus: u64,
-    /// Bytes of memory.
     pub memory_bytes: u64,
     /// Generic resources, such as GPUs.
     pub generic: Vec<GenericCount>,
@@ -43,7 +41,6 @@ pub struct Reservations {
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct GenericCount {
-    /// The kind.
     pub kind: String,
     /// How many.
     pub count: u64,
@@ -53,7 +50,6 @@ pub struct GenericCount {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct GenericResource {
-    /// The kind.
     pub kind: String,
     /// The amount, or the name of one item.
     pub value: GenericValue,

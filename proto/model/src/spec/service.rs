@@ -15,9 +15,7 @@ pub const STOPPED_LABEL: &str = "skep.stopped-replicas";
 pub struct ServiceSpec {
     /// Its name, unique in the swarm.
     pub name: String,
-    /// Its labels.
     pub labels: Labels,
-    /// The spec of its tasks.
     pub task: TaskSpec,
     /// The number of tasks.
     pub mode: ServiceMode,

@@ -37,6 +37,5 @@ impl StackSpec {
 pub struct StackContent {
     /// Its name and other settings.
     pub spec: ContentSpec,
-    /// Its content.
     pub content: Content,
 }

@@ -55,7 +55,6 @@ pub enum ImageCommand {
     Whole,
     /// Only the command, if it has none itself.
     WithoutEntrypoint,
-    /// Nothing.
     Nothing,
 }
 
@@ -73,7 +72,6 @@ pub struct ImageMount {
 /// When a standalone container that has ended is started again by itself.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum RestartMode {
-    /// Never.
     #[default]
     Never,
     /// After an exit code other than 0, at most this many times in a row; 0 means no limit.

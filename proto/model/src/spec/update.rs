@@ -44,7 +44,6 @@ pub enum FailureAction {
     /// Stop until the service is changed again.
     #[default]
     Pause,
-    /// Continue.
     Continue,
     /// Return to the previous spec. For a rollback this means `Pause`.
     Rollback,

@@ -18,9 +18,7 @@ use crate::error::Unsupported;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct ContainerSpec {
-    /// The image.
     pub image: String,
-    /// The container's labels.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub labels: Option<BTreeMap<String, String>>,
     /// Replaces the image's entrypoint.
@@ -29,7 +27,6 @@ pub struct ContainerSpec {
     /// Replaces the image's command.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub args: Option<Vec<String>>,
-    /// The hostname.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub hostname: String,
     /// `NAME=value`.
@@ -41,10 +38,8 @@ pub struct ContainerSpec {
     /// `user[:group]`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub user: String,
-    /// The mounts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mounts: Option<Vec<Mount>>,
-    /// The stop signal.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub stop_signal: String,
     /// Nanoseconds between the stop signal and SIGKILL.
@@ -80,10 +75,8 @@ pub struct ContainerSpec {
     /// The health check.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub healthcheck: Option<HealthConfig>,
-    /// Its secrets.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub secrets: Option<Vec<SecretReference>>,
-    /// Its configs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub configs: Option<Vec<ConfigFile>>,
     /// Kernel settings within its own namespaces.

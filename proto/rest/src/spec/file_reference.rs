@@ -40,7 +40,6 @@ pub struct SecretReference {
     /// The secret's id. If empty, the secret is looked up by name.
     #[serde(rename = "SecretID")]
     pub secret_id: String,
-    /// Its name.
     pub secret_name: String,
     /// The version of its content; 0 means the current one. Docker does not have this field.
     #[serde(rename = "SecretVersion", skip_serializing_if = "is_zero")]
@@ -57,7 +56,6 @@ pub struct ConfigFile {
     /// The config's id. If empty, the config is looked up by name.
     #[serde(rename = "ConfigID")]
     pub config_id: String,
-    /// Its name.
     pub config_name: String,
     /// The version of its content; 0 means the current one. Docker does not have this field.
     #[serde(rename = "ConfigVersion", skip_serializing_if = "is_zero")]

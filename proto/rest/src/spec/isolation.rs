@@ -11,7 +11,6 @@ use crate::error::Unsupported;
 pub struct Device {
     /// The path on the node.
     pub path_on_host: String,
-    /// The path in the container.
     pub path_in_container: String,
     /// One or more of `r`, `w` and `m`.
     pub cgroup_permissions: String,

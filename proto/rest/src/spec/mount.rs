@@ -25,16 +25,12 @@ pub struct Mount {
     /// Has no effect on Linux.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub consistency: String,
-    /// Options of a bind mount.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bind_options: Option<BindOptions>,
-    /// Options of a volume.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub volume_options: Option<VolumeOptions>,
-    /// Options of a tmpfs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tmpfs_options: Option<TmpfsOptions>,
-    /// Options of an image.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub image_options: Option<ImageOptions>,
 }

@@ -53,7 +53,6 @@ pub struct VolumeDriver {
     /// The driver's name; `local` if empty.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
-    /// Its options.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub options: Option<BTreeMap<String, String>>,
 }

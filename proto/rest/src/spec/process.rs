@@ -74,7 +74,6 @@ pub struct TaskLogDriver {
     /// The driver's name; the node's default if empty.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
-    /// Its options.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub options: Option<BTreeMap<String, String>>,
 }

@@ -28,7 +28,6 @@ pub struct LimitResources {
     /// Billionths of a CPU.
     #[serde(rename = "NanoCPUs", skip_serializing_if = "is_zero")]
     pub nano_cpus: u64,
-    /// Bytes.
     #[serde(skip_serializing_if = "is_zero")]
     pub memory_bytes: u64,
     /// Maximum number of processes and threads.
@@ -43,7 +42,6 @@ pub struct ReservationResources {
     /// Billionths of a CPU.
     #[serde(rename = "NanoCPUs", skip_serializing_if = "is_zero")]
     pub nano_cpus: u64,
-    /// Bytes.
     #[serde(skip_serializing_if = "is_zero")]
     pub memory_bytes: u64,
     /// Generic resources, such as GPUs.
@@ -67,7 +65,6 @@ pub struct GenericResource {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct NamedResource {
-    /// The kind.
     pub kind: String,
     /// Its name.
     pub value: String,
@@ -77,7 +74,6 @@ pub struct NamedResource {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct DiscreteResource {
-    /// The kind.
     pub kind: String,
     /// The number of items.
     pub value: u64,

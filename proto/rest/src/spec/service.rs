@@ -12,11 +12,8 @@ use crate::error::Unsupported;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct ServiceSpec {
-    /// Its name.
     pub name: String,
-    /// Its labels.
     pub labels: Option<BTreeMap<String, String>>,
-    /// The spec of its tasks.
     pub task_template: TaskSpec,
     /// The number of tasks.
     pub mode: Option<ServiceMode>,

@@ -33,7 +33,6 @@ pub struct TaskSpec {
     /// On which nodes the tasks may run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub placement: Option<Placement>,
-    /// The log driver.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub log_driver: Option<TaskLogDriver>,
     /// Incremented to replace all tasks.

@@ -10,7 +10,6 @@ use crate::{WireError, v1};
 pub struct Certified {
     /// The member's role.
     pub role: NodeRole,
-    /// The certificate, PEM.
     pub certificate_pem: String,
     /// The root certificates that members trust, PEM.
     pub root_pem: String,

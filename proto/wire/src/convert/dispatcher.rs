@@ -50,7 +50,6 @@ message!(BackendChanges { service, changed, gone });
 /// The session that a message belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Session {
-    /// Its id.
     pub id: SessionId,
     /// The time between two heartbeats.
     pub heartbeat_period: Duration,
@@ -59,7 +58,6 @@ pub struct Session {
 /// An update that a manager sends to an agent within a session.
 #[derive(Clone, Debug, PartialEq)]
 pub struct SessionUpdate {
-    /// The session.
     pub session: Session,
     /// True if `assign` lists everything that the node should run.
     pub complete: bool,

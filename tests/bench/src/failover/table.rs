@@ -7,9 +7,6 @@ use anyhow::Result;
 use super::row::Row;
 
 /// Prints the distribution of the samples, all samples, and the verdict.
-///
-/// # Errors
-/// If writing fails.
 pub fn print(out: &mut impl Write, row: &Row) -> Result<()> {
     let samples = &row.samples;
     writeln!(out, "\n{}: {}", row.side, row.title)?;

@@ -10,9 +10,6 @@ use super::row::Row;
 const FAULTS_SHOWN: usize = 20;
 
 /// Prints the findings and faults.
-///
-/// # Errors
-/// If writing fails.
 pub fn print(out: &mut impl Write, row: &Row) -> Result<()> {
     writeln!(out, "\n{}", row.title)?;
     for line in &row.lines {

@@ -25,17 +25,14 @@ use crate::stored_mount::StoredMount;
 pub struct ContainerInfo {
     /// Its id, 64 hexadecimal digits.
     pub id: String,
-    /// Its name.
     pub name: String,
     /// The id of the task that it runs, if any.
     pub task: Option<String>,
     /// The image's name, as the user gave it.
     pub image: String,
-    /// The image's id.
     pub image_id: String,
     /// The command line of its process.
     pub command: Vec<String>,
-    /// Its environment.
     pub environment: Vec<String>,
     /// The working directory of its process.
     pub working_directory: String,
@@ -49,7 +46,6 @@ pub struct ContainerInfo {
     /// Its spec merged with its image's configuration; see [`Self::settings`].
     #[serde(default)]
     pub(crate) settings: Option<Box<Config>>,
-    /// Its labels.
     pub labels: BTreeMap<String, String>,
     /// What is mounted into it.
     pub mounts: Vec<StoredMount>,

@@ -32,7 +32,6 @@ pub struct ContainerState {
     pub exit_code: Option<i32>,
     /// True if the kernel killed it because memory ran out.
     pub oom_killed: bool,
-    /// What went wrong.
     pub error: String,
     /// True when it was killed by a restart of the machine or of the keeper.
     #[serde(default)]

@@ -28,7 +28,6 @@ impl From<&DnsConfig> for StoredDns {
 pub struct NetworkConnection {
     /// The network's id.
     pub network: String,
-    /// The network's name.
     pub name: String,
     /// The container's address.
     pub address: String,

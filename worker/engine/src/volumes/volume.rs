@@ -12,9 +12,7 @@ const ANONYMOUS: &str = "com.docker.volume.anonymous";
 /// One volume of the node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Volume {
-    /// Its name.
     pub name: String,
-    /// Its labels.
     pub labels: Labels,
     /// Options of a mounted file system: `type`, `device` and `o`; empty for a plain directory.
     pub options: Labels,

@@ -21,7 +21,6 @@ pub enum Difference {
     Changed,
     /// It is new.
     Added,
-    /// It was removed.
     Removed,
 }
 

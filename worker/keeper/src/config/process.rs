@@ -20,7 +20,6 @@ pub struct ProcessConfig {
     pub terminal: bool,
     /// Whether standard input stays open for Attach; otherwise it is `/dev/null`.
     pub stdin_open: bool,
-    /// Capabilities.
     pub capabilities: Capabilities,
     /// Whether set-user-ID programs run without extra privileges.
     pub no_new_privileges: bool,

@@ -68,14 +68,12 @@ pub enum DeviceKind {
     All,
     /// Character devices.
     Char,
-    /// Block devices.
     Block,
 }
 
 /// Devices that a container may use.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeviceRule {
-    /// Kind.
     pub kind: DeviceKind,
     /// Major number; `None`: any.
     pub major: Option<u32>,

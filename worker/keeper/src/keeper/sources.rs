@@ -19,7 +19,6 @@ pub(super) enum Source {
     Connection(u64),
     /// Reports of a container's first process.
     Report(String),
-    /// Reports of an exec.
     ExecReport(u64),
     /// Output of a container.
     Output(String, Stream),

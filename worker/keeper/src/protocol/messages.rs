@@ -95,20 +95,11 @@ pub enum Request {
     /// Turns this connection into a stream of events, starting with the containers that have already ended.
     Subscribe,
     /// Stores the descriptors sent along under a name, replacing those stored before.
-    HoldDescriptors {
-        /// Name.
-        name: String,
-    },
+    HoldDescriptors { name: String },
     /// Requests copies of the stored descriptors. Answer: `Descriptors`.
-    TakeDescriptors {
-        /// Name.
-        name: String,
-    },
+    TakeDescriptors { name: String },
     /// Closes the stored descriptors; it is not an error if there are none.
-    DropDescriptors {
-        /// Name.
-        name: String,
-    },
+    DropDescriptors { name: String },
     /// Closes and reopens a container's log file.
     ReopenLog {
         /// Container.

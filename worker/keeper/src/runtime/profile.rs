@@ -33,7 +33,6 @@ pub(super) enum Programs {
 /// A line of the profile that applies: the system call is allowed if all tests hold.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Line {
-    /// Its name.
     pub(super) name: String,
     /// Its number for the requested programs.
     pub(super) number: i64,

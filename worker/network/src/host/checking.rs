@@ -24,7 +24,6 @@ pub(crate) struct Published {
     pub(crate) service: String,
     /// The host's address to connect to.
     pub(crate) address: IpAddr,
-    /// The published port.
     pub(crate) port: u16,
     /// The port in the task.
     pub(crate) target: u16,

@@ -11,7 +11,6 @@ pub(crate) enum Field {
     Link,
     /// A transport protocol.
     Protocol,
-    /// A port.
     Port,
     /// A number of four bytes in host byte order; the `nft` program shows it as a mark.
     Number,

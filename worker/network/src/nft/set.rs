@@ -9,7 +9,6 @@ use crate::netlink::Message;
 pub(crate) enum Value {
     /// No values: it is a set.
     None,
-    /// A verdict.
     Verdict,
     /// Data with these fields.
     Data(&'static [Field]),

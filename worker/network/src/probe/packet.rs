@@ -11,10 +11,7 @@ const HEADERS: usize = 28;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Packet {
     /// A question, which gets an answer.
-    Question {
-        /// Its id.
-        id: u64,
-    },
+    Question { id: u64 },
     /// An answer.
     Answer {
         /// The id of the question.

@@ -21,9 +21,7 @@ pub struct TunnelReport {
 /// Another node with which encrypted packets are exchanged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SealedPeer {
-    /// Its number.
     pub number: u16,
-    /// Its address.
     pub address: Ipv4Addr,
     /// Whether there is a session with it: both nodes completed a handshake within the last three minutes.
     pub connected: bool,

@@ -10,7 +10,6 @@ pub(super) struct CdiFile {
     pub(super) cdi_version: String,
     /// `vendor.com/class`.
     pub(super) kind: String,
-    /// Its devices.
     pub(super) devices: Vec<CdiDevice>,
     /// What every container with one of them gets once.
     pub(super) container_edits: Edits,
@@ -32,7 +31,6 @@ pub(super) struct CdiDevice {
 pub(super) struct Edits {
     /// `NAME=value`.
     pub(super) env: Vec<String>,
-    /// Device nodes.
     pub(super) device_nodes: Vec<DeviceNode>,
     /// Files and directories of the host.
     pub(super) mounts: Vec<CdiMount>,

@@ -19,7 +19,6 @@ pub(crate) enum ContentError {
     Missing {
         /// `secret` or `config`.
         kind: &'static str,
-        /// Its name.
         name: String,
     },
     /// It is a template that cannot be filled in, or the files of the task are too large together.
@@ -27,9 +26,7 @@ pub(crate) enum ContentError {
     Template {
         /// `secret` or `config`.
         kind: &'static str,
-        /// Its name.
         name: String,
-        /// Why.
         reason: String,
     },
     /// Its owner is not given as a number.
@@ -37,7 +34,6 @@ pub(crate) enum ContentError {
     Owner {
         /// `secret` or `config`.
         kind: &'static str,
-        /// Its name.
         name: String,
         /// The text in place of the number.
         number: String,

@@ -68,7 +68,6 @@ pub enum StoredNetwork {
     Bridge,
     /// No network.
     None,
-    /// The host's network.
     Host,
     /// The network of the container with this id.
     Container(String),

@@ -35,12 +35,10 @@ pub struct Restarts {
 /// [`RestartMode`] as stored on disk.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum StoredMode {
-    /// Never.
     #[default]
     Never,
     /// After a failure, at most this often in a row; 0 for no limit.
     OnFailure(u64),
-    /// Always.
     Always,
     /// Always, unless a user has stopped it.
     UnlessStopped,
