@@ -9,9 +9,9 @@ use crate::client::TlsFlags;
 use crate::commands::{Command, refuse_other_daemon};
 use crate::contexts::Choice;
 use crate::failure::Failure;
-use crate::{missing, output};
+use crate::{help, hints, missing, output};
 
-/// A swarm of hosts that runs your compose files.
+/// Runs containers on one host or on a cluster of hosts, from your compose files.
 #[derive(Debug, Parser)]
 #[command(
     name = "skep",
@@ -46,13 +46,23 @@ pub(crate) fn parse() -> Result<Cli, ExitCode> {
             ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => ExitCode::SUCCESS,
             _ => ExitCode::from(2),
         };
-        let words: Vec<String> = std::env::args().collect();
+        let error = match error.kind() {
+            ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
+                help::command().try_get_matches().err().unwrap_or(error)
+            }
+            _ => error,
+        };
+        let words = words();
         match missing::command(&error, &words) {
             Some(text) => output::warning(&text),
             None => drop(error.print()),
         }
         code
     })
+}
+
+fn words() -> Vec<String> {
+    std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect()
 }
 
 impl Cli {
@@ -69,7 +79,8 @@ impl Cli {
                 }
                 let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
                 let runtime = runtime.map_err(|error| Failure::operation("cannot start", error))?;
-                runtime.block_on(Box::pin(command.run(&client)))
+                let Err(failure) = runtime.block_on(Box::pin(command.run(&client))) else { return Ok(()) };
+                Err(runtime.block_on(hints::with_similar_names(&client, hints::with_flag(failure, &words()))))
             }
         }
     }

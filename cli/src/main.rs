@@ -9,6 +9,7 @@
 //! progress/     waits until the swarm has done what was asked
 //! output/       tables, JSON, templates
 //! failure.rs    errors and exit codes; access.rs: how to reach the daemon
+//! help/         groups and examples for --help; hints/: adds flags and similar names to errors
 //! name_service.rs   host names, without the C library
 //! surface/      checks that what programs rely on stays as it is
 //! ```
@@ -21,6 +22,8 @@ mod config_directory;
 mod contexts;
 mod entry;
 mod failure;
+mod help;
+mod hints;
 mod missing;
 mod name_service;
 mod output;

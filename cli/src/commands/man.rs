@@ -3,9 +3,8 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use clap::{Args, Command, CommandFactory};
+use clap::{Args, Command};
 
-use crate::cli::Cli;
 use crate::failure::Failure;
 
 /// Write a manual page for each command into a directory.
@@ -20,9 +19,7 @@ impl Man {
     pub(crate) fn run(self) -> Result<(), Failure> {
         let failed = |error| Failure::file(&self.dir, error);
         std::fs::create_dir_all(&self.dir).map_err(failed)?;
-        let mut root = Cli::command().disable_help_subcommand(true);
-        root.build();
-        write(&root, &self.dir).map_err(failed)
+        write(&crate::help::for_manual(), &self.dir).map_err(failed)
     }
 }
 

@@ -8,11 +8,8 @@ use skep_rest::{Node, Service, Task, TaskStatus};
 use crate::client::{Client, Filters, Query};
 use crate::failure::Failure;
 use crate::output::{
-    Listing, ListingFlags, Row, ago, capitalised, ellipsis, image_name, natural, short_id, task_ports,
+    Listing, ListingFlags, Row, ago, capitalised, image_name, natural, short_id, task_ports,
 };
-
-/// Maximum length of an error in the table, in characters.
-const ERROR_SHORT: usize = 30;
 
 /// Flags for lists of tasks.
 #[derive(Debug, Args)]
@@ -82,8 +79,7 @@ impl TaskFlags {
         let id = if self.no_trunc { task.id.clone() } else { short_id(&task.id) };
         let error = match status.err.as_str() {
             "" => String::new(),
-            error if self.no_trunc => format!("\"{error}\""),
-            error => format!("\"{}\"", ellipsis(error, ERROR_SHORT)),
+            error => format!("\"{error}\""),
         };
         vec![
             ("ID", id),
@@ -169,6 +165,6 @@ mod tests {
         let rows = line.tasks.rows(tasks, &names);
         let shown: Vec<&str> = rows.iter().map(|row| row[2].1.as_str()).collect();
         assert_eq!(shown, ["web.1", "web.2", " \\_ web.2", "web.10"]);
-        assert_eq!(rows[2][7].1, format!("\"{}…\"", "x".repeat(29)));
+        assert_eq!(rows[2][7].1, format!("\"{long}\""));
     }
 }

@@ -26,7 +26,8 @@ const CUT: [&str; 11] = [
 ];
 
 /// Pads the cells of a table, whose first line has the headers, to fit this many characters as well as possible:
-/// columns without content are left out, columns move together, and long texts are cut.
+/// columns without content are left out, columns move together, and long texts are cut. An error that does not fit
+/// is repeated in full below its row.
 pub(super) fn fitted(mut lines: Vec<Vec<String>>, width: usize) -> Vec<String> {
     let columns = lines.iter().map(Vec::len).min().unwrap_or_default();
     let is_empty = |column: &usize| {
@@ -49,11 +50,17 @@ pub(super) fn fitted(mut lines: Vec<Vec<String>>, width: usize) -> Vec<String> {
     cut(&mut widths, width, CUT_LAST_MIN, |column| {
         headers.get(column).is_some_and(|header| header == CUT_LAST)
     });
+    let errors = headers.iter().position(|header| header == "ERROR");
     let show = |cells: Vec<String>| {
+        let cut_error = errors.and_then(|column| {
+            cells.get(column).filter(|_| Some(&length(&cells, column)) > widths.get(column))
+        });
+        let below = cut_error.map(|error| format!("    {error}"));
         let cells = cells.iter().zip(&widths).map(|(cell, width)| padded(&ellipsis(cell, *width), *width));
-        cells.collect::<Vec<_>>().join(&" ".repeat(NARROW_GAP)).trim_end().to_owned()
+        let row = cells.collect::<Vec<_>>().join(&" ".repeat(NARROW_GAP)).trim_end().to_owned();
+        std::iter::once(row).chain(below)
     };
-    lines.into_iter().map(show).collect()
+    lines.into_iter().flat_map(show).collect()
 }
 
 /// Takes characters from the widest of these columns until all fit the width, or none is longer than `min`.
@@ -92,6 +99,13 @@ v9q2huhuffep| \\_ hello_web.1|skep/whoami:latest|node1|Shutdown|Failed 2 minutes
         let lines = fitted(table(containers), 100);
         assert!(lines.iter().all(|line| line.chars().count() <= 100), "{lines:#?}");
         assert!(lines[1].contains("hello_web.1."), "{lines:#?}");
+    }
+
+    #[test]
+    fn no_error_is_lost() {
+        let error = "no suitable node (volume shop_data is on host2, which is down)";
+        let lines = fitted(table(&format!("NAME|ERROR\ndb.1|{error}\nweb.1|short")), 30);
+        assert_eq!(lines[1..], ["db.1   no suitable node (volu…", &format!("    {error}"), "web.1  short"]);
     }
 
     #[test]

@@ -23,6 +23,6 @@ mod table_test;
 
 pub(crate) use check::{check, settle, switch};
 pub(crate) use file::FILE;
-pub(crate) use suggestion::nearest;
+pub use suggestion::nearest;
 
 use key::{Key, Shape, Use, honoured, ignored, refused};

@@ -4,7 +4,7 @@
 const WORD_BYTES_MAX: usize = 64;
 
 /// The most similar word, if at most two characters differ.
-pub(crate) fn nearest<'a>(word: &str, words: &[&'a str]) -> Option<&'a str> {
+pub fn nearest<'a>(word: &str, words: &[&'a str]) -> Option<&'a str> {
     let near = words
         .iter()
         .filter(|known| word.len() <= WORD_BYTES_MAX && known.len().abs_diff(word.chars().count()) <= 2)

@@ -1,0 +1,108 @@
+//! Examples for the help of everyday commands.
+
+/// Each command with its examples, both without the program's name.
+pub(super) const EXAMPLES: &[(&str, &[&str])] = &[
+    ("up", &["up", "up -f compose.yml -f production.yml --name shop"]),
+    ("down", &["down", "down shop"]),
+    ("why", &["why shop_web", "why shop_web.2"]),
+    ("doctor", &["doctor", "doctor --repair"]),
+    ("dashboard", &["dashboard --open", "-H ssh://ann@node1.example.com dashboard --read-only"]),
+    ("top", &["top"]),
+    ("logs", &["logs -f shop", "logs --since 10m shop_web"]),
+    ("exec", &["exec -it shop_db.1 sh"]),
+    ("start", &["start shop"]),
+    ("stop", &["stop shop_db"]),
+    ("restart", &["restart shop_web"]),
+    ("inspect", &["inspect --format '{{.Spec.Mode}}' shop_web"]),
+    ("events", &["events --since 1h --filter type=service"]),
+    ("run", &["run --rm -it alpine sh", "run -d --name web -p 8080:80 nginx"]),
+    ("ps", &["ps -a"]),
+    ("build", &["build -t shop/web:1.4 .", "build web"]),
+    ("pull", &["pull nginx:1.27"]),
+    ("push", &["push registry.example.com/shop/web:1.4"]),
+    ("login", &["login -u ann registry.example.com"]),
+    ("cp", &["cp web:/etc/nginx/nginx.conf ."]),
+    ("daemon", &["daemon --label rack=7 --metrics-addr 127.0.0.1:9323"]),
+    ("completion", &["completion bash"]),
+    (
+        "stack deploy",
+        &[
+            "stack deploy -c compose.yml shop",
+            "stack deploy -c compose.yml --with-registry-auth --prune shop",
+        ],
+    ),
+    ("stack config", &["stack config", "stack config -c compose.yml -c production.yml"]),
+    ("stack import", &["stack import --from unix:///var/run/docker.sock stacks"]),
+    ("stack ls", &["stack ls"]),
+    ("stack ps", &["stack ps --filter desired-state=running shop"]),
+    ("stack services", &["stack services shop"]),
+    ("stack rm", &["stack rm --detach=false shop"]),
+    (
+        "service create",
+        &[
+            "service create --name web --replicas 3 -p 8080:80 nginx",
+            "service create --name migrate --mode replicated-job shop/web:1.4 ./migrate",
+        ],
+    ),
+    (
+        "service update",
+        &[
+            "service update --image shop/web:1.5 shop_web",
+            "service update --env-add LOG=debug --update-order start-first shop_web",
+        ],
+    ),
+    ("service rollback", &["service rollback shop_web"]),
+    ("service restart", &["service restart shop_web"]),
+    ("service scale", &["service scale shop_web=5 shop_worker=2"]),
+    ("service ls", &["service ls --filter name=shop"]),
+    ("service ps", &["service ps shop_web"]),
+    ("service logs", &["service logs -f --tail 100 shop_web"]),
+    ("service exec", &["service exec shop_db pg_dump -U postgres shop"]),
+    ("service inspect", &["service inspect --pretty shop_web"]),
+    ("service rm", &["service rm shop_web"]),
+    ("service rebalance", &["service rebalance --dry-run"]),
+    ("swarm init", &["swarm init --advertise-addr eth1"]),
+    ("swarm join", &["swarm join --token SWMTKN-1-... 192.0.2.1:2377"]),
+    ("swarm join-token", &["swarm join-token worker", "swarm join-token --rotate manager"]),
+    ("swarm backup", &["swarm backup --images images.tar swarm.backup"]),
+    ("swarm restore", &["swarm restore swarm.backup"]),
+    ("swarm leave", &["swarm leave"]),
+    ("node ls", &["node ls --filter role=manager"]),
+    ("node ps", &["node ps host2"]),
+    ("node update", &["node update --availability drain host3", "node update --label-add zone=a host2"]),
+    ("node promote", &["node promote host2 host3"]),
+    ("node demote", &["node demote host3"]),
+    ("node rm", &["node rm host3"]),
+    ("secret create", &["secret create db_password ./password.txt"]),
+    ("secret update", &["secret update --update-from ./new-password.txt db_password"]),
+    ("config create", &["config create nginx.conf ./nginx.conf"]),
+    ("config update", &["config update --update-from ./nginx.conf nginx.conf"]),
+    (
+        "network create",
+        &["network create --attachable shared", "network create -o encrypted --internal backend"],
+    ),
+    ("volume ls", &["volume ls --swarm"]),
+    ("context create", &["context create prod --docker host=ssh://ann@node1.example.com"]),
+    ("system prune", &["system prune -a --filter until=168h"]),
+];
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory;
+
+    use super::EXAMPLES;
+    use crate::cli::Cli;
+
+    #[test]
+    fn each_example_is_a_valid_use_of_its_command() {
+        for (command, line) in
+            EXAMPLES.iter().flat_map(|(command, lines)| lines.iter().map(move |line| (command, line)))
+        {
+            let words = skep_compose::split_command(&format!("skep {line}")).unwrap();
+            let parsed =
+                Cli::command().try_get_matches_from(words).unwrap_or_else(|error| panic!("{line}: {error}"));
+            let path = std::iter::successors(parsed.subcommand(), |(_, inner)| inner.subcommand());
+            assert_eq!(path.map(|(name, _)| name).collect::<Vec<_>>().join(" "), *command);
+        }
+    }
+}

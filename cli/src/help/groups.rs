@@ -1,0 +1,72 @@
+//! The groups in which `skep --help` lists the commands.
+
+use clap::Command;
+
+const GROUPS: &[(&str, &[&str])] = &[
+    ("Deploy", &["up", "down", "stack", "service", "secret", "config", "start", "stop", "restart"]),
+    ("Monitor and troubleshoot", &["why", "doctor", "dashboard", "top", "logs", "exec", "events", "inspect"]),
+    ("Manage the swarm", &["swarm", "node", "network", "volume", "context"]),
+    (
+        "Images",
+        &[
+            "build", "pull", "push", "login", "logout", "images", "tag", "rmi", "history", "save", "load",
+            "import", "image", "builder",
+        ],
+    ),
+    (
+        "Containers on this host",
+        &[
+            "run",
+            "ps",
+            "create",
+            "attach",
+            "stats",
+            "cp",
+            "port",
+            "diff",
+            "export",
+            "commit",
+            "rename",
+            "update",
+            "pause",
+            "unpause",
+            "wait",
+            "kill",
+            "rm",
+            "container",
+        ],
+    ),
+    ("This host", &["daemon", "system", "info", "version", "completion"]),
+];
+
+/// The layout of the top-level help, in clap's template syntax.
+pub(super) fn template(root: &Command) -> String {
+    let style = root.get_styles().get_header();
+    let mut text = String::from("{about}\n\n{usage-heading} {usage}\n");
+    for (title, names) in GROUPS {
+        text.push_str(&format!("\n{style}{title}:{style:#}\n"));
+        for name in *names {
+            let about = root.find_subcommand(name).and_then(Command::get_about).map(ToString::to_string);
+            text.push_str(&format!("  {name:<12}{}\n", about.unwrap_or_default()));
+        }
+    }
+    text + &format!(
+        "\n{style}Options:{style:#}\n{{options}}\n\nRun 'skep COMMAND --help' for a command's options and examples."
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_command_is_in_one_group() {
+        let root = crate::help::command();
+        let shown = root.get_subcommands().filter(|command| !command.is_hide_set()).map(Command::get_name);
+        let mut shown: Vec<&str> = shown.filter(|name| *name != "help").collect();
+        let mut grouped: Vec<&str> = GROUPS.iter().flat_map(|group| group.1).copied().collect();
+        shown.sort_unstable();
+        grouped.sort_unstable();
+        assert_eq!(grouped, shown);
+    }
+}

@@ -1,0 +1,110 @@
+//! Suggests the service, stack or node that was probably meant when a name is not found.
+
+use skep_model::STACK_LABEL;
+use skep_rest::{Node, Service};
+
+use crate::client::Client;
+use crate::failure::Failure;
+
+/// The most names that are suggested for one.
+const SUGGESTIONS_MAX: usize = 3;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Wanted {
+    Service,
+    Stack,
+    Node,
+    /// A container, task, service or stack.
+    Anything,
+}
+
+/// What precedes and follows a name that was not found. The API has no field for it, and these are Docker's words.
+const MESSAGES: [(&str, &str, Wanted); 7] = [
+    ("service ", " not found", Wanted::Service),
+    ("no such service: ", "", Wanted::Service),
+    ("nothing found in stack: ", "", Wanted::Stack),
+    ("node ", " not found", Wanted::Node),
+    ("no such task, service or stack: ", "", Wanted::Anything),
+    ("No such container: ", "", Wanted::Anything),
+    ("No such object: ", "", Wanted::Anything),
+];
+
+/// Adds a line with similar names, if the failure says that one was not found.
+pub(crate) async fn with_similar_names(client: &Client, mut failure: Failure) -> Failure {
+    if let Failure::Daemon { message, .. } | Failure::NotRun { message, .. } | Failure::Invalid(message) =
+        &mut failure
+        && let Some((name, wanted)) = message.lines().find_map(missing)
+    {
+        let known = names(client, wanted).await.unwrap_or_default();
+        let similar = similar(name, &known);
+        if !similar.is_empty() {
+            message.push_str(&format!("\nDid you mean {}?", similar.join(" or ")));
+        }
+    }
+    failure
+}
+
+fn missing(line: &str) -> Option<(&str, Wanted)> {
+    MESSAGES.iter().find_map(|(before, after, wanted)| {
+        let name = line.split_once(before)?.1.strip_suffix(after)?;
+        (!name.contains(' ')).then_some((name, *wanted))
+    })
+}
+
+async fn names(client: &Client, wanted: Wanted) -> Result<Vec<String>, Failure> {
+    if wanted == Wanted::Node {
+        let nodes: Vec<Node> = client.get("/nodes").await?;
+        return Ok(nodes.into_iter().map(|node| node.description.hostname).collect());
+    }
+    let mut names = Vec::new();
+    for service in client.get::<Vec<Service>>("/services").await? {
+        let stack = service.spec.labels.iter().flatten().find(|(key, _)| *key == STACK_LABEL);
+        names.extend(stack.filter(|_| wanted != Wanted::Service).map(|(_, stack)| stack.clone()));
+        names.extend((wanted != Wanted::Stack).then_some(service.spec.name));
+    }
+    names.sort();
+    names.dedup();
+    Ok(names)
+}
+
+/// The services that have this name within their stacks, or else the name with the fewest typing errors.
+fn similar<'a>(name: &str, known: &'a [String]) -> Vec<&'a str> {
+    let known: Vec<&str> = known.iter().map(String::as_str).collect();
+    // The command takes another kind of object.
+    if known.contains(&name) {
+        return Vec::new();
+    }
+    let name = name.to_lowercase();
+    let suffix = format!("_{name}");
+    let mut similar: Vec<&str> =
+        known.iter().copied().filter(|other| other.ends_with(&suffix)).take(SUGGESTIONS_MAX).collect();
+    if similar.is_empty() {
+        similar.extend(skep_compose::nearest(&name, &known));
+    }
+    similar
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_name_is_read_from_the_message() {
+        assert_eq!(
+            missing("Error response from daemon: service web not found"),
+            Some(("web", Wanted::Service))
+        );
+        assert_eq!(missing("nothing found in stack: shopp"), Some(("shopp", Wanted::Stack)));
+        assert_eq!(missing("service web: network a not found"), None);
+    }
+
+    #[test]
+    fn short_names_and_typing_errors_are_recognised() {
+        let known = ["blog_web", "shop", "shop_db", "shop_web"].map(str::to_owned);
+        assert_eq!(similar("web", &known), ["blog_web", "shop_web"]);
+        for (typed, meant) in [("shop-web", "shop_web"), ("shopp", "shop"), ("Shop_DB", "shop_db")] {
+            assert_eq!(similar(typed, &known), [meant]);
+        }
+        assert!(similar("mail", &known).is_empty() && similar("shop", &known).is_empty());
+    }
+}
