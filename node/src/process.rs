@@ -1,5 +1,5 @@
 //! Prepares the daemon's process, and returns free memory to the kernel.
-#![expect(unsafe_code, reason = "glibc's allocator is steered by calls of C's")]
+#![expect(unsafe_code, reason = "tuning glibc's allocator needs FFI calls")]
 
 use std::time::Duration;
 

@@ -24,7 +24,7 @@ pub(crate) struct TlsFlags {
     /// The key of your certificate [default: key.pem in SKEP_CERT_PATH].
     #[arg(long, value_name = "FILE")]
     tlskey: Option<PathBuf>,
-    /// Use TLS and verify the daemon. Always the case with tcp:// addresses.
+    /// Use TLS and verify the daemon (always on for tcp:// addresses).
     #[arg(long)]
     tlsverify: bool,
 }

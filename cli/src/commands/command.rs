@@ -12,7 +12,7 @@ use crate::failure::Failure;
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub(crate) enum Command {
-    /// Deploy a compose file on this host and wait until it runs. Starts a daemon and a swarm if needed.
+    /// Deploy a compose file and wait until it runs; starts a daemon and a swarm if needed.
     Up(up::Up),
     /// Remove a stack and wait until its tasks are gone.
     Down(down::Down),
@@ -59,13 +59,13 @@ pub(crate) enum Command {
     Inspect(inspect::Inspect),
     #[command(flatten)]
     OfImages(image::Shortcut),
-    /// Show the swarm in a browser.
+    /// Open a web dashboard of the swarm.
     Dashboard(dashboard::Dashboard),
     /// Check the swarm for problems, and show how to fix them.
     Doctor(doctor::Doctor),
     /// Explain the state of a task, service or stack.
     Why(why::Why),
-    /// Manage the data of this node.
+    /// Show disk usage, prune data, and drain or restart this node.
     #[command(subcommand)]
     System(system::Command),
     /// Show the versions of client and daemon.

@@ -10,7 +10,7 @@ use crate::failure::Failure;
 /// Certificates for the daemon's TCP ports.
 #[derive(Clone, Debug, Default, Args)]
 pub(super) struct DaemonTls {
-    /// Verify clients on TCP ports. Always the case.
+    /// Verify clients on TCP ports (always on).
     #[arg(long = "tlsverify")]
     pub(super) verify: bool,
     /// CA that signs the certificates of clients on TCP ports.

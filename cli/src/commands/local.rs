@@ -9,12 +9,12 @@ use crate::failure::Failure;
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub(crate) enum Local {
-    /// Manage contexts: daemons with names.
+    /// Manage contexts: named connections to daemons.
     #[command(subcommand)]
     Context(context::Command),
-    /// Print a script that makes a shell complete commands, flags and names.
+    /// Generate a shell completion script.
     Completion(completion::script::Completion),
-    /// Print what may follow on an unfinished command line.
+    /// Print completions for a partial command line.
     #[command(hide = true)]
     Complete(completion::complete::Complete),
     /// Write a manual page for each command into a directory.

@@ -47,7 +47,7 @@ pub(crate) enum Shortcut {
     Port(container::port::Port),
     /// Rename a container.
     Rename(container::rename::Rename),
-    /// Show nodes, services and tasks by what they use, or the processes of a container.
+    /// Show live resource usage of the swarm, or the processes of a container.
     Top(super::top::Top),
     /// Unpause all processes within containers.
     Unpause(container::unpause::Unpause),

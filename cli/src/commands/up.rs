@@ -17,7 +17,7 @@ use crate::failure::Failure;
 use crate::output;
 use crate::start::start_daemon;
 
-/// Deploy a compose file on this host and wait until it runs. Starts a daemon and a swarm if needed.
+/// Deploy a compose file and wait until it runs; starts a daemon and a swarm if needed.
 #[derive(Debug, Args)]
 pub(crate) struct Up {
     #[command(flatten)]
@@ -35,7 +35,7 @@ pub(crate) struct Up {
     /// daemon is started. Can be repeated.
     #[arg(long = "node-generic-resource", value_name = "KIND=VALUE")]
     generic: Vec<String>,
-    /// Do not build images, even if the file says how.
+    /// Do not build images, even for services with a `build` section.
     #[arg(long)]
     no_build: bool,
     /// Compose file, a directory that contains one, or - for standard input [default: this directory, or the nearest

@@ -191,7 +191,7 @@ fn timed_out(services: &[ServiceProgress], timeout: Duration) -> Failure {
     });
     let reported: Vec<String> = reported.collect();
     Failure::TimedOut(format!(
-        "Not converged after {seconds} s: {}. The swarm keeps working on it. More: skep why {}",
+        "Not ready after {seconds} s: {}. The swarm keeps working on it. More: skep why {}",
         reported.join("; "),
         first.name
     ))

@@ -65,7 +65,7 @@ impl ControlApi {
                 if node.manager.is_some() || node.spec.role == NodeRole::Manager {
                     return Err(ControlError::Precondition(format!(
                         "node {} is a cluster manager and is a member of the raft cluster. It must be demoted to worker \
-                         before removal",
+                         before removal: run 'skep node demote {reference}' first",
                         node.id
                     )));
                 }

@@ -27,7 +27,7 @@ use crate::images::ImageCatalogue;
 use crate::relay::CallQueue;
 
 /// The status message of a node that is about to stop.
-const LEAVING: &str = "the node is stopping in order";
+const LEAVING: &str = "the node is shutting down gracefully";
 /// Maximum number of updates queued for a slow agent.
 const UPDATES_QUEUED: usize = 4;
 

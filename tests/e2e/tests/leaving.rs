@@ -49,7 +49,7 @@ mod tests {
         load.stop();
         let status = "{{.Status.State}}: {{.Status.Message}}";
         let status = cluster.host(0).skep(&["node", "inspect", "-f", status, "host2"]).ok();
-        assert_eq!(status, "down: the node is stopping in order\n");
+        assert_eq!(status, "down: the node is shutting down gracefully\n");
 
         let host = cluster.host_mut(LEAVING);
         host.stop_daemon();

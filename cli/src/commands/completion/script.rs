@@ -5,7 +5,7 @@ use clap::{Args, ValueEnum};
 use crate::failure::Failure;
 use crate::output;
 
-/// Print a script that makes a shell complete commands, flags and names.
+/// Generate a shell completion script.
 ///
 /// Load it in the current shell:{n}
 ///   bash: source <(skep completion bash){n}

@@ -79,10 +79,10 @@ pub(super) struct Flags {
     /// Signal to stop the container.
     #[arg(long, value_name = "SIGNAL")]
     stop_signal: Option<String>,
-    /// Seconds to wait after the stop signal before SIGKILL; -1 for the longest time.
+    /// Seconds to wait after the stop signal before SIGKILL; -1 for the maximum (one day).
     #[arg(long, value_name = "SECONDS", allow_negative_numbers = true)]
     stop_timeout: Option<i64>,
-    /// Publish all ports that the image names to free ports of this host.
+    /// Publish all exposed ports on free ports of this host.
     #[arg(short = 'P', long)]
     publish_all: bool,
     /// Expose a port, which --publish-all publishes.

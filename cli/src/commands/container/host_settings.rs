@@ -32,13 +32,13 @@ pub(super) struct HostSettings {
     /// Block IO weight (relative device weight), between 10 and 1000.
     #[arg(long, value_name = "PATH:NUMBER", value_parser = weight)]
     blkio_weight_device: Vec<WeightDevice>,
-    /// Let the container wait for memory instead of killing its processes. Only with control groups of version 1.
+    /// Disable the OOM killer (cgroup v1 only).
     #[arg(long)]
     oom_kill_disable: bool,
     /// Cgroup namespace to use: host, or private.
     #[arg(long, value_name = "MODE")]
     cgroupns: Option<String>,
-    /// User namespace to use: host, which is always so.
+    /// User namespace to use; only host is supported.
     #[arg(long, value_name = "MODE")]
     userns: Option<String>,
     /// Optional volume driver for the container: local.

@@ -23,7 +23,7 @@ pub(super) struct Settings {
     /// Drop Linux capabilities.
     #[arg(long, value_name = "CAPABILITY")]
     cap_drop: Vec<String>,
-    /// Security options: no-new-privileges, seccomp=FILE (a profile of system calls) or unconfined, apparmor=PROFILE or
+    /// Security options: no-new-privileges, seccomp=FILE (a seccomp profile) or unconfined, apparmor=PROFILE or
     /// unconfined, systempaths=unconfined.
     #[arg(long, value_name = "OPTION")]
     security_opt: Vec<String>,

@@ -21,10 +21,10 @@ pub(super) struct Shares {
     /// CPU shares (relative weight).
     #[arg(short, long, value_name = "NUMBER")]
     cpu_shares: Option<u64>,
-    /// Microseconds of CPU time in each period.
+    /// CPU CFS quota, in microseconds.
     #[arg(long, value_name = "NUMBER", allow_hyphen_values = true)]
     cpu_quota: Option<i64>,
-    /// That period, in microseconds.
+    /// CPU CFS period, in microseconds.
     #[arg(long, value_name = "NUMBER")]
     cpu_period: Option<u64>,
     /// CPUs in which to allow execution.

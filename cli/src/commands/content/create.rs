@@ -16,7 +16,7 @@ pub(crate) struct Create {
     /// Labels.
     #[arg(short, long, value_name = "KEY[=VALUE]")]
     label: Vec<String>,
-    /// Fill in templates in the content for each task: golang is the only driver.
+    /// Render the content as a template for each task; golang is the only driver.
     #[arg(long, value_name = "DRIVER", value_parser = ["golang"])]
     template_driver: Option<String>,
     /// Docker's flag for external secret stores, which Skep does not support.

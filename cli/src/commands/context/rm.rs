@@ -9,7 +9,7 @@ use crate::output;
 /// Remove one or more contexts.
 #[derive(Debug, Args)]
 pub(crate) struct Rm {
-    /// Remove the context also if it is in use.
+    /// Remove the context even if it is in use.
     #[arg(short, long)]
     force: bool,
     /// Names of contexts.

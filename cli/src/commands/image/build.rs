@@ -37,10 +37,10 @@ pub(crate) struct Build {
     /// Secret to expose to the build: id=NAME[,src=FILE|,env=VARIABLE].
     #[arg(long, value_name = "FIELDS")]
     pub(super) secret: Vec<String>,
-    /// Do not use the results of earlier builds.
+    /// Do not use the build cache.
     #[arg(long)]
     pub(super) no_cache: bool,
-    /// Always pull the images that the build starts from.
+    /// Always pull base images.
     #[arg(long)]
     pub(super) pull: bool,
     /// Network of the RUN instructions: default, none or host.

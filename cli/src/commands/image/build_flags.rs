@@ -30,10 +30,10 @@ pub(super) struct DockerFlags {
     /// Not supported.
     #[arg(long, hide = true)]
     build_context: Vec<String>,
-    /// Always so: the image is stored on the node.
+    /// Accepted for compatibility: the image is always stored on the node.
     #[arg(long, hide = true)]
     load: bool,
-    /// Always so: no container is left.
+    /// Accepted for compatibility: intermediate containers are always removed.
     #[arg(long, hide = true, alias = "force-rm", num_args = 0..=1, require_equals = true, default_missing_value = "true", overrides_with = "rm")]
     rm: Option<bool>,
 }

@@ -33,7 +33,7 @@ pub(crate) enum Command {
     Rm(rm::Rm),
     /// Save one or more images to a tar archive, or to standard output.
     Save(save::Save),
-    /// Add another name to an image.
+    /// Tag an image with another name.
     Tag(tag::Tag),
 }
 

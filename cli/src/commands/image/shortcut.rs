@@ -30,7 +30,7 @@ pub(crate) enum Shortcut {
     Save(save::Save),
     /// Show the steps that built an image, newest first.
     History(history::History),
-    /// Add another name to an image.
+    /// Tag an image with another name.
     Tag(tag::Tag),
     /// Log in to a registry.
     Login(login::Login),

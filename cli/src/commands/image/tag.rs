@@ -6,7 +6,7 @@ use skep_model::ImageName;
 use crate::client::{Client, Nothing, Query};
 use crate::failure::Failure;
 
-/// Add another name to an image.
+/// Tag an image with another name.
 #[derive(Debug, Args)]
 pub(crate) struct Tag {
     /// Name or id of an image.

@@ -9,7 +9,7 @@ use crate::failure::Failure;
 /// Disconnect a container from a network.
 #[derive(Debug, Args)]
 pub(crate) struct Disconnect {
-    /// Has no effect: what does not answer is disconnected anyway.
+    /// Accepted for compatibility: the container is always disconnected.
     #[arg(short, long)]
     force: bool,
     /// Name or id of the network.

@@ -14,7 +14,7 @@ pub(crate) struct RegistryFlags {
     /// Do not query the registry to resolve image digest and supported platforms.
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true", value_name = "BOOL")]
     no_resolve_image: Option<bool>,
-    /// Send registry authentication details to swarm agents.
+    /// Send your registry credentials to the nodes.
     #[arg(long)]
     with_registry_auth: bool,
 }

@@ -15,7 +15,7 @@ use crate::progress::{Goal, converge};
 /// Scale one or more replicated services.
 #[derive(Debug, Args)]
 pub(crate) struct Scale {
-    /// Exit immediately instead of waiting for the service to converge.
+    /// Exit immediately instead of waiting until the service is running as requested.
     #[arg(short, long, num_args = 0..=1, require_equals = true, default_value = "false", default_missing_value = "true")]
     detach: bool,
     /// Maximum time to wait for each service.
@@ -64,8 +64,7 @@ pub(crate) fn set_replicas(spec: &mut ServiceSpec, replicas: u64) -> Result<(), 
 }
 
 fn read(word: &str) -> Result<(&str, u64), Failure> {
-    let wrong =
-        || Failure::Invalid(format!("invalid scale specifier '{word}': use SERVICE=REPLICAS, e.g. web=3"));
+    let wrong = || Failure::Invalid(format!("invalid argument '{word}': use SERVICE=REPLICAS, e.g. web=3"));
     let (name, replicas) = word.split_once('=').ok_or_else(wrong)?;
     Ok((name, replicas.parse().map_err(|_| wrong())?))
 }

@@ -22,7 +22,7 @@ pub(crate) struct Deploy {
     /// Stack file, or - for standard input. Can be repeated; later files override earlier ones.
     #[arg(short, long, value_name = "FILE", required = true)]
     compose_file: Vec<PathBuf>,
-    /// Build the images for which the file says how, also those with a name of their own.
+    /// Build every service that has a `build` section, even if it sets `image`.
     #[arg(long)]
     build: bool,
     /// Remove services that are no longer in the file.
@@ -34,7 +34,7 @@ pub(crate) struct Deploy {
     /// Send your registry logins to the nodes, so that they can pull the images.
     #[arg(long)]
     with_registry_auth: bool,
-    /// Exit immediately instead of waiting for the services to converge.
+    /// Exit immediately instead of waiting until the services are running as requested.
     #[arg(short, long, num_args = 0..=1, require_equals = true, default_value = "false", default_missing_value = "true")]
     detach: bool,
     /// Suppress progress output.

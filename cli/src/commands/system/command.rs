@@ -21,7 +21,7 @@ pub(crate) enum Command {
     Info(info::Info),
     /// Remove unused data.
     Prune(prune::Prune),
-    /// Remove all that Skep has on this host, except for the program.
+    /// Remove everything that Skep has created on this host, except the binary.
     #[command(hide = true)]
     Purge(purge::Purge),
     Restart(restart::Restart),

@@ -9,7 +9,8 @@ use crate::output;
 
 /// Move this node's tasks to other nodes and stop its containers, before the host shuts down.
 ///
-/// The node takes part again when its daemon starts. Containers with a restart policy then start, too.
+/// Tasks with a local volume stop and wait for this node. Unlike "node update --availability drain", this lasts only until
+/// the daemon starts again; containers with a restart policy then start, too.
 #[derive(Debug, Args)]
 pub(crate) struct Drain {}
 

@@ -9,7 +9,7 @@ use crate::failure::Failure;
 const WARNING: &str = "This will end the daemon and all containers on this host, and delete all of Skep's data here,\n\
                        including volumes, images and the membership in a swarm.";
 
-/// Remove all that Skep has on this host, except for the program.
+/// Remove everything that Skep has created on this host, except the binary.
 #[derive(Debug, Args)]
 pub(crate) struct Purge {
     /// Keep the data: containers and the swarm come back with the next daemon.

@@ -108,7 +108,7 @@ async fn what_is_not_to_be_had_is_refused_and_leaves_nothing() {
     };
     assert_eq!(
         said(NODE, &wish("c", &["open", "closed"])).await,
-        "Could not attach to network closed: network closed not manually attachable"
+        "Could not attach to network closed: network closed not manually attachable: only a network that was created with --attachable takes standalone containers"
     );
     assert_eq!(said(NODE, &wish("c", &["nowhere"])).await, "network nowhere not found");
     assert!(said(NodeId::new(9), &wish("c", &["open"])).await.contains("is not part of the swarm"));

@@ -14,7 +14,9 @@ pub enum AttachmentError {
     #[error("network {0} not found")]
     NoNetwork(String),
     /// The network does not accept standalone containers.
-    #[error("Could not attach to network {0}: network {0} not manually attachable")]
+    #[error(
+        "Could not attach to network {0}: network {0} not manually attachable: only a network that was created with --attachable takes standalone containers"
+    )]
     NotAttachable(String),
     /// A name is invalid.
     #[error(transparent)]

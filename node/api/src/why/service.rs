@@ -80,7 +80,7 @@ fn verdict_of(verdict: &Verdict, volume: Option<&String>) -> WhyNode {
                 .map(|volume| format!("; only for a new slot, as it lacks volume {volume}"))
                 .unwrap_or_default();
             format!(
-                "is choice {rank}{lacks}; tasks on it: {} of this service, {} in total{failures}",
+                "ranks no. {rank}{lacks}; tasks on it: {} of this service, {} in total{failures}",
                 usage.service_tasks, usage.tasks
             )
         }
@@ -177,19 +177,14 @@ fn chain(service: &Service) -> Vec<WhyLink> {
         }
         if let Some(failure) = update.first_failure.as_deref() {
             let task = failure.task.map(|task| task.to_string()).unwrap_or_default();
-            let failures = match update.failures {
-                1 => "1 task".to_owned(),
-                count => format!("{count} tasks"),
+            let what = match update.failures {
+                0 | 1 => format!("task {task} failed during the update: {}", failure.error),
+                count => format!("{count} tasks failed during the update, first {task}: {}", failure.error),
             };
-            let what = format!("{failures} failed in the update, task {task} first: {}", failure.error);
             chain.push(link(update.completed_at.unwrap_or(update.started_at), "orchestrator", what));
         }
         if let Some(at) = update.completed_at {
-            chain.push(link(
-                at,
-                "orchestrator",
-                format!("the update is {}: {}", update.state, update.message),
-            ));
+            chain.push(link(at, "orchestrator", update.message.clone()));
         }
     }
     chain

@@ -126,10 +126,10 @@ fn made_because(view: &View, history: &TaskHistory) -> String {
     let ended = match task.or_else(record) {
         None => "which has been removed".to_owned(),
         Some((status, _)) if !status.error.is_empty() => {
-            format!("which is {}: {}", status.state, status.error)
+            format!("whose state is {}: {}", status.state, status.error)
         }
         Some((_, Some(dismissal))) => format!("which had to stop: {}", dismissal.why),
-        Some((status, None)) => format!("which is {}", status.state),
+        Some((status, None)) => format!("whose state is {}", status.state),
     };
     format!("the task was created in place of {former}, {ended}")
 }

@@ -17,7 +17,7 @@ pub(crate) struct Cp {
     /// Always follow a symbolic link in the source path.
     #[arg(short = 'L', long)]
     follow_link: bool,
-    /// Do not say how much was copied.
+    /// Suppress progress output.
     #[arg(short, long)]
     quiet: bool,
     /// What to copy: CONTAINER:PATH, a local path, or '-' for a tar archive on standard input.

@@ -9,7 +9,7 @@ use crate::commands::duration;
 /// Whether and how long a command waits for the service.
 #[derive(Debug, Args)]
 pub(crate) struct Waiting {
-    /// Exit immediately instead of waiting for the service to converge.
+    /// Exit immediately instead of waiting until the service is running as requested.
     #[arg(short, long, num_args = 0..=1, require_equals = true, default_value = "false", default_missing_value = "true")]
     pub(crate) detach: bool,
     /// Suppress progress output.
