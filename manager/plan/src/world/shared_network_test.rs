@@ -43,7 +43,7 @@ impl World {
 fn each_slot_follows_its_owner_through_failures_and_drains() {
     let mut world = World::new(3);
     world.deploy_as(APP, app(3));
-    assert_eq!(world.count(|task| task.status.error == "waiting for service vpn, which does not exist"), 3);
+    assert_eq!(world.count(|task| &*task.status.error == "waiting for service vpn, which does not exist"), 3);
     world.deploy_as(VPN, vpn(2));
     assert_eq!(world.count(|task| task.status.error.starts_with("waiting for service vpn to start")), 3);
     world.finish();

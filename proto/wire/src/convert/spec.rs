@@ -131,15 +131,15 @@ impl Wire for ServiceNetwork {
     type Form = v1::ServiceNetwork;
     fn to_wire(&self) -> v1::ServiceNetwork {
         let target = match &self.target {
-            NetworkTarget::Name(name) => v1::network_attachment::Target::Name(name.clone()),
-            NetworkTarget::Id(id) => v1::network_attachment::Target::Id(id.to_wire()),
+            NetworkTarget::Name(name) => v1::service_network::Target::Name(name.clone()),
+            NetworkTarget::Id(id) => v1::service_network::Target::Id(id.to_wire()),
         };
         v1::ServiceNetwork { target: Some(target), aliases: self.aliases.clone() }
     }
     fn from_wire(form: v1::ServiceNetwork) -> Result<Self, WireError> {
         let target = match form.target.ok_or(WireError::Missing { field: "NetworkAttachment.target" })? {
-            v1::network_attachment::Target::Name(name) => NetworkTarget::Name(name),
-            v1::network_attachment::Target::Id(id) => NetworkTarget::Id(Wire::from_wire(id)?),
+            v1::service_network::Target::Name(name) => NetworkTarget::Name(name),
+            v1::service_network::Target::Id(id) => NetworkTarget::Id(Wire::from_wire(id)?),
         };
         Ok(Self { target, aliases: form.aliases })
     }

@@ -167,9 +167,9 @@ impl Containers {
         let state = container.state.get();
         let pid = state.pid.and_then(|pid| i32::try_from(pid).ok());
         if let Some(pid) = pid.filter(|_| state.phase == Phase::Running && info.has_own_network()) {
-            let change = network_connections::attachment(&info, namespace_of(pid)?);
+            let change = network_connections::sandbox(&info, namespace_of(pid)?);
             if let Err(error) = self.links.change(change).await {
-                let before = network_connections::attachment(&container.info, namespace_of(pid)?);
+                let before = network_connections::sandbox(&container.info, namespace_of(pid)?);
                 if let Err(error) = self.links.change(before).await {
                     tracing::warn!(container = info.id, %error, "a container's networks are incomplete until it is restarted");
                 }
