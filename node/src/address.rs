@@ -6,9 +6,7 @@ use nix::ifaddrs::getifaddrs;
 use nix::net::if_::InterfaceFlags;
 use nix::sys::socket::SockaddrIn;
 use skep_engine::is_container_link;
-
-/// Default port for communication between nodes, as in Docker.
-const PORT: u16 = 2377;
+use skep_model::limits::CLUSTER_PORT_DEFAULT;
 
 /// An address of this host.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,9 +33,9 @@ pub(crate) fn of_host() -> Vec<HostAddress> {
 /// The address to listen on, from `address[:port]`, `interface[:port]` or nothing, which means every address.
 pub(crate) fn listen(text: &str, host: &[HostAddress]) -> Result<SocketAddr, String> {
     if text.is_empty() {
-        return Ok((Ipv4Addr::UNSPECIFIED, PORT).into());
+        return Ok((Ipv4Addr::UNSPECIFIED, CLUSTER_PORT_DEFAULT).into());
     }
-    resolve(text, PORT, host).map_err(|reason| format!("invalid --listen-addr: {reason}"))
+    resolve(text, CLUSTER_PORT_DEFAULT, host).map_err(|reason| format!("invalid --listen-addr: {reason}"))
 }
 
 /// The address at which other members reach this node: the requested one, or the only possible one.

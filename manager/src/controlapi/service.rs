@@ -55,7 +55,7 @@ impl ControlApi {
                 if view.service_named(&spec.name).is_some() {
                     return Err(ControlError::NameTaken { kind: Kind::Service, name: spec.name });
                 }
-                let spec = resolve_networks(view, spec)?;
+                let spec = resolve_names(view, spec)?;
                 check_ports(view, None, &spec)?;
                 let login = registry_login.clone().unwrap_or_default();
                 Ok((Transaction { changes: created_with_login(id, spec, login, now) }, ()))
@@ -85,7 +85,7 @@ impl ControlApi {
                     return Err(ControlError::Unsupported("renaming services is not supported".into()));
                 }
                 check_mode(service, &spec)?;
-                let mut spec = resolve_networks(view, spec.clone())?;
+                let mut spec = resolve_names(view, spec.clone())?;
                 if spec.has_same_image(&service.spec) {
                     // Otherwise another spelling would replace all tasks.
                     spec.task.container.image.clone_from(&service.spec.task.container.image);
@@ -116,7 +116,7 @@ impl ControlApi {
                     let text = format!("service {} does not have a previous spec", service.spec.name);
                     return Err(ControlError::Precondition(text));
                 };
-                let spec = resolve_networks(view, before)?;
+                let spec = resolve_names(view, before)?;
                 if let Some(gone) = skep_plan::missing(view, &spec) {
                     let text = format!(
                         "service {} cannot be rolled back, because its previous spec's {gone}",
@@ -173,7 +173,7 @@ impl ControlApi {
 }
 
 /// Replaces the names of networks, secrets and configs in a spec with their ids.
-pub(super) fn resolve_networks(view: &View, mut spec: ServiceSpec) -> Result<ServiceSpec, ControlError> {
+pub(super) fn resolve_names(view: &View, mut spec: ServiceSpec) -> Result<ServiceSpec, ControlError> {
     for joined in &mut spec.task.networks {
         if let NetworkTarget::Name(name) = &joined.target {
             let network = known_network(view, name)?;

@@ -13,7 +13,7 @@ use skep_store::{Scratch, View};
 
 use super::network::{check_place, given_up, is_leaving, kept, known_network, new_network, still_leaving};
 use super::port::check_ports;
-use super::service::{check_mode, created_with_login, removed, resolve_networks, updated_with_login};
+use super::service::{check_mode, created_with_login, removed, resolve_names, updated_with_login};
 use super::stack_contents::{
     ContentsDeployed, deploy_contents, prune_contents, unused_contents, without_data,
 };
@@ -261,7 +261,7 @@ impl<'a> Deploy<'a> {
         let view = self.scratch.view();
         let known = view.service_named(&spec.name);
         check_externals(&view, spec)?;
-        let spec = resolve_networks(&view, spec.clone())?;
+        let spec = resolve_names(&view, spec.clone())?;
         known.map_or(Ok(()), |service| check_mode(service, &spec))?;
         let name = spec.name.clone();
         let changes = self.service_changes(id, known, spec);

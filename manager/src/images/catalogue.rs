@@ -136,6 +136,38 @@ fn key(name: &str) -> String {
     name.digest.map_or_else(canonical, str::to_owned)
 }
 
+/// The node for another copy: one that runs the service, if possible, because it gets the image anyway.
+fn place(
+    reports: &BTreeMap<NodeId, Report>,
+    now: Now<'_>,
+    (own, image, name): (NodeId, &HeldImage, &str),
+    unfit: &[NodeId],
+) -> Option<ImageHolder> {
+    let own_description = &now.view.node(own)?.description;
+    let is_fit = |node: &Node| {
+        node.id != own
+            && !unfit.contains(&node.id)
+            && node.status.state == NodeState::Ready
+            && node.spec.availability != Availability::Drain
+            && !node.description.disk_full
+            && node.description.architecture == own_description.architecture
+    };
+    let fit = reports.iter().filter(|(node, _)| now.view.node(**node).is_some_and(|node| is_fit(node)));
+    let fit = fit.filter_map(|(node, report)| holder(now, *node, report));
+    fit.max_by_key(|holder| {
+        let mut hasher = DefaultHasher::new();
+        (&image.id, holder.node, now.time.as_secs() / CHOICE_LASTS.as_secs()).hash(&mut hasher);
+        (runs(now.view, holder.node, name), hasher.finish())
+    })
+}
+
+/// Whether the node has a task with this image.
+fn runs(view: &View, node: NodeId, name: &str) -> bool {
+    let mut specs =
+        view.specs_on_node(node).filter_map(|(service, version, _)| view.revision(service, version));
+    specs.any(|revision| revision.spec.task.container.image == name)
+}
+
 #[cfg(test)]
 mod tests {
     use skep_model::{Change, Meta, NodeDescription, NodeSpec, NodeStatus, Timestamp, Transaction};

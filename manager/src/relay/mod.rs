@@ -1,7 +1,7 @@
 //! Relays users' calls to single nodes, such as reading logs and running commands. Everything is kept in the
 //! leader's memory.
 //!
-//! 1. The API on any member asks the leader (`client.rs`).
+//! 1. The API on any manager asks the leader (`client.rs`).
 //! 2. The leader announces the call in the node's session (`queue.rs`).
 //! 3. The node joins it with a call of its own (`worker/agent/src/calls.rs`), and its engine answers.
 //! 4. The leader forwards the messages (`CallPiece`) in both directions.

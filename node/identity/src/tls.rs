@@ -245,7 +245,7 @@ mod tests {
             authority.sign(&request, who, env.now(), limits::NODE_CERTIFICATE_VALIDITY).unwrap();
         let identity = NodeIdentity { certificate_pem, key_pem, root_pem: root.certificate_pem.clone() };
         let peer = identity.peer().unwrap();
-        assert_eq!((peer.cluster, peer.node, peer.role), who);
+        assert_eq!((peer.cluster, peer.node, peer.role), (who.cluster, who.node, who.role));
         assert!(peer.not_after > env.now());
         server_config(&identity).unwrap();
         let tokens = join_tokens(&root.certificate_pem, 1, 2).unwrap();

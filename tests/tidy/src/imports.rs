@@ -140,6 +140,34 @@ fn every_import_is_in_the_table() {
     assert!(wrong.is_empty(), "against the import table:\n{}", wrong.join("\n"));
 }
 
+/// The words with which ARCHITECTURE.md names crates in its column "must never know".
+const WORDS: [(&str, &str); 9] = [
+    ("manager", "skep-manager"),
+    ("managers", "skep-manager"),
+    ("planners", "skep-plan"),
+    ("the Raft log", "skep-log"),
+    ("worker", "skep-worker"),
+    ("agent", "skep-agent"),
+    ("engine", "skep-engine"),
+    ("image store", "skep-image"),
+    ("command line", "skep"),
+];
+
+#[test]
+fn the_table_allows_nothing_that_the_map_forbids() {
+    let map = std::fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
+    let metadata = MetadataCommand::new().manifest_path(root().join("Cargo.toml")).no_deps().exec().unwrap();
+    for (name, allowed) in TABLE.iter().filter(|(name, _)| name.starts_with("skep")) {
+        let manifest = &metadata.packages.iter().find(|package| package.name == *name).unwrap().manifest_path;
+        let directory = manifest.parent().unwrap().strip_prefix(&metadata.workspace_root).unwrap();
+        let row = map.lines().find(|line| line.starts_with(&format!("| `{directory}` |"))).unwrap();
+        let forbidden: Vec<&str> = row.split('|').nth(3).unwrap().split(',').map(str::trim).collect();
+        for (word, other) in WORDS {
+            assert!(!forbidden.contains(&word) || !allowed.contains(&other), "{name} must never know {word}");
+        }
+    }
+}
+
 fn is_test(package: &cargo_metadata::Package) -> bool {
     package.manifest_path.as_str().contains("/tests/")
 }

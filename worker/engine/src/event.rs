@@ -23,8 +23,7 @@ pub struct EngineEvent {
     pub at_ns: u64,
 }
 
-/// Where a node's events go. It outlives the engine, which is there only while the node is a member of a
-/// swarm.
+/// Where a node's events go. It outlives the engine, which is opened again when the node joins or leaves a swarm.
 #[derive(Clone, Debug)]
 pub struct EngineEvents(broadcast::Sender<EngineEvent>);
 

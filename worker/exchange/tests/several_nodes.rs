@@ -47,7 +47,7 @@ mod tests {
         let images = ImageStore::open(&dir.path().join("images")).unwrap();
         let exchange = Exchange::start(ExchangeOptions {
             env,
-            cluster: who.0,
+            cluster: who.cluster,
             identity: LiveIdentity::new(identity).unwrap(),
             images: images.clone(),
             listen: LOCAL,
@@ -57,7 +57,7 @@ mod tests {
         });
         let exchange = exchange.unwrap();
         let address = format!("{LOCAL}:{}", exchange.port());
-        Node { holder: ImageHolder { node: who.1, address }, images, exchange, dir }
+        Node { holder: ImageHolder { node: who.node, address }, images, exchange, dir }
     }
 
     /// Makes an image with this much data.

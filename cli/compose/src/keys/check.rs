@@ -26,7 +26,7 @@ pub(crate) fn check(node: &Node, keys: &'static [Key], path: &str, out: &mut Fin
                     continue;
                 };
                 match key.fate {
-                    Use::Honoured => inside(&entry.value, key, &path, out),
+                    Use::Honoured | Use::Accepted => inside(&entry.value, key, &path, out),
                     Use::Ignored if entry.value.is_empty() => {}
                     Use::Ignored => out.warn(entry.at, &path, format!("has no effect: {}", key.advice())),
                     Use::Refused => {

@@ -1,11 +1,11 @@
 //! The keys of a stack file, and of its networks, volumes, secrets and configs.
 
 use super::service::SERVICE;
-use super::{Key, Shape, honoured, ignored, refused};
+use super::{Key, Shape, accepted, honoured, ignored, refused};
 
 /// The top-level keys of a stack file.
 pub(crate) const FILE: &[Key] = &[
-    honoured("version", "Has no meaning: all versions are read the same way"),
+    accepted("version", "All versions are read the same way"),
     honoured("name", "The stack's name for `skep up`; `skep stack deploy` takes it from its command line"),
     honoured("services", "The services of the stack").of(Shape::Named(SERVICE)),
     honoured("networks", "Networks that services use").of(Shape::Named(NETWORK)),

@@ -19,6 +19,8 @@ pub(crate) struct Key {
 pub(crate) enum Use {
     /// The key works.
     Honoured,
+    /// The key has nothing to change here, so it needs no warning.
+    Accepted,
     /// The key has no effect, and the user gets a warning.
     Ignored,
     /// The key is an error, because without it the file would mean something else.
@@ -45,6 +47,11 @@ pub(crate) enum Shape {
 /// A key that works.
 pub(super) const fn honoured(name: &'static str, note: &'static str) -> Key {
     Key { name, fate: Use::Honoured, shape: Shape::Any, note }
+}
+
+/// A key that has nothing to change here.
+pub(super) const fn accepted(name: &'static str, note: &'static str) -> Key {
+    Key { name, fate: Use::Accepted, shape: Shape::Any, note }
 }
 
 /// A key that has no effect.

@@ -25,4 +25,4 @@ pub(crate) use check::{check, settle, switch};
 pub(crate) use file::FILE;
 pub use suggestion::nearest;
 
-use key::{Key, Shape, Use, honoured, ignored, refused};
+use key::{Key, Shape, Use, accepted, honoured, ignored, refused};

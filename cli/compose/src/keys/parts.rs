@@ -1,6 +1,6 @@
 //! The keys of items in a service's lists and mappings.
 
-use super::{Key, Shape, honoured, ignored};
+use super::{Key, Shape, accepted, honoured, ignored};
 
 /// An item of `env_file`.
 pub(super) const ENV_FILE: &[Key] = &[
@@ -70,11 +70,11 @@ pub(super) const MOUNT: &[Key] = &[
     honoured("target", "The path in the container"),
     honoured("dst", "The same as `target`"),
     honoured("read_only", "Whether the container may not write to it").of(Shape::Switch),
-    honoured("consistency", "Has no meaning on Linux"),
+    accepted("consistency", "It is for Docker Desktop"),
     honoured("bind", "Options of bind mounts").of(Shape::Keys(&[
         honoured("propagation", "How mounts below it propagate"),
         honoured("recursive", "`enabled`, `disabled`, `writable` or `readonly`"),
-        honoured("selinux", "Has no meaning: Skep sets no SELinux labels"),
+        accepted("selinux", "Skep sets no SELinux labels"),
         honoured("create_host_path", "Whether `skep up` creates a missing directory on its own host")
             .of(Shape::Switch),
     ])),

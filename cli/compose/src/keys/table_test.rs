@@ -11,7 +11,8 @@ fn rows(keys: &[Key], path: &str, out: &mut String) {
     for key in keys {
         let path = if path.is_empty() { key.name.to_owned() } else { format!("{path}.{}", key.name) };
         let fate = match key.fate {
-            Use::Honoured => "honoured",
+            Use::Honoured => "supported",
+            Use::Accepted => "accepted, no effect",
             Use::Ignored => "ignored with a warning",
             Use::Refused => "refused",
         };
@@ -29,7 +30,7 @@ fn the_document_shows_every_key() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/compose.md");
     let text = std::fs::read_to_string(&path).unwrap();
     let (before, shown) = text.split_once(MARK).expect("docs/compose.md has lost the line before its table");
-    let mut table = String::from("\n| key | what becomes of it | note |\n|---|---|---|\n");
+    let mut table = String::from("\n| key | support | note |\n|---|---|---|\n");
     rows(FILE, "", &mut table);
     if std::env::var_os("SKEP_RENEW_DOCS").is_some() {
         std::fs::write(&path, format!("{before}{MARK}{table}")).unwrap();

@@ -269,7 +269,12 @@ fn position(file: usize, marker: &Marker) -> Position {
 
 fn syntax(text: &str, file: usize, error: &ScanError) -> Finding {
     let at = position(file, error.marker()).min(end(text, file));
-    let cause = likely_cause(text, at.line).unwrap_or_else(|| error.info().to_owned());
+    let cause = likely_cause(text, at.line).unwrap_or_else(|| match error.info() {
+        info if info.starts_with("while parsing a block") => {
+            "this line is not indented like the others of its block".to_owned()
+        }
+        info => info.to_owned(),
+    });
     Finding::new(at, "", format!("invalid YAML: {cause}"))
 }
 

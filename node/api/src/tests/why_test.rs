@@ -73,7 +73,6 @@ async fn a_task_that_is_gone_is_explained_by_its_record() {
         },
         timeline: [(TaskState::Assigned, seconds(11)), (TaskState::Rejected, seconds(12))].into(),
         dismissed: None,
-        network_of: None,
     };
     bench.write(vec![Change::Create(record.into())]).await;
     let why = bench.get(&format!("/why/{}", TaskId::new(99))).await.json();

@@ -1,7 +1,7 @@
 //! Cases that Docker's reference and BuildKit's own tests describe, in our words.
 
 use super::reading::{expand, expand_words, kind, problems, read};
-use crate::{Command, Ignore, Kind, matches};
+use crate::{Command, Ignore, Kind, Pattern};
 
 fn lookup<'a>(values: &'a [(&str, &str)]) -> impl Fn(&str) -> Option<String> + 'a {
     |name| values.iter().find(|(known, _)| *known == name).map(|(_, value)| (*value).to_owned())
@@ -205,8 +205,12 @@ fn patterns_for_paths_are_those_of_dockerignore() {
         ("a[^a][^a]b", &["axyb"], &["a☺b"]),
     ];
     for (pattern, fit, other) in cases {
-        fit.iter().for_each(|path| assert_eq!(matches(pattern, path), Ok(true), "{pattern} {path}"));
-        other.iter().for_each(|path| assert_eq!(matches(pattern, path), Ok(false), "{pattern} {path}"));
+        fit.iter().for_each(|path| {
+            assert_eq!(Pattern::new(pattern).map(|own| own.matches(path)), Ok(true), "{pattern} {path}")
+        });
+        other.iter().for_each(|path| {
+            assert_eq!(Pattern::new(pattern).map(|own| own.matches(path)), Ok(false), "{pattern} {path}")
+        });
     }
     let rules = [
         ("**\n!a/b", "a/b/c", false),

@@ -1,4 +1,4 @@
-//! Makes the keeper's configuration for a container from its spec and its image. Does no I/O.
+//! Makes the keeper's configuration for a container from its spec and its image, and the contents of its files in /etc.
 
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
