@@ -41,7 +41,6 @@ fn node_calls() -> Router<Api> {
         .route("/_ping", get(system::ping))
         .route("/version", get(system::version))
         .route("/info", get(system::info))
-        .route("/events", get(events::events))
         .route("/containers/json", get(container::list))
         .route("/containers/create", post(container_change::create))
         .route("/containers/prune", post(container_change::prune))
@@ -95,6 +94,7 @@ fn node_calls() -> Router<Api> {
 /// Calls about this node that managers may also make, through the relay.
 pub(crate) fn report_calls() -> Router<Api> {
     Router::new()
+        .route("/events", get(events::events))
         .route("/system/df", get(disk_usage::df))
         .route("/system/usage", get(usage::now))
         .route("/system/history", get(usage::history))
@@ -140,6 +140,10 @@ fn swarm_calls() -> Router<Api> {
         .route("/swarm/volumes", get(swarm_volumes::list))
         .route("/why/{name}", get(why::why))
         .route("/overview", get(overview::follow))
+        .route("/overview/events", get(overview::events))
+        .route("/overview/releases", get(overview::releases))
+        .route("/overview/resources", get(overview::resources))
+        .route("/overview/services/{id}", get(overview::details))
         .route("/stacks", get(stack::list))
         .route("/stacks/{name}", get(stack::inspect).put(stack::deploy).delete(stack::remove))
         .route("/stacks/{name}/plan", post(stack::plan))

@@ -30,6 +30,9 @@ mod network_addresses;
 mod network_create;
 mod node;
 mod overview;
+mod overview_events;
+mod overview_resources;
+mod overview_service;
 mod rebalance;
 mod registry_auth;
 mod request;
@@ -83,7 +86,12 @@ pub use network_create::{NetworkCreate, NetworkCreated, NetworksPruned};
 pub use node::{
     EngineDescription, ManagerStatus, Node, NodeDescription, NodeSpec, NodeStatus, Platform, Resources,
 };
-pub use overview::{NodeOverview, Overview, ServiceOverview, TaskOverview};
+pub use overview::{JobOverview, NodeOverview, Overview, ServiceOverview, TaskOverview};
+pub use overview_events::{EventBatch, EventOverview};
+pub use overview_resources::{
+    ContentOverview, NetworkOverview, ResourceUsers, ResourcesOverview, VolumeOverview,
+};
+pub use overview_service::{Release, ServiceDetails, SpecChange};
 pub use rebalance::{Rebalanced, TaskMove};
 pub use registry_auth::{AuthConfig, InvalidAuth, LoginAnswer};
 pub use request::{MISSING_FIELDS, MissingFields, RequestError, Whole, read_request, way_around};

@@ -11,9 +11,10 @@ use crate::NodeUsage;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct Overview {
-    /// Nodes.
+    /// A name for the swarm: the hostname of its oldest manager. Empty if it has not changed.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub name: String,
     pub nodes: BTreeMap<String, Option<NodeOverview>>,
-    /// Services.
     pub services: BTreeMap<String, Option<ServiceOverview>>,
     /// Tasks, without those that have ended and were replaced.
     pub tasks: BTreeMap<String, Option<TaskOverview>>,
@@ -35,15 +36,12 @@ pub struct NodeOverview {
     pub problem: String,
     /// `active`, `pause` or `drain`.
     pub availability: String,
-    /// Its address.
     pub address: String,
-    /// Number of its CPUs.
     pub cpus: u64,
     /// Its memory in bytes.
     pub memory: u64,
     /// Its version of Skep.
     pub version: String,
-    /// Its labels.
     pub labels: BTreeMap<String, String>,
 }
 
@@ -51,11 +49,9 @@ pub struct NodeOverview {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct ServiceOverview {
-    /// Its name.
     pub name: String,
     /// Its stack; empty if it has none.
     pub stack: String,
-    /// Its image.
     pub image: String,
     /// `replicated`, `global`, `replicated-job` or `global-job`.
     pub mode: String,
@@ -77,6 +73,31 @@ pub struct ServiceOverview {
     pub start_first: bool,
     /// What a rollback would change; empty if there is nothing to go back to.
     pub rollback: String,
+    /// The version of its spec, from 1.
+    pub release: u64,
+    /// The sum of its tasks' restarts.
+    pub restarts: u64,
+    /// When a rollout that waits out its delay continues, in seconds since 1970.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next_batch_at: Option<u64>,
+    /// The latest run, if it is a job.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub job: Option<JobOverview>,
+}
+
+/// The latest run of a job.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct JobOverview {
+    /// `running`, `complete`, or else the state of the service.
+    pub state: String,
+    /// Its number, from 1.
+    pub run: u64,
+    /// When it was requested, in seconds since 1970.
+    pub started_at: u64,
+    /// When its last task ended, in seconds since 1970.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ended_at: Option<u64>,
 }
 
 /// A task in short.
@@ -98,4 +119,6 @@ pub struct TaskOverview {
     pub error: String,
     /// Whether an update has yet to replace it.
     pub outdated: bool,
+    /// How often the restart policy has replaced a task of its slot in this release.
+    pub restarts: u32,
 }

@@ -75,6 +75,8 @@ pub struct StackPlan {
     pub result: StackDeployed,
     /// For each changed service, its changed fields with their old and new values.
     pub changes: BTreeMap<String, Vec<String>>,
+    /// The whole specs of each service that is created, changed or removed.
+    pub specs: BTreeMap<String, crate::SpecChange>,
 }
 
 /// An entry of `GET /stacks`.

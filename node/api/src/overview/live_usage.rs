@@ -16,11 +16,11 @@ use crate::refusal::Refusal;
 use crate::reports::{self, unavailable};
 
 /// Time before a node that did not answer is asked again.
-const RETRY: Duration = Duration::from_secs(5);
+pub(super) const RETRY: Duration = Duration::from_secs(5);
 /// A node that sends nothing for so long is asked again.
 const SILENCE_MAX: Duration = Duration::from_secs(15);
 /// Largest number of calls that are begun at once. The others follow in the next rounds.
-const NEW_MAX: usize = 32;
+pub(super) const NEW_MAX: usize = 32;
 
 /// One open call to each node that is ready. Dropping it ends them.
 #[derive(Default)]
@@ -28,13 +28,13 @@ pub(super) struct LiveUsage(BTreeMap<NodeId, (watch::Receiver<NodeUsage>, Task<(
 
 impl LiveUsage {
     /// The newest figures of the nodes that have sent some since the last time.
-    pub(super) fn news(&mut self, api: &Api, view: &View) -> BTreeMap<String, Option<NodeUsage>> {
+    pub(super) fn changes(&mut self, api: &Api, view: &View) -> BTreeMap<String, Option<NodeUsage>> {
         let is_ready = |node: &Arc<skep_model::Node>| node.status.state == NodeState::Ready;
-        let mut news = BTreeMap::new();
+        let mut changes = BTreeMap::new();
         self.0.retain(|id, (usage, _)| {
             let stays = view.node(*id).is_some_and(is_ready);
             if !stays || usage.has_changed().unwrap_or_default() {
-                news.insert(id.to_string(), stays.then(|| usage.borrow_and_update().clone()));
+                changes.insert(id.to_string(), stays.then(|| usage.borrow_and_update().clone()));
             }
             stays
         });
@@ -46,7 +46,7 @@ impl LiveUsage {
                 (usage, api.env.spawn("usage of a node", keep(api.clone(), node.id, sender))),
             );
         }
-        news
+        changes
     }
 }
 

@@ -1,12 +1,29 @@
-//! `GET /overview`: the swarm in short, as a stream of changes. The dashboard and `skep top` show it.
+//! The calls below `/overview`: the swarm as the dashboard and `skep top` show it.
 //!
-//! `rows.rs` describes single objects, `sent.rs` finds what a client does not know yet, `live_usage.rs` asks the nodes what
-//! they use, and `stream.rs` sends it all.
+//! | file               | content |
+//! |--------------------|---|
+//! | `stream.rs`        | `GET /overview`, a stream of changes |
+//! | `rows.rs`          | nodes, services and tasks in short |
+//! | `sent.rs`          | what a client does not know yet |
+//! | `live_usage.rs`    | asks the nodes what they use |
+//! | `resources.rs`     | secrets, configs, networks and volumes, with their users |
+//! | `releases.rs`      | the settings and releases of services |
+//! | `event_stream.rs`  | `GET /overview/events`, which merges the next two |
+//! | `store_events.rs`  | events of tasks and rollouts, derived from the store |
+//! | `daemon_events.rs` | words and severities for the lines of each node's `GET /events` |
 
+mod daemon_events;
+mod event_stream;
 mod live_usage;
+mod releases;
+mod resources;
 mod rows;
 mod sent;
+mod store_events;
 mod stream;
 
+pub(crate) use event_stream::events;
+pub(crate) use releases::{details, releases, spec_change};
+pub(crate) use resources::resources;
 pub(crate) use rows::counts;
 pub(crate) use stream::follow;

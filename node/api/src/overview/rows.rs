@@ -6,9 +6,9 @@ use std::time::Duration;
 use skep_manager::Staleness;
 use skep_model::{
     Node, NodeId, NodeState, PortConfig, STACK_LABEL, Service, ServiceMode, Task, TaskId, TaskState,
-    Timestamp, UpdateOrder,
+    TaskStatus, Timestamp, UpdateOrder,
 };
-use skep_rest::{NodeOverview, ServiceOverview, TaskOverview};
+use skep_rest::{JobOverview, NodeOverview, ServiceOverview, TaskOverview};
 use skep_store::View;
 
 use crate::resources::service::status;
@@ -19,6 +19,16 @@ use crate::why::{changes, left_behind, state_of};
 const FAILURE_COUNTS: Duration = Duration::from_secs(60);
 
 pub(super) type Tasks = BTreeMap<TaskId, TaskOverview>;
+
+pub(super) fn seconds(at: Timestamp) -> u64 {
+    Duration::from_nanos(at.as_nanos()).as_secs()
+}
+
+/// A swarm stores no name. That of its oldest manager is the same on all managers, and outlasts elections.
+pub(super) fn swarm_name(view: &View) -> String {
+    let oldest = view.managers().min_by_key(|node| (node.meta.created_at, node.id));
+    oldest.map(|node| node.description.hostname.clone()).unwrap_or_default()
+}
 
 pub(super) fn node(node: &Node, leader: Option<NodeId>) -> NodeOverview {
     let (status, description) = (&node.status, &node.description);
@@ -84,10 +94,48 @@ pub(super) fn service(view: &View, service: &Service, tasks: &Tasks, now: Timest
         parallelism: update.parallelism,
         start_first: update.order == UpdateOrder::StartFirst,
         rollback: service.rollback_spec().map(|before| changes(spec, &before)).unwrap_or_default(),
+        release: service.spec_version,
+        restarts: view.wanted_tasks(service.id).map(|task| u64::from(restarts(task))).sum(),
+        next_batch_at: next_batch(view, service, tasks, now).map(seconds),
+        job: job(view, service, state),
     }
 }
 
-/// Why the service's tasks keep failing. Such a service would look well each time that its tasks start again.
+fn restarts(task: &Task) -> u32 {
+    task.restarts.as_ref().map_or(0, |history| history.attempts)
+}
+
+/// When a rollout that waits out its delay replaces the next tasks.
+fn next_batch(view: &View, service: &Service, tasks: &Tasks, now: Timestamp) -> Option<Timestamp> {
+    let update = service.update.as_ref().filter(|update| update.state.is_running())?;
+    let delay = if update.state.is_rollback() { service.spec.rollback } else { service.spec.update }?.delay;
+    let is_outdated = |task: &Task| tasks.get(&task.id).is_some_and(|row| row.outdated);
+    view.wanted_tasks(service.id).find(|task| is_outdated(task))?;
+    let steps =
+        view.wanted_tasks(service.id).filter(|task| !is_outdated(task)).flat_map(|task| &task.timeline);
+    let starts = steps.filter(|(state, at)| *state == TaskState::Running && *at >= update.started_at);
+    starts.map(|(_, at)| at.plus(delay)).filter(|end| *end > now).min()
+}
+
+/// `state` is that of the service, which calls a job `waiting` until it is complete.
+fn job(view: &View, service: &Service, state: &str) -> Option<JobOverview> {
+    let run = service.job?;
+    let wanted = || view.wanted_tasks(service.id);
+    let state = match state {
+        "ok" => "complete",
+        "waiting" if wanted().any(|task| task.is_given() && !task.status.state.is_ended()) => "running",
+        other => other,
+    };
+    let is_over = wanted().all(|task| task.status.state.is_ended());
+    Some(JobOverview {
+        state: state.into(),
+        run: run.iteration + 1,
+        started_at: seconds(run.started_at),
+        ended_at: wanted().map(|task| seconds(task.status.at)).max().filter(|_| is_over),
+    })
+}
+
+/// Why the service's tasks keep failing. Such a service would look healthy each time that its tasks start again.
 fn crashes(view: &View, service: &Service, state: &str, now: Timestamp) -> Option<String> {
     let needed = match state {
         "waiting" | "failing" => 1,
@@ -99,11 +147,16 @@ fn crashes(view: &View, service: &Service, state: &str, now: Timestamp) -> Optio
     });
     let failed: Vec<_> = failed.collect();
     let last = &failed.iter().max_by_key(|task| task.status.at).filter(|_| failed.len() >= needed)?.status;
-    let error = last.error.strip_prefix("task: ").unwrap_or(&last.error);
-    Some(match last.container.as_ref().and_then(|container| container.log_tail.last()) {
+    Some(failure(last))
+}
+
+/// A failed task's error, with the last line that it wrote.
+pub(super) fn failure(status: &TaskStatus) -> String {
+    let error = status.error.strip_prefix("task: ").unwrap_or(&status.error);
+    match status.container.as_ref().and_then(|container| container.log_tail.last()) {
         Some(line) => format!("{error}; its last line: {line}"),
         None => error.to_owned(),
-    })
+    }
 }
 
 pub(super) fn tasks(view: &View, service: &Service) -> Tasks {
@@ -115,19 +168,19 @@ pub(super) fn tasks(view: &View, service: &Service) -> Tasks {
         node: task.node.map(|node| node.to_string()).unwrap_or_default(),
         slot: task.slot,
         state: task_state(view, task).into(),
-        since: Duration::from_nanos(task.status.at.as_nanos()).as_secs(),
+        since: seconds(task.status.at),
         error: task.status.error.to_string(),
         outdated: staleness.is_stale(task),
+        restarts: restarts(task),
     };
     shown.map(|task| (task.id, row(task))).collect()
 }
 
 fn task_state(view: &View, task: &Task) -> &'static str {
-    let follows_an_end = task.restarts.as_ref().is_some_and(|restarts| restarts.attempts > 0);
     match task.status.state {
         _ if lost_node(view, task).is_some() => "unknown",
         _ if !task.is_wanted() => "stopping",
-        state if follows_an_end && task.node.is_some() && state < TaskState::Starting => "restarting",
+        state if restarts(task) > 0 && task.node.is_some() && state < TaskState::Starting => "restarting",
         state => state.word(),
     }
 }

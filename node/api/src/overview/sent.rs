@@ -12,24 +12,29 @@ use super::rows::{self, Tasks};
 #[derive(Default)]
 pub(super) struct Sent {
     version: u64,
+    name: String,
     nodes: BTreeMap<NodeId, NodeOverview>,
     services: BTreeMap<ServiceId, (ServiceOverview, Tasks)>,
 }
 
 impl Sent {
     /// What the client does not know yet. It counts as sent afterwards.
-    pub(super) fn news(&mut self, view: &View, leader: Option<NodeId>, now: Timestamp) -> Overview {
+    pub(super) fn changes(&mut self, view: &View, leader: Option<NodeId>, now: Timestamp) -> Overview {
         let nodes = view.nodes().map(|node| (node.id, rows::node(node, leader))).collect();
-        let mut news = Overview::default();
+        let mut changes = Overview::default();
+        let name = rows::swarm_name(view);
+        if name != self.name {
+            (changes.name, self.name) = (name.clone(), name);
+        }
         let mut services = self.changed_services(view);
         for (id, row) in difference(&self.nodes, &nodes) {
             // The state of a task depends on that of its node.
             services.extend(view.node_tasks(id).map(|task| task.service));
-            news.nodes.insert(id.to_string(), row);
+            changes.nodes.insert(id.to_string(), row);
         }
-        services.into_iter().for_each(|id| self.renew(view, id, now, &mut news));
+        services.into_iter().for_each(|id| self.refresh(view, id, now, &mut changes));
         (self.version, self.nodes) = (view.version(), nodes);
-        news
+        changes
     }
 
     fn changed_services(&self, view: &View) -> BTreeSet<ServiceId> {
@@ -40,15 +45,15 @@ impl Sent {
         changed
     }
 
-    fn renew(&mut self, view: &View, id: ServiceId, now: Timestamp, news: &mut Overview) {
+    fn refresh(&mut self, view: &View, id: ServiceId, now: Timestamp, changes: &mut Overview) {
         let (old_row, old_tasks) = self.services.remove(&id).unzip();
         let service = view.service(id);
         let tasks = service.map(|service| rows::tasks(view, service)).unwrap_or_default();
         let row = service.map(|service| rows::service(view, service, &tasks, now));
         let old_tasks = old_tasks.unwrap_or_default();
-        news.tasks.extend(difference(&old_tasks, &tasks).map(|(id, task)| (id.to_string(), task)));
+        changes.tasks.extend(difference(&old_tasks, &tasks).map(|(id, task)| (id.to_string(), task)));
         if row != old_row {
-            news.services.insert(id.to_string(), row.clone());
+            changes.services.insert(id.to_string(), row.clone());
         }
         self.services.extend(row.map(|row| (id, (row, tasks))));
     }

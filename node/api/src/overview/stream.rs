@@ -22,7 +22,7 @@ const ROUND: Duration = Duration::from_millis(250);
 /// In a large and busy swarm, the wait is this many times as long as the last round's work.
 const REST_FACTOR: u32 = 10;
 /// Time between two checks of the leader.
-const LEADER_LOOK: Duration = Duration::from_secs(2);
+const LEADER_CHECK: Duration = Duration::from_secs(2);
 
 struct Watcher {
     api: Api,
@@ -35,7 +35,7 @@ struct Watcher {
 }
 
 /// `GET /overview?usage=`. It shows this manager's copy of the state, so it also works while there is no leader. It ends
-/// when this node is no manager any more.
+/// when this node is no longer a manager.
 pub(crate) async fn follow(State(api): State<Api>, params: Params) -> Result<Response, Refusal> {
     let (own, stop) = (api.managing()?.node, api.shutdown.clone().cancelled_owned());
     let usage = params.flag("usage").then(LiveUsage::default);
@@ -43,34 +43,40 @@ pub(crate) async fn follow(State(api): State<Api>, params: Params) -> Result<Res
     let _checking = api.env.spawn("leader check", check_leader(api.clone(), led.clone()));
     let mut watcher =
         Watcher { api, own, sent: Sent::default(), usage, took: Duration::ZERO, led, _checking };
-    let lines = stream::iter(watcher.news()).chain(stream::unfold(watcher, Watcher::next));
+    let lines = stream::iter(watcher.changes()).chain(stream::unfold(watcher, Watcher::next));
     Ok(streamed("application/json", lines.take_until(stop).map(|line| json_line(&line))))
+}
+
+/// The time until the next round, after one that took so long.
+pub(super) fn pause_after(work: Duration) -> Duration {
+    ROUND.max(work * REST_FACTOR)
 }
 
 async fn check_leader(api: Api, led: Latest<bool>) {
     loop {
         led.set(is_led(&*api.host, &api.env).await);
-        api.env.sleep(LEADER_LOOK).await;
+        api.env.sleep(LEADER_CHECK).await;
     }
 }
 
 impl Watcher {
     async fn next(mut self) -> Option<(Overview, Self)> {
         loop {
-            self.api.env.sleep(ROUND.max(self.took * REST_FACTOR)).await;
-            let news = self.news()?;
-            if news != Overview::default() {
-                return Some((news, self));
+            self.api.env.sleep(pause_after(self.took)).await;
+            let changes = self.changes()?;
+            if changes != Overview::default() {
+                return Some((changes, self));
             }
         }
     }
 
-    fn news(&mut self) -> Option<Overview> {
+    fn changes(&mut self) -> Option<Overview> {
         let managing = self.api.managing().ok().filter(|managing| managing.node == self.own)?;
         let (view, began) = (managing.view(), self.api.env.uptime());
-        let mut news = self.sent.news(&view, managing.leader.filter(|_| self.led.get()), self.api.env.now());
-        news.usage = self.usage.as_mut().map(|usage| usage.news(&self.api, &view)).unwrap_or_default();
+        let mut changes =
+            self.sent.changes(&view, managing.leader.filter(|_| self.led.get()), self.api.env.now());
+        changes.usage = self.usage.as_mut().map(|usage| usage.changes(&self.api, &view)).unwrap_or_default();
         self.took = self.api.env.uptime().saturating_sub(began);
-        Some(news)
+        Some(changes)
     }
 }

@@ -12,6 +12,7 @@ use super::port::check_ports;
 use super::service_change::content;
 use crate::api::Api;
 use crate::body::JsonBody;
+use crate::overview::spec_change;
 use crate::params::Params;
 use crate::refusal::Refusal;
 use crate::why::differences;
@@ -69,7 +70,9 @@ pub(crate) async fn plan(
     let changed = |name: &String| {
         Some((name.clone(), differences(&before.service_named(name)?.spec, &after.service_named(name)?.spec)))
     };
+    let touched = done.created.iter().chain(&done.updated).chain(&done.removed);
     Ok(Json(StackPlan {
+        specs: touched.map(|name| (name.clone(), spec_change(&before, &after, name))).collect(),
         changes: done.updated.iter().filter_map(changed).collect(),
         result: deployed(done, warnings),
     }))
