@@ -61,7 +61,7 @@ mod tests {
             .tmux(&["new-session", "-d", "-x", "100", "-y", "24", &top])
             .expect("tests/run installs tmux");
         terminal.press(&[], &["web", "1/1", "iB"]);
-        terminal.press(&["l"], &["web.1 | awake"]);
+        terminal.press(&["l"], &[":", " web.1 | awake"]);
         terminal.press(&["q", "w"], &["service web is ok"]);
         terminal.press(&["q", "s"], &["/ #"]);
         terminal.press(&["echo is $((6*7))", "Enter"], &["is 42"]);

@@ -10,9 +10,10 @@ use skep_rest::Overview;
 use super::session;
 use crate::client::{Client, Query};
 use crate::commands::container;
+use crate::contexts::Contexts;
 use crate::failure::Failure;
 
-/// Show nodes, services and tasks by what they use, or the processes of a container.
+/// Show live resource usage of nodes, services and tasks, or the processes of a container.
 #[derive(Debug, Args)]
 pub(crate) struct Top {
     /// Name or id of a container. Without it, the whole swarm is shown until you press q.
@@ -31,6 +32,12 @@ impl Top {
             }
         }
     }
+}
+
+/// The name that the user has given to this daemon, if a context has its address.
+pub(crate) fn context_name(client: &Client) -> Option<String> {
+    let contexts = Contexts::read().ok()?;
+    contexts.all().iter().find(|(_, context)| context.host == client.host()).map(|(name, _)| name.clone())
 }
 
 /// Follows the swarm, and with `usage` also what it uses.

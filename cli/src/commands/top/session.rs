@@ -1,4 +1,4 @@
-//! Runs the live view: reads keys and the daemon's news, and draws after each.
+//! Runs the live view: reads keys and the daemon's changes, and draws after each.
 
 use std::io;
 use std::process::Stdio;
@@ -13,10 +13,10 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::JoinHandle;
 
 use super::draw::draw;
-use super::overview;
 use super::swarm::Swarm;
-use super::view::{View, Wish};
-use crate::client::{Client, TaskLine};
+use super::view::{Effect, View};
+use super::{context_name, logs, overview};
+use crate::client::Client;
 use crate::commands::container::exec::SHELL;
 use crate::commands::why;
 use crate::failure::Failure;
@@ -25,33 +25,31 @@ use crate::failure::Failure;
 const RETRY: Duration = Duration::from_secs(1);
 /// Longest wait for a key. The program cannot end during it.
 const KEY_WAIT: Duration = Duration::from_millis(500);
-/// Earlier lines of each task that a log begins with.
-const TAIL: usize = 200;
 
-type News = BoxStream<'static, Result<Overview, Failure>>;
+type Changes = BoxStream<'static, Result<Overview, Failure>>;
 
 struct Session<'a> {
     client: &'a Client,
     terminal: DefaultTerminal,
     swarm: Swarm,
     view: View,
-    news: News,
-    /// Whether the connection was lost. The next news then replace all that is known.
+    changes: Changes,
+    /// Whether the connection was lost. The next line then replaces all that is known.
     lost: bool,
     /// The coming lines of the text that is open.
-    lines: LocalBoxStream<'a, Vec<TaskLine>>,
+    lines: LocalBoxStream<'a, Vec<String>>,
 }
 
 pub(super) async fn run(client: &Client) -> Result<(), Failure> {
     let failed = |error| Failure::operation("cannot use the terminal", error);
-    let (news, lines) = (overview(client, true).await?, stream::pending().boxed_local());
+    let (changes, lines) = (overview(client, true).await?, stream::pending().boxed_local());
     let terminal = ratatui::try_init().map_err(failed)?;
     let session = Session {
         client,
         terminal,
         swarm: Swarm::default(),
-        view: View::default(),
-        news,
+        view: View::named(context_name(client)),
+        changes,
         lost: false,
         lines,
     };
@@ -73,7 +71,7 @@ impl Session<'_> {
                     // Only now, so that a shell gets all keys.
                     key = next_key();
                 }
-                news = self.news.next() => self.hear(news),
+                changes = self.changes.next() => self.receive(changes),
                 Some(lines) = self.lines.next() => self.add(lines),
             }
         }
@@ -85,11 +83,13 @@ impl Session<'_> {
             return Ok(key.code != KeyCode::Char('c'));
         }
         match self.view.press(key.code, &self.swarm) {
-            Some(Wish::Quit) => return Ok(false),
-            Some(Wish::Shell(task)) => self.shell(&task).await?,
-            Some(Wish::Why(id)) => self.lines = explain(self.client, id).into_stream().boxed_local(),
-            Some(Wish::Logs(path)) => {
-                self.lines = logs(self.client, path).flatten_stream().fuse().boxed_local()
+            Some(Effect::Quit) => return Ok(false),
+            Some(Effect::Shell(task)) => self.shell(&task).await?,
+            Some(Effect::Why(id)) => self.lines = explain(self.client, id).into_stream().boxed_local(),
+            Some(Effect::Logs(path)) => {
+                let names =
+                    self.swarm.tasks.keys().map(|id| (id.clone(), self.swarm.task_name(id))).collect();
+                self.lines = logs::follow(self.client, path, names).flatten_stream().fuse().boxed_local();
             }
             None if self.view.text.is_none() => self.lines = stream::pending().boxed_local(),
             None => {}
@@ -97,13 +97,13 @@ impl Session<'_> {
         Ok(true)
     }
 
-    fn hear(&mut self, news: Option<Result<Overview, Failure>>) {
-        let reason = match news {
-            Some(Ok(news)) => {
+    fn receive(&mut self, changes: Option<Result<Overview, Failure>>) {
+        let reason = match changes {
+            Some(Ok(changes)) => {
                 if std::mem::take(&mut self.lost) {
                     (self.swarm, self.view.notice) = Default::default();
                 }
-                return self.swarm.apply(news);
+                return self.swarm.apply(changes);
             }
             Some(Err(failure)) => failure.to_string(),
             None => "the daemon has closed the connection".to_owned(),
@@ -114,17 +114,12 @@ impl Session<'_> {
             tokio::time::sleep(RETRY).await;
             overview(&client, true).await
         };
-        self.news = futures::TryFutureExt::try_flatten_stream(again).boxed();
+        self.changes = futures::TryFutureExt::try_flatten_stream(again).boxed();
     }
 
-    fn add(&mut self, lines: Vec<TaskLine>) {
-        let Some(shown) = &mut self.view.text else { return };
-        for TaskLine { task, text, .. } in lines {
-            shown.push(if task.is_empty() {
-                text
-            } else {
-                format!("{} | {text}", self.swarm.task_name(&task))
-            });
+    fn add(&mut self, lines: Vec<String>) {
+        if let Some(shown) = &mut self.view.text {
+            lines.into_iter().for_each(|line| shown.push(line));
         }
     }
 
@@ -150,20 +145,9 @@ fn next_key() -> JoinHandle<io::Result<Option<KeyEvent>>> {
     })
 }
 
-async fn explain(client: &Client, id: String) -> Vec<TaskLine> {
+async fn explain(client: &Client, id: String) -> Vec<String> {
     match client.get::<Why>(&format!("/why/{id}")).await {
-        Ok(explained) => why::lines(&explained, 0).into_iter().map(own_line).collect(),
-        Err(failure) => vec![own_line(failure.to_string())],
+        Ok(explained) => why::lines(&explained, 0),
+        Err(failure) => vec![failure.to_string()],
     }
-}
-
-async fn logs(client: &Client, path: String) -> BoxStream<'static, Vec<TaskLine>> {
-    match client.task_lines(&path, TAIL).await {
-        Ok(lines) => lines.ready_chunks(1000).boxed(),
-        Err(failure) => stream::iter([vec![own_line(failure.to_string())]]).boxed(),
-    }
-}
-
-fn own_line(text: String) -> TaskLine {
-    TaskLine { text, ..TaskLine::default() }
 }

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use skep_rest::{Load, NodeOverview, NodeUsage, Overview, ServiceOverview, TaskOverview};
 
-use crate::output::{image_name, short_id};
+use crate::output::{ago_seconds, image_name, short_id};
 
 #[derive(Debug, Default)]
 pub(super) struct Swarm {
+    pub(super) name: String,
     pub(super) nodes: BTreeMap<String, NodeOverview>,
     pub(super) services: BTreeMap<String, ServiceOverview>,
     pub(super) tasks: BTreeMap<String, TaskOverview>,
@@ -23,22 +24,37 @@ pub(super) struct Row {
     /// The number of its tasks, or its node.
     pub(super) place: String,
     pub(super) load: Option<Load>,
-    /// What is wrong, or else what it is.
+    pub(super) restarts: u64,
+    pub(super) urgency: Urgency,
+    /// What is wrong or going on.
     pub(super) note: String,
+    /// A node's role, or the image of a service or task.
+    pub(super) about: String,
+}
+
+/// Decides which rows come first. Rollouts and scaling do not change it, so that they move no rows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Urgency {
+    Failing,
+    Impaired,
+    Normal,
 }
 
 impl Swarm {
-    pub(super) fn apply(&mut self, news: Overview) {
-        merge(&mut self.nodes, news.nodes);
-        merge(&mut self.services, news.services);
-        merge(&mut self.tasks, news.tasks);
-        merge(&mut self.usage, news.usage);
+    pub(super) fn apply(&mut self, changes: Overview) {
+        if !changes.name.is_empty() {
+            self.name = changes.name;
+        }
+        merge(&mut self.nodes, changes.nodes);
+        merge(&mut self.services, changes.services);
+        merge(&mut self.tasks, changes.tasks);
+        merge(&mut self.usage, changes.usage);
     }
 
     pub(super) fn node_rows(&self) -> Vec<Row> {
         let row = |(id, node): (&String, &NodeOverview)| {
             let usage = self.usage.get(id);
-            let notes = [&node.role, &node.problem].into_iter().chain(usage.map(|usage| &usage.error));
+            let notes = [&node.problem].into_iter().chain(usage.map(|usage| &usage.error));
             let usage = usage.filter(|usage| usage.error.is_empty());
             Row {
                 id: id.clone(),
@@ -51,6 +67,9 @@ impl Swarm {
                 .clone(),
                 place: usage.map_or("-".into(), |usage| usage.tasks.len().to_string()),
                 load: usage.map(|usage| usage.node),
+                restarts: 0,
+                urgency: if node.problem.is_empty() { Urgency::Normal } else { Urgency::Failing },
+                about: node.role.clone(),
                 note: notes.filter(|note| !note.is_empty()).cloned().collect::<Vec<_>>().join(": "),
             }
         };
@@ -65,10 +84,13 @@ impl Swarm {
         let row = |(id, service): (&String, &ServiceOverview)| Row {
             id: id.clone(),
             name: service.name.clone(),
-            state: service.state.clone(),
+            state: service.job.as_ref().map_or(&service.state, |job| &job.state).clone(),
             place: format!("{}/{}", service.running, service.desired),
             load: loads.get(id.as_str()).copied(),
-            note: if service.state == "ok" { image_name(&service.image) } else { service.reason.clone() },
+            restarts: service.restarts,
+            urgency: urgency(service),
+            note: note(service),
+            about: image_name(&service.image),
         };
         self.services.iter().map(row).collect()
     }
@@ -83,7 +105,19 @@ impl Swarm {
             state: task.state.clone(),
             place: self.node_name(task).to_owned(),
             load: self.load(id, task),
+            restarts: task.restarts.into(),
+            // A task that keeps crashing also runs now and then.
+            urgency: match self.services.get(&task.service) {
+                Some(service) if task.restarts > 0 || task.state != "running" => urgency(service),
+                _ => Urgency::Normal,
+            },
             note: task.error.clone(),
+            about: self
+                .services
+                .get(&task.service)
+                .filter(|_| !task.outdated)
+                .map(|it| image_name(&it.image))
+                .unwrap_or_default(),
         };
         tasks.map(row).collect()
     }
@@ -106,8 +140,31 @@ impl Swarm {
     }
 }
 
-fn merge<T>(known: &mut BTreeMap<String, T>, news: BTreeMap<String, Option<T>>) {
-    for (id, value) in news {
+fn urgency(service: &ServiceOverview) -> Urgency {
+    let is_busy = service.job.as_ref().is_some_and(|job| job.state == "running");
+    match service.state.as_str() {
+        "failing" | "paused" => Urgency::Failing,
+        "rolled back" | "data left behind" => Urgency::Impaired,
+        "waiting" if service.running == 0 && !is_busy => Urgency::Impaired,
+        _ => Urgency::Normal,
+    }
+}
+
+fn note(service: &ServiceOverview) -> String {
+    let ago = |at: u64| ago_seconds(i64::try_from(at).unwrap_or_default()).to_lowercase();
+    match (service.state.as_str(), &service.job) {
+        ("updating", _) => {
+            format!("{} of {} tasks updated; {}", service.up_to_date, service.desired, service.reason)
+        }
+        ("ok", Some(job)) => format!("job, ended {}", ago(job.ended_at.unwrap_or(job.started_at))),
+        (_, Some(job)) if job.state == "running" => format!("job, started {}", ago(job.started_at)),
+        ("ok", None) => String::new(),
+        _ => service.reason.clone(),
+    }
+}
+
+fn merge<T>(known: &mut BTreeMap<String, T>, changes: BTreeMap<String, Option<T>>) {
+    for (id, value) in changes {
         match value {
             Some(value) => known.insert(id, value),
             None => known.remove(&id),

@@ -1,6 +1,6 @@
 //! What the user looks at, and what the keys do.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use ratatui::crossterm::event::KeyCode;
 use skep_rest::Load;
@@ -12,8 +12,20 @@ use crate::output::natural;
 const LINES_MAX: usize = 5000;
 /// Lines that Page Up and Page Down move by.
 const PAGE: isize = 20;
+const HELP: &str = "\
+1 2 3, Tab   show nodes, services or tasks
+↑ ↓, j k     choose a row; also Page Up, Page Down, Home and End
+Enter, Esc   show the tasks of a row, and go back
+l            follow the log
+s            open a shell
+w            explain the state
+c m n d      sort by CPU, memory, network or disk; again to sort anew
+a            sort by name
+q            quit
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+What fails is always on top. Other rows move only when you sort.";
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Tab {
     Nodes,
     #[default]
@@ -23,17 +35,17 @@ pub(super) enum Tab {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Order {
-    #[default]
     Cpu,
     Memory,
     Network,
     Disk,
+    #[default]
     Name,
 }
 
 /// What a key asks for that needs I/O.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Wish {
+pub(super) enum Effect {
     Quit,
     /// With the path of a service or task in the API.
     Logs(String),
@@ -56,8 +68,12 @@ pub(super) struct Text {
 
 #[derive(Debug, Default)]
 pub(super) struct View {
+    /// The user's own name for the swarm.
+    pub(super) name: Option<String>,
     pub(super) tab: Tab,
     pub(super) order: Order,
+    /// What each row, by name, used when the user last sorted. Live figures would make the rows jump.
+    amounts: BTreeMap<(Tab, String), f32>,
     /// The node or service whose tasks are shown, and its table.
     pub(super) within: Option<(Row, Tab)>,
     /// The id of the chosen row. It stays chosen when rows change places.
@@ -95,6 +111,10 @@ impl Text {
 }
 
 impl View {
+    pub(super) fn named(name: Option<String>) -> Self {
+        Self { name, ..Self::default() }
+    }
+
     /// The rows in their order, and the place of the chosen one.
     pub(super) fn rows(&self, swarm: &Swarm) -> (Vec<Row>, usize) {
         let mut rows = match self.tab {
@@ -102,15 +122,18 @@ impl View {
             Tab::Services => swarm.service_rows(),
             Tab::Tasks => swarm.task_rows(self.within.as_ref().map(|(row, _)| row.id.as_str())),
         };
-        let amount = |row: &Row| row.load.map_or(-1.0, |load| self.order.amount(load));
+        let amount = |row: &Row| self.amounts.get(&(self.tab, row.name.clone())).copied().unwrap_or(-1.0);
         rows.sort_by(|one, other| {
-            amount(other).total_cmp(&amount(one)).then_with(|| natural(&one.name, &other.name))
+            one.urgency
+                .cmp(&other.urgency)
+                .then_with(|| amount(other).total_cmp(&amount(one)))
+                .then_with(|| natural(&one.name, &other.name))
         });
         let at = rows.iter().position(|row| row.id == self.chosen).unwrap_or(0);
         (rows, at)
     }
 
-    pub(super) fn press(&mut self, key: KeyCode, swarm: &Swarm) -> Option<Wish> {
+    pub(super) fn press(&mut self, key: KeyCode, swarm: &Swarm) -> Option<Effect> {
         self.notice.clear();
         match (&mut self.text, step(key), key) {
             (Some(text), Some(step), _) => text.scroll(step),
@@ -125,18 +148,22 @@ impl View {
         None
     }
 
-    fn command(&mut self, key: KeyCode, swarm: &Swarm) -> Option<Wish> {
+    fn command(&mut self, key: KeyCode, swarm: &Swarm) -> Option<Effect> {
         let tabs = [Tab::Nodes, Tab::Services, Tab::Tasks];
         match key {
-            KeyCode::Char('q') => return Some(Wish::Quit),
+            KeyCode::Char('q') => return Some(Effect::Quit),
             KeyCode::Char(digit @ '1'..='3') => self.show(tabs[digit as usize - '1' as usize]),
             KeyCode::Tab | KeyCode::Right => self.show(tabs[(self.tab as usize + 1) % 3]),
             KeyCode::BackTab | KeyCode::Left => self.show(tabs[(self.tab as usize + 2) % 3]),
-            KeyCode::Char('c') => self.order = Order::Cpu,
-            KeyCode::Char('m') => self.order = Order::Memory,
-            KeyCode::Char('n') => self.order = Order::Network,
-            KeyCode::Char('d') => self.order = Order::Disk,
-            KeyCode::Char('a') => self.order = Order::Name,
+            KeyCode::Char('c') => self.sort(Order::Cpu, swarm),
+            KeyCode::Char('m') => self.sort(Order::Memory, swarm),
+            KeyCode::Char('n') => self.sort(Order::Network, swarm),
+            KeyCode::Char('d') => self.sort(Order::Disk, swarm),
+            KeyCode::Char('a') => self.sort(Order::Name, swarm),
+            KeyCode::Char('?' | 'h') => {
+                let lines = HELP.lines().map(str::to_owned).collect();
+                self.text = Some(Text { title: "Keys".into(), lines, first: Some(0), ..Text::default() });
+            }
             KeyCode::Esc => (Row { id: self.chosen, .. }, self.tab) = self.within.take()?,
             _ => {
                 let (rows, at) = self.rows(swarm);
@@ -146,11 +173,23 @@ impl View {
         None
     }
 
+    fn sort(&mut self, order: Order, swarm: &Swarm) {
+        let tables = [
+            (Tab::Nodes, swarm.node_rows()),
+            (Tab::Services, swarm.service_rows()),
+            (Tab::Tasks, swarm.task_rows(None)),
+        ];
+        let rows = tables.into_iter().flat_map(|(tab, rows)| rows.into_iter().map(move |row| (tab, row)));
+        self.amounts =
+            rows.filter_map(|(tab, row)| Some(((tab, row.name), order.amount(row.load?)))).collect();
+        self.order = order;
+    }
+
     fn show(&mut self, tab: Tab) {
         (self.tab, self.within) = (tab, None);
     }
 
-    fn on_row(&mut self, key: KeyCode, row: Row, swarm: &Swarm) -> Option<Wish> {
+    fn on_row(&mut self, key: KeyCode, row: Row, swarm: &Swarm) -> Option<Effect> {
         self.chosen.clone_from(&row.id);
         match (key, self.tab) {
             (KeyCode::Enter, Tab::Nodes | Tab::Services) => {
@@ -162,17 +201,17 @@ impl View {
             (KeyCode::Char('w') | KeyCode::Enter, _) => {
                 self.text =
                     Some(Text { title: format!("Why {}", row.name), first: Some(0), ..Text::default() });
-                return Some(Wish::Why(row.id));
+                return Some(Effect::Why(row.id));
             }
             (KeyCode::Char('l'), tab) => {
                 self.text = Some(Text { title: format!("Logs of {}", row.name), ..Text::default() });
                 let kind = if tab == Tab::Tasks { "tasks" } else { "services" };
-                return Some(Wish::Logs(format!("/{kind}/{}", row.id)));
+                return Some(Effect::Logs(format!("/{kind}/{}", row.id)));
             }
             (KeyCode::Char('s'), _) => {
                 let own = swarm.tasks.iter().filter(|(id, task)| **id == row.id || task.service == row.id);
                 match own.filter(|(_, task)| task.state == "running").min_by_key(|(_, task)| task.slot) {
-                    Some((id, _)) => return Some(Wish::Shell(id.clone())),
+                    Some((id, _)) => return Some(Effect::Shell(id.clone())),
                     None => self.notice = format!("{} does not run. Press w to see why.", row.name),
                 }
             }

@@ -7,16 +7,16 @@ use serde_json::{Value, json};
 
 use super::draw::draw;
 use super::swarm::Swarm;
-use super::view::{View, Wish};
+use super::view::{Effect, View};
 
-fn hear(swarm: &mut Swarm, news: Value) {
-    swarm.apply(serde_json::from_value(news).unwrap());
+fn receive(swarm: &mut Swarm, changes: Value) {
+    swarm.apply(serde_json::from_value(changes).unwrap());
 }
 
 fn swarm() -> Swarm {
     let task = |service, slot| json!({ "Service": service, "Node": "n", "Slot": slot, "State": "running" });
     let mut swarm = Swarm::default();
-    hear(
+    receive(
         &mut swarm,
         json!({
             "Nodes": { "n": { "Name": "one", "Role": "leader" } },
@@ -30,7 +30,7 @@ fn swarm() -> Swarm {
     swarm
 }
 
-fn press(view: &mut View, swarm: &Swarm, keys: &[KeyCode]) -> Option<Wish> {
+fn press(view: &mut View, swarm: &Swarm, keys: &[KeyCode]) -> Option<Effect> {
     keys.iter().fold(None, |_, key| view.press(*key, swarm))
 }
 
@@ -40,30 +40,69 @@ fn screen(view: &mut View, swarm: &Swarm, width: u16, height: u16) -> String {
     terminal.backend().to_string()
 }
 
+fn ids(view: &View, swarm: &Swarm) -> String {
+    view.rows(swarm).0.into_iter().map(|row| row.id).collect()
+}
+
 #[test]
 fn services_are_sorted_by_what_their_tasks_use_together() {
     let (swarm, mut view) = (swarm(), View::default());
-    let ids = |view: &View| view.rows(&swarm).0.into_iter().map(|row| row.id).collect::<String>();
-    assert_eq!(ids(&view), "wdb");
+    assert_eq!(ids(&view, &swarm), "bdw");
     let shown = screen(&mut view, &swarm, 80, 10);
-    assert!(shown.contains("75.0%") && shown.contains("2KiB") && !shown.contains('\x1b'), "{shown}");
-    press(&mut view, &swarm, &[Char('m')]);
-    assert_eq!(ids(&view), "dwb");
-    press(&mut view, &swarm, &[Char('a')]);
-    assert_eq!(ids(&view), "bdw");
+    assert!(shown.contains("0.75") && shown.contains("2KiB") && !shown.contains('\x1b'), "{shown}");
+    for (key, order) in [('c', "wdb"), ('m', "dwb"), ('a', "bdw")] {
+        press(&mut view, &swarm, &[Char(key)]);
+        assert_eq!(ids(&view, &swarm), order);
+    }
+}
+
+#[test]
+fn rows_stay_still_until_the_user_sorts_and_failing_ones_are_on_top() {
+    let (mut swarm, mut view) = (swarm(), View::default());
+    press(&mut view, &swarm, &[Char('c')]);
+    receive(
+        &mut swarm,
+        json!({ "Usage": { "n": { "Tasks": { "w1": { "Cpu": 0.1 }, "d1": { "Cpu": 2 } } } } }),
+    );
+    assert_eq!(ids(&view, &swarm), "wdb");
+    press(&mut view, &swarm, &[Char('c')]);
+    assert_eq!(ids(&view, &swarm), "dwb");
+    receive(&mut swarm, json!({ "Services": { "b": { "Name": "bad", "State": "failing" } } }));
+    assert_eq!(ids(&view, &swarm), "bdw");
+}
+
+#[test]
+fn eighty_columns_show_the_name_restarts_progress_jobs_and_a_whole_reason() {
+    let (mut swarm, mut view) = (swarm(), View::default());
+    let reason = "non-zero exit (3); its last line: cannot reach the database";
+    let services = json!({
+        "b": { "Name": "bad", "State": "failing", "Reason": reason, "Restarts": 17 },
+        "w": { "Name": "web", "State": "updating", "UpToDate": 1, "Desired": 3 },
+        "d": { "Name": "db", "State": "ok", "Job": { "State": "complete" } },
+    });
+    receive(&mut swarm, json!({ "Name": "staging", "Services": services }));
+    let shown = screen(&mut view, &swarm, 80, 10);
+    for text in
+        ["staging", " 17 ", "NOTE", "…", reason, "1 of 3 tasks updated", "complete", "job, ended", "d disk"]
+    {
+        assert!(shown.contains(text), "{text}: {shown}");
+    }
+    press(&mut view, &swarm, &[Char('?')]);
+    assert!(screen(&mut view, &swarm, 80, 24).contains("sort by name"));
 }
 
 #[test]
 fn keys_mean_the_chosen_row_wherever_it_moves() {
     let (mut swarm, mut view) = (swarm(), View::default());
-    press(&mut view, &swarm, &[Down]);
-    hear(&mut swarm, json!({ "Tasks": { "w2": null } }));
-    assert_eq!(press(&mut view, &swarm, &[Char('s')]), Some(Wish::Shell("d1".into())));
-    assert_eq!(press(&mut view, &swarm, &[Down, Enter, Char('l')]), Some(Wish::Logs("/tasks/w1".into())));
-    assert_eq!(press(&mut view, &swarm, &[Esc, Esc, Char('w')]), Some(Wish::Why("w".into())));
+    press(&mut view, &swarm, &[Char('c'), Down]);
+    receive(&mut swarm, json!({ "Tasks": { "w2": null } }));
+    press(&mut view, &swarm, &[Char('c')]);
+    assert_eq!(press(&mut view, &swarm, &[Char('s')]), Some(Effect::Shell("d1".into())));
+    assert_eq!(press(&mut view, &swarm, &[Down, Enter, Char('l')]), Some(Effect::Logs("/tasks/w1".into())));
+    assert_eq!(press(&mut view, &swarm, &[Esc, Esc, Char('w')]), Some(Effect::Why("w".into())));
     assert_eq!(press(&mut view, &swarm, &[Esc, End, Char('s')]), None);
     assert!(view.notice.contains("does not run"));
-    assert_eq!(press(&mut view, &Swarm::default(), &[Down, Enter, Char('l'), Char('q')]), Some(Wish::Quit));
+    assert_eq!(press(&mut view, &Swarm::default(), &[Down, Enter, Char('l'), Char('q')]), Some(Effect::Quit));
 }
 
 #[test]
