@@ -1,4 +1,4 @@
-// Shows 1,000 tasks on 50 nodes, with names and lists that are too long. The argument is a folder for files.
+// Shows 1,000 tasks on 50 nodes, with names and lists that are too long. The argument is a directory for files.
 // No test machine runs 50 hosts, so this script sends what their manager would.
 
 const assert = require('node:assert/strict');
@@ -27,14 +27,16 @@ const load = (at) => {
 const usage = (at, round) => ({ Node: load(at * 7 + round), DiskSize: 1e12, Containers: {}, Tasks: many('t', range(20).map((one) => one * 50 + at), () => ({ Cpu: 0.2, Memory: 5e8 })) });
 
 let watcher;
-const send = (news) => watcher.write(`${JSON.stringify({ Nodes: {}, Services: {}, Tasks: {}, Usage: {}, ...news })}\n`);
+const send = (changes) => watcher.write(`${JSON.stringify({ Nodes: {}, Services: {}, Tasks: {}, Usage: {}, ...changes })}\n`);
 
 http.createServer((request, answer) => {
   if (request.url.includes('/history')) {
     return answer.end(JSON.stringify({ Until: Date.now() / 1000, Step: 480, Missing: [], Points: range(180).map((at) => (at > 60 && at < 66 ? null : load(at))) }));
   }
+  if (request.url.endsWith('/releases')) return answer.end('[]');
+  if (request.url.endsWith('/resources')) return answer.end('{"Volumes": []}');
   watcher = answer;
-  send({ Nodes: many('n', range(50), node), Services: many('s', range(20), service), Tasks: many('t', range(1000), task), Usage: many('n', range(50), (at) => usage(at, 0)) });
+  send({ Name: LONG, Nodes: many('n', range(50), node), Services: many('s', range(20), service), Tasks: many('t', range(1000), task), Usage: many('n', range(50), (at) => usage(at, 0)) });
 }).listen(socket);
 
 // Runs in the page: scrolls down and up, and returns the times between frames, shortest first.
@@ -52,6 +54,7 @@ async function scroll() {
 run(async (open) => {
   const page = await open((await dashboard(`-H unix://${socket} dashboard`)).address());
   await until(async () => (await page.locator('.chips a').count()) === 1000);
+  await page.locator('header').getByText(LONG).waitFor();
   const requests = [];
   page.on('request', (request) => request.url().includes('/api/') && requests.push(request.url()));
 

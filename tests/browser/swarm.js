@@ -1,4 +1,4 @@
-// Uses the dashboard on host0 of three hosts. The arguments are the socket of host2 and a folder for files.
+// Uses the dashboard on host0 of three hosts. The arguments are the socket of host2 and a directory for files.
 
 const assert = require('node:assert/strict');
 const fs = require('node:fs');
@@ -6,14 +6,17 @@ const http = require('node:http');
 const path = require('node:path');
 const { dashboard, look, run, skep, until } = require('./setting');
 
-const [third, folder] = process.argv.slice(2);
+const [third, directory] = process.argv.slice(2);
 const CAUSE = 'cannot reach db:5432: <b>password</b> refused';
+const SECRET = 'value-of-the-secret';
 const STACK = `services:
   web:
     image: skep/whoami
     ports: ["8080:80"]
     environment: {RELEASE: one}
-    deploy: {replicas: 6, update_config: {parallelism: 2, delay: 1h}}
+    secrets: [api_key]
+    configs: [site]
+    deploy: {replicas: 6, resources: {limits: {memory: 64M}}, update_config: {parallelism: 2, delay: 1h}}
   orders:
     image: busybox
     command: [sh, -c, 'echo first words; yes | head -n 300; i=0; while sleep 1; do let i+=1; echo order $$i is paid | tee -a /data/log; done']
@@ -23,21 +26,30 @@ const STACK = `services:
   payments:
     image: busybox
     command: [sh, -c, 'echo starting; echo "${CAUSE}"; exit 3']
+    deploy: {placement: {constraints: [node.hostname==host2]}}
   reports:
     image: skep/whoami
     deploy: {placement: {constraints: [node.labels.disk==ssd]}}
+  migrate:
+    image: busybox
+    command: [echo, schema is current]
+    deploy: {mode: replicated-job, placement: {constraints: [node.hostname==host0]}}
 volumes: {data: {}}
+secrets: {api_key: {external: true}}
+configs: {site: {external: true}}
 `;
 
 let page;
 const see = (text, on = page) => on.getByText(text).locator('visible=true').first().waitFor();
 const go = (name, on = page) => on.getByRole('link', { name, exact: true }).first().click();
+const tab = (name) => go(name, page.locator('.tabs'));
+const row = (text) => page.getByRole('row').filter({ hasText: text }).first();
 const press = (name, on = page) => on.getByRole('button', { name, exact: true }).click();
 const inspect = (kind, name) => JSON.parse(skep(`${kind} inspect ${name}`))[0];
 const running = (line) => skep(`${line} --format`, '{{.ID}} {{.Image}} {{.CurrentState}}').split('\n').filter((task) => task.includes(' Running'));
 
 async function visit(menu, name) {
-  await go(menu);
+  await go(menu, page.locator('header'));
   await page.getByRole('heading', { name: menu, level: 1 }).waitFor();
   await go(name);
   await page.getByRole('heading', { name, level: 1 }).waitFor();
@@ -49,7 +61,7 @@ async function act(verb, consequence, value) {
   const dialog = page.getByRole('dialog');
   if (value) await dialog.locator('input').fill(value);
   await see(consequence, dialog);
-  if (['Scale', 'Remove stack'].includes(verb)) await look(page, `confirm-${verb.split(' ')[0].toLowerCase()}`);
+  if (['Roll back', 'Remove stack'].includes(verb)) await look(page, `confirm-${verb.split(' ')[0].toLowerCase()}`);
   await press(verb, dialog);
   await dialog.waitFor({ state: 'hidden' });
 }
@@ -62,36 +74,48 @@ async function plan(text) {
 }
 
 async function deploysAfterAPlan() {
-  await see('3 of 3 ready');
-  await look(page, 'nodes-empty');
+  await see('3 of 3 nodes ready');
+  await see('host0', page.locator('header'));
   await go('Services');
   await see('There are no services yet');
-  await look(page, 'services-empty');
   await plan('services: {web: {imag: a}}');
   await see('file:1:');
+  assert.deepEqual(await page.locator('.gutter mark').allInnerTexts(), ['1']);
+  fs.writeFileSync(`${directory}/content`, SECRET);
+  for (const object of ['secret create api_key', 'secret create spare_key', 'config create site']) skep(object, `${directory}/content`);
   await plan(STACK);
   await see('Service shop_web');
   assert.equal(skep('service ls -q'), '');
   await press('Deploy');
   await see('6/6');
-  await plan(STACK.replace('RELEASE: one', 'RELEASE: two'));
-  await see('RELEASE=two');
+  const next = STACK.replace('RELEASE: one', 'RELEASE: two');
+  await plan(next.replace('data:/data', 'data2:/data').replace('{data: {}}', '{data2: {}}').replace('delay: 1h', 'delay: 90m'));
+  await see('no longer see the data in volume shop_data.', page.locator('.plan > li').first());
+  await see('1h30m');
+  await page.locator('button.danger', { hasText: 'Deploy' }).waitFor();
   await look(page, 'deploy');
+  await plan(next);
+  await press('Show values');
+  await see(/^two$/, page.locator('.plan'));
+  await press('Hide values');
   skep('service update -d --label-add by=hand shop_reports');
   await press('Deploy');
   await see('Check the new plan');
   await press('Deploy');
-  await see('2 of 6 tasks replaced');
+  await see(/2 of 6 tasks replaced, next in \d+ minutes/);
   assert.equal(inspect('service', 'shop_web').UpdateStatus.State, 'updating');
 }
 
 async function showsWhy() {
   await see(CAUSE);
+  await see(/\d+ restarts?\./, row('shop_payments'));
+  await see('complete', row('shop_migrate'));
+  await see('Last run');
   await look(page, 'services');
-  await go('Nodes');
+  await go('Overview');
   await see('Waiting for a node');
   await see(CAUSE);
-  await look(page, 'nodes');
+  await look(page, 'overview');
   await go('shop_payments');
   await see(CAUSE, page.locator('.output'));
   await see('History of the task');
@@ -103,7 +127,7 @@ async function showsWhy() {
 
 async function followsAndSearchesLogs() {
   await visit('Services', 'shop_orders');
-  await go('Logs');
+  await tab('Logs');
   await see('is paid');
   const last = (await page.getByRole('log').innerText()).match(/order (\d+) is paid\s*$/)[1];
   await see(`order ${Number(last) + 2} is paid`);
@@ -115,7 +139,7 @@ async function followsAndSearchesLogs() {
 }
 
 async function opensAShell() {
-  await go('Overview');
+  await tab('Overview');
   await go('shop_orders.1');
   await see('is paid');
   await look(page, 'task');
@@ -134,22 +158,105 @@ async function opensAShell() {
   await until(() => !/sleep 4242| sh$/m.test(skep('service exec shop_orders busybox ps')));
 }
 
-async function showsPlotsEventsAndStorage() {
-  await go('Events');
-  await page.getByLabel('Find an event').fill('service create');
-  await until(async () => (await page.locator('tbody tr').count()) === 4);
-  await page.getByLabel('Find an event').fill('');
-  await look(page, 'events');
-  await go('Storage');
+async function showsAStack() {
+  await visit('Overview', 'shop');
+  await see(/^2, deployed/);
+  await see('shop_web', row('api_key'));
+  await see('host1', row('shop_data'));
+  await look(page, 'stack');
+  await tab('Revisions');
+  await see('RELEASE', page.locator('.history > li').first());
+  await look(page, 'stack-revisions');
+  await tab('File');
+  await press('Show values');
+  await see(/RELEASE: "?two/);
+  await look(page, 'stack-file');
+  assert.ok(!(await page.content()).includes(SECRET));
+  await press('Hide values');
+  await tab('Logs');
+  await page.getByLabel('Search the log').fill('s');
+  await see('schema is current');
+  // Most tasks of shop_payments have ended, and still get their names.
+  const names = async () => [...new Set(await page.locator('.log .cut').allInnerTexts())].filter((name) => !name.startsWith('shop_web')).sort();
+  await until(async () => (await names()).join() === 'shop_migrate.1,shop_orders.1,shop_payments.1');
+  await look(page, 'stack-logs');
+  await tab('Events');
+  await see('completed', row('shop_migrate.1'));
+}
+
+async function showsSettingsAndReleases() {
+  await visit('Services', 'shop_web');
+  await tab('Settings');
+  for (const text of ['api_key, version 1', 'shop_default', '64 MiB', /^1h$/, '••••••']) await see(text);
+  assert.equal(await page.getByText(/^two$/).count(), 0);
+  await look(page, 'service-settings');
+  await tab('Releases');
+  await see('RELEASE', page.locator('.history > li', { hasText: 'Release 2' }).locator('.changes'));
+  await look(page, 'service-releases');
+  await visit('Services', 'shop_migrate');
+  await press('Run again');
+  await press('Run again', page.getByRole('dialog'));
+  await see('number 2');
+  await see('Took');
+  await look(page, 'job');
+  await tab('Events');
+  await see('release 2', row('Service shop_migrate changed'));
+  assert.equal(await page.getByRole('row').filter({ hasText: 'shop_payments' }).count(), 0);
+}
+
+async function showsResources() {
+  skep(`-H unix://${third} volume create shop_data`);
+  await go('Resources');
+  await see('holds the data of shop_orders.1', row('host1'));
+  await see('this copy is not in use', row('host2'));
+  await press('Measure sizes');
+  await see(/\d (Ki)?B$/, row('host1'));
+  await look(page, 'volumes');
+  await tab('Secrets');
+  await see('no service', row('spare_key'));
+  await see('shop_web', row('api_key'));
+  await look(page, 'secrets');
+  await tab('Configs');
+  await see('shop_web', row('site'));
+  await tab('Networks');
+  await see('shop_web', row('ingress'));
+  await see('shop_orders', row('shop_default'));
+  await look(page, 'networks');
+  await tab('Disks');
   await page.getByLabel('Node').selectOption({ label: 'host1' });
-  await see('shop_data');
-  await see('busybox');
-  await look(page, 'storage');
-  for (const [menu, name, picture] of [['Nodes', 'host1', 'node'], ['Services', 'shop_web', 'service-updating']]) {
+  await see('shop_orders', row('shop_data'));
+  await see('shop_orders', row('busybox'));
+  await look(page, 'disks');
+}
+
+async function showsEvents() {
+  await go('Events', page.locator('header'));
+  await see(/^host2$/, page.getByRole('row').filter({ hasText: 'Volume shop_data created' }));
+  await look(page, 'events');
+  skep(`-H unix://${third} volume rm shop_data`);
+  await see('host2', row('Volume shop_data removed'));
+  await page.getByLabel('Find an event').fill('service shop_web created');
+  await until(async () => (await page.locator('tbody tr').count()) === 1);
+  await page.getByLabel('Find an event').fill('');
+  await press('Warnings and errors');
+  await see(/^error$/, row(CAUSE));
+  await see('host2', row('shop_payments.1'));
+  await until(async () => (await page.locator('tbody .badge.idle').count()) === 0);
+}
+
+async function showsPlotsAndWhatADrainDoes() {
+  for (const [menu, name, capacity] of [['Services', 'shop_web', '384 MiB limit'], ['Overview', 'host1', /iB capacity/]]) {
     await visit(menu, name);
     await page.getByRole('slider', { name: /Memory, at most .*iB/ }).waitFor();
-    await look(page, picture);
+    await see(capacity);
+    await see(/release 2/i, page.locator('.marked'));
+    await look(page, name === 'host1' ? 'node' : 'service-updating');
   }
+  await press('Drain');
+  await see('shop_orders.1 stops and stays down until host1 is active again');
+  await page.locator('dialog button.danger').waitFor();
+  await look(page, 'confirm-drain');
+  await press('Cancel');
 }
 
 async function changesServices() {
@@ -167,7 +274,7 @@ async function changesServices() {
   await act('Update image', 'This replaces 1 task', 'busybox:2');
   await until(() => tasks().some((task) => task.includes('busybox:2')));
   await see('busybox:2', page.locator('.facts'));
-  await act('Roll back', /busybox:2.* -> busybox:latest/);
+  await act('Roll back', /^busybox:latest/);
   await until(() => tasks().some((task) => !task.includes('busybox:2')));
   await see(/^ok$/, page.locator('.heading'));
   await act('Scale', 'This starts 2 tasks', '3');
@@ -177,15 +284,15 @@ async function changesServices() {
 }
 
 async function changesNodes() {
-  await visit('Nodes', 'host2');
+  await visit('Overview', 'host2');
   await act('Drain', 'start again on other nodes');
   await until(() => running('node ps host2').length === 0);
   await act('Activate', 'gets tasks again');
   assert.equal(inspect('node', 'host2').Spec.Availability, 'active');
   skep(`-H unix://${third} swarm leave`);
-  await go('Nodes');
-  await see('2 of 3 ready');
-  await look(page, 'nodes-down');
+  await go('Overview');
+  await see('2 of 3 nodes ready');
+  await look(page, 'overview-down');
   await go('host2');
   await act('Remove', 'forgets this node');
   assert.doesNotMatch(skep('node ls'), /host2/);
@@ -205,15 +312,15 @@ async function keepsOthersOut(open, used) {
 }
 
 async function onlyReadsBySsh(open) {
-  const script = (name, text) => fs.writeFileSync(`${folder}/${name}`, `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+  const script = (name, text) => fs.writeFileSync(`${directory}/${name}`, `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   script('ssh', 'while [ "$1" != -- ]; do shift; done\nshift 2\nexec sh -c "$*"');
-  script('xdg-open', `ln -s "$1" ${folder}/opened.html`);
-  const variables = { PATH: `${folder}:${path.dirname(process.env.SKEP)}:${process.env.PATH}`, HOME: folder };
+  script('xdg-open', `ln -s "$1" ${directory}/opened.html`);
+  const variables = { PATH: `${directory}:${path.dirname(process.env.SKEP)}:${process.env.PATH}`, HOME: directory };
   const server = await dashboard(`-H ${process.env.SKEP_HOST.replace('unix://', 'ssh://far')} dashboard --read-only --open`, variables);
-  await until(() => fs.existsSync(`${folder}/opened.html`));
-  const reader = await open(`file://${folder}/opened.html`);
+  await until(() => fs.existsSync(`${directory}/opened.html`));
+  const reader = await open(`file://${directory}/opened.html`);
   await go('shop_payments', reader);
-  await see('History of the service', reader);
+  await see('History of the task', reader);
   assert.equal(await reader.getByRole('button', { name: /Remove|Scale/ }).count(), 0);
   const remove = async () => (await fetch('/api/stacks/shop', { method: 'DELETE', headers: { 'x-skep-token': JSON.parse(localStorage.skep).Token } })).status;
   assert.equal(await reader.evaluate(remove), 403);
@@ -232,6 +339,7 @@ async function outlivesARestartAndRemovesTheStack() {
   skep('system restart');
   skep('service create -d --name later --replicas 0 skep/whoami');
   await see('Without a stack');
+  await go('shop');
   await act('Remove stack', 'These ports close: 8080');
   assert.equal(skep('service ls --format {{.Name}}'), 'later');
 }
@@ -240,8 +348,8 @@ run(async (open) => {
   const address = (await dashboard('dashboard')).address();
   page = await open(address);
   const steps = [
-    deploysAfterAPlan, showsWhy, followsAndSearchesLogs, opensAShell, showsPlotsEventsAndStorage, changesServices, changesNodes,
-    keepsOthersOut, onlyReadsBySsh, outlivesARestartAndRemovesTheStack,
+    deploysAfterAPlan, showsWhy, followsAndSearchesLogs, opensAShell, showsAStack, showsSettingsAndReleases, showsResources, showsEvents,
+    showsPlotsAndWhatADrainDoes, changesServices, changesNodes, keepsOthersOut, onlyReadsBySsh, outlivesARestartAndRemovesTheStack,
   ];
   for (const step of steps) {
     await step(open, address);

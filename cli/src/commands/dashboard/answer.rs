@@ -24,6 +24,9 @@ impl From<Failure> for Refusal {
     /// The daemon's status is not passed on: a registry's 401 would look like a wrong token.
     fn from(failure: Failure) -> Self {
         match failure {
+            Failure::Daemon { status: 404, message } if message == "page not found" => {
+                Self::new(StatusCode::NOT_FOUND, "The daemon is too old for this view: upgrade it.")
+            }
             Failure::Daemon { status: 404, message } => Self(StatusCode::NOT_FOUND, message),
             Failure::Daemon { message, .. } | Failure::Invalid(message) => {
                 Self(StatusCode::BAD_REQUEST, message)

@@ -13,7 +13,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use super::guard::Guard;
 use super::router::router;
 use crate::client::Client;
-use crate::commands::top::overview;
+use crate::commands::top::{context_name, overview};
 use crate::failure::Failure;
 use crate::output;
 
@@ -33,6 +33,9 @@ pub(crate) struct Dashboard {
     /// Allow no changes and no shells.
     #[arg(long)]
     read_only: bool,
+    /// What the page calls the swarm [default: the name of the context, or of the oldest manager].
+    #[arg(long, value_name = "NAME")]
+    name: Option<String>,
 }
 
 impl Dashboard {
@@ -54,11 +57,12 @@ impl Dashboard {
         if let Some(Err(error)) = &opened {
             output::warning(&format!("WARNING: cannot start a browser with xdg-open: {error}"));
         }
+        let name = self.name.or_else(|| context_name(client));
         tokio::select! {
             biased;
             _ = tokio::signal::ctrl_c() => Ok(()),
             _ = ended.recv() => Ok(()),
-            served = axum::serve(listener, router(client.clone(), guard)) => served.map_err(failed),
+            served = axum::serve(listener, router(client.clone(), guard, name)) => served.map_err(failed),
         }
     }
 

@@ -10,6 +10,7 @@
 //! | `reads.rs`   | what the page shows |
 //! | `actions.rs` | changes to services and nodes |
 //! | `pasted.rs`  | plans and deploys a pasted stack file |
+//! | `stack_file.rs` | writes the file of a running stack |
 //! | `shell.rs`   | a shell in a task; `screen.rs`: what it shows |
 
 mod actions;
@@ -22,5 +23,6 @@ mod reads;
 mod router;
 mod screen;
 mod shell;
+mod stack_file;
 
 pub(crate) use command::Dashboard;

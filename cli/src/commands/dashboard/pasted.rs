@@ -15,8 +15,8 @@ use crate::client::Client;
 use crate::commands::stack::{self, ResolveImage};
 use crate::failure::Failure;
 
-/// Stands for the folder that a pasted file does not have.
-const FOLDER: &str = "/(pasted)";
+/// Stands for the directory that a pasted file does not have.
+const DIRECTORY: &str = "/(pasted)";
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
@@ -63,16 +63,16 @@ pub(super) async fn deploy(
 }
 
 fn load(name: &str, text: &str) -> Result<Loaded<StackSpec>, Failure> {
-    let loaded = load_in(FOLDER, name, text)?;
-    // A path that depends on the folder differs in another one, even if it begins with `..`.
-    let elsewhere = load_in(&FOLDER.repeat(64), name, text)?;
+    let loaded = load_in(DIRECTORY, name, text)?;
+    // A path that depends on the directory differs in another one, even if it begins with `..`.
+    let elsewhere = load_in(&DIRECTORY.repeat(64), name, text)?;
     for (service, other) in loaded.spec.services.iter().zip(&elsewhere.spec.services) {
         let mut mounts = service.task.container.mounts.iter().zip(&other.task.container.mounts);
         if let Some((mount, _)) =
             mounts.find(|(one, other)| matches!(one.kind, MountKind::Bind { .. }) && one != other)
         {
             return Err(Failure::Invalid(format!(
-                "service {}: a pasted file has no folder, so write the whole path of what is mounted at {}",
+                "service {}: a pasted file has no directory, so write the whole path of what is mounted at {}",
                 service.name, mount.target
             )));
         }
@@ -80,12 +80,12 @@ fn load(name: &str, text: &str) -> Result<Loaded<StackSpec>, Failure> {
     Ok(loaded)
 }
 
-fn load_in(folder: &str, name: &str, text: &str) -> Result<Loaded<StackSpec>, Failure> {
+fn load_in(directory: &str, name: &str, text: &str) -> Result<Loaded<StackSpec>, Failure> {
     let read = |_: &std::path::Path, _| Err(io::Error::other("a pasted file cannot use other files"));
     let caller = Caller {
         project: name,
         dialect: Dialect::Stack,
-        base_dir: folder.as_ref(),
+        base_dir: directory.as_ref(),
         variable: &|_| None,
         read: &read,
     };

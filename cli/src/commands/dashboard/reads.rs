@@ -1,14 +1,15 @@
 //! Reads what the page shows.
 
 use axum::body::Body;
-use axum::extract::{Query, State};
+use axum::extract::{Path, Query, State};
 use axum::response::Response;
-use futures::StreamExt;
+use futures::{Stream, StreamExt, future, stream};
 use http::Uri;
 use serde::Deserialize;
 
 use super::answer::{Refusal, json, lines};
-use crate::client::Client;
+use super::stack_file::stack_services;
+use crate::client::{Client, TaskLine};
 
 /// Earlier lines of each task that a log begins with.
 const TAIL: usize = 200;
@@ -27,14 +28,37 @@ pub(super) async fn pass(State(client): State<Client>, uri: Uri) -> Result<Respo
     Ok(json(Body::new(client.stream(path).await?)))
 }
 
-/// Follows a log. With `search`, only lines that have this text, in small or capital letters.
+/// Follows a log. With `search`, only lines that have this text, ignoring case.
 pub(super) async fn logs(
     State(client): State<Client>,
     Query(asked): Query<Search>,
     uri: Uri,
 ) -> Result<Response, Refusal> {
-    let wanted = asked.search.to_lowercase();
     let path = uri.path().strip_suffix("/logs").unwrap_or_default();
-    let all = client.task_lines(path, if wanted.is_empty() { TAIL } else { SEARCHED }).await?;
-    Ok(lines(all.filter(move |line| std::future::ready(line.text.to_lowercase().contains(&wanted)))))
+    Ok(asked.matching(client.task_lines(path, asked.tail()).await?))
+}
+
+/// Follows the logs of a stack's services in one answer, because a browser opens only six connections.
+pub(super) async fn stack_logs(
+    State(client): State<Client>,
+    Query(asked): Query<Search>,
+    Path(name): Path<String>,
+) -> Result<Response, Refusal> {
+    let mut logs = Vec::new();
+    for service in stack_services(&client, &name).await? {
+        let path = format!("/services/{}", service["ID"].as_str().unwrap_or_default());
+        logs.push(client.task_lines(&path, asked.tail()).await?.boxed());
+    }
+    Ok(asked.matching(stream::select_all(logs)))
+}
+
+impl Search {
+    fn tail(&self) -> usize {
+        if self.search.is_empty() { TAIL } else { SEARCHED }
+    }
+
+    fn matching(&self, all: impl Stream<Item = TaskLine> + Send + 'static) -> Response {
+        let wanted = self.search.to_lowercase();
+        lines(all.filter(move |line| future::ready(line.text.to_lowercase().contains(&wanted))))
+    }
 }

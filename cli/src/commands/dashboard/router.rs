@@ -3,20 +3,24 @@
 use std::sync::Arc;
 
 use axum::extract::DefaultBodyLimit;
-use axum::routing::{get, post, put};
-use axum::{Extension, Router, middleware};
+use axum::routing::{get, post};
+use axum::{Extension, Json, Router, middleware};
 use skep_model::limits;
 
 use super::guard::{self, Guard};
 use super::shell::{self, Shells};
-use super::{actions, assets, pasted, reads};
+use super::{actions, assets, pasted, reads, stack_file};
 use crate::client::Client;
 
 /// Paths below `/api` need the token. `GET` must change nothing, because `--read-only` allows it.
-pub(super) fn router(client: Client, guard: Arc<Guard>) -> Router {
+pub(super) fn router(client: Client, guard: Arc<Guard>, name: Option<String>) -> Router {
     let api = Router::new()
         .route("/overview", get(reads::pass))
-        .route("/events", get(reads::pass))
+        .route("/overview/events", get(reads::pass))
+        .route("/overview/releases", get(reads::pass))
+        .route("/overview/resources", get(reads::pass))
+        .route("/overview/services/{id}", get(reads::pass))
+        .route("/name", get(Json(name)))
         .route("/why/{name}", get(reads::pass))
         .route("/nodes/{id}/history", get(reads::pass))
         .route("/nodes/{id}/df", get(reads::pass))
@@ -25,7 +29,9 @@ pub(super) fn router(client: Client, guard: Arc<Guard>) -> Router {
         .route("/tasks/{id}/logs", get(reads::logs))
         .route("/services/{id}", post(actions::service).delete(actions::remove))
         .route("/nodes/{id}", post(actions::node).delete(actions::remove))
-        .route("/stacks/{name}", put(pasted::deploy).delete(actions::remove))
+        .route("/stacks/{name}", get(reads::pass).put(pasted::deploy).delete(actions::remove))
+        .route("/stacks/{name}/file", get(stack_file::file))
+        .route("/stacks/{name}/logs", get(reads::stack_logs))
         .route("/stacks/{name}/plan", post(pasted::plan))
         .route("/tasks/{id}/shell", post(shell::open))
         .route("/shells/{id}", post(shell::send))

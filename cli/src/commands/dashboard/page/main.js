@@ -2,36 +2,51 @@
 //
 // A view is a function of an id and a life (see api.js). It is called once, and returns the function that describes it.
 
-import { enter, session } from './api.js';
+import { enter, resource, session } from './api.js';
 import { h, patch, redraw } from './dom.js';
 import { empty, gone, heading, problem } from './parts.js';
-import { nodes, version, watch } from './swarm.js';
+import { nodes, swarmName, version, watch } from './swarm.js';
 import deploy from './views/deploy.js';
+import disks from './views/disks.js';
 import events from './views/events.js';
-import hosts from './views/hosts.js';
 import node from './views/node.js';
-import { service, serviceLogs } from './views/service.js';
+import overview from './views/overview.js';
+import { resources } from './views/resources.js';
+import { service, serviceEvents, serviceLogs, serviceReleases, serviceSettings } from './views/service.js';
 import services from './views/services.js';
 import shell from './views/shell.js';
-import storage from './views/storage.js';
+import { stack, stackEvents, stackFile, stackLogs, stackRevisions } from './views/stack.js';
 import task from './views/task.js';
 
-// Each address, the entry of the menu that it belongs to, and its view.
+// Each address, the entry of the menu that it belongs to, and its view. An entry leads to its first address.
+// `*` stands for an id, and `+` for a name.
 const ROUTES = [
-  ['', 'Nodes', hosts],
+  ['', 'Overview', overview],
+  ['nodes/*', 'Overview', node],
   ['services', 'Services', services],
-  ['events', 'Events', events],
-  ['storage', 'Storage', storage],
-  ['deploy', 'Deploy', deploy],
-  ['nodes/*', 'Nodes', node],
   ['services/*', 'Services', service],
+  ['services/*/settings', 'Services', serviceSettings],
+  ['services/*/releases', 'Services', serviceReleases],
   ['services/*/logs', 'Services', serviceLogs],
+  ['services/*/events', 'Services', serviceEvents],
+  ['stacks/+', 'Services', stack],
+  ['stacks/+/revisions', 'Services', stackRevisions],
+  ['stacks/+/file', 'Services', stackFile],
+  ['stacks/+/logs', 'Services', stackLogs],
+  ['stacks/+/events', 'Services', stackEvents],
   ['tasks/*', 'Services', task],
   ['tasks/*/shell', 'Services', shell],
+  ['volumes', 'Resources', resources('Volumes')],
+  ['secrets', 'Resources', resources('Secrets')],
+  ['configs', 'Resources', resources('Configs')],
+  ['networks', 'Resources', resources('Networks')],
+  ['disks', 'Resources', disks],
+  ['events', 'Events', events],
+  ['deploy', 'Deploy', deploy],
 ];
 
 const main = document.querySelector('main');
-let [view, section, viewLife, watchLife, connection] = [];
+let [view, section, viewLife, watchLife, connection, givenName] = [];
 
 async function navigate(event) {
   const code = location.hash.match(/^#code=(.*)/)?.[1];
@@ -43,8 +58,9 @@ async function navigate(event) {
   if (code || !connection) {
     watchLife = new AbortController();
     connection = watch(watchLife.signal);
+    givenName = resource(watchLife.signal);
   }
-  const match = ([pattern]) => location.hash.slice(2).match(`^${pattern.replace('*', '(\\w+)')}$`);
+  const match = ([pattern]) => location.hash.slice(2).match(`^${pattern.replace('+', '([^/]+)').replace('*', '(\\w+)')}$`);
   const route = ROUTES.find(match);
   viewLife?.abort();
   viewLife = new AbortController();
@@ -60,16 +76,23 @@ function draw() {
   if (!view) return;
   patch(document.querySelector('header'), header());
   patch(main, session.refused ? outside() : [problem(trouble()), version ? view() : !connection.error && empty('Loading…')]);
-  const title = [main.querySelector('h1')?.textContent, 'Skep'].filter(Boolean).join(' · ');
+  const title = [main.querySelector('h1')?.textContent, name(), 'Skep'].filter(Boolean).join(' · ');
   if (document.title !== title) document.title = title;
 }
 
+// The user's own name for the swarm, or else the daemon's.
+function name() {
+  if (!version || session.refused) return '';
+  const { value } = givenName('/name');
+  return value === null ? swarmName && `${swarmName}’s swarm` : value;
+}
+
 function header() {
-  const entries = ROUTES.filter(([path]) => !path.includes('*') && !(session.ReadOnly && path === 'deploy'));
-  const entry = ([path, name]) => h('a', { href: `#/${path}`, 'aria-current': name === section && 'page' }, name);
+  const entries = ROUTES.filter(([path, entry], at) => entry !== ROUTES[at - 1]?.[1] && !(session.ReadOnly && path === 'deploy'));
+  const entry = ([path, title]) => h('a', { href: `#/${path}`, 'aria-current': title === section && 'page' }, title);
   const state = connection.error ? h('span.badge.bad', 'not live') : version > 0 && h('span.badge.good', 'live');
   return [
-    h('a.brand', { href: '#/' }, h('img', { src: 'icon.svg', alt: '' }), 'Skep'),
+    h('a.brand', { href: '#/' }, h('img', { src: 'icon.svg', alt: '' }), 'Skep', name() && h('span.swarm.cut', { title: name() }, name())),
     !session.refused && [h('nav', { 'aria-label': 'Main' }, entries.map(entry)), h('div.tools', session.ReadOnly && h('span.tag', 'read-only'), state)],
   ];
 }

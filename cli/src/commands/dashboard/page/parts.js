@@ -1,11 +1,11 @@
 // Parts that several views have.
 
 import { changing, h } from './dom.js';
-import { memory, percent, sentence, size } from './format.js';
+import { bytesOf, count, cpus, sentence, timeUntil } from './format.js';
 import { tasksOf, usage } from './swarm.js';
 
 const TONES = {
-  bad: ['failing', 'failed', 'rejected', 'restarting', 'paused', 'down', 'disconnected', 'orphaned'],
+  bad: ['failing', 'failed', 'rejected', 'restarting', 'paused', 'down', 'disconnected', 'orphaned', 'removed'],
   warn: ['waiting', 'pending', 'unknown', 'rolled back', 'data left behind'],
   idle: ['drain', 'pause', 'stopping', 'shutdown', 'remove', 'complete'],
   good: ['ok', 'running'],
@@ -16,15 +16,35 @@ const URGENCY = ['bad', 'warn', 'busy', 'good', 'idle'];
 export const tone = (state) => Object.keys(TONES).find((name) => TONES[name].includes(state)) ?? 'busy';
 export const worstFirst = (one, other) => URGENCY.indexOf(tone(one.State)) - URGENCY.indexOf(tone(other.State));
 export const badge = (state) => h(`span.badge.${tone(state)}`, state);
-// A node that is ready is well, but a task that is ready has not started yet.
+export const needsAttention = (service) => !['ok', 'running', 'complete'].includes(service.State);
+export const restarts = (number) => (number ? h('b.signed.warn', number) : h('span.muted', 0));
+// A node that is ready is healthy, but a task that is ready has not started yet.
 export const nodeBadge = (state) => (state === 'ready' ? h('span.badge.good', state) : badge(state));
 
 export const link = (kind, { id, Name }) => h('a', { href: `#/${kind}/${id}` }, Name);
+export const stackLink = (name) => link('stacks', { id: encodeURIComponent(name), Name: name });
 export const empty = (...text) => h('p.empty', text);
 export const problem = (text) => text && h('p.notice.bad', { role: 'alert' }, sentence(text));
 export const heading = (title, beside, ...tools) => h('div.heading', h('div.title', h('h1', title), beside), h('div.tools', tools));
 export const card = (title, tools, ...body) => h('section.card', h('div.top', h('h2', title), tools), body);
 export const gone = (kind) => [heading(`No such ${kind}`), h('div.card', empty(`This ${kind} is not in the swarm any more.`))];
+
+// The worst state among a stack's services, and how many have it.
+export function stackBadge(all) {
+  const [worst] = all.filter(needsAttention).sort(worstFirst);
+  return worst ? h(`span.badge.${tone(worst.State)}`, `${all.filter(({ State }) => State === worst.State).length} ${worst.State}`) : badge('ok');
+}
+
+export const tabs = (label, all) => h('nav.tabs', { 'aria-label': label }, all.map(([name, href]) => h('a', { href, 'aria-current': location.hash === href && 'page' }, name)));
+
+export function toggles(label, all, chosen, choose) {
+  const button = ([name, value]) => h('button', { 'aria-pressed': `${value === chosen}`, onclick: changing(() => choose(value)) }, name);
+  return h('div.switch', { role: 'group', 'aria-label': label }, all.map(button));
+}
+
+export function missingNodes(lead, [first, ...others]) {
+  return first && h('p.notice.warn', `${lead} ${first}.`, others.length > 0 && ` ${count(others.length, 'more node')} did not answer.`);
+}
 
 export function facts(pairs) {
   return h('dl.card.facts', Object.entries(pairs).map(([name, value]) => value && h('div', h('dt', name), h('dd', value))));
@@ -35,13 +55,14 @@ export function bar(share, kind) {
   return h(`span.bar.${kind ?? (share >= 0.9 ? 'bad' : 'idle')}`, h('span', { style: { width } }));
 }
 
-export function progress({ UpToDate, Desired }) {
-  return h('span.progress', bar(UpToDate / Desired, 'busy'), `${UpToDate} of ${Desired} tasks replaced`);
+export function progress({ UpToDate, Desired, NextBatchAt }) {
+  const next = NextBatchAt ? `, next in ${timeUntil(NextBatchAt)}` : '';
+  return h('span.progress', bar(UpToDate / Desired, 'busy'), `${UpToDate} of ${Desired} tasks replaced${next}`);
 }
 
 // Why a service is not as it should be. Of an update: how far it is, and what holds it up.
 export function reason(service) {
-  if (service.State !== 'updating') return sentence(service.Reason);
+  if (service.State !== 'updating') return [service.Restarts > 0 && h('b', `${count(service.Restarts, 'restart')}. `), sentence(service.Reason)];
   return [progress(service), sentence(tasksOf(service.id).find((task) => task.Error)?.Error ?? '')];
 }
 
@@ -49,10 +70,12 @@ export function meters(node) {
   const used = usage.get(node.id);
   if (node.State !== 'ready') return null;
   if (used?.Error) return h('p.muted', `No figures: ${used.Error}.`);
-  const meter = (name, amount, all, text) =>
-    h('div', { title: used && `${text(amount)} of ${text(all)}` }, h('dt', name), h('dd', percent(Math.min(amount / all, 1)), bar(amount / all)));
+  const meter = (name, share, text) => h('div', h('dt', name), h('dd', bar(share), h('span', used ? text() : '–')));
   const { Cpu, Memory, Disk } = used?.Node ?? {};
-  return h('dl.meters', meter('CPU', Cpu, node.Cpus, percent), meter('Memory', Memory, node.Memory, memory), meter('Disk', Disk, used?.DiskSize, size));
+  return h('dl.meters',
+    meter('CPUs', Cpu / node.Cpus, () => `${cpus(Math.min(Cpu, node.Cpus))} of ${node.Cpus}`),
+    meter('Memory', Memory / node.Memory, () => bytesOf(Memory, node.Memory)),
+    meter('Disk', Disk / used?.DiskSize, () => bytesOf(Disk, used.DiskSize)));
 }
 
 // A column is `[title, classes, cell of a row]`.

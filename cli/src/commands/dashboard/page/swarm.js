@@ -3,35 +3,41 @@
 import { follow } from './api.js';
 import { natural, shortId } from './format.js';
 
-// Maps from ids to the objects of `GET /overview`. Each object also gets its `id`.
+// Maps from ids to the objects of `GET /overview`. Each object also gets its `id`, and a job the state of its run.
 export const nodes = new Map();
 export const services = new Map();
 export const tasks = new Map();
 export const usage = new Map();
 const PARTS = { Nodes: nodes, Services: services, Tasks: tasks, Usage: usage };
 
-// Grows with each change of a node, service or task; 0 before the first news.
+// Grows with each change of a node, service or task; 0 before the first line.
 export let version = 0;
+// The hostname of the oldest manager.
+export let swarmName = '';
+// Services by name, until one of them changes.
+let named;
 // The tasks of each node and service: `all` by id, and `sorted` until one of them changes.
 const groups = new Map();
 
 export function watch(life) {
   let first;
-  const each = (news) => {
+  const each = (changes) => {
     if (first) [...Object.values(PARTS), groups].forEach((known) => known.clear());
     first = false;
-    apply(news);
+    apply(changes);
   };
   return follow('/overview?usage=1', life, { begin: () => (first = true), each });
 }
 
-function apply(news) {
+function apply(changes) {
+  swarmName = changes.Name ?? swarmName;
   for (const [part, known] of Object.entries(PARTS)) {
-    for (const [id, value] of Object.entries(news[part])) {
-      const [before, after] = [known.get(id), value && { ...value, id }];
+    for (const [id, value] of Object.entries(changes[part])) {
+      const [before, after] = [known.get(id), value && { ...value, id, State: value.Job?.State ?? value.State }];
       if (after) known.set(id, after);
       else known.delete(id);
       if (known === tasks) regroup(id, before, after);
+      if (known === services) named = null;
       if (known !== usage) version++;
     }
   }
@@ -49,6 +55,9 @@ function regroup(id, before, after) {
 }
 
 export const sorted = (map) => [...map.values()].sort((one, other) => natural(one.Name, other.Name));
+
+export const stackServices = (name) => sorted(services).filter(({ Stack }) => Stack === name);
+export const serviceNamed = (name) => (named ??= new Map([...services.values()].map((one) => [one.Name, one]))).get(name);
 
 // The tasks of a node or service, by name. The empty id gives those without a node.
 export function tasksOf(id) {

@@ -2,8 +2,8 @@
 
 import { session } from './api.js';
 import { h } from './dom.js';
-import { age, memory, percent } from './format.js';
-import { badge, card, empty, link, paging, table, worstFirst } from './parts.js';
+import { age, bytes, cpus } from './format.js';
+import { badge, card, empty, link, paging, restarts, table, worstFirst } from './parts.js';
 import { nodes, taskLoad, taskName, tasksOf } from './swarm.js';
 
 export function shellLink(task, classes = '') {
@@ -12,7 +12,7 @@ export function shellLink(task, classes = '') {
 }
 
 function name({ id, Error, Outdated }) {
-  return [link('tasks', { id, Name: taskName(id) }), Outdated && h('span.tag', 'old version'), Error && h('p.muted', Error)];
+  return [link('tasks', { id, Name: taskName(id) }), Outdated && h('span.tag', 'old release'), Error && h('p.muted', Error)];
 }
 
 export function taskTable(owner) {
@@ -22,8 +22,9 @@ export function taskTable(owner) {
     ['State', '.state', (task) => badge(task.State)],
     !nodes.has(owner) && ['Node', '.wide', (task) => (nodes.has(task.Node) ? link('nodes', nodes.get(task.Node)) : '–')],
     ['Changed', '.wide.time', (task) => age(task.Since)],
-    ['CPU', '.wide.number', (task) => percent(taskLoad(task)?.Cpu)],
-    ['Memory', '.wide.number', (task) => memory(taskLoad(task)?.Memory)],
+    ['Restarts', '.wide.number', (task) => restarts(task.Restarts)],
+    ['CPUs', '.wide.number', (task) => cpus(taskLoad(task)?.Cpu)],
+    ['Memory', '.wide.number', (task) => bytes(taskLoad(task)?.Memory)],
     !session.ReadOnly && [h('span.unseen', 'Actions'), '.number', shellLink],
   ].filter(Boolean);
   return () => {

@@ -1,12 +1,13 @@
 // Deploys a pasted stack file, after showing what that would do.
 
-import { toast } from '../actions.js';
 import { call } from '../api.js';
+import { toast } from '../dialog.js';
 import { changing, h, redraw } from '../dom.js';
-import { shortDigests } from '../format.js';
 import { card, empty, heading } from '../parts.js';
+import { planSteps, planView } from '../plan.js';
 
 const EXAMPLE = 'services:\n  web:\n    image: skep/whoami\n    ports: ["8080:80"]';
+const ROWS_MIN = 16;
 // What was typed stays while the user looks at other views.
 const draft = { name: '', text: '', prune: false };
 
@@ -34,44 +35,39 @@ export default function deploy() {
     toast(`Deploying ${draft.name}.`);
     location.hash = '#/services';
   });
-  const editor = form(show, changing(({ target }) => {
+  const oninput = changing(({ target }) => {
     draft[target.name] = target.type === 'checkbox' ? target.checked : target.value;
     state = {};
-  }));
-  return () => [heading('Deploy a stack'), h('div.halves', card('Stack file', null, editor), card('Plan', null, result(state, apply)))];
+  });
+  return () => [
+    heading('Deploy a stack'),
+    h('div.halves', card('Stack file', null, form({ onsubmit: show, oninput }, state.error)), card('Plan', null, result(state, apply))),
+  ];
 }
 
-function form(onsubmit, oninput) {
+// The text area grows with its text, so the numbers beside it need no scrolling of their own.
+function form({ onsubmit, oninput }, error) {
   const plain = { required: true, spellcheck: 'false', autocapitalize: 'off' };
+  const rows = Math.max(ROWS_MIN, draft.text.split('\n').length + 1);
+  const wrong = new Set([...(error ?? '').matchAll(/\bfile:(\d+)/g)].map(([, line]) => Number(line)));
+  const numbers = Array.from({ length: rows }, (_, at) => h(wrong.has(at + 1) ? 'mark' : 'span', at + 1));
   return h('form.body', { onsubmit, oninput },
     h('label', 'Name of the stack', h('input', { ...plain, name: 'name', value: draft.name })),
-    h('label', 'YAML', h('textarea', { ...plain, name: 'text', rows: 16, wrap: 'off', placeholder: EXAMPLE }, draft.text)),
+    h('label', { for: 'yaml' }, 'YAML'),
+    h('div.editor',
+      h('div.gutter', { 'aria-hidden': 'true' }, numbers),
+      h('textarea', { ...plain, id: 'yaml', name: 'text', rows, wrap: 'off', placeholder: EXAMPLE }, draft.text)),
     h('label.check', h('input', { type: 'checkbox', name: 'prune', checked: draft.prune }), 'Remove what the file no longer names'),
     h('div.tools.end', h('button', 'Show plan')));
 }
 
 function result({ planned, error, busy }, onclick) {
+  const button = (dangerous) => h(dangerous ? 'button.main.danger' : 'button.main', { onclick, 'aria-disabled': `${busy}` }, 'Deploy');
   return h('div.body', { 'aria-live': 'polite' },
     error && h('pre.notice.bad', error),
     !planned && !error && empty(busy ? 'Planning…' : 'Nothing changes before you have seen the plan here.'),
     planned && [
-      planned.Warnings.map((text) => h('p.notice.warn', text)),
-      h('ul.plan', steps(planned.Plan)),
-      h('div.tools.end', h('button.main', { onclick, 'aria-disabled': `${busy}` }, 'Deploy')),
+      [...planned.Warnings, ...planned.Plan.Warnings].map((text) => h('p.notice.warn', text)),
+      planView(planSteps(planned.Plan), button),
     ]);
-}
-
-function steps(plan) {
-  const rows = (tone, verb, kind, names, more) =>
-    names.map((name) => h('li', h(`span.badge.${tone}`, verb), h('div', `${kind} `, h('b', name), more?.(name))));
-  const changes = (kind, { Removed, Updated, Created }, more) =>
-    [rows('bad', 'remove', kind, Removed), rows('busy', 'update', kind, Updated, more), rows('good', 'create', kind, Created)];
-  return [
-    changes('Service', plan, (name) => plan.Changes[name]?.map((text) => h('p', h('code', shortDigests(text))))),
-    changes('Secret', plan.Secrets),
-    changes('Config', plan.Configs),
-    rows('good', 'create', 'Network', plan.Networks),
-    rows('idle', 'keep', 'Service', plan.Unchanged, () => h('span.muted', ' is unchanged')),
-    rows('idle', 'keep', 'Service', plan.Kept, () => h('span.muted', ' is not in the file')),
-  ];
 }

@@ -2,12 +2,12 @@
 
 import { resource } from '../api.js';
 import { h } from '../dom.js';
-import { memory, percent, sentence, shortId } from '../format.js';
+import { bytes, cpus, sentence, shortId } from '../format.js';
+import logs from '../logs.js';
 import { badge, card, facts, heading, link, problem, tone } from '../parts.js';
 import { nodes, services, taskLoad, taskName, tasks, version } from '../swarm.js';
 import { shellLink } from '../tasks.js';
 import { explanation } from '../why.js';
-import logs from './logs.js';
 
 const WITH_LOG = ['starting', 'running', 'stopping', 'complete', 'failed', 'shutdown'];
 
@@ -27,8 +27,9 @@ export default function task(id, life) {
         Service: service && link('services', service),
         Node: node && link('nodes', node),
         Id: h('span', { title: id }, shortId(id)),
-        CPU: percent(load?.Cpu),
-        Memory: memory(load?.Memory),
+        Restarts: own && `${own.Restarts ?? 0}`,
+        CPUs: cpus(load?.Cpu),
+        Memory: bytes(load?.Memory),
       }),
       problem(error),
       value && card('What has happened', null, h('div.body', h(`p.notice.${tone(state)}`, sentence(value.Reason)), explanation(value))),

@@ -1,10 +1,10 @@
-// The log of a service or task, followed and searched.
+// The log of a stack, service or task, followed and searched.
 
-import { follow } from '../api.js';
-import { changing, h } from '../dom.js';
-import { moment } from '../format.js';
-import { card, empty, problem } from '../parts.js';
-import { taskName } from '../swarm.js';
+import { call, follow } from './api.js';
+import { changing, h, redraw } from './dom.js';
+import { moment } from './format.js';
+import { card, empty, problem } from './parts.js';
+import { taskName, tasks } from './swarm.js';
 
 const LINES_MAX = 1000;
 const CHARACTERS_MAX = 4000;
@@ -13,6 +13,7 @@ const TYPING_MS = 300;
 // `mayEnd` says whether it is right that the log has ended.
 export default function logs(path, life, mayEnd) {
   let [lines, paused, search, number, state, reading, timer] = [[], null, '', 0];
+  const nameOf = taskNames(life);
   const each = (line) => {
     // Nodes send their earlier lines one after the other.
     const before = line.At ? lines.findLastIndex(({ At }) => At <= line.At) : lines.length;
@@ -33,11 +34,11 @@ export default function logs(path, life, mayEnd) {
     paused = paused ? null : [...lines];
     if (!paused) document.querySelector('.log')?.scrollTo(0, 0);
   });
-  // The box counts from its end. Whoever scrolls back wants the lines to stand still.
+  // The box counts from its end. A user who scrolls back wants the lines to stand still.
   const onscroll = changing(({ target }) => (paused = target.scrollTop < -8 ? (paused ?? [...lines]) : null));
   start('');
   return () => {
-    const shown = (paused ?? lines).map((line) => (line.row ??= row(line, search)));
+    const shown = (paused ?? lines).map((line) => row(line, nameOf(line.Task), search));
     const nothing = !state.error && empty(!state.begun ? 'Loading…' : search ? 'No line has this text so far.' : 'Nothing has been written so far.');
     const field = h('input', { type: 'search', placeholder: 'Search the log', 'aria-label': 'Search the log', oninput });
     return card('Logs', h('div.tools', field, h('button', { onclick: toggle }, paused ? 'Follow' : 'Pause')),
@@ -46,9 +47,28 @@ export default function logs(path, life, mayEnd) {
   };
 }
 
-function row({ key, At, Task, Stderr, Text }, search) {
+// The overview has no tasks that have ended. The daemon is asked for their names, one after the other.
+function taskNames(life) {
+  const names = new Map();
+  let asking = Promise.resolve();
+  return (id) => {
+    if (!names.has(id)) {
+      names.set(id, taskName(id));
+      const ask = () => call('GET', `/why/${id}`, undefined, life).then(({ Name }) => names.set(id, Name)).then(redraw, () => {});
+      if (id && !tasks.has(id)) asking = asking.then(ask);
+    }
+    return names.get(id);
+  };
+}
+
+// A line keeps its description, so that drawing skips it.
+function row(line, name, search) {
+  if (line.name === name) return line.row;
+  const { key, At, Stderr, Text } = line;
   const text = Text.length > CHARACTERS_MAX ? `${Text.slice(0, CHARACTERS_MAX)}…` : Text;
   const parts = search ? text.split(new RegExp(`(${search.replace(/\W/g, '\\$&')})`, 'i')) : [text];
   const marked = parts.map((part, at) => (at % 2 ? h('mark', part) : part));
-  return h(Stderr ? 'p.stderr' : 'p', { key }, h('time', moment(At)), h('span.muted.cut', taskName(Task)), h('span.text', marked));
+  line.name = name;
+  line.row = h(Stderr ? 'p.stderr' : 'p', { key }, h('time', moment(At)), h('span.muted.cut', name), h('span.text', marked));
+  return line.row;
 }

@@ -1,26 +1,28 @@
-// The first page: what needs attention, and the nodes with their tasks.
+// The first page: what needs attention, the stacks, and the nodes with their tasks.
 
 import { h } from '../dom.js';
-import { count, memory, sentence } from '../format.js';
-import { badge, card, empty, filter, heading, link, meters, nodeBadge, paging, reason, tone, worstFirst } from '../parts.js';
+import { count, natural, sentence } from '../format.js';
+import { badge, card, empty, filter, heading, link, meters, needsAttention, nodeBadge, paging, reason, stackBadge, stackLink, tone, worstFirst } from '../parts.js';
 import { nodes, nodeState, services, sorted, taskName, tasks, tasksOf } from '../swarm.js';
 
 const CHIPS_MAX = 40;
-const SIGNS = { good: 'running', 'good.outdated': 'old version', busy: 'starting', warn: 'waiting or unknown', bad: 'failing', idle: 'stopping or done' };
+const SIGNS = { good: 'running', 'good.outdated': 'old release', busy: 'starting', warn: 'waiting or unknown', bad: 'failing', idle: 'stopping or done' };
 const LEGEND = h('ul.chips.muted', { 'aria-hidden': 'true' }, Object.entries(SIGNS).map(([classes, words]) => h(`li.signed.${classes}`, words)));
 // A task or list of tasks that has not changed keeps its description, so that drawing skips it.
 const described = new WeakMap();
 
-export default function hosts() {
-  const [search, page, troubles] = [filter('Find a node or task'), paging(60), paging(6)];
+export default function overview() {
+  const [search, page, troubles, stackPage] = [filter('Find a node or task'), paging(60), paging(6), paging(8)];
   const fitting = (id) => (search.fits(nodes.get(id)?.Name ?? '') ? tasksOf(id) : tasksOf(id).filter((task) => search.fits(taskName(task.id))));
   return () => {
     const shown = sorted(nodes).filter((node) => search.fits(node.Name) || fitting(node.id).length);
     const waiting = fitting('');
     const unplaced = waiting.length > 0 && h('section.card.host.unplaced', h('h2', 'Waiting for a node'), chips(waiting, '#/services'));
     return [
-      heading('Nodes', h('span.muted', summary()), search.field),
+      heading('Overview', h('span.muted', summary()), search.field),
       attention(troubles),
+      stacks(stackPage),
+      h('h2.section', 'Nodes'),
       shown.length || unplaced
         ? page(shown, (part) => h('div.hosts', part.map((node) => host(node, fitting(node.id))), unplaced))
         : h('div.card', empty('No node or task has this name.')),
@@ -31,20 +33,30 @@ export default function hosts() {
 
 function summary() {
   const having = (all, state) => [...all.values()].filter(({ State }) => State === state).length;
-  return `${having(nodes, 'ready')} of ${nodes.size} ready · ${count(services.size, 'service')} · ${count(having(tasks, 'running'), 'task')} running`;
+  return `${having(nodes, 'ready')} of ${count(nodes.size, 'node')} ready · ${count(services.size, 'service')} · ${count(having(tasks, 'running'), 'task')} running`;
 }
 
 function attention(page) {
   const row = (kind, one, state, text) => h('li', { key: one.id }, state, link(kind, one), h('span.reason', text));
   const rows = [
     ...sorted(nodes).filter((node) => node.Problem).map((node) => row('nodes', node, nodeBadge(node.State), sentence(node.Problem))),
-    ...sorted(services).filter(({ State }) => State !== 'ok').sort(worstFirst).map((one) => row('services', one, badge(one.State), reason(one))),
+    ...sorted(services).filter(needsAttention).sort(worstFirst).map((one) => row('services', one, badge(one.State), reason(one))),
   ];
   return rows.length > 0 && card('Needs attention', null, page(rows, (part) => h('ul.attention', part)));
 }
 
+function stacks(page) {
+  const all = Map.groupBy([...services.values()].filter(({ Stack }) => Stack), ({ Stack }) => Stack);
+  const tile = ([name, own]) => {
+    const jobs = own.filter(({ Job }) => Job).length;
+    const about = [own.length > jobs && count(own.length - jobs, 'service'), jobs > 0 && count(jobs, 'job')].filter(Boolean).join(' · ');
+    return h('li.card.tile', { key: name }, h('div.between', h('b.cut', stackLink(name)), stackBadge(own)), h('p.muted.small', about));
+  };
+  return all.size > 0 && [h('h2.section', 'Stacks'), page([...all].sort(([one], [other]) => natural(one, other)), (part) => h('ul.tiles', part.map(tile)))];
+}
+
 function host(node, own) {
-  const about = [sentence(node.Role), node.Address, count(node.Cpus, 'CPU'), memory(node.Memory)];
+  const about = [sentence(node.Role), node.Address];
   return h('section.card.host', { key: node.id },
     h('div', h('div.between', h('h2', { title: node.Name }, link('nodes', node)), nodeBadge(nodeState(node))), h('p.muted.small', about.filter(Boolean).join(' · '))),
     meters(node),
@@ -60,7 +72,7 @@ function chips(all, href) {
 function chip(task) {
   if (!described.has(task)) {
     const name = taskName(task.id);
-    const title = `${name}: ${task.State}${task.Outdated ? ', old version' : ''}`;
+    const title = `${name}: ${task.State}${task.Outdated ? ', old release' : ''}`;
     // A long name loses its middle, not its slot.
     const text = [h('span.cut', services.get(task.Service).Name), task.Slot > 0 && `.${task.Slot}`];
     const classes = `${tone(task.State)}${task.Outdated ? '.outdated' : ''}`;
