@@ -10,12 +10,12 @@ mod tests {
     /// Runs a script with the host's socket. The browser gets a test host of its own, like a user's computer:
     /// Chromium drops requests whenever a container starts beside it.
     fn browse(host: &Host, script: &str, arguments: &[PathBuf]) {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let mut node = Command::new("node");
-        node.current_dir(workspace().join("tests/browser")).arg(script).args(arguments).arg(folder.path());
+        node.current_dir(workspace().join("tests/browser")).arg(script).args(arguments).arg(directory.path());
         node.env("NODE_PATH", workspace().join("target/clients/browser/node_modules"));
         node.env("SKEP", skep_binary()).env("SKEP_HOST", format!("unix://{}", host.socket().display()));
-        node.env("XDG_CONFIG_HOME", folder.path()).env("XDG_CACHE_HOME", folder.path());
+        node.env("XDG_CONFIG_HOME", directory.path()).env("XDG_CACHE_HOME", directory.path());
         let laptop = Host::new();
         laptop.enter(&mut node);
         let output = node.output().expect("tests/run installs Node.js and the browser");
@@ -30,6 +30,11 @@ mod tests {
         assert!(cluster.host(1).skep(&["dashboard"]).failed().contains("on a manager"));
         cluster.host(0).import_busybox("busybox");
         browse(cluster.host(0), "swarm.js", &[cluster.host(2).socket()]);
+    }
+
+    #[test]
+    fn plots_settings_and_the_picture_show_a_small_swarm() {
+        browse(&Host::new(), "small.js", &[]);
     }
 
     #[test]
