@@ -8,9 +8,10 @@ use crate::cli::Cli;
 
 /// The whole command line, with the commands in groups and with examples.
 pub(crate) fn command() -> Command {
-    let root = with_examples(Cli::command());
+    // Before it is built, each command has its one-line summary, not the longer text of its own help.
+    let root = Cli::command();
     let template = groups::template(&root);
-    root.help_template(template)
+    with_examples(root).help_template(template)
 }
 
 /// The same without the command `help`, which needs no manual page.

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use skep_model::{NodeId, Task, Timestamp};
 
 use super::group::{Group, Text, hostname};
-use super::node_set::NodeSet;
+use super::node_set::{Counted, NodeSet};
 use super::refusals::Refusals;
 use crate::volumes::{Home, binds, has, holds_data, home_of};
 
@@ -71,6 +71,15 @@ impl Group {
         let mut copies = known.unwrap_or_else(|| {
             let written = self.written(nodes, volumes, now);
             let mut copies = self.copies(nodes, volumes, now);
+            // A copy that the constraints rule out only holds the task back if there is no other.
+            let is_allowed = |counted: &Counted<'_>| self.requirements.fits.node(counted.node);
+            if nodes
+                .all
+                .iter()
+                .any(|counted| is_allowed(counted) && volumes.iter().any(|name| has(counted.node, name)))
+            {
+                copies.retain(|&position| nodes.all.get(position).is_some_and(is_allowed));
+            }
             // Among copies of which nothing is known, those that can take the task are better.
             copies.sort_by_cached_key(|&position| {
                 let record = nodes.all.get(position).and_then(|counted| written.get(&counted.id)).copied();

@@ -210,3 +210,13 @@ fn a_node_that_returns_keeps_the_tasks_that_nobody_has_replaced() {
     assert_eq!(kept, [(77, TaskState::Running), (78, TaskState::Running)]);
     assert_eq!(world.homes().len(), 7, "no successor is left over");
 }
+
+#[test]
+fn a_stray_copy_does_not_hold_back_new_slots() {
+    let mut world = World::with_data();
+    world.has(1, "data");
+    let mut pinned = db("data", 3);
+    pinned.task.placement.constraints.push(format!("node.id == {}", NodeId::new(3)));
+    world.deploy(pinned);
+    assert_eq!(world.homes(), [3, 3, 3]);
+}

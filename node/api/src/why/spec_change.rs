@@ -1,6 +1,7 @@
 //! Describes the differences between two specs of a service.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use serde_json::Value;
 use skep_model::MountKind;
@@ -12,6 +13,8 @@ const NAMED_MAX: usize = 6;
 const VALUE_CHARACTERS_MAX: usize = 60;
 /// Characters of a cut value that are shown before the first change.
 const CHARACTERS_BEFORE: usize = 20;
+const DURATIONS: [&str; 8] =
+    ["Delay", "Monitor", "Window", "StopGracePeriod", "Interval", "Timeout", "StartPeriod", "StartInterval"];
 
 /// Lists the changed fields, like `ContainerSpec.Image: web:1 -> web:2`.
 pub(crate) fn differences(before: &skep_model::ServiceSpec, after: &skep_model::ServiceSpec) -> Vec<String> {
@@ -22,7 +25,9 @@ pub(crate) fn differences(before: &skep_model::ServiceSpec, after: &skep_model::
 
 /// The first differences in one line. People pass these on, so they show nothing that may be a password.
 pub(crate) fn changes(before: &skep_model::ServiceSpec, after: &skep_model::ServiceSpec) -> String {
-    let mut found = differences(&without_passwords(before), &without_passwords(after));
+    let mut found = Vec::new();
+    let [before_shown, after_shown] = [before, after].map(|spec| with_units(value(&without_passwords(spec))));
+    compare("", &before_shown, &after_shown, &mut found);
     let variables = |spec: &skep_model::ServiceSpec| {
         spec.task.container.environment.iter().cloned().collect::<BTreeSet<_>>()
     };
@@ -46,6 +51,18 @@ fn without_passwords(spec: &skep_model::ServiceSpec) -> skep_model::ServiceSpec 
         }
     }
     spec
+}
+
+/// Writes durations, which are nanoseconds in the API, in seconds.
+fn with_units(value: Value) -> Value {
+    let Value::Object(fields) = value else { return value };
+    let shown = fields.into_iter().map(|(key, value)| {
+        match value.as_u64().filter(|_| DURATIONS.contains(&key.as_str())) {
+            Some(nanos) => (key, format!("{}s", Duration::from_nanos(nanos).as_secs_f64()).into()),
+            None => (key, with_units(value)),
+        }
+    });
+    Value::Object(shown.collect())
 }
 
 fn value(spec: &skep_model::ServiceSpec) -> Value {
@@ -104,6 +121,14 @@ mod tests {
         after.task.container.image = "web:2".into();
         after.labels.insert("a".into(), "b".into());
         assert_eq!(changes(&before, &after), "Labels.a: nothing -> b, ContainerSpec.Image: web:1 -> web:2");
+    }
+
+    #[test]
+    fn durations_have_a_unit() {
+        let before = skep_model::ServiceSpec::default();
+        let mut after = before.clone();
+        after.task.restart.delay = Duration::from_millis(1500);
+        assert_eq!(changes(&before, &after), "RestartPolicy.Delay: 5s -> 1.5s");
     }
 
     #[test]
