@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Parser;
-use clap::error::ErrorKind;
+use clap::error::{ContextKind, ErrorKind};
 
 use crate::client::TlsFlags;
 use crate::commands::{Command, refuse_other_daemon};
@@ -46,12 +46,16 @@ pub(crate) fn parse() -> Result<Cli, ExitCode> {
             ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => ExitCode::SUCCESS,
             _ => ExitCode::from(2),
         };
-        let error = match error.kind() {
+        let mut error = match error.kind() {
             ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
                 help::command().try_get_matches().err().unwrap_or(error)
             }
             _ => error,
         };
+        // Clap's advice to pass an unknown flag as a value, after `--`, is hardly ever what was meant.
+        if error.get(ContextKind::Suggested).is_some_and(|tip| tip.to_string().contains("as a value")) {
+            error.remove(ContextKind::Suggested);
+        }
         let words = words();
         match missing::command(&error, &words) {
             Some(text) => output::warning(&text),

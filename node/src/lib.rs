@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! daemon.rs        starts and stops the node: sockets, signals, shutdown
-//!   ├─ pidfile.rs, sockets.rs, dirs.rs   the daemon's files on its host
+//!   ├─ pidfile.rs, sockets.rs, directories.rs   the daemon's files on its host
 //!   ├─ process.rs   blocked signals and the allocator
 //!   ├─ signals.rs, reload.rs   ends the daemon, or applies changed settings
 //!   ├─ purge.rs     removes everything from the host

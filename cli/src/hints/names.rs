@@ -18,15 +18,14 @@ enum Wanted {
     Anything,
 }
 
-/// What precedes and follows a name that was not found. The API has no field for it, and these are Docker's words.
-const MESSAGES: [(&str, &str, Wanted); 7] = [
-    ("service ", " not found", Wanted::Service),
-    ("no such service: ", "", Wanted::Service),
-    ("nothing found in stack: ", "", Wanted::Stack),
-    ("node ", " not found", Wanted::Node),
-    ("no such task, service or stack: ", "", Wanted::Anything),
-    ("No such container: ", "", Wanted::Anything),
-    ("No such object: ", "", Wanted::Anything),
+/// What precedes a name that was not found. The API has no field for it, and these are Docker's words.
+const MESSAGES: [(&str, Wanted); 6] = [
+    ("no such service: ", Wanted::Service),
+    ("nothing found in stack: ", Wanted::Stack),
+    ("no such node: ", Wanted::Node),
+    ("no such task, service or stack: ", Wanted::Anything),
+    ("No such container: ", Wanted::Anything),
+    ("No such object: ", Wanted::Anything),
 ];
 
 /// Adds a line with similar names, if the failure says that one was not found.
@@ -45,8 +44,8 @@ pub(crate) async fn with_similar_names(client: &Client, mut failure: Failure) ->
 }
 
 fn missing(line: &str) -> Option<(&str, Wanted)> {
-    MESSAGES.iter().find_map(|(before, after, wanted)| {
-        let name = line.split_once(before)?.1.strip_suffix(after)?;
+    MESSAGES.iter().find_map(|(before, wanted)| {
+        let name = line.split_once(before)?.1;
         (!name.contains(' ')).then_some((name, *wanted))
     })
 }
@@ -91,11 +90,11 @@ mod tests {
     #[test]
     fn the_name_is_read_from_the_message() {
         assert_eq!(
-            missing("Error response from daemon: service web not found"),
+            missing("Error response from daemon: no such service: web"),
             Some(("web", Wanted::Service))
         );
         assert_eq!(missing("nothing found in stack: shopp"), Some(("shopp", Wanted::Stack)));
-        assert_eq!(missing("service web: network a not found"), None);
+        assert_eq!(missing("no such service: web, or another one"), None);
     }
 
     #[test]

@@ -33,14 +33,14 @@ services:
         };
         until("each task of web is beside one of vpn", || {
             let mut all = Vec::new();
-            for number in 1..=2 {
+            for number in 0..2 {
                 let mut modes = inspect(number, "{{.HostConfig.NetworkMode}}", "app_web");
                 let mut owners = inspect(number, "container:{{.Id}}", "app_vpn");
                 modes.sort();
                 owners.sort();
                 all.extend((modes == owners).then_some(owners)?);
             }
-            (all.len() == 2 && cluster.host(1).get(8080, "/").is_ok()).then_some(all)
+            (all.len() == 2 && cluster.host(0).get(8080, "/").is_ok()).then_some(all)
         })
     }
 
@@ -48,17 +48,17 @@ services:
     fn tasks_follow_the_owner_of_their_network() {
         let mut cluster = Cluster::new(1, 1);
         cluster.each_at_once(|host| host.import_busybox("busybox"));
-        let file = cluster.host(1).path("compose.yml");
+        let file = cluster.host(0).path("compose.yml");
         std::fs::write(&file, STACK).unwrap();
         let mut up = |version: &str| {
-            cluster.host_mut(1).variable("VERSION", version);
-            cluster.host(1).skep(&["up", "--name", "app", file.to_str().unwrap()]).ok();
+            cluster.host_mut(0).variable("VERSION", version);
+            cluster.host(0).skep(&["up", "--name", "app", file.to_str().unwrap()]).ok();
             owners(&cluster)
         };
         let (first, second) = (up("1"), up("2"));
         assert!(second.iter().all(|owner| !first.contains(owner)));
-        cluster.host(1).skep(&["service", "update", "--force", "app_vpn"]).ok();
+        cluster.host(0).skep(&["service", "update", "--force", "app_vpn"]).ok();
         assert!(owners(&cluster).iter().all(|owner| !second.contains(owner)));
-        cluster.host(1).skep(&["down", "app"]).ok();
+        cluster.host(0).skep(&["down", "app"]).ok();
     }
 }

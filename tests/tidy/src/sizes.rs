@@ -46,8 +46,8 @@ fn parameters(function: &str) -> usize {
             ':' if depth == 0 => in_pattern = false,
             _ => {}
         }
-        // The fields of a struct are not parameters.
-        in_pattern &= character != '{';
+        // The parts of a struct or an array are not parameters.
+        in_pattern &= !matches!(character, '{' | '[');
     }
     0
 }
