@@ -110,6 +110,44 @@ services:
     }
 
     #[test]
+    fn the_cli_keeps_the_settings_that_it_does_not_know() {
+        let Some(host) = manager() else { return };
+        let stack = "
+services:
+  db: {image: skep/whoami, deploy: {replicas: 0}}
+  web:
+    image: skep/whoami
+    deploy: {replicas: 0}
+    depends_on: [db]
+    ports: ['127.0.0.1:8080:80']
+    security_opt: [seccomp=profile.json, apparmor=mine]
+    secrets: [key]
+    post_start: [{command: 'true'}]
+    pre_stop: [{command: 'true'}]
+    devices: [/dev/null]
+    network_mode: default
+    pull_policy: never
+    privileged: true
+    shm_size: 1m
+    mem_limit: 8m
+    memswap_limit: 16m
+    pid: host
+    ipc: host
+    uts: host
+secrets:
+  key: {file: profile.json}
+";
+        std::fs::write(host.path("compose.yaml"), stack).unwrap();
+        std::fs::write(host.path("profile.json"), r#"{"defaultAction": "SCMP_ACT_ALLOW"}"#).unwrap();
+        host.skep(&["up", "--name", "app", host.path("compose.yaml").to_str().unwrap()]).ok();
+        let spec = || host.skep(&["service", "inspect", "-f", "{{json .Spec}}", "app_web"]).ok();
+        let before = spec();
+        docker(&host, "service scale -d app_web=0").ok();
+        docker(&host, "service update -d --no-resolve-image --replicas 0 app_web").ok();
+        assert_eq!(spec(), before);
+    }
+
+    #[test]
     fn testcontainers_runs_a_compose_file() {
         let Some(host) = manager() else { return };
         // The Python for which its packages were installed, whatever `PATH` the client gets.

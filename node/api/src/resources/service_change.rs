@@ -4,7 +4,7 @@ use std::slice;
 
 use axum::Json;
 use axum::extract::{Path, State};
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode, header};
 use skep_manager::ServiceRequest;
 use skep_model::Content;
 use skep_rest::{AuthConfig, ServiceCreated, ServiceSpec, ServiceUpdated};
@@ -36,6 +36,7 @@ pub(crate) async fn update(
     State(api): State<Api>,
     Path(reference): Path<String>,
     params: Params,
+    headers: HeaderMap,
     RegistryLogin(login): RegistryLogin,
     JsonBody(spec): JsonBody<ServiceSpec>,
 ) -> Result<Json<ServiceUpdated>, Refusal> {
@@ -46,6 +47,10 @@ pub(crate) async fn update(
     let id = service.id.to_string();
     let warnings = match params.get("rollback") {
         None | Some("none") => {
+            let spec = match has_dockers_types(&headers) {
+                true => spec.with_extensions_of(&ServiceSpec::from(&*service.spec)),
+                false => spec,
+            };
             let spec = skep_model::ServiceSpec::try_from(spec)?;
             let warnings = check_ports(&*api.host, &view, slice::from_ref(&spec)).await?;
             let request = ServiceRequest { spec, registry_login: login.as_ref().map(content) };
@@ -65,6 +70,12 @@ pub(crate) async fn update(
         }
     };
     Ok(Json(ServiceUpdated { warnings }))
+}
+
+/// Whether the client is Docker's, or built on its Go library. Others pass on the JSON that they have read.
+fn has_dockers_types(headers: &HeaderMap) -> bool {
+    let agent = headers.get(header::USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
+    ["Docker-Client/", "Go-http-client/", "moby-client/"].iter().any(|name| agent.contains(name))
 }
 
 /// A registry login in the form that managers store.

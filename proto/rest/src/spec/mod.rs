@@ -4,6 +4,7 @@ mod container;
 mod convert;
 mod dependency;
 mod endpoint;
+mod extensions;
 mod file_reference;
 mod health;
 mod host_settings;

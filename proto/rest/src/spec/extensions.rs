@@ -1,0 +1,106 @@
+//! Keeps the settings that Docker does not have through an update by a client that cannot know them.
+//!
+//! Such a client reads a spec into Docker's types, which drops these fields, and sends the rest back as the whole spec.
+
+use serde_json::Value;
+
+use super::ServiceSpec;
+
+/// Objects, as JSON pointers, and their fields that Docker does not have.
+const FIELDS: [(&str, &[&str]); 4] = [
+    ("", &["DependsOn"]),
+    ("/TaskTemplate/Resources", &["SwapBytes"]),
+    (
+        "/TaskTemplate/ContainerSpec",
+        &[
+            "PostStart",
+            "PreStop",
+            "PullPolicy",
+            "Privileged",
+            "Devices",
+            "ShmSize",
+            "PidMode",
+            "IpcMode",
+            "UTSMode",
+            "HostConfig",
+        ],
+    ),
+    ("/TaskTemplate/ContainerSpec/Privileges/AppArmor", &["Profile"]),
+];
+
+/// Lists, the fields that identify an item, and its field that Docker does not have.
+const ITEMS: [(&str, &[&str], &str); 3] = [
+    ("/EndpointSpec/Ports", &["TargetPort", "PublishedPort"], "HostIP"),
+    ("/TaskTemplate/ContainerSpec/Secrets", &["SecretID"], "SecretVersion"),
+    ("/TaskTemplate/ContainerSpec/Configs", &["ConfigID"], "ConfigVersion"),
+];
+
+impl ServiceSpec {
+    /// This spec, with those of the `current` one's fields that Docker does not have and that it leaves out.
+    #[must_use]
+    pub fn with_extensions_of(self, current: &Self) -> Self {
+        let (Ok(mut new), Ok(old)) = (serde_json::to_value(&self), serde_json::to_value(current)) else {
+            return self;
+        };
+        for (object, fields) in FIELDS {
+            if let (Some(to), Some(from)) = (new.pointer_mut(object), old.pointer(object)) {
+                fields.iter().for_each(|field| keep(to, from, field));
+            }
+        }
+        for (list, keys, field) in ITEMS {
+            let (Some(Value::Array(to)), Some(Value::Array(from))) =
+                (new.pointer_mut(list), old.pointer(list))
+            else {
+                continue;
+            };
+            let identity =
+                |item: &Value| keys.iter().map(|key| item.get(key).map(Value::to_string)).collect::<Vec<_>>();
+            let mut before = std::collections::BTreeMap::<_, Vec<&Value>>::new();
+            from.iter().rev().for_each(|item| before.entry(identity(item)).or_default().push(item));
+            for item in to {
+                if let Some(from) = before.get_mut(&identity(item)).and_then(Vec::pop) {
+                    keep(item, from, field);
+                }
+            }
+        }
+        serde_json::from_value(new).unwrap_or(self)
+    }
+}
+
+fn keep(to: &mut Value, from: &Value, field: &str) {
+    if let (Some(to), Some(value)) = (to.as_object_mut(), from.get(field)) {
+        to.entry(field).or_insert_with(|| value.clone());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn what_the_client_dropped_comes_back_and_its_changes_stay() {
+        let spec = |container: Value, ports: Value| -> ServiceSpec {
+            serde_json::from_value(
+                json!({ "TaskTemplate": { "ContainerSpec": container }, "EndpointSpec": { "Ports": ports } }),
+            )
+            .unwrap()
+        };
+        let local = json!({ "TargetPort": 80, "PublishedPort": 8080, "HostIP": "127.0.0.1" });
+        let added = json!({ "TargetPort": 81 });
+        let current = spec(
+            json!({ "Image": "a", "User": "ann", "ShmSize": 1, "HostConfig": { "SeccompProfile": "{}" } }),
+            json!([local]),
+        );
+        let sent = spec(
+            json!({ "Image": "b", "ShmSize": 2 }),
+            json!([added, { "TargetPort": 80, "PublishedPort": 8080 }]),
+        );
+        let wanted = spec(
+            json!({ "Image": "b", "ShmSize": 2, "HostConfig": { "SeccompProfile": "{}" } }),
+            json!([added, local]),
+        );
+        assert_eq!(sent.with_extensions_of(&current), wanted);
+    }
+}
