@@ -48,20 +48,14 @@ fn node(id: u64) -> Node {
 fn task(service: &Service, slot: u64, id: u64, state: TaskState, now: Timestamp) -> Task {
     let global = service.spec.mode.is_global();
     Task {
-        id: TaskId::new(id.into()),
-        meta: Meta::default(),
-        service: service.id,
-        spec_version: service.spec_version,
-        slot: if global { 0 } else { u32::try_from(slot).unwrap_or(u32::MAX) },
         node: Some(NodeId::new((slot % NODES).into())),
-        desired: TaskState::Running,
         status: TaskStatus { state, at: now, ..TaskStatus::default() },
-        networks: Box::default(),
-        restarts: None,
-        generic: Box::default(),
-        timeline: Box::default(),
-        dismissed: None,
-        network_of: None,
+        ..Task::new(
+            TaskId::new(id.into()),
+            service.id,
+            service.spec_version,
+            if global { 0 } else { u32::try_from(slot).unwrap_or(u32::MAX) },
+        )
     }
 }
 

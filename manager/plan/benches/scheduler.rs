@@ -157,20 +157,14 @@ fn task(number: u32, services: u32, state: TaskState) -> Task {
     // Only every third node may have tasks.
     let node = (state >= TaskState::Assigned).then(|| NodeId::new(u128::from(number % (NODES / 3)) * 3 + 1));
     Task {
-        id: TaskId::new(u128::from(number).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835)),
-        meta: Meta::default(),
-        service: ServiceId::new(u128::from(number % services) + 1),
-        spec_version: 1,
-        slot: number / services + 1,
         node,
-        desired: TaskState::Running,
         status: TaskStatus { state, at: NOW, ..TaskStatus::default() },
-        networks: Box::default(),
-        restarts: None,
-        generic: Box::default(),
-        timeline: Box::default(),
-        dismissed: None,
-        network_of: None,
+        ..Task::new(
+            TaskId::new(u128::from(number).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835)),
+            ServiceId::new(u128::from(number % services) + 1),
+            1,
+            number / services + 1,
+        )
     }
 }
 

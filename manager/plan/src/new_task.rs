@@ -12,20 +12,16 @@ use crate::slots::SlotKey;
 /// A new task for this slot of a service. It has the service's current spec and may start at once.
 pub(crate) fn new_task(view: &View, now: Timestamp, service: &Service, slot_key: SlotKey) -> Task {
     Task {
-        id: derive_id(view, now, service, slot_key, None),
         meta: Meta { created_at: now, updated_at: now, ..Meta::default() },
-        service: service.id,
-        spec_version: service.spec_version,
-        slot: slot_key.slot,
         node: slot_key.node,
         desired: goal(service),
         status: TaskStatus { at: now, message: "created".into(), ..TaskStatus::default() },
-        networks: Box::default(),
-        restarts: None,
-        generic: Box::default(),
-        timeline: Box::default(),
-        dismissed: None,
-        network_of: None,
+        ..Task::new(
+            derive_id(view, now, service, slot_key, None),
+            service.id,
+            service.spec_version,
+            slot_key.slot,
+        )
     }
 }
 

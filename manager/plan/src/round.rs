@@ -61,7 +61,7 @@ impl Round {
 
 #[cfg(test)]
 mod tests {
-    use skep_model::{Kind, Meta, Task, TaskId};
+    use skep_model::{Kind, Task, TaskId};
 
     use super::*;
     use crate::reconciler::Plan;
@@ -94,20 +94,9 @@ mod tests {
         let service = skep_model::ServiceId::new(1);
         Change::Create(
             Task {
-                id: TaskId::new(id),
-                meta: Meta::default(),
-                service,
-                spec_version: 1,
-                slot: 1,
-                node: None,
                 desired: skep_model::TaskState::Running,
                 status: skep_model::TaskStatus::default(),
-                networks: Box::default(),
-                restarts: None,
-                generic: Box::default(),
-                timeline: Box::default(),
-                dismissed: None,
-                network_of: None,
+                ..Task::new(TaskId::new(id), service, 1, 1)
             }
             .into(),
         )

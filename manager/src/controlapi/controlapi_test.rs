@@ -302,20 +302,10 @@ async fn only_unused_networks_go() {
     let removed = api.remove_service("web").await.unwrap();
     let place = TaskNetwork { network: used, address: Ipv4Addr::new(10, 0, 0, 2) };
     let task = Task {
-        id: TaskId::new(1),
-        meta: Meta::default(),
-        service: removed,
-        spec_version: 1,
-        slot: 1,
-        node: None,
         desired: TaskState::Remove,
         status: TaskStatus { state: TaskState::Running, ..TaskStatus::default() },
         networks: [place].into(),
-        restarts: None,
-        generic: Box::default(),
-        timeline: Box::default(),
-        dismissed: None,
-        network_of: None,
+        ..Task::new(TaskId::new(1), removed, 1, 1)
     };
     let created = Transaction { changes: vec![Change::Create(task.into())] };
     api.writer.write(created).await.unwrap();

@@ -53,20 +53,9 @@ pub(super) async fn writer(env: &Env) -> StoreWriter {
 
 pub(super) fn task(id: u128) -> Task {
     Task {
-        id: TaskId::new(id),
-        meta: Meta::default(),
-        service: ServiceId::new(1),
-        spec_version: 1,
-        slot: 1,
         node: Some(NODE),
-        desired: TaskState::Running,
         status: TaskStatus { state: TaskState::Assigned, ..TaskStatus::default() },
-        networks: Box::default(),
-        restarts: None,
-        generic: Box::default(),
-        timeline: Box::default(),
-        dismissed: None,
-        network_of: None,
+        ..Task::new(TaskId::new(id), ServiceId::new(1), 1, 1)
     }
 }
 

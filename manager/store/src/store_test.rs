@@ -180,11 +180,6 @@ fn task(id: u128, service: u128, slot: u32, state: u8, address: u8) -> Task {
     let network =
         TaskNetwork { network: NetworkId::new(1), address: std::net::Ipv4Addr::new(10, 0, 0, address) };
     Task {
-        id: TaskId::new(id),
-        meta: Meta::default(),
-        service: ServiceId::new(service),
-        spec_version: u64::from(address % 2),
-        slot,
         node: (state >= TaskState::Assigned).then(|| NodeId::new(id % 3)),
         desired: [
             TaskState::Running,
@@ -195,11 +190,7 @@ fn task(id: u128, service: u128, slot: u32, state: u8, address: u8) -> Task {
         ][usize::from(address % 5)],
         status: TaskStatus { state, ..TaskStatus::default() },
         networks: [network].into(),
-        restarts: None,
-        generic: Box::default(),
-        timeline: Box::default(),
-        dismissed: None,
-        network_of: None,
+        ..Task::new(TaskId::new(id), ServiceId::new(service), u64::from(address % 2), slot)
     }
 }
 

@@ -32,7 +32,7 @@ mod tests {
     use std::sync::atomic::Ordering;
 
     use skep_model::{
-        Change, Meta, NetworkId, ServiceId, Task, TaskId, TaskNetwork, TaskState, TaskStatus, Timestamp,
+        Change, NetworkId, ServiceId, Task, TaskId, TaskNetwork, TaskState, TaskStatus, Timestamp,
         Transaction,
     };
     use skep_store::Store;
@@ -46,13 +46,6 @@ mod tests {
     /// A task with one network, as the allocator leaves it.
     fn pending(number: u32) -> Task {
         Task {
-            id: TaskId::new(u128::from(number).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835)),
-            meta: Meta::default(),
-            service: ServiceId::new(u128::from(number % 50) << 64),
-            spec_version: 7,
-            slot: number / 50 + 1,
-            node: None,
-            desired: TaskState::Running,
             status: TaskStatus {
                 state: TaskState::Pending,
                 at: Timestamp::from_nanos(1),
@@ -60,11 +53,12 @@ mod tests {
                 ..TaskStatus::default()
             },
             networks: [TaskNetwork { network: NetworkId::new(1), address: number.into() }].into(),
-            restarts: None,
-            generic: Box::default(),
-            timeline: Box::default(),
-            dismissed: None,
-            network_of: None,
+            ..Task::new(
+                TaskId::new(u128::from(number).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835)),
+                ServiceId::new(u128::from(number % 50) << 64),
+                7,
+                number / 50 + 1,
+            )
         }
     }
 

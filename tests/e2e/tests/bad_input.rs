@@ -84,7 +84,7 @@ mod tests {
         }
         host.skep(&["swarm", "init"]).ok();
         let refused = host.skep(&["swarm", "update", "--dispatcher-heartbeat", "2h"]).failed();
-        assert!(refused.contains("Dispatcher.HeartbeatPeriod") && refused.contains("7200s"), "{refused}");
+        assert!(refused.contains("--dispatcher-heartbeat") && refused.contains("7200s"), "{refused}");
         host.skep(&["swarm", "update", "--dispatcher-heartbeat", "1s"]).ok();
     }
 

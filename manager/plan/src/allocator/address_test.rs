@@ -131,22 +131,7 @@ impl World {
     }
 
     pub(super) fn task(&mut self, id: u128, service: u128) {
-        let task = Task {
-            id: TaskId::new(id),
-            meta: Meta::default(),
-            service: ServiceId::new(service),
-            spec_version: 1,
-            slot: 1,
-            node: None,
-            desired: TaskState::Running,
-            status: TaskStatus::default(),
-            networks: Box::default(),
-            restarts: None,
-            generic: Box::default(),
-            timeline: Box::default(),
-            dismissed: None,
-            network_of: None,
-        };
+        let task = Task::new(TaskId::new(id), ServiceId::new(service), 1, 1);
         self.write(vec![Change::Create(task.into())]);
     }
 
@@ -347,20 +332,9 @@ fn a_nearly_full_network_is_searched_in_short_time() {
         let place = TaskNetwork { network, address: Ipv4Addr::from_bits(first + number) };
         let status = TaskStatus { state: TaskState::Running, ..TaskStatus::default() };
         Change::Create(Object::Task(Arc::new(Task {
-            id: TaskId::new(u128::from(number) + 1),
-            meta: Meta::default(),
-            service: ServiceId::new(1),
-            spec_version: 1,
-            slot: number,
-            node: None,
-            desired: TaskState::Running,
             status,
             networks: [place].into(),
-            restarts: None,
-            generic: Box::default(),
-            timeline: Box::default(),
-            dismissed: None,
-            network_of: None,
+            ..Task::new(TaskId::new(u128::from(number) + 1), ServiceId::new(1), 1, number)
         })))
     });
     world.write(changes.collect());

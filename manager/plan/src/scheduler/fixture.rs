@@ -62,20 +62,13 @@ impl Fixture {
     pub(crate) fn task(&mut self, service: ServiceId, change: impl FnOnce(&mut Task)) -> TaskId {
         self.tasks += 1;
         let mut task = Task {
-            id: TaskId::new(self.tasks),
-            meta: Meta::default(),
-            service,
-            spec_version: self.view().service(service).unwrap().spec_version,
-            slot: u32::try_from(self.tasks).unwrap(),
-            node: None,
-            desired: TaskState::Running,
             status: TaskStatus { state: TaskState::Pending, at: self.now, ..TaskStatus::default() },
-            networks: Box::default(),
-            restarts: None,
-            generic: Box::default(),
-            timeline: Box::default(),
-            dismissed: None,
-            network_of: None,
+            ..Task::new(
+                TaskId::new(self.tasks),
+                service,
+                self.view().service(service).unwrap().spec_version,
+                u32::try_from(self.tasks).unwrap(),
+            )
         };
         change(&mut task);
         let id = task.id;

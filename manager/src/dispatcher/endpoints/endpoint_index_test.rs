@@ -94,20 +94,10 @@ pub(super) fn task(id: u128, service: u128, node: u128, networks: &[u128]) -> Ta
         address: [10, *network as u8, 1, id as u8].into(),
     };
     Task {
-        id: TaskId::new(id),
-        meta: Meta::default(),
-        service: ServiceId::new(service),
-        spec_version: 1,
-        slot: 1,
         node: Some(NodeId::new(node)),
-        desired: TaskState::Running,
         status: TaskStatus { state: TaskState::Running, ..TaskStatus::default() },
         networks: networks.iter().map(place).collect(),
-        restarts: None,
-        generic: Box::default(),
-        timeline: Box::default(),
-        dismissed: None,
-        network_of: None,
+        ..Task::new(TaskId::new(id), ServiceId::new(service), 1, 1)
     }
 }
 

@@ -8,7 +8,7 @@ use axum::response::Response;
 use http_body_util::BodyExt;
 use serde_json::Value;
 use skep_manager::ControlApi;
-use skep_model::{Change, Meta, Object, ServiceId, Task, TaskId, TaskState, TaskStatus, Transaction};
+use skep_model::{Change, Object, ServiceId, Task, TaskId, TaskState, TaskStatus, Transaction};
 use skep_runtime::{Env, Shutdown};
 use skep_store::StoreWriter;
 use skep_store::testing::DirectProposer;
@@ -144,20 +144,9 @@ pub(super) fn spec(name: &str, port: u16) -> String {
 
 fn running(service: ServiceId, id: TaskId) -> Task {
     Task {
-        id,
-        meta: Meta::default(),
-        service,
-        spec_version: 1,
-        slot: 1,
         node: Some(NODE),
-        desired: TaskState::Running,
         status: TaskStatus { state: TaskState::Running, ..TaskStatus::default() },
-        networks: Box::default(),
-        restarts: None,
-        generic: Box::default(),
-        timeline: Box::default(),
-        dismissed: None,
-        network_of: None,
+        ..Task::new(id, service, 1, 1)
     }
 }
 

@@ -98,6 +98,26 @@ pub struct RestartHistory {
 }
 
 impl Task {
+    /// A task that is to run and has no node yet.
+    pub fn new(id: TaskId, service: ServiceId, spec_version: u64, slot: u32) -> Self {
+        Self {
+            id,
+            meta: Meta::default(),
+            service,
+            spec_version,
+            slot,
+            node: None,
+            desired: TaskState::Running,
+            status: TaskStatus::default(),
+            networks: Box::default(),
+            restarts: None,
+            generic: Box::default(),
+            timeline: Box::default(),
+            dismissed: None,
+            network_of: None,
+        }
+    }
+
     /// Whether managers want it to run, to get ready to run, or, for a job, to complete.
     pub fn is_wanted(&self) -> bool {
         self.desired <= TaskState::Complete

@@ -14,6 +14,9 @@ fn cut(duration: &mut std::time::Duration) {
 fn normal(mut spec: model::ServiceSpec) -> model::ServiceSpec {
     // Only valid ones can be written. They have a test of their own.
     spec.task.container.host_settings = model::HostSettings::default();
+    if spec.task.network_mode != model::NetworkMode::None {
+        spec.task.network_of.clear();
+    }
     cut(&mut spec.task.restart.delay);
     cut(&mut spec.task.restart.window);
     if let Some(grace) = &mut spec.task.container.stop_grace {
