@@ -3,9 +3,9 @@
 use crate::failure::Failure;
 
 /// Runs `work` for each name, also after a failure. Prints all failures but the first one, which it returns.
-pub(crate) async fn each(
-    names: &[String],
-    mut work: impl AsyncFnMut(&str) -> Result<(), Failure>,
+pub(crate) async fn each<T>(
+    names: &[T],
+    mut work: impl AsyncFnMut(&T) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     let mut last = Ok(());
     for name in names {

@@ -1,10 +1,13 @@
 //! Ends tasks together with the task whose network namespace they share (`network_mode: service:NAME`).
 
-use skep_model::{Kind, Task, TaskState, Timestamp};
+use std::collections::BTreeSet;
+
+use skep_model::{Kind, Service, Task, TaskId, TaskState, Timestamp};
 use skep_store::View;
 
 use crate::enforcer::moved;
 use crate::reconciler::{Plan, Reconciler};
+use crate::scheduler::has_run;
 
 /// Replaces a task when the owner of its network namespace ends or is to stop: the namespace then loses its links. The
 /// task is not to blame, so this counts neither as a restart nor against an update.
@@ -41,4 +44,13 @@ impl Reconciler for SharedNetworks {
 /// or its published ports may depend on them.
 pub(crate) fn offers_network(task: &Task) -> bool {
     task.is_wanted() && matches!(task.status.state, TaskState::Starting | TaskState::Running)
+}
+
+/// The service's former tasks in whose network namespace a task ran whose replacement does not run yet. An update of the
+/// service waits for these, or it would take the other service down in all slots at once.
+pub(crate) fn awaited_owners(view: &View, service: &Service) -> BTreeSet<TaskId> {
+    let tasks = view.network_sharers(&service.spec.name).flat_map(|sharer| view.wanted_tasks(sharer.id));
+    let starting = tasks.filter(|task| task.status.state < TaskState::Running);
+    let replaced = starting.filter_map(|task| view.task(task.restarts.as_deref()?.replaces?));
+    replaced.filter(|old| has_run(old)).filter_map(|old| old.network_of.as_deref().copied()).collect()
 }

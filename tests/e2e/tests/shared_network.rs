@@ -1,8 +1,8 @@
-//! Tests `network_mode: service:NAME` on two hosts.
+//! Tests `network_mode: service:NAME` with real containers.
 
 #[cfg(test)]
 mod tests {
-    use skep_harness::{Cluster, until};
+    use skep_harness::{Cluster, Host, until};
 
     /// The port is published by `vpn`, and served by `web`.
     const STACK: &str = "
@@ -42,6 +42,40 @@ services:
             }
             (all.len() == 2 && cluster.host(0).get(8080, "/").is_ok()).then_some(all)
         })
+    }
+
+    #[test]
+    fn names_are_shared_and_the_owner_stops_last() {
+        let host = Host::started();
+        host.skep(&["swarm", "init"]).ok();
+        host.import_busybox("busybox");
+        let create = |flags: &str, command: &[&str]| {
+            host.skep(
+                &[&["service", "create", "-q"][..], &flags.split(' ').collect::<Vec<_>>(), command].concat(),
+            )
+        };
+        create("--name vpn skep/whoami", &[]).ok();
+        for flag in ["--publish=80", "--dns=192.0.2.53", "--host=a:192.0.2.1"] {
+            let refused = create(&format!("--name app --network service:vpn {flag} busybox"), &[]).failed();
+            assert!(
+                refused.contains(&format!("{}: set this on 'vpn'", flag.split('=').next().unwrap())),
+                "{refused}"
+            );
+        }
+        let script = "trap 'sleep 1; wget -qO- 127.0.0.1; exit' TERM; echo '# changed' >> /etc/resolv.conf; \
+                      echo \"I am $(cat /proc/sys/kernel/hostname)\"; sleep 600 & wait";
+        create("--name app --network service:vpn busybox sh -c", &[script]).ok();
+        let log = || host.skep(&["service", "logs", "--raw", "app"]).ok();
+        let name = until("app has started", || Some(log().split_once("I am ")?.1.lines().next()?.to_owned()));
+        let owner = host.skep(&["ps", "-q", "-f", "name=vpn"]).ok();
+        let resolver = host.skep(&["inspect", "-f", "{{.ResolvConfPath}}", owner.trim()]).ok();
+        assert!(std::fs::read_to_string(resolver.trim()).unwrap().contains("# changed"));
+        host.skep(&["service", "scale", "vpn=0"]).ok();
+        until("app has reached the owner while it stopped", || {
+            log().contains(&format!("Hostname: {name}")).then_some(())
+        });
+        let missing = host.skep(&["run", "--network", "container:nobody", "busybox"]).failed();
+        assert!(missing.contains("No such container: nobody") && !missing.contains("image"), "{missing}");
     }
 
     #[test]

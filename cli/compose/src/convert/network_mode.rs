@@ -70,5 +70,6 @@ fn share(spec: &mut ServiceSpec, owner: String) {
     if spec.depends_on.iter().all(|dependency| dependency.service != owner) && owner != spec.name {
         spec.depends_on.push(Dependency { service: owner.clone(), required: true, ..Dependency::default() });
     }
+    (spec.task.container.dns, spec.task.container.hosts) = Default::default();
     (spec.task.network_mode, spec.task.network_of) = (NetworkMode::None, owner);
 }

@@ -28,13 +28,20 @@ pub(crate) struct Scale {
 
 impl Scale {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        each(&self.wanted, async |word| {
+        // All are scaled before any is waited for, because the tasks of one may need those of another.
+        let mut goals = Vec::new();
+        let scaled = each(&self.wanted, async |word| {
             let (name, replicas) = read(word)?;
-            let goal = scale(client, name, replicas, self.timeout).await?;
-            output::line(format!("{name} scaled to {replicas}"))?;
-            if self.detach { Ok(()) } else { converge(client, &goal).await }
-        })
-        .await
+            goals.push(scale(client, name, replicas, self.timeout).await?);
+            output::line(format!("{name} scaled to {replicas}"))
+        });
+        let scaled = scaled.await;
+        let waited =
+            each(&goals, async |goal| if self.detach { Ok(()) } else { converge(client, goal).await }).await;
+        if let (Err(_), Err(second)) = (&scaled, &waited) {
+            output::failure(second);
+        }
+        scaled.and(waited)
     }
 }
 

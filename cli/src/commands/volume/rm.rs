@@ -29,7 +29,7 @@ impl Rm {
                 Query::new(format!("/volumes/{}", Query::segment(name))).with_flag("force", self.force);
             client.delete::<Nothing>(query.as_str()).await?;
             // No container had it, or it would still be there.
-            if in_use.iter().flatten().any(|volume| volume.name == name) {
+            if in_use.iter().flatten().any(|volume| volume.name == *name) {
                 output::warning(&format!(
                     "WARNING: a service mounts volume {name}; its next task on this node starts with an empty one"
                 ));

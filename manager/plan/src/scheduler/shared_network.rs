@@ -47,7 +47,10 @@ pub(super) fn owner_of<'v>(view: &'v View, task: &Task) -> Result<Option<&'v Arc
         }
         None => view.slot_tasks(service.id, task.slot).filter(offered).max_by_key(newest),
     };
-    found.map(Some).ok_or_else(|| format!("waiting for service {name} to start, to share its network").into())
+    let place = if task.node.is_some() { " on this node" } else { "" };
+    found
+        .map(Some)
+        .ok_or_else(|| format!("waiting for service {name} to start{place}, to share its network").into())
 }
 
 impl Group {
@@ -63,16 +66,16 @@ impl Group {
         let name = view.task_spec(owner).map_or("", |spec| &spec.name);
         let position = owner.node.and_then(|node| nodes.position(node)).ok_or_else(Text::default)?;
         let place = format!("it shares the network of {name} on {}", hostname(nodes, position));
+        let cure = format!("'skep service update --force {name}' places both again");
         if let Some(home) =
             self.home(nodes, task, &volumes_of(view, task), now).filter(|home| Some(home.node) != owner.node)
         {
             let host = view.node(home.node).map_or("", |node| &node.description.hostname);
-            let cure = format!("run 'skep service update --force {name}'");
             return Err(format!("no suitable node ({place}, but its volume is on {host}; {cure})").into());
         }
         match self.refusal(nodes, position) {
             None => Ok(position),
-            Some(refusal) => Err(format!("no suitable node ({place}, which {refusal})").into()),
+            Some(refusal) => Err(format!("no suitable node ({place}, which {refusal}; {cure})").into()),
         }
     }
 

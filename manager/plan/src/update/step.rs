@@ -18,6 +18,7 @@ use crate::new_task::{dismiss, replacement};
 use crate::obstacles::missing;
 use crate::reconciler::Plan;
 use crate::scheduler::SuitableNodes;
+use crate::shared_network::awaited_owners;
 
 /// How long a task is watched after the next slot has started, if the delay between slots is longer than the
 /// monitor time.
@@ -113,7 +114,17 @@ fn results<'a>(
     let newest = slots.iter().filter_map(|slot| {
         slot.newest().filter(|task| slot.readiness != Readiness::Paused || task.is_given())
     });
-    newest.filter_map(|task| SlotResult::of(view, service, staleness, task, monitor)).collect()
+    let awaited = awaited_owners(view, service);
+    let result = |task: &'a Arc<Task>| {
+        let result = SlotResult::of(view, service, staleness, task, monitor)?;
+        let waits = task
+            .restarts
+            .as_deref()
+            .and_then(|history| history.replaces)
+            .is_some_and(|old| awaited.contains(&old));
+        Some(SlotResult { settled_at: result.settled_at.filter(|_| !waits), ..result })
+    };
+    newest.filter_map(result).collect()
 }
 
 /// The settings of an update, and how far it has come.

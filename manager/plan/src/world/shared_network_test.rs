@@ -1,11 +1,13 @@
 //! Tests services that share the network namespace of another one.
 
+use std::time::Duration;
+
 use skep_model::{
     Availability, Mount, MountKind, NetworkMode, NodeId, ServiceId, ServiceSpec, TaskState, UpdateState,
     VolumeMount,
 };
 
-use super::fixture::{World, spec};
+use super::fixture::{World, is_to_run, spec};
 
 const VPN: u128 = 1;
 const APP: u128 = 2;
@@ -96,4 +98,29 @@ fn the_owner_goes_where_the_others_have_their_data() {
         world.finish();
         assert_eq!(world.owners(), [(1, 2)]);
     }
+}
+
+#[test]
+fn an_update_of_the_owner_waits_for_the_others() {
+    let mut world = World::new(2);
+    let mut vpn = vpn(2);
+    world.deploy_as(APP, app(2));
+    world.deploy_as(VPN, vpn.clone());
+    world.finish();
+    vpn.task.force_update = 1;
+    world.deploy_as(VPN, vpn);
+    let running = |world: &World, service| {
+        world.count(|task| {
+            task.service == ServiceId::new(service)
+                && task.is_wanted()
+                && task.status.state == TaskState::Running
+        })
+    };
+    world.report(TaskState::Shutdown, |task| !task.is_wanted() && !task.status.state.is_ended());
+    world.report(TaskState::Running, |task| task.service == ServiceId::new(VPN) && is_to_run(task));
+    world.wait(Duration::from_secs(60));
+    assert_eq!((running(&world, VPN), running(&world, APP)), (2, 1));
+    world.finish();
+    assert_eq!(world.owner_slots(), [1, 2]);
+    assert_eq!(world.update().state, UpdateState::Completed);
 }

@@ -76,7 +76,7 @@ impl ServiceSpec {
             self.task.restart.condition = RestartCondition::OnFailure;
         }
         // These tasks listen directly on the node's ports, or have no network at all.
-        if self.task.network_mode != NetworkMode::Swarm {
+        if self.task.network_mode != NetworkMode::Swarm && self.task.network_of.is_empty() {
             self.endpoint.ports.clear();
         }
         self

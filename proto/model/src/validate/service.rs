@@ -77,6 +77,18 @@ fn validate_network_mode(spec: &ServiceSpec) -> Result<(), Invalid> {
     };
     if !owner.is_empty() {
         validate_name("task.networks", owner)?;
+        let container = &spec.task.container;
+        let of_owner = [
+            ("endpoint.ports", !spec.endpoint.ports.is_empty()),
+            ("task.container.dns", container.dns != Default::default()),
+            ("task.container.hosts", !container.hosts.is_empty()),
+        ];
+        if let Some((path, _)) = of_owner.into_iter().find(|(_, is_set)| *is_set) {
+            return Err(Invalid::new(
+                path,
+                format!("set this on '{owner}', whose network the service shares"),
+            ));
+        }
     }
     if !spec.task.networks.is_empty() {
         let reason = format!(

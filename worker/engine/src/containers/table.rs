@@ -62,6 +62,15 @@ impl ContainerTable {
         self.lock().values().cloned().collect()
     }
 
+    /// The containers of tasks that share the network namespace of the container with this id.
+    pub(crate) fn tasks_sharing_network(&self, owner: &str) -> Vec<Arc<Container>> {
+        self.lock()
+            .values()
+            .filter(|other| other.info.network_of.as_deref() == Some(owner))
+            .cloned()
+            .collect()
+    }
+
     /// Finds a container by id, name or unique prefix of its id.
     pub(crate) fn find(&self, reference: &str) -> Result<Arc<Container>, EngineError> {
         let containers = self.lock();

@@ -31,6 +31,8 @@ use crate::networks::{HostPort, KnownNetworks, NetworkConnection};
 
 /// Marks a container whose post-start hooks have all run.
 const HOOKS_DONE: &str = "hooked";
+/// How much later than the owner of a network namespace the tasks that share it may be told to stop.
+const SHARER_STOP_DELAY: Duration = Duration::from_secs(3);
 
 /// Drives the container of a task.
 #[derive(Debug)]
@@ -79,11 +81,31 @@ impl ContainerController {
         })
     }
 
+    fn network_owner(&self) -> Option<Arc<Container>> {
+        self.containers.table.get(&task_spec::container_id(self.assignment.network_of?))
+    }
+
+    /// Lets the tasks that share this one's network namespace stop first, so that they can still reach others. Managers
+    /// stop them together with this one.
+    async fn until_sharers_have_stopped(&self) {
+        for sharer in self.containers.table.tasks_sharing_network(&self.id) {
+            let stopped = sharer.state.wait_for(|state| state.phase != Phase::Running);
+            // One that is still running then has lost its managers.
+            let _ = self
+                .engine
+                .env
+                .timeout(Duration::from_millis(sharer.info.stop_grace_ms) + SHARER_STOP_DELAY, stopped)
+                .await;
+        }
+    }
+
     /// Waits for the container whose network namespace this one is to share, if any. If that has ended, managers are
     /// about to replace this task.
     async fn until_network_owner_runs(&self) -> Result<(), ControllerError> {
-        let Some(task) = self.assignment.network_of else { return Ok(()) };
-        if let Some(owner) = self.containers.table.get(&task_spec::container_id(task))
+        if self.assignment.network_of.is_none() {
+            return Ok(());
+        }
+        if let Some(owner) = self.network_owner()
             && owner.state.wait_for(|state| state.phase >= Phase::Running).await.phase == Phase::Running
         {
             return Ok(());
@@ -126,6 +148,10 @@ impl ContainerController {
             ContentError::Missing { .. } => ControllerError::Temporary(error.to_string()),
             _ => ControllerError::Rejected(error.to_string()),
         })?;
+        // The shared /etc/hosts has only the owner's name.
+        if let Some(owner) = self.network_owner().filter(|_| spec.hostname.is_empty()) {
+            spec.hostname.clone_from(&owner.info.hostname);
+        }
         spec.environment.insert(0, format!("SKEP_TASK={}.{}", task.spec.name, task.slot));
         spec.labels = task.container_labels();
         Ok((spec, files))
@@ -308,7 +334,10 @@ impl Controller for ContainerController {
         let grace = Duration::from_millis(container.info.stop_grace_ms);
         let stopped = match container.state.get().phase {
             Phase::Making => self.containers.destroy(&self.id, true).await,
-            _ => self.containers.end_process(&container, grace).await,
+            _ => {
+                self.until_sharers_have_stopped().await;
+                self.containers.end_process(&container, grace).await
+            }
         };
         stopped.map_err(temporary)
     }

@@ -89,11 +89,10 @@ impl Containers {
         let Launch { config, host_settings } = launch;
         self.check_neighbours(&host_settings)?;
         let beside = info.network_owner();
-        let files = match beside {
-            Some(other) => self.files_of(other)?,
-            None => recipe::etc_files(info, &self.search),
-        };
-        self.directories.of(&info.id).create(&files)?;
+        match beside {
+            Some(other) => self.share_files(info, other)?,
+            None => self.directories.of(&info.id).create(&recipe::etc_files(info, &self.search))?,
+        }
         self.reopen_sources(info)?;
         for mount in &config.mounts {
             if let Mount::Image { layers, .. } = mount {
@@ -121,8 +120,9 @@ impl Containers {
         created.filter(|source| !source.exists()).try_for_each(create_directory)
     }
 
-    /// Copies of the files that tell a running container names and addresses, for one that shares its network.
-    fn files_of(&self, other: &str) -> Result<Vec<(&'static str, String)>, EngineError> {
+    /// Gives a container the files in /etc of the one whose network it shares. They are hard links, so both see what
+    /// either writes, such as the name server of a VPN.
+    fn share_files(&self, info: &ContainerInfo, other: &str) -> Result<(), EngineError> {
         let container = self.table.find(other)?;
         if container.state.get().phase != Phase::Running {
             return Err(EngineError::State(format!(
@@ -130,13 +130,14 @@ impl Containers {
                 container.info.name
             )));
         }
-        let directory = self.directories.of(&container.info.id);
-        let read = |name: &'static str| {
-            let path = directory.path(name);
-            let text = std::fs::read_to_string(&path);
-            Ok((name, text.map_err(EngineError::file(format!("read {}", path.display())))?))
-        };
-        ["hosts", "hostname", "resolv.conf"].into_iter().map(read).collect()
+        let (theirs, own) = (self.directories.of(&container.info.id), self.directories.of(&info.id));
+        own.create(&[])?;
+        ["hosts", "hostname", "resolv.conf"].into_iter().try_for_each(|name| {
+            let link = own.path(name);
+            let linked =
+                skep_trees::remove(&link).and_then(|()| std::fs::hard_link(theirs.path(name), &link));
+            linked.map_err(EngineError::file(format!("create {}", link.display())))
+        })
     }
 
     async fn connect(self: &Arc<Self>, container: &Container, namespace: OwnedFd) -> Result<(), EngineError> {

@@ -42,7 +42,11 @@ impl Containers {
         check(name, spec)?;
         let image = self.images.find(&spec.container.image).await?;
         let layers = self.images.layers(&image).await?;
-        self.create_of(name, spec, (&image, layers), |info| info).await
+        self.create_of(name, spec, (&image, layers), |info| info).await.map_err(|error| match error {
+            // To Docker's clients, "not found" means that the image must be pulled.
+            EngineError::NoContainer(_) => EngineError::Invalid(error.to_string()),
+            other => other,
+        })
     }
 
     /// The same with the image itself, which needs no name, and its layers, the topmost first. `complete` adds to the
