@@ -123,6 +123,11 @@ impl Daemon {
         memory::proportional_kib(&self.group.processes()?)
     }
 
+    /// The part of [`Self::memory_kib`] that is not the programs' files.
+    pub(crate) fn anonymous_kib(&self) -> Result<f64> {
+        memory::anonymous_kib(&self.group.processes()?)
+    }
+
     /// Waits until the daemon and everything it has started have ended. Returns false if that takes too long.
     fn ended(&mut self) -> bool {
         for _ in 0..END_LOOKS {

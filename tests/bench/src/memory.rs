@@ -8,6 +8,15 @@ use nix::errno::Errno;
 /// The sum of the processes' proportional set sizes in KiB (`Pss` in smaps_rollup, see proc(5)). A page
 /// shared by n processes counts as 1/n for each. Processes that have ended count as zero.
 pub(crate) fn proportional_kib(processes: &[u32]) -> Result<f64> {
+    sum_kib(processes, "Pss:")
+}
+
+/// The part of that which is not backed by a file, so that the kernel cannot drop it.
+pub(crate) fn anonymous_kib(processes: &[u32]) -> Result<f64> {
+    sum_kib(processes, "Pss_Anon:")
+}
+
+fn sum_kib(processes: &[u32], field: &str) -> Result<f64> {
     let mut sum = 0.0;
     for process in processes {
         let path = format!("/proc/{process}/smaps_rollup");
@@ -16,7 +25,7 @@ pub(crate) fn proportional_kib(processes: &[u32]) -> Result<f64> {
             Err(error) if is_gone(&error) => continue,
             Err(error) => return Err(error).with_context(|| format!("cannot read {path}")),
         };
-        sum += pss(&text).with_context(|| format!("{path} has no Pss"))?;
+        sum += value(&text, field).with_context(|| format!("{path} has no {field}"))?;
     }
     Ok(sum)
 }
@@ -26,8 +35,8 @@ fn is_gone(error: &io::Error) -> bool {
     matches!(Errno::from_raw(error.raw_os_error().unwrap_or_default()), Errno::ENOENT | Errno::ESRCH)
 }
 
-fn pss(rollup: &str) -> Option<f64> {
-    rollup.lines().find_map(|line| line.strip_prefix("Pss:")?.split_whitespace().next()?.parse().ok())
+fn value(rollup: &str, field: &str) -> Option<f64> {
+    rollup.lines().find_map(|line| line.strip_prefix(field)?.split_whitespace().next()?.parse().ok())
 }
 
 #[cfg(test)]
@@ -37,10 +46,13 @@ mod tests {
     #[test]
     fn the_line_is_found() {
         assert_eq!(
-            pss("00400000-7ffd000 ---p 0 00:00 0 [rollup]\nRss:   10 kB\nPss:    7 kB\nPss_Dirty: 1 kB\n"),
+            value(
+                "00400000-7ffd000 ---p 0 00:00 0 [rollup]\nRss:   10 kB\nPss:    7 kB\nPss_Dirty: 1 kB\n",
+                "Pss:"
+            ),
             Some(7.0)
         );
-        assert_eq!(pss("Rss: 1 kB"), None);
+        assert_eq!(value("Rss: 1 kB", "Pss:"), None);
         assert!(proportional_kib(&[std::process::id()]).unwrap() > 100.0);
     }
 }

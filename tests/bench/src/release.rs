@@ -27,7 +27,15 @@ pub fn measure_release() -> Result<()> {
 
 fn build() -> Result<PathBuf> {
     let mut command = skep_harness::cargo();
-    command.args(["build", "--release", "--package", "skep", "--message-format", "json-render-diagnostics"]);
+    command.args([
+        "build",
+        "--profile",
+        "dist",
+        "--package",
+        "skep",
+        "--message-format",
+        "json-render-diagnostics",
+    ]);
     let built = command.current_dir(skep_harness::workspace()).output().context("run cargo")?;
     ensure!(built.status.success(), "skep does not build:\n{}", String::from_utf8_lossy(&built.stderr));
     let text = String::from_utf8_lossy(&built.stdout);

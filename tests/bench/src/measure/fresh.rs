@@ -21,7 +21,7 @@ const SETTLE: Duration = Duration::from_secs(5);
 /// Measures the memory of a daemon that was just started, and the memory per pending task. Each round uses
 /// new daemons, because memory freed by earlier measures would hide the growth.
 pub(crate) fn fresh(arguments: &Arguments, with_docker: bool) -> Result<Vec<Row>> {
-    let (mut idle, mut pending) = (Measured::default(), Measured::default());
+    let (mut idle, mut anonymous, mut pending) = <(Measured, Measured, Measured)>::default();
     let rounds = arguments.long_rounds();
     for round in 1..=rounds {
         let pair = Pair::start(with_docker)?;
@@ -32,6 +32,12 @@ pub(crate) fn fresh(arguments: &Arguments, with_docker: bool) -> Result<Vec<Row>
             before.insert(daemon.name(), memory);
             Ok(memory)
         })?;
+        pair.round(
+            &format!("anonymous {round}/{rounds}"),
+            Unit::Mebibytes,
+            &mut anonymous,
+            Daemon::anonymous_kib,
+        )?;
         if arguments.asks_for("pending") {
             pair.round(&format!("pending {round}/{rounds}"), Unit::Kibibytes, &mut pending, |daemon| {
                 let before = before.get(daemon.name()).copied().unwrap_or(f64::NAN);
@@ -39,7 +45,7 @@ pub(crate) fn fresh(arguments: &Arguments, with_docker: bool) -> Result<Vec<Row>
             })?;
         }
     }
-    let rows = [idle_row(idle), pending_row(pending)];
+    let rows = [idle_row(idle), anonymous_row(anonymous), pending_row(pending)];
     Ok(rows.into_iter().filter(|row| arguments.asks_for(row.name)).collect())
 }
 
@@ -60,6 +66,18 @@ fn idle_row(measured: Measured) -> Row {
         bound: Bound::Part(1.0, 4.0),
         method: "PSS of a new daemon and all that it started (keeper; containerd), 5 s after it made a swarm and took the \
                  image",
+    }
+}
+
+fn anonymous_row(measured: Measured) -> Row {
+    Row {
+        name: "idle",
+        title: "of that, anonymous memory",
+        unit: Unit::Mebibytes,
+        measured,
+        recorded: f64::NAN,
+        bound: Bound::Size(8.0 * 1024.0),
+        method: "Pss_Anon of the same processes; the rest is pages of their programs' files",
     }
 }
 
