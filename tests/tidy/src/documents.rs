@@ -24,6 +24,40 @@ fn every_link_leads_to_a_file() {
 }
 
 #[test]
+fn every_link_to_a_section_leads_to_a_heading() {
+    let mut broken = Vec::new();
+    for (path, text) in documents() {
+        let targets = text.split("](").skip(1).filter_map(|rest| rest.split(')').next()?.split_once('#'));
+        for (file, section) in targets.filter(|(file, _)| !file.starts_with("http")) {
+            let page = if file.is_empty() { path.clone() } else { path.with_file_name(file) };
+            if !fs::read_to_string(root().join(page))
+                .unwrap()
+                .lines()
+                .filter_map(anchor)
+                .any(|own| own == section)
+            {
+                broken.push(format!("{}: {file}#{section}", path.display()));
+            }
+        }
+    }
+    assert!(broken.is_empty(), "links to headings that do not exist:\n{}", broken.join("\n"));
+}
+
+fn anchor(line: &str) -> Option<String> {
+    let heading = line.strip_prefix('#')?.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
+    Some(heading.chars().filter(|letter| letter.is_alphanumeric() || "-_".contains(*letter)).collect())
+}
+
+#[test]
+fn the_figures_in_the_readme_are_those_of_the_measurements() {
+    let [readme, measured] =
+        ["README.md", "docs/performance.md"].map(|name| fs::read_to_string(root().join(name)).unwrap());
+    let section = readme.split("\n## ").find(|section| section.starts_with("Compared with")).unwrap();
+    let rows: Vec<&str> = section.lines().filter(|line| line.starts_with('|')).collect();
+    assert!(rows.len() > 2 && rows.iter().all(|row| measured.contains(row)), "{rows:#?}");
+}
+
+#[test]
 fn every_file_that_is_named_exists() {
     let mut missing = Vec::new();
     for (path, text) in documents() {
