@@ -27,4 +27,4 @@ pub(crate) use print::{failure, line, raw, raw_error, single_line, stdout_is_ter
 pub(crate) use quantity::{binary_size, decimal_size};
 pub(crate) use shorten::{capitalised, ellipsis, image_name, padded, short_id};
 pub(crate) use template::Template;
-pub(crate) use time::{ago, ago_seconds};
+pub(crate) use time::{age_of, ago, ago_seconds};

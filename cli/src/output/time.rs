@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use skep_rest::human_duration;
 
 /// The time since a moment in RFC 3339 format. Zero if the text is invalid or the moment is in the future.
-fn age_of(moment: &str) -> Duration {
+pub(crate) fn age_of(moment: &str) -> Duration {
     let then = UNIX_EPOCH + Duration::from_nanos(skep_rest::from_rfc3339(moment).as_nanos());
     SystemTime::now().duration_since(then).unwrap_or_default()
 }

@@ -1,6 +1,7 @@
 //! Judges how far a service is from its requested state, and whether waiting still makes sense.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use skep_rest::{Service, Task};
 
@@ -9,11 +10,14 @@ use super::count::{Count, is_global, is_good};
 use super::ending::Ending;
 use super::phase::phase;
 use super::tasks::{ended_badly, is_current, place};
+use crate::output::age_of;
 
 /// Number of failed tasks in one slot after which the wait ends.
 const FAILURES_MAX: usize = 3;
 /// Number of rejected tasks in one slot after which the wait ends. Rejections seldom resolve by themselves.
 const REJECTIONS_MAX: usize = 2;
+/// How long a failed task makes its service suspect.
+const FAILURE_COUNTS: Duration = Duration::from_secs(60);
 
 /// The progress of a service.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,6 +28,8 @@ pub(crate) struct ServiceProgress {
     pub(crate) good: BTreeSet<String>,
     /// Whether the service has reached its requested state.
     pub(crate) converged: bool,
+    /// Whether a task with its current spec has just failed, so that those which run may be in a crash loop.
+    pub(crate) has_crashed: bool,
     /// A short description of what is happening, for users.
     pub(crate) phase: String,
     /// Set if it only waits for a node that can take its tasks: why there is none.
@@ -55,7 +61,20 @@ pub(crate) fn assess(service: &Service, tasks: &[Task], baseline: &Baseline) -> 
     };
     let good = mine.iter().filter(|task| is_good(service, task)).map(|task| task.id.clone()).collect();
     let no_node = no_node(service, count, &mine);
-    ServiceProgress { name: service.spec.name.clone(), count, good, converged, phase, no_node, ending }
+    let crashed = |task: &&Task| {
+        ended_badly(task) && is_current(service, task) && age_of(&task.status.timestamp) < FAILURE_COUNTS
+    };
+    let has_crashed = !count.is_job && mine.iter().any(crashed);
+    ServiceProgress {
+        name: service.spec.name.clone(),
+        count,
+        good,
+        converged,
+        has_crashed,
+        phase,
+        no_node,
+        ending,
+    }
 }
 
 /// Why no node can take the tasks that are still missing; `None` if something else happens with them.

@@ -79,6 +79,7 @@ mod tests {
             count,
             good: BTreeSet::new(),
             converged: done == 2,
+            has_crashed: false,
             phase,
             no_node: None,
             ending: None,

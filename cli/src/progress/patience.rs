@@ -44,6 +44,7 @@ mod tests {
             count: Count { done: 0, wanted: 1, is_job: false },
             good: BTreeSet::new(),
             converged,
+            has_crashed: false,
             phase: String::new(),
             no_node: no_node.map(str::to_owned),
             ending: None,

@@ -41,6 +41,7 @@ mod tests {
                 count,
                 good,
                 converged,
+                has_crashed: false,
                 phase: String::new(),
                 no_node: None,
                 ending: None,

@@ -22,6 +22,8 @@ const INTERRUPTED: u8 = 130;
 /// How long services must keep the same running tasks to count as converged. A program that exits at once is
 /// also running for a moment.
 const STEADY_FOR: Duration = Duration::from_millis(600);
+/// The same for a service that has just crashed.
+const STEADY_AFTER_CRASH: Duration = Duration::from_secs(5);
 
 /// What to wait for.
 pub(crate) struct Goal {
@@ -141,7 +143,9 @@ pub(crate) async fn converge(client: &Client, goal: &Goal) -> Result<(), Failure
         if let Some(ending) = services.iter().find_map(|service| service.ending.clone()) {
             return Err(ending.into());
         }
-        if steady.look(Instant::now(), &services).is_some_and(|time| time >= goal.steady_for) {
+        let is_suspect = services.iter().any(|service| service.has_crashed);
+        let steady_for = if is_suspect { goal.steady_for.max(STEADY_AFTER_CRASH) } else { goal.steady_for };
+        if steady.look(Instant::now(), &services).is_some_and(|time| time >= steady_for) {
             return goal.baseline.data.compare(client, &goal.services(client).await?).await;
         }
         let waiting = patience.look(Instant::now(), &services);
@@ -154,7 +158,7 @@ pub(crate) async fn converge(client: &Client, goal: &Goal) -> Result<(), Failure
         tokio::select! {
             biased;
             _ = interrupted.as_mut() => {
-                output::warning("The swarm goes on with it; \"skep service ls\" shows how far it is");
+                output::warning("The swarm keeps working on it; \"skep service ls\" shows the progress");
                 return Err(Failure::Ended(INTERRUPTED));
             }
             () = tokio::time::sleep(POLL_PERIOD) => {}

@@ -59,6 +59,22 @@ mod tests {
     }
 
     #[test]
+    fn a_crash_loop_is_not_taken_for_a_running_service() {
+        let host = skep_harness::Host::started();
+        host.skep(&["swarm", "init"]).ok();
+        host.import_busybox("busybox");
+        let file = host.path("loop.yml");
+        let stack = "services: {w: {image: busybox, command: sh -c 'sleep 1; exit 3', deploy: {restart_policy: {delay: 10ms}}}}";
+        std::fs::write(&file, stack).unwrap();
+        let deploy = |flag: &str| host.skep(&["stack", "deploy", flag, "-c", file.to_str().unwrap(), "app"]);
+        deploy("--detach=true").ok();
+        let failures = || host.skep(&["service", "ps", "app_w"]).ok().matches("non-zero exit").count();
+        skep_harness::until("it has failed twice", || (failures() >= 2).then_some(()));
+        assert_eq!(deploy("--detach=false").code, 3);
+        assert_ne!(host.skep(&["why", "--format", "{{.State}}", "app_w"]).ok(), "ok\n");
+    }
+
+    #[test]
     fn a_create_that_cannot_succeed_says_why() {
         let cluster = cluster();
         let host = cluster.host(0);

@@ -6,17 +6,14 @@ use std::time::Duration;
 use skep_manager::Staleness;
 use skep_model::{
     Node, NodeId, NodeState, PortConfig, STACK_LABEL, Service, ServiceMode, Task, TaskId, TaskState,
-    TaskStatus, Timestamp, UpdateOrder,
+    Timestamp, UpdateOrder,
 };
 use skep_rest::{JobOverview, NodeOverview, ServiceOverview, TaskOverview};
 use skep_store::View;
 
 use crate::resources::service::status;
 use crate::resources::task::lost_node;
-use crate::why::{changes, left_behind, state_of};
-
-/// How long a failed task counts against its service.
-const FAILURE_COUNTS: Duration = Duration::from_secs(60);
+use crate::why::{changes, crashes, left_behind, state_of};
 
 pub(super) type Tasks = BTreeMap<TaskId, TaskOverview>;
 
@@ -133,30 +130,6 @@ fn job(view: &View, service: &Service, state: &str) -> Option<JobOverview> {
         started_at: seconds(run.started_at),
         ended_at: wanted().map(|task| seconds(task.status.at)).max().filter(|_| is_over),
     })
-}
-
-/// Why the service's tasks keep failing. Such a service would look healthy each time that its tasks start again.
-fn crashes(view: &View, service: &Service, state: &str, now: Timestamp) -> Option<String> {
-    let needed = match state {
-        "waiting" | "failing" => 1,
-        "ok" | "rolled back" if !service.spec.mode.is_job() => 2,
-        _ => return None,
-    };
-    let failed = view.failed_tasks(service.id).filter(|task| {
-        task.spec_version == service.spec_version && now.since(task.status.at) < FAILURE_COUNTS
-    });
-    let failed: Vec<_> = failed.collect();
-    let last = &failed.iter().max_by_key(|task| task.status.at).filter(|_| failed.len() >= needed)?.status;
-    Some(failure(last))
-}
-
-/// A failed task's error, with the last line that it wrote.
-pub(super) fn failure(status: &TaskStatus) -> String {
-    let error = status.error.strip_prefix("task: ").unwrap_or(&status.error);
-    match status.container.as_ref().and_then(|container| container.log_tail.last()) {
-        Some(line) => format!("{error}; its last line: {line}"),
-        None => error.to_owned(),
-    }
 }
 
 pub(super) fn tasks(view: &View, service: &Service) -> Tasks {

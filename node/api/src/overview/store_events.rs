@@ -10,7 +10,7 @@ use skep_rest::EventOverview;
 use skep_store::View;
 
 use super::daemon_events::{ERROR, INFO, WARNING, milliseconds};
-use super::rows::failure;
+use crate::why::failure;
 
 /// Remembers which events a client has been sent.
 #[derive(Default)]

@@ -1,6 +1,7 @@
 //! Explains the state of a task, service or stack: from the user's request to the container's last log line.
 //! It only reads the store, which also has records of removed tasks, and asks no other node.
 
+mod crashes;
 mod explain;
 mod history;
 mod service;
@@ -9,6 +10,7 @@ mod stack;
 mod task;
 mod volumes;
 
+pub(crate) use crashes::{crashes, failure};
 pub(crate) use explain::explain;
 pub(crate) use service::state_of;
 pub(crate) use spec_change::{changes, differences};

@@ -7,6 +7,7 @@ use skep_model::{Service, ServiceId, Task, TaskState, Timestamp, UpdateState};
 use skep_rest::{Why, WhyLink, WhyNode, rfc3339};
 use skep_store::View;
 
+use super::crashes::crashes;
 use super::history::TaskHistory;
 use super::{task, volumes};
 
@@ -26,6 +27,10 @@ pub(super) fn explain(view: &View, service: &Service, now: Timestamp) -> Why {
     let has_unreachable = view.nodes().any(|node| node.status.unreachable)
         && skep_manager::explain(view, service.id, now).iter().any(is_cut_off);
     let (state, reason) = judged(service, (done, wanted), &problems);
+    let (state, reason) = match crashes(view, service, state, now).filter(|_| state == "ok") {
+        Some(failure) => ("failing", format!("its tasks keep crashing: {failure}")),
+        None => (state, reason),
+    };
     let reason = match volumes::left_behind(view, service, now) {
         Some(warning) => format!("{reason}; {warning}"),
         None => reason,
@@ -168,7 +173,7 @@ fn chain(service: &Service) -> Vec<WhyLink> {
     if let Some(update) = service.update.as_deref() {
         if let Some(before) = service.previous_spec.as_deref() {
             let what = format!(
-                "service {} became version {}: {}",
+                "service {} got release {}: {}",
                 service.spec.name,
                 service.spec_version,
                 super::spec_change::changes(before, &service.spec)

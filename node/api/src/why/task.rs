@@ -108,13 +108,13 @@ fn spec_link(view: &View, history: &TaskHistory) -> WhyLink {
     let what = match (revision, before) {
         (Some(revision), Some(before)) => {
             format!(
-                "service {} became version {version}: {}",
+                "service {} got release {version}: {}",
                 history.service_name,
                 spec_change::changes(&before, &revision.spec)
             )
         }
         (_, _) if version <= 1 => format!("service {} was created", history.service_name),
-        _ => format!("service {} became version {version}", history.service_name),
+        _ => format!("service {} got release {version}", history.service_name),
     };
     link(at, "user", what)
 }
