@@ -101,7 +101,9 @@ mod tests {
     fn short_names_and_typing_errors_are_recognised() {
         let known = ["blog_web", "shop", "shop_db", "shop_web"].map(str::to_owned);
         assert_eq!(similar("web", &known), ["blog_web", "shop_web"]);
-        for (typed, meant) in [("shop-web", "shop_web"), ("shopp", "shop"), ("Shop_DB", "shop_db")] {
+        for (typed, meant) in
+            [("shop-web", "shop_web"), ("shopp", "shop"), ("shop_wbe", "shop_web"), ("Shop_DB", "shop_db")]
+        {
             assert_eq!(similar(typed, &known), [meant]);
         }
         assert!(similar("mail", &known).is_empty() && similar("shop", &known).is_empty());

@@ -11,14 +11,13 @@ const CUT_LAST: &str = "NAMES";
 /// The beginning of a task's name says which service and slot it is.
 const CUT_LAST_MIN: usize = 24;
 /// Columns whose cells can be cut. Names and ids stay whole, because people copy them.
-const CUT: [&str; 11] = [
+const CUT: [&str; 10] = [
     "COMMAND",
     "COMMENT",
     "CREATED",
     "CREATED BY",
     "CURRENT STATE",
     "DESCRIPTION",
-    "ERROR",
     "IMAGE",
     "PORTS",
     "REPOSITORY",
@@ -26,9 +25,36 @@ const CUT: [&str; 11] = [
 ];
 
 /// Pads the cells of a table, whose first line has the headers, to fit this many characters as well as possible:
-/// columns without content are left out, columns move together, and long texts are cut. An error that does not fit
-/// is repeated in full below its row.
+/// columns without content are left out, columns move together, and long texts are cut. If that would cut an
+/// error, each error gets a line of its own below its row.
 pub(super) fn fitted(mut lines: Vec<Vec<String>>, width: usize) -> Vec<String> {
+    let rows = squeezed(lines.clone(), width);
+    let Some(column) = lines.first().and_then(|headers| headers.iter().position(|header| header == "ERROR"))
+    else {
+        return rows;
+    };
+    let is_whole = |(line, row): (&Vec<String>, &String)| {
+        line.get(column)
+            .is_none_or(|error| error.is_empty() || (row.contains(error) && row.chars().count() <= width))
+    };
+    if lines.iter().zip(&rows).skip(1).all(is_whole) {
+        return rows;
+    }
+    let errors: Vec<String> = lines
+        .iter_mut()
+        .skip(1)
+        .map(|line| line.get_mut(column).map(std::mem::take).unwrap_or_default())
+        .collect();
+    let below = std::iter::once(None)
+        .chain(errors.iter().map(|error| (!error.is_empty()).then(|| format!("    {error}"))));
+    squeezed(lines, width)
+        .into_iter()
+        .zip(below)
+        .flat_map(|(row, below)| std::iter::once(row).chain(below))
+        .collect()
+}
+
+fn squeezed(mut lines: Vec<Vec<String>>, width: usize) -> Vec<String> {
     let columns = lines.iter().map(Vec::len).min().unwrap_or_default();
     let is_empty = |column: &usize| {
         lines.len() > 1 && lines.iter().skip(1).all(|line| line.get(*column).is_none_or(String::is_empty))
@@ -50,17 +76,11 @@ pub(super) fn fitted(mut lines: Vec<Vec<String>>, width: usize) -> Vec<String> {
     cut(&mut widths, width, CUT_LAST_MIN, |column| {
         headers.get(column).is_some_and(|header| header == CUT_LAST)
     });
-    let errors = headers.iter().position(|header| header == "ERROR");
     let show = |cells: Vec<String>| {
-        let cut_error = errors.and_then(|column| {
-            cells.get(column).filter(|_| Some(&length(&cells, column)) > widths.get(column))
-        });
-        let below = cut_error.map(|error| format!("    {error}"));
         let cells = cells.iter().zip(&widths).map(|(cell, width)| padded(&ellipsis(cell, *width), *width));
-        let row = cells.collect::<Vec<_>>().join(&" ".repeat(NARROW_GAP)).trim_end().to_owned();
-        std::iter::once(row).chain(below)
+        cells.collect::<Vec<_>>().join(&" ".repeat(NARROW_GAP)).trim_end().to_owned()
     };
-    lines.into_iter().flat_map(show).collect()
+    lines.into_iter().map(show).collect()
 }
 
 /// Takes characters from the widest of these columns until all fit the width, or none is longer than `min`.
@@ -88,8 +108,11 @@ mod tests {
 v9q2huhuffep| \\_ hello_web.1|skep/whoami:latest|node1|Shutdown|Failed 2 minutes ago|\"exit code 1\"|";
         let lines = fitted(table(tasks), 100);
         assert!(lines.iter().all(|line| line.chars().count() <= 100), "{lines:#?}");
-        assert!(!lines[0].contains("PORTS") && lines[0].contains("ERROR"), "{lines:#?}");
-        assert!(lines[1].contains("hello_web.1") && lines[2].contains("exit code 1"), "{lines:#?}");
+        assert!(!lines[0].contains("PORTS"), "{lines:#?}");
+        assert!(
+            lines[1].contains("hello_web.1") && lines.last().unwrap().contains("exit code 1"),
+            "{lines:#?}"
+        );
     }
 
     #[test]
@@ -105,7 +128,7 @@ v9q2huhuffep| \\_ hello_web.1|skep/whoami:latest|node1|Shutdown|Failed 2 minutes
     fn no_error_is_lost() {
         let error = "no suitable node (volume shop_data is on host2, which is down)";
         let lines = fitted(table(&format!("NAME|ERROR\ndb.1|{error}\nweb.1|short")), 30);
-        assert_eq!(lines[1..], ["db.1   no suitable node (volu…", &format!("    {error}"), "web.1  short"]);
+        assert_eq!(lines, ["NAME", "db.1", &format!("    {error}"), "web.1", "    short"]);
     }
 
     #[test]

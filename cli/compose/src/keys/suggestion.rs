@@ -13,23 +13,25 @@ pub fn nearest<'a>(word: &str, words: &[&'a str]) -> Option<&'a str> {
     near.min().map(|(_, known)| known)
 }
 
-/// The number of characters to insert, remove or replace to turn one word into the other (Levenshtein
-/// distance).
+/// The number of characters to insert, remove, replace or swap with their neighbour to turn one word into the other
+/// (optimal string alignment distance).
 fn distance(one: &str, other: &str) -> usize {
-    let mut row: Vec<usize> = (0..=other.chars().count()).collect();
-    for (line, a) in one.chars().enumerate() {
-        let mut diagonal = line;
-        let mut left = line + 1;
-        let mut next = vec![left];
-        for (above, b) in row.iter().skip(1).zip(other.chars()) {
-            let cell = (diagonal + usize::from(a != b)).min(above + 1).min(left + 1);
-            diagonal = *above;
-            left = cell;
+    let (one, other): (Vec<char>, Vec<char>) = (one.chars().collect(), other.chars().collect());
+    let mut rows: Vec<Vec<usize>> = vec![(0..=other.len()).collect()];
+    for (line, a) in one.iter().enumerate() {
+        let mut next = vec![line + 1];
+        for (column, b) in other.iter().enumerate() {
+            let above = &rows[line];
+            let mut cell =
+                (above[column] + usize::from(a != b)).min(above[column + 1] + 1).min(next[column] + 1);
+            if line > 0 && column > 0 && *a == other[column - 1] && one[line - 1] == *b {
+                cell = cell.min(rows[line - 1][column - 1] + 1);
+            }
             next.push(cell);
         }
-        row = next;
+        rows.push(next);
     }
-    row.last().copied().unwrap_or_default()
+    rows[one.len()][other.len()]
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ use crate::commands::names::{self, Named};
 use crate::commands::service_lines::ServiceLines;
 use crate::failure::Failure;
 
-/// Fetch the logs of a container.
+/// Fetch the logs of a container. "skep logs" also takes a task, a service or a stack.
 #[derive(Debug, Args)]
 pub(crate) struct Logs {
     #[command(flatten)]

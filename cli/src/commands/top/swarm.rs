@@ -111,7 +111,11 @@ impl Swarm {
                 Some(service) if task.restarts > 0 || task.state != "running" => urgency(service),
                 _ => Urgency::Normal,
             },
-            note: task.error.clone(),
+            // The failure of its predecessor explains a task that was restarted.
+            note: match self.services.get(&task.service) {
+                Some(service) if task.error.is_empty() && task.restarts > 0 => note(service),
+                _ => task.error.clone(),
+            },
             about: self
                 .services
                 .get(&task.service)
@@ -159,7 +163,10 @@ fn note(service: &ServiceOverview) -> String {
         ("ok", Some(job)) => format!("job, ended {}", ago(job.ended_at.unwrap_or(job.started_at))),
         (_, Some(job)) if job.state == "running" => format!("job, started {}", ago(job.started_at)),
         ("ok", None) => String::new(),
-        _ => service.reason.clone(),
+        // The count before the cause has a column of its own.
+        _ => {
+            service.reason.split_once(" tasks run; ").map_or(&*service.reason, |(_, cause)| cause).to_owned()
+        }
     }
 }
 

@@ -31,11 +31,23 @@ function replacing({ Mode, Desired, Parallelism, StartFirst }) {
   ];
 }
 
-function scaling({ Desired }, value) {
-  if (!/^\d+$/.test(value)) return ['Enter a whole number.'];
-  const more = value - Desired;
-  if (!more) return [`It has ${count(Desired, 'task')} now.`];
-  return [`This ${more > 0 ? 'starts' : 'stops'} ${count(Math.abs(more), 'task')}.`, more === -Desired && warning('The service will no longer answer.')];
+function scaling({ id, Desired }) {
+  let hasVolume = false;
+  // Without the answer, the dialog only lacks this warning.
+  call('GET', `/overview/services/${id}`).then(({ Spec }) => {
+    hasVolume = Spec.TaskTemplate.ContainerSpec.Mounts?.some(({ Type, Source }) => Type === 'volume' && Source);
+    redraw();
+  }, () => {});
+  return (value) => {
+    if (!/^\d+$/.test(value)) return ['Enter a whole number.'];
+    const more = value - Desired;
+    if (!more) return [`It has ${count(Desired, 'task')} now.`];
+    return [
+      `This ${more > 0 ? 'starts' : 'stops'} ${count(Math.abs(more), 'task')}.`,
+      more === -Desired && warning('The service will no longer answer.'),
+      more > 0 && value > 1 && hasVolume && warning('Local volumes are not replicated: a new task on another node gets a separate, empty one.'),
+    ];
+  };
 }
 
 function rollingBack({ id, Name }) {
@@ -60,11 +72,11 @@ export function serviceActions(service) {
   const { id, Name, Mode, Desired, Image, Rollback, Ports, Job } = service;
   const change = (action) => call('POST', `/services/${id}`, action);
   return [
-    Mode.startsWith('replicated') && button('Scale', {
+    Mode.startsWith('replicated') && button('Scale', () => ({
       title: `Scale ${Name}`, field: { label: 'Tasks', type: 'number', min: 0, value: Desired },
-      consequences: (value) => scaling(service, value),
+      consequences: scaling(service),
       run: (value) => change({ Scale: Number(value) }), done: `Scaling ${Name}.`,
-    }),
+    })),
     button(Job ? 'Run again' : 'Restart', {
       title: Job ? `Run ${Name} again?` : `Restart ${Name}?`, consequences: () => replacing(service),
       run: () => change('Restart'), done: `${Job ? 'Running' : 'Restarting'} ${Name}.`,
@@ -112,9 +124,9 @@ function draining({ id, State }, volumes) {
   const hasOthers = [...nodes.values()].some((node) => node.id !== id && nodeState(node) === 'ready');
   return [
     ...withData(volumes, State === 'down'),
-    `This stops ${count(live.length, 'task')} here, and the node gets no new ones.`,
-    moving.length > 0 && (hasOthers ? `${moving.length} of them can start again on other nodes that fit.` : warning('No other node can take tasks.')),
-    hasOthers && onlyHere.length > 0 && `These run only here, and are interrupted meanwhile: ${names(onlyHere)}.`,
+    State === 'down' ? 'The node is down, so its other tasks have already been replaced.' : `This stops ${count(live.length, 'task')} here, and the node gets no new ones.`,
+    State !== 'down' && moving.length > 0 && (hasOthers ? `${moving.length} of them can start again on other nodes that fit.` : warning('No other node can take tasks.')),
+    State !== 'down' && hasOthers && onlyHere.length > 0 && `These run only here, and are interrupted meanwhile: ${names(onlyHere)}.`,
   ];
 }
 

@@ -12,6 +12,10 @@ const ESSENTIAL = ['image', 'replicas', 'ports', 'volumes'];
 export function planSteps(plan) {
   const steps = (verb, kind, names, more) => names.map((name) => ({ verb, kind, name, ...more?.(name) }));
   const compared = (name) => changes(plan.Specs?.[name]?.Before, plan.Specs?.[name]?.After);
+  const rerun = (name) => {
+    const mode = plan.Specs[name]?.After?.Mode;
+    return (mode?.ReplicatedJob || mode?.GlobalJob) && { danger: 'Any change runs this job again.' };
+  };
   const contents = (kind, { Removed, Updated, Created }) => [
     ...steps('remove', kind, Removed, () => ({ danger: 'Its content is deleted.' })),
     ...steps('update', kind, Updated, () => ({ note: 'gets new content' })),
@@ -20,7 +24,7 @@ export function planSteps(plan) {
   const all = [
     ...steps('remove', 'Service', plan.Removed, () => ({ danger: 'Its tasks stop, and it is deleted with its logs. Named volumes stay.' })),
     // An older daemon sends no specs, only lines of text.
-    ...steps('update', 'Service', plan.Updated, (name) => (plan.Specs ? { changes: compared(name) } : { note: plan.Changes[name]?.join(', ') })),
+    ...steps('update', 'Service', plan.Updated, (name) => (plan.Specs ? { changes: compared(name), ...rerun(name) } : { note: plan.Changes[name]?.join(', ') })),
     ...steps('create', 'Service', plan.Created, (name) => plan.Specs && { changes: compared(name).filter((one) => one.danger || ESSENTIAL.includes(one.field)) }),
     ...contents('Secret', plan.Secrets),
     ...contents('Config', plan.Configs),

@@ -63,7 +63,7 @@ export const stackFile = framed((id, life) => {
   const file = resource(life);
   return (own) => {
     const { value, error } = revealed ? file(`/stacks/${id}/file`, own.map((one) => `${one.Release} ${one.Desired}`).join()) : {};
-    const text = value ? h('pre.output.file', { tabindex: 0 }, value) : !error && empty(revealed ? 'Loading…' : 'The file has the values of environment variables.');
+    const text = value ? h('pre.output.file', { tabindex: 0 }, value) : !error && empty(revealed ? 'Loading…' : 'This file contains the values of environment variables. Click "Show values" to see it.');
     return card('What runs now', revealButton(), h('div.body', problem(error), text));
   };
 });
