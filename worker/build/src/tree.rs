@@ -128,6 +128,7 @@ impl Tree {
                     }
                 }
                 match &entry.kind {
+                    // Part of the keys in stored build caches.
                     Kind::Directory => digest.add("folder"),
                     Kind::File => digest.add(self.file_digest(&entry.path)?),
                     Kind::Link(target) => digest.add(target.as_os_str().as_bytes()),

@@ -456,7 +456,7 @@ fn whatever_happens_nodes_know_what_a_look_at_the_whole_would_say() {
                 let before = sorted(agent.table.clone());
                 let delta = agent.hear(&endpoint_index, &store, id).is_some();
                 let same = before == sorted(agent.table.clone());
-                assert!(same || woken[at], "seed {seed}: there is news for a node that sleeps");
+                assert!(same || woken[at], "seed {seed}: there are changes for a node that sleeps");
                 woken[at] = false;
                 heard += u32::from(delta);
                 assert_eq!(sorted(agent.table.clone()), sorted(whole(&store.view(), id)), "seed {seed}");

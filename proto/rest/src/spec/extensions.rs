@@ -1,6 +1,9 @@
 //! Keeps the settings that Docker does not have through an update by a client that cannot know them.
 //!
 //! Such a client reads a spec into Docker's types, which drops these fields, and sends the rest back as the whole spec.
+//! The versions of secrets and configs are not kept: `docker stack deploy` relies on getting the latest ones.
+
+use std::collections::BTreeMap;
 
 use serde_json::Value;
 
@@ -28,12 +31,7 @@ const FIELDS: [(&str, &[&str]); 4] = [
     ("/TaskTemplate/ContainerSpec/Privileges/AppArmor", &["Profile"]),
 ];
 
-/// Lists, the fields that identify an item, and its field that Docker does not have.
-const ITEMS: [(&str, &[&str], &str); 3] = [
-    ("/EndpointSpec/Ports", &["TargetPort", "PublishedPort"], "HostIP"),
-    ("/TaskTemplate/ContainerSpec/Secrets", &["SecretID"], "SecretVersion"),
-    ("/TaskTemplate/ContainerSpec/Configs", &["ConfigID"], "ConfigVersion"),
-];
+const PORTS: &str = "/EndpointSpec/Ports";
 
 impl ServiceSpec {
     /// This spec, with those of the `current` one's fields that Docker does not have and that it leaves out.
@@ -47,23 +45,25 @@ impl ServiceSpec {
                 fields.iter().for_each(|field| keep(to, from, field));
             }
         }
-        for (list, keys, field) in ITEMS {
-            let (Some(Value::Array(to)), Some(Value::Array(from))) =
-                (new.pointer_mut(list), old.pointer(list))
-            else {
-                continue;
-            };
-            let identity =
-                |item: &Value| keys.iter().map(|key| item.get(key).map(Value::to_string)).collect::<Vec<_>>();
-            let mut before = std::collections::BTreeMap::<_, Vec<&Value>>::new();
-            from.iter().rev().for_each(|item| before.entry(identity(item)).or_default().push(item));
-            for item in to {
-                if let Some(from) = before.get_mut(&identity(item)).and_then(Vec::pop) {
-                    keep(item, from, field);
-                }
-            }
+        if let (Some(Value::Array(to)), Some(Value::Array(from))) =
+            (new.pointer_mut(PORTS), old.pointer(PORTS))
+        {
+            keep_addresses(to, from);
         }
         serde_json::from_value(new).unwrap_or(self)
+    }
+}
+
+/// A port may be listed once for each address, so equal ports are paired in order.
+fn keep_addresses(ports: &mut [Value], before: &[Value]) {
+    let numbers =
+        |port: &Value| ["TargetPort", "PublishedPort"].map(|key| port.get(key).and_then(Value::as_u64));
+    let mut unpaired = BTreeMap::<_, Vec<&Value>>::new();
+    before.iter().rev().for_each(|port| unpaired.entry(numbers(port)).or_default().push(port));
+    for port in ports {
+        if let Some(from) = unpaired.get_mut(&numbers(port)).and_then(Vec::pop) {
+            keep(port, from, "HostIP");
+        }
     }
 }
 

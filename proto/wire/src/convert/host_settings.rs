@@ -35,7 +35,7 @@ impl Wire for HostSettings {
     fn from_wire(form: Self::Form) -> Result<Self, WireError> {
         let Some(form) = form else { return Ok(Self::default()) };
         Ok(Self {
-            shares: required(form.shares, "Surroundings.shares")?,
+            shares: required(form.shares, "HostSettings.shares")?,
             seccomp_profile: form.seccomp_profile,
             masked_paths: form.masked_paths.map(|all| all.paths),
             readonly_paths: form.readonly_paths.map(|all| all.paths),
