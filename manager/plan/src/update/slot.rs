@@ -160,7 +160,8 @@ impl<'a> Slot<'a> {
     /// runs, depending on the update order. It also keeps running if no node could run the new task, which
     /// then waits and says why.
     pub(super) fn replace(&self, by: &Replacer<'_>, plan: &mut Plan) {
-        let running = self.stale.iter().find(|task| runs(task));
+        // If two run, the newer one is of an update that was interrupted before it had proven itself.
+        let running = self.stale.iter().filter(|task| runs(task)).min_by_key(|task| task.spec_version);
         let Some(old) = running.or(self.stale.last()) else { return };
         let mut next = replacement(by.view, by.now, by.service, old, by.service.spec_version, by.now);
         let start_first = running.is_some() && by.order == UpdateOrder::StartFirst;

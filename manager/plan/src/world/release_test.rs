@@ -145,3 +145,17 @@ fn the_old_version_serves_and_heals_while_the_new_one_waits_for_a_failed_migrati
     world.finish();
     assert_eq!((web(&world, 3), world.running()), (1, 1));
 }
+
+#[test]
+fn an_update_that_interrupts_another_keeps_the_proven_task() {
+    // The time decides the ids of the tasks, and with them their order in the slot.
+    for millis in 1..=8 {
+        let mut world = World::new(2);
+        for tag in 1..=3 {
+            world.wait(Duration::from_millis(millis));
+            world.deploy(version(tag, FailureAction::Pause));
+            world.work();
+        }
+        assert_eq!(world.count(|task| task.spec_version == 1 && serves(task)), 1, "{millis}");
+    }
+}
