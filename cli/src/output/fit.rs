@@ -108,11 +108,8 @@ mod tests {
 v9q2huhuffep| \\_ hello_web.1|skep/whoami:latest|node1|Shutdown|Failed 2 minutes ago|\"exit code 1\"|";
         let lines = fitted(table(tasks), 100);
         assert!(lines.iter().all(|line| line.chars().count() <= 100), "{lines:#?}");
-        assert!(!lines[0].contains("PORTS"), "{lines:#?}");
-        assert!(
-            lines[1].contains("hello_web.1") && lines.last().unwrap().contains("exit code 1"),
-            "{lines:#?}"
-        );
+        assert!(!lines[0].contains("PORTS") && lines[0].contains("ERROR"), "{lines:#?}");
+        assert!(lines[1].contains("hello_web.1") && lines[2].contains("exit code 1"), "{lines:#?}");
     }
 
     #[test]
