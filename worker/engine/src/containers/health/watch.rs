@@ -11,6 +11,9 @@ use crate::containers::Containers;
 use crate::containers::container::Container;
 use crate::containers::state::{ContainerState, Phase};
 
+/// How long a failed check waits for the keeper to report that the container has exited.
+const EXIT_REPORT_WAIT: Duration = Duration::from_secs(30);
+
 impl Containers {
     /// Starts the checks of a running container. With `before`, a previous daemon has checked it already, and
     /// the first check runs at once.
@@ -64,6 +67,10 @@ async fn check(
         let Some(containers) = containers.upgrade() else { return };
         let began = runs();
         let result = containers.check_once(container, plan).await;
+        if result.exit_code != 0 && container.state.get().pid.is_some_and(is_exiting) {
+            // The exit made the check fail. Its report ends this loop, and is the real cause.
+            env.sleep(EXIT_REPORT_WAIT).await;
+        }
         let status = health.status;
         health.note(plan, result, began);
         container.health.set(Some(health.clone()));
@@ -72,4 +79,10 @@ async fn check(
         }
         pause = plan.pause(health.status, runs());
     }
+}
+
+/// Whether a process has begun to exit. The kernel takes its namespaces away before it kills the container's other processes
+/// (`do_exit` in kernel/exit.c).
+fn is_exiting(pid: u32) -> bool {
+    std::fs::read_link(format!("/proc/{pid}/ns/mnt")).is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
 }
