@@ -30,7 +30,7 @@ impl Leader {
         calls: &Arc<dyn LeaderCalls>,
     ) -> Self {
         let raising = format::raise(env.clone(), writer.clone(), raft.id(), Arc::clone(calls));
-        let driver = Driver::new(writer.clone(), env.clone(), planners());
+        let driver = Driver::new(writer.clone(), env.clone(), planners(env.now()));
         let dispatcher = Arc::new(Dispatcher::new(env.clone(), writer.clone(), raft.id()));
         let (back, delays) = (dispatcher.until_most_are_back(), driver.delays());
         let planning = async move {

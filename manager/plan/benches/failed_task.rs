@@ -24,7 +24,7 @@ fn planners() -> Vec<Box<dyn Reconciler>> {
         Box::new(Replicated),
         Box::new(Global),
         Box::new(Jobs),
-        Box::new(Updater),
+        Box::new(Updater::default()),
         Box::new(Restart),
         Box::new(Reaper),
     ]

@@ -34,7 +34,7 @@ const RETRY_LONGEST: Duration = Duration::from_secs(5);
 
 /// All planners, in the order in which one uses the decisions of the one before. A new service thus gets its
 /// tasks, and the tasks their nodes, in one round and one transaction.
-pub fn planners() -> Vec<Box<dyn Reconciler>> {
+pub fn planners(leading_since: Timestamp) -> Vec<Box<dyn Reconciler>> {
     vec![
         Box::new(RemovedServices),
         Box::new(Rebalance),
@@ -44,7 +44,7 @@ pub fn planners() -> Vec<Box<dyn Reconciler>> {
         Box::new(Replicated),
         Box::new(Global),
         Box::new(Jobs),
-        Box::new(Updater),
+        Box::new(Updater { leading_since }),
         Box::new(Restart),
         Box::new(Allocator),
         Box::new(Scheduler),

@@ -52,7 +52,11 @@ mod tests {
             let text = cluster.host(0).skep(&["service", "logs", "--tail", "1", "talk"]).out;
             // Each task must be past its first line.
             let later = text.lines().filter(|line| line.contains("| line ")).count();
-            if nodes(&text).len() == 3 && (later, text.lines().count()) == (3, 3) { Ok(()) } else { Err(text) }
+            if nodes(&text).len() == 3 && (later, text.lines().count()) == (3, 3) {
+                Ok(())
+            } else {
+                Err(text)
+            }
         });
         let begun = read(&cluster, &["-t"]);
         assert_eq!(begun.lines().filter(|line| line.ends_with("begun")).count(), 3, "{begun}");

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use skep_model::{HealthTest, Service, UpdateConfig, UpdateOrder, limits};
+use skep_model::{HealthTest, Service, Timestamp, UpdateConfig, UpdateOrder, limits};
 use skep_store::View;
 
 use super::staleness::Staleness;
@@ -15,10 +15,17 @@ pub(super) struct Overlap {
     pub(super) proof: Duration,
     /// Whether old tasks are restarted as if there were no update, because the new spec waits for another service.
     pub(super) heals: bool,
+    /// When this leader took over. Nobody may have heard of a crash before that.
+    pub(super) leading_since: Timestamp,
 }
 
 impl Overlap {
-    pub(super) fn of(view: &View, service: &Service, config: &UpdateConfig) -> Self {
+    pub(super) fn of(
+        view: &View,
+        service: &Service,
+        config: &UpdateConfig,
+        leading_since: Timestamp,
+    ) -> Self {
         // A task with a health check counts as running only after it has passed.
         let test = service.spec.task.container.health.as_ref().map(|health| &health.test);
         let is_checked = matches!(test, Some(HealthTest::Command(_) | HealthTest::Shell(_)));
@@ -32,6 +39,7 @@ impl Overlap {
         };
         Self {
             proof,
+            leading_since,
             heals: unmet(view, service.id, service.spec_version, &service.spec).is_some() && has_served(),
         }
     }

@@ -10,7 +10,10 @@ use crate::reconciler::{Plan, Reconciler, services_to_check};
 /// so a new leader can continue. A slot is done when its new task runs. If too many tasks fail, the update
 /// pauses or is rolled back.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Updater;
+pub struct Updater {
+    /// When this leader took over. A new task proves itself only in the time during which its crash would be heard of.
+    pub leading_since: Timestamp,
+}
 
 impl Reconciler for Updater {
     fn name(&self) -> &'static str {
@@ -37,8 +40,10 @@ impl Reconciler for Updater {
                 _ if is_settled || service.spec.mode.is_job() => {}
                 Some(UpdateState::Paused) => restore(view, now, service, &mut plan),
                 Some(UpdateState::RollbackPaused) => {}
-                Some(state) if !state.is_running() => catch_up(view, now, service, &mut plan),
-                _ => plan_service(view, now, service, &mut plan),
+                Some(state) if !state.is_running() => {
+                    catch_up(view, now, self.leading_since, service, &mut plan)
+                }
+                _ => plan_service(view, now, self.leading_since, service, &mut plan),
             }
         }
         plan

@@ -130,7 +130,10 @@ impl<'a> Slot<'a> {
         let Some(since) = self.fresh.iter().filter(|task| runs(task)).map(|task| task.status.at).min() else {
             return false;
         };
-        let until = since.wait_end(overlap.proof, now).filter(|_| self.stale.iter().any(|task| runs(task)));
+        let until = since
+            .max(overlap.leading_since)
+            .wait_end(overlap.proof, now)
+            .filter(|_| self.stale.iter().any(|task| runs(task)));
         until.inspect(|until| plan.wake(*until)).is_none()
     }
 

@@ -25,7 +25,13 @@ use crate::shared_network::awaited_owners;
 const WATCHED_AFTER_DELAY: Duration = Duration::from_secs(1);
 
 /// Begins, continues or completes the update of a service, depending on its tasks and nodes.
-pub(super) fn plan_service(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
+pub(super) fn plan_service(
+    view: &View,
+    now: Timestamp,
+    leading_since: Timestamp,
+    service: &Service,
+    plan: &mut Plan,
+) {
     if service.update.is_none() && !is_possible(view, service) {
         return;
     }
@@ -45,10 +51,10 @@ pub(super) fn plan_service(view: &View, now: Timestamp, service: &Service, plan:
     }
     let config = config_of(service, status.state);
     let results = results(view, service, (&staleness, &slots), watch_time(&config));
+    let overlap = Overlap::of(view, service, &config, leading_since);
     if let Some(failed) = verdict::tally(&mut status, &config, &results) {
         plan.group(verdict::act(view, service, status, &config, failed, now));
         let why = "the update stopped before this task took over, so the previous task stays";
-        let overlap = Overlap::of(view, service, &config);
         slots.iter().for_each(|slot| slot.call_off(now, overlap, why, plan));
         return;
     }
@@ -58,12 +64,18 @@ pub(super) fn plan_service(view: &View, now: Timestamp, service: &Service, plan:
     if service.update.as_deref() != Some(&status) {
         plan.group([Change::Update(Service { update: Some(Box::new(status)), ..service.clone() }.into())]);
     }
-    go_on(view, now, service, &Rollout { config, slots: &slots, results: &results }, plan);
+    go_on(view, now, service, &Rollout { config, overlap, slots: &slots, results: &results }, plan);
 }
 
 /// Updates the tasks that an update left out because their node was paused, once the node accepts tasks
 /// again. This does not count as a new update: if one of these tasks fails, the others keep their spec.
-pub(super) fn catch_up(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
+pub(super) fn catch_up(
+    view: &View,
+    now: Timestamp,
+    leading_since: Timestamp,
+    service: &Service,
+    plan: &mut Plan,
+) {
     if service.spec.mode != ServiceMode::Global || !is_possible(view, service) {
         return;
     }
@@ -73,7 +85,8 @@ pub(super) fn catch_up(view: &View, now: Timestamp, service: &Service, plan: &mu
         let config =
             config_of(service, service.update.as_ref().map_or(UpdateState::Completed, |it| it.state));
         let results = results(view, service, (&staleness, &slots), watch_time(&config));
-        go_on(view, now, service, &Rollout { config, slots: &slots, results: &results }, plan);
+        let overlap = Overlap::of(view, service, &config, leading_since);
+        go_on(view, now, service, &Rollout { config, overlap, slots: &slots, results: &results }, plan);
     }
 }
 
@@ -130,14 +143,14 @@ fn results<'a>(
 /// The settings of an update, and how far it has come.
 struct Rollout<'r, 'v> {
     config: UpdateConfig,
+    overlap: Overlap,
     slots: &'r [Slot<'v>],
     results: &'r [SlotResult<'v>],
 }
 
 /// Replaces as many tasks as the settings allow now.
 fn go_on(view: &View, now: Timestamp, service: &Service, rollout: &Rollout<'_, '_>, plan: &mut Plan) {
-    let (config, slots, results) = (&rollout.config, rollout.slots, rollout.results);
-    let overlap = Overlap::of(view, service, config);
+    let Rollout { ref config, overlap, slots, results } = *rollout;
     let workers =
         free_workers(&UpdateConfig { delay: config.delay.max(overlap.proof), ..*config }, results, now, plan);
     slots.iter().for_each(|slot| slot.retire(now, overlap, plan));

@@ -18,6 +18,7 @@ use crate::scheduler::fixture::node;
 pub(super) struct World {
     pub(super) store: Store,
     pub(super) now: Timestamp,
+    pub(super) leading_since: Timestamp,
     pub(super) wake_at: Option<Timestamp>,
     pub(super) settled: Vec<u64>,
 }
@@ -26,7 +27,13 @@ impl World {
     /// Creates a cluster with this many ready nodes, each with 4 CPUs and 8 GiB.
     pub(super) fn new(nodes: u128) -> Self {
         let start = Timestamp::from_nanos(1_000_000_000_000);
-        let mut world = Self { store: Store::default(), now: start, wake_at: None, settled: Vec::new() };
+        let mut world = Self {
+            store: Store::default(),
+            now: start,
+            leading_since: start,
+            wake_at: None,
+            settled: Vec::new(),
+        };
         let issuer = CertIssuer { public_key: vec![1], ..CertIssuer::default() };
         let root_ca = RootCa { certificate_pem: String::new(), key_pem: String::new(), issuer };
         let cluster = Cluster {
@@ -66,7 +73,9 @@ impl World {
     /// Runs all planners until they have nothing to change. Fails if they never finish.
     pub(super) fn settle(&mut self) {
         for _ in 0..50 {
-            let plan = |settled| Round::plan(&planners(), &self.view(), self.now, ROUND_OBJECTS_MAX, settled);
+            let plan = |settled| {
+                Round::plan(&planners(self.leading_since), &self.view(), self.now, ROUND_OBJECTS_MAX, settled)
+            };
             let (round, again) = (plan(&self.settled), plan(&[]));
             (self.wake_at, self.settled) = (round.wake_at, round.settled);
             let transaction = round.scratch.into_transaction();

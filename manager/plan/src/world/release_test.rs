@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use skep_model::{
-    Change, Dependency, DependencyCondition, FailureAction, HealthCheck, HealthTest, NetworkId, ObjectKey,
-    RestartCondition, ServiceId, ServiceSpec, Task, TaskState, UpdateConfig, UpdateOrder, UpdateState,
+    Change, Dependency, DependencyCondition, FailureAction, HealthCheck, HealthTest, NetworkId, NodeState,
+    ObjectKey, RestartCondition, ServiceId, ServiceSpec, Task, TaskState, UpdateConfig, UpdateOrder,
+    UpdateState,
 };
 
 use super::fixture::{World, spec};
@@ -61,6 +62,32 @@ fn a_second_bad_release_is_rolled_back_to_the_version_that_serves() {
     world.finish();
     assert_eq!(world.update().state, UpdateState::RollbackCompleted);
     assert_eq!((world.running(), world.count(|task| task.spec_version == 1 && serves(task))), (1, 1));
+}
+
+#[test]
+fn a_rollback_finds_the_version_that_serves_while_its_node_has_not_reached_a_new_leader() {
+    let mut world = World::new(2);
+    for tag in 1..=3 {
+        world.deploy(version(tag, FailureAction::Rollback));
+        world.work();
+    }
+    (1..=2).for_each(|id| world.change_node(id, |node| node.status.state = NodeState::Unknown));
+    world.report(TaskState::Failed, |task| task.spec_version == 3);
+    assert_eq!(world.service().spec.task.container.image, "web:1");
+}
+
+#[test]
+fn the_time_without_a_leader_proves_nothing_about_a_new_task() {
+    let mut world = World::new(2);
+    for tag in 1..=2 {
+        world.deploy(version(tag, FailureAction::Pause));
+        world.work();
+    }
+    world.leading_since = world.now.plus(60 * SECOND);
+    world.wait(61 * SECOND);
+    assert_eq!(world.count(serves), 2);
+    world.wait(5 * SECOND);
+    assert_eq!(world.count(|task| task.spec_version == 1 && serves(task)), 0);
 }
 
 #[test]

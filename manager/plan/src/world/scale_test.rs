@@ -31,10 +31,11 @@ impl World {
     /// Runs one round. Returns the number of planned changes and of written objects.
     fn round(&mut self) -> (usize, usize) {
         let (view, mut planned) = (self.view(), 0);
-        for planner in planners() {
+        for planner in planners(skep_model::Timestamp::NEVER) {
             planned += planner.plan(&view, self.now).groups.len();
         }
-        let round = Round::plan(&planners(), &view, self.now, ROUND_OBJECTS_MAX, &[]);
+        let round =
+            Round::plan(&planners(skep_model::Timestamp::NEVER), &view, self.now, ROUND_OBJECTS_MAX, &[]);
         let transaction = round.scratch.into_transaction();
         let written = transaction.changes.len();
         if written > 0 {

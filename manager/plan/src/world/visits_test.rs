@@ -29,7 +29,13 @@ fn visits_after(mut world: World, change: impl Fn(&World) -> Change) -> u64 {
     let before = visits();
     while !changes.is_empty() {
         world.write(changes);
-        let round = Round::plan(&planners(), &world.view(), world.now, ROUND_OBJECTS_MAX, &world.settled);
+        let round = Round::plan(
+            &planners(world.leading_since),
+            &world.view(),
+            world.now,
+            ROUND_OBJECTS_MAX,
+            &world.settled,
+        );
         world.settled = round.settled;
         changes = round.scratch.into_transaction().changes;
     }

@@ -71,7 +71,7 @@ async fn dispatcher() -> (Dispatcher, StoreWriter, Task<()>) {
         network(3, "closed", false),
     ];
     writer.write(Transaction { changes }).await.unwrap();
-    let driver = Driver::new(writer.clone(), env.clone(), planners());
+    let driver = Driver::new(writer.clone(), env.clone(), planners(env.now()));
     let planning = env.spawn("planning", driver.run());
     (Dispatcher::new(env, writer.clone(), 0), writer, planning)
 }

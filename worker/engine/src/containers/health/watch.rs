@@ -84,5 +84,6 @@ async fn check(
 /// Whether a process has begun to exit. The kernel takes its namespaces away before it kills the container's other processes
 /// (`do_exit` in kernel/exit.c).
 fn is_exiting(pid: u32) -> bool {
-    std::fs::read_link(format!("/proc/{pid}/ns/mnt")).is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
+    std::fs::read_link(format!("/proc/{pid}/ns/mnt"))
+        .is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
 }
