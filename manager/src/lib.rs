@@ -61,8 +61,9 @@ pub mod wire;
 pub use backup::{BackupError, RestoredSwarm, RestoringNode, restore};
 pub use contacts::{ContactError, Contacts, NoLeader};
 pub use controlapi::{
-    ContentKind, ContentRotated, ContentsDeployed, ControlApi, ControlError, GivenRoot, Rotation,
-    ServiceRequest, StackDeployed, StackRequest, is_leaving,
+    ContentKind, ContentRotated, ContentsDeployed, ControlApi, ControlError, GivenRoot, RevisionRequest,
+    Rotation, ServiceRequest, StackDeployed, StackRequest, StackRolledBack, Updates, find_revision,
+    is_leaving,
 };
 pub use core::{BootstrapError, Core};
 pub use dispatcher::{Arrival, DispatchError, Dispatcher, Needed, attachments, needed};
@@ -72,6 +73,9 @@ pub use manager::{Manager, ManagerError, ManagerOptions, raft_directory};
 pub use quorum::Quorum;
 pub use recover::{RecoverError, Survivor, recover};
 pub use skep_log::{Key as LogKey, Keys as LogKeys};
-pub use skep_plan::{Delays, Refusal, Staleness, Verdict, explain};
+pub use skep_plan::{
+    Delays, Refusal, StackState, Staleness, Verdict, current_revision, current_run, explain, recorded_spec,
+    stack_state, unplaceable,
+};
 pub use skep_raft::{Metrics as RaftMetrics, ReadError, RekeyError};
 pub use skep_wire::Certified;

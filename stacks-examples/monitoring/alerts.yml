@@ -44,6 +44,19 @@ groups:
         annotations:
           summary: "The update of {{ $labels.service }} is paused. Run `skep why {{ $labels.service }}`."
 
+      - alert: SkepStackMixed
+        expr: max by (stack) (skep_stack_mixed) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Stack {{ $labels.stack }} runs old and new versions. Run `skep why {{ $labels.stack }}`."
+
+      - alert: SkepJobFailedOrMissed
+        expr: max by (service) (skep_job_failed + skep_job_missed) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The last run of {{ $labels.service }} failed or did not start. Run `skep job history {{ $labels.service }}`."
+
       - alert: SkepPlannersSlow
         expr: histogram_quantile(0.9, sum by (le) (rate(skep_planner_delay_seconds_bucket[5m]))) > 2.5
         for: 10m

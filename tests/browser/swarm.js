@@ -160,7 +160,7 @@ async function opensAShell() {
 
 async function showsAStack() {
   await visit('Overview', 'shop');
-  await see(/^2, deployed/);
+  await see(/^3, deployed/);
   await see('shop_web', row('api_key'));
   await see('host1', row('shop_data'));
   await look(page, 'stack');
@@ -187,7 +187,7 @@ async function showsAStack() {
 async function showsSettingsAndReleases() {
   await visit('Services', 'shop_web');
   await tab('Settings');
-  for (const text of ['api_key, version 1', 'shop_default', '64 MiB', /^1h$/, '••••••']) await see(text);
+  for (const text of ['api_key, version 1', 'shop_default', '64M', /^1h$/, '••••••']) await see(text);
   assert.equal(await page.getByText(/^two$/).count(), 0);
   await look(page, 'service-settings');
   await tab('Releases');

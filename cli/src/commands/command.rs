@@ -3,7 +3,7 @@
 use clap::Subcommand;
 
 use super::{
-    builder, container, content, daemon, dashboard, doctor, down, image, inspect, local, network, node,
+    builder, container, content, daemon, dashboard, doctor, down, image, inspect, job, local, network, node,
     service, shortcuts, stack, swarm, system, up, volume, why,
 };
 use crate::client::Client;
@@ -24,6 +24,9 @@ pub(crate) enum Command {
     /// Manage services.
     #[command(subcommand)]
     Service(service::Command),
+    /// Run jobs, and see their schedules and results.
+    #[command(subcommand)]
+    Job(job::Command),
     /// Manage the swarm.
     #[command(subcommand)]
     Swarm(swarm::Command),
@@ -92,17 +95,18 @@ impl Command {
                 Err(Failure::Invalid("this command does not use a daemon".to_owned()))
             }
             Self::Stack(command) => command.run(client).await,
-            Self::Service(command) => command.run(client).await,
+            Self::Service(command) => Box::pin(command.run(client)).await,
+            Self::Job(command) => command.run(client).await,
             Self::Swarm(command) => command.run(client).await,
             Self::Node(command) => command.run(client).await,
             Self::Secret(command) => command.run(content::Noun::Secret, client).await,
             Self::Config(command) => command.run(content::Noun::Config, client).await,
-            Self::Container(command) => command.run(client).await,
+            Self::Container(command) => Box::pin(command.run(client)).await,
             Self::Image(command) => command.run(client).await,
             Self::Builder(command) => command.run(client).await,
             Self::Network(command) => command.run(client).await,
             Self::Volume(command) => command.run(client).await,
-            Self::Shortcut(shortcut) => shortcut.run(client).await,
+            Self::Shortcut(shortcut) => Box::pin(shortcut.run(client)).await,
             Self::Logs(logs) => logs.run_anywhere(client).await,
             Self::Inspect(inspect) => inspect.run(client).await,
             Self::OfImages(shortcut) => shortcut.run(client).await,

@@ -17,7 +17,7 @@ fn in_zone(text: &str, local: TimeZone) -> Option<String> {
     let with_offset = text.parse::<jiff::Timestamp>().ok();
     let moment = match with_offset {
         Some(moment) => moment,
-        None => text.parse::<DateTime>().ok()?.to_zoned(zone).ok()?.timestamp(),
+        None => text.parse::<DateTime>().ok()?.to_zoned_datetime(zone).ok()?.timestamp(),
     };
     Some(format!("{}.{:09}", moment.as_second(), moment.subsec_nanosecond()))
 }

@@ -88,3 +88,8 @@ pub(crate) async fn of_stack(client: &Client, stack: &str) -> Result<Vec<Service
     let query = Query::new("/services").with_some("filters", filters.json().as_deref());
     Ok(client.get::<Option<Vec<Service>>>(query.as_str()).await?.unwrap_or_default())
 }
+
+/// The path of a stack in the API.
+pub(crate) fn stack_path(name: &str) -> String {
+    format!("/stacks/{}", Query::segment(name))
+}

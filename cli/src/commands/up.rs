@@ -8,7 +8,8 @@ use skep_model::StackSpec;
 use skep_rest::{Info, SwarmInit};
 
 use super::stack::{
-    Deployment, Project, ProjectFlags, ResolveImage, deploy, print_addresses, warn_of_image_volumes,
+    Deployment, Project, ProjectFlags, ReleaseFlags, ResolveImage, deploy, print_addresses,
+    warn_of_image_volumes,
 };
 use crate::client::Client;
 use crate::commands::names::of_stack;
@@ -38,6 +39,8 @@ pub(crate) struct Up {
     /// Do not build images, even for services with a `build` section.
     #[arg(long)]
     no_build: bool,
+    #[command(flatten)]
+    release: ReleaseFlags,
     /// Compose file, a directory that contains one, or - for standard input [default: this directory, or the nearest
     /// one above it with a compose file].
     #[arg(conflicts_with = "files")]
@@ -46,18 +49,25 @@ pub(crate) struct Up {
 
 impl Up {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        self.release.check()?;
+        let dry_run = self.release.dry_run;
         // Read the file first: an invalid file must not leave a daemon running.
         let project = self.project.open(self.file.as_deref())?;
         let Project { file, name, .. } = &project;
-        project.notice.iter().try_for_each(|notice| tell(self.quiet, notice))?;
+        project
+            .notice
+            .iter()
+            .try_for_each(|notice| tell(self.quiet || self.release.plan.format.is_some(), notice))?;
         let (spec, outline) = (file.spec(name)?, file.outline(name));
         let builds = if self.no_build { Vec::new() } else { file.builds(name)? };
-        start(client, self.quiet, &self.generic).await?;
-        host_check::after(client, manage(client, self.quiet)).await?;
+        if !dry_run {
+            start(client, self.quiet, &self.generic).await?;
+            host_check::after(client, manage(client, self.quiet)).await?;
+        }
         project.check_data(client, &spec).await?;
         let prune =
             self.prune || (project.removes_orphans && may_prune(client, &spec, &outline.services).await?);
-        let Self { quiet, timeout, .. } = self;
+        let Self { quiet, timeout, release, .. } = self;
         let deployment = Deployment {
             spec,
             builds,
@@ -69,8 +79,12 @@ impl Up {
             announce: false,
             resolve_image: ResolveImage::default(),
             with_registry_auth: true,
+            release,
         };
         deploy(client, deployment).await?;
+        if dry_run {
+            return Ok(());
+        }
         warn_of_image_volumes(client, name).await?;
         print_addresses(client, name).await?;
         if !quiet && output::stdout_is_terminal() {

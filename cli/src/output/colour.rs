@@ -10,6 +10,7 @@ const RESET: &str = "\x1b[0m";
 pub(super) struct Colour(&'static str);
 
 pub(super) const RED: Colour = Colour("1;31");
+pub(super) const GREEN: Colour = Colour("32");
 pub(super) const YELLOW: Colour = Colour("1;33");
 /// Colours that tell names apart. Red and yellow are for errors and warnings.
 const NAMES: [Colour; 5] = [Colour("36"), Colour("32"), Colour("35"), Colour("34"), Colour("96")];

@@ -15,6 +15,26 @@ pub(crate) fn ago(moment: &str) -> String {
     format!("{} ago", human_duration(age_of(moment)))
 }
 
+/// Formats the time until a moment in RFC 3339 format: `in 5 minutes`.
+pub(crate) fn from_now(moment: &str) -> String {
+    let then = UNIX_EPOCH + Duration::from_nanos(skep_rest::from_rfc3339(moment).as_nanos());
+    format!(
+        "in {}",
+        human_duration(then.duration_since(SystemTime::now()).unwrap_or_default()).to_lowercase()
+    )
+}
+
+/// The whole seconds between two moments in RFC 3339 format: `1m5s`. Empty if one of them is.
+pub(crate) fn between(start: &str, end: &str) -> String {
+    let time = skep_rest::from_rfc3339(end).since(skep_rest::from_rfc3339(start));
+    let seconds = (time + Duration::from_millis(500)).as_secs();
+    if start.is_empty() || end.is_empty() {
+        String::new()
+    } else {
+        super::go_duration(seconds.saturating_mul(1_000_000_000))
+    }
+}
+
 /// Like `ago`, for a moment in seconds since the Unix epoch.
 pub(crate) fn ago_seconds(moment: i64) -> String {
     let then = UNIX_EPOCH + Duration::from_secs(u64::try_from(moment).unwrap_or_default());

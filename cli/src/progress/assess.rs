@@ -47,20 +47,29 @@ pub(crate) fn assess(service: &Service, tasks: &[Task], baseline: &Baseline) -> 
     let count = Count::of(service, &mine);
     let update = baseline.update_of(service);
     let is_under_way = update.is_some_and(|update| update.is_under_way());
-    let ended = update.and_then(|update| Ending::of_update(service, update, &mine, baseline));
+    let of_update = || update.and_then(|update| Ending::of_update(service, update, &mine, baseline));
+    let ended = Ending::of_steps(service).or_else(of_update);
+    let steps = service.pre_start_status.as_ref().filter(|steps| steps.state == "running");
+    if let Some(schedule) = service.spec.schedule.as_ref().filter(|_| steps.is_none() && ended.is_none()) {
+        return scheduled(
+            service,
+            format!("scheduled: {} {}", schedule.cron, schedule.zone).trim_end().into(),
+        );
+    }
     let stopping = if count.wanted == 0 { mine.iter().filter(|task| may_write(task)).count() } else { 0 };
     let is_full = count.is_full(service) && !left_over(service, &mine) && stopping == 0;
-    let converged = ended.is_none() && !is_under_way && is_full;
+    let converged = ended.is_none() && !is_under_way && is_full && steps.is_none();
     // A running update decides by itself how many failures are too many.
     let ending = ended.or_else(|| if converged || is_under_way { None } else { hopeless(service, &new) });
     let phase = match &ending {
         Some(ending) => ending.phase().to_owned(),
         None if converged => if count.is_job { "complete" } else { "running" }.to_owned(),
+        None if let Some(steps) = steps => steps.message.clone(),
         None if stopping > 0 => format!("{stopping} stopping"),
         None => phase(count, update, &mine, &new),
     };
     let good = mine.iter().filter(|task| is_good(service, task)).map(|task| task.id.clone()).collect();
-    let no_node = no_node(service, count, &mine);
+    let no_node = no_node(service, count, &mine).filter(|_| steps.is_none());
     let crashed = |task: &&Task| {
         ended_badly(task) && is_current(service, task) && age_of(&task.status.timestamp) < FAILURE_COUNTS
     };
@@ -75,6 +84,13 @@ pub(crate) fn assess(service: &Service, tasks: &[Task], baseline: &Baseline) -> 
         no_node,
         ending,
     }
+}
+
+/// A job with a schedule is as requested whatever its runs do.
+fn scheduled(service: &Service, phase: String) -> ServiceProgress {
+    let (name, count) = (service.spec.name.clone(), Count { done: 0, wanted: 0, is_job: true });
+    let (good, has_crashed, no_node, ending) = Default::default();
+    ServiceProgress { name, count, good, converged: true, has_crashed, phase, no_node, ending }
 }
 
 /// Why no node can take the tasks that are still missing; `None` if something else happens with them.

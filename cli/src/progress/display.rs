@@ -21,6 +21,17 @@ impl ProgressDisplay {
         self.show_lines(lines(services))
     }
 
+    /// Prints lines that stay, above the progress.
+    pub(crate) fn insert(&mut self, lines: &[String]) -> Result<(), Failure> {
+        if self.quiet || lines.is_empty() {
+            return Ok(());
+        }
+        if self.live {
+            output::raw(redrawn(&std::mem::take(&mut self.shown), &[]).as_bytes())?;
+        }
+        lines.iter().try_for_each(|line| output::line(output::one_line(line)))
+    }
+
     /// Shows lines of any kind.
     pub(crate) fn show_lines(&mut self, lines: Vec<String>) -> Result<(), Failure> {
         if self.quiet {

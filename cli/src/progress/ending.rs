@@ -15,6 +15,8 @@ pub(crate) enum Ending {
     RolledBack(String),
     /// The update or the rollback is paused.
     Paused(String),
+    /// A user has paused it.
+    Held(String),
 }
 
 impl Ending {
@@ -28,6 +30,9 @@ impl Ending {
         let name = &service.spec.name;
         let first = first_failure(name, update, tasks);
         match update.state.as_str() {
+            _ if update.paused_by_user => Some(Self::Held(format!(
+                "The update of {name} was paused by a user. To continue: skep service resume {name}"
+            ))),
             "rollback_completed" if !baseline.is_rollback => Some(Self::RolledBack(format!(
                 "The update of {name} was rolled back{first}\nThe service runs its previous spec again. More: skep why {name}"
             ))),
@@ -43,6 +48,26 @@ impl Ending {
             ))),
             _ => None,
         }
+    }
+
+    /// The ending for a service whose `pre_start` step has failed.
+    pub(super) fn of_steps(service: &Service) -> Option<Self> {
+        let (name, steps) =
+            (&service.spec.name, service.pre_start_status.as_ref().filter(|it| it.state == "failed")?);
+        let output = steps
+            .tasks
+            .last()
+            .map(|task| format!(" Its output: skep service logs {task}"))
+            .unwrap_or_default();
+        let text = format!(
+            "Service {name}: {}\nNo task of the new version was started; deploy again to retry.{output}",
+            steps.message
+        );
+        Some(if service.update_status.is_some() { Self::Paused(text) } else { Self::Failing(text) })
+    }
+
+    pub(super) fn is_by_user(&self) -> bool {
+        matches!(self, Self::Held(_))
     }
 
     /// The ending for a service whose task has failed too often.
@@ -69,7 +94,7 @@ impl Ending {
         match self {
             Self::Failing(_) => "failing",
             Self::RolledBack(_) => "rolled back",
-            Self::Paused(_) => "paused",
+            Self::Paused(_) | Self::Held(_) => "paused",
         }
     }
 }
@@ -79,7 +104,7 @@ impl From<Ending> for Failure {
         match ending {
             Ending::Failing(text) => Self::NotConverged(text),
             Ending::RolledBack(text) => Self::RolledBack(text),
-            Ending::Paused(text) => Self::Paused(text),
+            Ending::Paused(text) | Ending::Held(text) => Self::Paused(text),
         }
     }
 }

@@ -9,8 +9,11 @@ mod ending;
 mod patience;
 mod phase;
 mod retry;
+mod revision;
 mod root;
+mod run;
 mod stability;
+mod task_output;
 mod tasks;
 mod wait;
 
@@ -19,4 +22,5 @@ mod assess_test;
 
 pub(crate) use display::ProgressDisplay;
 pub(crate) use root::root_rotated;
+pub(crate) use run::run_ended;
 pub(crate) use wait::{Goal, converge, gone};

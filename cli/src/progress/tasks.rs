@@ -38,3 +38,15 @@ pub(super) fn reason(task: &Task) -> &str {
     let status = &task.status;
     if status.err.is_empty() { &status.message } else { &status.err }
 }
+
+pub(super) fn has_ended(task: &Task) -> bool {
+    matches!(
+        task.status.known_state(),
+        "complete" | "shutdown" | "failed" | "rejected" | "orphaned" | "remove"
+    )
+}
+
+/// Whether it has a log.
+pub(super) fn has_started(task: &Task) -> bool {
+    matches!(task.status.known_state(), "running" | "complete" | "failed" | "shutdown")
+}

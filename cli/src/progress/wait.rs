@@ -1,7 +1,9 @@
 //! Waits until services have converged, or until tasks are gone.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use skep_model::ServiceId;
 use skep_rest::{Service, Task};
 
 use super::assess::{ServiceProgress, assess};
@@ -10,13 +12,16 @@ use super::data::DataBefore;
 use super::display::ProgressDisplay;
 use super::patience::Patience;
 use super::retry;
+use super::revision::Revision;
 use super::stability::Stability;
+use super::task_output::TaskOutput;
+use super::tasks::{has_ended, has_started};
 use crate::client::{Client, Filters, Query};
 use crate::failure::Failure;
 use crate::output;
 
 /// Time between two polls.
-const POLL_PERIOD: Duration = Duration::from_millis(150);
+pub(super) const POLL_PERIOD: Duration = Duration::from_millis(150);
 /// The exit code after Ctrl-C, as in shells.
 const INTERRUPTED: u8 = 130;
 /// How long services must keep the same running tasks to count as converged. A program that exits at once is
@@ -34,6 +39,8 @@ pub(crate) struct Goal {
     /// Names of services to ignore.
     left_out: Vec<String>,
     baseline: Baseline,
+    /// Set if the leader decides when the wait is over.
+    revision: Option<Revision>,
     /// How long the services must be stable.
     steady_for: Duration,
     pub(crate) timeout: Duration,
@@ -60,6 +67,7 @@ impl Goal {
         quiet: bool,
     ) -> Result<Self, Failure> {
         let (services, tasks) = (Filters::default().with("id", id), Filters::default().with("service", id));
+        let tasks = steps_id(id).into_iter().fold(tasks, |tasks, steps| tasks.with("service", &steps));
         Self::of(client, services, tasks, timeout, quiet).await
     }
 
@@ -67,7 +75,7 @@ impl Goal {
     pub(crate) fn new_service(id: &str, timeout: Duration, quiet: bool) -> Self {
         let (services, tasks) = (Filters::default().with("id", id), Filters::default().with("service", id));
         let (left_out, baseline) = (Vec::new(), Baseline::default());
-        Self { services, tasks, left_out, baseline, steady_for: STEADY_FOR, timeout, quiet }
+        Self { services, tasks, left_out, baseline, revision: None, steady_for: STEADY_FOR, timeout, quiet }
     }
 
     /// Requires the services to be stable for at least this long.
@@ -79,6 +87,17 @@ impl Goal {
     /// Ignores the services with these names.
     pub(crate) fn leave_out(&mut self, names: Vec<String>) {
         self.left_out = names;
+    }
+
+    /// Waits until this revision of the stack has an outcome, instead of judging each service.
+    pub(crate) fn follow_revision(&mut self, stack: &str, number: u64) {
+        self.revision = Some(Revision { stack: stack.to_owned(), number });
+    }
+
+    /// Treats a completed rollback as a success, if one is paused now.
+    pub(crate) fn resuming(&mut self) {
+        self.baseline.is_rollback =
+            self.baseline.updates.values().any(|update| update.state == "rollback_paused");
     }
 
     /// Treats a completed rollback as a success.
@@ -96,7 +115,16 @@ impl Goal {
         quiet: bool,
     ) -> Result<Self, Failure> {
         let (left_out, baseline) = (Vec::new(), Baseline::default());
-        let mut goal = Self { services, tasks, left_out, baseline, steady_for: STEADY_FOR, timeout, quiet };
+        let mut goal = Self {
+            services,
+            tasks,
+            left_out,
+            baseline,
+            revision: None,
+            steady_for: STEADY_FOR,
+            timeout,
+            quiet,
+        };
         let (tasks, services) = (goal.tasks(client).await?, goal.services(client).await?);
         goal.baseline.data = DataBefore::of(client, &services, &tasks).await;
         goal.baseline.tasks = tasks.into_iter().map(|task| task.id).collect();
@@ -117,13 +145,35 @@ impl Goal {
         Ok(retry::get::<Option<Vec<Task>>>(client, query.as_str()).await?.unwrap_or_default())
     }
 
-    async fn look(&self, client: &Client) -> Result<Vec<ServiceProgress>, Failure> {
+    /// Also begins to read the output of new `pre_start` steps, and returns the lines that have arrived.
+    async fn look(
+        &self,
+        client: &Client,
+        steps: &mut TaskOutput,
+    ) -> Result<(Vec<ServiceProgress>, Vec<String>), Failure> {
         let mut services = self.services(client).await?;
         services.retain(|service| !self.left_out.contains(&service.spec.name));
         services.sort_by(|one, other| one.spec.name.cmp(&other.spec.name));
         let tasks = self.tasks(client).await?;
-        Ok(services.iter().map(|service| assess(service, &tasks, &self.baseline)).collect())
+        let owners: BTreeMap<String, &String> =
+            services.iter().filter_map(|it| Some((steps_id(&it.id)?, &it.spec.name))).collect();
+        let new = tasks
+            .iter()
+            .filter(|task| has_started(task) && !self.baseline.tasks.contains(&task.id) && !self.quiet);
+        let mut new: Vec<(&Task, &&String)> =
+            new.filter_map(|task| Some((task, owners.get(&task.service_id)?))).collect();
+        new.sort_by_key(|(task, _)| &task.created_at);
+        for (task, name) in new {
+            steps.follow(client, &task.id, format!("{name} pre_start {} | ", task.slot)).await;
+        }
+        let lines = steps.lines(|id| tasks.iter().all(|task| task.id != id || has_ended(task))).await;
+        Ok((services.iter().map(|service| assess(service, &tasks, &self.baseline)).collect(), lines))
     }
+}
+
+/// What the tasks of a service's steps have as their service.
+fn steps_id(service: &str) -> Option<String> {
+    Some(service.parse::<ServiceId>().ok()?.steps().to_string())
 }
 
 /// Waits until every service has all tasks running, its job completed, and its update finished.
@@ -137,19 +187,29 @@ pub(crate) async fn converge(client: &Client, goal: &Goal) -> Result<(), Failure
     let mut display = ProgressDisplay::new(goal.quiet);
     let (mut steady, mut patience) = (Stability::default(), Patience::default());
     let mut interrupted = std::pin::pin!(tokio::signal::ctrl_c());
+    let mut steps = TaskOutput::default();
     loop {
-        let services = goal.look(client).await?;
+        let decided = match &goal.revision {
+            Some(revision) => Some(revision.has_succeeded(client).await),
+            None => None,
+        };
+        let (services, output) = Box::pin(goal.look(client, &mut steps)).await?;
+        display.insert(&output)?;
         display.show(&services)?;
-        if let Some(ending) = services.iter().find_map(|service| service.ending.clone()) {
+        let ending = services
+            .iter()
+            .find_map(|it| it.ending.clone().filter(|ending| decided.is_none() || ending.is_by_user()));
+        if let Some(ending) = ending {
             return Err(ending.into());
         }
         let is_suspect = services.iter().any(|service| service.has_crashed);
         let steady_for = if is_suspect { goal.steady_for.max(STEADY_AFTER_CRASH) } else { goal.steady_for };
-        if steady.look(Instant::now(), &services).is_some_and(|time| time >= steady_for) {
+        let is_steady = steady.look(Instant::now(), &services).is_some_and(|time| time >= steady_for);
+        if decided.transpose()?.unwrap_or(is_steady) {
             return goal.baseline.data.compare(client, &goal.services(client).await?).await;
         }
         let waiting = patience.look(Instant::now(), &services);
-        if !waiting.is_empty() {
+        if !waiting.is_empty() && goal.revision.is_none() {
             return without_node(&waiting);
         }
         if Instant::now() >= deadline {
@@ -210,7 +270,7 @@ pub(crate) async fn gone(client: &Client, tasks: &Filters, timeout: Duration) ->
     let query = Query::new("/tasks").with_some("filters", tasks.json().as_deref());
     loop {
         let tasks = retry::get::<Option<Vec<Task>>>(client, query.as_str()).await?.unwrap_or_default();
-        let left = tasks.iter().filter(|task| may_run(task)).count();
+        let left = tasks.iter().filter(|task| !has_ended(task)).count();
         if left == 0 {
             return Ok(());
         }
@@ -223,9 +283,4 @@ pub(crate) async fn gone(client: &Client, tasks: &Filters, timeout: Duration) ->
         }
         tokio::time::sleep(POLL_PERIOD).await;
     }
-}
-
-fn may_run(task: &Task) -> bool {
-    let ended = ["complete", "shutdown", "failed", "rejected", "orphaned", "remove"];
-    !ended.contains(&task.status.known_state())
 }

@@ -177,6 +177,8 @@ fn service(id: u128, spec: &Arc<ServiceSpec>) -> Service {
         previous_spec: None,
         update: None,
         job: None,
+        runs: None,
+        pre_start: None,
         rebalance: Vec::new(),
         registry_login: Content::default(),
         endpoint: ServiceEndpoint::default(),

@@ -60,7 +60,7 @@ impl Bench {
         let objects =
             (1..=5).map(|id| Change::Create(node(id).into())).chain([Change::Create(ingress.into())]);
         writer.write(Transaction { changes: objects.collect() }).await?;
-        let driver = Driver::new(writer.clone(), env.clone(), planners()).run();
+        let driver = Driver::new(writer.clone(), env.clone(), planners(env.now())).run();
         let driver = env.spawn("planners", driver);
         Ok(Self { env, writer, _driver: driver })
     }

@@ -10,6 +10,7 @@ use crate::allocator::Allocator;
 use crate::delays::Delays;
 use crate::enforcer::Enforcer;
 use crate::global::Global;
+use crate::history::StackHistory;
 use crate::jobs::Jobs;
 use crate::orphans::Orphans;
 use crate::readdress::Readdress;
@@ -22,8 +23,10 @@ use crate::replicated::Replicated;
 use crate::restart::Restart;
 use crate::root_rotation::RootRotations;
 use crate::round::Round;
+use crate::runs::Schedules;
 use crate::scheduler::Scheduler;
 use crate::shared_network::SharedNetworks;
+use crate::steps::Steps;
 use crate::update::Updater;
 use crate::volumes::VolumeRecords;
 
@@ -43,13 +46,16 @@ pub fn planners(leading_since: Timestamp) -> Vec<Box<dyn Reconciler>> {
         Box::new(SharedNetworks),
         Box::new(Replicated),
         Box::new(Global),
+        Box::new(Schedules),
         Box::new(Jobs),
+        Box::new(Steps),
         Box::new(Updater { leading_since }),
         Box::new(Restart),
         Box::new(Allocator),
         Box::new(Scheduler),
         Box::new(VolumeRecords),
         Box::new(Orphans),
+        Box::new(StackHistory),
         Box::new(Reaper),
         Box::new(RootRotations),
     ]

@@ -120,7 +120,8 @@ fn enforce(view: &View, now: Timestamp, node: &Node, allowed: &mut Allowed<'_>, 
             None => format!("its node {host} has fewer resources than its tasks reserve"),
             Some(unmet) => unmet,
         };
-        if let Some(service) = view.service(task.service) {
+        if let Some(service) = view.service(task.service).filter(|it| !crate::runs::runs_only_once(it, task))
+        {
             plan.group(moved(view, now, service, task, &why));
         }
     }

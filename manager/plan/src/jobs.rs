@@ -8,7 +8,7 @@ use crate::reconciler::{Plan, Reconciler};
 use crate::restart::gave_up;
 use crate::slots::{SlotKey, free_slots};
 
-/// Removes the tasks of a job's earlier runs. For a replicated job, also creates tasks until there are as
+/// Dismisses the tasks of a job's earlier runs. For a replicated job, also creates tasks until there are as
 /// many slots as completions are wanted, while limiting how many run at the same time. The tasks of global
 /// jobs are created by the global orchestrator.
 #[derive(Clone, Copy, Debug, Default)]
@@ -24,24 +24,59 @@ impl Reconciler for Jobs {
     }
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
+        self.plan_since(view, now, 0)
+    }
+
+    fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
         let mut plan = Plan::default();
-        for service in view.services().filter(|service| service.spec.mode.is_job()) {
+        for service in view.services_since(settled).into_iter().filter(|service| service.spec.mode.is_job()) {
             let since = service.job.map_or(0, |run| run.since_spec_version);
             if view.oldest_version(service.id).is_some_and(|oldest| oldest < since) {
-                let of_earlier = view.wanted_versions(service.id).any(|(version, _)| version < since);
-                let wanted = of_earlier.then(|| view.wanted_tasks(service.id)).into_iter().flatten();
-                let all = wanted.chain(view.retired_tasks(service.id));
-                let earlier = all.filter(|task| task.spec_version < since).take(plan.room());
-                earlier.for_each(|task| {
-                    plan.group(dismiss(task, TaskState::Remove, now, "the job was started again"))
-                });
+                dismiss_earlier(view, now, service, since, &mut plan);
             }
-            if let ServiceMode::ReplicatedJob { max_concurrent, total_completions } = service.spec.mode {
+            if service.is_between_runs() {
+                stop_ended_run(view, now, service, &mut plan);
+            } else if let ServiceMode::ReplicatedJob { max_concurrent, total_completions } = service.spec.mode
+            {
                 let job = Run { view, now, service, max_concurrent, total_completions, since };
                 job.plan(&mut plan);
             }
         }
         plan
+    }
+}
+
+/// After a run by schedule or by hand, earlier tasks stay as history, with their output. A deployment removes them.
+fn dismiss_earlier(view: &View, now: Timestamp, service: &Service, since: u64, plan: &mut Plan) {
+    let is_kept = service
+        .runs
+        .as_ref()
+        .and_then(|runs| runs.last_run())
+        .is_some_and(|run| run.since_spec_version == since);
+    let of_earlier = view.wanted_versions(service.id).any(|(version, _)| version < since);
+    let wanted = of_earlier.then(|| view.wanted_tasks(service.id)).into_iter().flatten();
+    let retired = (!is_kept).then(|| view.retired_tasks(service.id)).into_iter().flatten();
+    let desired = if is_kept { TaskState::Shutdown } else { TaskState::Remove };
+    for task in wanted.chain(retired).filter(|task| task.spec_version < since).take(plan.room()) {
+        plan.group(dismiss(task, desired, now, "the job was started again"));
+    }
+}
+
+/// Stops what is left of a run that has failed, or was stopped or replaced.
+fn stop_ended_run(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
+    let last = service.runs.as_ref().and_then(|runs| runs.last_run());
+    let Some(run) =
+        last.filter(|run| Some(run.since_spec_version) == service.job.map(|job| job.since_spec_version))
+    else {
+        return;
+    };
+    for task in view.wanted_tasks(service.id).filter(|task| !task.is_done()).take(plan.room()) {
+        plan.group(dismiss(
+            task,
+            TaskState::Shutdown,
+            now,
+            &format!("run {} has ended: {}", run.run, run.message),
+        ));
     }
 }
 

@@ -14,7 +14,11 @@
 //! reconciler.rs    the interface of planners
 //! driver.rs        the loop; round.rs: one round of all planners
 //! replicated.rs, global/, jobs.rs   which tasks a service should have, by its mode
+//! runs/            schedules of jobs, and the results of their runs
+//! steps.rs         pre_start steps
 //! update/          updates and rollbacks
+//! history/         revisions of stacks, and taking a whole stack back
+//! forecast.rs      tasks of a planned change that would fit nowhere
 //! restart.rs       restart policies: delay, attempts, window
 //! enforcer.rs      moves tasks off nodes that they do not fit any more
 //! readdress.rs     replaces tasks whose network was moved, or that have a node's address
@@ -34,7 +38,9 @@ mod allocator;
 mod delays;
 mod driver;
 mod enforcer;
+mod forecast;
 mod global;
+mod history;
 mod jobs;
 mod new_task;
 mod node_matcher;
@@ -49,9 +55,11 @@ mod replicated;
 mod restart;
 mod root_rotation;
 mod round;
+mod runs;
 mod scheduler;
 mod shared_network;
 mod slots;
+mod steps;
 mod take_back;
 mod update;
 mod volumes;
@@ -63,7 +71,12 @@ pub use allocator::{Allocator, clear_pool, overlapping, pools_are_covered, reloc
 pub use delays::Delays;
 pub use driver::{Driver, planners};
 pub use enforcer::Enforcer;
+pub use forecast::unplaceable;
 pub use global::Global;
+pub use history::{
+    NewRevision, RolledBack, StackHistory, StackState, closed_history, current_revision, keeps_history,
+    last_good, record, recorded_spec, roll_back, stack_state,
+};
 pub use jobs::Jobs;
 pub use node_matcher::NodeMatcher;
 pub use obstacles::{missing, taken_port};
@@ -76,8 +89,10 @@ pub use removed_services::RemovedServices;
 pub use replicated::Replicated;
 pub use restart::{Restart, has_failed_for_good, should_restart};
 pub use root_rotation::RootRotations;
+pub use runs::{Schedules, current_run, started};
 pub use scheduler::{Filter, MissingResource, NodeUsage, Refusal, Refusals, Scheduler, Verdict, explain};
 pub use shared_network::SharedNetworks;
+pub use steps::Steps;
 pub use take_back::taken_back;
 pub use update::{Staleness, Updater, fallback};
 pub use volumes::VolumeRecords;

@@ -75,15 +75,24 @@ fn derive_id(
     slot_key: SlotKey,
     old: Option<TaskId>,
 ) -> TaskId {
-    let mut state = mix(view.version()) ^ mix(now.as_nanos()).rotate_left(17);
     let node = slot_key.node.map_or(0, |node| node.value());
-    for part in [service.id.value(), node, old.map_or(0, |old| old.value()), slot_key.slot.into()] {
+    TaskId::new(derived(
+        view,
+        now,
+        &[service.id.value(), node, old.map_or(0, |old| old.value()), slot_key.slot.into()],
+    ))
+}
+
+/// The value of such an id, for any kind of object.
+pub(crate) fn derived(view: &View, now: Timestamp, parts: &[u128]) -> u128 {
+    let mut state = mix(view.version()) ^ mix(now.as_nanos()).rotate_left(17);
+    for &part in parts {
         state = mix(mix(state ^ part as u64) ^ (part >> 64) as u64);
     }
     let bits = (u128::from(mix(state)) << 64) | u128::from(mix(state.rotate_left(32) ^ 1));
     // Set the version and variant bits of a UUID version 4, as all ids have them.
     let version = (bits & !(0xf << 76)) | (0x4 << 76);
-    TaskId::new((version & !(0x3 << 62)) | (0x2 << 62))
+    (version & !(0x3 << 62)) | (0x2 << 62)
 }
 
 /// The finalizer of splitmix64 (Steele, Lea, Flood 2014): every input bit affects every output bit.

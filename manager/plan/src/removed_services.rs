@@ -1,5 +1,7 @@
 //! Removes the tasks of services that were removed.
 
+use std::collections::BTreeSet;
+
 use skep_model::{Kind, ServiceId, TaskState, Timestamp};
 use skep_store::View;
 
@@ -29,7 +31,10 @@ impl Reconciler for RemovedServices {
         let gone = changed
             .unwrap_or_else(|| view.services_with_tasks().collect())
             .into_iter()
-            .filter(|&id| view.service(id).is_none());
+            .filter(|&id| view.owner(id).is_none())
+            .flat_map(|id| [id, id.steps()])
+            .collect::<BTreeSet<_>>()
+            .into_iter();
         let mut gone: Vec<(u32, ServiceId)> = gone.map(|id| (view.task_counts(id).all, id)).collect();
         gone.sort_unstable();
         for (_, id) in gone {

@@ -11,7 +11,8 @@ use skep_store::View;
 
 use crate::new_task::{dismiss, goal, replacement};
 use crate::reconciler::{Plan, Reconciler, services_to_check};
-use crate::slots::{emptied_because, node_lost};
+use crate::runs::runs_only_once;
+use crate::slots::{emptied_because, may_run};
 use crate::update::holds_spec;
 use crate::volumes::stopping_writer;
 
@@ -40,7 +41,10 @@ impl Reconciler for Restart {
             let left = view.node_wanted(node).filter(|task| !task.status.state.is_ended());
             for task in left.take(plan.room()) {
                 // Tasks of global services cannot move. Their orchestrator shuts them down.
-                if let Some(service) = view.service(task.service).filter(|one| !one.spec.mode.is_global()) {
+                let moves = |service: &&Arc<Service>| {
+                    !service.spec.mode.is_global() && !runs_only_once(service, task)
+                };
+                if let Some(service) = view.service(task.service).filter(moves) {
                     // The task is not to blame, so there is no delay and the restart does not count.
                     let next = replacement(view, now, service, task, version(view, service, task), now);
                     replace(task, next, &emptied_because(view, node), &mut plan);
@@ -189,7 +193,7 @@ fn start(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan:
         return;
     }
     let replaced = task.restarts.as_deref().and_then(|history| history.replaces).and_then(|id| view.task(id));
-    let runs_on = |old: &&Arc<Task>| old.is_given() && !old.status.state.is_ended() && !node_lost(view, old);
+    let runs_on = |old: &&Arc<Task>| may_run(view, old);
     if replaced.filter(runs_on).is_some_and(|old| old.is_wanted()) {
         // The old task is still wanted. The updater dismisses it when it is this slot's turn.
         return;

@@ -58,6 +58,11 @@ pub(crate) fn node_lost(view: &View, task: &Task) -> bool {
     task.node.is_some_and(|id| view.node(id).is_none_or(|node| node.status.state == NodeState::Down))
 }
 
+/// Whether the task's program may be running on a node that can say when it has ended.
+pub(crate) fn may_run(view: &View, task: &Task) -> bool {
+    task.is_given() && !task.status.state.is_ended() && !node_lost(view, task)
+}
+
 /// Why a node does not keep its tasks, for users.
 pub(crate) fn emptied_because(view: &View, id: NodeId) -> String {
     match view.node(id) {

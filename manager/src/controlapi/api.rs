@@ -21,6 +21,11 @@ impl ControlApi {
         self.writer.view()
     }
 
+    /// The time by this manager's clock.
+    pub fn now(&self) -> skep_model::Timestamp {
+        self.env.now()
+    }
+
     /// The store, for watching changes.
     pub fn store(&self) -> &std::sync::Arc<Store> {
         self.writer.store()

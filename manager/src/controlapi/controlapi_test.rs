@@ -76,15 +76,16 @@ async fn a_stack_is_deployed_changed_and_removed_as_a_whole() {
 
     let other = api.deploy_stack(stack(vec![service("app_c", 0)]), false).await.unwrap();
     assert_eq!((other.kept, other.removed.len()), (vec!["app_a".to_owned(), "app_b".to_owned()], 0));
+    // A change by hand is a revision too.
     api.remove_service("app_c").await.unwrap();
 
     let second = stack(vec![service("app_a", 8081)]);
     let done = api.deploy_stack(second, true).await.unwrap();
     assert_eq!(
         (done.revision, done.updated, done.removed),
-        (3, vec!["app_a".to_owned()], vec!["app_b".to_owned()])
+        (4, vec!["app_a".to_owned()], vec!["app_b".to_owned()])
     );
-    assert_eq!(api.view().stack_named("app").unwrap().previous.len(), 2);
+    assert_eq!(api.view().stack_named("app").unwrap().previous.len(), 3);
 
     let gone = api.remove_stack("app").await.unwrap();
     assert_eq!((gone.services.len(), gone.networks.len()), (1, 1));

@@ -12,10 +12,13 @@ mod controlapi_test;
 mod error;
 #[cfg(test)]
 mod history_test;
+mod job;
 mod network;
 mod node;
+mod pause;
 mod pools;
 mod port;
+mod purge;
 mod quorum_guard;
 mod rebalance;
 mod root;
@@ -24,6 +27,9 @@ mod root_test;
 mod service;
 mod stack;
 mod stack_contents;
+mod stack_rollback;
+#[cfg(test)]
+mod stack_rollback_test;
 
 pub use api::ControlApi;
 pub use cluster::Rotation;
@@ -31,7 +37,9 @@ pub use content::ContentRotated;
 pub use content_kind::ContentKind;
 pub use error::ControlError;
 pub use network::is_leaving;
+pub use pause::Updates;
 pub use root::GivenRoot;
 pub use service::ServiceRequest;
 pub use stack::{StackDeployed, StackRemoved, StackRequest};
 pub use stack_contents::ContentsDeployed;
+pub use stack_rollback::{RevisionRequest, StackRolledBack, find_revision};

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Change, Kind, Meta, Network, NetworkId, NetworkSpec, NetworkTarget, ObjectKey, STACK_LABEL, ServiceSpec,
-    Task, Transaction, validate_ipv6_in_swarm, validate_network, validate_no_overlap,
+    Change, Kind, Network, NetworkId, NetworkSpec, NetworkTarget, ObjectKey, STACK_LABEL, ServiceSpec, Task,
+    Transaction, validate_ipv6_in_swarm, validate_network, validate_no_overlap,
 };
 use skep_store::{Hold, View};
 
@@ -23,7 +23,7 @@ impl ControlApi {
             .change(|view| {
                 let Some(known) = view.network_named(&spec.name) else {
                     check_place(view, &spec)?;
-                    let created = Change::Create(new_network(id, spec.clone()).into());
+                    let created = Change::Create(Network::new(id, spec.clone()).into());
                     return Ok((Transaction { changes: vec![created] }, id));
                 };
                 if !is_leaving(view, known) {
@@ -158,18 +158,6 @@ fn leaving(view: &View, network: &Network) -> Change {
 
 fn removed(network: &Network) -> Change {
     Change::Remove { key: ObjectKey::Network(network.id), version: network.meta.version }
-}
-
-pub(super) fn new_network(id: NetworkId, spec: NetworkSpec) -> Network {
-    Network {
-        id,
-        meta: Meta::default(),
-        spec,
-        subnet: None,
-        subnet6: None,
-        address_cursor: 0,
-        removing: false,
-    }
 }
 
 /// The change that keeps a network which was about to be removed.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use skep_model::{
     Change, Content, Kind, NetworkTarget, ObjectKey, Service, ServiceId, ServiceMode, ServiceSpec, Timestamp,
-    Transaction, UpdateState, UpdateStatus, free_name, validate_service,
+    Transaction, free_name, validate_service,
 };
 use skep_store::View;
 
@@ -125,16 +125,8 @@ impl ControlApi {
                     return Err(ControlError::Precondition(text));
                 }
                 check_ports(view, Some(service.id), &spec)?;
-                let (next, revision) = service.with_spec(Arc::new(spec), now);
-                let rollback = UpdateStatus {
-                    state: UpdateState::RollbackStarted,
-                    started_at: now,
-                    message: "manually requested rollback".into(),
-                    ..UpdateStatus::default()
-                };
-                // Jobs are neither updated nor rolled back in steps.
-                let update = Some(Box::new(rollback)).filter(|_| !service.spec.mode.is_job());
-                let next = Service { update, ..next };
+                let (next, revision) =
+                    service.rolled_back_to(spec, "manually requested rollback".into(), now);
                 let changes = vec![Change::Update(next.into()), Change::Create(revision.into())];
                 Ok((Transaction { changes }, ()))
             })
@@ -257,7 +249,7 @@ fn has_other_version(service: &Service) -> bool {
 }
 
 /// The changes that give a service a new spec. None if the spec stays the same, unless there is a paused
-/// update, which then continues.
+/// update, which then continues, or a failed `pre_start` step, which runs again.
 pub(super) fn updated(service: &Service, spec: ServiceSpec, now: Timestamp) -> Vec<Change> {
     if let Some(mut scaled) = service.scaled_to(&spec) {
         if !has_other_version(service) && service.spec.mode.replicas() != Some(0) {
@@ -266,8 +258,8 @@ pub(super) fn updated(service: &Service, spec: ServiceSpec, now: Timestamp) -> V
         return vec![Change::Update(scaled.into())];
     }
     let paused = service.update.as_ref().is_some_and(|update| update.state.is_paused());
-    if spec == *service.spec && !paused {
-        return Vec::new();
+    if spec == *service.spec && !paused && service.failed_steps().is_none() {
+        return super::pause::held(service, false).into_iter().collect();
     }
     let (next, revision) = service.with_spec(Arc::new(spec), now);
     vec![Change::Update(next.into()), Change::Create(revision.into())]

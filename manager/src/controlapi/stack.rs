@@ -4,20 +4,20 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use skep_model::{
-    Change, ConfigId, Content, Dependency, DependencyCondition, Meta, NetworkId, NetworkTarget, ObjectKey,
-    SecretId, Service, ServiceId, ServiceSpec, Stack, StackId, StackRevision, StackSpec, Timestamp,
-    Transaction, limits, validate_stack,
+    Change, ConfigId, Content, Dependency, DependencyCondition, Meta, Network, NetworkId, NetworkTarget,
+    ObjectKey, RunResult, SecretId, Service, ServiceId, ServiceSpec, Stack, StackId, StackRevision,
+    StackSpec, Timestamp, Transaction, limits, validate_stack,
 };
-use skep_plan::has_failed_for_good;
+use skep_plan::{NewRevision, closed_history, current_revision, has_failed_for_good, keeps_history, record};
 use skep_store::{Scratch, View};
 
-use super::network::{check_place, given_up, is_leaving, kept, known_network, new_network, still_leaving};
+use super::network::{check_place, given_up, is_leaving, kept, known_network, still_leaving};
 use super::port::check_ports;
 use super::service::{check_mode, created_with_login, removed, resolve_names, updated_with_login};
 use super::stack_contents::{
     ContentsDeployed, deploy_contents, prune_contents, unused_contents, without_data,
 };
-use super::{ControlApi, ControlError};
+use super::{ControlApi, ControlError, RevisionRequest};
 
 /// The result of a deployment. All names are full names.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -60,11 +60,12 @@ pub struct StackRequest {
     pub spec: StackSpec,
     /// Registry logins by service name. Services without an entry keep their login.
     pub registry_logins: BTreeMap<String, Content>,
+    pub revision: RevisionRequest,
 }
 
 impl From<StackSpec> for StackRequest {
     fn from(spec: StackSpec) -> Self {
-        Self { spec, registry_logins: BTreeMap::new() }
+        Self { spec, ..Self::default() }
     }
 }
 
@@ -91,10 +92,10 @@ impl ControlApi {
     pub fn plan_stack(
         &self,
         view: &View,
-        spec: StackSpec,
+        request: impl Into<StackRequest>,
         prune: bool,
     ) -> Result<(StackDeployed, View), ControlError> {
-        let (request, ids) = self.prepare_stack(spec.into())?;
+        let (request, ids) = self.prepare_stack(request.into())?;
         let (transaction, done) = Deploy::new(view, &request, self.env.now()).run(&ids, prune)?;
         let mut after = Scratch::new(view.clone());
         after.apply(transaction.changes);
@@ -142,6 +143,10 @@ impl ControlApi {
                         version: stack.meta.version,
                     });
                 }
+                changes.extend(view.stack_records(name).map(|record| Change::Remove {
+                    key: ObjectKey::StackRecord((record.stack, record.revision)),
+                    version: record.meta.version,
+                }));
                 if changes.is_empty() {
                     return Err(ControlError::NotFound(format!("nothing found in stack: {name}")));
                 }
@@ -165,6 +170,7 @@ struct Deploy<'a> {
     view: &'a View,
     spec: &'a StackSpec,
     registry_logins: &'a BTreeMap<String, Content>,
+    revision: &'a RevisionRequest,
     now: Timestamp,
     scratch: Scratch,
     done: StackDeployed,
@@ -172,12 +178,13 @@ struct Deploy<'a> {
 
 impl<'a> Deploy<'a> {
     fn new(view: &'a View, request: &'a StackRequest, now: Timestamp) -> Self {
-        let StackRequest { spec, registry_logins } = request;
+        let StackRequest { spec, registry_logins, revision } = request;
         let (scratch, done) = (Scratch::new(view.clone()), StackDeployed::default());
-        Self { view, spec, registry_logins, now, scratch, done }
+        Self { view, spec, registry_logins, revision, now, scratch, done }
     }
 
     fn run(mut self, ids: &Ids, prune: bool) -> Result<(Transaction, StackDeployed), ControlError> {
+        self.revision.check(self.view, &self.spec.name)?;
         self.networks(&ids.networks)?;
         if prune {
             self.prune();
@@ -216,7 +223,7 @@ impl<'a> Deploy<'a> {
                     let view = self.scratch.view();
                     check_place(&view, spec)?;
                     self.done.networks.push(spec.name.clone());
-                    self.scratch.apply([Change::Create(new_network(*id, spec.clone()).into())]);
+                    self.scratch.apply([Change::Create(Network::new(*id, spec.clone()).into())]);
                 }
                 Some(network) if network.spec == *spec => {
                     if network.removing {
@@ -284,7 +291,7 @@ impl<'a> Deploy<'a> {
                 let is_step = self.runs_once(&spec);
                 let mut spec = spec;
                 spec.task.force_update = service.spec.task.force_update;
-                spec.task.force_update += u64::from(is_step && has_failed_for_good(self.view, service));
+                spec.task.force_update += u64::from(is_step && has_failed(self.view, service));
                 keep_spelling(&mut spec, &service.spec);
                 updated_with_login(service, spec, login, self.now)
             }
@@ -297,24 +304,34 @@ impl<'a> Deploy<'a> {
         let awaits = |it: &Dependency| {
             it.service == spec.name && it.condition == DependencyCondition::CompletedSuccessfully
         };
-        spec.mode.is_job() || self.spec.services.iter().flat_map(|other| &other.depends_on).any(awaits)
+        let is_awaited = || self.spec.services.iter().flat_map(|other| &other.depends_on).any(awaits);
+        spec.schedule.is_none() && (spec.mode.is_job() || is_awaited())
     }
 
+    /// Makes a new revision, unless the deployment changes nothing.
     fn stack(&mut self, id: StackId) {
-        let Some(stack) = self.view.stack_named(&self.spec.name) else {
-            self.done.revision = 1;
-            let spec = Arc::new(without_data(self.spec));
-            let stack = Stack { id, meta: Meta::default(), spec, revision: 1, previous: Vec::new() };
-            self.scratch.apply([Change::Create(stack.into())]);
-            return;
-        };
-        self.done.revision = stack.revision;
-        let spec = without_data(self.spec);
-        let same_data = self.done.secrets.updated.is_empty() && self.done.configs.updated.is_empty();
-        if *stack.spec == spec && same_data {
+        let (name, known, spec) =
+            (&self.spec.name, self.view.stack_named(&self.spec.name), without_data(self.spec));
+        let StackDeployed { created, updated, removed, secrets, configs, .. } = &self.done;
+        let is_same = [created, updated, removed, &secrets.updated, &configs.updated]
+            .iter()
+            .all(|names| names.is_empty());
+        self.done.revision = current_revision(self.view, name);
+        if is_same && known.is_some_and(|stack| *stack.spec == spec) {
             return;
         }
         self.done.revision += 1;
+        let (spec, revision) = (Arc::new(spec), self.done.revision);
+        if keeps_history(&self.scratch.view(), name) {
+            self.scratch.apply(closed_history(self.view, name, self.now));
+            let (message, policy) = (self.revision.message.clone(), spec.release.unwrap_or_default());
+            let new = NewRevision { message, policy, at: self.now, ..NewRevision::default() };
+            self.scratch.apply(record(&self.scratch.view(), name, revision, new));
+        }
+        let Some(stack) = known else {
+            let stack = Stack { id, meta: Meta::default(), spec, revision, previous: Vec::new() };
+            return self.scratch.apply([Change::Create(stack.into())]);
+        };
         let mut previous = stack.previous.clone();
         let before = StackRevision {
             revision: stack.revision,
@@ -324,10 +341,13 @@ impl<'a> Deploy<'a> {
         previous.insert(0, before);
         previous.truncate(limits::STACK_REVISIONS_KEPT);
         let meta = Meta { updated_at: self.now, ..stack.meta };
-        let spec = Arc::new(spec);
-        let next = Stack { id: stack.id, meta, spec, revision: self.done.revision, previous };
-        self.scratch.apply([Change::Update(next.into())]);
+        self.scratch.apply([Change::Update(Stack { id: stack.id, meta, spec, revision, previous }.into())]);
     }
+}
+
+fn has_failed(view: &View, service: &Service) -> bool {
+    let last = service.runs.as_ref().and_then(|runs| runs.last_run()).filter(|_| service.is_between_runs());
+    has_failed_for_good(view, service) || last.is_some_and(|run| run.result == RunResult::Failed)
 }
 
 /// Keeps the image's name and the order of ports and networks as they are if they mean the same. Docker's client

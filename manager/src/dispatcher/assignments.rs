@@ -349,7 +349,7 @@ fn assignment(view: &View, task: &Task, node: NodeId) -> Option<TaskAssignment> 
         egress,
         generic: task.generic.to_vec(),
         registry_login: view
-            .service(task.service)
+            .owner(task.service)
             .map_or_else(Content::default, |service| service.registry_login.clone()),
     })
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use skep_model::{Check, Diagnosis, Finding, NodeReport};
 
-use super::{Evidence, nodes, overlaps, paths};
+use super::{Evidence, nodes, overlaps, paths, releases};
 
 /// The problems found by a checkup, worst first.
 pub(crate) fn judge(evidence: &Evidence<'_>, took: Duration) -> Diagnosis {
@@ -16,6 +16,7 @@ pub(crate) fn judge(evidence: &Evidence<'_>, took: Duration) -> Diagnosis {
     }
     findings.extend(paths::judge(evidence));
     findings.extend(overlaps(evidence.view, evidence.now));
+    findings.extend(releases::findings(evidence.view));
     let pairs = evidence.answers.values().map(|answer| answer.report.paths.len()).sum::<usize>();
     diagnosis(&Check::ALL, (evidence.answers.len(), pairs), took, findings)
 }

@@ -14,6 +14,7 @@
 //! | `paths.rs`    | finds problems between nodes, without I/O                           |
 //! | `reach.rs`    | decides which nodes others cannot reach, without I/O                |
 //! | `addresses.rs`| finds networks that overlap addresses or routes of nodes            |
+//! | `releases.rs` | finds failed and missed runs of jobs, and mixed stacks              |
 //! | `judge.rs`    | combines all problems, also without managers, without I/O           |
 //! | `client.rs`   | asks the leader, from any member                                    |
 
@@ -25,6 +26,7 @@ mod judge;
 mod nodes;
 mod paths;
 mod reach;
+mod releases;
 
 #[cfg(test)]
 mod judge_test;

@@ -103,6 +103,7 @@ fn user_version(index: u64, before: Option<&Object>, after: &Object) -> u64 {
             | Object::TaskRecord(_)
             | Object::Attachment(_)
             | Object::ServiceRevision(_)
+            | Object::StackRecord(_)
             | Object::Volume(_),
             _,
         ) => 0,

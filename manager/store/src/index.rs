@@ -9,6 +9,7 @@ use skep_model::{
 
 use crate::name_key::NameKey;
 use crate::node_index::NodeIndexes;
+use crate::release_index::ReleaseIndexes;
 use crate::task_index::TaskIndexes;
 
 /// All indexes. They can be rebuilt from the tables.
@@ -20,6 +21,7 @@ pub(crate) struct Indexes {
     pub(crate) stacks: OrdSet<(String, ObjectKey)>,
     pub(crate) tasks: TaskIndexes,
     pub(crate) nodes: NodeIndexes,
+    pub(crate) releases: ReleaseIndexes,
     /// Services by the name of the service whose network namespace they share.
     pub(crate) network_sharers: OrdSet<(String, ServiceId)>,
     /// Attachments by node.
@@ -96,6 +98,7 @@ impl Indexes {
             _ => None,
         });
         self.nodes.change(nodes, &self.tasks);
+        self.releases.change([before, after]);
     }
 }
 
@@ -145,6 +148,7 @@ pub(crate) fn name_of(object: &Object) -> Option<&str> {
         | Object::Task(_)
         | Object::TaskRecord(_)
         | Object::Attachment(_)
+        | Object::StackRecord(_)
         | Object::Volume(_) => None,
     }
 }

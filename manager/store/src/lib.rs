@@ -29,6 +29,7 @@ mod reads;
 mod recent;
 mod references;
 mod refused;
+mod release_index;
 mod released_addresses;
 mod scratch;
 mod store;

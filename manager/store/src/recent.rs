@@ -59,6 +59,9 @@ impl Recent {
             Object::Node(node) => self.nodes.note(node.id, version),
             Object::Service(service) => self.services.note(service.id, version),
             Object::ServiceRevision(revision) => self.services.note(revision.service, version),
+            Object::StackRecord(record) => {
+                record.services.iter().for_each(|it| self.services.note(it.id, version))
+            }
             Object::Task(task) => {
                 self.services.note(task.service, version);
                 if let Some(node) = task.node.filter(|_| task.slot == 0) {

@@ -15,7 +15,7 @@ pub enum Hold {
     Fallback,
     /// A rollback returns to it.
     Previous,
-    /// It is part of a stack's deployment that is kept.
+    /// It is part of a stack's history.
     Kept,
     /// Only tasks that have ended or are stopping have it.
     Ended,
@@ -58,9 +58,10 @@ impl View {
         });
         let of_tasks = self.revisions().filter_map(|revision| {
             let (id, version) = (revision.service, revision.spec_version);
-            let hold = match self.service(id) {
-                Some(service) if service.spec_version == version => return None,
+            let hold = match self.owner(id) {
+                Some(service) if (service.id, service.spec_version) == (id, version) => return None,
                 Some(_) if self.wanted_versions(id).any(|wanted| wanted.0 == version) => Hold::Running,
+                _ if self.is_recorded(id, version) => Hold::Kept,
                 _ => Hold::Ended,
             };
             Some(Reference { hold, service: Some(id), spec: &revision.spec })

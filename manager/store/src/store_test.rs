@@ -22,6 +22,8 @@ fn service(id: u128, name: &str) -> Service {
         previous_spec: None,
         update: None,
         job: None,
+        runs: None,
+        pre_start: None,
         rebalance: Vec::new(),
         registry_login: Content::default(),
         endpoint: ServiceEndpoint::default(),

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use skep_model::{
     Attachment, AttachmentId, Cluster, ClusterId, Config, ConfigId, Kind, Network, NetworkId, Node, NodeId,
-    Object, ObjectKey, Secret, SecretId, Service, ServiceId, ServiceRevision, Stack, StackId, Task, TaskId,
-    TaskRecord, Volume, VolumeId,
+    Object, ObjectKey, Secret, SecretId, Service, ServiceId, ServiceRevision, Stack, StackId, StackRecord,
+    Task, TaskId, TaskRecord, Volume, VolumeId,
 };
 
 use crate::index::Indexes;
@@ -75,6 +75,7 @@ tables! {
     configs: Config by ConfigId,
     records: TaskRecord by TaskId,
     volumes: Volume by VolumeId,
+    stack_records: StackRecord by (StackId, u64),
 }
 
 impl Tables {

@@ -10,7 +10,9 @@ pub(crate) fn is_by_user(before: &Object, after: &Object) -> bool {
         // A rollback also counts, even if managers started it. Otherwise a client that still has the old spec
         // could undo the rollback.
         (Object::Service(before), Object::Service(after)) => {
-            before.spec_version != after.spec_version || before.spec != after.spec
+            // Each run of a schedule has a version of its own.
+            (before.spec_version != after.spec_version && after.spec.schedule.is_none())
+                || before.spec != after.spec
         }
         (Object::Node(before), Object::Node(after)) => before.spec != after.spec,
         (Object::Network(before), Object::Network(after)) => before.spec != after.spec,

@@ -237,6 +237,16 @@ impl View {
             .collect()
     }
 
+    /// Whether anything has the label of this stack.
+    pub fn has_stack(&self, stack: &str) -> bool {
+        self.stack_keys(stack).next().is_some()
+    }
+
+    /// The service of a task, or the one whose `pre_start` step it runs.
+    pub fn owner(&self, service: ServiceId) -> Option<&Arc<Service>> {
+        self.service(service).or_else(|| self.service(service.steps()))
+    }
+
     /// The names of all stacks that appear in labels.
     pub fn stack_names(&self) -> Vec<String> {
         let mut names: Vec<String> =

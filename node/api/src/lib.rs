@@ -28,6 +28,7 @@ mod monitoring;
 mod networks;
 mod overview;
 mod params;
+mod plan;
 mod refusal;
 mod registries;
 mod reports;

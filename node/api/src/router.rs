@@ -13,8 +13,9 @@ use crate::refusal::Refusal;
 use crate::resources::content::ContentJson;
 use crate::resources::{
     build, container, container_calls, container_change, container_files, container_stats, content, daemon,
-    disk_usage, doctor, exec, image, image_archive, image_transfer, network, node, service, service_change,
-    service_rebalance, stack, swarm, swarm_volumes, system, task, unsupported, usage, volume, why,
+    disk_usage, doctor, exec, image, image_archive, image_transfer, job, network, node, pause, service,
+    service_change, service_rebalance, stack, stack_history, swarm, swarm_volumes, system, task, unsupported,
+    usage, volume, why,
 };
 use crate::version::negotiate;
 use crate::{events, logs, overview};
@@ -25,6 +26,7 @@ pub(crate) fn router(api: Api) -> Router {
         .merge(node_calls())
         .merge(report_calls())
         .merge(swarm_calls())
+        .merge(release_calls())
         .nest("/secrets", content_calls::<SecretId>())
         .nest("/configs", content_calls::<ConfigId>())
         .merge(missing_objects())
@@ -144,9 +146,25 @@ fn swarm_calls() -> Router<Api> {
         .route("/overview/releases", get(overview::releases))
         .route("/overview/resources", get(overview::resources))
         .route("/overview/services/{id}", get(overview::details))
+}
+
+/// Calls about stacks, updates and jobs, which Docker does not have.
+fn release_calls() -> Router<Api> {
+    Router::new()
         .route("/stacks", get(stack::list))
         .route("/stacks/{name}", get(stack::inspect).put(stack::deploy).delete(stack::remove))
         .route("/stacks/{name}/plan", post(stack::plan))
+        .route("/stacks/{name}/history", get(stack_history::history))
+        .route("/stacks/{name}/diff", get(stack_history::diff))
+        .route("/stacks/{name}/rollback", post(stack_history::rollback))
+        .route("/stacks/{name}/pause", post(pause::stack::<true>))
+        .route("/stacks/{name}/resume", post(pause::stack::<false>))
+        .route("/services/{id}/pause", post(pause::service::<true>))
+        .route("/services/{id}/resume", post(pause::service::<false>))
+        .route("/jobs", get(job::list))
+        .route("/jobs/{id}", get(job::inspect))
+        .route("/jobs/{id}/run", post(job::run))
+        .route("/jobs/{id}/stop", post(job::stop))
 }
 
 /// The calls of secrets or of configs.
@@ -157,6 +175,7 @@ fn content_calls<I: ContentJson>() -> Router<Api> {
         .route("/{id}", get(content::inspect::<I>).delete(content::remove::<I>))
         .route("/{id}/update", post(content::update::<I>))
         .route("/{id}/rotate", post(content::rotate::<I>))
+        .route("/{id}/purge", post(content::purge::<I>))
 }
 
 /// Calls on kinds of objects that never exist in Skep.

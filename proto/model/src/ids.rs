@@ -116,6 +116,13 @@ id_types! {
     SessionId,
 }
 
+/// The value of an id that follows from a name: FNV-1a with 128 bits.
+pub(crate) fn hashed(bytes: impl Iterator<Item = u8>) -> u128 {
+    const OFFSET: u128 = 0x6c62_272e_07bb_0142_62b8_2175_6295_c58d;
+    const PRIME: u128 = (1 << 88) | 0x13b;
+    bytes.fold(OFFSET, |hash, byte| (hash ^ u128::from(byte)).wrapping_mul(PRIME))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -34,6 +34,7 @@ mod swarm_view;
 mod task_state;
 mod task_template;
 pub mod template;
+mod ticks;
 mod timestamp;
 mod tunnel_key;
 mod validate;
@@ -66,10 +67,12 @@ pub use local_image::{FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder
 pub use node_call::{CallPiece, ExecSpec, LogQuery, NodeCall, RelayedCall};
 pub use object::{
     AttachedNetwork, Attachment, CertIssuer, Cluster, Config, ContainerStatus, Content, ContentObject,
-    ContentVersion, Dismissal, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus, Meta, Network, Node,
-    NodeCertificate, NodeDescription, NodeRole, NodeState, NodeStatus, Object, ObjectKey, RestartHistory,
-    RootCa, RootRotation, Secret, Service, ServiceEndpoint, ServiceRevision, Stack, StackRevision, Task,
-    TaskNetwork, TaskRecord, TaskStatus, UnlockKey, UpdateFailure, UpdateState, UpdateStatus, Volume,
+    ContentVersion, Dismissal, JobHistory, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus, Meta, Network,
+    Node, NodeCertificate, NodeDescription, NodeRole, NodeState, NodeStatus, Object, ObjectKey, Period,
+    PreStart, RecordedNetwork, RecordedService, RestartHistory, RevisionCause, RevisionOutcome, RootCa,
+    RootRotation, RunRecord, RunResult, Secret, Service, ServiceEndpoint, ServiceRevision, Stack,
+    StackRecord, StackRevision, Task, TaskNetwork, TaskRecord, TaskStatus, UnlockKey, UpdateFailure,
+    UpdateState, UpdateStatus, Volume,
 };
 pub use pattern::{Pattern, PatternError, clean_path};
 pub use slot_volume::SlotVolume;
@@ -80,16 +83,17 @@ pub use spec::{
     GenericResource, GenericValue, HealthCheck, HealthTest, Hook, HostSettings, ImageCommand, ImageMount,
     LOG_DRIVERS, Labels, Limits, LogDriver, LogFiles, Mount, MountKind, NamedNetwork, NamespaceMode,
     Neighbours, NetworkMode, NetworkSpec, NetworkTarget, NodeSpec, PREFER_LOCAL_LABEL, Placement, Platform,
-    PortConfig, PortMode, Propagation, Protocol, PullPolicy, Recursion, RequestedNetwork, Reservations,
-    Resources, RestartCondition, RestartMode, RestartPolicy, STACK_LABEL, STOPPED_LABEL, SeccompMode,
-    SecretReference, ServiceMode, ServiceNetwork, ServiceSpec, SharedMemory, Shares, StackContent, StackSpec,
-    StandaloneNetwork, StandaloneSpec, Subject, TaskSpec, Ulimit, UpdateConfig, UpdateOrder, VendorDevice,
-    VolumeMount, VolumesFrom, parse_size,
+    PortConfig, PortMode, Propagation, Protocol, PullPolicy, Recursion, ReleasePolicy, RequestedNetwork,
+    Reservations, Resources, RestartCondition, RestartMode, RestartPolicy, RunOverlap, STACK_LABEL,
+    STOPPED_LABEL, Schedule, SeccompMode, SecretReference, ServiceMode, ServiceNetwork, ServiceSpec,
+    SharedMemory, Shares, StackContent, StackSpec, StandaloneNetwork, StandaloneSpec, Step, Subject,
+    TaskSpec, Ulimit, UpdateConfig, UpdateOrder, VendorDevice, VolumeMount, VolumesFrom, parse_size,
 };
 pub use subnet6::Subnet6;
 pub use swarm_view::SwarmView;
 pub use task_state::{StateOwner, TaskState};
 pub use task_template::TaskTemplate;
+pub use ticks::Ticks;
 pub use timestamp::Timestamp;
 pub use tunnel_key::TunnelKey;
 pub use validate::{

@@ -70,6 +70,28 @@ pub const DIRECTORY_DEPTH_MAX: usize = 500;
 pub const TASK_HISTORY_PER_SLOT_DEFAULT: u64 = 5;
 /// Number of earlier revisions kept per stack.
 pub const STACK_REVISIONS_KEPT: usize = 10;
+/// Most services of a stack that has a history. One revision must fit into a transaction.
+pub const RECORDED_SERVICES_MAX: usize = 2_000;
+/// Changes of different services of a stack within this time are one revision: Docker's client deploys them one by one.
+pub const REVISION_JOINED_WITHIN: Duration = Duration::from_secs(10);
+/// Longest message of a revision, in bytes.
+pub const REVISION_MESSAGE_BYTES_MAX: usize = 1024;
+/// Failures in a row in one slot after which a deployment has failed, if the service has no update that judges it.
+pub const RELEASE_FAILURES_MAX: u32 = 3;
+/// Most `pre_start` steps of a service.
+pub const STEPS_MAX: usize = 100;
+/// Default time limit of a `pre_start` step.
+pub const STEP_TIMEOUT_DEFAULT: Duration = Duration::from_secs(3600);
+/// Default time for which a tick of a schedule may be late and still run.
+pub const CATCH_UP_DEFAULT: Duration = Duration::from_secs(3600);
+/// A tick that is this late still runs with any setting: an election must not cost one.
+pub const CATCH_UP_MIN: Duration = Duration::from_secs(60);
+/// Shortest period of `@every`.
+pub const SCHEDULE_PERIOD_MIN: Duration = Duration::from_secs(1);
+/// Longest period of `@every`.
+pub const SCHEDULE_PERIOD_MAX: Duration = Duration::from_secs(365 * 24 * 3600);
+/// Number of runs of a job whose results are kept.
+pub const RUNS_KEPT: usize = 20;
 /// Delay between the end of a task and the start of its replacement.
 pub const RESTART_DELAY_DEFAULT: Duration = Duration::from_secs(5);
 /// Time between the stop signal and SIGKILL.

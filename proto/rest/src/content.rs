@@ -77,6 +77,14 @@ pub struct ContentRotated {
     pub services: Vec<String>,
 }
 
+/// The result of deleting the earlier contents of a secret or config.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct ContentPurged {
+    /// The numbers of the deleted versions.
+    pub versions: Vec<u64>,
+}
+
 impl ContentRotate {
     /// A request with this content.
     pub fn new(content: &[u8]) -> Self {

@@ -25,6 +25,7 @@ mod event;
 mod exec;
 mod human_duration;
 mod image;
+mod job;
 mod network;
 mod network_addresses;
 mod network_create;
@@ -33,12 +34,14 @@ mod overview;
 mod overview_events;
 mod overview_resources;
 mod overview_service;
+mod plan;
 mod rebalance;
 mod registry_auth;
 mod request;
 mod service;
 mod spec;
 mod stack;
+mod stack_history;
 mod swarm;
 mod swarm_init;
 mod swarm_root;
@@ -68,7 +71,9 @@ pub use container_stats::{
     Throttling,
 };
 pub use container_update::ContainerUpdated;
-pub use content::{ContentCreated, ContentObject, ContentRotate, ContentRotated, ContentSpec, Templating};
+pub use content::{
+    ContentCreated, ContentObject, ContentPurged, ContentRotate, ContentRotated, ContentSpec, Templating,
+};
 pub use disk_usage::{BuildCacheEntry, DiskUsage};
 pub use doctor::{Diagnosis, Finding};
 pub use error::{ErrorMessage, Unsupported};
@@ -79,6 +84,7 @@ pub use image::{
     BuildPruned, BuiltImage, DeletedImage, ErrorDetail, ImageConfig, ImageInspect, ImageStep, ImageSummary,
     ImagesPruned, ProgressLine,
 };
+pub use job::{Job, Run, RunNumber, next_run};
 pub use network::{
     ConfigReference, Ipam, IpamConfig, Network, NetworkContainer, NetworkPeer, NetworkService, NetworkTask,
 };
@@ -92,6 +98,7 @@ pub use overview_resources::{
     ContentOverview, NetworkOverview, ResourceUsers, ResourcesOverview, VolumeOverview,
 };
 pub use overview_service::{Release, ServiceDetails, SpecChange};
+pub use plan::{PlanStep, Setting, SettingChange};
 pub use rebalance::{Rebalanced, TaskMove};
 pub use registry_auth::{AuthConfig, InvalidAuth, LoginAnswer};
 pub use request::{MISSING_FIELDS, MissingFields, RequestError, Whole, read_request, way_around};
@@ -100,14 +107,15 @@ pub use spec::{
     AppArmor, BindOptions, ConfigFile, ContainerSpec, Dependency, Device, DiscreteResource, DnsConfig,
     EndpointSpec, FileTarget, GenericResource, HealthConfig, Hook, ImageOptions, LimitResources, Mount,
     NamedResource, NetworkAttachmentConfig, Nothing, Placement, PlacementPreference, PortConfig, Privileges,
-    Replicated, ReplicatedJob, ReservationResources, ResourceRequirements, RestartPolicy, Seccomp,
-    SecretReference, ServiceMode, ServiceSpec, SpecPlatform, SpreadOver, TaskHostConfig, TaskLogDriver,
-    TaskSpec, TmpfsOptions, Ulimit, UpdateConfig, VolumeDriver, VolumeOptions,
+    ReleasePolicy, Replicated, ReplicatedJob, ReservationResources, ResourceRequirements, RestartPolicy,
+    Schedule, Seccomp, SecretReference, ServiceMode, ServiceSpec, SpecPlatform, SpreadOver, Step,
+    TaskHostConfig, TaskLogDriver, TaskSpec, TmpfsOptions, Ulimit, UpdateConfig, VolumeDriver, VolumeOptions,
 };
 pub use stack::{
     ContentsDeployed, StackDeploy, StackDeployed, StackInspect, StackPlan, StackRemoved, StackRevision,
     StackSummary,
 };
+pub use stack_history::{HistoryEntry, StackDiff, StackRollback, StackRolledBack, UpdatesChanged};
 pub use swarm::{JoinTokens, Swarm, SwarmInit, SwarmJoin, SwarmSpec, SwarmUnlockKey, Version};
 pub use swarm_settings::{
     CaSettings, DispatcherSettings, EncryptionSettings, OrchestrationSettings, RaftSettings,
@@ -122,7 +130,7 @@ pub use tls::TlsInfo;
 pub use transfer::{
     DistributionDescriptor, DistributionInspect, DistributionPlatform, ProgressDetail, TransferLine,
 };
-pub use update_status::{JobStatus, UpdateFailure, UpdateStatus};
+pub use update_status::{JobStatus, PreStartStatus, UpdateFailure, UpdateStatus};
 pub use usage::{Load, NodeUsage, UsageHistory};
 pub use volume::{SwarmVolume, Volume, VolumeCreate, VolumeUsage, Volumes, VolumesPruned};
 pub use why::{Why, WhyLink, WhyNode};

@@ -91,13 +91,19 @@ pub struct ServiceOverview {
 pub struct JobOverview {
     /// `running`, `complete`, or else the state of the service.
     pub state: String,
-    /// Its number, from 1.
+    /// Its number, from 1; 0 before the first run of a schedule.
     pub run: u64,
     /// When it was requested, in seconds since 1970.
     pub started_at: u64,
     /// When its last task ended, in seconds since 1970.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ended_at: Option<u64>,
+    /// As in a stack file.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub schedule: String,
+    /// When the schedule starts the next run, in seconds since 1970.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next_at: Option<u64>,
 }
 
 /// A task in short.

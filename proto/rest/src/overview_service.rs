@@ -4,7 +4,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::ServiceSpec;
+use crate::{ServiceSpec, Setting, SettingChange};
 
 /// The answer to `GET /overview/services/{id}`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -13,6 +13,10 @@ pub struct ServiceDetails {
     pub spec: ServiceSpec,
     /// The spec that a rollback returns to.
     pub rollback: Option<ServiceSpec>,
+    /// The spec in the words of stack files.
+    pub settings: Vec<Setting>,
+    /// What a rollback changes.
+    pub rollback_changes: Vec<SettingChange>,
     /// Oldest first.
     pub releases: Vec<Release>,
 }
@@ -31,6 +35,9 @@ pub struct Release {
     /// None if it is no longer kept, and in `GET /overview/releases`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spec: Option<ServiceSpec>,
+    /// How it differs from the release before it in the list; none if one of the two specs is not known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub changes: Option<Vec<SettingChange>>,
 }
 
 /// A service before and after a deployment.

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::spec::{PortConfig, ServiceSpec};
-use crate::{EndpointSpec, JobStatus, UpdateStatus, Version, rfc3339};
+use crate::{EndpointSpec, JobStatus, PreStartStatus, UpdateStatus, Version, rfc3339};
 
 /// The answer to `GET /services/{id}`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -28,6 +28,9 @@ pub struct Service {
     /// The current run, if the service is a job.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub job_status: Option<JobStatus>,
+    /// Docker does not have this field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pre_start_status: Option<PreStartStatus>,
     /// Numbers of its tasks. Only included on request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub service_status: Option<ServiceStatus>,
@@ -87,7 +90,7 @@ pub struct ServiceUpdated {
 }
 
 impl From<&skep_model::Service> for Service {
-    /// Converts everything except the task numbers and the prefix lengths of virtual addresses, which the
+    /// Converts everything except the task numbers, the steps and the prefix lengths of virtual addresses, which the
     /// caller must fill in.
     fn from(service: &skep_model::Service) -> Self {
         let spec = ServiceSpec::from(&*service.spec);
@@ -110,7 +113,8 @@ impl From<&skep_model::Service> for Service {
             spec,
             previous_spec: service.previous_spec.as_deref().map(ServiceSpec::from),
             update_status: service.update.as_deref().map(UpdateStatus::from),
-            job_status: service.job.as_ref().map(JobStatus::from),
+            job_status: JobStatus::of(service),
+            pre_start_status: None,
             service_status: None,
         }
     }

@@ -26,6 +26,15 @@ pub struct StackDeploy {
     pub registry_logins: BTreeMap<String, AuthConfig>,
     /// True to remove services of the stack that are not listed.
     pub prune: bool,
+    /// What happens if the deployment fails.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub release: Option<crate::ReleasePolicy>,
+    /// For the history.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub message: String,
+    /// The request is refused unless the stack is at this revision; 0 for a stack that must not exist yet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub if_revision: Option<u64>,
 }
 
 /// The result of a deployment for a stack's secrets or configs. All names are full names.
@@ -77,6 +86,10 @@ pub struct StackPlan {
     pub changes: BTreeMap<String, Vec<String>>,
     /// The whole specs of each service that is created, changed or removed.
     pub specs: BTreeMap<String, crate::SpecChange>,
+    /// The revision that it was planned on, for `IfRevision`.
+    pub base_revision: u64,
+    /// All of it in the words of stack files, dangerous steps first.
+    pub steps: Vec<crate::PlanStep>,
 }
 
 /// An entry of `GET /stacks`.
@@ -86,8 +99,13 @@ pub struct StackSummary {
     pub name: String,
     /// Number of its services.
     pub services: u64,
-    /// Number of its current revision; 0 if it exists only through labels.
+    /// Number of its current revision.
     pub revision: u64,
+    /// `deployed`, `deploying`, `rolling back`, `paused`, `mixed`, `rolled back` or `failed`.
+    pub status: String,
+    /// What is wrong, if anything.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub reason: String,
 }
 
 /// The answer to `GET /stacks/{name}`.
@@ -151,8 +169,8 @@ impl StackDeploy {
             networks: spec.networks.iter().map(NetworkCreate::from).collect(),
             secrets: spec.secrets.iter().map(without_data).collect(),
             configs: spec.configs.iter().map(without_data).collect(),
-            registry_logins: BTreeMap::new(),
-            prune: false,
+            release: spec.release.map(Into::into),
+            ..Self::default()
         }
     }
 
@@ -167,6 +185,7 @@ impl StackDeploy {
             networks: self.networks.into_iter().map(TryInto::try_into).collect::<Result<_, _>>()?,
             secrets: self.secrets.iter().map(stack_content).collect::<Result<_, _>>()?,
             configs: self.configs.iter().map(stack_content).collect::<Result<_, _>>()?,
+            release: self.release.map(TryInto::try_into).transpose()?,
         })
     }
 }

@@ -19,6 +19,11 @@ pub fn from_rfc3339(text: &str) -> Timestamp {
     nanos.map_or(Timestamp::NEVER, Timestamp::from_nanos)
 }
 
+/// The same as [`rfc3339`], but empty for "never".
+pub(crate) fn known(time: skep_model::Timestamp) -> String {
+    if time == skep_model::Timestamp::NEVER { String::new() } else { rfc3339(time) }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -24,6 +24,20 @@ pub struct UpdateStatus {
     /// The first of these failures.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_failure: Option<UpdateFailure>,
+    /// Whether it is paused on request, and not by a failure. Docker does not have this field.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub paused_by_user: bool,
+}
+
+/// The progress of a service's `pre_start` steps.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct PreStartStatus {
+    /// `running`, `succeeded` or `failed`.
+    pub state: String,
+    pub message: String,
+    /// The id of the task of each step that has started, in order, as far as they are still kept.
+    pub tasks: Vec<String>,
 }
 
 impl UpdateStatus {
@@ -52,15 +66,19 @@ pub struct JobStatus {
     pub job_iteration: Version,
     /// When the run was requested.
     pub last_execution: String,
+    /// When its schedule starts the next one. Docker does not have this field.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub next_execution: String,
 }
 
 impl From<&skep_model::UpdateStatus> for UpdateStatus {
     fn from(status: &skep_model::UpdateStatus) -> Self {
         Self {
-            state: status.state.to_string(),
+            state: status.shown_state().to_string(),
             started_at: rfc3339(status.started_at),
             completed_at: status.completed_at.map(rfc3339).unwrap_or_default(),
-            message: status.message.clone(),
+            message: if status.held { "paused by a user".into() } else { status.message.clone() },
+            paused_by_user: status.held,
             slots: status.slots,
             failures: status.failures,
             first_failure: status.first_failure.as_deref().map(UpdateFailure::from),
@@ -78,8 +96,14 @@ impl From<&skep_model::UpdateFailure> for UpdateFailure {
     }
 }
 
-impl From<&skep_model::JobRun> for JobStatus {
-    fn from(run: &skep_model::JobRun) -> Self {
-        Self { job_iteration: Version { index: run.iteration }, last_execution: rfc3339(run.started_at) }
+impl JobStatus {
+    /// None if the service is no job. Docker's client needs one also before the first run.
+    pub(crate) fn of(service: &skep_model::Service) -> Option<Self> {
+        let run = service.job.unwrap_or_default();
+        service.spec.mode.is_job().then(|| Self {
+            job_iteration: Version { index: run.iteration },
+            last_execution: rfc3339(run.started_at),
+            next_execution: crate::next_run(service),
+        })
     }
 }

@@ -12,11 +12,11 @@ use skep_model::{
 
 /// The newest format that this version reads and writes. Increase it when adding the first field or message
 /// that released versions do not know, and extend [`needed`] accordingly.
-pub const FORMAT: u32 = 5;
+pub const FORMAT: u32 = 6;
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS == 584,
+    STORED_FIELDS == 672,
     "a stored field was added: raise FORMAT if it is released, let `of_object` name the field, then correct this number"
 );
 /// The first format with the addresses and routes of hosts, unreachable nodes, and pools that can be changed.
@@ -58,6 +58,7 @@ fn of_object(object: &Object) -> (u32, &'static str) {
         Object::Service(service) => {
             let confined = !service.spec.task.container.apparmor.is_empty();
             let needs = [
+                (Cluster::FORMAT_RELEASES, sixth(service)),
                 (5, fifth(service)),
                 (3, confined.then_some("an option for AppArmor")),
                 (2, second(service)),
@@ -73,6 +74,10 @@ fn of_object(object: &Object) -> (u32, &'static str) {
         }
         Object::Cluster(cluster) => (received_format(cluster.format), "the swarm's new format"),
         Object::Volume(_) => (Cluster::FORMAT_VOLUMES, "the record of a volume"),
+        Object::StackRecord(_) => (Cluster::FORMAT_RELEASES, "the history of a stack"),
+        Object::Stack(stack) if stack.spec.release.is_some() => {
+            (Cluster::FORMAT_RELEASES, "a stack's x-skep key")
+        }
         // The specs in stacks and revisions are written together with their services.
         Object::Node(_)
         | Object::Stack(_)
@@ -84,6 +89,17 @@ fn of_object(object: &Object) -> (u32, &'static str) {
         | Object::Config(_)
         | Object::TaskRecord(_) => (1, ""),
     }
+}
+
+/// The part of a service that needs format 6, if any.
+fn sixth(service: &Service) -> Option<&'static str> {
+    let used = [
+        (service.spec.schedule.is_some(), "a schedule"),
+        (service.runs.is_some(), "running a job by hand"),
+        (!service.spec.pre_start.is_empty(), "pre_start"),
+        (service.update.as_ref().is_some_and(|update| update.held), "pausing an update"),
+    ];
+    used.into_iter().find(|(used, _)| *used).map(|(_, what)| what)
 }
 
 /// The service setting that needs format 5, if any.

@@ -19,6 +19,7 @@ mod network_mode;
 mod placement;
 mod port;
 mod process;
+mod release;
 mod resources;
 mod restart;
 mod rollout;

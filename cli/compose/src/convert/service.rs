@@ -11,6 +11,7 @@ use super::isolation::isolation;
 use super::network_mode::network_mode;
 use super::port::ports;
 use super::process::{logging, process};
+use super::release::release;
 use super::resources::Bounds;
 use super::restart::restart;
 use super::sharing::sharing;
@@ -52,6 +53,7 @@ pub(super) fn service(
     if let Some(entry) = find("deploy") {
         deploy(entry, &mut spec, out);
     }
+    release(&entries, &mut spec, caller, out);
     if spec.task.container.image.is_empty() && find("build").is_some_and(|entry| !entry.node.is_null()) {
         spec.task.container.image = image_name(caller, field.key);
     }

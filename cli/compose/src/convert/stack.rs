@@ -7,10 +7,12 @@ use super::content::Contents;
 use super::declared::Declared;
 use super::dependency::{run_awaited_once, warn_of_inactive};
 use super::network::Networks;
+use super::release::policy;
 use super::service::service;
 use super::validate;
 use super::volume_names::VolumeNames;
 use crate::caller::Caller;
+use crate::keys::EXTENSION;
 use crate::reader::{Field, Findings};
 use crate::resolve::Profiles;
 use crate::yaml::Node;
@@ -50,6 +52,7 @@ pub(crate) fn convert(root: &Node, profiles: &Profiles, caller: Caller<'_>, out:
             wanted.push((field, service(field, caller, (&mut declared, &names), out)));
         }
     }
+    spec.release = section(EXTENSION).and_then(|field| policy(field, out));
     run_awaited_once(&mut wanted, out);
     spec.services = wanted.into_iter().map(|(_, service)| service).collect();
     spec.services.sort_by(|one, other| one.name.cmp(&other.name));

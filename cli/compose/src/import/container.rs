@@ -105,7 +105,7 @@ fn isolation(spec: &mut Fields, out: &mut Section) {
 }
 
 /// Variables by their names. One without a value removes that of the image.
-fn environment(spec: &mut Fields) -> BTreeMap<String, Option<String>> {
+pub(super) fn environment(spec: &mut Fields) -> BTreeMap<String, Option<String>> {
     let split = |text: String| match text.split_once('=') {
         Some((name, value)) => (name.to_owned(), Some(value.to_owned())),
         None => (text, None),

@@ -1,10 +1,11 @@
 //! Writes a service of a stack file.
 
-use super::container::container;
+use super::container::{container, environment};
 use super::declared::Declared;
 use super::deploy::deploy;
 use super::fields::Fields;
-use super::section::{Section, Written, plain};
+use super::section::{Section, Written, duration, plain};
+use crate::keys::EXTENSION;
 use crate::yaml::Node;
 
 /// Writes a service from the spec that Docker's API shows. Returns its key and what it says.
@@ -25,6 +26,7 @@ pub(super) fn service(spec: &mut Fields, declared: &mut Declared<'_>) -> (String
     section.put("ports", spec.within("EndpointSpec", |endpoint| endpoint.each("Ports", port)));
     section.put("depends_on", dependencies(spec, declared));
     section.put("deploy", deploy(spec));
+    section.put(EXTENSION, extension(spec));
     declared.lost.extend(spec.left().iter().map(|left| format!("service {name}: {left}")));
     (key, section)
 }
@@ -95,4 +97,33 @@ fn dependencies(spec: &mut Fields, declared: &Declared<'_>) -> Section {
         all.put_always(declared.service(&name), settings);
     });
     all
+}
+
+/// Writes the steps and the schedule, which only Skep has.
+fn extension(spec: &mut Fields) -> Section {
+    let mut section = Section::default();
+    let steps = spec.each("PreStart", |step| {
+        let mut section = Section::default();
+        section.put("image", step.text("Image"));
+        section.put("entrypoint", step.words("Command"));
+        section.put("command", step.words("Args"));
+        section.put("user", step.text("User"));
+        section.put("working_dir", step.text("Dir"));
+        section.put("environment", environment(step));
+        section.put("privileged", step.is_true("Privileged"));
+        section.put("timeout", step.number("Timeout").map(duration));
+        section
+    });
+    section.put("pre_start", steps);
+    let schedule = spec.within("Schedule", |schedule| {
+        let mut section = Section::default();
+        section.put("cron", schedule.text("Cron"));
+        section.put("zone", schedule.text("Zone"));
+        section.put("overlap", schedule.text("Overlap"));
+        section.put("catch_up", schedule.number("CatchUp").map(duration));
+        section.put("timeout", schedule.number("Timeout").map(duration));
+        section
+    });
+    section.put("schedule", schedule);
+    section
 }

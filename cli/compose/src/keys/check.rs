@@ -1,7 +1,7 @@
 //! Compares a file with the list of known keys.
 
 use super::suggestion::nearest;
-use super::{Key, Shape, Use};
+use super::{EXTENSION, Key, Shape, Use};
 use crate::problem::Findings;
 use crate::yaml::{Kind, Node, join};
 
@@ -16,12 +16,21 @@ pub(crate) fn check(node: &Node, keys: &'static [Key], path: &str, out: &mut Fin
             }
         }
         Kind::Mapping(entries) => {
+            let is_own = path.split('.').enumerate().any(|(depth, key)| key == EXTENSION && depth != 1);
             for entry in entries {
                 let path = join(path, &entry.key);
                 let Some(key) = keys.iter().find(|key| key.name == entry.key) else {
                     // Keys that start with `x-` are extensions for other programs.
-                    if !entry.key.starts_with("x-") {
+                    if entry.key == EXTENSION {
+                        out.refuse(
+                            entry.at,
+                            &path,
+                            "cannot stand here: write it at the top of the file, or directly in a service",
+                        );
+                    } else if !entry.key.starts_with("x-") || is_own {
                         out.refuse(entry.at, &path, unknown(&entry.key, keys));
+                    } else if nearest(&entry.key, &[EXTENSION]).is_some() && entry.key.starts_with("x-sk") {
+                        out.warn(entry.at, &path, format!("has no effect: did you mean '{EXTENSION}'?"));
                     }
                     continue;
                 };

@@ -1,5 +1,6 @@
 //! The keys of a stack file, and of its networks, volumes, secrets and configs.
 
+use super::extension::{EXTENSION, OF_FILE};
 use super::service::SERVICE;
 use super::{Key, Shape, accepted, honoured, ignored, refused};
 
@@ -14,6 +15,7 @@ pub(crate) const FILE: &[Key] = &[
     honoured("configs", "Configs that services read").of(Shape::Named(CONFIG)),
     honoured("include", "Other projects whose services, networks, volumes, secrets and configs are added")
         .of(Shape::Keys(INCLUDE)),
+    honoured(EXTENSION, "Settings that only Skep has").of(Shape::Keys(OF_FILE)),
     ignored("models", "Skep runs no models"),
 ];
 

@@ -6,6 +6,7 @@
 //! file.rs        keys of a file, and of its networks, volumes, secrets and configs
 //! service.rs     keys of a service
 //! deploy.rs      keys of `deploy`
+//! extension.rs   keys below `x-skep`
 //! parts.rs       keys of items in a service's lists and mappings
 //! check.rs       compares a file with the list
 //! suggestion.rs  suggests the key that the user probably meant
@@ -13,6 +14,7 @@
 
 mod check;
 mod deploy;
+mod extension;
 mod file;
 mod key;
 mod parts;
@@ -22,6 +24,7 @@ mod suggestion;
 mod table_test;
 
 pub(crate) use check::{check, settle, switch};
+pub(crate) use extension::EXTENSION;
 pub(crate) use file::FILE;
 pub use suggestion::nearest;
 

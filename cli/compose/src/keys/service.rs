@@ -1,6 +1,7 @@
 //! The keys of a service.
 
 use super::deploy::DEPLOY;
+use super::extension::{EXTENSION, OF_SERVICE, STEP};
 use super::parts::{
     BUILD, CONTENT, DEPENDENCY, DEVICE, ENV_FILE, HEALTH, HOOK, LIMIT, LOGGING, MOUNT, PLACE, PORT,
 };
@@ -91,7 +92,8 @@ pub(super) const SERVICE: &[Key] = &[
         "With `skep up`, an alias on its networks; tasks are named after their service",
     ),
     honoured("links", "With `skep up`, `SERVICE:ALIAS` gives that service an alias on its networks"),
-    refused("pre_start", "Make each step a service, and await it with `service_completed_successfully`"),
+    honoured("pre_start", "Steps that run once for each new version, before its tasks").of(Shape::Keys(STEP)),
+    honoured(EXTENSION, "Settings that only Skep has").of(Shape::Keys(OF_SERVICE)),
     refused("volume_driver", "Set it under the top-level `volumes`"),
     ignored("expose", "Services on one network reach all ports of each other"),
     ignored("external_links", "Services on one network reach each other by name"),

@@ -109,9 +109,10 @@ fn takes_null(path: &[&str]) -> bool {
 fn is_whole(path: &[&str], base: &Node, over: &Node, dialect: Dialect) -> bool {
     match path {
         ["services", _, "command" | "entrypoint"] | ["services", _, "healthcheck", "test"] => true,
+        ["services", _, "x-skep", "pre_start"] => true,
         ["networks" | "volumes" | "secrets" | "configs", _]
         | ["services", _, "networks", _, "aliases"]
-        | ["services", _, "post_start" | "pre_stop"] => dialect == Dialect::Stack,
+        | ["services", _, "post_start" | "pre_stop" | "pre_start"] => dialect == Dialect::Stack,
         ["services", _, "ulimits", _] => dialect == Dialect::Compose,
         // Options belong to one driver.
         ["services", _, "logging"] => match (base.text_at("driver"), over.text_at("driver")) {

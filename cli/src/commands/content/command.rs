@@ -2,7 +2,7 @@
 
 use clap::Subcommand;
 
-use super::{Noun, create, inspect, ls, rm, update};
+use super::{Noun, create, inspect, ls, purge, rm, update};
 use crate::client::Client;
 use crate::failure::Failure;
 
@@ -16,6 +16,8 @@ pub(crate) enum Command {
     /// List secrets or configs.
     #[command(alias = "list")]
     Ls(ls::Ls),
+    /// Delete all earlier contents, so that no rollback brings them back.
+    Purge(purge::Purge),
     /// Remove one or more secrets or configs.
     #[command(alias = "remove")]
     Rm(rm::Rm),
@@ -29,6 +31,7 @@ impl Command {
             Self::Create(create) => create.run(noun, client).await,
             Self::Inspect(inspect) => inspect.run(noun, client).await,
             Self::Ls(ls) => ls.run(noun, client).await,
+            Self::Purge(purge) => purge.run(noun, client).await,
             Self::Rm(rm) => rm.run(noun, client).await,
             Self::Update(update) => update.run(noun, client).await,
         }

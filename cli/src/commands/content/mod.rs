@@ -5,6 +5,7 @@ mod create;
 mod inspect;
 mod ls;
 mod noun;
+mod purge;
 mod rm;
 mod update;
 

@@ -15,6 +15,7 @@ use crate::failure::Failure;
 pub(super) enum ServiceAction {
     Scale(u64),
     Restart,
+    Run,
     Image(String),
     RollBack,
 }
@@ -31,6 +32,7 @@ pub(super) async fn service(
     match action {
         ServiceAction::Scale(replicas) => service::set_replicas(&mut spec, replicas)?,
         ServiceAction::Restart => spec.task_template.force_update += 1,
+        ServiceAction::Run => path = Query::new(format!("/jobs/{}/run", service.id)),
         ServiceAction::Image(image) => spec = Box::pin(with_image(&client, spec, image)).await?,
         ServiceAction::RollBack => path = path.with("rollback", "previous"),
     }

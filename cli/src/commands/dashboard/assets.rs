@@ -29,7 +29,6 @@ const FILES: &[(&str, &str)] = files![
     "resources.js",
     "services.js",
     "settings.js",
-    "spec.js",
     "swarm.js",
     "tasks.js",
     "why.js",

@@ -44,9 +44,11 @@ pub(super) async fn plan(
     let Loaded { mut spec, warnings } = load(&name, &pasted.text)?;
     stack::pin(&client, &mut spec, ResolveImage::Always).await?;
     stack::keep_order(&client, &mut spec).await?;
-    let request = StackDeploy::new(&spec, pasted.prune);
+    let mut request = StackDeploy::new(&spec, pasted.prune);
+    let plan: StackPlan = client.post(uri.path(), &request).await?;
+    request.if_revision = Some(plan.base_revision);
     Ok(Json(Planned {
-        plan: client.post(uri.path(), &request).await?,
+        plan,
         warnings: warnings.iter().map(ToString::to_string).collect(),
         request: serde_json::to_string(&request).map_err(|error| Failure::Invalid(error.to_string()))?,
     }))

@@ -31,6 +31,7 @@ pub(super) fn router(client: Client, guard: Arc<Guard>, name: Option<String>) ->
         .route("/nodes/{id}", post(actions::node).delete(actions::remove))
         .route("/stacks/{name}", get(reads::pass).put(pasted::deploy).delete(actions::remove))
         .route("/stacks/{name}/file", get(stack_file::file))
+        .route("/stacks/{name}/history", get(reads::pass))
         .route("/stacks/{name}/logs", get(reads::stack_logs))
         .route("/stacks/{name}/plan", post(pasted::plan))
         .route("/tasks/{id}/shell", post(shell::open))

@@ -4,6 +4,7 @@ use clap::Subcommand;
 
 use super::{create, exec, inspect, logs, ls, ps, rebalance, restart, rm, rollback, scale, update};
 use crate::client::Client;
+use crate::commands::pause::{Of, Pause, Resume};
 use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
@@ -20,12 +21,16 @@ pub(crate) enum Command {
     /// List services.
     #[command(alias = "list")]
     Ls(ls::Ls),
+    /// Pause the update of a service.
+    Pause(Pause),
     /// List the tasks of one or more services.
     Ps(ps::Ps),
     /// Move tasks to spread services evenly over the nodes.
     Rebalance(rebalance::Rebalance),
     /// Restart the tasks of one or more services, one after the other.
     Restart(restart::Restart),
+    /// Continue the paused update of a service.
+    Resume(Resume),
     /// Remove one or more services.
     #[command(alias = "remove")]
     Rm(rm::Rm),
@@ -45,6 +50,8 @@ impl Command {
             Self::Inspect(inspect) => inspect.run(client).await,
             Self::Logs(logs) => logs.run(client).await,
             Self::Ls(ls) => ls.run(client).await,
+            Self::Pause(pause) => pause.run(Of::Service, client).await,
+            Self::Resume(resume) => resume.run(Of::Service, client).await,
             Self::Ps(ps) => ps.run(client).await,
             Self::Rebalance(rebalance) => rebalance.run(client).await,
             Self::Restart(restart) => restart.run(client).await,

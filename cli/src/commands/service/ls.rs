@@ -46,6 +46,9 @@ fn replicas(service: &Service) -> String {
     let status = service.service_status.unwrap_or_default();
     let count = format!("{}/{}", status.running_tasks, status.desired_tasks);
     let mode = service.spec.mode.as_ref();
+    if service.spec.schedule.is_some() && status.desired_tasks == 0 {
+        return format!("{count} (scheduled)");
+    }
     if let Some(job) = mode.and_then(|mode| mode.replicated_job.as_ref()) {
         let total = job.total_completions.unwrap_or_default();
         return format!("{count} ({}/{total} completed)", status.completed_tasks);

@@ -2,8 +2,9 @@
 
 use clap::Subcommand;
 
-use super::{config, deploy, import, ls, ps, rm, services};
+use super::{config, deploy, diff, history, import, ls, ps, rm, rollback, services};
 use crate::client::Client;
+use crate::commands::pause::{Of, Pause, Resume};
 use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
@@ -14,16 +15,28 @@ pub(crate) enum Command {
     /// Deploy a new stack or update an existing one.
     #[command(visible_alias = "up")]
     Deploy(deploy::Deploy),
+    /// Show the differences between two revisions of a stack.
+    Diff(diff::Diff),
+    /// List the revisions of a stack.
+    History(history::History),
     /// Write stack files from the services of a running Docker Swarm.
     Import(import::Import),
     /// List stacks.
     #[command(alias = "list")]
     Ls(ls::Ls),
+    /// Pause the updates of a stack's services.
+    Pause(Pause),
+    /// Show what a deployment would change, and change nothing.
+    Plan(deploy::Deploy),
     /// List the tasks of a stack.
     Ps(ps::Ps),
+    /// Continue the paused updates of a stack's services.
+    Resume(Resume),
     /// Remove one or more stacks.
     #[command(aliases = ["remove", "down"])]
     Rm(rm::Rm),
+    /// Return a whole stack to an earlier revision.
+    Rollback(rollback::Rollback),
     /// List the services of a stack.
     Services(services::Services),
 }
@@ -33,6 +46,12 @@ impl Command {
         match self {
             Self::Config(config) => config.run(),
             Self::Deploy(deploy) => deploy.run(client).await,
+            Self::Diff(diff) => diff.run(client).await,
+            Self::History(history) => history.run(client).await,
+            Self::Pause(pause) => pause.run(Of::Stack, client).await,
+            Self::Plan(deploy) => deploy.plan(client).await,
+            Self::Resume(resume) => resume.run(Of::Stack, client).await,
+            Self::Rollback(rollback) => rollback.run(client).await,
             Self::Import(import) => import.run().await,
             Self::Ls(ls) => ls.run(client).await,
             Self::Ps(ps) => ps.run(client).await,

@@ -9,8 +9,9 @@ use skep_compose::{HostPath, StackBuild};
 use skep_model::StackSpec;
 use skep_rest::{StackDeploy, StackDeployed};
 
-use super::{ComposeFile, deployed, exposed, host_paths, images};
-use crate::client::{Client, Query};
+use super::{ComposeFile, ReleaseFlags, deployed, exposed, host_paths, images, plan};
+use crate::client::Client;
+use crate::commands::names::stack_path;
 use crate::commands::{duration, image};
 use crate::failure::Failure;
 use crate::output;
@@ -43,6 +44,8 @@ pub(crate) struct Deploy {
     /// Maximum time to wait for the services.
     #[arg(long, value_name = "DURATION", value_parser = duration, default_value = "5m")]
     timeout: Duration,
+    #[command(flatten)]
+    release: ReleaseFlags,
     /// Name of the stack.
     stack: String,
 }
@@ -77,16 +80,24 @@ pub(crate) struct Deployment {
     pub(crate) resolve_image: ResolveImage,
     /// Whether to send the user's registry logins to the nodes.
     pub(crate) with_registry_auth: bool,
+    pub(crate) release: ReleaseFlags,
 }
 
 impl Deploy {
+    /// `skep stack plan`.
+    pub(crate) async fn plan(mut self, client: &Client) -> Result<(), Failure> {
+        self.release.dry_run = true;
+        self.run(client).await
+    }
+
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        self.release.check()?;
         let file = ComposeFile::read_all(&self.compose_file)?;
         let spec = file.spec(&self.stack)?;
         // An image that has a name may have been built and pushed before.
         let mut builds = file.builds(&self.stack)?;
         builds.retain(|build| self.build || !build.is_named);
-        let Self { prune, detach, quiet, timeout, resolve_image, with_registry_auth, .. } = self;
+        let Self { prune, detach, quiet, timeout, resolve_image, with_registry_auth, release, .. } = self;
         let announce = !quiet;
         let deployment = Deployment {
             spec,
@@ -99,33 +110,45 @@ impl Deploy {
             announce,
             resolve_image,
             with_registry_auth,
+            release,
         };
         deploy(client, deployment).await
     }
 }
 
-/// Deploys the stack, prints what changed, and waits until it runs.
+/// Deploys the stack, prints what changed, and waits until it runs. A dry run builds the images too, because only that
+/// shows whether they change.
 pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<(), Failure> {
-    let Deployment { mut spec, builds, prune, detach, quiet, timeout, announce, .. } = deployment;
+    let Deployment { mut spec, builds, prune, detach, quiet, timeout, announce, release, .. } = deployment;
     let (resolve_image, with_registry_auth) = (deployment.resolve_image, deployment.with_registry_auth);
     for build in &builds {
-        image::build_for_stack(client, build, quiet).await?;
+        image::build_for_stack(client, build, quiet || release.dry_run).await?;
     }
     images::pin(client, &mut spec, resolve_image).await?;
     deployed::keep_order(client, &mut spec).await?;
+    let request = StackDeploy {
+        registry_logins: if with_registry_auth { images::logins(&spec)? } else { BTreeMap::new() },
+        message: release.message.unwrap_or_default(),
+        if_revision: release.if_revision,
+        ..StackDeploy::new(&spec, prune)
+    };
+    let path = stack_path(&spec.name);
+    if release.dry_run {
+        return plan::show(client, &path, &request, &release.plan).await;
+    }
     host_paths::create(client, &spec, &deployment.host_paths, quiet).await?;
-    let registry_logins = if with_registry_auth { images::logins(&spec)? } else { BTreeMap::new() };
     let mut goal = Goal::stack(client, &spec.name, timeout, quiet).await?;
     let before = if announce { exposed::read(client, &spec.name).await? } else { Vec::new() };
-    let path = Query::new(format!("/stacks/{}", Query::segment(&spec.name)));
-    let done: StackDeployed =
-        client.put(path.as_str(), &StackDeploy { registry_logins, ..StackDeploy::new(&spec, prune) }).await?;
+    let done: StackDeployed = client.put(&path, &request).await?;
     done.warnings.iter().for_each(|warning| output::warning(&format!("WARNING: {warning}")));
     if !quiet {
         report(&done)?;
     }
     if !done.networks.is_empty() {
         crate::commands::swarm_warnings::warn_of_overlaps(client).await?;
+    }
+    if spec.release.is_some() && [&done.created, &done.updated].iter().any(|names| !names.is_empty()) {
+        goal.follow_revision(&spec.name, done.revision);
     }
     goal.leave_out(done.kept);
     if announce {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use skep_image::Reference;
-use skep_model::StackSpec;
+use skep_model::{ServiceSpec, StackSpec};
 use skep_rest::AuthConfig;
 
 use super::deploy::ResolveImage;
@@ -29,6 +29,7 @@ pub(crate) async fn pin(client: &Client, stack: &mut StackSpec, when: ResolveIma
         let same = present
             .get(&spec.name)
             .filter(|before| before.labels.get(IMAGE_LABEL) == spec.labels.get(IMAGE_LABEL));
+        pin_steps(&mut pins, spec, present.get(&spec.name), when).await?;
         let asked = same.is_none() || when == ResolveImage::Always;
         if asked && pins.pin(spec).await? {
             continue;
@@ -37,6 +38,31 @@ pub(crate) async fn pin(client: &Client, stack: &mut StackSpec, when: ResolveIma
         if let Some(before) = same {
             spec.task.container.image.clone_from(&before.task.container.image);
             spec.task.placement.platforms.clone_from(&before.task.placement.platforms);
+        }
+    }
+    Ok(())
+}
+
+async fn pin_steps(
+    pins: &mut Pins<'_>,
+    spec: &mut ServiceSpec,
+    before: Option<&ServiceSpec>,
+    when: ResolveImage,
+) -> Result<(), Failure> {
+    let tag = |image: &str| {
+        image.split('@').next().and_then(|name| name.parse::<Reference>().ok()).map(|name| name.canonical())
+    };
+    for step in spec.pre_start.iter_mut().filter(|step| !step.image.is_empty() && !step.image.contains('@')) {
+        let known = before
+            .into_iter()
+            .flat_map(|before| &before.pre_start)
+            .find(|known| tag(&known.image) == tag(&step.image));
+        let mut own = ServiceSpec::default();
+        own.task.container.image.clone_from(&step.image);
+        if (known.is_none() || when == ResolveImage::Always) && pins.pin(&mut own).await? {
+            step.image = own.task.container.image;
+        } else if let Some(known) = known {
+            step.image.clone_from(&known.image);
         }
     }
     Ok(())

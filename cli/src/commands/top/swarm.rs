@@ -148,7 +148,7 @@ fn urgency(service: &ServiceOverview) -> Urgency {
     let is_busy = service.job.as_ref().is_some_and(|job| job.state == "running");
     match service.state.as_str() {
         "failing" | "paused" => Urgency::Failing,
-        "rolled back" | "data left behind" => Urgency::Impaired,
+        "rolled back" | "data left behind" | "missed" => Urgency::Impaired,
         "waiting" if service.running == 0 && !is_busy => Urgency::Impaired,
         _ => Urgency::Normal,
     }
@@ -160,6 +160,7 @@ fn note(service: &ServiceOverview) -> String {
         ("updating", _) => {
             format!("{} of {} tasks updated; {}", service.up_to_date, service.desired, service.reason)
         }
+        ("ok", Some(job)) if !job.schedule.is_empty() => service.reason.clone(),
         ("ok", Some(job)) => format!("job, ended {}", ago(job.ended_at.unwrap_or(job.started_at))),
         (_, Some(job)) if job.state == "running" => format!("job, started {}", ago(job.started_at)),
         ("ok", None) => String::new(),

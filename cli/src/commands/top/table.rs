@@ -105,7 +105,7 @@ impl Column {
 
     fn style(self, row: &Row) -> Style {
         match (self, row.state.as_str()) {
-            (Self::State, "ok" | "ready" | "running" | "complete") => Style::new(),
+            (Self::State, "ok" | "ready" | "running" | "complete" | "scheduled") => Style::new(),
             (Self::State, "failing" | "failed" | "rejected" | "restarting" | "paused" | "down") => {
                 Style::new().red()
             }

@@ -123,6 +123,8 @@ impl World {
             previous_spec: None,
             update: None,
             job: None,
+            runs: None,
+            pre_start: None,
             rebalance: Vec::new(),
             registry_login: Content::default(),
             endpoint: ServiceEndpoint::default(),

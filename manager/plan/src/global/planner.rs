@@ -37,7 +37,9 @@ impl Reconciler for Global {
         let mut targets: BTreeMap<(&[String], &[Platform]), Target> = BTreeMap::new();
         let mut plan = Plan::default();
         let mut uneven: Vec<(u32, &Arc<Service>)> = Vec::new();
-        for service in view.services().filter(|service| service.spec.mode.is_global()) {
+        for service in
+            view.services().filter(|service| service.spec.mode.is_global() && !service.is_between_runs())
+        {
             if let Some(nodes) = changed.as_ref().filter(|_| service.meta.version <= settled) {
                 plan_nodes(view, now, service, nodes, &mut plan);
                 continue;

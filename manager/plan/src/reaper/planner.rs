@@ -11,7 +11,7 @@ use crate::reconciler::{Plan, Reconciler};
 /// Deletes:
 /// - ended tasks that were to be removed
 /// - the oldest ended tasks of a slot above the history limit
-/// - specs that no task refers to any more
+/// - specs that no task and no revision of a stack refers to any more
 /// - removed networks that are no longer in use
 /// - attachments of removed nodes
 ///
@@ -33,6 +33,7 @@ impl Reconciler for Reaper {
             Kind::Cluster,
             Kind::Node,
             Kind::Attachment,
+            Kind::StackRecord,
         ]
     }
 
@@ -59,7 +60,7 @@ fn reap_revisions(view: &View, settled: u64, plan: &mut Plan) {
     for revision in revisions {
         let (service, version) = (revision.service, revision.spec_version);
         let current = view.service(service).is_some_and(|service| service.spec_version == version);
-        if !current && !view.names_version(service, version) {
+        if !current && !view.names_version(service, version) && !view.is_recorded(service, version) {
             let key = ObjectKey::ServiceRevision((service, version));
             plan.group([Change::Remove { key, version: revision.meta.version }]);
         }

@@ -1,5 +1,5 @@
-//! Checks whether the services that a service depends on are ready (`depends_on`). Until then, the scheduler
-//! gives the service's tasks no node.
+//! Checks whether a service's `pre_start` steps have succeeded, and the services that it depends on are ready
+//! (`depends_on`). Until then, the scheduler gives the service's tasks no node.
 
 use std::sync::Arc;
 
@@ -15,6 +15,10 @@ use crate::update::{Staleness, is_interchangeable};
 /// because of another service that has a problem at that moment, and one failure could spread to all
 /// dependent services.
 pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &ServiceSpec) -> Option<Text> {
+    let steps = view.service(service).and_then(|service| service.pre_start.as_deref());
+    if let Some(steps) = steps.filter(|it| it.holds_tasks && !it.has_succeeded() && version >= it.version) {
+        return Some(steps.to_string().into());
+    }
     if spec.depends_on.is_empty() {
         return None;
     }

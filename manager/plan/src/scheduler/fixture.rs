@@ -145,6 +145,8 @@ pub(crate) fn service(id: ServiceId, spec_version: u64, spec: Arc<ServiceSpec>) 
         previous_spec: None,
         update: None,
         job: None,
+        runs: None,
+        pre_start: None,
         rebalance: Vec::new(),
         registry_login: Content::default(),
         endpoint: ServiceEndpoint::default(),

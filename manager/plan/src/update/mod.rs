@@ -26,4 +26,4 @@ mod verdict;
 pub use fallback::fallback;
 pub use planner::Updater;
 pub use staleness::Staleness;
-pub(crate) use staleness::{holds_spec, is_interchangeable};
+pub(crate) use staleness::{holds_spec, is_interchangeable, is_possible};

@@ -53,7 +53,7 @@ impl<'a> Staleness<'a> {
 }
 
 /// Whether any wanted task of the service might be stale. This looks at specs and nodes, not at each task.
-pub(super) fn is_possible(view: &View, service: &Service) -> bool {
+pub(crate) fn is_possible(view: &View, service: &Service) -> bool {
     let mut moved = false;
     for (version, _) in view.wanted_versions(service.id) {
         match difference(view, service, version) {

@@ -52,7 +52,7 @@ pub(super) fn plan_service(
     let config = config_of(service, status.state);
     let results = results(view, service, (&staleness, &slots), watch_time(&config));
     let overlap = Overlap::of(view, service, &config, leading_since);
-    if let Some(failed) = verdict::tally(&mut status, &config, &results) {
+    if let Some(failed) = verdict::tally(service, &mut status, &config, &results) {
         plan.group(verdict::act(view, service, status, &config, failed, now));
         let why = "the update stopped before this task took over, so the previous task stays";
         slots.iter().for_each(|slot| slot.call_off(now, overlap, why, plan));
@@ -154,6 +154,9 @@ fn go_on(view: &View, now: Timestamp, service: &Service, rollout: &Rollout<'_, '
     let workers =
         free_workers(&UpdateConfig { delay: config.delay.max(overlap.proof), ..*config }, results, now, plan);
     slots.iter().for_each(|slot| slot.retire(now, overlap, plan));
+    if service.update.as_ref().is_some_and(|update| update.held) {
+        return;
+    }
     let mut due: Vec<(Urgency, &Slot<'_>)> =
         slots.iter().filter(|slot| slot.is_due()).map(|slot| (slot.urgency(), slot)).collect();
     let beside = slots.iter().any(|slot| !slot.stale.is_empty() && !slot.fresh.is_empty());
@@ -195,8 +198,11 @@ fn most_at_once(config: &UpdateConfig) -> usize {
 }
 
 fn config_of(service: &Service, state: UpdateState) -> UpdateConfig {
-    let config = if state.is_rollback() { service.spec.rollback } else { service.spec.update };
-    config.unwrap_or_default()
+    let update = service.spec.update.unwrap_or_default();
+    // A service that must not go down for an update must not for the way back either.
+    let rollback =
+        || service.spec.rollback.unwrap_or(UpdateConfig { order: update.order, ..UpdateConfig::default() });
+    if state.is_rollback() { rollback() } else { update }
 }
 
 /// How long a task is watched. If the delay between slots is longer than the monitor time, it is watched
@@ -248,7 +254,7 @@ fn conclude(
         true => (UpdateState::RollbackCompleted, "rollback completed"),
         false => (UpdateState::Completed, "update completed"),
     };
-    status.state = state;
+    (status.state, status.held) = (state, false);
     status.message = message.into();
     status.completed_at = Some(now);
 }

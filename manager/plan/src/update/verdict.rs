@@ -1,7 +1,5 @@
 //! Decides what to do when tasks fail during an update.
 
-use std::sync::Arc;
-
 use skep_model::{
     Change, FailureAction, Service, Task, Timestamp, UpdateConfig, UpdateFailure, UpdateState, UpdateStatus,
 };
@@ -12,12 +10,17 @@ use super::fallback::fallback;
 use super::slot_result::SlotResult;
 use crate::obstacles::{missing, taken_port};
 
-/// Counts the failures. If there are too many to continue, returns the first failed task.
-pub(super) fn tally<'a>(
+/// Counts the failures. If there are too many to continue, returns the first one. A failed `pre_start` step always is.
+pub(super) fn tally(
+    service: &Service,
     status: &mut UpdateStatus,
     config: &UpdateConfig,
-    results: &[SlotResult<'a>],
-) -> Option<&'a Arc<Task>> {
+    results: &[SlotResult<'_>],
+) -> Option<String> {
+    if let Some(steps) = service.failed_steps().filter(|steps| steps.holds_tasks) {
+        status.first_failure.clone_from(&steps.failure);
+        return Some(format!("because {steps}"));
+    }
     let failed = results.iter().filter_map(|result| result.failure);
     let first = failed.clone().min_by_key(|task| (task.status.at, task.id))?;
     let count = u32::try_from(failed.count()).unwrap_or(u32::MAX);
@@ -28,7 +31,8 @@ pub(super) fn tally<'a>(
     status.failures = status.failures.max(count);
     let share = u64::from(status.failures) * 1_000_000;
     let too_many = share > u64::from(config.max_failure_ppm) * u64::from(status.slots);
-    (too_many && config.failure_action != FailureAction::Continue).then_some(first)
+    (too_many && config.failure_action != FailureAction::Continue)
+        .then(|| format!("due to failure or early termination of task {}: {}", first.id, reason(first)))
 }
 
 /// Returns the changes that pause the update or start a rollback to the previous spec.
@@ -37,10 +41,9 @@ pub(super) fn act(
     service: &Service,
     mut status: UpdateStatus,
     config: &UpdateConfig,
-    task: &Task,
+    mut because: String,
     now: Timestamp,
 ) -> Vec<Change> {
-    let mut because = format!("due to failure or early termination of task {}: {}", task.id, reason(task));
     // A rollback is never rolled back.
     let back = config.failure_action == FailureAction::Rollback && !status.state.is_rollback();
     let previous = back.then(|| fallback(view, service)).flatten();
@@ -50,24 +53,18 @@ pub(super) fn act(
     if let Some(obstacle) = obstacle {
         because += &format!("; it cannot be rolled back, because {obstacle}");
     } else if let Some(spec) = previous {
-        let (next, revision) = service.with_spec(Arc::new(spec), now);
-        let update = UpdateStatus {
-            state: UpdateState::RollbackStarted,
-            started_at: now,
-            message: format!("update rolled back {because}"),
-            // This is the reason for the rollback. A failure during the rollback replaces it.
-            first_failure: status.first_failure,
-            ..UpdateStatus::default()
-        };
+        let (mut next, revision) = service.rolled_back_to(spec, format!("update rolled back {because}"), now);
+        // This is the reason for the rollback. A failure during the rollback replaces it.
+        next.update.iter_mut().for_each(|update| update.first_failure.clone_from(&status.first_failure));
         // There is no previous spec any more, because the failed one is not worth going back to.
-        let next = Service { previous_spec: None, update: Some(Box::new(update)), ..next };
+        next.previous_spec = None;
         return vec![Change::Update(next.into()), Change::Create(revision.into())];
     }
     let (state, what) = match status.state.is_rollback() {
         true => (UpdateState::RollbackPaused, "rollback"),
         false => (UpdateState::Paused, "update"),
     };
-    status.state = state;
+    (status.state, status.held) = (state, false);
     status.completed_at = Some(now);
     status.message = format!("{what} paused {because}");
     vec![Change::Update(Service { update: Some(Box::new(status)), ..service.clone() }.into())]

@@ -17,4 +17,5 @@ mod writers;
 
 pub(crate) use home::{Home, binds, has, holds_data, home_of};
 pub use records::VolumeRecords;
+pub(crate) use records::first_records;
 pub(crate) use writers::stopping_writer;

@@ -85,6 +85,28 @@ fn recorded(view: &View, task: &Task, now: Timestamp) -> Vec<Change> {
     spec.binding_volumes(task.service, task.slot).into_iter().filter_map(change).collect()
 }
 
+/// The records for those volumes of a service's first slot that have none, and that the task of a step has mounted.
+pub(crate) fn first_records(view: &View, service: &Service, task: &Task, now: Timestamp) -> Vec<Change> {
+    let Some(node) = task.node.and_then(|id| view.node(id)).filter(|_| !service.spec.mode.is_global()) else {
+        return Vec::new();
+    };
+    let mounted = view.task_spec(task).map(|spec| spec.binding_volumes(task.service, 1)).unwrap_or_default();
+    let record = |name: String| Volume {
+        id: Volume::id_of(&service.spec.name, 1, &name),
+        meta: Meta::default(),
+        name,
+        service: service.spec.name.clone(),
+        slot: 1,
+        node: node.id,
+        hostname: node.description.hostname.clone(),
+        task: task.id,
+        since: now,
+        left: None,
+    };
+    let new = mounted.into_iter().filter(|name| view.slot_volume(&service.spec.name, 1, name).is_none());
+    new.map(|name| Change::Create(record(name).into())).collect()
+}
+
 /// The hostname of another node on which this slot, or another service, has written the volume more recently.
 fn newer_copy(view: &View, task: &Task, node: &Node, name: &str, now: Timestamp) -> Option<String> {
     let service = &view.task_spec(task)?.name;

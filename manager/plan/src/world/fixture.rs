@@ -46,7 +46,7 @@ impl World {
             join_tokens: JoinTokens::default(),
             epoch: 0,
             unlock_key: skep_model::UnlockKey::default(),
-            format: Cluster::FORMAT_VOLUMES,
+            format: Cluster::FORMAT_RELEASES,
         };
         // Large enough for many tasks, as in a real swarm.
         let subnet = "10.255.0.0/16".parse().ok();
@@ -191,15 +191,7 @@ pub(super) fn is_to_run(task: &Task) -> bool {
 }
 
 pub(super) fn network(id: u128, spec: NetworkSpec) -> Network {
-    Network {
-        id: NetworkId::new(id),
-        meta: Meta::default(),
-        spec,
-        subnet: None,
-        subnet6: None,
-        address_cursor: 0,
-        removing: false,
-    }
+    Network::new(NetworkId::new(id), spec)
 }
 
 pub(super) fn spec(replicas: u64) -> ServiceSpec {

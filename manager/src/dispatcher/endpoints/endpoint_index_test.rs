@@ -82,6 +82,8 @@ pub(super) fn service(id: u128, networks: &[u128], port: u16) -> Service {
         previous_spec: None,
         update: None,
         job: None,
+        runs: None,
+        pre_start: None,
         rebalance: Vec::new(),
         registry_login: Content::default(),
         endpoint: ServiceEndpoint { ports, ..ServiceEndpoint::default() },

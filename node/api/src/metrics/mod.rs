@@ -3,6 +3,7 @@
 //! Names that begin with `engine_` or `swarm_` are those of dockerd, with its labels.
 
 mod node;
+mod releases;
 mod server;
 mod sheet;
 mod swarm;

@@ -19,6 +19,7 @@ pub(super) fn all(sheet: &mut Sheet, host: &dyn Host, led: bool) {
     sheet.gauge("skep_raft_has_leader", "1 if this manager reaches a leader with a majority.", led.into());
     objects(sheet, &view);
     services(sheet, &view);
+    super::releases::all(sheet, &view);
     let Some((state, delays)) = host.manager_figures() else { return };
     raft(sheet, &view, &state);
     if let Some(Delays { sum, counts }) = delays {
@@ -74,10 +75,10 @@ fn services(sheet: &mut Sheet, view: &View) {
         view.task_counts(service.id).unplaced.into()
     });
     add("skep_service_update_running", "1 during an update or rollback.", &|service, _| {
-        service.update.as_ref().is_some_and(|update| update.state.is_running()).into()
+        service.update.as_ref().is_some_and(|update| update.shown_state().is_running()).into()
     });
     add("skep_service_update_paused", "1 if an update or rollback is paused.", &|service, _| {
-        service.update.as_ref().is_some_and(|update| update.state.is_paused()).into()
+        service.update.as_ref().is_some_and(|update| update.shown_state().is_paused()).into()
     });
 }
 

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::{Path, State};
-use skep_model::{NetworkTarget, ServiceId, ServiceSpec, Timestamp};
+use skep_model::{ServiceId, ServiceSpec, Timestamp};
 use skep_rest::{Release, ServiceDetails, SpecChange};
 use skep_store::View;
 
 use super::rows::seconds;
 use crate::api::Api;
+use crate::plan::{changes, settings, with_names};
 use crate::refusal::Refusal;
 
 /// `GET /overview/services/{id}`.
@@ -20,15 +21,23 @@ pub(crate) async fn details(
     let view = api.managing()?.view();
     let service = view.find_service(&reference)?;
     let mut releases = known(&view, |id| id == service.id);
+    let mut before: Option<ServiceSpec> = None;
     for release in &mut releases {
         // A revision has the number of replicas of its time, which is no part of a release.
         let revision = view.revision(service.id, release.version);
-        let spec = revision.map(|revision| ServiceSpec::clone(&revision.spec).scaled_like(&service.spec));
-        release.spec = spec.map(|spec| with_names(&view, &spec));
+        let spec = revision.map(|revision| with_names(&view, &revision.spec).scaled_like(&service.spec));
+        release.changes =
+            before.as_ref().zip(spec.as_ref()).map(|(before, spec)| changes(&view, Some(before), spec));
+        release.spec = spec.as_ref().map(Into::into);
+        before = spec;
     }
+    let (spec, rollback) =
+        (with_names(&view, &service.spec), service.rollback_spec().map(|spec| with_names(&view, &spec)));
     Ok(Json(ServiceDetails {
-        spec: with_names(&view, &service.spec),
-        rollback: service.rollback_spec().map(|spec| with_names(&view, &spec)),
+        spec: (&spec).into(),
+        settings: settings(&spec),
+        rollback: rollback.as_ref().map(Into::into),
+        rollback_changes: rollback.map(|rollback| changes(&view, Some(&spec), &rollback)).unwrap_or_default(),
         releases,
     }))
 }
@@ -41,7 +50,7 @@ pub(crate) async fn releases(State(api): State<Api>) -> Result<Json<Vec<Release>
 
 /// The service with this name in two views.
 pub(crate) fn spec_change(before: &View, after: &View, name: &str) -> SpecChange {
-    let spec = |view: &View| view.service_named(name).map(|service| with_names(view, &service.spec));
+    let spec = |view: &View| view.service_named(name).map(|service| shown(view, &service.spec));
     SpecChange { before: spec(before), after: spec(after) }
 }
 
@@ -61,19 +70,11 @@ fn known(view: &View, is_wanted: impl Fn(ServiceId) -> bool) -> Vec<Release> {
         at: seconds(at),
         image: image.clone(),
         spec: None,
+        changes: None,
     });
     all.collect()
 }
 
-/// Ids mean nothing to a reader, and those of new objects differ from one plan to the next.
-fn with_names(view: &View, spec: &ServiceSpec) -> skep_rest::ServiceSpec {
-    let mut spec = spec.clone();
-    for attachment in &mut spec.task.networks {
-        if let Some(network) = attachment.target.id().and_then(|id| view.network(id)) {
-            attachment.target = NetworkTarget::Name(network.spec.name.clone());
-        }
-    }
-    spec.task.container.secrets.iter_mut().for_each(|secret| secret.id = None);
-    spec.task.container.configs.iter_mut().for_each(|config| config.id = None);
-    (&spec).into()
+fn shown(view: &View, spec: &ServiceSpec) -> skep_rest::ServiceSpec {
+    (&with_names(view, spec)).into()
 }

@@ -55,6 +55,10 @@ pub(super) fn node(node: &Node, leader: Option<NodeId>) -> NodeOverview {
 pub(crate) fn counts(view: &View, service: &Service) -> (u64, u64) {
     let status = status(view, service);
     match service.spec.mode {
+        // Alerts compare the two numbers, and nothing is missing.
+        _ if service.is_between_runs() && service.spec.schedule.is_some() => {
+            (status.completed_tasks, status.completed_tasks)
+        }
         ServiceMode::Replicated { .. } | ServiceMode::Global => (status.running_tasks, status.desired_tasks),
         ServiceMode::ReplicatedJob { total_completions, .. } => (status.completed_tasks, total_completions),
         ServiceMode::GlobalJob => (status.completed_tasks, status.completed_tasks + status.desired_tasks),
@@ -116,9 +120,11 @@ fn next_batch(view: &View, service: &Service, tasks: &Tasks, now: Timestamp) -> 
 
 /// `state` is that of the service, which calls a job `waiting` until it is complete.
 fn job(view: &View, service: &Service, state: &str) -> Option<JobOverview> {
-    let run = service.job?;
+    let run = service.spec.mode.is_job().then(|| service.job.unwrap_or_default())?;
+    let schedule = service.spec.schedule.as_ref();
     let wanted = || view.wanted_tasks(service.id);
     let state = match state {
+        "ok" if schedule.is_some() => "scheduled",
         "ok" => "complete",
         "waiting" if wanted().any(|task| task.is_given() && !task.status.state.is_ended()) => "running",
         other => other,
@@ -126,7 +132,9 @@ fn job(view: &View, service: &Service, state: &str) -> Option<JobOverview> {
     let is_over = wanted().all(|task| task.status.state.is_ended());
     Some(JobOverview {
         state: state.into(),
-        run: run.iteration + 1,
+        run: service.job.map_or(0, |run| run.iteration + 1),
+        schedule: schedule.map(ToString::to_string).unwrap_or_default(),
+        next_at: schedule.and(service.runs.as_ref()).map(|runs| seconds(runs.next_at)),
         started_at: seconds(run.started_at),
         ended_at: wanted().map(|task| seconds(task.status.at)).max().filter(|_| is_over),
     })

@@ -5,7 +5,7 @@ use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use skep_manager::ContentKind;
 use skep_model::{self as model, ConfigId, SecretId};
-use skep_rest::{ContentCreated, ContentObject, ContentRotate, ContentRotated, ContentSpec};
+use skep_rest::{ContentCreated, ContentObject, ContentPurged, ContentRotate, ContentRotated, ContentSpec};
 
 use super::service_change::version;
 use crate::api::Api;
@@ -103,6 +103,15 @@ pub(crate) async fn rotate<I: ContentJson>(
     let control = api.reading().await?.control;
     let done = control.rotate_content::<I>(&reference, version, request.content()?).await?;
     Ok(Json(ContentRotated { content_version: done.version, services: done.services }))
+}
+
+/// `POST /secrets/{id}/purge` and `POST /configs/{id}/purge`: deletes all contents but the current one. Docker has no such
+/// call.
+pub(crate) async fn purge<I: ContentJson>(
+    State(api): State<Api>,
+    Path(reference): Path<String>,
+) -> Result<Json<ContentPurged>, Refusal> {
+    Ok(Json(ContentPurged { versions: api.reading().await?.control.purge_content::<I>(&reference).await? }))
 }
 
 /// `DELETE /secrets/{id}` and `DELETE /configs/{id}`.

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::{Path, State};
-use skep_model::{ServiceMode, TaskState, UpdateConfig, limits};
-use skep_rest::{Service, ServiceSpec, ServiceStatus};
+use skep_model::{PreStart, ServiceMode, TaskState, UpdateConfig, limits};
+use skep_rest::{PreStartStatus, Service, ServiceSpec, ServiceStatus};
 use skep_store::View;
 
 use super::task::lost_node;
@@ -45,20 +45,22 @@ pub(crate) async fn inspect(
     let service = view.find_service(&reference)?;
     let mut shown = shown(&view, service);
     if params.flag("insertDefaults") {
-        insert_defaults(&mut shown.spec, service.spec.mode);
+        insert_defaults(&mut shown.spec, &service.spec);
     }
     Ok(Json(shown))
 }
 
 /// Writes out the settings that a spec leaves to their defaults.
-fn insert_defaults(spec: &mut ServiceSpec, mode: ServiceMode) {
+fn insert_defaults(spec: &mut ServiceSpec, stored: &skep_model::ServiceSpec) {
     let container = &mut spec.task_template.container_spec;
     container.stop_grace_period.get_or_insert(limits::STOP_GRACE_DEFAULT.as_secs() * 1_000_000_000);
     container.dns_config.get_or_insert_default();
     // A job with these settings would be refused if it were sent back.
-    for config in [&mut spec.update_config, &mut spec.rollback_config].into_iter().filter(|_| !mode.is_job())
-    {
-        config.get_or_insert_with(|| (&UpdateConfig::default()).into());
+    if !stored.mode.is_job() {
+        let update = stored.update.unwrap_or_default();
+        spec.update_config.get_or_insert_with(|| (&update).into());
+        spec.rollback_config
+            .get_or_insert_with(|| (&UpdateConfig { order: update.order, ..UpdateConfig::default() }).into());
     }
 }
 
@@ -70,7 +72,27 @@ fn shown(view: &View, service: &skep_model::Service) -> Service {
             vip.addr = format!("{}/{}", vip.addr, subnet.prefix_bits);
         }
     }
+    shown.pre_start_status = service.pre_start.as_deref().map(|steps| steps_status(view, service, steps));
     shown
+}
+
+fn steps_status(view: &View, service: &skep_model::Service, steps: &PreStart) -> PreStartStatus {
+    let own = view.service_tasks(service.id.steps()).filter(|task| task.spec_version >= steps.version_of(0));
+    let (mut started, waiting): (Vec<_>, Vec<_>) =
+        own.partition(|task| task.status.state >= TaskState::Running);
+    started.sort_by_key(|task| task.spec_version);
+    let why =
+        waiting.iter().map(|task| &task.status.error).find(|error| !error.is_empty() && steps.is_running());
+    let state = match (steps.has_succeeded(), steps.is_running()) {
+        (true, _) => "succeeded",
+        (_, true) => "running",
+        _ => "failed",
+    };
+    PreStartStatus {
+        state: state.into(),
+        message: why.map_or_else(|| steps.to_string(), |why| format!("{steps}: {why}")),
+        tasks: started.iter().map(|task| task.id.to_string()).collect(),
+    }
 }
 
 pub(crate) fn status(view: &View, service: &skep_model::Service) -> ServiceStatus {
@@ -83,6 +105,7 @@ pub(crate) fn status(view: &View, service: &skep_model::Service) -> ServiceStatu
     ServiceStatus {
         running_tasks: u64::try_from(running.count()).unwrap_or(u64::MAX),
         desired_tasks: match mode {
+            _ if service.is_between_runs() => 0,
             ServiceMode::Replicated { replicas } => replicas,
             ServiceMode::ReplicatedJob { max_concurrent, .. } => max_concurrent,
             ServiceMode::Global => counts.slots.into(),

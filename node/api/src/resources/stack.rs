@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::extract::{Path, State};
-use skep_manager::StackRequest;
+use skep_manager::{RevisionRequest, StackRequest, current_revision, stack_state};
 use skep_rest::{
     ContentsDeployed, StackDeploy, StackDeployed, StackInspect, StackPlan, StackRemoved, StackSummary,
 };
@@ -14,6 +14,7 @@ use crate::api::Api;
 use crate::body::JsonBody;
 use crate::overview::spec_change;
 use crate::params::Params;
+use crate::plan::between_views;
 use crate::refusal::Refusal;
 use crate::why::differences;
 
@@ -46,13 +47,9 @@ pub(crate) async fn deploy(
     JsonBody(request): JsonBody<StackDeploy>,
 ) -> Result<Json<StackDeployed>, Refusal> {
     let managing = api.managing()?;
-    let prune = request.prune;
-    let logins = request.registry_logins.iter().map(|(service, login)| (service.clone(), content(login)));
-    let registry_logins = logins.collect();
-    let spec = request.into_spec(&name)?;
-    let warnings = check_ports(&*api.host, &managing.view(), &spec.services).await?;
-    let done = managing.control.deploy_stack(StackRequest { spec, registry_logins }, prune).await?;
-    Ok(Json(deployed(done, warnings)))
+    let (prune, request) = (request.prune, model(request, &name)?);
+    let warnings = check_ports(&*api.host, &managing.view(), &request.spec.services).await?;
+    Ok(Json(deployed(managing.control.deploy_stack(request, prune).await?, warnings)))
 }
 
 /// `POST /stacks/{name}/plan`, with the body of a deployment. It has a path of its own, because an older daemon would
@@ -64,9 +61,15 @@ pub(crate) async fn plan(
 ) -> Result<Json<StackPlan>, Refusal> {
     let managing = api.reading().await?;
     let (before, prune) = (managing.view(), request.prune);
-    let spec = request.into_spec(&name)?;
-    let warnings = check_ports(&*api.host, &before, &spec.services).await?;
-    let (done, after) = managing.control.plan_stack(&before, spec, prune)?;
+    let request = model(request, &name)?;
+    let warnings = check_ports(&*api.host, &before, &request.spec.services).await?;
+    let (done, after) = managing.control.plan_stack(&before, request, prune)?;
+    let mut steps = between_views(&before, &after, &name, managing.control.now());
+    for step in
+        steps.iter_mut().filter(|step| step.kind == "service" && done.kept.binary_search(&step.name).is_ok())
+    {
+        step.notes.push("It is not in the file; pruning would remove it.".into());
+    }
     let changed = |name: &String| {
         Some((name.clone(), differences(&before.service_named(name)?.spec, &after.service_named(name)?.spec)))
     };
@@ -74,8 +77,16 @@ pub(crate) async fn plan(
     Ok(Json(StackPlan {
         specs: touched.map(|name| (name.clone(), spec_change(&before, &after, name))).collect(),
         changes: done.updated.iter().filter_map(changed).collect(),
+        base_revision: current_revision(&before, &name),
+        steps,
         result: deployed(done, warnings),
     }))
+}
+
+fn model(request: StackDeploy, name: &str) -> Result<StackRequest, Refusal> {
+    let logins = request.registry_logins.iter().map(|(service, login)| (service.clone(), content(login)));
+    let revision = RevisionRequest { message: request.message.clone(), if_revision: request.if_revision };
+    Ok(StackRequest { registry_logins: logins.collect(), revision, spec: request.into_spec(name)? })
 }
 
 fn deployed(done: skep_manager::StackDeployed, warnings: Vec<String>) -> StackDeployed {
@@ -112,9 +123,12 @@ pub(crate) async fn remove(
 }
 
 fn summary(view: &View, name: String) -> StackSummary {
+    let state = stack_state(view, &name);
     StackSummary {
+        status: state.to_string(),
+        reason: state.reason().into(),
         services: u64::try_from(view.stack_services(&name).len()).unwrap_or(u64::MAX),
-        revision: view.stack_named(&name).map_or(0, |stack| stack.revision),
+        revision: current_revision(view, &name),
         name,
     }
 }

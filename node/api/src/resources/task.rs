@@ -41,7 +41,7 @@ pub(crate) async fn inspect(
 
 fn shown(view: &View, task: &skep_model::Task) -> Task {
     let mut shown = Task::from((task, view.task_spec(task).map(|spec| &**spec)));
-    // Tasks of earlier runs are being removed, and the number of their run is no longer known.
+    // Only tasks of the current run have its number: Docker's client counts them by it.
     let run = view.service(task.service).and_then(|service| service.job);
     let run = run.filter(|run| task.spec_version >= run.since_spec_version);
     shown.job_iteration = run.map(|run| Version { index: run.iteration });

@@ -137,6 +137,9 @@ async fn a_plan_changes_nothing_and_is_what_the_deployment_then_does() {
         ["s_a", "s_b", "s_c"].map(|name| (image(name, "Before"), image(name, "After"))),
         [(Some("web:1"), Some("web:2")), (Some("web:1"), None), (None, Some("web:2"))]
     );
+    assert_eq!(plan.as_object_mut().unwrap().remove("BaseRevision"), Some(json!(1)));
+    let steps = plan.as_object_mut().unwrap().remove("Steps").unwrap();
+    assert_eq!(steps[0]["Action"], "remove", "danger comes first: {steps}");
     assert_eq!(plan, bench.ask("PUT", "/stacks/s", next).await.json());
     assert_eq!(bench.post("/stacks/s/plan", &stack(["s_a", "s_a"])).await.status, 400);
 }

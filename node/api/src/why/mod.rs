@@ -4,6 +4,7 @@
 mod crashes;
 mod explain;
 mod history;
+mod job;
 mod service;
 mod spec_change;
 mod stack;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use skep_manager::Verdict;
-use skep_model::{Service, ServiceId, Task, TaskState, Timestamp, UpdateState};
+use skep_model::{Service, ServiceId, Task, TaskState, Timestamp, UpdateFailure, UpdateState};
 use skep_rest::{Why, WhyLink, WhyNode, rfc3339};
 use skep_store::View;
 
@@ -51,7 +51,7 @@ pub(super) fn explain(view: &View, service: &Service, now: Timestamp) -> Why {
         reason,
         chain: chain(service).into_iter().chain(moves).collect(),
         nodes: if waits || has_unreachable { verdicts(view, service.id, now) } else { Vec::new() },
-        log_tail: service.update.as_deref().and_then(first_failure_lines).unwrap_or_default(),
+        log_tail: first_failure(service).map(|failure| failure.log_tail.clone()).unwrap_or_default(),
         next: volumes::way_out(view, service).unwrap_or_else(|| next(service)),
         parts: parts.collect(),
     }
@@ -138,9 +138,18 @@ fn judged(
     if !service.endpoint.error.is_empty() {
         return ("waiting", service.endpoint.error.clone());
     }
+    if let Some(steps) = service.failed_steps() {
+        return ("failing", steps.to_string());
+    }
+    if let Some(state) = super::job::between_runs(service) {
+        return state;
+    }
     let what = if service.spec.mode.is_job() { "tasks are complete" } else { "tasks run" };
     let count = format!("{done} of {wanted} {what}");
     if let Some(update) = service.update.as_deref().filter(|update| update.state != UpdateState::Completed) {
+        if update.held {
+            return ("paused", format!("{count}; a user has paused the update"));
+        }
         let state = match update.state {
             UpdateState::Paused | UpdateState::RollbackPaused => "paused",
             UpdateState::RollbackCompleted => "rolled back",
@@ -195,13 +204,22 @@ fn chain(service: &Service) -> Vec<WhyLink> {
     chain
 }
 
-fn first_failure_lines(update: &skep_model::UpdateStatus) -> Option<Vec<String>> {
-    Some(update.first_failure.as_deref()?.log_tail.clone())
+fn first_failure(service: &Service) -> Option<&UpdateFailure> {
+    let of_update = || service.update.as_ref()?.first_failure.as_deref();
+    service.failed_steps().and_then(|steps| steps.failure.as_deref()).or_else(of_update)
 }
 
 fn next(service: &Service) -> String {
     let name = &service.spec.name;
     match service.update.as_deref().map(|update| update.state) {
+        _ if service.failed_steps().is_some() => {
+            "nothing, until you deploy again, which runs all its steps again".into()
+        }
+        _ if service.update.as_ref().is_some_and(|update| update.held) => {
+            format!(
+                "nothing, until you continue (skep service resume {name}) or go back (skep service rollback {name})"
+            )
+        }
         Some(UpdateState::Paused) => format!(
             "nothing, until you roll back (skep service rollback {name}) or fix the problem, e.g. skep service update --image \
              IMAGE {name}; an update without changes retries the failed tasks"

@@ -1,6 +1,9 @@
 //! Explains the state of a stack.
 
-use skep_model::Timestamp;
+use std::sync::Arc;
+
+use skep_manager::{StackState, stack_state};
+use skep_model::{RevisionCause, StackRecord, Timestamp};
 use skep_rest::{Why, WhyLink, rfc3339};
 use skep_store::View;
 
@@ -12,7 +15,12 @@ pub(super) fn explain(view: &View, name: &str, now: Timestamp) -> Why {
         view.stack_services(name).into_iter().map(|each| service::explain(view, each, now)).collect();
     let bad: Vec<&str> =
         parts.iter().filter(|part| part.state != "ok").map(|part| part.name.as_str()).collect();
+    let release = stack_state(view, name);
+    let word = release.to_string();
     let (state, reason) = match bad.as_slice() {
+        _ if matches!(release, StackState::Mixed(_) | StackState::RolledBack(_)) => {
+            (word.as_str(), release.reason().to_owned())
+        }
         [] if parts.is_empty() => ("empty", "it has no services".to_owned()),
         [] => ("ok", format!("{0} of {0} services are in the requested state", parts.len())),
         names => (
@@ -26,18 +34,36 @@ pub(super) fn explain(view: &View, name: &str, now: Timestamp) -> Why {
         ),
     };
     let stack = view.stack_named(name);
-    let deployed = stack.map(|stack| WhyLink {
-        at: rfc3339(stack.meta.updated_at),
-        by: "user".into(),
-        what: format!("stack {name} was deployed as revision {}", stack.revision),
-    });
+    let link = |record: &Arc<StackRecord>| WhyLink {
+        at: rfc3339(record.at),
+        by: if matches!(record.cause, RevisionCause::AutomaticRollback | RevisionCause::ServiceRollback) {
+            "orchestrator"
+        } else {
+            "user"
+        }
+        .into(),
+        what: match record.cause {
+            RevisionCause::Deployment => format!("stack {name} was deployed as revision {}", record.revision),
+            cause => format!("stack {name} got revision {}: {cause}", record.revision),
+        },
+    };
+    let deployed = view
+        .stack_records(name)
+        .rfind(|record| record.cause == RevisionCause::Deployment)
+        .map_or(0, |it| it.revision);
+    let is_mixed = matches!(release, StackState::Mixed(_));
     Why {
         kind: "stack".into(),
         id: stack.map(|stack| stack.id.to_string()).unwrap_or_default(),
         name: name.to_owned(),
         state: state.into(),
         reason,
-        chain: deployed.into_iter().collect(),
+        chain: view.stack_records(name).filter(|record| record.revision >= deployed).map(link).collect(),
+        next: if is_mixed {
+            format!("nothing, until you deploy a corrected version or go back (skep stack rollback {name})")
+        } else {
+            String::new()
+        },
         parts,
         ..Why::default()
     }

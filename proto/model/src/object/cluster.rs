@@ -47,6 +47,9 @@ impl Cluster {
     /// The first format with records of volumes, and in which a write says what it has read.
     pub const FORMAT_VOLUMES: u32 = 4;
 
+    /// The first format with the history of stacks, schedules and `pre_start` steps.
+    pub const FORMAT_RELEASES: u32 = 6;
+
     /// Whether all managers know [`crate::Volume`] and [`crate::NodeStatus::given_up`].
     #[must_use]
     pub fn records_volumes(&self) -> bool {

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use crate::{
     Attachment, AttachmentId, Cluster, ClusterId, Config, ConfigId, Meta, Network, NetworkId, Node, NodeId,
-    Secret, SecretId, Service, ServiceId, ServiceRevision, Stack, StackId, Task, TaskId, TaskRecord, Volume,
-    VolumeId,
+    Secret, SecretId, Service, ServiceId, ServiceRevision, Stack, StackId, StackRecord, Task, TaskId,
+    TaskRecord, Volume, VolumeId,
 };
 
 macro_rules! objects {
@@ -98,4 +98,5 @@ objects! {
     Config(Config, ConfigId, |object: &Config| object.id, "config"),
     TaskRecord(TaskRecord, TaskId, |object: &TaskRecord| object.id, "task record"),
     Volume(Volume, VolumeId, |object: &Volume| object.id, "volume"),
+    StackRecord(StackRecord, (StackId, u64), |object: &StackRecord| (object.stack, object.revision), "stack revision"),
 }

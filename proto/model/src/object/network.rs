@@ -26,6 +26,19 @@ pub struct Network {
 }
 
 impl Network {
+    /// A network that has no addresses yet.
+    pub fn new(id: NetworkId, spec: NetworkSpec) -> Self {
+        Self {
+            id,
+            meta: Meta::default(),
+            spec,
+            subnet: None,
+            subnet6: None,
+            address_cursor: 0,
+            removing: false,
+        }
+    }
+
     /// The gateway address, which is never allocated; none while there is no subnet.
     pub fn gateway(&self) -> Option<Ipv4Addr> {
         self.spec.gateway.or_else(|| self.subnet?.host(1))

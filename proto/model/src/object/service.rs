@@ -4,8 +4,8 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use crate::{
-    Content, Meta, NetworkId, PortConfig, ServiceId, ServiceSpec, TaskId, Timestamp, UpdateState,
-    UpdateStatus,
+    Content, JobHistory, Meta, NetworkId, PortConfig, PreStart, RunRecord, RunResult, ServiceId, ServiceSpec,
+    TaskId, Timestamp, UpdateState, UpdateStatus,
 };
 
 /// A service.
@@ -23,8 +23,11 @@ pub struct Service {
     pub endpoint: ServiceEndpoint,
     /// State of the latest update; none before the first one.
     pub update: Option<Box<UpdateStatus>>,
-    /// The current run, if the service is a job.
+    /// The current run, if the service is a job that has had one.
     pub job: Option<JobRun>,
+    pub runs: Option<Box<JobHistory>>,
+    /// The progress of the latest `pre_start` steps; none if there are none to run.
+    pub pre_start: Option<Box<PreStart>>,
     /// Tasks that will be moved to other nodes to balance the service again, in this order.
     pub rebalance: Vec<TaskId>,
     /// Registry login for pulling the image: Docker's `AuthConfig` as JSON. Empty if there is none.
@@ -44,7 +47,9 @@ impl Service {
             previous_spec: None,
             endpoint: ServiceEndpoint::default(),
             update: None,
-            job: spec.mode.is_job().then_some(job),
+            job: (spec.mode.is_job() && spec.schedule.is_none()).then_some(job),
+            runs: spec.schedule.as_ref().map(|_| Box::default()),
+            pre_start: steps_of(&spec, 1, true),
             rebalance: Vec::new(),
             registry_login: Content::default(),
         };
@@ -68,34 +73,98 @@ impl Service {
     }
 
     /// The service with a new spec, and the revision that its tasks will refer to. The old spec is kept as
-    /// the previous one, and a running update ends. If the tasks of a job change, the job runs again from the
-    /// start.
+    /// the previous one, and a running update ends. If the tasks of a job without a schedule change, the job runs
+    /// again from the start.
     #[must_use]
     pub fn with_spec(&self, spec: Arc<ServiceSpec>, now: Timestamp) -> (Self, ServiceRevision) {
         let spec_version = self.spec_version + 1;
-        let runs_again = spec.mode.is_job() && spec.task != self.spec.task;
-        let job = if runs_again {
-            let iteration = self.job.map_or(0, |run| run.iteration + 1);
-            Some(JobRun { iteration, since_spec_version: spec_version, started_at: now })
-        } else {
-            self.job
-        };
-        let revision = ServiceRevision {
-            service: self.id,
-            spec_version,
-            meta: Meta::default(),
-            spec: Arc::clone(&spec),
-        };
-        // A version whose update has failed is not one to go back to.
-        let has_failed = self.update.as_ref().is_some_and(|update| update.state == UpdateState::Paused);
+        let is_new = spec.task != self.spec.task || self.spec.schedule.is_some();
+        let (mut job, mut runs) = (self.job, self.runs.clone());
+        if spec.mode.is_job() && spec.schedule.is_none() && is_new {
+            job = Some(self.next_run(now));
+            runs.iter_mut()
+                .for_each(|runs| runs.end_run(RunResult::Replaced, "the job was changed".into(), now));
+        }
+        if spec.schedule != self.spec.schedule {
+            runs.get_or_insert_default().next_at = Timestamp::NEVER;
+        }
+        // A version whose update has failed or was paused is not one to go back to.
+        let has_failed =
+            self.update.as_ref().is_some_and(|update| update.shown_state() == UpdateState::Paused);
         let is_retry = has_failed && self.rollback_spec().is_some_and(|good| good != *spec);
         let previous_spec = if is_retry || *spec == *self.spec {
             self.previous_spec.clone()
         } else {
             Some(Arc::clone(&self.spec))
         };
-        (Self { spec, spec_version, previous_spec, update: None, job, ..self.clone() }, revision)
+        let pre_start = self.steps_for(&spec);
+        Self { spec, spec_version, previous_spec, update: None, job, runs, pre_start, ..self.clone() }
+            .with_revision()
     }
+
+    /// The same for a spec that the service had before. Its `pre_start` steps do not run again: they would not undo
+    /// those of the newer version.
+    #[must_use]
+    pub fn rolled_back_to(
+        &self,
+        spec: ServiceSpec,
+        message: String,
+        now: Timestamp,
+    ) -> (Self, ServiceRevision) {
+        let (next, revision) = self.with_spec(Arc::new(spec), now);
+        let state = UpdateState::RollbackStarted;
+        let rollback = UpdateStatus { state, started_at: now, message, ..UpdateStatus::default() };
+        // Jobs are neither updated nor rolled back in steps.
+        let update = Some(Box::new(rollback)).filter(|_| !self.spec.mode.is_job());
+        (Self { update, pre_start: None, ..next }, revision)
+    }
+
+    /// The job with another run of the same spec. A run is known by its spec version, so this makes a new one.
+    #[must_use]
+    pub fn run_again(&self, now: Timestamp) -> (Self, ServiceRevision) {
+        Self { spec_version: self.spec_version + 1, job: Some(self.next_run(now)), ..self.clone() }
+            .with_revision()
+    }
+
+    /// Whether it is a job that gets no tasks, because its run is recorded as ended or its schedule has not started one.
+    pub fn is_between_runs(&self) -> bool {
+        let current =
+            |run: &&RunRecord| self.job.is_some_and(|job| job.since_spec_version == run.since_spec_version);
+        let run = self.runs.as_ref().and_then(|runs| runs.last_run()).filter(current);
+        run.map_or(self.spec.schedule.is_some(), |run| run.result != RunResult::Running)
+    }
+
+    /// The failure of its `pre_start` steps.
+    pub fn failed_steps(&self) -> Option<&PreStart> {
+        self.pre_start.as_deref().filter(|steps| steps.failure.is_some())
+    }
+
+    fn next_run(&self, now: Timestamp) -> JobRun {
+        let iteration = self.job.map_or(0, |run| run.iteration + 1);
+        JobRun { iteration, since_spec_version: self.spec_version + 1, started_at: now }
+    }
+
+    /// Steps run for another container, if they have changed themselves, and again after a failure. A restart, or a change
+    /// of the placement or the resources, is no new version to them.
+    fn steps_for(&self, spec: &ServiceSpec) -> Option<Box<PreStart>> {
+        let is_other = spec.task.container != self.spec.task.container;
+        if !is_other && spec.pre_start == self.spec.pre_start && self.failed_steps().is_none() {
+            return self.pre_start.clone();
+        }
+        let was_held =
+            self.pre_start.as_ref().is_some_and(|steps| steps.holds_tasks && !steps.has_succeeded());
+        steps_of(spec, self.spec_version + 1, is_other || was_held || spec.task != self.spec.task)
+    }
+
+    fn with_revision(self) -> (Self, ServiceRevision) {
+        let (service, spec_version, spec) = (self.id, self.spec_version, Arc::clone(&self.spec));
+        (self, ServiceRevision { service, spec_version, meta: Meta::default(), spec })
+    }
+}
+
+fn steps_of(spec: &ServiceSpec, version: u64, holds_tasks: bool) -> Option<Box<PreStart>> {
+    let steps = u32::try_from(spec.pre_start.len()).ok().filter(|steps| *steps > 0)?;
+    Some(Box::new(PreStart { version, steps, holds_tasks, ..PreStart::default() }))
 }
 
 /// One run of a job, from the start of its tasks until all have completed.

@@ -21,6 +21,19 @@ pub struct UpdateStatus {
     pub failures: u32,
     /// The first of these failures.
     pub first_failure: Option<Box<UpdateFailure>>,
+    /// True while a user has paused it. The state stays a running one, because the slots that have begun are still watched.
+    pub held: bool,
+}
+
+impl UpdateStatus {
+    /// The state as users see it.
+    pub fn shown_state(&self) -> UpdateState {
+        match self.state {
+            UpdateState::Updating if self.held => UpdateState::Paused,
+            UpdateState::RollbackStarted if self.held => UpdateState::RollbackPaused,
+            state => state,
+        }
+    }
 }
 
 /// A task that failed during an update.

@@ -43,11 +43,9 @@ pub struct LeftCopy {
 impl Volume {
     /// The id of the record for this volume in this slot. Stored records depend on the result.
     pub fn id_of(service: &str, slot: u32, name: &str) -> VolumeId {
-        // FNV-1a with 128 bits. Names have no NUL byte.
-        const OFFSET: u128 = 0x6c62_272e_07bb_0142_62b8_2175_6295_c58d;
-        const PRIME: u128 = (1 << 88) | 0x13b;
+        // Names have no NUL byte.
         let bytes = slot.to_be_bytes().into_iter().chain(service.bytes()).chain([0]).chain(name.bytes());
-        VolumeId::new(bytes.fold(OFFSET, |hash, byte| (hash ^ u128::from(byte)).wrapping_mul(PRIME)))
+        VolumeId::new(crate::ids::hashed(bytes))
     }
 
     /// Tells users that the slot runs without its latest data; none if it never changed nodes.

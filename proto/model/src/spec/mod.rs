@@ -22,10 +22,12 @@ mod process;
 mod pull_policy;
 mod resources;
 mod restart;
+mod schedule;
 mod service;
 mod service_mode;
 mod stack;
 mod standalone;
+mod step;
 mod update;
 
 pub use balance::{BALANCE_LABEL, Balance, PREFER_LOCAL_LABEL};
@@ -52,12 +54,14 @@ pub use process::{DnsConfig, LogDriver, Ulimit};
 pub use pull_policy::PullPolicy;
 pub use resources::{GenericCount, GenericResource, GenericValue, Limits, Reservations, Resources};
 pub use restart::{RestartCondition, RestartPolicy};
+pub use schedule::{RunOverlap, Schedule};
 pub use service::{STOPPED_LABEL, ServiceSpec, TaskSpec};
 pub use service_mode::ServiceMode;
-pub use stack::{STACK_LABEL, StackContent, StackSpec};
+pub use stack::{ReleasePolicy, STACK_LABEL, StackContent, StackSpec};
 pub use standalone::{
     ImageCommand, ImageMount, NamedNetwork, RequestedNetwork, RestartMode, StandaloneNetwork, StandaloneSpec,
 };
+pub use step::Step;
 pub use update::{FailureAction, UpdateConfig, UpdateOrder};
 
 /// Names and values that users attach to objects.

@@ -3,7 +3,8 @@
 use crate::image_name::familiar_image;
 use crate::{
     ContainerSpec, ContentKey, Dependency, EndpointSpec, Labels, LogDriver, NetworkMode, Placement,
-    Resources, RestartCondition, RestartPolicy, ServiceMode, ServiceNetwork, UpdateConfig,
+    Resources, RestartCondition, RestartPolicy, STACK_LABEL, Schedule, ServiceMode, ServiceNetwork, Step,
+    UpdateConfig,
 };
 
 /// The label of a stopped service, with the number of replicas that it had.
@@ -27,9 +28,18 @@ pub struct ServiceSpec {
     pub rollback: Option<UpdateConfig>,
     /// The services that must be ready before its tasks start.
     pub depends_on: Vec<Dependency>,
+    /// What runs once for each new version, before its tasks.
+    pub pre_start: Vec<Step>,
+    /// When a job runs. With none, it runs when it is deployed.
+    pub schedule: Option<Box<Schedule>>,
 }
 
 impl ServiceSpec {
+    /// The name of the stack that it belongs to.
+    pub fn stack(&self) -> Option<&str> {
+        self.labels.get(STACK_LABEL).map(String::as_str)
+    }
+
     /// The secret and config versions that its tasks need.
     pub fn contents(&self) -> impl Iterator<Item = ContentKey> {
         let container = &self.task.container;

@@ -1,5 +1,7 @@
 //! Stack specs: services with their networks, secrets and configs.
 
+use std::time::Duration;
+
 use crate::{Content, ContentSpec, NetworkSpec, ServiceSpec};
 
 /// The label that Docker's tools use to find the objects of a stack.
@@ -19,6 +21,18 @@ pub struct StackSpec {
     pub secrets: Vec<StackContent>,
     /// Its own configs, sorted by full name.
     pub configs: Vec<StackContent>,
+    /// What happens if its deployment fails; the defaults if none.
+    pub release: Option<ReleasePolicy>,
+}
+
+/// When the deployment of a stack has failed, and what happens then.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct ReleasePolicy {
+    /// Whether one failed service takes the whole stack back.
+    pub rolls_back: bool,
+    /// A deployment that takes longer has failed.
+    pub timeout: Option<Duration>,
 }
 
 impl StackSpec {

@@ -13,6 +13,7 @@ mod name;
 mod network;
 mod network6;
 mod process;
+mod release;
 mod service;
 mod stack;
 mod standalone;

@@ -5,6 +5,7 @@ use std::net::IpAddr;
 
 use super::container::validate_container;
 use super::dependency::validate_dependencies;
+use super::release::{validate_schedule, validate_steps};
 use crate::{
     Balance, Constraint, EndpointMode, EndpointSpec, Invalid, LogFiles, NetworkMode, Placement, PortConfig,
     Resources, RestartCondition, ServiceMode, ServiceSpec, limits, validate_name,
@@ -24,6 +25,8 @@ pub fn validate_service(spec: &ServiceSpec) -> Result<(), Invalid> {
     validate_resources(&spec.task.resources).map_err(|error| error.within("task.resources"))?;
     validate_mode(spec)?;
     validate_dependencies(spec)?;
+    validate_schedule(spec)?;
+    validate_steps(spec)?;
     validate_network_mode(spec)?;
     validate_placement(&spec.task.placement).map_err(|error| error.within("task.placement"))?;
     Balance::of(&spec.labels)?;

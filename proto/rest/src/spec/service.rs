@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use skep_model as model;
 
-use super::{Dependency, EndpointSpec, ServiceMode, TaskSpec, UpdateConfig, filled};
+use super::{Dependency, EndpointSpec, Schedule, ServiceMode, Step, TaskSpec, UpdateConfig, filled};
 use crate::error::Unsupported;
 
 /// The settings of a service.
@@ -29,6 +29,12 @@ pub struct ServiceSpec {
     /// The services that must be ready before its tasks start. Docker does not have this field.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub depends_on: Option<Vec<Dependency>>,
+    /// What runs once for each new version, before its tasks. Docker does not have this field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pre_start: Option<Vec<Step>>,
+    /// When a job runs. Docker does not have this field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub schedule: Option<Schedule>,
 }
 
 impl From<&model::ServiceSpec> for ServiceSpec {
@@ -42,6 +48,8 @@ impl From<&model::ServiceSpec> for ServiceSpec {
             update_config: spec.update.as_ref().map(UpdateConfig::from),
             rollback_config: spec.rollback.as_ref().map(UpdateConfig::from),
             depends_on: filled(spec.depends_on.iter().map(Dependency::from).collect()),
+            pre_start: filled(spec.pre_start.iter().map(Step::from).collect()),
+            schedule: spec.schedule.as_deref().map(Schedule::from),
         }
     }
 }
@@ -64,6 +72,8 @@ impl TryFrom<ServiceSpec> for model::ServiceSpec {
                 .flatten()
                 .map(TryInto::try_into)
                 .collect::<Result<_, _>>()?,
+            pre_start: spec.pre_start.into_iter().flatten().map(Into::into).collect(),
+            schedule: spec.schedule.map(TryInto::try_into).transpose()?.map(Box::new),
         })
     }
 }

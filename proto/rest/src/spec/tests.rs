@@ -33,6 +33,11 @@ fn normal(mut spec: model::ServiceSpec) -> model::ServiceSpec {
             cut(duration);
         }
     }
+    if let Some(schedule) = &mut spec.schedule {
+        cut(&mut schedule.catch_up);
+        schedule.timeout.iter_mut().for_each(cut);
+    }
+    spec.pre_start.iter_mut().filter_map(|step| step.timeout.as_mut()).for_each(cut);
     for joined in &mut spec.task.networks {
         if let model::NetworkTarget::Name(name) = &mut joined.target {
             name.insert(0, '-');

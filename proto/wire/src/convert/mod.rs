@@ -12,6 +12,7 @@ mod images;
 mod macros;
 mod object;
 mod relay;
+mod release;
 #[cfg(test)]
 mod round_trip_test;
 mod spec;

@@ -35,7 +35,7 @@ message!(ManagerStatus { raft_id, address });
 message!(Stack { id, revision, previous } nested { meta, spec });
 message!(StackRevision { revision, deployed_at } nested { spec });
 message!(Network { id, subnet, subnet6, address_cursor, removing } nested { meta, spec });
-message!(Service { id, spec_version, previous_spec, update, job, rebalance, registry_login } nested { meta, spec, endpoint });
+message!(Service { id, spec_version, previous_spec, update, job, runs, pre_start, rebalance, registry_login } nested { meta, spec, endpoint });
 message!(ServiceEndpoint { spec_version, ports, vips, error });
 message!(ServiceRevision { service, spec_version } nested { meta, spec });
 message!(Task { id, service, spec_version, slot, node, desired, networks, restarts, generic, timeline, dismissed, network_of } nested { meta, status });
@@ -45,7 +45,7 @@ message!(ContainerStatus { id, pid, exit_code, oom_killed, ports, log_tail, kill
 message!(Attachment { id, node, container, name, places, error } nested { meta });
 message!(AttachedNetwork as AttachedPlace { network, aliases, address });
 words!(UpdateState { Updating, Paused, Completed, RollbackStarted, RollbackPaused, RollbackCompleted });
-message!(UpdateStatus { state, started_at, completed_at, message, slots, failures, first_failure });
+message!(UpdateStatus { state, started_at, completed_at, message, slots, failures, first_failure, held });
 message!(UpdateFailure { task, error, log_tail });
 message!(JobRun { iteration, since_spec_version, started_at });
 message!(ContentVersion { number, created_at, content });
@@ -109,6 +109,7 @@ impl Wire for Object {
             Self::Config(object) => Form::Config(object.to_wire()),
             Self::TaskRecord(object) => Form::TaskRecord(object.to_wire().into()),
             Self::Volume(object) => Form::Volume(object.to_wire().into()),
+            Self::StackRecord(object) => Form::StackRecord(object.to_wire().into()),
         };
         v1::Object { object: Some(object) }
     }
@@ -127,6 +128,7 @@ impl Wire for Object {
             Form::Config(object) => Self::Config(Wire::from_wire(object)?),
             Form::TaskRecord(object) => Self::TaskRecord(Wire::from_wire(*object)?),
             Form::Volume(object) => Self::Volume(Wire::from_wire(*object)?),
+            Form::StackRecord(object) => Self::StackRecord(Wire::from_wire(*object)?),
         })
     }
 }
@@ -134,7 +136,7 @@ impl Wire for Object {
 impl Wire for ObjectKey {
     type Form = v1::ObjectKey;
     fn to_wire(&self) -> v1::ObjectKey {
-        use v1::object_key::{Key, ServiceRevisionKey};
+        use v1::object_key::{Key, ServiceRevisionKey, StackRecordKey};
         let key = match self {
             Self::Cluster(id) => Key::Cluster(id.to_wire()),
             Self::Node(id) => Key::Node(id.to_wire()),
@@ -151,6 +153,9 @@ impl Wire for ObjectKey {
             Self::Config(id) => Key::Config(id.to_wire()),
             Self::TaskRecord(id) => Key::TaskRecord(id.to_wire()),
             Self::Volume(id) => Key::Volume(id.to_wire()),
+            Self::StackRecord((stack, revision)) => {
+                Key::StackRecord(StackRecordKey { stack: stack.to_wire(), revision: *revision })
+            }
         };
         v1::ObjectKey { key: Some(key) }
     }
@@ -171,6 +176,7 @@ impl Wire for ObjectKey {
             Key::Config(id) => Self::Config(Wire::from_wire(id)?),
             Key::TaskRecord(id) => Self::TaskRecord(Wire::from_wire(id)?),
             Key::Volume(id) => Self::Volume(Wire::from_wire(id)?),
+            Key::StackRecord(key) => Self::StackRecord((Wire::from_wire(key.stack)?, key.revision)),
         })
     }
 }

@@ -84,7 +84,8 @@ fn started(after_boot: u64) -> String {
     let stat = fs::read_to_string("/proc/stat").unwrap_or_default();
     let boot = stat.lines().find_map(|line| line.strip_prefix("btime ")?.trim().parse::<i64>().ok());
     let at = boot.unwrap_or_default().saturating_add_unsigned(after_boot);
-    let time = jiff::Timestamp::from_second(at).unwrap_or_default().to_zoned(jiff::tz::TimeZone::system());
+    let time =
+        jiff::Timestamp::from_second(at).unwrap_or_default().to_zoned_datetime(jiff::tz::TimeZone::system());
     time.strftime("%H:%M").to_string()
 }
 

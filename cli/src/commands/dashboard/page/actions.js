@@ -5,7 +5,6 @@ import { confirm, warning } from './dialog.js';
 import { h, redraw } from './dom.js';
 import { count, imageName } from './format.js';
 import { changeList } from './settings.js';
-import { changes } from './spec.js';
 import { nodes, nodeState, services, stackServices, taskName, tasksOf } from './swarm.js';
 
 const VOLUMES = 'Named volumes stay; anonymous ones are deleted. This cannot be undone.';
@@ -54,8 +53,8 @@ function rollingBack({ id, Name }) {
   const read = () => call('GET', `/overview/services/${id}`);
   let shown = ['Comparing…'];
   const seen = read().then((details) => {
-    const found = changes(details.Spec, details.Rollback ?? details.Spec);
-    shown = [found[0]?.danger && warning(found[0].danger), 'This undoes the last change:', changeList(found), 'Tasks that do not have the earlier settings are replaced.'];
+    const found = details.RollbackChanges;
+    shown = [found[0]?.Danger && warning(found[0].Danger), 'This undoes the last change:', changeList(found), 'Tasks that do not have the earlier settings are replaced.'];
     return details;
   });
   seen.catch(({ message }) => (shown = [message])).then(redraw);
@@ -79,7 +78,7 @@ export function serviceActions(service) {
     })),
     button(Job ? 'Run again' : 'Restart', {
       title: Job ? `Run ${Name} again?` : `Restart ${Name}?`, consequences: () => replacing(service),
-      run: () => change('Restart'), done: `${Job ? 'Running' : 'Restarting'} ${Name}.`,
+      run: () => change(Job?.Schedule ? 'Run' : 'Restart'), done: `${Job ? 'Running' : 'Restarting'} ${Name}.`,
     }),
     button('Update image', {
       title: `Update ${Name}`, field: { label: 'Image', value: imageName(Image) },

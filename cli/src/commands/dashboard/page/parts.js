@@ -6,9 +6,9 @@ import { tasksOf, usage } from './swarm.js';
 
 const TONES = {
   bad: ['failing', 'failed', 'rejected', 'restarting', 'paused', 'down', 'disconnected', 'orphaned', 'removed'],
-  warn: ['waiting', 'pending', 'unknown', 'rolled back', 'data left behind'],
-  idle: ['drain', 'pause', 'stopping', 'shutdown', 'remove', 'complete'],
-  good: ['ok', 'running'],
+  warn: ['waiting', 'pending', 'unknown', 'rolled back', 'data left behind', 'missed'],
+  idle: ['drain', 'pause', 'stopping', 'shutdown', 'remove', 'complete', 'scheduled', 'superseded'],
+  good: ['ok', 'running', 'succeeded'],
 };
 const URGENCY = ['bad', 'warn', 'busy', 'good', 'idle'];
 
@@ -16,7 +16,7 @@ const URGENCY = ['bad', 'warn', 'busy', 'good', 'idle'];
 export const tone = (state) => Object.keys(TONES).find((name) => TONES[name].includes(state)) ?? 'busy';
 export const worstFirst = (one, other) => URGENCY.indexOf(tone(one.State)) - URGENCY.indexOf(tone(other.State));
 export const badge = (state) => h(`span.badge.${tone(state)}`, state);
-export const needsAttention = (service) => !['ok', 'running', 'complete'].includes(service.State);
+export const needsAttention = (service) => !['ok', 'running', 'complete', 'scheduled'].includes(service.State);
 export const restarts = (number) => (number ? h('b.signed.warn', number) : h('span.muted', 0));
 // A node that is ready is healthy, but a task that is ready has not started yet.
 export const nodeBadge = (state) => (state === 'ready' ? h('span.badge.good', state) : badge(state));

@@ -1,10 +1,10 @@
 // The releases of a service and the revisions of a stack, each with what it changed.
 
 import { h } from './dom.js';
-import { imageName, moment } from './format.js';
-import { card, paging } from './parts.js';
+import { imageName, moment, sentence } from './format.js';
+import { badge, card, paging } from './parts.js';
+import { stepList } from './plan.js';
 import { changeList, revealFor } from './settings.js';
-import { changes } from './spec.js';
 
 // An entry has a `title`, a time `at`, a `body`, and the `changes` that the body shows.
 function history(title) {
@@ -17,9 +17,8 @@ function history(title) {
 
 export function releaseList() {
   const show = history('Releases');
-  const entry = ({ Version, At, Image, Spec }, at, all) => {
+  const entry = ({ Version, At, Image, Changes: found }, at, all) => {
     const before = all[at - 1];
-    const found = Spec && before?.Spec ? changes(before.Spec, Spec) : null;
     const gap = found && before.Version < Version - 1 && h('p.muted', `Compared with release ${before.Version}:`);
     const body = found ? [gap, changeList(found)] : h('p', Version === 1 ? 'Created with ' : 'With ', h('code', imageName(Image)));
     return { title: `Release ${Version}`, at: At * 1000, changes: found ?? [], body };
@@ -29,19 +28,15 @@ export function releaseList() {
 
 export function revisionList() {
   const show = history('Revisions');
-  const entry = ({ Revision, DeployedAt, Spec }, at, all) => {
-    const byName = (spec) => new Map(spec?.Services.map((one) => [one.Name, one]));
-    const [before, after] = [byName(all[at + 1]?.Spec), byName(Spec)];
-    const only = (one, other) => [...one.keys()].filter((name) => !other.has(name));
-    const changed = [...after].filter(([name]) => before.has(name)).map(([name, spec]) => [name, changes(before.get(name), spec)]).filter(([, found]) => found.length);
-    const list = (label, names) => names.length > 0 && h('p', `${label}: ${names.join(', ')}`);
-    const body = [
-      list(all[at + 1] ? 'Added' : 'Services', only(after, before)),
-      list('No longer in the file', only(before, after)),
-      ...changed.map(([name, found]) => [h('b', name), changeList(found)]),
-    ];
-    const same = h('p.muted', 'No service differs.');
-    return { title: `Revision ${Revision}`, at: DeployedAt, changes: changed.flatMap(([, found]) => found), body: body.some(Boolean) ? body : same };
-  };
-  return ({ Revision, UpdatedAt, Spec, Previous }) => Spec && show([{ Revision, DeployedAt: UpdatedAt, Spec }, ...Previous].map(entry));
+  const entry = ({ Revision, CreatedAt, Cause, Restores, Message, Outcome, Error, Steps }) => ({
+    title: `Revision ${Revision}`,
+    at: CreatedAt,
+    changes: Steps?.flatMap((step) => step.Changes) ?? [],
+    body: [
+      h('p', badge(Outcome), ` ${sentence(Cause)}${Restores ? ` to revision ${Restores}` : ''}${Message && `: ${Message}`}`),
+      Error && h('p.signed.bad', sentence(Error)),
+      Steps && (Steps.length ? stepList(Steps) : h('p.muted', 'No service differs.')),
+    ],
+  });
+  return (entries) => entries.length > 0 && show(entries.map(entry));
 }

@@ -1,7 +1,7 @@
 // The tables of services and of jobs.
 
 import { h } from './dom.js';
-import { age, bytes, cpus, duration, imageName } from './format.js';
+import { age, bytes, cpus, duration, imageName, timeUntil } from './format.js';
 import { badge, link, needsAttention, reason, restarts, table } from './parts.js';
 import { serviceLoad } from './swarm.js';
 
@@ -22,13 +22,15 @@ const SERVICES = [
   ['CPUs', '.wide.number', (one) => cpus(serviceLoad(one, 'Cpu'))],
   ['Memory', '.wide.number', (one) => bytes(serviceLoad(one, 'Memory'))],
 ];
+const lastRun = ({ Job }) => (Job.Run ? age(Job.StartedAt) : 'none');
 const JOBS = [
-  ['Job', '', (one) => [name(one), h('p.muted.narrow', `Last run ${age(one.Job.StartedAt)}`)]],
+  ['Job', '', (one) => [name(one), h('p.muted.narrow', `Last run: ${lastRun(one)}`)]],
   STATE,
   ['Done', '.number', (one) => `${one.Running}/${one.Desired}`],
   RESTARTS,
   IMAGE,
-  ['Last run', '.wide.time', (one) => age(one.Job.StartedAt)],
+  ['Last run', '.wide.time', lastRun],
+  ['Next run', '.wide.time', ({ Job }) => (Job.NextAt ? `in ${timeUntil(Job.NextAt)}` : '–')],
   ['Runs', '.wide.number', (one) => one.Job.Run],
   ['Took', '.wide.number', (one) => (one.Job.EndedAt ? took(one.Job) : '–')],
 ];

@@ -2,7 +2,6 @@
 
 import { changing, h } from './dom.js';
 import { card } from './parts.js';
-import { settings } from './spec.js';
 
 // The first group that matches has the setting.
 const GROUPS = [
@@ -10,8 +9,8 @@ const GROUPS = [
   ['Network', /^(networks|ports|endpoint_mode|dns|extra_hosts|hostname)/],
   ['Storage and secrets', /^(volumes|secrets|configs)/],
   ['Health and restarts', /^(healthcheck|restart_policy|stop_|depends_on)/],
-  ['Scheduling', /^(mode|replicas|max_concurrent|placement|platforms|resources)/],
-  ['Rollouts', /^(update_config|rollback_config)/],
+  ['Scheduling', /^(mode|replicas|max_concurrent|placement|platform|resources|x-skep)/],
+  ['Rollouts', /^(update_config|rollback_config|pre_start)/],
   ['Labels', /labels$/],
   ['Container', /./],
 ];
@@ -20,27 +19,27 @@ const GROUPS = [
 export let revealed = false;
 export const revealButton = () => h('button', { type: 'button', onclick: changing(() => (revealed = !revealed)) }, revealed ? 'Hide values' : 'Show values');
 
-const name = ({ field, item }) => [field, item && [' ', h('b', item)]];
-const shown = (value, { sensitive }) => (sensitive && !revealed ? '••••••' : value || '""');
+const name = ({ Field, Item }) => [Field, Item && [' ', h('b', Item)]];
+const shown = (value, { Sensitive }) => (Sensitive && !revealed ? '••••••' : value || '""');
 
-export function settingCards(spec) {
-  const all = settings(spec);
+export function settingCards(all) {
   const group = (title) => {
-    const own = all.filter(({ field }) => GROUPS.find(([, pattern]) => pattern.test(field))[0] === title);
-    const rows = own.map((one) => h('div', h('dt', name(one)), h('dd', shown(one.value, one))));
-    return own.length > 0 && card(title, own.some((one) => one.sensitive) && revealButton(), h('dl.settings', rows));
+    const own = all.filter(({ Field }) => GROUPS.find(([, pattern]) => pattern.test(Field.replace('deploy.', '')))[0] === title);
+    const rows = own.map((one) => h('div', h('dt', name(one)), h('dd', shown(one.Value, one))));
+    return own.length > 0 && card(title, own.some((one) => one.Sensitive) && revealButton(), h('dl.settings', rows));
   };
   return h('div.columns', ['Container', ...GROUPS.slice(0, -1).map(([title]) => title)].map(group));
 }
 
 export function changeList(changes) {
-  const row = (one) => h(one.danger ? 'li.dangerous' : 'li',
+  const row = (one) => h(one.Danger ? 'li.dangerous' : 'li',
     h('p.field', name(one)),
     h('div',
-      one.before !== undefined && h('del.bad', shown(one.before, one)),
-      one.after !== undefined && h('ins.good', shown(one.after, one)),
-      one.danger && h('p.signed.bad', one.danger)));
+      one.Before !== undefined && h('del.bad', shown(one.Before, one)),
+      one.After !== undefined && h('ins.good', shown(one.After, one)),
+      one.ByHand && h('p.muted', 'This undoes a change made by hand.'),
+      one.Danger && h('p.signed.bad', one.Danger)));
   return changes.length ? h('ul.changes', changes.map(row)) : h('p.muted', 'No setting differs.');
 }
 
-export const revealFor = (changes) => changes.some((one) => one.sensitive) && revealButton();
+export const revealFor = (changes) => changes.some((one) => one.Sensitive) && revealButton();

@@ -30,7 +30,7 @@ pub(super) fn message(target: &SyslogTarget, host: &str, line: (u64, Stream, &[u
     // A line break would end the record.
     let (tag, pid) = (target.tag.replace(char::is_control, "_"), std::process::id());
     let time = Timestamp::from_nanosecond(i128::from(at_ns)).unwrap_or_default();
-    let short = || time.to_zoned(TimeZone::UTC).strftime("%b %e %H:%M:%S").to_string();
+    let short = || time.to_zoned_datetime(TimeZone::UTC).strftime("%b %e %H:%M:%S").to_string();
     let start = match target.format {
         SyslogFormat::Unix => format!("<{priority}>{} {tag}[{pid}]: ", short()),
         SyslogFormat::Rfc3164 => format!("<{priority}>{} {host} {tag}[{pid}]: ", short()),

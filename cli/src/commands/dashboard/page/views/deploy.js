@@ -4,7 +4,7 @@ import { call } from '../api.js';
 import { toast } from '../dialog.js';
 import { changing, h, redraw } from '../dom.js';
 import { card, empty, heading } from '../parts.js';
-import { planSteps, planView } from '../plan.js';
+import { planView } from '../plan.js';
 
 const EXAMPLE = 'services:\n  web:\n    image: skep/whoami\n    ports: ["8080:80"]';
 const ROWS_MIN = 16;
@@ -30,7 +30,7 @@ export default function deploy() {
   const apply = step(async (own) => {
     const [seen, target] = [own.planned, path()];
     own.planned = await plan();
-    if (JSON.stringify(seen) !== JSON.stringify(own.planned)) throw new Error('The swarm or an image has changed. Check the new plan.');
+    if (seen.Request !== own.planned.Request || JSON.stringify(seen.Plan.Specs) !== JSON.stringify(own.planned.Plan.Specs)) throw new Error('The swarm or an image has changed. Check the new plan.');
     await call('PUT', target, seen.Request);
     toast(`Deploying ${draft.name}.`);
     location.hash = '#/services';
@@ -68,6 +68,6 @@ function result({ planned, error, busy }, onclick) {
     !planned && !error && empty(busy ? 'Planning…' : 'Nothing changes before you have seen the plan here.'),
     planned && [
       [...planned.Warnings, ...planned.Plan.Warnings].map((text) => h('p.notice.warn', text)),
-      planView(planSteps(planned.Plan), button),
+      planView(planned.Plan, button),
     ]);
 }

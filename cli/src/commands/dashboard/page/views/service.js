@@ -4,7 +4,7 @@ import { serviceActions } from '../actions.js';
 import { resource } from '../api.js';
 import { h } from '../dom.js';
 import events from '../events.js';
-import { age, imageName, sentence } from '../format.js';
+import { age, imageName, sentence, timeUntil } from '../format.js';
 import logs from '../logs.js';
 import { badge, card, facts, gone, heading, needsAttention, problem, progress, stackLink, tabs, tone } from '../parts.js';
 import { plots } from '../plots.js';
@@ -45,7 +45,9 @@ export const service = framed((id, life) => {
       needsAttention(own) && trouble(own, why(`/why/${id}`, version)),
       facts({
         Tasks: `${own.Running} of ${own.Desired} ${Job ? 'complete' : 'running'}`,
-        'Last run': Job && `${age(Job.StartedAt)}, number ${Job.Run}`,
+        Schedule: Job?.Schedule,
+        'Next run': Job?.NextAt && `in ${timeUntil(Job.NextAt)}`,
+        'Last run': Job?.Run > 0 && `${age(Job.StartedAt)}, number ${Job.Run}`,
         Took: Job?.EndedAt && took(Job),
         Restarts: `${own.Restarts ?? 0}`,
         Mode: sentence(own.Mode),
@@ -71,7 +73,7 @@ function trouble(own, { value, error }) {
   return card(`Why it is ${own.State}`, null, h('div.body', reason, problem(error), explained));
 }
 
-export const serviceSettings = framed(() => (_, details) => details && settingCards(details.Spec));
+export const serviceSettings = framed(() => (_, details) => details && settingCards(details.Settings));
 
 export const serviceReleases = framed(() => {
   const list = releaseList();

@@ -4,7 +4,7 @@ import { stackActions } from '../actions.js';
 import { resource } from '../api.js';
 import { h } from '../dom.js';
 import events from '../events.js';
-import { age, bytes, cpus } from '../format.js';
+import { age, bytes, cpus, sentence } from '../format.js';
 import logs from '../logs.js';
 import { card, empty, facts, gone, heading, problem, stackBadge, table, tabs } from '../parts.js';
 import { revisionList } from '../releases.js';
@@ -37,12 +37,13 @@ export const stack = framed((id, life) => {
       return rows.length > 0 && card(kind, null, table(COLUMNS[kind].filter(([, classes]) => !classes.includes('wide')), rows));
     };
     return [
+      record?.Reason && h('p.notice.warn', h('b', `${sentence(record.Status)}: `), record.Reason),
       facts({
         Tasks: `${sum((one) => (one.Job ? 0 : one.Running))} of ${sum((one) => (one.Job ? 0 : one.Desired))} running`,
         Restarts: `${sum((one) => one.Restarts)}`,
         CPUs: cpus(sum((one) => serviceLoad(one, 'Cpu'))),
         Memory: bytes(sum((one) => serviceLoad(one, 'Memory'))),
-        Revision: record?.Revision > 0 && `${record.Revision}, deployed ${age(Date.parse(record.UpdatedAt) / 1000)}`,
+        Revision: record?.Revision > 0 && `${record.Revision}${record.Spec ? `, deployed ${age(Date.parse(record.UpdatedAt) / 1000)}` : ''}`,
       }),
       card('Services', null, serviceTables(own)),
       problem(error),
@@ -54,8 +55,8 @@ export const stack = framed((id, life) => {
 export const stackRevisions = framed((id, life) => {
   const [inspect, list] = [resource(life), revisionList()];
   return () => {
-    const { value, error } = inspect(`/stacks/${id}`, version);
-    return [problem(error), value && (list(value) || h('div.card', empty('Only deployments with “skep” are recorded, and this stack has had none.')))];
+    const { value, error } = inspect(`/stacks/${id}/history?changes=1`, version);
+    return [problem(error), value && (list(value) || h('div.card', empty('The history begins when all managers run this version.')))];
   };
 });
 

@@ -1,0 +1,40 @@
+//! The commands of `skep job`.
+
+use clap::Subcommand;
+
+use super::{history, logs, ls, run, stop};
+use crate::client::{Client, Query};
+use crate::failure::Failure;
+
+#[derive(Debug, Subcommand)]
+#[command(defer = true)]
+pub(crate) enum Command {
+    /// List the runs of a job, and the scheduled times that got none.
+    History(history::History),
+    /// Fetch the output of a run.
+    Logs(logs::Logs),
+    /// List jobs with their last result and next run.
+    #[command(alias = "list")]
+    Ls(ls::Ls),
+    /// Run a job now.
+    Run(run::Run),
+    /// Stop the current run of a job.
+    Stop(stop::Stop),
+}
+
+impl Command {
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        match self {
+            Self::History(history) => history.run(client).await,
+            Self::Logs(logs) => logs.run(client).await,
+            Self::Ls(ls) => ls.run(client).await,
+            Self::Run(run) => run.run(client).await,
+            Self::Stop(stop) => stop.run(client).await,
+        }
+    }
+}
+
+/// The path of a job in the API.
+pub(super) fn path(name: &str) -> String {
+    format!("/jobs/{}", Query::segment(name))
+}

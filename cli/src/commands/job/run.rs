@@ -1,0 +1,34 @@
+//! `skep job run`.
+
+use clap::Args;
+use skep_rest::RunNumber;
+
+use super::command::path;
+use crate::client::Client;
+use crate::commands::service::flags::Waiting;
+use crate::failure::Failure;
+use crate::output;
+use crate::progress::run_ended;
+
+/// Run a job now, show its output, and wait until it has ended. Its schedule stays as it is.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Exit code: 0 if the run succeeded, 1 if it was refused, 3 if it failed, 4 if --timeout ran out."
+)]
+pub(crate) struct Run {
+    #[command(flatten)]
+    waiting: Waiting,
+    /// Name or id.
+    job: String,
+}
+
+impl Run {
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let (path, Waiting { detach, quiet, timeout }) = (path(&self.job), self.waiting);
+        let RunNumber { run } = client.post(&format!("{path}/run"), &()).await?;
+        if detach {
+            return output::line(run.to_string());
+        }
+        run_ended(client, &path, run, timeout, quiet).await
+    }
+}

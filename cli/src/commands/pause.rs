@@ -1,0 +1,66 @@
+//! `pause` and `resume` of `skep service` and `skep stack`.
+
+use clap::Args;
+use skep_rest::UpdatesChanged;
+
+use super::names::stack_path;
+use super::service::flags::Waiting;
+use super::service::one;
+use crate::client::Client;
+use crate::failure::{Failure, WAITING_CODES};
+use crate::output;
+use crate::progress::{Goal, converge};
+
+/// Whose updates are meant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Of {
+    Service,
+    Stack,
+}
+
+/// Pause an update that is in progress. Tasks that have begun to change finish, and no further one is replaced.
+#[derive(Debug, Args)]
+pub(crate) struct Pause {
+    /// Name of the service or stack.
+    name: String,
+}
+
+/// Continue a paused update, also one that a failure has paused.
+#[derive(Debug, Args)]
+#[command(after_help = WAITING_CODES)]
+pub(crate) struct Resume {
+    #[command(flatten)]
+    waiting: Waiting,
+    /// Name of the service or stack.
+    name: String,
+}
+
+impl Pause {
+    pub(crate) async fn run(self, of: Of, client: &Client) -> Result<(), Failure> {
+        let path = match of {
+            Of::Service => format!("/services/{}", one(client, &self.name).await?.id),
+            Of::Stack => stack_path(&self.name),
+        };
+        change(client, &format!("{path}/pause")).await
+    }
+}
+
+impl Resume {
+    pub(crate) async fn run(self, of: Of, client: &Client) -> Result<(), Failure> {
+        let Waiting { detach, quiet, timeout } = self.waiting;
+        let (path, mut goal) = match of {
+            Of::Service => {
+                let id = one(client, &self.name).await?.id;
+                (format!("/services/{id}"), Goal::service(client, &id, timeout, quiet).await?)
+            }
+            Of::Stack => (stack_path(&self.name), Goal::stack(client, &self.name, timeout, quiet).await?),
+        };
+        goal.resuming();
+        change(client, &format!("{path}/resume")).await?;
+        if detach { Ok(()) } else { converge(client, &goal).await }
+    }
+}
+
+async fn change(client: &Client, path: &str) -> Result<(), Failure> {
+    client.post::<UpdatesChanged>(path, &()).await?.services.into_iter().try_for_each(output::line)
+}

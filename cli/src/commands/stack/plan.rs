@@ -1,0 +1,36 @@
+//! Asks what a deployment would do, and prints it.
+
+use std::collections::BTreeMap;
+
+use skep_rest::{StackDeploy, StackPlan};
+
+use crate::client::Client;
+use crate::failure::Failure;
+use crate::output::{self, PlanFlags, plan_counts};
+
+/// `path` is that of the stack in the API.
+pub(super) async fn show(
+    client: &Client,
+    path: &str,
+    request: &StackDeploy,
+    flags: &PlanFlags,
+) -> Result<(), Failure> {
+    let mut plan: StackPlan = client.post(&format!("{path}/plan"), request).await?;
+    if plan.steps.is_empty() {
+        return Err(Failure::Invalid(
+            "The daemon is too old to show a plan: upgrade it. Nothing was changed.".into(),
+        ));
+    }
+    plan.result.warnings.iter().for_each(|warning| output::warning(&format!("WARNING: {warning}")));
+    flags.hide(&mut plan.steps);
+    // These have the values too.
+    (plan.specs, plan.changes) = (BTreeMap::new(), BTreeMap::new());
+    let revision = plan.base_revision;
+    let last = match plan_counts(&plan.steps) {
+        Some(counts) => format!(
+            "Plan: {counts}. Nothing was changed.\nTo deploy only if the stack stays as it is, add --if-revision {revision}."
+        ),
+        None => format!("No changes: revision {revision} runs what the files say."),
+    };
+    flags.print(&plan, &plan.steps, &last)
+}

@@ -1,0 +1,68 @@
+//! `skep stack rollback`.
+
+use clap::Args;
+use skep_rest::{StackRollback, StackRolledBack};
+
+use super::ReleaseFlags;
+use crate::client::Client;
+use crate::commands::names::stack_path;
+use crate::commands::service::flags::Waiting;
+use crate::failure::{Failure, WAITING_CODES};
+use crate::output::{self, capitalised, plan_counts};
+use crate::progress::{Goal, converge};
+
+/// Return a whole stack to an earlier revision.
+///
+/// It needs neither the files nor a registry. It undoes no migration, and changes no data in volumes.
+#[derive(Debug, Args)]
+#[command(after_help = WAITING_CODES)]
+pub(crate) struct Rollback {
+    #[command(flatten)]
+    release: ReleaseFlags,
+    #[command(flatten)]
+    waiting: Waiting,
+    /// Name of the stack.
+    stack: String,
+    /// A number from skep stack history [default: the last revision before the current that succeeded].
+    revision: Option<u64>,
+}
+
+impl Rollback {
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let Self { release, waiting, stack, revision } = self;
+        release.check()?;
+        let goal = Goal::stack(client, &stack, waiting.timeout, waiting.quiet).await?;
+        let ReleaseFlags { dry_run, plan, if_revision, message } = release;
+        let request = StackRollback { revision, message: message.unwrap_or_default(), if_revision, dry_run };
+        let mut done: StackRolledBack =
+            client.post(&format!("{}/rollback", stack_path(&stack)), &request).await?;
+        done.warnings.iter().for_each(|warning| output::warning(&format!("WARNING: {warning}")));
+        let (restores, counts) = (done.restores, plan_counts(&done.steps));
+        let same = format!("No changes: stack {stack} runs what revision {restores} has.");
+        if dry_run {
+            plan.hide(&mut done.steps);
+            let last = counts.map_or(same, |counts| {
+                format!("Plan for a rollback to revision {restores}: {counts}. Nothing was changed.")
+            });
+            return plan.print(&done, &done.steps, &last);
+        }
+        if counts.is_none() {
+            return output::line(same);
+        }
+        if !waiting.quiet {
+            output::line(format!(
+                "Rolling back {stack} to revision {restores}, as revision {}",
+                done.revision
+            ))?;
+            for step in done.steps.iter().filter(|step| step.action != "keep") {
+                output::line(format!(
+                    "{}ing {} {}",
+                    capitalised(step.action.trim_end_matches('e')),
+                    step.kind,
+                    step.name
+                ))?;
+            }
+        }
+        if waiting.detach { Ok(()) } else { converge(client, &goal.rolling_back()).await }
+    }
+}

@@ -1,0 +1,47 @@
+//! Follows a deployment whose outcome the leader decides.
+
+use skep_rest::HistoryEntry;
+
+use super::retry;
+use crate::client::Client;
+use crate::commands::stack_path;
+use crate::failure::Failure;
+
+/// A revision of a stack.
+#[derive(Debug)]
+pub(super) struct Revision {
+    pub(super) stack: String,
+    pub(super) number: u64,
+}
+
+impl Revision {
+    /// Whether it has succeeded. False while it, or the rollback after it, is in progress.
+    ///
+    /// # Errors
+    /// How it failed.
+    pub(super) async fn has_succeeded(&self, client: &Client) -> Result<bool, Failure> {
+        let history: Vec<HistoryEntry> =
+            retry::get(client, &format!("{}/history", stack_path(&self.stack))).await?;
+        let Self { stack, number } = self;
+        let Some(own) = history.iter().find(|entry| entry.revision == *number) else { return Ok(true) };
+        let failed = format!("Revision {number} of {stack} failed: {}", own.error);
+        let back = history.iter().rfind(|entry| entry.revision > *number && entry.restores != 0);
+        match (own.outcome.as_str(), back) {
+            ("succeeded", _) => Ok(true),
+            ("in progress", _) => Ok(false),
+            ("rolled back", Some(back)) if back.outcome == "in progress" => Ok(false),
+            ("rolled back", Some(back)) if back.outcome == "failed" => Err(Failure::Paused(format!(
+                "{failed}\nThe rollback to revision {} failed too: {}\nMore: skep why {stack}",
+                back.restores, back.error
+            ))),
+            ("rolled back", back) => Err(Failure::RolledBack(format!(
+                "{failed}\nThe whole stack was rolled back to revision {}. More: skep stack history {stack}",
+                back.map_or(0, |back| back.restores)
+            ))),
+            ("superseded", _) => Err(Failure::NotConverged(format!(
+                "Revision {number} of {stack} was replaced before it was complete. More: skep stack history {stack}"
+            ))),
+            _ => Err(Failure::NotConverged(format!("{failed}\nMore: skep why {stack}"))),
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! Finds the tasks of a planned change that would fit on no node.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use skep_model::{Change, JobRun, ObjectKey, Service, ServiceId, ServiceRevision, ServiceSpec, Timestamp};
+use skep_store::{Scratch, View};
+
+use crate::reconciler::Reconciler;
+use crate::update::Staleness;
+use crate::{Allocator, Global, Jobs, Replicated, Scheduler};
+
+/// Each round places about 750 tasks. Those beyond are not looked at, so that a plan stays quick.
+const ROUNDS_MAX: usize = 10;
+
+/// For each of these services, how many of its tasks would wait for a node, and why.
+///
+/// It runs the real planners on the state at the end of the update: old tasks and those of removed services are gone, and
+/// nothing waits for another service or a schedule.
+pub fn unplaceable(
+    view: &View,
+    services: &[ServiceId],
+    now: Timestamp,
+) -> BTreeMap<ServiceId, (usize, String)> {
+    let mut scratch = Scratch::new(view.clone());
+    let gone = view
+        .services_with_tasks()
+        .filter(|id| view.owner(*id).is_none())
+        .flat_map(|id| view.service_tasks(id));
+    scratch.apply(gone.map(|task| Change::Remove { key: ObjectKey::Task(task.id), version: 0 }));
+    services
+        .iter()
+        .filter_map(|id| view.service(*id))
+        .for_each(|service| scratch.apply(at_the_end(view, service)));
+    let planners: [&dyn Reconciler; 5] = [&Replicated, &Global, &Jobs, &Allocator, &Scheduler];
+    for round in 0..ROUNDS_MAX {
+        // The ids of new tasks follow from the time.
+        let now = Timestamp::from_nanos(now.as_nanos() + round as u64);
+        let mut is_quiet = true;
+        for planner in planners {
+            let groups = planner.plan(&scratch.view(), now).groups;
+            is_quiet &= groups.is_empty();
+            scratch.apply(groups.into_iter().flatten());
+        }
+        if is_quiet {
+            break;
+        }
+    }
+    let end = scratch.view();
+    let waiting = |id: &ServiceId| {
+        let mut tasks =
+            end.wanted_tasks(*id).filter(|task| !task.is_given() && !task.status.error.is_empty());
+        let why = tasks.next()?.status.error.to_string();
+        Some((*id, (tasks.count() + 1, why)))
+    };
+    services.iter().filter_map(waiting).collect()
+}
+
+fn at_the_end(view: &View, service: &Service) -> Vec<Change> {
+    let staleness = Staleness::new(view, service);
+    let old =
+        view.wanted_tasks(service.id).filter(|task| staleness.is_stale(task) || service.spec.mode.is_job());
+    let mut changes: Vec<Change> =
+        old.map(|task| Change::Remove { key: ObjectKey::Task(task.id), version: 0 }).collect();
+    let spec =
+        Arc::new(ServiceSpec { depends_on: Vec::new(), schedule: None, ..ServiceSpec::clone(&service.spec) });
+    let revision = ServiceRevision {
+        service: service.id,
+        spec_version: service.spec_version,
+        meta: service.meta,
+        spec: Arc::clone(&spec),
+    };
+    let job = spec.mode.is_job().then(JobRun::default);
+    changes.push(Change::Update(Service { spec, job, pre_start: None, ..service.clone() }.into()));
+    changes.push(Change::Update(revision.into()));
+    changes
+}

@@ -1,0 +1,95 @@
+//! Decides whether a revision of a stack has succeeded, from the services that it has changed.
+
+use skep_model::{
+    Change, RevisionCause, RevisionOutcome, RunResult, Service, StackRecord, Task, TaskState, Timestamp,
+    limits,
+};
+use skep_store::View;
+
+use crate::restart::gave_up;
+use crate::runs::ending;
+use crate::update::is_possible;
+
+/// How far a revision, or one of its services, has come. The worst is the largest.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Progress {
+    Done,
+    /// All tasks run, and are watched until this time.
+    Watched(Timestamp),
+    /// With the name of a service that is not ready.
+    Waiting(String),
+    Failed(String),
+}
+
+pub(super) fn progress(view: &View, record: &StackRecord, now: Timestamp) -> Progress {
+    let watched = record.services.iter().filter(|it| it.watched).filter_map(|it| view.service(it.id));
+    let each = watched.map(|service| match of_service(view, record, service, now) {
+        Progress::Failed(error) => Progress::Failed(format!("service {}: {error}", service.spec.name)),
+        progress => progress,
+    });
+    each.max().unwrap_or(Progress::Done)
+}
+
+/// The change that gives a record its outcome.
+pub(super) fn ended(record: &StackRecord, outcome: RevisionOutcome, error: String, now: Timestamp) -> Change {
+    Change::Update(StackRecord { outcome, error, ended_at: now, ..record.clone() }.into())
+}
+
+fn of_service(view: &View, record: &StackRecord, service: &Service, now: Timestamp) -> Progress {
+    let waiting = || Progress::Waiting(service.spec.name.clone());
+    if let Some(steps) = service.pre_start.as_deref().filter(|steps| !steps.has_succeeded()) {
+        return if steps.is_running() { waiting() } else { Progress::Failed(steps.to_string()) };
+    }
+    let goes_forward = matches!(record.cause, RevisionCause::Deployment | RevisionCause::ServiceChange);
+    match service.update.as_deref() {
+        Some(update) if update.state.is_paused() => Progress::Failed(update.message.clone()),
+        Some(update)
+            if goes_forward
+                && update.state.is_rollback()
+                && let Some(failure) = &update.first_failure =>
+        {
+            Progress::Failed(format!("its update was rolled back: {}", failure.error))
+        }
+        Some(update) if update.state.is_running() => waiting(),
+        Some(_) => Progress::Done,
+        None if service.spec.schedule.is_some() => Progress::Done,
+        None if service.spec.mode.is_job() => match ending(view, service) {
+            Some((RunResult::Succeeded, _)) => Progress::Done,
+            Some((_, error)) => Progress::Failed(error),
+            None => crashing(view, record, service).unwrap_or_else(waiting),
+        },
+        None if is_possible(view, service) => waiting(),
+        None => {
+            crashing(view, record, service).or_else(|| running(view, service, now)).unwrap_or_else(waiting)
+        }
+    }
+}
+
+/// The failure of a service that has no update to judge it, because it is new or a job.
+fn crashing(view: &View, record: &StackRecord, service: &Service) -> Option<Progress> {
+    let is_hopeless = |task: &Task| {
+        let attempts = task.restarts.as_ref().map_or(0, |history| history.attempts);
+        // A job with a limit of attempts gets them all.
+        let has_limit = service.spec.mode.is_job() && service.spec.task.restart.attempts_max > 0;
+        (attempts + 1 >= limits::RELEASE_FAILURES_MAX && !has_limit) || gave_up(view, task)
+    };
+    let mut failed = view.failed_after(service.id, record.at).filter(|task| !task.was_killed_with_host());
+    let task = failed.find(|task| task.spec_version == service.spec_version && is_hopeless(task))?;
+    Some(Progress::Failed(format!("task {} failed: {}", task.id, task.status.error)))
+}
+
+/// None if tasks are missing.
+fn running(view: &View, service: &Service, now: Timestamp) -> Option<Progress> {
+    let counts = view.task_counts(service.id);
+    let wanted = service.spec.mode.replicas().unwrap_or(counts.slots.into());
+    if u64::from(counts.running + counts.complete) < wanted {
+        return None;
+    }
+    let monitor = service.spec.update.unwrap_or_default().monitor;
+    let runs = view.wanted_tasks(service.id).filter(|task| task.status.state == TaskState::Running);
+    Some(
+        runs.filter_map(|task| task.status.at.wait_end(monitor, now))
+            .max()
+            .map_or(Progress::Done, Progress::Watched),
+    )
+}

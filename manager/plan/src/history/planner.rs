@@ -1,0 +1,138 @@
+//! The planner that keeps the history of stacks, and takes a failed deployment back.
+
+use std::collections::BTreeSet;
+
+use skep_model::{Change, Kind, ObjectKey, RevisionCause, RevisionOutcome, StackRecord, Timestamp};
+use skep_store::{Scratch, View};
+
+use super::outcome::{Progress, ended, progress};
+use super::record::{NewRevision, is_unrecorded, removal, service_changes};
+use super::rollback::{last_good, roll_back};
+use crate::reconciler::{Plan, Reconciler};
+
+/// Gives revisions their outcome, records changes of single services, and deletes the history of stacks that are gone.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct StackHistory;
+
+impl Reconciler for StackHistory {
+    fn name(&self) -> &'static str {
+        "stack history"
+    }
+
+    fn watches(&self) -> &'static [Kind] {
+        &[
+            Kind::StackRecord,
+            Kind::Service,
+            Kind::Task,
+            Kind::Cluster,
+            Kind::Network,
+            Kind::Secret,
+            Kind::Config,
+        ]
+    }
+
+    fn plan(&self, view: &View, now: Timestamp) -> Plan {
+        self.plan_since(view, now, 0)
+    }
+
+    fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
+        let (mut plan, mut changed) = (Plan::default(), BTreeSet::new());
+        for record in view.open_stack_records() {
+            if changed.contains(&record.name) {
+                continue;
+            }
+            let changes = if view.has_stack(&record.name) {
+                judge(view, record, now, &mut plan)
+            } else {
+                forgotten(view, &record.name)
+            };
+            changed.extend((!changes.is_empty()).then(|| record.name.clone()));
+            plan.group(changes);
+        }
+        for name in stacks_to_check(view, settled).difference(&changed) {
+            plan.group(service_changes(view, name, now));
+        }
+        plan
+    }
+}
+
+/// The stacks in which a service may have changed.
+fn stacks_to_check(view: &View, settled: u64) -> BTreeSet<String> {
+    // The format may just have been raised.
+    let changed = view.services_changed_since(settled).filter(|_| view.changed_at(Kind::Cluster) <= settled);
+    let Some(changed) = changed else {
+        let names = view.all_stack_records().map(|record| record.name.clone());
+        return names.chain(view.services().filter_map(|it| it.spec.stack().map(str::to_owned))).collect();
+    };
+    let mut names = BTreeSet::new();
+    for id in changed {
+        let service = view.service(id);
+        let current = service.and_then(|it| {
+            it.spec.stack().filter(|stack| !names.contains(*stack) && is_unrecorded(view, stack, it))
+        });
+        // A service that was removed, or has lost its label, has left the stack of an earlier spec.
+        let earlier = view.service_revisions(id).filter_map(|revision| revision.spec.stack());
+        let left = earlier.filter(|stack| service.is_none_or(|it| it.spec.stack() != Some(stack)));
+        names.extend(current.into_iter().chain(left).map(str::to_owned));
+    }
+    names
+}
+
+fn judge(view: &View, record: &StackRecord, now: Timestamp, plan: &mut Plan) -> Vec<Change> {
+    if record.outcome != RevisionOutcome::InProgress {
+        return Vec::new();
+    }
+    let error = match progress(view, record, now) {
+        Progress::Done => return vec![ended(record, RevisionOutcome::Succeeded, String::new(), now)],
+        Progress::Failed(error) => error,
+        Progress::Watched(until) => {
+            plan.wake(until);
+            return Vec::new();
+        }
+        Progress::Waiting(service) => match record.policy.timeout.filter(|_| !is_held(view, record)) {
+            Some(limit) if record.at.plus(limit) <= now => {
+                format!("service {service} was not ready after {limit:?}")
+            }
+            limit => {
+                limit.into_iter().for_each(|limit| plan.wake(record.at.plus(limit)));
+                return Vec::new();
+            }
+        },
+    };
+    if !record.policy.rolls_back {
+        return vec![ended(record, RevisionOutcome::Failed, error, now)];
+    }
+    taken_back(view, record, &error, now).unwrap_or_else(|obstacle| {
+        vec![ended(
+            record,
+            RevisionOutcome::Failed,
+            format!("{error}; it cannot be rolled back: {obstacle}"),
+            now,
+        )]
+    })
+}
+
+fn is_held(view: &View, record: &StackRecord) -> bool {
+    let mut updates = record.services.iter().filter_map(|it| view.service(it.id)?.update.as_ref());
+    updates.any(|update| update.held)
+}
+
+fn taken_back(view: &View, failed: &StackRecord, error: &str, now: Timestamp) -> Result<Vec<Change>, String> {
+    let target =
+        last_good(view, &failed.name, failed.revision).ok_or("there is no earlier revision that worked")?;
+    let mut scratch = Scratch::new(view.clone());
+    scratch.apply([ended(failed, RevisionOutcome::RolledBack, error.to_owned(), now)]);
+    let message = format!("revision {} failed", failed.revision);
+    let new =
+        NewRevision { cause: RevisionCause::AutomaticRollback, message, at: now, ..NewRevision::default() };
+    scratch.apply(roll_back(&scratch.view(), target, new)?.changes);
+    Ok(scratch.into_transaction().changes)
+}
+
+/// Docker's client removes a stack object by object.
+fn forgotten(view: &View, name: &str) -> Vec<Change> {
+    let stack = view
+        .stack_named(name)
+        .map(|it| Change::Remove { key: ObjectKey::Stack(it.id), version: it.meta.version });
+    view.stack_records(name).map(|record| removal(record)).chain(stack).collect()
+}

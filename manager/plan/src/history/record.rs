@@ -1,0 +1,218 @@
+//! Writes the records of a stack's revisions.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use skep_model::{
+    Change, Cluster, Meta, ObjectKey, RecordedNetwork, RecordedService, ReleasePolicy, RevisionCause,
+    RevisionOutcome, Service, ServiceMode, ServiceSpec, StackRecord, Timestamp, limits,
+};
+use skep_store::{Scratch, View};
+
+use super::outcome::{Progress, ended, progress};
+
+/// What is said about a new revision.
+#[derive(Clone, Debug, Default)]
+pub struct NewRevision {
+    pub cause: RevisionCause,
+    /// The revision that a rollback returns to.
+    pub restores: u64,
+    pub message: String,
+    pub policy: ReleasePolicy,
+    pub at: Timestamp,
+}
+
+/// Whether all managers can store the history, and the stack is not too large for it.
+pub fn keeps_history(view: &View, name: &str) -> bool {
+    view.cluster().is_none_or(|cluster| cluster.format >= Cluster::FORMAT_RELEASES)
+        && view.stack_services(name).len() <= limits::RECORDED_SERVICES_MAX
+}
+
+/// The number of the stack's revision, counting a change of services that has no record yet; 0 for a new stack.
+pub fn current_revision(view: &View, name: &str) -> u64 {
+    match view.stack_records(name).next_back() {
+        Some(last) => last.revision + u64::from(keeps_history(view, name) && !changed(view, last).is_empty()),
+        None => view.stack_named(name).map_or_else(|| u64::from(is_new(view, name)), |stack| stack.revision),
+    }
+}
+
+/// A service's spec in a revision.
+pub fn recorded_spec(view: &View, service: &RecordedService) -> Option<ServiceSpec> {
+    let mut spec = ServiceSpec::clone(&view.revision(service.id, service.spec_version)?.spec);
+    spec.mode = service.replicas.map_or(spec.mode, |replicas| ServiceMode::Replicated { replicas });
+    Some(spec)
+}
+
+/// The changes that complete the history before a deployment or rollback. `view` is the state before it.
+pub fn closed_history(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
+    let mut scratch = Scratch::new(view.clone());
+    scratch.apply(service_changes(view, name, now));
+    let view = scratch.view();
+    for open in view.stack_records(name).filter(|record| record.outcome == RevisionOutcome::InProgress) {
+        let (outcome, error) = match progress(&view, open, now) {
+            Progress::Done | Progress::Watched(_) => (RevisionOutcome::Succeeded, String::new()),
+            Progress::Failed(error) => (RevisionOutcome::Failed, error),
+            Progress::Waiting(_) => (RevisionOutcome::Superseded, String::new()),
+        };
+        scratch.apply([ended(open, outcome, error, now)]);
+    }
+    scratch.into_transaction().changes
+}
+
+/// The changes that record a deployment or rollback as this revision. `view` is the state after it.
+pub fn record(view: &View, name: &str, revision: u64, new: NewRevision) -> Vec<Change> {
+    let last = view.stack_records(name).next_back();
+    let cut_short = view
+        .stack_records(name)
+        .filter(|it| it.outcome == RevisionOutcome::Superseded && it.ended_at == new.at);
+    let unjudged: BTreeSet<&str> =
+        cut_short.flat_map(|it| &it.services).filter(|it| it.watched).map(|it| it.name.as_str()).collect();
+    let restored = view.stack_record(name, new.restores);
+    let mut record = snapshot(view, name, revision, new);
+    for own in &mut record.services {
+        // A rollback leaves a service as it was scaled by hand, and the next one must still know that.
+        own.replicas = restored.and_then(|it| it.service(&own.name)).map_or(own.replicas, |it| it.replicas);
+        let numbers = |it: &RecordedService| (it.id, it.spec_version, it.replicas);
+        let is_same = last
+            .and_then(|last| last.service(&own.name))
+            .is_some_and(|before| numbers(before) == numbers(own));
+        own.watched = !is_same || unjudged.contains(own.name.as_str());
+        if record.cause == RevisionCause::Deployment {
+            own.registry_login = view.service(own.id).map(|it| it.registry_login.clone()).unwrap_or_default();
+        }
+    }
+    with_oldest_dropped(view, record, None)
+}
+
+/// The changes that record what was done to single services since the last revision.
+pub(super) fn service_changes(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
+    let Some(last) = view.stack_records(name).next_back() else { return first_record(view, name, now) };
+    let names = changed(view, last);
+    if names.is_empty() || !keeps_history(view, name) {
+        return Vec::new();
+    }
+    let has_failed = |name: &&str| {
+        let update = view.service_named(name).and_then(|service| service.update.as_ref());
+        update.is_some_and(|update| update.state.is_rollback() && update.first_failure.is_some())
+    };
+    let cause = if names.iter().all(has_failed) {
+        RevisionCause::ServiceRollback
+    } else {
+        RevisionCause::ServiceChange
+    };
+    let was_changed = |name: &str| last.service(name).is_some_and(|it| it.watched);
+    let joined = Some(last).filter(|last| {
+        last.cause == cause
+            && now.since(last.at) < limits::REVISION_JOINED_WITHIN
+            && !names.iter().any(|name| was_changed(name))
+    });
+    let mut record =
+        snapshot(view, name, last.revision + 1, NewRevision { cause, at: now, ..NewRevision::default() });
+    for own in &mut record.services {
+        own.replicas =
+            own.replicas.and(last.service(&own.name).and_then(|before| before.replicas)).or(own.replicas);
+        own.watched = names.contains(own.name.as_str()) || (joined.is_some() && was_changed(&own.name));
+    }
+    with_oldest_dropped(view, record, joined)
+}
+
+/// Whether the service differs from the last revision of its stack.
+pub(super) fn is_unrecorded(view: &View, stack: &str, service: &Service) -> bool {
+    let recorded = view.stack_records(stack).next_back().and_then(|last| last.service(&service.spec.name));
+    recorded.is_none_or(|recorded| differs(view, recorded, service))
+}
+
+/// The record of a stack that Docker's client has made, or a version without history.
+fn first_record(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
+    if !is_new(view, name) {
+        return Vec::new();
+    }
+    let new = match view.stack_named(name) {
+        Some(stack) => NewRevision { at: stack.meta.updated_at, ..NewRevision::default() },
+        None => NewRevision { cause: RevisionCause::ServiceChange, at: now, ..NewRevision::default() },
+    };
+    let mut record = snapshot(view, name, current_revision(view, name), new);
+    record.services.iter_mut().for_each(|own| own.watched = true);
+    vec![Change::Create(record.into())]
+}
+
+fn is_new(view: &View, name: &str) -> bool {
+    !view.stack_services(name).is_empty() && keeps_history(view, name)
+}
+
+/// The names of the services that were added, changed or removed since this record.
+fn changed<'a>(view: &'a View, last: &'a StackRecord) -> BTreeSet<&'a str> {
+    let now: BTreeMap<&str, &Arc<Service>> =
+        view.stack_services(&last.name).into_iter().map(|it| (it.spec.name.as_str(), it)).collect();
+    let gone = last.services.iter().map(|it| it.name.as_str()).filter(|name| !now.contains_key(name));
+    let other =
+        now.iter().filter(|(name, it)| last.service(name).is_none_or(|before| differs(view, before, it)));
+    gone.chain(other.map(|(name, _)| *name)).collect()
+}
+
+/// Scaling and restarts are no part of the history.
+fn differs(view: &View, recorded: &RecordedService, service: &Service) -> bool {
+    (recorded.id, recorded.spec_version) != (service.id, service.spec_version)
+        && recorded_spec(view, recorded).is_none_or(|spec| {
+            let mut spec = spec.scaled_like(&service.spec);
+            spec.task.force_update = service.spec.task.force_update;
+            spec != *service.spec
+        })
+}
+
+fn snapshot(view: &View, name: &str, revision: u64, new: NewRevision) -> StackRecord {
+    let mut services = view.stack_services(name);
+    services.sort_by(|one, other| one.spec.name.cmp(&other.spec.name));
+    let used = services.iter().flat_map(|it| &it.spec.task.networks).filter_map(|it| it.target.id());
+    let own =
+        view.stack_networks(name).into_iter().filter(|network| !network.removing).map(|network| network.id);
+    let networks = used.chain(own).collect::<BTreeSet<_>>().into_iter().filter_map(|id| view.network(id));
+    let recorded = |service: &&Arc<Service>| RecordedService {
+        name: service.spec.name.clone(),
+        id: service.id,
+        spec_version: service.spec_version,
+        replicas: service.spec.mode.replicas().filter(|_| !service.spec.mode.is_job()),
+        registry_login: Default::default(),
+        watched: false,
+    };
+    let NewRevision { cause, restores, message, policy, at } = new;
+    StackRecord {
+        stack: StackRecord::id_of(name),
+        revision,
+        meta: Meta::default(),
+        name: name.to_owned(),
+        at,
+        cause,
+        restores,
+        message,
+        policy,
+        services: services.iter().map(recorded).collect(),
+        networks: networks.map(|it| RecordedNetwork { id: it.id, spec: it.spec.clone() }).collect(),
+        outcome: RevisionOutcome::InProgress,
+        error: String::new(),
+        ended_at: Timestamp::NEVER,
+    }
+}
+
+/// Changes of single services are counted apart, so that they never push deployments out. The last revision that has
+/// succeeded always stays.
+fn with_oldest_dropped(view: &View, new: StackRecord, replaced: Option<&Arc<StackRecord>>) -> Vec<Change> {
+    let all = || {
+        view.stack_records(&new.name)
+            .rev()
+            .filter(|it| replaced.is_none_or(|replaced| replaced.revision != it.revision))
+    };
+    let good = all().find(|it| it.outcome == RevisionOutcome::Succeeded).map(|it| it.revision);
+    let alike = all().filter(|it| it.cause.is_whole() == new.cause.is_whole());
+    let dropped = alike.skip(limits::STACK_REVISIONS_KEPT).filter(|it| Some(it.revision) != good);
+    let mut changes: Vec<Change> = dropped.chain(replaced).map(|it| removal(it)).collect();
+    changes.push(Change::Create(new.into()));
+    changes
+}
+
+pub(super) fn removal(record: &StackRecord) -> Change {
+    Change::Remove {
+        key: ObjectKey::StackRecord((record.stack, record.revision)),
+        version: record.meta.version,
+    }
+}

@@ -1,0 +1,213 @@
+//! Returns a whole stack to one of its revisions, in one transaction.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use skep_model::{
+    Change, ContentObject, ContentReference, Network, NetworkId, NetworkTarget, ObjectKey, RecordedNetwork,
+    RecordedService, RevisionCause, RevisionOutcome, STACK_LABEL, STOPPED_LABEL, Service, ServiceId,
+    ServiceSpec, StackRecord, limits, validate_no_overlap,
+};
+use skep_store::{Scratch, View};
+
+use super::record::{NewRevision, closed_history, current_revision, record, recorded_spec};
+use crate::new_task::derived;
+use crate::obstacles::taken_port;
+
+/// What a rollback does.
+#[derive(Clone, Debug, Default)]
+pub struct RolledBack {
+    pub changes: Vec<Change>,
+    /// The new revision, or the current one if nothing changes.
+    pub revision: u64,
+    /// What it cannot bring back.
+    pub warnings: Vec<String>,
+}
+
+/// The revision before this one to which a rollback returns: the last that has succeeded, or else the last that has not
+/// failed. What a failed deployment has left behind is none.
+pub fn last_good<'v>(view: &'v View, name: &str, before: u64) -> Option<&'v Arc<StackRecord>> {
+    let earlier = || {
+        view.stack_records(name)
+            .rev()
+            .filter(|it| it.revision < before && it.cause != RevisionCause::ServiceRollback)
+    };
+    let with = |outcomes: &[RevisionOutcome]| {
+        earlier().find(|it| outcomes.contains(&it.outcome) && !it.services.is_empty())
+    };
+    with(&[RevisionOutcome::Succeeded])
+        .or_else(|| with(&[RevisionOutcome::Superseded, RevisionOutcome::InProgress]))
+}
+
+/// The changes that make `target` the stack's new revision.
+///
+/// # Errors
+/// Why that is not possible, for users.
+pub fn roll_back(view: &View, target: &StackRecord, new: NewRevision) -> Result<RolledBack, String> {
+    let (name, now) = (&target.name, new.at);
+    let mut way =
+        Rollback { view, target, new: &new, scratch: Scratch::new(view.clone()), warnings: Vec::new() };
+    let networks = way.networks()?;
+    for service in view.stack_services(name).into_iter().filter(|it| target.service(&it.spec.name).is_none())
+    {
+        way.scratch
+            .apply([Change::Remove { key: ObjectKey::Service(service.id), version: service.meta.version }]);
+    }
+    for recorded in &target.services {
+        way.service(recorded, &networks).map_err(|error| format!("service {}: {error}", recorded.name))?;
+    }
+    let Rollback { mut scratch, warnings, .. } = way;
+    let after = scratch.view();
+    if let Some(taken) =
+        after.stack_services(name).into_iter().find_map(|it| taken_port(&after, Some(it.id), &it.spec))
+    {
+        return Err(taken);
+    }
+    let revision = current_revision(view, name);
+    if scratch.is_empty() {
+        return Ok(RolledBack { changes: Vec::new(), revision, warnings });
+    }
+    scratch.apply(closed_history(view, name, now));
+    scratch.apply(record(
+        &scratch.view(),
+        name,
+        revision + 1,
+        NewRevision { restores: target.revision, ..new },
+    ));
+    if scratch.len() > limits::TRANSACTION_CHANGES_MAX / 10 * 9 {
+        return Err("it changes too many services for one transaction".into());
+    }
+    Ok(RolledBack { changes: scratch.into_transaction().changes, revision: revision + 1, warnings })
+}
+
+struct Rollback<'a> {
+    view: &'a View,
+    target: &'a StackRecord,
+    new: &'a NewRevision,
+    scratch: Scratch,
+    warnings: Vec<String>,
+}
+
+impl Rollback<'_> {
+    /// Returns the id that each network of the revision has now.
+    fn networks(&mut self) -> Result<BTreeMap<NetworkId, NetworkId>, String> {
+        let all = self.target.networks.iter().map(|recorded| Ok((recorded.id, self.network(recorded)?)));
+        let ids: BTreeMap<NetworkId, NetworkId> = all.collect::<Result<_, String>>()?;
+        let own = self.view.stack_networks(&self.target.name).into_iter();
+        for network in own.filter(|it| !it.removing && !ids.values().any(|id| *id == it.id)) {
+            self.scratch
+                .apply([Change::Update(Network { removing: true, ..Network::clone(network) }.into())]);
+        }
+        Ok(ids)
+    }
+
+    fn network(&mut self, RecordedNetwork { id, spec }: &RecordedNetwork) -> Result<NetworkId, String> {
+        let is_own = spec.labels.get(STACK_LABEL) == Some(&self.target.name);
+        match self.view.network_named(&spec.name) {
+            Some(network) if network.removing && is_own => {
+                self.scratch
+                    .apply([Change::Update(Network { removing: false, ..Network::clone(network) }.into())]);
+                Ok(network.id)
+            }
+            Some(network) => Ok(network.id),
+            None if is_own => {
+                validate_no_overlap(spec, self.view.networks().map(|it| &**it))
+                    .map_err(|error| format!("network {}: {error}", spec.name))?;
+                let id = NetworkId::new(derived(self.view, self.new.at, &[id.value()]));
+                self.scratch.apply([Change::Create(Network::new(id, spec.clone()).into())]);
+                Ok(id)
+            }
+            None => Err(format!("network {} no longer exists: create it again", spec.name)),
+        }
+    }
+
+    fn service(
+        &mut self,
+        recorded: &RecordedService,
+        networks: &BTreeMap<NetworkId, NetworkId>,
+    ) -> Result<(), String> {
+        let (view, now) = (self.view, self.new.at);
+        let mut spec = recorded_spec(view, recorded).ok_or("its spec is no longer stored")?;
+        spec.labels.remove(STOPPED_LABEL);
+        for joined in &mut spec.task.networks {
+            joined.target = joined
+                .target
+                .id()
+                .and_then(|id| networks.get(&id))
+                .map_or(joined.target.clone(), |id| NetworkTarget::Id(*id));
+        }
+        let container = &mut spec.task.container;
+        container
+            .secrets
+            .iter_mut()
+            .try_for_each(|it| self.content("secret", view.secret_named(&it.name), it))?;
+        container
+            .configs
+            .iter_mut()
+            .try_for_each(|it| self.content("config", view.config_named(&it.name), it))?;
+        let Some(service) = view.service_named(&recorded.name) else {
+            let (new, revision) =
+                Service::new(ServiceId::new(derived(view, now, &[recorded.id.value()])), Arc::new(spec), now);
+            let logins = view
+                .stack_records(&self.target.name)
+                .filter_map(|it| it.service(&recorded.name))
+                .map(|it| &it.registry_login);
+            let registry_login = logins.rev().find(|login| !login.0.is_empty()).cloned().unwrap_or_default();
+            self.scratch.apply([
+                Change::Create(Service { registry_login, pre_start: None, ..new }.into()),
+                Change::Create(revision.into()),
+            ]);
+            return Ok(());
+        };
+        if service.spec.mode.word() != spec.mode.word() || service.spec.stack() != spec.stack() {
+            return Err("another service has that name now: remove it first".into());
+        }
+        self.update(service, spec);
+        Ok(())
+    }
+
+    fn update(&mut self, service: &Service, mut spec: ServiceSpec) {
+        let last =
+            self.view.stack_records(&self.target.name).next_back().and_then(|last| last.service(&spec.name));
+        let replicas = service.spec.mode.replicas();
+        if spec.mode.replicas() == replicas || last.is_some_and(|last| last.replicas != replicas) {
+            spec = spec.scaled_like(&service.spec);
+        }
+        spec.task.force_update = service.spec.task.force_update;
+        if let Some(scaled) = service.scaled_to(&spec) {
+            return self.scratch.apply([Change::Update(scaled.into())]);
+        }
+        if spec == *service.spec {
+            return;
+        }
+        let name = &service.spec.name;
+        if !service.spec.pre_start.is_empty() && spec.task.container != service.spec.task.container {
+            self.warnings.push(format!("what the pre_start steps of {name} have done since is not undone"));
+        }
+        let message = format!("the stack is rolled back to revision {}", self.target.revision);
+        let (mut next, revision) = service.rolled_back_to(spec, message, self.new.at);
+        if self.new.cause == RevisionCause::AutomaticRollback {
+            next.previous_spec = None;
+        }
+        self.scratch.apply([Change::Update(next.into()), Change::Create(revision.into())]);
+    }
+
+    /// Points a reference to the current content if its own was purged.
+    fn content<I: Copy + PartialEq>(
+        &mut self,
+        kind: &str,
+        held: Option<&Arc<ContentObject<I>>>,
+        reference: &mut ContentReference<I>,
+    ) -> Result<(), String> {
+        let name = &reference.name;
+        let held = held
+            .ok_or_else(|| format!("{kind} {name} was removed: create it again with skep {kind} create"))?;
+        if reference.id != Some(held.id) || held.content(reference.version).is_none() {
+            let warning =
+                format!("{kind} {name} keeps its current content: that of the revision was deleted");
+            self.warnings.extend((!self.warnings.contains(&warning)).then_some(warning));
+            (reference.id, reference.version) = (Some(held.id), held.latest());
+        }
+        Ok(())
+    }
+}

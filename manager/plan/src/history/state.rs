@@ -1,0 +1,106 @@
+//! Says whether a stack runs one revision.
+
+use std::fmt;
+
+use skep_model::{RevisionCause, RevisionOutcome, Service};
+use skep_store::View;
+
+/// How a stack stands with its last deployment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StackState {
+    Deployed,
+    Deploying,
+    RollingBack,
+    /// A user has paused an update.
+    Paused,
+    /// Some tasks have the new version and some do not, and that will stay so. With the reason.
+    Mixed(String),
+    /// The last change has failed, and the version before runs.
+    RolledBack(String),
+    /// The last change has failed.
+    Failed(String),
+}
+
+pub fn stack_state(view: &View, name: &str) -> StackState {
+    let services = view.stack_services(name);
+    let names = |fits: &dyn Fn(&Service) -> bool| {
+        let mut found: Vec<&str> =
+            services.iter().filter(|it| fits(it)).map(|it| it.spec.name.as_str()).collect();
+        found.sort_unstable();
+        found.join(", ")
+    };
+    let stuck = names(&|it| it.update.as_ref().is_some_and(|update| update.state.is_paused()));
+    if !stuck.is_empty() {
+        return StackState::Mixed(format!("the update of {stuck} has failed and is paused"));
+    }
+    if !names(&|it| it.update.as_ref().is_some_and(|update| update.held)).is_empty() {
+        return StackState::Paused;
+    }
+    let mut records = view.stack_records(name).rev().filter(|it| it.cause != RevisionCause::ServiceRollback);
+    let (Some(last), before) = (records.next(), records.next()) else { return StackState::Deployed };
+    let whole = view
+        .stack_records(name)
+        .rfind(|it| it.cause.is_whole())
+        .filter(|it| it.outcome == RevisionOutcome::Failed);
+    let went_back = |it: &Service| {
+        it.update.as_ref().is_some_and(|update| update.state.is_rollback() && update.first_failure.is_some())
+    };
+    let of_whole =
+        |it: &Service| whole.and_then(|record| record.service(&it.spec.name)).is_some_and(|it| it.watched);
+    let (old, new) =
+        (names(&|it| of_whole(it) && went_back(it)), names(&|it| of_whole(it) && !went_back(it)));
+    let failure = |revision: u64, error: &str| format!("revision {revision} failed: {error}");
+    match (last.outcome, last.cause) {
+        _ if !old.is_empty() && !new.is_empty() => {
+            StackState::Mixed(format!("rolled back: {old}; on the new version: {new}"))
+        }
+        (RevisionOutcome::InProgress, RevisionCause::Rollback | RevisionCause::AutomaticRollback) => {
+            StackState::RollingBack
+        }
+        (RevisionOutcome::InProgress, _) => StackState::Deploying,
+        (RevisionOutcome::RolledBack, _) => StackState::RolledBack(failure(last.revision, &last.error)),
+        (RevisionOutcome::Failed, _) if !names(&went_back).is_empty() => {
+            StackState::RolledBack(failure(last.revision, &last.error))
+        }
+        (RevisionOutcome::Failed, _) if !services.iter().all(|it| is_up(view, it)) => {
+            StackState::Failed(failure(last.revision, &last.error))
+        }
+        (_, RevisionCause::AutomaticRollback) => {
+            StackState::RolledBack(before.map(|it| failure(it.revision, &it.error)).unwrap_or_default())
+        }
+        _ => StackState::Deployed,
+    }
+}
+
+/// A new service may have failed only until something else was there.
+fn is_up(view: &View, service: &Service) -> bool {
+    let counts = view.task_counts(service.id);
+    let is_full = u64::from(counts.running + counts.complete)
+        >= service.spec.mode.replicas().unwrap_or(counts.slots.into());
+    service.failed_steps().is_none() && (is_full || service.spec.schedule.is_some())
+}
+
+impl StackState {
+    /// Why it is not as deployed; empty if nothing is wrong.
+    pub fn reason(&self) -> &str {
+        match self {
+            Self::Mixed(reason) | Self::RolledBack(reason) | Self::Failed(reason) => reason,
+            Self::Paused => "an update is paused until you resume it",
+            Self::Deployed | Self::Deploying | Self::RollingBack => "",
+        }
+    }
+}
+
+impl fmt::Display for StackState {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.pad(match self {
+            Self::Deployed => "deployed",
+            Self::Deploying => "deploying",
+            Self::RollingBack => "rolling back",
+            Self::Paused => "paused",
+            Self::Mixed(_) => "mixed",
+            Self::RolledBack(_) => "rolled back",
+            Self::Failed(_) => "failed",
+        })
+    }
+}

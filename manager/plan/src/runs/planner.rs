@@ -1,0 +1,138 @@
+//! The planner that begins and ends the runs of jobs.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use skep_model::{
+    Change, JobHistory, Kind, RunOverlap, RunRecord, RunResult, Schedule, Service, ServiceId, Ticks,
+    Timestamp, limits,
+};
+use skep_store::View;
+
+use super::clock::{CLOCK_SLACK, Clock, without_run};
+use super::result::ending;
+use crate::reconciler::{Plan, Reconciler};
+use crate::slots::may_run;
+
+/// The longest wait. Timers do not follow a clock that is set.
+const WAIT_MAX: Duration = Duration::from_secs(30);
+
+/// Looks only at jobs whose tick has come, or that have a run.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Schedules;
+
+impl Reconciler for Schedules {
+    fn name(&self) -> &'static str {
+        "job schedules"
+    }
+
+    fn watches(&self) -> &'static [Kind] {
+        &[Kind::Service, Kind::Task, Kind::Node]
+    }
+
+    fn plan(&self, view: &View, now: Timestamp) -> Plan {
+        let mut plan = Plan::default();
+        let mut due: BTreeSet<ServiceId> = view.jobs_planned_after(now.plus(CLOCK_SLACK)).collect();
+        for (at, id) in view.jobs_by_tick() {
+            plan.wake(now.plus(WAIT_MAX));
+            if at > now {
+                plan.wake(at);
+                break;
+            }
+            due.insert(id);
+        }
+        for service in due.into_iter().filter_map(|id| view.service(id)) {
+            if plan.is_full() {
+                break;
+            }
+            advance(view, now, service, &mut plan);
+        }
+        plan
+    }
+}
+
+/// The changes that start another run of a job. `due_at` is its tick, if it has one.
+pub fn started(service: &Service, mut runs: JobHistory, due_at: Timestamp, now: Timestamp) -> Vec<Change> {
+    let (next, revision) = service.run_again(now);
+    let (run, since_spec_version) = (next.job.map_or(1, |job| job.iteration + 1), next.spec_version);
+    runs.add(RunRecord { run, since_spec_version, due_at, started_at: now, ..RunRecord::default() });
+    vec![
+        Change::Update(Service { runs: Some(Box::new(runs)), ..next }.into()),
+        Change::Create(revision.into()),
+    ]
+}
+
+fn advance(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
+    let Some(before) = service.runs.as_deref() else { return };
+    let mut runs = before.clone();
+    if let Some(run) = before.running() {
+        let limit = service.spec.schedule.as_ref().and_then(|schedule| schedule.timeout);
+        // A run that began in the future is timed from when the clock was found to be wrong.
+        let began = run.started_at.min(now);
+        runs.records
+            .iter_mut()
+            .filter(|it| it.run == run.run && it.started_at > now.plus(CLOCK_SLACK))
+            .for_each(|it| it.started_at = now);
+        let deadline = limit.map(|limit| (limit, began.plus(limit)));
+        match (ending(view, service), deadline) {
+            (Some((result, message)), _) => runs.end_run(result, message, now),
+            (None, Some((limit, end))) if end <= now => {
+                runs.end_run(RunResult::Failed, format!("it took longer than its timeout of {limit:?}"), now);
+            }
+            (None, deadline) => deadline.into_iter().for_each(|(_, end)| plan.wake(end)),
+        }
+    }
+    let is_stopping = || view.service_tasks(service.id).any(|task| may_run(view, task));
+    let tick =
+        service.spec.schedule.as_ref().and_then(|schedule| next_run(schedule, &mut runs, now, is_stopping));
+    if service.spec.schedule.is_some() && runs.next_at > now {
+        plan.wake(runs.next_at);
+    }
+    match tick {
+        Some(tick) => plan.group(started(service, runs, tick, now)),
+        None if runs == *before => {}
+        None => {
+            plan.group([Change::Update(Service { runs: Some(Box::new(runs)), ..service.clone() }.into())])
+        }
+    }
+}
+
+/// Takes account of the ticks until now, and returns the one that is to run. Runs never overlap, so a tick waits while
+/// tasks of the run before are stopping.
+fn next_run(
+    schedule: &Schedule,
+    runs: &mut JobHistory,
+    now: Timestamp,
+    is_stopping: impl Fn() -> bool,
+) -> Option<Timestamp> {
+    let mut clock = Clock { ticks: Ticks::of(schedule).ok()?, runs, now };
+    clock.set();
+    if clock.runs.next_at > now {
+        return None;
+    }
+    let Some(tick) = clock.due(schedule.catch_up.max(limits::CATCH_UP_MIN)) else {
+        clock.pass(None);
+        return None;
+    };
+    match (clock.runs.running().map(|run| run.run), schedule.overlap) {
+        (None, _) if !is_stopping() => {
+            clock.pass(Some(tick));
+            return Some(tick);
+        }
+        (Some(run), RunOverlap::Skip) => {
+            clock.pass(Some(tick));
+            clock.runs.add(without_run(
+                RunResult::Skipped,
+                tick,
+                1,
+                &format!("run {run} was still going"),
+                now,
+            ));
+        }
+        (Some(_), RunOverlap::Replace) => {
+            clock.runs.end_run(RunResult::Replaced, "the next run was due".into(), now)
+        }
+        (None, _) | (Some(_), RunOverlap::Wait) => {}
+    }
+    None
+}

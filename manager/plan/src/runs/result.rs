@@ -1,0 +1,67 @@
+//! Reads from a job's tasks how its current run has ended.
+
+use skep_model::{RestartCondition, RunRecord, RunResult, Service, Task, TaskState, Timestamp};
+use skep_store::View;
+
+use crate::restart::gave_up;
+use crate::slots::{emptied_because, node_lost};
+
+/// The current run of a job that a deployment has started, and that therefore has no record.
+pub fn current_run(view: &View, service: &Service) -> Option<RunRecord> {
+    let job = service.job?;
+    let (run, since_spec_version) = (job.iteration + 1, job.since_spec_version);
+    if service.runs.as_ref().and_then(|runs| runs.last_run()).is_some_and(|last| last.run == run) {
+        return None;
+    }
+    let (result, message) = ending(view, service).unwrap_or_default();
+    let ends =
+        view.wanted_tasks(service.id).map(|task| task.status.at).filter(|_| result != RunResult::Running);
+    let ended_at = ends.max().unwrap_or(Timestamp::NEVER);
+    Some(RunRecord {
+        run,
+        since_spec_version,
+        started_at: job.started_at,
+        ended_at,
+        result,
+        message,
+        ..RunRecord::default()
+    })
+}
+
+/// The result of the current run and why it failed; none while it goes on.
+pub(crate) fn ending(view: &View, service: &Service) -> Option<(RunResult, String)> {
+    let (id, since) = (service.id, service.job?.since_spec_version);
+    if view.wanted_versions(id).any(|(version, _)| version < since) {
+        return None;
+    }
+    let counts = view.task_counts(id);
+    let wanted = service.spec.mode.replicas().unwrap_or(counts.slots.max(1).into());
+    if u64::from(counts.complete) >= wanted {
+        return Some((RunResult::Succeeded, String::new()));
+    }
+    let is_lost =
+        |task: &Task| runs_only_once(service, task) && !task.status.state.is_ended() && node_lost(view, task);
+    let has_lost_node =
+        view.service_on_nodes(id).any(|(node, _)| !view.node(node).is_some_and(|it| it.keeps_tasks()));
+    if has_lost_node
+        && let Some(node) = view.wanted_tasks(id).find(|task| is_lost(task)).and_then(|task| task.node)
+    {
+        return Some((
+            RunResult::Failed,
+            format!("its result is unknown, because {}", emptied_because(view, node)),
+        ));
+    }
+    let failed = || {
+        view.service_unsettled(id)
+            .filter(|task| task.status.state != TaskState::Complete && gave_up(view, task))
+    };
+    let is_over = u64::from(counts.complete) + failed().count() as u64 >= wanted;
+    failed().next().filter(|_| is_over).map(|task| (RunResult::Failed, task.status.error.to_string()))
+}
+
+/// Whether the task may have begun, and must not be run again on another node.
+pub(crate) fn runs_only_once(service: &Service, task: &Task) -> bool {
+    service.spec.schedule.is_some()
+        && service.spec.task.restart.condition == RestartCondition::None
+        && task.is_given()
+}

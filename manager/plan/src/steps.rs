@@ -1,0 +1,140 @@
+//! Runs the `pre_start` steps of a service's new version, one after the other.
+//!
+//! The task of a step belongs to no service: it has the id `ServiceId::steps` and a spec of its own. So it gets no traffic,
+//! counts as no replica, and nothing restarts or moves it. A step that has begun is not stopped for a rollback or a newer
+//! version, because half a migration is worse than a whole one; the next step waits for it.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use skep_model::{
+    Change, Kind, Meta, PreStart, Service, ServiceId, ServiceRevision, Task, TaskState, Timestamp,
+    UpdateFailure, limits,
+};
+use skep_store::View;
+
+use crate::new_task::{dismiss, new_task};
+use crate::reconciler::{Plan, Reconciler};
+use crate::slots::{SlotKey, emptied_because, may_run, node_lost};
+use crate::volumes::{first_records, home_of};
+
+/// Creates the task of each step once, and writes its result into the service.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Steps;
+
+impl Reconciler for Steps {
+    fn name(&self) -> &'static str {
+        "pre_start steps"
+    }
+
+    fn watches(&self) -> &'static [Kind] {
+        &[Kind::Service, Kind::Task, Kind::Node]
+    }
+
+    fn plan(&self, view: &View, now: Timestamp) -> Plan {
+        self.plan_since(view, now, 0)
+    }
+
+    fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
+        let mut plan = Plan::default();
+        let owners: BTreeSet<ServiceId> = match view.services_changed_since(settled) {
+            Some(changed) => changed.into_iter().filter_map(|id| Some(view.owner(id)?.id)).collect(),
+            None => view.services().map(|service| service.id).collect(),
+        };
+        for service in owners.into_iter().filter_map(|id| view.service(id)) {
+            let steps = service.pre_start.as_deref().filter(|steps| steps.is_running());
+            match (view.wanted_tasks(service.id.steps()).next(), steps) {
+                (Some(task), steps) => watch(view, now, service, steps, task, &mut plan),
+                (None, Some(steps)) => begin(view, now, service, steps, &mut plan),
+                (None, None) => {}
+            }
+        }
+        plan
+    }
+}
+
+fn begin(view: &View, now: Timestamp, service: &Service, steps: &PreStart, plan: &mut Plan) {
+    let id = service.id.steps();
+    if view.service_tasks(id).any(|task| may_run(view, task)) {
+        // Its node may be lost, which changes no task.
+        return plan.wake(now.plus(limits::STOP_GRACE_DEFAULT));
+    }
+    let Some(step) = service.spec.pre_start.get(steps.done as usize) else { return };
+    let (spec_version, spec) =
+        (steps.version_of(steps.done), Arc::new(service.spec.of_step(service.id, step)));
+    // With a slot for each step, the history keeps the output of all. A shared network is found by the slot.
+    let slot = if spec.task.network_of.is_empty() { steps.done + 1 } else { 1 };
+    let first = new_task(view, now, service, SlotKey::slot(1));
+    let home = home_of(view, &first, &service.spec.binding_volumes(service.id, 1), now);
+    let owner = Service { id, spec_version, spec: Arc::clone(&spec), ..service.clone() };
+    let task = Task { node: home.map(|home| home.node), ..new_task(view, now, &owner, SlotKey::slot(slot)) };
+    let revision = ServiceRevision { service: id, spec_version, meta: Meta::default(), spec };
+    plan.group([Change::Create(revision.into()), Change::Create(task.into())]);
+}
+
+/// `steps` are those that are still to run, if there are any.
+fn watch(
+    view: &View,
+    now: Timestamp,
+    service: &Service,
+    steps: Option<&PreStart>,
+    task: &Arc<Task>,
+    plan: &mut Plan,
+) {
+    let steps = steps.filter(|steps| steps.version_of(steps.done) == task.spec_version);
+    if !task.is_given() {
+        let is_lost = task.node.is_some_and(|node| view.node(node).is_none());
+        if steps.is_none() || is_lost {
+            plan.group(dismiss(task, TaskState::Remove, now, "the step is no longer to run there"));
+        }
+        return;
+    }
+    // The service's first task must find what the step leaves in a new volume.
+    plan.group(first_records(view, service, task, now));
+    let Some(result) = result(view, now, service, task, plan) else { return };
+    let why = result.as_ref().map_or_else(|error| error.clone(), |()| "the step has succeeded".into());
+    let next = steps.map(|steps| match result {
+        Ok(()) => PreStart { done: steps.done + 1, ..steps.clone() },
+        Err(error) => {
+            let log_tail = task.status.container.as_ref().map(|it| it.log_tail.clone()).unwrap_or_default();
+            PreStart {
+                failure: Some(Box::new(UpdateFailure { task: Some(task.id), error, log_tail })),
+                ..steps.clone()
+            }
+        }
+    });
+    let noted = next
+        .map(|next| Change::Update(Service { pre_start: Some(Box::new(next)), ..service.clone() }.into()));
+    plan.group(dismiss(task, TaskState::Shutdown, now, &why).into_iter().chain(noted));
+}
+
+/// None while the step goes on.
+fn result(
+    view: &View,
+    now: Timestamp,
+    service: &Service,
+    task: &Task,
+    plan: &mut Plan,
+) -> Option<Result<(), String>> {
+    if task.status.state.is_ended() {
+        return Some(if task.status.state == TaskState::Complete {
+            Ok(())
+        } else {
+            Err(task.status.error.to_string())
+        });
+    }
+    if let Some(node) = task.node.filter(|_| node_lost(view, task)) {
+        let why = emptied_because(view, node);
+        return Some(Err(format!(
+            "its result is unknown, because {why}; check what it has done before you deploy again"
+        )));
+    }
+    let step = service.spec.pre_start.get((task.spec_version % limits::STEPS_MAX as u64) as usize);
+    let limit = step.and_then(|step| step.timeout).unwrap_or(limits::STEP_TIMEOUT_DEFAULT);
+    let end = task.status.at.plus(limit);
+    if now < end {
+        plan.wake(end);
+        return None;
+    }
+    Some(Err(format!("it took longer than its timeout of {limit:?}")))
+}

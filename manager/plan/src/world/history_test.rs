@@ -1,0 +1,162 @@
+//! Tests of the history of stacks, and of taking a whole stack back.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use skep_model::{
+    Change, FailureAction, ReleasePolicy, RevisionCause, RevisionOutcome, STACK_LABEL, Service, ServiceId,
+    ServiceSpec, Task, TaskState, UpdateConfig, UpdateOrder, UpdateState, UpdateStatus,
+};
+use skep_store::Scratch;
+
+use super::fixture::{World, spec};
+use crate::{NewRevision, StackState, closed_history, current_revision, record, stack_state, unplaceable};
+
+const ALL_OR_NOTHING: ReleasePolicy = ReleasePolicy { rolls_back: true, timeout: None };
+
+fn service(number: u128, tag: u32) -> ServiceSpec {
+    let mut spec = ServiceSpec {
+        name: format!("shop_{number}"),
+        labels: [(STACK_LABEL.into(), "shop".into())].into(),
+        ..spec(2)
+    };
+    spec.task.container.image = format!("web:{tag}");
+    spec.update = Some(UpdateConfig { order: UpdateOrder::StartFirst, ..UpdateConfig::default() });
+    spec
+}
+
+/// Deploys services, whose ids are their positions from 1.
+fn deploy(world: &mut World, specs: Vec<ServiceSpec>, policy: ReleasePolicy) {
+    let (view, at) = (world.view(), world.now);
+    let mut scratch = Scratch::new(view.clone());
+    for (spec, id) in specs.into_iter().zip((1..).map(ServiceId::new)) {
+        let (service, revision) = match view.service(id) {
+            Some(old) => old.with_spec(Arc::new(spec), at),
+            None => Service::new(id, Arc::new(spec), at),
+        };
+        scratch.apply([Change::Update(service.into()), Change::Create(revision.into())]);
+    }
+    scratch.apply(closed_history(&view, "shop", at));
+    let new = NewRevision { policy, at, ..NewRevision::default() };
+    scratch.apply(record(&scratch.view(), "shop", current_revision(&view, "shop") + 1, new));
+    world.write(scratch.into_transaction().changes);
+    world.wait(Duration::from_millis(1));
+    world.work();
+}
+
+fn first_release() -> World {
+    let mut world = World::new(2);
+    deploy(&mut world, vec![service(1, 1), service(2, 1)], ALL_OR_NOTHING);
+    world.finish();
+    world
+}
+
+fn history(world: &World) -> Vec<(u64, RevisionCause, RevisionOutcome)> {
+    world.view().stack_records("shop").map(|it| (it.revision, it.cause, it.outcome)).collect()
+}
+
+fn images(world: &World) -> Vec<String> {
+    let view = world.view();
+    let running = view.tasks().filter(|task| task.status.state == TaskState::Running);
+    running.map(|task| view.task_spec(task).unwrap().task.container.image.clone()).collect()
+}
+
+fn crash(world: &mut World, service: u128, version: u64) {
+    let fits = |task: &Task| {
+        (task.service.value(), task.spec_version, task.status.state) == (service, version, TaskState::Running)
+    };
+    world.report(TaskState::Failed, fits);
+}
+
+#[test]
+fn one_failed_service_takes_the_whole_stack_back() {
+    let mut world = first_release();
+    deploy(&mut world, vec![service(1, 2), service(2, 2), service(3, 2)], ALL_OR_NOTHING);
+    crash(&mut world, 2, 2);
+    // A new leader remembers nothing.
+    world.settled.clear();
+    world.finish();
+    assert_eq!(images(&world), ["web:1"; 4]);
+    assert_eq!(
+        history(&world),
+        [
+            (1, RevisionCause::Deployment, RevisionOutcome::Succeeded),
+            (2, RevisionCause::Deployment, RevisionOutcome::RolledBack),
+            (3, RevisionCause::AutomaticRollback, RevisionOutcome::Succeeded),
+        ]
+    );
+}
+
+#[test]
+fn a_new_service_that_keeps_crashing_or_finds_no_node_fails_the_release() {
+    let mut world = first_release();
+    deploy(&mut world, vec![service(1, 2), service(2, 1), service(3, 1)], ALL_OR_NOTHING);
+    for _ in 0..3 {
+        crash(&mut world, 3, 1);
+        world.wait(Duration::from_secs(5));
+        world.work();
+    }
+    world.finish();
+    assert_eq!(images(&world), ["web:1"; 4]);
+    let mut nowhere = service(2, 3);
+    nowhere.task.placement.constraints.push("node.hostname==none".into());
+    deploy(
+        &mut world,
+        vec![service(1, 3), nowhere],
+        ReleasePolicy { timeout: Some(Duration::from_secs(60)), ..ALL_OR_NOTHING },
+    );
+    let waiting = unplaceable(&world.view(), &[1, 2].map(ServiceId::new), world.now);
+    assert_eq!(waiting.iter().map(|(id, (count, _))| (id.value(), *count)).collect::<Vec<_>>(), [(2, 2)]);
+    world.finish();
+    assert_eq!(images(&world), ["web:1"; 4]);
+}
+
+#[test]
+fn without_that_policy_the_stack_is_mixed() {
+    for failure_action in [FailureAction::Pause, FailureAction::Rollback] {
+        let mut world = first_release();
+        let mut second = service(2, 2);
+        second.update = second.update.map(|update| UpdateConfig { failure_action, ..update });
+        deploy(&mut world, vec![service(1, 2), second], ReleasePolicy::default());
+        crash(&mut world, 2, 2);
+        world.finish();
+        assert!(
+            matches!(stack_state(&world.view(), "shop"), StackState::Mixed(why) if why.contains("shop_2"))
+        );
+        assert_eq!(history(&world)[1], (2, RevisionCause::Deployment, RevisionOutcome::Failed));
+    }
+}
+
+#[test]
+fn changes_of_single_services_are_recorded_and_never_push_deployments_out() {
+    let mut world = first_release();
+    world.deploy_as(1, service(1, 2));
+    world.deploy_as(2, service(2, 2));
+    assert_eq!(history(&world).len(), 2, "Docker's client changes one service after the other");
+    for tag in 3..30 {
+        world.deploy_as(1, service(1, tag));
+        world.finish();
+    }
+    let kept = history(&world);
+    assert_eq!((kept.len(), kept[0].0), (12, 1));
+    let view = world.view();
+    assert!(view.revision(ServiceId::new(1), 1).is_some() && view.revision(ServiceId::new(1), 5).is_none());
+}
+
+#[test]
+fn a_paused_update_replaces_no_further_task_and_is_no_version_to_go_back_to() {
+    let mut world = first_release();
+    deploy(&mut world, vec![service(1, 2)], ReleasePolicy::default());
+    let hold = |world: &mut World, held| {
+        let update = Some(Box::new(UpdateStatus { held, ..world.update() }));
+        world.write(vec![Change::Update(Service { update, ..Service::clone(&world.service()) }.into())]);
+        world.finish();
+    };
+    hold(&mut world, true);
+    assert_eq!((images(&world).iter().filter(|image| *image == "web:2").count(), world.running()), (1, 4));
+    let next = world.service().with_spec(Arc::new(service(1, 3)), world.now).0;
+    assert_eq!(next.previous_spec.unwrap().task.container.image, "web:1");
+    hold(&mut world, false);
+    assert_eq!(world.update().state, UpdateState::Completed);
+    assert_eq!(world.service().rollback_spec().unwrap().task.container.image, "web:1");
+}

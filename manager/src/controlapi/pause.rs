@@ -1,0 +1,83 @@
+//! Pauses and resumes updates.
+
+use std::sync::Arc;
+
+use skep_model::{Change, Service, ServiceSpec, Timestamp, Transaction, UpdateStatus};
+use skep_store::View;
+
+use super::service::updated;
+use super::{ControlApi, ControlError};
+
+/// Whose updates are meant.
+#[derive(Clone, Copy, Debug)]
+pub enum Updates<'a> {
+    /// By name or id.
+    OfService(&'a str),
+    OfStack(&'a str),
+}
+
+impl ControlApi {
+    /// Keeps updates and rollbacks from beginning with further tasks. Returns the names of the services.
+    ///
+    /// # Errors
+    /// If none is in progress.
+    pub async fn pause_updates(&self, updates: Updates<'_>) -> Result<Vec<String>, ControlError> {
+        let pause = |service: &Service| {
+            service
+                .update
+                .as_ref()
+                .is_some_and(|update| update.state.is_running())
+                .then(|| held(service, true).into_iter().collect())
+        };
+        self.writer.change(|view| each(view, updates, "in progress", pause)).await
+    }
+
+    /// Continues paused updates and rollbacks, also those that a failure has paused. Returns the names of the services.
+    ///
+    /// # Errors
+    /// If none is paused.
+    pub async fn resume_updates(&self, updates: Updates<'_>) -> Result<Vec<String>, ControlError> {
+        let now = self.env.now();
+        self.writer
+            .change(|view| each(view, updates, "that is paused", |service| resumed(service, now)))
+            .await
+    }
+}
+
+/// The change that pauses or resumes an update in progress; none if it is so already.
+pub(super) fn held(service: &Service, held: bool) -> Option<Change> {
+    let update =
+        service.update.as_deref().filter(|update| update.state.is_running() && update.held != held)?;
+    let update = Some(Box::new(UpdateStatus { held, ..update.clone() }));
+    Some(Change::Update(Service { update, ..service.clone() }.into()))
+}
+
+fn resumed(service: &Service, now: Timestamp) -> Option<Vec<Change>> {
+    Some(updated(service, ServiceSpec::clone(&service.spec), now)).filter(|changes| !changes.is_empty())
+}
+
+fn each(
+    view: &View,
+    updates: Updates<'_>,
+    wanted: &str,
+    change: impl Fn(&Service) -> Option<Vec<Change>>,
+) -> Result<(Transaction, Vec<String>), ControlError> {
+    let (what, services): (_, Vec<&Arc<Service>>) = match updates {
+        Updates::OfService(name) => (format!("service {name}"), vec![view.find_service(name)?]),
+        Updates::OfStack(name) if view.has_stack(name) => {
+            (format!("stack {name}"), view.stack_services(name))
+        }
+        Updates::OfStack(name) => {
+            return Err(ControlError::NotFound(format!("nothing found in stack: {name}")));
+        }
+    };
+    let (mut names, changes): (Vec<String>, Vec<Vec<Change>>) = services
+        .into_iter()
+        .filter_map(|service| Some((service.spec.name.clone(), change(service)?)))
+        .unzip();
+    if names.is_empty() {
+        return Err(ControlError::Precondition(format!("{what} has no update {wanted}")));
+    }
+    names.sort();
+    Ok((Transaction { changes: changes.concat() }, names))
+}

@@ -1,0 +1,143 @@
+//! Returns a stack to an earlier revision.
+
+use std::sync::Arc;
+
+use skep_model::{Invalid, RevisionCause, StackRecord, Timestamp, Transaction, limits};
+use skep_plan::{NewRevision, RolledBack, current_revision, last_good, roll_back};
+use skep_store::{Scratch, View};
+
+use super::{ControlApi, ControlError};
+
+/// What a user says about a deployment or rollback, apart from its content.
+#[derive(Clone, Debug, Default)]
+pub struct RevisionRequest {
+    /// For the history.
+    pub message: String,
+    /// The revision that was planned on. The request is refused if the stack has another one.
+    pub if_revision: Option<u64>,
+}
+
+/// The result of a rollback.
+#[derive(Clone, Debug)]
+pub struct StackRolledBack {
+    /// The new revision; the current one if nothing had to change.
+    pub revision: u64,
+    pub restores: u64,
+    pub warnings: Vec<String>,
+    /// The state that it was decided on, and that afterwards.
+    pub views: (View, View),
+}
+
+impl RevisionRequest {
+    pub(super) fn check(&self, view: &View, stack: &str) -> Result<(), ControlError> {
+        if self.message.len() > limits::REVISION_MESSAGE_BYTES_MAX {
+            let reason = format!("a message has at most {} bytes", limits::REVISION_MESSAGE_BYTES_MAX);
+            return Err(Invalid::new("message", reason).into());
+        }
+        match self.if_revision.map(|planned| (planned, current_revision(view, stack))) {
+            Some((planned, now)) if planned != now => Err(ControlError::Precondition(format!(
+                "stack {stack} has changed since the plan: it is at revision {now}, not {planned}. Nothing was changed; plan again"
+            ))),
+            _ => Ok(()),
+        }
+    }
+}
+
+impl ControlApi {
+    /// Makes an earlier revision the new one, in one transaction. With none, that is the last one that worked.
+    ///
+    /// # Errors
+    /// If there is no such revision, or something that it needs is gone or taken.
+    pub async fn rollback_stack(
+        &self,
+        name: &str,
+        revision: Option<u64>,
+        request: &RevisionRequest,
+    ) -> Result<StackRolledBack, ControlError> {
+        let now = self.env.now();
+        self.writer.change(|view| decide(view, name, revision, request, now)).await
+    }
+
+    /// What [`Self::rollback_stack`] would do to this view. Nothing is changed.
+    ///
+    /// # Errors
+    /// If the rollback would be refused.
+    pub fn plan_rollback(
+        &self,
+        view: &View,
+        name: &str,
+        revision: Option<u64>,
+    ) -> Result<StackRolledBack, ControlError> {
+        Ok(decide(view, name, revision, &RevisionRequest::default(), self.env.now())?.1)
+    }
+}
+
+/// Finds a revision of a stack.
+///
+/// # Errors
+/// If there is none with this number. The error lists those that there are.
+pub fn find_revision<'v>(
+    view: &'v View,
+    name: &str,
+    revision: u64,
+) -> Result<&'v Arc<StackRecord>, ControlError> {
+    view.stack_record(name, revision).ok_or_else(|| {
+        let kept: Vec<String> = view.stack_records(name).map(|record| record.revision.to_string()).collect();
+        ControlError::NotFound(match (view.has_stack(name), kept.is_empty()) {
+            (false, _) => format!("nothing found in stack: {name}"),
+            (true, true) => {
+                format!("stack {name} has no history yet: it begins when all managers run this version")
+            }
+            (true, false) => {
+                format!("stack {name} has no revision {revision}; its history has: {}", kept.join(", "))
+            }
+        })
+    })
+}
+
+fn decide(
+    view: &View,
+    name: &str,
+    revision: Option<u64>,
+    request: &RevisionRequest,
+    now: Timestamp,
+) -> Result<(Transaction, StackRolledBack), ControlError> {
+    request.check(view, name)?;
+    let target = revision
+        .map_or_else(|| default_target(view, name), |revision| find_revision(view, name, revision))?;
+    let new = NewRevision {
+        cause: RevisionCause::Rollback,
+        message: request.message.clone(),
+        at: now,
+        ..NewRevision::default()
+    };
+    let RolledBack { changes, revision, warnings } = roll_back(view, target, new).map_err(|obstacle| {
+        ControlError::Precondition(format!(
+            "stack {name} cannot be rolled back to revision {}: {obstacle}",
+            target.revision
+        ))
+    })?;
+    let mut after = Scratch::new(view.clone());
+    after.apply(changes.clone());
+    let done = StackRolledBack {
+        revision,
+        restores: target.revision,
+        warnings,
+        views: (view.clone(), after.view()),
+    };
+    Ok((Transaction { changes }, done))
+}
+
+fn default_target<'v>(view: &'v View, name: &str) -> Result<&'v Arc<StackRecord>, ControlError> {
+    let current = current_revision(view, name);
+    // After an automatic rollback, the stack runs an earlier revision already.
+    let restored = view.stack_record(name, current).filter(|it| it.cause == RevisionCause::AutomaticRollback);
+    match last_good(view, name, restored.map_or(current, |it| it.restores)) {
+        Some(target) => Ok(target),
+        None => find_revision(view, name, current).and_then(|_| {
+            Err(ControlError::Precondition(format!(
+                "stack {name} has no earlier revision that worked: see skep stack history {name}"
+            )))
+        }),
+    }
+}

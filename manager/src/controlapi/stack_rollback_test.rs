@@ -1,0 +1,101 @@
+//! Tests what the rollback of a stack brings back, and what is refused.
+
+use skep_model::{
+    Content, ContentSpec, FileTarget, NetworkSpec, NetworkTarget, STACK_LABEL, SecretId, SecretReference,
+    ServiceNetwork, ServiceSpec, StackContent, StackSpec,
+};
+use skep_runtime::Env;
+use skep_store::testing::DirectProposer;
+
+use super::{ControlApi, RevisionRequest, StackRequest, StackRolledBack};
+
+/// Each release has a password, a network and a service of its own.
+fn release(number: u8) -> StackSpec {
+    let labels = || [(STACK_LABEL.to_owned(), "app".to_owned())].into();
+    let network =
+        NetworkSpec { name: format!("app_net{number}"), labels: labels(), ..NetworkSpec::default() };
+    let service = |name: String| {
+        let mut spec = ServiceSpec { name, labels: labels(), ..ServiceSpec::default() };
+        spec.task.container.image = format!("web:{number}");
+        let file = FileTarget { path: "key".into(), uid: "0".into(), gid: "0".into(), mode: 0o444 };
+        spec.task.container.secrets =
+            vec![SecretReference { id: None, name: "app_key".into(), version: 0, file }];
+        spec.task.networks =
+            vec![ServiceNetwork { target: NetworkTarget::Name(network.name.clone()), aliases: Vec::new() }];
+        spec
+    };
+    let key = ContentSpec { name: "app_key".into(), labels: labels(), ..ContentSpec::default() };
+    StackSpec {
+        name: "app".into(),
+        services: vec![service(format!("app_only{number}")), service("app_web".into())],
+        secrets: vec![StackContent { spec: key, content: Content(vec![number]) }],
+        networks: vec![network],
+        ..StackSpec::default()
+    }
+}
+
+async fn five_releases() -> ControlApi {
+    let api = ControlApi::new(Env::real(), DirectProposer::writer(Env::real()));
+    for number in 1..=5 {
+        assert_eq!(api.deploy_stack(release(number), true).await.unwrap().revision, u64::from(number));
+    }
+    api
+}
+
+async fn back_to(api: &ControlApi, revision: u64) -> StackRolledBack {
+    api.rollback_stack("app", Some(revision), &RevisionRequest::default()).await.unwrap()
+}
+
+fn password(api: &ControlApi) -> u8 {
+    let view = api.view();
+    let key = &view.service_named("app_web").unwrap().spec.task.container.secrets[0];
+    view.secret(key.id.unwrap()).unwrap().content(key.version).unwrap().0[0]
+}
+
+#[tokio::test]
+async fn a_revision_has_all_that_it_needs_and_scaling_by_hand_stays() {
+    let api = five_releases().await;
+    api.scale_service("app_web", 7).await.unwrap();
+    let done = back_to(&api, 2).await;
+    assert_eq!((done.revision, done.warnings.len(), password(&api)), (6, 0, 2));
+    let view = api.view();
+    let mut names: Vec<_> =
+        view.services().map(|it| (it.spec.name.as_str(), it.spec.mode.replicas().unwrap())).collect();
+    names.sort_unstable();
+    assert_eq!(names, [("app_only2", 1), ("app_web", 7)]);
+    let networks: Vec<_> =
+        view.networks().filter(|it| !it.removing).map(|it| it.spec.name.as_str()).collect();
+    assert_eq!(networks, ["app_net2"]);
+    assert_eq!(back_to(&api, 2).await.revision, 6, "nothing has to change");
+    back_to(&api, 3).await;
+    assert_eq!(api.view().service_named("app_web").unwrap().spec.mode.replicas(), Some(7));
+}
+
+#[tokio::test]
+async fn a_purged_secret_is_in_no_revision() {
+    let api = five_releases().await;
+    assert_eq!(api.purge_content::<SecretId>("app_key").await.unwrap(), [1, 2, 3, 4]);
+    api.rollback_service("app_web", None).await.unwrap();
+    let warnings = back_to(&api, 2).await.warnings;
+    assert!(password(&api) == 5 && warnings[0].contains("app_key keeps its current content"), "{warnings:?}");
+}
+
+#[tokio::test]
+async fn what_was_not_planned_is_refused() {
+    let api = five_releases().await;
+    let unknown =
+        api.rollback_stack("app", Some(9), &RevisionRequest::default()).await.unwrap_err().to_string();
+    assert_eq!(unknown, "stack app has no revision 9; its history has: 1, 2, 3, 4, 5");
+    let mut spec = ServiceSpec::clone(&api.view().service_named("app_web").unwrap().spec);
+    spec.task.container.user = "ann".into();
+    api.update_service("app_web", None, spec).await.unwrap();
+    let planned_on = |revision| StackRequest {
+        revision: RevisionRequest { if_revision: Some(revision), ..RevisionRequest::default() },
+        ..release(6).into()
+    };
+    let stale = api.deploy_stack(planned_on(5), true).await.unwrap_err().to_string();
+    assert!(stale.contains("it is at revision 6, not 5"), "{stale}");
+    assert_eq!(api.deploy_stack(planned_on(6), true).await.unwrap().revision, 7);
+    back_to(&api, 6).await;
+    assert_eq!(api.view().service_named("app_web").unwrap().spec.task.container.user, "ann");
+}

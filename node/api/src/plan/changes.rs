@@ -1,0 +1,89 @@
+//! Compares two specs of a service, and says which differences are dangerous.
+
+use std::collections::BTreeMap;
+
+use skep_model::{MountKind, ServiceSpec};
+use skep_rest::{Setting, SettingChange};
+use skep_store::View;
+
+use super::settings::settings;
+
+/// The settings that differ, dangerous ones first. `before` is none for a new service. The view says which volumes exist.
+pub(crate) fn changes(view: &View, before: Option<&ServiceSpec>, after: &ServiceSpec) -> Vec<SettingChange> {
+    let (old, new) = (before.map(settings).unwrap_or_default(), settings(after));
+    let (old_values, new_values) = (by_key(&old), by_key(&new));
+    let removed = old.iter().filter(|it| !new_values.contains_key(&key(it)));
+    let mut found: Vec<SettingChange> = Vec::new();
+    for setting in new.iter().chain(removed) {
+        let [from, to] =
+            [&old_values, &new_values].map(|values| values.get(&key(setting)).map(|it| (*it).to_owned()));
+        let Setting { field, item, sensitive, .. } = setting;
+        if from != to {
+            let (field, item, sensitive) = (field.clone(), item.clone(), *sensitive);
+            let change =
+                SettingChange { field, item, before: from, after: to, sensitive, ..SettingChange::default() };
+            found.push(SettingChange {
+                danger: danger(view, &change, before, after).unwrap_or_default(),
+                ..change
+            });
+        }
+    }
+    found.sort_by_key(|change| change.danger.is_empty());
+    found
+}
+
+fn key(setting: &Setting) -> (&str, &str) {
+    (&setting.field, &setting.item)
+}
+
+fn by_key(settings: &[Setting]) -> BTreeMap<(&str, &str), &str> {
+    settings.iter().map(|setting| (key(setting), setting.value.as_str())).collect()
+}
+
+fn danger(
+    view: &View,
+    change: &SettingChange,
+    before: Option<&ServiceSpec>,
+    after: &ServiceSpec,
+) -> Option<String> {
+    let (item, is_gone) = (&change.item, change.after.is_none());
+    match change.field.as_str() {
+        "volumes" => {
+            let (old, new) = (data(before?, item)?, data(after, item));
+            let name = new
+                .as_deref()
+                .and_then(|new| new.strip_prefix("volume "))
+                .filter(|name| !name.contains(['{', '/']));
+            let exists =
+                |name: &&str| view.nodes().any(|node| node.description.volumes.iter().any(|own| own == name));
+            let empty =
+                name.filter(|name| !exists(name)).map(|name| format!(" Volume {name} would start empty."));
+            (new.as_ref() != Some(&old))
+                .then(|| format!("Tasks no longer see the data in {old}.{}", empty.unwrap_or_default()))
+        }
+        "ports" if is_gone => Some(format!("Port {item} closes.")),
+        "networks" if is_gone => Some(format!("Tasks are no longer reachable on {item}.")),
+        "deploy.replicas" if before.is_some() && change.after.as_deref() == Some("0") => {
+            Some("All tasks stop.".into())
+        }
+        "deploy.placement.constraints" if before.is_some() && !is_gone && after.has_named_volumes() => Some(
+            "If the node with the volume no longer fits, the task waits, or moves to another node's copy."
+                .into(),
+        ),
+        "privileged" | "cap_add" | "devices" | "pid" if !is_gone => {
+            Some("Tasks get access to more of their node.".into())
+        }
+        _ => None,
+    }
+}
+
+/// Where the data is that tasks see at this path.
+fn data(spec: &ServiceSpec, target: &str) -> Option<String> {
+    match &spec.task.container.mounts.iter().find(|mount| mount.target == target)?.kind {
+        MountKind::Bind { source, .. } => Some(format!("host path {source}")),
+        MountKind::Volume(volume) if !volume.name.is_empty() => {
+            Some(format!("volume {}/{}", volume.name, volume.subpath).trim_end_matches('/').to_owned())
+        }
+        MountKind::Volume(_) | MountKind::Tmpfs { .. } => None,
+    }
+}

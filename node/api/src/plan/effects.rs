@@ -1,0 +1,105 @@
+//! Says what the change of a service does to its tasks.
+
+use std::collections::BTreeSet;
+
+use skep_manager::Staleness;
+use skep_model::{Service, Ticks, Timestamp, UpdateOrder};
+use skep_rest::PlanStep;
+use skep_store::View;
+
+/// The beginnings of the keys that running tasks do not depend on.
+const OF_SERVICE: [&str; 8] = [
+    "deploy.replicas",
+    "deploy.labels",
+    "deploy.update_config",
+    "deploy.rollback_config",
+    "deploy.endpoint_mode",
+    "depends_on",
+    "pre_start",
+    "x-skep",
+];
+/// Number of scheduled times that are shown.
+const TICKS_SHOWN: usize = 3;
+
+/// `view` is the state right after the change. `waiting` are the tasks that would fit on no node, and why.
+pub(super) fn describe(
+    view: &View,
+    now: Timestamp,
+    old: Option<&Service>,
+    new: &Service,
+    waiting: Option<&(usize, String)>,
+    step: &mut PlanStep,
+) {
+    if step.action == "keep" {
+        step.action = "update".into();
+        let goes_on =
+            old.and_then(|old| old.update.as_ref()).is_some_and(|update| update.shown_state().is_paused());
+        let has_login = old.is_some_and(|old| old.registry_login != new.registry_login);
+        step.notes.extend(goes_on.then(|| "Its paused update continues.".into()));
+        step.notes.extend(has_login.then(|| "It gets a new registry login.".into()));
+    }
+    step.dangers
+        .extend(waiting.map(|(count, why)| format!("{} would not start: {why}.", tasks(*count as u64))));
+    if let Some(steps) =
+        new.pre_start.as_ref().filter(|steps| steps.version == new.spec_version && steps.is_running())
+    {
+        let first = if steps.holds_tasks { " before any new task" } else { "" };
+        let shared = old.is_some() && !new.spec.written_volumes(new.id, 1).is_empty();
+        let beside = if shared { ", while the old tasks still use the same volumes" } else { "" };
+        step.notes.push(format!("Its pre_start steps run{first}{beside}."));
+    }
+    if !new.spec.mode.is_job() {
+        restarts(view, new, step);
+    } else if let Some(ticks) = new.spec.schedule.as_deref().and_then(|schedule| Ticks::of(schedule).ok()) {
+        let next = std::iter::successors(ticks.after(now), |tick| ticks.after(*tick)).take(TICKS_SHOWN);
+        step.notes.push(format!(
+            "It runs next at {}.",
+            next.map(|tick| ticks.shown(tick)).collect::<Vec<_>>().join(", ")
+        ));
+    } else if old.is_some_and(|old| old.job != new.job) {
+        step.dangers.push("The job runs again.".into());
+    }
+    let opened = step.changes.iter().filter(|change| change.field == "ports" && change.before.is_none());
+    let opened: Vec<String> = opened.map(|change| format!("Port {} opens.", change.item)).collect();
+    step.notes.extend(opened);
+}
+
+fn restarts(view: &View, service: &Service, step: &mut PlanStep) {
+    let staleness = Staleness::new(view, service);
+    let stale = view.wanted_tasks(service.id).filter(|task| staleness.is_stale(task));
+    let slots =
+        stale.map(|task| (task.slot, task.node.filter(|_| task.slot == 0))).collect::<BTreeSet<_>>().len()
+            as u64;
+    step.restarts = slots.min(service.spec.mode.replicas().unwrap_or(slots));
+    if step.restarts == 0 {
+        return step.notes.extend((step.action == "update").then(|| "No task is restarted.".into()));
+    }
+    let fields = step.changes.iter().map(|change| change.field.as_str());
+    let mut causes: BTreeSet<&str> =
+        fields.filter(|field| !OF_SERVICE.iter().any(|key| field.starts_with(key))).collect();
+    if causes.len() > 1 {
+        causes.remove("ports");
+    }
+    let why = match Vec::from_iter(causes).join(", ") {
+        causes if causes.is_empty() => "they do not have the current settings".to_owned(),
+        causes => format!("of {causes}"),
+    };
+    let is_rollback = service.update.as_ref().is_some_and(|update| update.state.is_rollback());
+    let config = service.spec.rollback.filter(|_| is_rollback).or(service.spec.update).unwrap_or_default();
+    let is_all = service
+        .spec
+        .mode
+        .replicas()
+        .is_some_and(|replicas| config.parallelism == 0 || config.parallelism >= replicas);
+    let gap =
+        if config.order == UpdateOrder::StopFirst && is_all { " The service is down meanwhile." } else { "" };
+    step.notes.push(format!(
+        "{} would be replaced ({}), because {why}.{gap}",
+        tasks(step.restarts),
+        config.order
+    ));
+}
+
+fn tasks(count: u64) -> String {
+    format!("{count} task{}", if count == 1 { "" } else { "s" })
+}

@@ -1,0 +1,21 @@
+//! Describes what a deployment or rollback changes, in the words and units of stack files. The command line and the
+//! dashboard only print it.
+//!
+//! ```text
+//! settings.rs   a service's spec as a list of settings; units.rs: their values
+//! changes.rs    the settings in which two specs differ, and which of them are dangerous
+//! steps.rs      all that differs between two states of a stack
+//! effects.rs    what the change of a service does to its tasks
+//! ```
+
+mod changes;
+mod effects;
+mod settings;
+mod steps;
+#[cfg(test)]
+mod tests;
+mod units;
+
+pub(crate) use changes::changes;
+pub(crate) use settings::settings;
+pub(crate) use steps::{Services, between_revisions, between_views, with_names};

@@ -1,0 +1,55 @@
+//! Tests the words of plans.
+
+use std::time::Duration;
+
+use proptest::prelude::*;
+use skep_model::{Mount, MountKind, ServiceSpec, VolumeMount};
+use skep_store::Store;
+
+use super::changes;
+
+fn differences(before: &ServiceSpec, after: &ServiceSpec) -> Vec<String> {
+    let all = changes(&Store::default().view(), Some(before), after).into_iter();
+    let line = |it: skep_rest::SettingChange| {
+        let [from, to] = [it.before, it.after].map(|value| value.unwrap_or_else(|| "-".into()));
+        format!("{} {}: {from} > {to} {}", it.field, it.item, it.danger).trim_end().to_owned()
+    };
+    all.map(line).collect()
+}
+
+#[test]
+fn changes_have_the_keys_and_units_of_stack_files_and_danger_comes_first() {
+    let with = |volume: &str| {
+        let mut spec = ServiceSpec::default();
+        let kind = MountKind::Volume(VolumeMount { name: volume.into(), ..VolumeMount::default() });
+        spec.task.container.mounts.push(Mount { target: "/data".into(), kind, read_only: false });
+        spec
+    };
+    let mut after = with("new");
+    after.task.container.command = vec!["sh".into(), "-c".into(), "echo hi".into()];
+    (after.task.resources.limits.memory_bytes, after.task.resources.limits.nano_cpus) =
+        (64 << 20, 500_000_000);
+    after.task.restart.delay = Duration::from_secs(5400);
+    let mut found = differences(&with("old"), &after);
+    found[1..].sort();
+    assert_eq!(
+        found,
+        [
+            "volumes /data: volume old > volume new Tasks no longer see the data in volume old. Volume new would start empty.",
+            "command : - > sh -c \"echo hi\"",
+            "deploy.resources.limits.cpus : - > 0.5",
+            "deploy.resources.limits.memory : - > 64M",
+            "deploy.restart_policy.delay : 5s > 1h30m",
+        ]
+    );
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(32))]
+
+    #[test]
+    fn any_two_specs_can_be_compared(one: ServiceSpec, other: ServiceSpec) {
+        prop_assert!(differences(&one, &one).is_empty());
+        prop_assert_eq!(differences(&one, &other).is_empty(), differences(&other, &one).is_empty());
+    }
+}

@@ -1,0 +1,71 @@
+//! Writes values as people write them in stack files.
+
+use std::time::Duration;
+
+use serde_json::Value;
+
+/// Digits of a digest that are shown.
+const DIGEST_DIGITS: usize = 12;
+const DURATIONS: [&str; 7] = ["delay", "monitor", "window", "interval", "timeout", "period", "catch_up"];
+
+/// A number in the unit of the key that has it.
+pub(super) fn number(field: &str, value: &Value) -> String {
+    let ends = |words: &[&str]| words.iter().any(|word| field.ends_with(word));
+    match value.as_u64() {
+        Some(nanos) if ends(&DURATIONS) => duration(Duration::from_nanos(nanos)),
+        Some(bytes) if ends(&["memory", "bytes", "shm_size", "memswap_limit"]) => size(bytes),
+        Some(nanos) if ends(&[".cpus"]) => Duration::from_nanos(nanos).as_secs_f64().to_string(),
+        Some(bits) if ends(&["mode"]) => format!("0{bits:o}"),
+        _ => value.to_string(),
+    }
+}
+
+/// `1h30m`, `250ms`.
+fn duration(length: Duration) -> String {
+    if length < Duration::from_secs(1) {
+        return if length.is_zero() { "0s".into() } else { format!("{length:?}") };
+    }
+    let (whole, rest) = (length.as_secs(), Duration::new(length.as_secs() % 60, length.subsec_nanos()));
+    let large = [(whole / 3600, 'h'), (whole / 60 % 60, 'm')].into_iter().filter(|part| part.0 > 0);
+    let seconds = (!rest.is_zero()).then(|| format!("{}s", rest.as_secs_f64()));
+    large.map(|(amount, unit)| format!("{amount}{unit}")).chain(seconds).collect()
+}
+
+/// With the largest unit that gives a whole number: `64M`.
+fn size(bytes: u64) -> String {
+    let unit = [(30, 'G'), (20, 'M'), (10, 'K')]
+        .into_iter()
+        .find(|(bits, _)| bytes != 0 && bytes.trailing_zeros() >= *bits);
+    unit.map_or_else(|| bytes.to_string(), |(bits, unit)| format!("{}{unit}", bytes >> bits))
+}
+
+pub(super) fn image(name: &str) -> String {
+    match name.split_once("@sha256:") {
+        Some((name, digest)) => format!("{name}@{}", digest.get(..DIGEST_DIGITS).unwrap_or(digest)),
+        None => name.to_owned(),
+    }
+}
+
+/// A command line, with quotes where a word needs them.
+pub(super) fn command(words: &[Value]) -> String {
+    let is_plain =
+        |word: &&str| !word.is_empty() && !word.contains(|c: char| c.is_whitespace() || "\"'".contains(c));
+    let shown = words
+        .iter()
+        .map(|word| word.as_str().filter(is_plain).map_or_else(|| word.to_string(), str::to_owned));
+    shown.collect::<Vec<_>>().join(" ")
+}
+
+/// `MaxAttempts` as `max_attempts`.
+pub(super) fn key(name: &str) -> String {
+    let letters: Vec<char> = name.replace("CPUs", "Cpus").chars().collect();
+    let is_lower = |index: usize| letters.get(index).is_some_and(char::is_ascii_lowercase);
+    let mut key = String::new();
+    for (index, letter) in letters.iter().enumerate() {
+        if index > 0 && letter.is_ascii_uppercase() && (is_lower(index - 1) || is_lower(index + 1)) {
+            key.push('_');
+        }
+        key.push(letter.to_ascii_lowercase());
+    }
+    key
+}

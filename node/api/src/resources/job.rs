@@ -1,0 +1,70 @@
+//! Lists jobs with their runs, and starts and stops runs. Docker's API has no such calls.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use skep_manager::current_run;
+use skep_model::{RunRecord, Service};
+use skep_rest::{Job, Run, RunNumber, next_run};
+use skep_store::View;
+
+use crate::api::Api;
+use crate::refusal::Refusal;
+
+/// `GET /jobs`.
+pub(crate) async fn list(State(api): State<Api>) -> Result<Json<Vec<Job>>, Refusal> {
+    let view = api.reading().await?.view();
+    Ok(Json(
+        view.services()
+            .filter(|service| service.spec.mode.is_job())
+            .map(|service| shown(&view, service))
+            .collect(),
+    ))
+}
+
+/// `GET /jobs/{id}`.
+pub(crate) async fn inspect(
+    State(api): State<Api>,
+    Path(reference): Path<String>,
+) -> Result<Json<Job>, Refusal> {
+    let view = api.reading().await?.view();
+    let service = view.find_service(&reference)?;
+    if !service.spec.mode.is_job() {
+        return Err(Refusal::malformed(format!("service {} is not a job", service.spec.name)));
+    }
+    Ok(Json(shown(&view, service)))
+}
+
+/// `POST /jobs/{id}/run`.
+pub(crate) async fn run(
+    State(api): State<Api>,
+    Path(reference): Path<String>,
+) -> Result<Json<RunNumber>, Refusal> {
+    Ok(Json(RunNumber { run: api.reading().await?.control.run_job(&reference).await? }))
+}
+
+/// `POST /jobs/{id}/stop`.
+pub(crate) async fn stop(
+    State(api): State<Api>,
+    Path(reference): Path<String>,
+) -> Result<Json<RunNumber>, Refusal> {
+    Ok(Json(RunNumber { run: api.reading().await?.control.stop_job(&reference).await? }))
+}
+
+fn shown(view: &View, service: &Service) -> Job {
+    let current = current_run(view, service);
+    let records = service.runs.iter().flat_map(|runs| &runs.records).chain(&current);
+    let mut tasks: Vec<_> = view.service_tasks(service.id).collect();
+    tasks.sort_by_key(|task| (task.meta.created_at, task.slot));
+    let run = |record: &RunRecord| {
+        let own =
+            tasks.extract_if(.., |task| record.run != 0 && task.spec_version >= record.since_spec_version);
+        Run { tasks: own.map(|task| task.id.to_string()).collect(), ..record.into() }
+    };
+    Job {
+        id: service.id.to_string(),
+        name: service.spec.name.clone(),
+        schedule: service.spec.schedule.as_ref().map(ToString::to_string).unwrap_or_default(),
+        next_run: next_run(service),
+        runs: records.rev().map(run).collect(),
+    }
+}

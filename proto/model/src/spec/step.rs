@@ -1,0 +1,80 @@
+//! Steps that run before the tasks of a new version (`pre_start` of stack files).
+
+use std::time::Duration;
+
+use crate::{
+    EndpointSpec, HealthCheck, HealthTest, MountKind, Reservations, RestartCondition, RestartPolicy,
+    ServiceId, ServiceMode, ServiceSpec,
+};
+
+/// A command that runs to its end in a container of its own, for example a migration. What it does not set is the
+/// service's.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct Step {
+    /// Replaces the service's command; the image's if empty.
+    pub command: Vec<String>,
+    pub entrypoint: Vec<String>,
+    pub image: String,
+    pub user: String,
+    pub working_directory: String,
+    /// `NAME=value`, in addition to the service's variables.
+    pub environment: Vec<String>,
+    pub privileged: bool,
+    /// A step that takes longer is stopped and has failed; the default if none.
+    pub timeout: Option<Duration>,
+}
+
+impl ServiceSpec {
+    /// The spec of the task that runs one of the steps of this service. It has the volumes of the first slot, and gets no
+    /// traffic.
+    #[must_use]
+    pub fn of_step(&self, service: ServiceId, step: &Step) -> Self {
+        let mut task = self.task.clone();
+        let container = &mut task.container;
+        container.command.clone_from(&step.command);
+        if !step.entrypoint.is_empty() {
+            container.entrypoint.clone_from(&step.entrypoint);
+        }
+        for (own, given) in [
+            (&mut container.image, &step.image),
+            (&mut container.user, &step.user),
+            (&mut container.working_directory, &step.working_directory),
+        ] {
+            if !given.is_empty() {
+                own.clone_from(given);
+            }
+        }
+        container.environment.extend_from_slice(&step.environment);
+        container.privileged |= step.privileged;
+        container.health = Some(HealthCheck { test: HealthTest::Disabled, ..HealthCheck::default() });
+        (container.post_start, container.pre_stop) = Default::default();
+        let named = container.mounts.iter_mut().filter_map(|mount| match &mut mount.kind {
+            MountKind::Volume(volume) if !volume.name.is_empty() => Some(&mut volume.name),
+            _ => None,
+        });
+        named.zip(self.slot_volumes(service, 1)).for_each(|(name, volume)| *name = volume.name);
+        task.networks.iter_mut().for_each(|network| network.aliases.clear());
+        task.restart = RestartPolicy { condition: RestartCondition::None, ..RestartPolicy::default() };
+        // It runs beside the old tasks, which may have reserved all that there is.
+        (task.resources.reservations, task.placement.max_replicas_per_node) = (Reservations::default(), 0);
+        Self {
+            name: format!("{}-pre_start", self.name),
+            labels: self.labels.clone(),
+            task,
+            mode: ServiceMode::ReplicatedJob { max_concurrent: 1, total_completions: 1 },
+            endpoint: EndpointSpec::default(),
+            depends_on: self.depends_on.clone(),
+            ..Self::default()
+        }
+    }
+}
+
+impl ServiceId {
+    /// The id that the tasks of this service's steps have in place of a service's. No service has it, because it is not
+    /// a random UUID. For such an id, this returns the service's.
+    #[must_use]
+    pub fn steps(self) -> Self {
+        Self::new(self.value() ^ (0xc << 76))
+    }
+}

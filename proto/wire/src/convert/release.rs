@@ -1,0 +1,21 @@
+//! Conversions of schedules, steps, and the history of stacks and jobs.
+
+use super::{defaulted_words, message};
+
+defaulted_words!(RunOverlap { Skip, Wait, Replace });
+defaulted_words!(RunResult { Running, Succeeded, Failed, Replaced, Skipped, Missed });
+defaulted_words!(RevisionCause { Deployment, Rollback, AutomaticRollback, ServiceChange, ServiceRollback });
+defaulted_words!(RevisionOutcome { InProgress, Succeeded, Failed, RolledBack, Superseded });
+
+message!(Step { command, entrypoint, image, user, working_directory, environment, privileged, timeout });
+message!(PreStart { version, steps, done, holds_tasks, failure });
+message!(Schedule { cron, zone, overlap, timeout } nested { catch_up });
+message!(JobHistory { next_at, planned_at, used, records, succeeded_at, failures, misses });
+message!(Period { first, last });
+message!(RunRecord { run, since_spec_version, due_at, ticks, started_at, ended_at, result, message });
+message!(ReleasePolicy { rolls_back, timeout });
+message!(StackRecord {
+    stack, revision, name, at, cause, restores, message, services, networks, outcome, error, ended_at,
+} nested { meta, policy });
+message!(RecordedService { name, id, spec_version, replicas, registry_login, watched });
+message!(RecordedNetwork { id } nested { spec });
