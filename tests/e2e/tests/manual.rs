@@ -60,6 +60,8 @@ mod tests {
         networks: "networks",
         secrets: "secrets",
         updates: "updates",
+        releases: "releases",
+        jobs: "jobs",
         volumes: "volumes",
         backups: "backups",
         images: "images",

@@ -28,6 +28,7 @@ mod owner;
 mod plant;
 mod programs;
 mod recovery;
+mod releaser;
 mod rival;
 mod run;
 mod sessions;

@@ -8,6 +8,7 @@ use skep_model::{TaskAssignment, TaskId};
 
 use crate::chance::Chance;
 use crate::owner::BAD_IMAGE;
+use crate::releaser::FINITE;
 use crate::world::{Stream, World};
 
 /// What runs on all machines.
@@ -57,6 +58,9 @@ impl Programs {
                 let at = self.now + self.chance.millis(50, 1_000);
                 self.crashes.insert(*id, at);
                 self.ends.insert(*id, (at, 1));
+            }
+            FakeEvent::Started if spec.task.container.command == [FINITE] => {
+                self.ends.insert(*id, (self.now + self.chance.millis(50, 1_500), 0));
             }
             FakeEvent::Started if spec.has_named_volumes() => drop(self.writers.insert(*id, task.clone())),
             FakeEvent::Stopped if spec.has_named_volumes() => {

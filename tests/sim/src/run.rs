@@ -14,6 +14,7 @@ use crate::nemesis::Nemesis;
 use crate::options::{Options, STEP};
 use crate::outcome::Outcome;
 use crate::owner::own;
+use crate::releaser::release;
 use crate::programs::Programs;
 use crate::rival::Rival;
 use crate::world::World;
@@ -61,6 +62,7 @@ async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
     busy.extend((0..RIVALS).map(|number| spawn_outside(Rival::new(world, number).run(faults_end))));
     busy.push(spawn_outside(contend(Arc::clone(world), faults_end)));
     busy.push(spawn_outside(own(Arc::clone(world), faults_end)));
+    busy.push(spawn_outside(release(Arc::clone(world), faults_end)));
     busy.push(spawn_outside(Nemesis::new(world).run(faults_end)));
     let (mut always, mut programs) = (Always::default(), Programs::new(world));
     let mut healing = None;

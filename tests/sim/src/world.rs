@@ -30,6 +30,7 @@ pub(crate) enum Stream {
     Crashes,
     Programs,
     Owner,
+    Releaser,
     Clients = 100,
     Rivals = 200,
 }

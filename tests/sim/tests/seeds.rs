@@ -111,6 +111,11 @@ mod tests {
     }
 
     #[test]
+    fn fixed_seeds_hold_with_releases_and_schedules() {
+        (1_000_000..=1_000_010).for_each(|seed| holds(Tier::Messages, seed, STEPS));
+    }
+
+    #[test]
     fn fixed_seeds_hold_on_the_wire() {
         (100..=104).for_each(|seed| holds(Tier::Wire, seed, STEPS));
     }

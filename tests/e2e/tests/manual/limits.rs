@@ -55,6 +55,11 @@ fn services() -> Rows {
     vec![
         ("name of a service, network or stack", format!("at most {} characters", own::NAME_BYTES_MAX)),
         ("tasks of one service", format!("at most {}", number(own::REPLICAS_MAX))),
+        ("`pre_start` steps of one service", format!("at most {}", own::STEPS_MAX)),
+        ("time limit of a `pre_start` step", time(own::STEP_TIMEOUT_DEFAULT)),
+        ("runs of a job whose results are kept", number(own::RUNS_KEPT)),
+        ("time by which a scheduled run may be late", time(own::CATCH_UP_DEFAULT)),
+        ("services of a stack that has a history", format!("at most {}", number(own::RECORDED_SERVICES_MAX))),
         ("CPU limit or reservation", format!("at least {} CPU", own::NANO_CPUS_MIN as f64 / 1e9)),
         ("memory limit or reservation", format!("at least {}", bytes(own::MEMORY_BYTES_MIN))),
         (

@@ -9,7 +9,7 @@ use skep_store::{Commit, View, Watch};
 
 use super::{
     committed_is_on_a_majority, data_stays, forward_only, good_version_stays, log_matching, no_conflicts,
-    no_needless_restart, nobody_stops_by_itself, one_leader_a_term, one_writer, replicas_agree,
+    no_needless_restart, nobody_stops_by_itself, one_leader_a_term, one_writer, releases_hold, replicas_agree,
 };
 use crate::managers::Running;
 use crate::programs::Programs;
@@ -26,6 +26,7 @@ pub(crate) struct Always {
     /// The newest state that any manager has shown.
     newest: Option<View>,
     data: data_stays::Data,
+    releases: releases_hold::Releases,
     restarts: no_needless_restart::Restarts,
 }
 
@@ -66,6 +67,7 @@ impl Always {
             |view: &View| self.newest.as_ref().is_none_or(|known| known.version() < view.version());
         let Some(view) = views.max_by_key(View::version).filter(is_newer) else { return Ok(()) };
         self.data.check(&view)?;
+        self.releases.check(&view)?;
         self.restarts.check(&view)?;
         // The leader measures by the clocks how long a new task has run.
         let before = self.newest.replace(view.clone()).filter(|_| !world.is_skewed.load(Ordering::Relaxed));

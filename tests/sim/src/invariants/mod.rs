@@ -20,6 +20,7 @@ mod one_leader_a_term;
 mod one_task_a_slot;
 mod one_writer;
 mod planners_get_quiet;
+mod releases_hold;
 mod replicas_agree;
 
 pub(crate) use acknowledged_writes_survive::acknowledged_writes_survive;
