@@ -1,0 +1,68 @@
+//! The last table on disk, for a start without managers.
+
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Write};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{Error, Table};
+
+const NAME: &str = "table.json";
+const UNFINISHED: &str = "table.json.new";
+const UNREADABLE: &str = "table.json.unreadable";
+/// To be raised when an earlier release must not serve the table, because it would miss a guard.
+const FORMAT: u32 = 1;
+
+#[derive(Serialize, Deserialize)]
+struct Stored<T> {
+    format: u32,
+    table: T,
+}
+
+pub(super) fn load(directory: &Path) -> Result<Option<Table>, Error> {
+    let path = directory.join(NAME);
+    let unreadable = |reason: String| Error::UnreadableTable { path: path.clone(), reason };
+    let text = match fs::read(&path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+        other => other.map_err(|error| unreadable(error.to_string()))?,
+    };
+    let Stored::<serde::de::IgnoredAny> { format, .. } =
+        serde_json::from_slice(&text).map_err(|error| unreadable(error.to_string()))?;
+    if format > FORMAT {
+        return Err(unreadable(format!("a later release wrote them, in format {format}")));
+    }
+    let stored: Stored<Table> =
+        serde_json::from_slice(&text).map_err(|error| unreadable(error.to_string()))?;
+    Ok(Some(stored.table))
+}
+
+/// Keeps a file that cannot be read from being overwritten.
+pub(super) fn set_aside_if_unreadable(directory: &Path) {
+    if let Err(error) = load(directory) {
+        tracing::warn!(%error, "the file is kept as {UNREADABLE}");
+        let _ = fs::rename(directory.join(NAME), directory.join(UNREADABLE));
+    }
+}
+
+pub(super) fn store(directory: &Path, table: &Table) -> Result<(), Error> {
+    let write = || -> io::Result<()> {
+        let unfinished = directory.join(UNFINISHED);
+        let mut file =
+            File::options().write(true).create(true).truncate(true).mode(0o600).open(&unfinished)?;
+        file.write_all(&serde_json::to_vec(&Stored { format: FORMAT, table })?)?;
+        file.sync_all()?;
+        fs::rename(unfinished, directory.join(NAME))?;
+        File::open(directory)?.sync_all()
+    };
+    write().map_err(Error::io(format!("storing the routes in {}", directory.display())))
+}
+
+pub(super) fn remove(directory: &Path) -> Result<(), Error> {
+    let _ = fs::remove_file(directory.join(UNFINISHED));
+    match fs::remove_file(directory.join(NAME)) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+        other => other.map_err(Error::io(format!("removing the routes from {}", directory.display()))),
+    }
+}

@@ -1,0 +1,42 @@
+//! An open request to a task.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+
+use crate::routing::{Member, Tally, Task};
+
+/// While it exists, the task is not drained.
+pub(super) struct Claim<'a> {
+    pub(super) task: Arc<Task>,
+    pub(super) version: u64,
+    pub(super) token: u64,
+    tally: &'a Tally,
+}
+
+impl<'a> Claim<'a> {
+    pub(super) fn new(member: &Member, tally: &'a Tally) -> Self {
+        member.task.open.fetch_add(1, Relaxed);
+        tally.change(Some(member.version), |counts| counts.open += 1);
+        Self { task: Arc::clone(&member.task), version: member.version, token: member.token, tally }
+    }
+
+    /// Counts that the request goes to another task.
+    pub(super) fn pass_on(self) {
+        self.tally.change(Some(self.version), |counts| {
+            counts.requests += 1;
+            counts.passed_on += 1;
+            counts.errors += 1;
+        });
+    }
+
+    pub(super) fn count_error(&self) {
+        self.tally.change(Some(self.version), |counts| counts.errors += 1);
+    }
+}
+
+impl Drop for Claim<'_> {
+    fn drop(&mut self) {
+        self.tally.change(Some(self.version), |counts| counts.open = counts.open.saturating_sub(1));
+        self.task.open.fetch_sub(1, Relaxed);
+    }
+}

@@ -1,0 +1,202 @@
+//! Gets a request to a task, and tries again where that is safe.
+
+use std::io::{self, ErrorKind};
+use std::net::{IpAddr, SocketAddr};
+
+use http::{HeaderValue, StatusCode, header};
+
+use super::affinity::Affinity;
+use super::claim::Claim;
+use super::flow::Flow;
+use super::links::Link;
+use super::relay::Failure;
+use super::visit::{Stop, Visit};
+use super::{Answer, Broken, Length, Response, answer, fields};
+use crate::routing::{ReadyRoute, Wish};
+use crate::{Forward, limits};
+
+/// What lasts from one attempt of a request to the next.
+pub(super) struct Attempts<'a> {
+    route: &'a ReadyRoute,
+    pub(super) forward: &'a Forward,
+    pub(super) upload: Flow,
+    affinity: Affinity,
+    /// Tasks that have failed this request.
+    failed: Vec<IpAddr>,
+    /// A used connection has failed, so only new ones are taken.
+    fresh: bool,
+    /// A task has failed after it got the request. A second one ends it, since it may be the cause.
+    harmed: bool,
+}
+
+/// How an attempt fails.
+enum Miss {
+    /// The connection was at fault, not the task.
+    Stale,
+    /// Another task may be tried. If there is none, this is the answer.
+    Task(Answer),
+    Stop(Stop),
+}
+
+impl Visit<'_> {
+    pub(super) async fn forward(&mut self, route: &ReadyRoute, forward: &Forward) -> Result<(), Stop> {
+        if matches!(self.request.length, Length::Known(length) if forward.max_body.is_some_and(|max| length > max))
+        {
+            return Err(Answer::too_large().into());
+        }
+        let affinity = self.affinity(forward).ok_or_else(no_task)?;
+        self.prepare(route, forward);
+        let remember = forward.h2c || self.request.method.is_idempotent();
+        let upload = Flow::upload(self.request.length, forward.max_body, remember);
+        let mut attempts =
+            Attempts { route, forward, upload, affinity, failed: Vec::new(), fresh: false, harmed: false };
+        let mut claim = self.claim(&attempts).ok_or_else(no_task)?;
+        let mut left = limits::ATTEMPTS;
+        let stop = loop {
+            left -= 1;
+            self.task = Some((claim.task.address, claim.version));
+            match self.attempt(&mut attempts, &claim).await {
+                Ok(()) => return Ok(()),
+                Err(Miss::Stop(stop)) => break stop,
+                Err(Miss::Stale) if left == 0 => break closed().into(),
+                Err(Miss::Stale) => {
+                    attempts.fresh = true;
+                    // The task may have left the table meanwhile.
+                    if !self.peer.thread.routing.borrow().has_task(claim.task.address) {
+                        let Some(next) = self.claim(&attempts) else { break no_task().into() };
+                        claim = next;
+                    }
+                }
+                Err(Miss::Task(answer)) => {
+                    attempts.failed.push(claim.task.address);
+                    let Some(next) = (left > 0).then(|| self.claim(&attempts)).flatten() else {
+                        break answer.into();
+                    };
+                    std::mem::replace(&mut claim, next).pass_on();
+                }
+            }
+        };
+        self.count_stop(route, &stop);
+        Err(stop)
+    }
+
+    fn affinity(&self, forward: &Forward) -> Option<Affinity> {
+        let routing = self.peer.thread.routing.borrow();
+        Some(Affinity::of(self, routing.pools.get(&forward.pool)?, forward.sticky))
+    }
+
+    /// The route's own rules come last, so that nothing a client sends can undo them.
+    fn prepare(&mut self, route: &ReadyRoute, forward: &Forward) {
+        let request = &mut *self.request;
+        fields::add_origin(request, self.peer, self.forwarded);
+        if forward.strip_prefix && !route.prefix.is_empty() {
+            request.stripped = route.prefix.len();
+            request
+                .fields
+                .extend(HeaderValue::from_str(&route.prefix).map(|value| (fields::PREFIX.clone(), value)));
+        }
+        route.request_rules.apply(&mut request.fields);
+        if let Some(host) = request.fields.remove(header::HOST) {
+            request.authority = host;
+        }
+    }
+
+    /// Looks the pool up anew, since the table may have changed while the request waited.
+    fn claim<'r>(&self, attempts: &Attempts<'r>) -> Option<Claim<'r>> {
+        let Attempts { affinity, failed, .. } = attempts;
+        let routing = self.peer.thread.routing.borrow();
+        let wish = Wish { canary: affinity.canary, sticky: affinity.sticky, failed };
+        Some(Claim::new(routing.pools.get(&attempts.forward.pool)?.choose(&wish)?, &attempts.route.tally))
+    }
+
+    async fn attempt(&mut self, attempts: &mut Attempts<'_>, claim: &Claim<'_>) -> Result<(), Miss> {
+        let task = SocketAddr::new(claim.task.address, attempts.forward.port);
+        let (mut link, reused) = self.link(attempts, task).await.map_err(|error| {
+            claim.task.shun();
+            Miss::Task(unreachable(&error))
+        })?;
+        let head = match link.send(self.request) {
+            Ok(()) => self.await_head(attempts, &mut link).await,
+            Err(Broken::Malformed) => Err(Failure::Stop(Answer::bad("the path is not valid").into())),
+            Err(broken) => Err(Failure::Task(broken)),
+        };
+        let mut response = head.map_err(|failure| self.judge(attempts, failure, reused))?;
+        self.finish_head(attempts, claim, &mut response);
+        let (status, tunnel) = (response.status, response.status == StatusCode::SWITCHING_PROTOCOLS);
+        match self.relay(attempts, &mut link, response).await {
+            Ok(()) => {
+                let thread = &self.peer.thread;
+                if attempts.upload.is_done() && thread.routing.borrow().has_task(task.ip()) {
+                    thread.links.give_back(task, link);
+                }
+                Ok(())
+            }
+            Err(failure) => {
+                if matches!(failure, Failure::Task(_)) && !tunnel && status.as_u16() < 500 {
+                    claim.count_error();
+                }
+                Err(Miss::Stop(Stop::Abort))
+            }
+        }
+    }
+
+    /// Also returns whether the connection was used before.
+    async fn link(&self, attempts: &Attempts<'_>, task: SocketAddr) -> io::Result<(Link, bool)> {
+        let (request, links) = (&self.request, &self.peer.thread.links);
+        let h2c = attempts.forward.h2c && request.upgrade.is_none();
+        let small = matches!(request.length, Length::Absent | Length::Known(..=limits::REPEATABLE_BYTES));
+        let repeatable = small && request.method.is_idempotent();
+        match (!attempts.fresh).then(|| links.reuse(task, h2c, repeatable)).flatten() {
+            Some(link) => Ok((link, true)),
+            None => Ok((Box::pin(links.connect(task, h2c)).await?, false)),
+        }
+    }
+
+    /// Decides what follows a failure before the response (RFC 9110, 9.2.2).
+    fn judge(&self, attempts: &mut Attempts<'_>, failure: Failure, reused: bool) -> Miss {
+        let idempotent = self.request.method.is_idempotent();
+        match failure {
+            Failure::Stop(stop) => Miss::Stop(stop),
+            Failure::Task(Broken::Malformed) => Miss::Stop(
+                Answer::text(StatusCode::BAD_GATEWAY, "the task's response is not valid HTTP").into(),
+            ),
+            Failure::Task(broken) => {
+                let unprocessed = broken == Broken::Unprocessed;
+                if !(unprocessed || (idempotent && !attempts.harmed)) || !attempts.upload.rewind() {
+                    Miss::Stop(closed().into())
+                } else if reused || (unprocessed && !attempts.fresh) {
+                    Miss::Stale
+                } else {
+                    attempts.harmed |= !unprocessed;
+                    Miss::Task(closed())
+                }
+            }
+        }
+    }
+
+    fn finish_head(&mut self, attempts: &mut Attempts<'_>, claim: &Claim<'_>, response: &mut Response) {
+        self.count(attempts.route, response.status.as_u16());
+        attempts.upload.forget();
+        answer::add_date(&mut response.fields);
+        attempts.route.response_rules.apply(&mut response.fields);
+        attempts.affinity.set_cookies(claim.token, &mut response.fields);
+    }
+}
+
+fn no_task() -> Answer {
+    Answer::text(StatusCode::SERVICE_UNAVAILABLE, "no task is ready").with(header::RETRY_AFTER, "1")
+}
+
+fn closed() -> Answer {
+    Answer::text(StatusCode::BAD_GATEWAY, "the task closed the connection without a response")
+}
+
+fn unreachable(error: &io::Error) -> Answer {
+    match error.kind() {
+        ErrorKind::ConnectionRefused => {
+            Answer::text(StatusCode::BAD_GATEWAY, "the task refused the connection")
+        }
+        ErrorKind::TimedOut => Answer::text(StatusCode::GATEWAY_TIMEOUT, "connecting to the task timed out"),
+        _ => Answer::text(StatusCode::BAD_GATEWAY, &format!("the task cannot be reached: {error}")),
+    }
+}

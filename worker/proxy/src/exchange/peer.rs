@@ -1,0 +1,33 @@
+//! The other end of a client's connection.
+
+use std::cell::OnceCell;
+use std::net::IpAddr;
+use std::rc::Rc;
+
+use http::HeaderValue;
+
+use crate::process::Thread;
+
+pub(crate) struct Peer {
+    pub(crate) thread: Rc<Thread>,
+    pub(super) address: IpAddr,
+    pub(super) address_text: HeaderValue,
+    /// The name in the TLS handshake. `None` without TLS.
+    pub(crate) tls_name: Option<Box<str>>,
+    /// The lot of requests without a canary's cookie.
+    pub(super) lot: OnceCell<u64>,
+}
+
+impl Peer {
+    pub(crate) fn new(thread: Rc<Thread>, address: IpAddr, tls_name: Option<&str>) -> Rc<Self> {
+        let address_text =
+            HeaderValue::try_from(address.to_string()).unwrap_or(HeaderValue::from_static("unknown"));
+        Rc::new(Self {
+            thread,
+            address,
+            address_text,
+            tls_name: tls_name.map(Box::from),
+            lot: OnceCell::new(),
+        })
+    }
+}

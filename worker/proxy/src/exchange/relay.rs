@@ -1,0 +1,132 @@
+//! Moves both bodies of an exchange at once, and limits its silence.
+
+use std::future::poll_fn;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use http::StatusCode;
+use tokio::time::Instant;
+
+use super::flow::{Fault, Flow};
+use super::forward::Attempts;
+use super::links::Link;
+use super::visit::{Stop, Visit};
+use super::{Answer, Broken, Length, Response};
+use crate::limits;
+
+/// Stands for no limit.
+const YEAR: Duration = Duration::from_secs(365 * 24 * 3600);
+
+pub(super) enum Failure {
+    Task(Broken),
+    Stop(Stop),
+}
+
+impl Visit<'_> {
+    /// Sends the request's body until the head of the response is there.
+    pub(super) async fn await_head(
+        &mut self,
+        attempts: &mut Attempts<'_>,
+        link: &mut Link,
+    ) -> Result<Response, Failure> {
+        let limit = attempts.forward.response_timeout.unwrap_or(limits::RESPONSE_TIME);
+        let (mut informed, mut armed) = (0, false);
+        poll_fn(|context| {
+            let uploaded = self.poll_upload(context, &mut attempts.upload, link)?.is_ready();
+            while let Poll::Ready(response) = link.poll_head(context).map_err(Failure::Task)? {
+                if !response.status.is_informational() || response.status == StatusCode::SWITCHING_PROTOCOLS {
+                    return Poll::Ready(Ok(response));
+                }
+                informed += 1;
+                if informed > limits::INFORMATIONAL {
+                    return Poll::Ready(Err(Failure::Task(Broken::Malformed)));
+                }
+                self.client.inform(response);
+            }
+            let unwritable =
+                informed > 0 && matches!(self.client.side().poll_flush(context), Poll::Ready(Err(_)));
+            if unwritable || (uploaded && self.client.poll_gone(context).is_ready()) {
+                return Poll::Ready(Err(Failure::Stop(Stop::Abort)));
+            }
+            self.poll_silence(context, &mut armed, limit).map(|()| {
+                let answer = if attempts.upload.starved {
+                    Answer::text(StatusCode::REQUEST_TIMEOUT, "the request's body timed out")
+                } else {
+                    Answer::text(StatusCode::GATEWAY_TIMEOUT, "the task's response timed out")
+                };
+                Err(Failure::Stop(answer.into()))
+            })
+        })
+        .await
+    }
+
+    /// Passes the response on. After 101, passes all bytes on until both sides have closed.
+    pub(super) async fn relay(
+        &mut self,
+        attempts: &mut Attempts<'_>,
+        link: &mut Link,
+        response: Response,
+    ) -> Result<(), Failure> {
+        let tunnel = response.status == StatusCode::SWITCHING_PROTOCOLS;
+        if tunnel {
+            attempts.upload = Flow::new(Length::Unknown);
+        }
+        let mut download = Flow::new(response.length);
+        self.client.respond(response).map_err(|_| Failure::Stop(Stop::Abort))?;
+        let idle = attempts.forward.idle_timeout.unwrap_or(YEAR);
+        let mut armed = false;
+        let relay = poll_fn(|context| {
+            let uploaded = self.poll_upload(context, &mut attempts.upload, link)?.is_ready();
+            let downloaded = match download.poll(context, link.side(), self.client.side()) {
+                Poll::Ready(Err(Fault::Source(broken))) => {
+                    // The client gets what came, and sees that it is not all.
+                    let _ = self.client.side().poll_flush(context);
+                    return Poll::Ready(Err(Failure::Task(broken)));
+                }
+                Poll::Ready(Err(_)) => return Poll::Ready(Err(Failure::Stop(Stop::Abort))),
+                other => other.is_ready(),
+            };
+            if downloaded && (uploaded || !tunnel) {
+                return Poll::Ready(Ok(()));
+            }
+            if uploaded && !tunnel && self.client.poll_gone(context).is_ready() {
+                return Poll::Ready(Err(Failure::Stop(Stop::Abort)));
+            }
+            let limit = match (tunnel && (uploaded || downloaded), download.starved) {
+                (true, _) => limits::HALF_CLOSED.min(idle),
+                (false, true) => idle,
+                (false, false) => limits::CLIENT_SILENCE,
+            };
+            self.poll_silence(context, &mut armed, limit).map(|()| Err(Failure::Stop(Stop::Abort)))
+        });
+        let outcome = relay.await;
+        self.sent_bytes = download.bytes;
+        outcome
+    }
+
+    /// A task that takes no more of the body may still respond, so that is no failure.
+    fn poll_upload(
+        &mut self,
+        context: &mut Context<'_>,
+        upload: &mut Flow,
+        link: &mut Link,
+    ) -> Poll<Result<(), Failure>> {
+        upload.poll(context, self.client.side(), link.side()).map(|outcome| match outcome {
+            Ok(()) | Err(Fault::Sink) => Ok(()),
+            Err(Fault::TooLarge) => Err(Failure::Stop(Answer::too_large().into())),
+            Err(Fault::Source(Broken::Malformed)) => {
+                Err(Failure::Stop(Answer::bad("the body is malformed").into()))
+            }
+            Err(Fault::Source(_)) => Err(Failure::Stop(Stop::Abort)),
+        })
+    }
+
+    /// Only the two sides and the timer wake an exchange. So any other wake ends the silence.
+    fn poll_silence(&mut self, context: &mut Context<'_>, armed: &mut bool, limit: Duration) -> Poll<()> {
+        if std::mem::replace(armed, true) && self.timer.is_elapsed() {
+            return Poll::Ready(());
+        }
+        self.timer.as_mut().reset(Instant::now() + limit.min(YEAR));
+        self.timer.as_mut().poll(context)
+    }
+}

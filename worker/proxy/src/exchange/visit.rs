@@ -1,0 +1,180 @@
+//! A request from its head to its line in the access log.
+
+use std::future::poll_fn;
+use std::net::IpAddr;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::task::Poll;
+
+use http::{Method, StatusCode, Version, header};
+use tokio::time::{Instant, Sleep};
+
+use super::{Answer, Broken, Client, Peer, Piece, Request, fields};
+use crate::limits;
+use crate::process::Line;
+use crate::routing::{Deed, ReadyRoute};
+
+/// The status that nginx logs for a client that left before the response.
+const CLIENT_LEFT: u16 = 499;
+
+pub(super) struct Visit<'a> {
+    pub(super) peer: &'a Peer,
+    pub(super) client: &'a mut dyn Client,
+    pub(super) timer: Pin<&'a mut Sleep>,
+    pub(super) request: &'a mut Request,
+    /// The client's address, if the peer is a trusted proxy.
+    pub(super) forwarded: Option<IpAddr>,
+    pub(super) began: Instant,
+    /// Set when the request is counted.
+    pub(super) status: Option<u16>,
+    /// The address and version of the task that was tried last.
+    pub(super) task: Option<(IpAddr, u64)>,
+    pub(super) sent_bytes: u64,
+}
+
+/// Why a request does not end with a task's response.
+pub(super) enum Stop {
+    Answer(Answer),
+    /// The client has left, or has a part of a response. Its connection or stream must be aborted.
+    Abort,
+}
+
+impl From<Answer> for Stop {
+    fn from(answer: Answer) -> Self {
+        Self::Answer(answer)
+    }
+}
+
+/// Fails if the client has not got a whole response.
+pub(crate) async fn serve(
+    peer: &Peer,
+    client: &mut dyn Client,
+    request: &mut Request,
+    timer: Pin<&mut Sleep>,
+) -> Result<(), Broken> {
+    let forwarded = {
+        let routing = peer.thread.routing.borrow();
+        routing
+            .trusts(peer.address)
+            .then(|| fields::forwarded_client(&request.fields, peer.address, &routing))
+    };
+    let began = Instant::now();
+    let mut visit =
+        Visit { peer, client, timer, request, forwarded, began, status: None, task: None, sent_bytes: 0 };
+    let route = match visit.find_route() {
+        Ok(route) => route,
+        Err(answer) => return visit.answer(answer, None).await,
+    };
+    let outcome = match visit.follow(&route).await {
+        Ok(()) => Ok(()),
+        Err(Stop::Answer(answer)) => visit.answer(answer, Some(&route)).await,
+        Err(Stop::Abort) => Err(Broken::Closed),
+    };
+    if route.access_log {
+        visit.log(&route);
+    }
+    outcome
+}
+
+/// Answers a request that could not be read.
+pub(crate) async fn refuse(
+    peer: &Peer,
+    client: &mut dyn Client,
+    answer: Answer,
+    timer: Pin<&mut Sleep>,
+) -> Result<(), Broken> {
+    peer.thread.shared.unrouted.fetch_add(1, Relaxed);
+    send(client, answer.into_parts(false), timer).await
+}
+
+impl Visit<'_> {
+    pub(super) fn client_address(&self) -> IpAddr {
+        self.forwarded.unwrap_or(self.peer.address)
+    }
+
+    /// Counts the request, once.
+    pub(super) fn count(&mut self, route: &ReadyRoute, status: u16) {
+        if self.status.is_none() {
+            self.status = Some(status);
+            route.tally.answered(self.task.map(|(_, version)| version), status, self.began.elapsed());
+        }
+    }
+
+    pub(super) fn count_stop(&mut self, route: &ReadyRoute, stop: &Stop) {
+        self.count(route, if let Stop::Answer(answer) = stop { answer.status.as_u16() } else { CLIENT_LEFT });
+    }
+
+    async fn follow(&mut self, route: &Arc<ReadyRoute>) -> Result<(), Stop> {
+        self.check_client(route)?;
+        if route.users.is_some() {
+            Box::pin(self.check_password(route)).await?;
+        }
+        let unavailable = StatusCode::SERVICE_UNAVAILABLE;
+        let answer = match &route.deed {
+            Deed::Forward(forward) => return self.forward(route, forward).await,
+            Deed::Redirect { url, strip_prefix } => {
+                self.request.stripped = if *strip_prefix { route.prefix.len() } else { 0 };
+                return Err(Answer::redirect(url, self.request.target()).into());
+            }
+            Deed::Maintenance(Some(html)) => Answer::html(unavailable, html.clone()),
+            Deed::Maintenance(None) => Answer::text(unavailable, "this site is down for maintenance"),
+            Deed::Invalid => Answer::text(unavailable, "the settings of this route are not valid"),
+        };
+        Err(answer.with(header::CACHE_CONTROL, "no-store").into())
+    }
+
+    async fn answer(&mut self, answer: Answer, route: Option<&ReadyRoute>) -> Result<(), Broken> {
+        let (mut response, body) = answer.into_parts(self.request.method == Method::HEAD);
+        if let Some(route) = route {
+            self.count(route, response.status.as_u16());
+            route.response_rules.apply(&mut response.fields);
+        } else if response.status != StatusCode::OK {
+            self.peer.thread.shared.unrouted.fetch_add(1, Relaxed);
+        }
+        self.sent_bytes = if response.length.is_empty() { 0 } else { body.len() as u64 };
+        send(self.client, (response, body), self.timer.as_mut()).await
+    }
+
+    fn log(&self, route: &ReadyRoute) {
+        let agent = self.request.fields.get(header::USER_AGENT);
+        let agent = agent.map(|agent| String::from_utf8_lossy(&agent.as_bytes()[..agent.len().min(256)]));
+        self.peer.thread.shared.access_log.add(&Line {
+            time: format!("{:.3}", jiff::Timestamp::now()),
+            route: &route.id,
+            client: self.client_address(),
+            method: self.request.method.as_str(),
+            host: &self.request.host,
+            path: self.request.path(),
+            protocol: match self.request.version {
+                Version::HTTP_2 => "HTTP/2",
+                Version::HTTP_10 => "HTTP/1.0",
+                _ => "HTTP/1.1",
+            },
+            status: self.status.unwrap_or(CLIENT_LEFT),
+            bytes: self.sent_bytes,
+            milliseconds: self.began.elapsed().as_micros() as f64 / 1000.0,
+            task: self.task.map(|(address, _)| address),
+            version: self.task.map(|(_, version)| version),
+            user_agent: agent.as_deref(),
+        });
+    }
+}
+
+async fn send(
+    client: &mut dyn Client,
+    (response, body): (super::Response, bytes::Bytes),
+    mut timer: Pin<&mut Sleep>,
+) -> Result<(), Broken> {
+    let has_body = !response.length.is_empty();
+    client.respond(response)?;
+    if has_body {
+        client.side().push(Piece::Last(body))?;
+    }
+    timer.as_mut().reset(Instant::now() + limits::CLIENT_SILENCE);
+    poll_fn(|context| match client.side().poll_flush(context) {
+        Poll::Pending => timer.as_mut().poll(context).map(|()| Err(Broken::Closed)),
+        ready => ready,
+    })
+    .await
+}

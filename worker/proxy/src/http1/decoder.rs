@@ -1,0 +1,105 @@
+//! Finds the end of a body, and takes chunks apart.
+
+use bytes::{Buf, Bytes, BytesMut};
+
+use super::head;
+use crate::exchange::{Broken, Piece, fields};
+use crate::limits;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Decoder {
+    Done,
+    /// So many bytes are left.
+    Counted(u64),
+    UntilClose,
+    ChunkSize,
+    Chunk(u64),
+    ChunkEnd,
+    /// So many bytes were searched for their end.
+    Trailers(usize),
+}
+
+impl Decoder {
+    pub(super) fn counted(length: u64) -> Self {
+        if length == 0 { Self::Done } else { Self::Counted(length) }
+    }
+
+    /// Returns `None` if it needs more input.
+    pub(super) fn next(&mut self, input: &mut BytesMut) -> Result<Option<Piece>, Broken> {
+        loop {
+            match *self {
+                Self::Done => return Ok(Some(Piece::Last(Bytes::new()))),
+                _ if input.is_empty() => return Ok(None),
+                Self::UntilClose => return Ok(Some(Piece::More(take(input, u64::MAX)))),
+                Self::Counted(left) => {
+                    let bytes = take(input, left);
+                    *self = Self::counted(left - bytes.len() as u64);
+                    return Ok(Some(if *self == Self::Done {
+                        Piece::Last(bytes)
+                    } else {
+                        Piece::More(bytes)
+                    }));
+                }
+                Self::ChunkSize => match chunk_size(input)? {
+                    Some(0) => *self = Self::Trailers(0),
+                    Some(size) => *self = Self::Chunk(size),
+                    None => return Ok(None),
+                },
+                Self::Chunk(left) => {
+                    let bytes = take(input, left);
+                    let left = left - bytes.len() as u64;
+                    *self = if left == 0 { Self::ChunkEnd } else { Self::Chunk(left) };
+                    return Ok(Some(Piece::More(bytes)));
+                }
+                Self::ChunkEnd | Self::Trailers(_) if input.starts_with(b"\r\n") => {
+                    input.advance(2);
+                    *self = if *self == Self::ChunkEnd { Self::ChunkSize } else { Self::Done };
+                }
+                Self::ChunkEnd | Self::Trailers(_) if input[..] == *b"\r" => return Ok(None),
+                Self::ChunkEnd => return Err(Broken::Malformed),
+                Self::Trailers(searched) => return self.trailers(input, searched),
+            }
+        }
+    }
+
+    fn trailers(&mut self, input: &mut BytesMut, mut searched: usize) -> Result<Option<Piece>, Broken> {
+        if input.starts_with(b"\n") {
+            return Err(Broken::Malformed);
+        }
+        let Some(text) = head::take(input, &mut searched).map_err(|_| Broken::Malformed)? else {
+            *self = Self::Trailers(searched);
+            return Ok(None);
+        };
+        let mut parsed = [httparse::EMPTY_HEADER; limits::FIELDS];
+        let Ok(httparse::Status::Complete((_, parsed))) = httparse::parse_headers(&text, &mut parsed) else {
+            return Err(Broken::Malformed);
+        };
+        let mut trailers =
+            head::fields(&text, parsed).filter(|_| text.ends_with(b"\r\n\r\n")).ok_or(Broken::Malformed)?;
+        fields::clean_trailers(&mut trailers);
+        *self = Self::Done;
+        Ok(Some(Piece::Trailers(Box::new(trailers))))
+    }
+}
+
+fn take(input: &mut BytesMut, at_most: u64) -> Bytes {
+    match usize::try_from(at_most) {
+        Ok(count) if count < input.len() => input.split_to(count).freeze(),
+        _ => std::mem::take(input).freeze(),
+    }
+}
+
+/// The line must end with CRLF. Proxies that differ about a bare LF in it can be used for smuggling.
+fn chunk_size(input: &mut BytesMut) -> Result<Option<u64>, Broken> {
+    let Some(end) = input.iter().take(limits::CHUNK_LINE_BYTES).position(|byte| *byte == b'\n') else {
+        return if input.len() < limits::CHUNK_LINE_BYTES { Ok(None) } else { Err(Broken::Malformed) };
+    };
+    let line = input[..end].strip_suffix(b"\r").ok_or(Broken::Malformed)?;
+    let (digits, rest) = line.split_at(line.iter().take_while(|byte| byte.is_ascii_hexdigit()).count());
+    let controls = rest.iter().any(|byte| byte.is_ascii_control() && *byte != b'\t');
+    let plain = !controls && matches!(rest.trim_ascii_start().first(), None | Some(b';'));
+    let size = str::from_utf8(digits).ok().and_then(|digits| u64::from_str_radix(digits, 16).ok());
+    let size = size.filter(|_| plain).ok_or(Broken::Malformed)?;
+    input.advance(end + 1);
+    Ok(Some(size))
+}

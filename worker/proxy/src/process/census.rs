@@ -1,0 +1,66 @@
+//! Counts the connections of clients, and decides whether there is room for another.
+
+use std::collections::HashMap;
+use std::net::{IpAddr, Ipv6Addr};
+use std::sync::{Arc, Mutex};
+
+use super::lock;
+use crate::limits;
+
+pub(super) struct Census {
+    room: usize,
+    counts: Mutex<Counts>,
+}
+
+#[derive(Default)]
+struct Counts {
+    all: usize,
+    by_address: HashMap<IpAddr, usize>,
+}
+
+/// Counts as a connection until it is dropped.
+pub(super) struct Seat {
+    census: Arc<Census>,
+    address: IpAddr,
+}
+
+impl Census {
+    pub(super) fn new(room: usize) -> Self {
+        Self { room, counts: Mutex::default() }
+    }
+
+    pub(super) fn admit(self: &Arc<Self>, address: IpAddr, trusted: bool) -> Option<Seat> {
+        let address = match address {
+            // One subscriber has a whole /64.
+            IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
+            IpAddr::V4(_) => address,
+        };
+        let mut counts = lock(&self.counts);
+        let own = counts.by_address.get(&address).copied().unwrap_or(0);
+        let greedy = !trusted && own >= limits::CONNECTIONS_OF_ADDRESS && counts.all >= self.room / 4 * 3;
+        if greedy || counts.all >= self.room {
+            return None;
+        }
+        counts.all += 1;
+        counts.by_address.insert(address, own + 1);
+        Some(Seat { census: Arc::clone(self), address })
+    }
+
+    pub(super) fn connections(&self) -> usize {
+        lock(&self.counts).all
+    }
+}
+
+impl Drop for Seat {
+    fn drop(&mut self) {
+        let mut counts = lock(&self.census.counts);
+        counts.all -= 1;
+        if let Some(own @ 2..) = counts.by_address.remove(&self.address) {
+            counts.by_address.insert(self.address, own - 1);
+        }
+    }
+}
+
+#[cfg(test)]
+#[path = "census_test.rs"]
+mod tests;

@@ -1,0 +1,20 @@
+//! The proxy process.
+//!
+//! The first thread follows the daemon's orders. Each other thread has a runtime of its own, and keeps a
+//! connection from its first byte to its last, so that requests share almost nothing between CPUs.
+
+mod accept;
+mod access_log;
+mod census;
+mod connection;
+mod orders;
+mod shared;
+mod start;
+mod system;
+mod thread;
+mod tls;
+
+pub(crate) use access_log::Line;
+pub(crate) use shared::{Shared, lock};
+pub use start::run;
+pub(crate) use thread::{Phase, Thread};

@@ -1,0 +1,39 @@
+//! What all threads of the process share.
+
+use std::hash::{BuildHasher, RandomState};
+use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use super::access_log::AccessLog;
+use super::census::Census;
+
+pub(crate) struct Shared {
+    pub(crate) https_port: u16,
+    pub(super) census: Arc<Census>,
+    pub(crate) access_log: AccessLog,
+    /// Rises with each client that is given a side of a canary.
+    pub(crate) draws: AtomicU64,
+    pub(super) refused_connections: AtomicU64,
+    pub(super) failed_handshakes: AtomicU64,
+    pub(crate) unrouted: AtomicU64,
+}
+
+impl Shared {
+    pub(crate) fn new(https_port: u16, connections: usize) -> Self {
+        Self {
+            https_port,
+            census: Arc::new(Census::new(connections)),
+            access_log: AccessLog::default(),
+            // Otherwise the first client of every node would be on the same side.
+            draws: AtomicU64::new(RandomState::new().hash_one(0) >> 32),
+            refused_connections: AtomicU64::new(0),
+            failed_handshakes: AtomicU64::new(0),
+            unrouted: AtomicU64::new(0),
+        }
+    }
+}
+
+/// Ignores poison: a panic in one request must not stop all others.
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,112 @@
+//! Turns tables into routings, and keeps what outlasts a table: counters, open requests, checked passwords.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use rustls::sign::CertifiedKey;
+
+use super::users::Users;
+use super::{Balancer, ReadyRoute, Routing, Tally, Task, certificate};
+use crate::{Action, Problem, RouteStats, Table};
+
+#[derive(Default)]
+pub(crate) struct Compiler {
+    tasks: BTreeMap<IpAddr, Arc<Task>>,
+    tallies: BTreeMap<String, Arc<Tally>>,
+    /// By the digest of their text.
+    users: BTreeMap<[u8; 32], Arc<Users>>,
+    keys: BTreeMap<[u8; 32], Arc<CertifiedKey>>,
+}
+
+impl Compiler {
+    pub(crate) fn compile(&mut self, table: &Table) -> (Routing, Vec<Problem>) {
+        let (trusted, challenges) = (table.trusted_proxies.clone(), table.challenges.clone());
+        let mut routing = Routing { trusted, challenges, ..Routing::default() };
+        let mut problems = Vec::new();
+        for pool in &table.pools {
+            routing.tasks.extend(pool.backends.iter().map(|backend| backend.address));
+            let task = |address| Arc::clone(self.tasks.entry(address).or_insert_with(|| Task::new(address)));
+            routing.pools.insert(pool.name.clone(), Balancer::new(pool, task));
+        }
+        for route in &table.routes {
+            let mut report = |reason| problems.push(Problem::Route { id: route.id.clone(), reason });
+            let tally = Arc::clone(self.tallies.entry(route.id.clone()).or_default());
+            let users = route.basic_auth.as_ref();
+            let users = users.map(|text| cached(&mut self.users, &[&text.0], || Users::parse(&text.0)));
+            let ready = users.transpose().and_then(|users| ReadyRoute::new(route, users, Arc::clone(&tally)));
+            let ready = ready.map_err(&mut report).unwrap_or_else(|()| ReadyRoute::invalid(route, tally));
+            if !routing.hosts.entry(&route.host, Default::default).add(ready) {
+                report("an earlier route has the same host and path".into());
+            }
+        }
+        for one in &table.certificates {
+            match cached(&mut self.keys, &[&one.chain, &one.key.0], || {
+                certificate::load(&one.chain, &one.key.0)
+            }) {
+                Ok(key) => {
+                    for name in &one.names {
+                        routing.certificates.entry(name, || Arc::clone(&key));
+                    }
+                }
+                Err(reason) => problems.push(Problem::Certificate { names: one.names.clone(), reason }),
+            }
+        }
+        (routing, problems)
+    }
+
+    /// To be called when no thread uses an earlier table any more.
+    pub(crate) fn forget_unused(&mut self, table: &Table) {
+        self.tasks.retain(|_, task| Arc::strong_count(task) > 1);
+        self.users.retain(|_, users| Arc::strong_count(users) > 1);
+        self.keys.retain(|_, key| Arc::strong_count(key) > 1);
+        let versions = versions_by_route(table);
+        self.tallies
+            .retain(|id, tally| versions.get(id.as_str()).map(|known| tally.keep_only(known)).is_some());
+    }
+
+    pub(crate) fn open_requests(&self, task: IpAddr) -> u64 {
+        self.tasks.get(&task).map_or(0, |task| task.open())
+    }
+
+    pub(crate) fn stats(&self) -> Vec<RouteStats> {
+        let mut all = Vec::new();
+        for (route, tally) in &self.tallies {
+            let versions = tally.read().into_iter();
+            all.extend(versions.map(|(version, counts)| RouteStats {
+                route: route.clone(),
+                version,
+                counts,
+            }));
+        }
+        all
+    }
+}
+
+/// The versions that each route id has counters for. A canary keeps its own while it has no task.
+pub(crate) fn versions_by_route(table: &Table) -> BTreeMap<&str, BTreeSet<u64>> {
+    let mut by_pool = BTreeMap::<&str, BTreeSet<u64>>::new();
+    for pool in &table.pools {
+        let versions = pool.backends.iter().map(|backend| backend.version);
+        by_pool.insert(&pool.name, versions.chain(pool.canary.map(|canary| canary.version)).collect());
+    }
+    let mut by_route = BTreeMap::<&str, BTreeSet<u64>>::new();
+    for route in &table.routes {
+        let versions = by_route.entry(&route.id).or_default();
+        if let Action::Forward(forward) = &route.action {
+            versions.extend(by_pool.get(forward.pool.as_str()).into_iter().flatten());
+        }
+    }
+    by_route
+}
+
+fn cached<T>(
+    cache: &mut BTreeMap<[u8; 32], Arc<T>>,
+    texts: &[&str],
+    make: impl FnOnce() -> Result<T, String>,
+) -> Result<Arc<T>, String> {
+    let key = super::users::digest(texts.join("\0").as_bytes());
+    let value = cache.get(&key).cloned().map_or_else(|| make().map(Arc::new), Ok)?;
+    cache.insert(key, Arc::clone(&value));
+    Ok(value)
+}

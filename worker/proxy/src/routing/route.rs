@@ -1,0 +1,143 @@
+//! A route that has been checked.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use http::{HeaderMap, HeaderName, HeaderValue, Uri, header};
+use ipnet::IpNet;
+
+use super::users::Users;
+use super::{Tally, normal_prefix};
+use crate::exchange::fields;
+use crate::{Action, Forward, HeaderRules, Route, limits};
+
+/// Checks all that the proxy would report about a route on its own.
+pub fn check_route(route: &Route) -> Result<(), String> {
+    route.basic_auth.iter().try_for_each(|text| super::check_users(&text.0))?;
+    ReadyRoute::new(route, None, Arc::default()).map(drop)
+}
+
+pub(crate) struct ReadyRoute {
+    pub(crate) id: String,
+    pub(crate) prefix: String,
+    pub(crate) tls: bool,
+    pub(crate) deed: Deed,
+    pub(crate) allow: Vec<IpNet>,
+    pub(crate) users: Option<Arc<Users>>,
+    pub(crate) request_rules: Rules,
+    pub(crate) response_rules: Rules,
+    pub(crate) access_log: bool,
+    pub(crate) tally: Arc<Tally>,
+}
+
+pub(crate) enum Deed {
+    Forward(Forward),
+    /// The URL has no slash at its end.
+    Redirect {
+        url: String,
+        strip_prefix: bool,
+    },
+    Maintenance(Option<Bytes>),
+    Invalid,
+}
+
+#[derive(Default)]
+pub(crate) struct Rules {
+    set: Vec<(HeaderName, HeaderValue)>,
+    /// Also has the names in `set`, so that a name can be set to several values.
+    remove: Vec<HeaderName>,
+}
+
+impl ReadyRoute {
+    pub(super) fn new(route: &Route, users: Option<Arc<Users>>, tally: Arc<Tally>) -> Result<Self, String> {
+        let name = route.host.strip_prefix("*.").unwrap_or(&route.host);
+        if fields::host_name(name.as_bytes()).is_none_or(|host| host.len() < name.trim_end_matches('.').len())
+        {
+            return Err(format!(
+                "{:?} is not a host name: write it without scheme, port and path",
+                route.host
+            ));
+        }
+        let deed = match &route.action {
+            Action::Forward(forward) if forward.port == 0 => return Err("the task's port is missing".into()),
+            Action::Forward(forward) => Deed::Forward(forward.clone()),
+            Action::Redirect { url, strip_prefix } => {
+                Deed::Redirect { url: base_url(url)?, strip_prefix: *strip_prefix }
+            }
+            Action::Maintenance { html } => Deed::Maintenance(html.clone().map(Bytes::from)),
+        };
+        Ok(Self {
+            prefix: normal_prefix(&route.path)?,
+            deed,
+            users,
+            request_rules: Rules::new(&route.request_headers)?,
+            response_rules: Rules::new(&route.response_headers)?,
+            ..Self::invalid(route, tally)
+        })
+    }
+
+    pub(super) fn invalid(route: &Route, tally: Arc<Tally>) -> Self {
+        Self {
+            id: route.id.clone(),
+            prefix: normal_prefix(&route.path).unwrap_or_else(|_| route.path.clone()),
+            tls: route.tls,
+            deed: Deed::Invalid,
+            allow: route.allow.clone(),
+            users: None,
+            request_rules: Rules::default(),
+            response_rules: Rules::default(),
+            access_log: route.access_log,
+            tally,
+        }
+    }
+
+    /// Whether the route keeps some clients from its paths.
+    pub(crate) fn is_guarded(&self) -> bool {
+        self.users.is_some()
+            || !self.allow.is_empty()
+            || matches!(self.deed, Deed::Maintenance(_) | Deed::Invalid)
+    }
+}
+
+impl Rules {
+    fn new(rules: &HeaderRules) -> Result<Self, String> {
+        if rules.set.len() + rules.remove.len() > limits::HEADER_RULES {
+            return Err(format!("more than {} headers are set or removed", limits::HEADER_RULES));
+        }
+        let mut ready = Self::default();
+        for (name, value) in &rules.set {
+            let value = HeaderValue::from_str(value.trim())
+                .map_err(|_| format!("the value of the header {name:?} has a control character"))?;
+            ready.set.push((field_name(name)?, value));
+        }
+        for name in rules.remove.iter().chain(rules.set.iter().map(|(name, _)| name)) {
+            ready.remove.push(field_name(name)?);
+        }
+        Ok(ready)
+    }
+
+    pub(crate) fn apply(&self, fields: &mut HeaderMap) {
+        for name in &self.remove {
+            fields.remove(name);
+        }
+        for (name, value) in &self.set {
+            fields.append(name, value.clone());
+        }
+    }
+}
+
+fn field_name(text: &str) -> Result<HeaderName, String> {
+    let name = HeaderName::try_from(text).map_err(|_| format!("{text:?} is not the name of a header"))?;
+    if fields::is_hop_by_hop(&name) || name == header::CONTENT_LENGTH {
+        return Err(format!("the header {text} belongs to one connection, so a route cannot change it"));
+    }
+    Ok(name)
+}
+
+fn base_url(url: &str) -> Result<String, String> {
+    let absolute = url.parse::<Uri>().is_ok_and(|uri| matches!(uri.scheme_str(), Some("http" | "https")));
+    if !absolute || url.contains(['?', '#']) {
+        return Err(format!("cannot redirect to {url:?}: write http:// or https://, a host, and no query"));
+    }
+    Ok(url.trim_end_matches('/').to_owned())
+}

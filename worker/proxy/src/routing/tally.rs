@@ -1,0 +1,64 @@
+//! The counters of one route.
+
+use std::collections::BTreeSet;
+use std::sync::Mutex;
+use std::time::Duration;
+
+use crate::process::lock;
+use crate::{Counts, LATENCY_BOUNDS_MICROS};
+
+#[derive(Default)]
+pub(crate) struct Tally {
+    versions: Mutex<Vec<Entry>>,
+}
+
+struct Entry {
+    version: Option<u64>,
+    counts: Counts,
+    /// The version has left the table. The entry stays while it has open requests.
+    removed: bool,
+}
+
+impl Tally {
+    pub(crate) fn change(&self, version: Option<u64>, change: impl FnOnce(&mut Counts)) {
+        let mut versions = lock(&self.versions);
+        let index = versions.iter().position(|entry| entry.version == version).unwrap_or_else(|| {
+            versions.reserve_exact(1);
+            versions.push(Entry { version, counts: Counts::default(), removed: false });
+            versions.len() - 1
+        });
+        change(&mut versions[index].counts);
+        if versions[index].is_over() {
+            versions.remove(index);
+        }
+    }
+
+    pub(crate) fn answered(&self, version: Option<u64>, status: u16, latency: Duration) {
+        let micros = latency.as_micros() as u64;
+        let bucket = LATENCY_BOUNDS_MICROS.partition_point(|bound| *bound < micros);
+        self.change(version, |counts| {
+            counts.requests += 1;
+            counts.classes[usize::from(status / 100).clamp(1, 5) - 1] += 1;
+            counts.errors += u64::from(status >= 500);
+            counts.latency[bucket] += 1;
+            counts.latency_sum_micros += micros;
+        });
+    }
+
+    pub(super) fn keep_only(&self, known: &BTreeSet<u64>) {
+        lock(&self.versions).retain_mut(|entry| {
+            entry.removed = entry.version.is_some_and(|version| !known.contains(&version));
+            !entry.is_over()
+        });
+    }
+
+    pub(super) fn read(&self) -> Vec<(Option<u64>, Counts)> {
+        lock(&self.versions).iter().map(|entry| (entry.version, entry.counts.clone())).collect()
+    }
+}
+
+impl Entry {
+    fn is_over(&self) -> bool {
+        self.removed && self.counts.open == 0
+    }
+}
