@@ -1,0 +1,73 @@
+//! Who may use a route, and what tasks are told about clients.
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use skep_proxy::{Secret, check_users};
+
+use crate::door::Door;
+
+const FORGED: &str = "X-Forwarded-For: 192.0.2.9, 192.0.2.1\r\nX_Forwarded_For: 1\r\nX-Forwarded-Proto: https\r\n\
+    Forwarded: for=1\r\nX-Real-Ip: 1\r\nProxy: 1\r\n";
+
+#[test]
+fn only_a_trusted_proxy_may_say_where_a_request_came_from() {
+    let mut door = Door::open(1);
+    door.route("b.test", |route, _| (route.allow, route.tls) = (vec!["192.0.2.1/32".parse().unwrap()], true));
+    let origin = |door: &Door| {
+        door.get("a.test/", FORGED);
+        let names =
+            ["x-forwarded-for", "x-forwarded-proto", "x-real-ip", "x_forwarded_for", "forwarded", "proxy"];
+        names.map(|name| door.tasks.last().field(name).unwrap_or("-").to_owned()).join(" ")
+    };
+    assert_eq!(origin(&door), "127.0.0.1 http 127.0.0.1 - - -");
+    assert_eq!(door.get("b.test/", FORGED).status(), 308);
+    door.table.trusted_proxies = vec!["127.0.0.0/8".parse().unwrap()];
+    door.apply();
+    assert_eq!(origin(&door), "192.0.2.9, 192.0.2.1, 127.0.0.1 https 192.0.2.1 - for=1 -");
+    assert_eq!(door.get("b.test/", FORGED).status(), 200);
+    assert_eq!(door.get("b.test/", &format!("{FORGED}X-Forwarded-For: 192.0.2.2\r\n")).status(), 403);
+}
+
+#[test]
+fn no_spelling_of_a_path_gets_around_a_guard() {
+    let mut door = Door::open(1);
+    door.route("a.test/admin", |route, _| route.allow = vec!["192.0.2.0/24".parse().unwrap()]);
+    for path in ["/admin", "//admin/", "/x/../admin", "/%61dmin", "/x/%2e%2e/admin"] {
+        assert_eq!(door.get(&format!("a.test{path}"), "").status(), 403, "{path}");
+    }
+    for path in ["/admin%2fx", "/x/..%2Fadmin", "/admin;x", "/x/..;/admin", "/x\\..\\admin"] {
+        assert_eq!(door.get(&format!("a.test{path}"), "").status(), 400, "{path}");
+    }
+    assert!(door.tasks.seen().is_empty());
+}
+
+#[test]
+fn passwords_are_checked() {
+    let mut door = Door::open(1);
+    let hash = bcrypt::hash_with_result("a:b", 4).unwrap().format_for_version(bcrypt::Version::TwoY);
+    let users = Secret(format!("# users\r\nann:{hash}\r\n\r\nbob:plain\r\n"));
+    assert_eq!(door.route("a.test", |route, _| route.basic_auth = Some(users)), []);
+    let status = |pair: &str| {
+        door.get("a.test/", &format!("Authorization: Basic {}\r\n", BASE64_STANDARD.encode(pair))).status()
+    };
+    assert_eq!(["ann:a:b", "ann:a:b", "bob:plain"].map(status), [200; 3]);
+    assert_eq!(
+        ["ann:a", "eve:a:b", "bob:a:b", "ann:plain", &format!("ann:{hash}"), ""].map(status),
+        [401; 6]
+    );
+    assert!(door.get("a.test/", "").field("www-authenticate").unwrap().starts_with("Basic realm="));
+    let costly = format!("a:{}", hash.replace("$04$", "$31$"));
+    for text in ["", "ann", "a:", "a:$apr1$x$y", "a:$2y$05$short", "a:1\na:2", &costly] {
+        assert!(check_users(text).is_err(), "{text}");
+    }
+}
+
+#[test]
+fn a_challenge_is_answered_before_all_else() {
+    let mut door = Door::open(1);
+    door.table.challenges.insert("token".into(), "token.proof".into());
+    door.route("a.test", |route, _| (route.allow, route.tls) = (vec!["192.0.2.0/24".parse().unwrap()], true));
+    for host in ["a.test", "unknown.test"] {
+        assert_eq!(door.get(&format!("{host}/.well-known/acme-challenge/token"), "").body, "token.proof");
+    }
+    assert_eq!(door.get("a.test/.well-known/acme-challenge/other", "").status(), 308);
+}

@@ -1,0 +1,14 @@
+//! Tests of a real proxy process, with clients and tasks on loopback.
+#![cfg(test)]
+
+mod balance;
+mod door;
+mod guards;
+mod http1;
+mod http2;
+mod lifetime;
+mod limits;
+mod routes;
+mod task;
+mod tls;
+mod wire;

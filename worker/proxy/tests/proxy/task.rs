@@ -1,0 +1,100 @@
+//! Tasks on 127.0.0.1 and the next addresses, all with the same port.
+
+use std::net::{IpAddr, TcpListener, TcpStream};
+use std::sync::{Arc, Mutex};
+
+use crate::wire::{Message, Wire};
+
+pub(crate) struct Tasks {
+    pub(crate) port: u16,
+    seen: Arc<Mutex<Vec<Message>>>,
+}
+
+pub(crate) fn address(number: u8) -> IpAddr {
+    [127, 0, 0, number].into()
+}
+
+impl Tasks {
+    pub(crate) fn start(count: u8) -> Self {
+        let (mut port, seen) = (0, Arc::<Mutex<Vec<Message>>>::default());
+        for number in 1..=count {
+            let listener = TcpListener::bind((address(number), port)).unwrap();
+            port = listener.local_addr().unwrap().port();
+            let seen = Arc::clone(&seen);
+            std::thread::spawn(move || {
+                for stream in listener.incoming().flatten() {
+                    let seen = Arc::clone(&seen);
+                    std::thread::spawn(move || serve(stream, number, &seen));
+                }
+            });
+        }
+        Self { port, seen }
+    }
+
+    pub(crate) fn seen(&self) -> Vec<Message> {
+        self.seen.lock().unwrap().clone()
+    }
+
+    pub(crate) fn last(&self) -> Message {
+        self.seen().pop().unwrap()
+    }
+}
+
+/// Answers with its number and the request's body, unless the path asks for something else.
+fn serve(stream: TcpStream, number: u8, seen: &Mutex<Vec<Message>>) -> Option<()> {
+    stream.set_nodelay(true).unwrap();
+    let mut wire = Wire::new(stream);
+    for earlier in 0.. {
+        let head = wire.head()?;
+        match head.second_word() {
+            "/duplex" => return echo_chunks(&mut wire),
+            "/early" => return last(wire, "HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n"),
+            _ if head.field("expect").is_some() => wire.send("HTTP/1.1 100 Continue\r\n\r\n"),
+            _ => {}
+        }
+        let request = wire.body(head)?;
+        seen.lock().unwrap().push(request.clone());
+        let body = format!("{number}{}", request.body);
+        let usual = |status| {
+            format!("HTTP/1.1 {status} X\r\nServer: t\r\nContent-Length: {}\r\n\r\n{body}", body.len())
+        };
+        match request.second_word() {
+            "/socket" => {
+                wire.send("HTTP/1.1 101 X\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\nhello\n");
+                loop {
+                    let line = wire.line()?;
+                    wire.send(&line);
+                }
+            }
+            "/silent" => drop(wire.line()?),
+            "/crash" => return None,
+            "/stale" if earlier > 0 => return None,
+            "/last" => return last(wire, &usual(200)),
+            "/fail" => wire.send(&usual(500)),
+            "/missing" => wire.send(&usual(404)),
+            "/raw" => wire.send(&request.body),
+            "/raw-last" => return last(wire, &request.body),
+            _ if request.head.starts_with("HEAD") => {
+                wire.send("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n")
+            }
+            _ => wire.send(&usual(200)),
+        }
+    }
+    None
+}
+
+fn echo_chunks(wire: &mut Wire) -> Option<()> {
+    wire.send("HTTP/1.1 200 OK\r\nContent-Type: text/anything\r\nTransfer-Encoding: chunked\r\n\r\n");
+    loop {
+        let chunk = wire.chunk()?;
+        wire.send(&format!("{:x}\r\n{chunk}\r\n", chunk.len()));
+        if chunk.is_empty() {
+            return wire.head().map(drop);
+        }
+    }
+}
+
+fn last(mut wire: Wire, text: &str) -> Option<()> {
+    wire.send(text);
+    None
+}
