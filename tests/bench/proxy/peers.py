@@ -1,7 +1,7 @@
 """Starts each proxy with one thread, the same certificate and the same work.
 
 All route by host name, keep their connections to the task, set X-Forwarded-For, -Proto and -Host, log nothing,
-and prefer AES-128-GCM. Each function returns the process that is measured.
+prefer AES-128-GCM, and exchange keys with X25519 or P-256. Each function returns the process that is measured.
 """
 
 import http.client
@@ -51,7 +51,7 @@ def nginx(lab, port, hosts):
         server_names_hash_max_size 65536; server_names_hash_bucket_size 128;
         server {{ listen 127.0.0.1:{port} ssl http2 backlog=4096; server_name {" ".join(hosts)};
             ssl_certificate {lab.chain}; ssl_certificate_key {lab.key}; ssl_protocols TLSv1.3;
-            ssl_conf_command Ciphersuites TLS_AES_128_GCM_SHA256;
+            ssl_conf_command Ciphersuites TLS_AES_128_GCM_SHA256; ssl_ecdh_curve X25519:P-256;
             location / {{ proxy_pass http://task; proxy_http_version 1.1;
                 proxy_buffers 8 64k; proxy_buffer_size 64k; proxy_max_temp_file_size 0;
                 proxy_set_header Connection ""; proxy_set_header Host $host;
@@ -68,6 +68,7 @@ def haproxy(lab, port, hosts):
         maxconn 12000
         no strict-limits
         ssl-default-bind-ciphersuites TLS_AES_128_GCM_SHA256
+        ssl-default-bind-curves X25519:P-256
     defaults
         mode http
         timeout connect 5s
@@ -104,7 +105,10 @@ def traefik(lab, port, hosts):
     routers = {f"r{index}": {"rule": f"Host(`{host}`)", "service": "task", "tls": {}} for index, host in enumerate(hosts)}
     config = {
         "http": {"routers": routers, "services": {"task": {"loadBalancer": {"servers": [{"url": f"http://{TASK}"}]}}}},
-        "tls": {"certificates": [{"certFile": str(lab.chain), "keyFile": str(lab.key)}]},
+        "tls": {
+            "certificates": [{"certFile": str(lab.chain), "keyFile": str(lab.key)}],
+            "options": {"default": {"curvePreferences": ["X25519", "CurveP256"]}},
+        },
     }
     flags = [
         f"--providers.file.filename={lab.write(f'traefik-{port}.yaml', json.dumps(config))}",

@@ -10,19 +10,32 @@ use crate::{Error, limits};
 
 /// The kernel lowers it to `net.core.somaxconn`.
 const BACKLOG: i32 = 65535;
+const ATTEMPTS: usize = 10;
+const PAUSE: Duration = Duration::from_millis(50);
 const PROBE_INTERVAL: Duration = Duration::from_secs(15);
 
 pub(super) fn bind(address: SocketAddr) -> Result<TcpListener, Error> {
-    let mut bound = bind_exactly(address);
+    let mut bound = bind_patiently(address);
     let lacks_ipv6 =
         |error: &io::Error| matches!(error.raw_os_error(), Some(libc::EAFNOSUPPORT | libc::EADDRNOTAVAIL));
     if address.ip().is_unspecified() && bound.as_ref().is_err_and(lacks_ipv6) {
-        bound = bind_exactly((Ipv4Addr::UNSPECIFIED, address.port()).into());
+        bound = bind_patiently((Ipv4Addr::UNSPECIFIED, address.port()).into());
     }
     bound.map_err(|error| match error.kind() {
         ErrorKind::AddrInUse => Error::PortTaken { port: address.port() },
         _ => Error::io(format!("listening on {address}"))(error),
     })
+}
+
+/// A proxy that has just died may close its control socket a moment before its ports.
+fn bind_patiently(address: SocketAddr) -> io::Result<TcpListener> {
+    for _ in 1..ATTEMPTS {
+        match bind_exactly(address) {
+            Err(error) if error.kind() == ErrorKind::AddrInUse => std::thread::sleep(PAUSE),
+            other => return other,
+        }
+    }
+    bind_exactly(address)
 }
 
 fn bind_exactly(address: SocketAddr) -> io::Result<TcpListener> {

@@ -32,7 +32,7 @@ impl Visit<'_> {
         let limit = attempts.forward.response_timeout.unwrap_or(limits::RESPONSE_TIME);
         let (mut informed, mut armed) = (0, false);
         poll_fn(|context| {
-            let uploaded = self.poll_upload(context, &mut attempts.upload, link)?.is_ready();
+            let _ = self.poll_upload(context, &mut attempts.upload, link)?;
             while let Poll::Ready(response) = link.poll_head(context).map_err(Failure::Task)? {
                 if !response.status.is_informational() || response.status == StatusCode::SWITCHING_PROTOCOLS {
                     return Poll::Ready(Ok(response));
@@ -45,7 +45,7 @@ impl Visit<'_> {
             }
             let unwritable =
                 informed > 0 && matches!(self.client.side().poll_flush(context), Poll::Ready(Err(_)));
-            if unwritable || (uploaded && self.client.poll_gone(context).is_ready()) {
+            if unwritable || (!attempts.upload.starved && self.client.poll_gone(context).is_ready()) {
                 return Poll::Ready(Err(Failure::Stop(Stop::Abort)));
             }
             self.poll_silence(context, &mut armed, limit).map(|()| {
@@ -89,7 +89,7 @@ impl Visit<'_> {
             if downloaded && (uploaded || !tunnel) {
                 return Poll::Ready(Ok(()));
             }
-            if uploaded && !tunnel && self.client.poll_gone(context).is_ready() {
+            if !attempts.upload.starved && !tunnel && self.client.poll_gone(context).is_ready() {
                 return Poll::Ready(Err(Failure::Stop(Stop::Abort)));
             }
             let limit = match (tunnel && (uploaded || downloaded), download.starved) {

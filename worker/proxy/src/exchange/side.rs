@@ -42,7 +42,7 @@ pub(crate) trait Client {
     /// Passes on a response with 1xx, other than 101.
     fn inform(&mut self, response: Response);
     fn respond(&mut self, response: Response) -> Result<(), Broken>;
-    /// Ready when the client has left. It is only asked while its body is not read.
+    /// Ready when the client has left. It is not asked while `poll_piece` is pending.
     fn poll_gone(&mut self, context: &mut Context<'_>) -> Poll<()>;
 }
 

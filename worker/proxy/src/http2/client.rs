@@ -13,6 +13,7 @@ use h2::{Reason, RecvStream};
 use http::{Version, header};
 use tokio::time::{Instant, sleep, timeout};
 
+use super::cork::Cork;
 use super::stream::{self, Stream, broken};
 use crate::exchange::{self, Answer, Broken, Client, Peer, Request, Response, Side, Transport, fields};
 use crate::limits;
@@ -35,7 +36,9 @@ struct FromClient {
 }
 
 pub(crate) async fn serve(peer: Rc<Peer>, transport: Box<dyn Transport>) {
-    let Ok(Ok(mut connection)) = Box::pin(timeout(limits::HEAD_TIME, settings().handshake(transport))).await
+    let cork = Cork::new(transport);
+    let Ok(Ok(mut connection)) =
+        Box::pin(timeout(limits::HEAD_TIME, settings().handshake(cork.clone()))).await
     else {
         return;
     };
@@ -61,8 +64,8 @@ pub(crate) async fn serve(peer: Rc<Peer>, transport: Box<dyn Transport>) {
                     start(&peer, &activity, request, respond);
                     continue;
                 }
-                Poll::Ready(_) => return Poll::Ready(()),
-                Poll::Pending => {}
+                Poll::Pending if cork.poll_release(context).is_pending() => {}
+                _ => return Poll::Ready(()),
             }
             if leaving || retired.as_mut().poll(context).is_pending() {
                 std::task::ready!(timer.as_mut().poll(context));

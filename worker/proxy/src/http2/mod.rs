@@ -1,6 +1,7 @@
 //! HTTP/2, with the crate `h2`.
 
 mod client;
+mod cork;
 mod stream;
 mod task;
 

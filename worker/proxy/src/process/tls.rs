@@ -36,6 +36,8 @@ fn config() -> Result<Arc<ServerConfig>, rustls::Error> {
         cipher_suite::TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
     ];
     provider.cipher_suites.sort_by_key(|suite| !fastest.contains(suite));
+    // A client could ask for P-384, which takes ten times as long. All clients have X25519 or P-256.
+    provider.kx_groups.retain(|group| group.name() != rustls::NamedGroup::secp384r1);
     let mut config = ServerConfig::builder_with_provider(Arc::new(provider))
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()
