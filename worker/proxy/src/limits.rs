@@ -31,8 +31,9 @@ pub const HALF_CLOSED: Duration = Duration::from_secs(30);
 /// How long input is discarded before a close. Closing with unread input would reset the connection, and
 /// the client could lose the answer.
 pub const LINGER: Duration = Duration::from_secs(2);
-/// Silence after which TCP asks whether the client is still there.
-pub const PROBE_AFTER: Duration = Duration::from_secs(60);
+/// When TCP asks whether a silent client or task is still there. It ends streams to hosts that are gone.
+pub(crate) const PROBES: socket2::TcpKeepalive =
+    socket2::TcpKeepalive::new().with_time(Duration::from_secs(60)).with_interval(Duration::from_secs(15));
 
 /// Streams at once on a connection of HTTP/2. More are refused.
 pub const STREAMS: u32 = 128;

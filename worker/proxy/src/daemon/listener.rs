@@ -4,7 +4,7 @@ use std::io::{self, ErrorKind};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::time::Duration;
 
-use socket2::{Domain, Socket, TcpKeepalive, Type};
+use socket2::{Domain, Socket, Type};
 
 use crate::{Error, limits};
 
@@ -12,7 +12,6 @@ use crate::{Error, limits};
 const BACKLOG: i32 = 65535;
 const ATTEMPTS: usize = 10;
 const PAUSE: Duration = Duration::from_millis(50);
-const PROBE_INTERVAL: Duration = Duration::from_secs(15);
 
 pub(super) fn bind(address: SocketAddr) -> Result<TcpListener, Error> {
     let mut bound = bind_patiently(address);
@@ -46,9 +45,7 @@ fn bind_exactly(address: SocketAddr) -> io::Result<TcpListener> {
     socket.set_reuse_address(true)?;
     // Accepted sockets inherit these, which saves system calls for each.
     socket.set_tcp_nodelay(true)?;
-    socket.set_tcp_keepalive(
-        &TcpKeepalive::new().with_time(limits::PROBE_AFTER).with_interval(PROBE_INTERVAL),
-    )?;
+    socket.set_tcp_keepalive(&limits::PROBES)?;
     socket.bind(&address.into())?;
     socket.listen(BACKLOG)?;
     Ok(socket.into())

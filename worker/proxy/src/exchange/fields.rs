@@ -132,9 +132,11 @@ pub(super) fn forwarded_client(fields: &HeaderMap, peer: IpAddr, routing: &Routi
 pub(super) fn add_origin(request: &mut Request, peer: &Peer, forwarded: Option<IpAddr>) {
     let fields = &mut request.fields;
     remove_if(fields, |name| {
-        // CGI turns `Proxy` into the variable HTTP_PROXY, and `_` into the same as `-`.
         let believed = forwarded.is_some() && !name.as_str().contains('_');
-        (tells_origin(name) && !believed) || matches!(name.as_str(), "proxy" | "proxy-authorization")
+        // CGI turns `Proxy` into the variable HTTP_PROXY, and takes the last two for the body's framing.
+        let harmful =
+            matches!(name.as_str(), "proxy-authorization" | "proxy" | "content_length" | "transfer_encoding");
+        harmful || (tells_origin(name) && !believed)
     });
     fields.append(&FOR, peer.address_text.clone());
     let mut real = peer.address_text.clone();
@@ -164,20 +166,24 @@ pub(crate) fn join(fields: &mut HeaderMap, name: &HeaderName, separator: &[u8]) 
     }
 }
 
+/// Whether two names are the same for CGI, PHP and WSGI, which take `_` for `-`.
+pub(crate) fn alike(one: &[u8], other: &[u8]) -> bool {
+    let dashed = |byte: &u8| if *byte == b'_' { b'-' } else { *byte };
+    one.len() == other.len() && one.iter().map(dashed).eq(other.iter().map(dashed))
+}
+
+pub(crate) fn remove_if(fields: &mut HeaderMap, unwanted: impl Fn(&HeaderName) -> bool) {
+    for name in fields.keys().filter(|name| unwanted(name)).cloned().collect::<Vec<_>>() {
+        fields.remove(name);
+    }
+}
+
 fn tells_origin(name: &HeaderName) -> bool {
-    let name = name.as_str().as_bytes();
-    let begins = |start: &[u8]| {
-        name.len() >= start.len() && start.iter().zip(name).all(|(a, b)| a == b || (*a, *b) == (b'-', b'_'))
-    };
-    begins(b"x-forwarded-") || (name.len() == 9 && (begins(b"x-real-ip") || name == b"forwarded"))
+    let (name, family) = (name.as_str().as_bytes(), b"x-forwarded-");
+    let in_family = name.get(..family.len()).is_some_and(|start| alike(start, family));
+    in_family || alike(name, b"x-real-ip") || name == b"forwarded"
 }
 
 fn items(value: &HeaderValue) -> impl DoubleEndedIterator<Item = &[u8]> {
     value.as_bytes().split(|byte| *byte == b',').map(<[u8]>::trim_ascii)
-}
-
-fn remove_if(fields: &mut HeaderMap, unwanted: impl Fn(&HeaderName) -> bool) {
-    for name in fields.keys().filter(|name| unwanted(name)).cloned().collect::<Vec<_>>() {
-        fields.remove(name);
-    }
 }

@@ -62,6 +62,7 @@ impl Links {
             None => {
                 let stream = tokio::time::timeout(limits::CONNECT_TIME, TcpStream::connect(task)).await??;
                 stream.set_nodelay(true)?;
+                socket2::SockRef::from(&stream).set_tcp_keepalive(&limits::PROBES)?;
                 Box::new(stream)
             }
         };

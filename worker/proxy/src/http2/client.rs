@@ -36,11 +36,19 @@ struct FromClient {
 }
 
 pub(crate) async fn serve(peer: Rc<Peer>, transport: Box<dyn Transport>) {
-    let cork = Cork::new(transport);
+    let mut cork = Cork::new(transport);
+    let linger = streams(&peer, &cork).await;
+    // The client sends WINDOW_UPDATE while it reads the last responses. A closed socket would answer with a
+    // reset, and drop what the kernel has not sent yet.
+    let _ = timeout(linger, tokio::io::copy(&mut cork, &mut tokio::io::sink())).await;
+}
+
+/// Returns how long to wait for the client to close.
+async fn streams(peer: &Rc<Peer>, cork: &Cork) -> Duration {
     let Ok(Ok(mut connection)) =
         Box::pin(timeout(limits::HEAD_TIME, settings().handshake(cork.clone()))).await
     else {
-        return;
+        return Duration::ZERO;
     };
     let (now, waker) = (Instant::now(), poll_fn(|context| Poll::Ready(context.waker().clone())).await);
     let activity = Rc::new(Activity {
@@ -61,11 +69,12 @@ pub(crate) async fn serve(peer: Rc<Peer>, transport: Box<dyn Transport>) {
             }
             match connection.poll_accept(context) {
                 Poll::Ready(Some(Ok((request, respond)))) => {
-                    start(&peer, &activity, request, respond);
+                    start(peer, &activity, request, respond);
                     continue;
                 }
                 Poll::Pending if cork.poll_release(context).is_pending() => {}
-                _ => return Poll::Ready(()),
+                Poll::Ready(None) if !flooded => return Poll::Ready(limits::CLIENT_SILENCE),
+                _ => return Poll::Ready(limits::LINGER),
             }
             if leaving || retired.as_mut().poll(context).is_pending() {
                 std::task::ready!(timer.as_mut().poll(context));
@@ -74,7 +83,7 @@ pub(crate) async fn serve(peer: Rc<Peer>, transport: Box<dyn Transport>) {
                     timer.as_mut().reset(Instant::now() + (limits::KEEP_ALIVE - idle));
                     continue;
                 } else if leaving {
-                    return Poll::Ready(());
+                    return Poll::Ready(Duration::ZERO);
                 }
                 timer.as_mut().reset(Instant::now() + limits::HALF_CLOSED);
             }
@@ -83,7 +92,7 @@ pub(crate) async fn serve(peer: Rc<Peer>, transport: Box<dyn Transport>) {
             leaving = true;
         }
     })
-    .await;
+    .await
 }
 
 fn settings() -> Builder {

@@ -117,8 +117,10 @@ impl Rules {
     }
 
     pub(crate) fn apply(&self, fields: &mut HeaderMap) {
-        for name in &self.remove {
-            fields.remove(name);
+        if !self.remove.is_empty() {
+            let listed =
+                |name: &HeaderName| self.remove.iter().any(|one| fields::alike(one.as_ref(), name.as_ref()));
+            fields::remove_if(fields, listed);
         }
         for (name, value) in &self.set {
             fields.append(name, value.clone());

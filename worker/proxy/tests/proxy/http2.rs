@@ -124,3 +124,53 @@ fn a_retired_proxy_finishes_its_streams_and_then_says_goodbye() {
     assert_eq!(run(&door, incoming.data()).unwrap().unwrap(), "late");
     assert!(run(&door, connection).is_ok());
 }
+
+#[test]
+fn a_stream_that_is_not_read_stalls_only_its_own_task() {
+    let door = Door::open(1);
+    run(&door, async {
+        let mut sender = connect(&door).await.0;
+        let _unread =
+            sender.send_request(Request::get("http://a.test/endless").body(()).unwrap(), true).unwrap();
+        while door.tasks.seen().len() < 2 {
+            tokio::time::sleep(std::time::Duration::from_millis(10)).await;
+        }
+        assert_eq!(get(&sender, "/").await.unwrap(), 200);
+    });
+}
+
+#[test]
+fn large_headers_fail_only_their_own_stream() {
+    let door = Door::open(1);
+    run(&door, async {
+        let mut sender = connect(&door).await.0;
+        for (size, status) in [(40_000, 200), (skep_proxy::limits::HEAD_BYTES, 431), (1, 200)] {
+            let half = "x".repeat(size / 2);
+            let request =
+                Request::get("http://a.test/").header("a", &half).header("b", &half).body(()).unwrap();
+            sender = sender.ready().await.unwrap();
+            assert_eq!(sender.send_request(request, true).unwrap().0.await.unwrap().status(), status);
+        }
+    });
+}
+
+#[test]
+fn a_slow_client_gets_the_last_response_of_a_retired_proxy() {
+    let mut door = Door::open(1);
+    let (mut sender, _) = run(&door, connect(&door));
+    let request = Request::post("http://a.test/").body(()).unwrap();
+    let (response, mut outgoing) = sender.send_request(request, false).unwrap();
+    run(&door, get(&sender, "/")).unwrap();
+    door.reopen("2");
+    outgoing.send_data(vec![b'x'; 500_000].into(), true).unwrap();
+    let count = run(&door, async {
+        let (mut incoming, mut count) = (response.await.unwrap().into_body(), 0);
+        while let Some(bytes) = incoming.data().await.transpose().unwrap() {
+            std::thread::sleep(std::time::Duration::from_millis(2));
+            incoming.flow_control().release_capacity(bytes.len()).unwrap();
+            count += bytes.len();
+        }
+        count
+    });
+    assert_eq!(count, 500_001);
+}

@@ -60,3 +60,33 @@ fn an_upload_may_take_longer_than_the_limit_on_silence() {
     }
     assert_eq!(wire.message().unwrap().status(), 200);
 }
+
+#[test]
+fn a_client_that_does_not_read_stalls_its_task() {
+    let door = Door::open(1);
+    let mut wire = door.connect();
+    wire.send("GET /endless HTTP/1.1\r\nHost: a.test\r\n\r\n");
+    wire::wait_until("the task stalls", || door.tasks.seen().len() == 2);
+}
+
+#[test]
+fn connections_beyond_the_limit_are_told_so() {
+    let mut door = Door::open(1);
+    // Without the right to raise it again, 256 files leave room for 192 clients.
+    let script =
+        r#"ulimit -n 256; [ $(id -u) != 0 ] || exec setpriv --bounding-set -sys_resource "$0"; exec "$0""#;
+    let program = std::mem::replace(&mut door.options.program, "/bin/sh".into());
+    door.options.arguments = vec!["-c".into(), script.into(), program.into()];
+    door.options.threads = Some(1);
+    door.reopen("2");
+    let mut admitted: Vec<Wire> = Vec::new();
+    let refusal = loop {
+        let mut wire = door.connect();
+        match wire.get("unknown.test/", "") {
+            answer if answer.status() == 404 => admitted.push(wire),
+            answer => break answer,
+        }
+    };
+    assert_eq!((admitted.len(), &*refusal.body), (192, "too many connections\n"));
+    assert_eq!(admitted[0].get("a.test/", "").status(), 200);
+}

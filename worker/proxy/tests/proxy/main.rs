@@ -2,6 +2,7 @@
 #![cfg(test)]
 
 mod balance;
+mod control;
 mod door;
 mod guards;
 mod http1;

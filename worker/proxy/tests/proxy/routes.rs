@@ -69,11 +69,11 @@ fn a_client_cannot_undo_the_headers_of_a_route() {
         route.request_headers.remove = vec!["x-drop".into()];
         route.response_headers.remove = vec!["Server".into()];
     });
-    let response = door.get("a.test/", "X-Set: theirs\r\nX-Drop: 1\r\nConnection: x-set\r\n");
+    let response = door.get("a.test/", "X-Set: theirs\r\nX-Drop: 1\r\nX_Set: 1\r\nConnection: x-set\r\n");
     let seen = door.tasks.last();
     let got = ["x-set", "x-drop", "host", "x-forwarded-host"].map(|name| seen.field(name));
     assert_eq!(got, [Some("ours"), None, Some("inner"), Some("a.test")]);
-    assert_eq!(response.field("server"), None);
+    assert_eq!([response.field("server"), seen.field("x_set")], [None, None]);
 }
 
 #[test]

@@ -67,6 +67,7 @@ fn serve(stream: TcpStream, number: u8, seen: &Mutex<Vec<Message>>) -> Option<()
                 }
             }
             "/silent" => drop(wire.line()?),
+            "/endless" => return endless(wire, seen),
             "/crash" => return None,
             "/stale" if earlier > 0 => return None,
             "/last" => return last(wire, &usual(200)),
@@ -96,5 +97,15 @@ fn echo_chunks(wire: &mut Wire) -> Option<()> {
 
 fn last(mut wire: Wire, text: &str) -> Option<()> {
     wire.send(text);
+    None
+}
+
+/// Writes until its connection has taken nothing for a second, and then reports `/stalled`.
+fn endless(mut wire: Wire, seen: &Mutex<Vec<Message>>) -> Option<()> {
+    wire.send("HTTP/1.1 200 OK\r\n\r\n");
+    wire.0.get_ref().set_write_timeout(Some(std::time::Duration::from_secs(1))).unwrap();
+    let block = vec![b'x'; 1 << 20];
+    (0..100).find(|_| std::io::Write::write_all(wire.0.get_mut(), &block).is_err())?;
+    seen.lock().unwrap().push(Message { head: "GET /stalled".into(), body: String::new() });
     None
 }
