@@ -40,8 +40,8 @@ enum Miss {
 
 impl Visit<'_> {
     pub(super) async fn forward(&mut self, route: &ReadyRoute, forward: &Forward) -> Result<(), Stop> {
-        if matches!(self.request.length, Length::Known(length) if forward.max_body.is_some_and(|max| length > max))
-        {
+        let limit = forward.max_body.unwrap_or(u64::MAX);
+        if matches!(self.request.length, Length::Known(length) if length > limit) {
             return Err(Answer::too_large().into());
         }
         let affinity = self.affinity(forward).ok_or_else(no_task)?;

@@ -41,7 +41,8 @@ pub(super) fn fields(text: &Bytes, parsed: &[httparse::Header<'_>]) -> Option<He
     Some(fields)
 }
 
-/// Reads how the body is framed, and removes `Content-Length`. What has two readings is refused (RFC 9112, 6).
+/// Reads how the body is framed, and removes `Content-Length`. What has two readings is refused
+/// (RFC 9112, 6).
 pub(super) fn framing(fields: &mut HeaderMap, is_1_1: bool) -> Result<(Length, Decoder), &'static str> {
     let length = fields::take_length(fields).map_err(|_| "Content-Length is not one number")?;
     let mut codings = fields.get_all(header::TRANSFER_ENCODING).iter();

@@ -5,8 +5,8 @@ use skep_proxy::{Secret, check_users};
 
 use crate::door::Door;
 
-const FORGED: &str = "X-Forwarded-For: 192.0.2.9, 192.0.2.1\r\nX_Forwarded_For: 1\r\nX-Forwarded-Proto: https\r\n\
-    Forwarded: for=1\r\nX-Real-Ip: 1\r\nProxy: 1\r\n";
+const FORGED: &str = "X-Forwarded-For: 192.0.2.9, 192.0.2.1\r\nX_Forwarded_For: 1\r\n\
+    X-Forwarded-Proto: https\r\nForwarded: for=1\r\nX-Real-Ip: 1\r\nProxy: 1\r\n";
 
 #[test]
 fn only_a_trusted_proxy_may_say_where_a_request_came_from() {
