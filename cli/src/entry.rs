@@ -14,6 +14,7 @@ pub(crate) fn hidden(arguments: impl Iterator<Item = OsString>) -> Option<ExitCo
         skep_keeper::FIRST_PROCESS_ARGUMENT => Some(skep_keeper::first_process_main(&rest())),
         skep_image::UNPACK_ARGUMENT => Some(unpack(&rest())),
         "whoami" => Some(whoami(&rest())),
+        "proxy" => Some(skep_proxy::run()),
         _ => None,
     }
 }

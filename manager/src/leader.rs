@@ -9,6 +9,7 @@ use skep_store::StoreWriter;
 
 use crate::dispatcher::Dispatcher;
 use crate::leader_calls::LeaderCalls;
+use crate::routes::Proxies;
 use crate::{format, members};
 
 /// The leader's background tasks. Dropping it stops them.
@@ -66,6 +67,15 @@ impl LeaderSlot {
     /// Waits until this manager leads.
     pub(crate) async fn until_leading(&self) {
         self.leader.until(Option::is_some).await;
+    }
+
+    /// Waits until the leadership to which these proxies belong has ended.
+    pub(crate) async fn until_without(&self, proxies: &Arc<Proxies>) {
+        self.leader
+            .until(|leader| {
+                leader.as_ref().is_none_or(|leader| !Arc::ptr_eq(&leader.dispatcher.proxies(), proxies))
+            })
+            .await;
     }
 
     /// The dispatcher, while this manager leads.

@@ -16,6 +16,7 @@
 //! ca/              certificates: joining and renewal
 //! relay/           users' calls to single nodes
 //! images/          which node has an image that no registry has
+//! routes/          what the nodes' proxies serve; certificates and canaries
 //! doctor/          `skep doctor`
 //! locking.rs       autolock
 //! recover.rs       goes on after most managers were lost
@@ -52,6 +53,7 @@ mod raft_thread;
 mod recover;
 pub mod relay;
 mod replica;
+pub mod routes;
 mod server;
 mod status;
 mod transport;

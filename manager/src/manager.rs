@@ -22,6 +22,7 @@ use crate::quorum::Quorum;
 use crate::raft_server::RaftServer;
 use crate::raft_thread::RaftThread;
 use crate::relay::RelayServer;
+use crate::routes::{Acme, ProxiesServer, judge_canaries, keep_certificates};
 use crate::server::{self, Services};
 use crate::transport::GrpcTransport;
 
@@ -88,6 +89,7 @@ pub struct Manager {
     core: Core,
     shutdown: Shutdown,
     serving: Task<()>,
+    routing: Option<Task<()>>,
 }
 
 impl Manager {
@@ -120,6 +122,7 @@ impl Manager {
             ca: CaServer::new(Ca::new(env.clone(), core.writer().clone(), core.quorum()), authorizer.clone()),
             relay: RelayServer::new(env.clone(), core.slot().clone(), authorizer.clone()),
             images: ImageDirectoryServer::new(core.slot().clone(), authorizer.clone()),
+            proxies: ProxiesServer { leader: core.slot().clone(), authorizer: authorizer.clone() },
         };
         let shutdown = Shutdown::new();
         let serving = server::serve(env.clone(), listener, identity, services, authorizer, shutdown.clone());
@@ -129,7 +132,27 @@ impl Manager {
             }
         };
         let serving = env.spawn("members", serving);
-        Ok(Self { env, core, shutdown, serving })
+        Ok(Self { env, core, shutdown, serving, routing: None })
+    }
+
+    /// Gets the certificates of routes and judges canaries, whenever this manager leads.
+    pub fn look_after_routes(&mut self, acme: Arc<dyn Acme>) {
+        let (env, writer, slot) = (self.env.clone(), self.core.writer().clone(), self.core.slot().clone());
+        let routing = async move {
+            loop {
+                slot.until_leading().await;
+                let Some(proxies) = slot.dispatcher().map(|dispatcher| dispatcher.proxies()) else {
+                    continue;
+                };
+                tokio::select! {
+                    biased;
+                    () = slot.until_without(&proxies) => {}
+                    () = keep_certificates(&env, &writer, &proxies, &*acme) => {}
+                    () = judge_canaries(&env, &writer, &proxies) => {}
+                }
+            }
+        };
+        self.routing = Some(self.env.spawn("routes", routing));
     }
 
     /// Makes this manager the first member of a new swarm, reachable at `address`, and writes these first
@@ -190,6 +213,7 @@ impl Manager {
     /// Stops everything. Acknowledged writes are on disk.
     pub async fn stop(self) {
         self.shutdown.cancel();
+        drop(self.routing);
         self.core.stop().await;
         // The task should end by itself now. If it does not, it is aborted when its handle is dropped.
         if self.env.timeout(STOP_TIMEOUT, self.serving.join()).await.is_err() {

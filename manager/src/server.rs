@@ -9,6 +9,7 @@ use skep_runtime::{Env, Shutdown};
 use skep_wire::v1::ca_server::CaServer as CaService;
 use skep_wire::v1::dispatcher_server::{Dispatcher, DispatcherServer as DispatcherService};
 use skep_wire::v1::image_directory_server::ImageDirectoryServer as ImageDirectoryService;
+use skep_wire::v1::proxies_server::ProxiesServer as ProxiesService;
 use skep_wire::v1::raft_server::{Raft, RaftServer as RaftService};
 use skep_wire::v1::relay_server::RelayServer as RelayService;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
@@ -29,6 +30,7 @@ use crate::dispatcher::DispatcherServer;
 use crate::images::ImageDirectoryServer;
 use crate::raft_server::RaftServer;
 use crate::relay::RelayServer;
+use crate::routes::ProxiesServer;
 use crate::transport::MESSAGE_BYTES_MAX;
 
 /// Time limit for a TLS handshake.
@@ -54,6 +56,7 @@ pub(crate) struct Services {
     pub(crate) ca: CaServer,
     pub(crate) relay: RelayServer,
     pub(crate) images: ImageDirectoryServer,
+    pub(crate) proxies: ProxiesServer,
 }
 
 /// Where connections go after their handshake.
@@ -88,10 +91,13 @@ pub(crate) async fn serve(
     let relay = InterceptedService::new(RelayService::new(services.relay), members.clone());
     let images = ImageDirectoryService::new(services.images).max_decoding_message_size(MESSAGE_BYTES_MAX);
     let images = InterceptedService::new(images, members.clone());
+    let proxies = ProxiesService::new(services.proxies).max_decoding_message_size(MESSAGE_BYTES_MAX);
+    let proxies = InterceptedService::new(proxies, members.clone());
     let routes = routes(services.dispatcher, services.raft, members)
         .add_service(CaService::new(services.ca).max_decoding_message_size(JOINER_BYTES_MAX))
         .add_service(relay)
-        .add_service(images);
+        .add_service(images)
+        .add_service(proxies);
     let raft = {
         let _there = services.raft_runtime.enter();
         let moved = ReceiverStream::new(raft_connections).map(TlsConnection::served_here);

@@ -19,7 +19,7 @@ const PASSABLE: u32 = 0o711;
 const PARTS: [&str; 5] = ["node", "raft", "images", "containers", "volumes"];
 
 /// More of them, which exist once they are needed.
-const LATER_PARTS: [&str; 3] = ["networks", "builds", "usage"];
+const LATER_PARTS: [&str; 4] = ["networks", "builds", "usage", "proxy"];
 const KEYS: &str = "swarm.keys";
 const FIREWALL: &str = "firewall";
 
@@ -103,6 +103,11 @@ impl Directories {
 
     pub(crate) fn images(&self) -> PathBuf {
         self.data_root.join("images")
+    }
+
+    /// The routes and certificates that the node serves, and the proxy's logs.
+    pub(crate) fn proxy(&self) -> PathBuf {
+        self.data_root.join("proxy")
     }
 
     /// The history of what the node and its containers have used.

@@ -44,7 +44,7 @@ pub(crate) async fn leave(node: &Node, force: bool) -> Result<(), HostError> {
     }
     let Some(member) = node.take() else { return finish(node).await };
     match member.leave().await {
-        Ok(engine) => forget(node, engine),
+        Ok(engine) => forget(node, engine).await,
         Err(error) => {
             let text = format!("could not finish leaving the swarm: {error}; try again");
             if let Ok((_, id)) = membership.ids() {
@@ -102,11 +102,12 @@ async fn wipe(node: &Node, engine: &Arc<Engine>) -> Result<(), HostError> {
     let used = engine.leave_swarm().await.map_err(internal)?;
     let storage = DurableStorage::open(node.env.clone(), &node.setup.database).map_err(internal)?;
     storage.clear().map_err(internal)?;
-    forget(node, used.then(|| Arc::clone(engine)))
+    forget(node, used.then(|| Arc::clone(engine))).await
 }
 
 /// Removes the records of the swarm. The engine goes on if it has other containers.
-fn forget(node: &Node, engine: Option<Arc<Engine>>) -> Result<(), HostError> {
+async fn forget(node: &Node, engine: Option<Arc<Engine>>) -> Result<(), HostError> {
+    node.setup.proxy.remove().await;
     remove_raft(&node.setup)?;
     node.records.forget().map_err(internal)?;
     node.setup.keys.forget().map_err(internal)?;

@@ -21,6 +21,7 @@
 //!        └─ host/           the node's interface for the API
 //! ```
 
+mod acme;
 mod address;
 mod alone;
 mod attachments;
@@ -43,6 +44,7 @@ mod old_log;
 mod options;
 mod pidfile;
 mod process;
+mod proxy;
 mod purge;
 mod recover;
 mod reload;

@@ -12,10 +12,12 @@ use skep_runtime::{Env, Latest, Task};
 use skep_worker::{Worker, WorkerError, WorkerOptions};
 use thiserror::Error;
 
+use crate::acme::AcmeClient;
 use crate::address;
 use crate::attachments::MemberAttachments;
 use crate::keys::{self, KeyError, KeyStore};
 use crate::membership::Membership;
+use crate::proxy::ProxySetup;
 
 /// Why a member of a swarm could not be started.
 #[derive(Debug, Error)]
@@ -61,6 +63,8 @@ pub(crate) struct Member {
     locking: Option<Task<()>>,
     /// Tells managers which images this node has, and sends them to other nodes.
     sharing: Option<Task<()>>,
+    /// Keeps the node's proxy up to date.
+    pub(crate) routing: Option<Task<()>>,
     /// None after managers have removed this node.
     pub(crate) worker: Option<Worker>,
     /// Whether managers have removed this node.
@@ -77,6 +81,7 @@ pub(crate) struct MemberSetup {
     pub(crate) keys: KeyStore,
     /// Changes with each change to the node's images.
     pub(crate) images_changed: Latest<u64>,
+    pub(crate) proxy: ProxySetup,
 }
 
 impl Member {
@@ -146,12 +151,14 @@ impl Member {
             restarting,
             locking,
             sharing,
+            routing: None,
             worker: Some(worker),
             removed: false,
             env,
         };
         member.follow_lock(&setup.keys);
         member.sharing = member.share_images(setup);
+        member.routing = Some(member.follow_routes(setup.proxy.clone()));
         let keeping = member.attachments().keep(member.env.clone());
         member.attaching = Some(member.env.spawn("attachments", keeping));
         let restarting =
@@ -190,7 +197,7 @@ impl Member {
 
     /// Stops the member; the containers keep running.
     pub(crate) async fn stop(self) {
-        drop((self.following, self.attaching, self.restarting, self.locking, self.sharing));
+        drop((self.following, self.attaching, self.restarting, self.locking, self.sharing, self.routing));
         self.engine.images.set_swarm_images(None);
         if let Some(worker) = self.worker
             && self.env.timeout(deadlines::AGENT_STOPPED, worker.stop()).await.is_err()
@@ -207,7 +214,7 @@ impl Member {
 
     /// Stops the member, and removes what belongs to the swarm. Returns the engine if it has other containers.
     pub(crate) async fn leave(self) -> Result<Option<Arc<Engine>>, MemberError> {
-        drop((self.following, self.attaching, self.restarting, self.locking, self.sharing));
+        drop((self.following, self.attaching, self.restarting, self.locking, self.sharing, self.routing));
         self.engine.images.set_swarm_images(None);
         let left = match self.worker {
             Some(worker) => worker.leave().await,
@@ -286,5 +293,7 @@ pub(crate) async fn start_manager(
         begun: membership.begun,
         listen: membership.listen,
     });
-    Ok(started.await?)
+    let mut manager = started.await?;
+    manager.look_after_routes(Arc::new(AcmeClient(env.clone())));
+    Ok(manager)
 }

@@ -84,6 +84,7 @@ impl Node {
         let keys = keys.map_err(|error| DaemonError::Keys(error.into()))?;
         let binary = binary()?;
         let successor = Successor::new(binary.clone());
+        let proxy = crate::proxy::ProxySetup::new(directories.proxy(), binary.clone());
         let images = ImageStore::open_with(&directories.images(), Some(binary.clone()))?;
         let images_changed = Latest::new(0);
         let changes = images_changed.clone();
@@ -113,7 +114,7 @@ impl Node {
             id,
             facts: read_host_facts(),
             settings: Latest::new(options.into()),
-            setup: MemberSetup { engine, database, raft: directories.raft(), keys, images_changed },
+            setup: MemberSetup { engine, database, raft: directories.raft(), keys, images_changed, proxy },
             env,
             directories,
             records,

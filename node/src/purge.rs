@@ -36,6 +36,9 @@ pub async fn purge(options: &DaemonOptions, keep_data: bool) -> Result<(), Daemo
     }
     let pidfile = end_daemon(options).await?;
     let directories = Directories::open(&options.data_root, &options.exec_root)?;
+    if let Err(error) = skep_proxy::Proxy::suspend_in(&directories.proxy()).await {
+        tracing::warn!(%error, "cannot stop the proxy");
+    }
     if let Err(error) = end_containers(options, directories.clone()).await {
         if keep_data {
             return Err(error);

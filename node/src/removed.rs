@@ -38,7 +38,7 @@ fn is_unknown<T>(answer: &Result<T, CaCallError>) -> bool {
 /// running.
 pub(crate) async fn dismiss(node: &Node) {
     let taken = node.change_member(|member| {
-        member.removed = true;
+        (member.removed, member.routing) = (true, None);
         (member.worker.take(), Arc::clone(&member.engine))
     });
     let Some((worker, engine)) = taken else { return };
@@ -49,4 +49,5 @@ pub(crate) async fn dismiss(node: &Node) {
         tracing::warn!(%error, "cannot delete the swarm's tasks from this node's disk");
     }
     engine.stop_tasks().await;
+    node.setup.proxy.remove().await;
 }

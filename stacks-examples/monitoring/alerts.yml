@@ -57,6 +57,19 @@ groups:
         annotations:
           summary: "The last run of {{ $labels.service }} failed or did not start. Run `skep job history {{ $labels.service }}`."
 
+      - alert: SkepCertificateNotRenewed
+        expr: max by (route) (skep_route_certificate_failures + skep_route_dns_wrong) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The DNS record or the certificate of {{ $labels.route }} has a problem. Run `skep why {{ $labels.route }}`."
+
+      - alert: SkepCertificateExpires
+        expr: min by (route) (skep_route_certificate_expiry_timestamp_seconds - time()) < 172800
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate of {{ $labels.route }} expires within two days."
+
       - alert: SkepPlannersSlow
         expr: histogram_quantile(0.9, sum by (le) (rate(skep_planner_delay_seconds_bucket[5m]))) > 2.5
         for: 10m

@@ -4,7 +4,7 @@ use clap::Subcommand;
 
 use super::{
     builder, container, content, daemon, dashboard, doctor, down, image, inspect, job, local, network, node,
-    service, shortcuts, stack, swarm, system, up, volume, why,
+    route, service, shortcuts, stack, swarm, system, up, volume, why,
 };
 use crate::client::Client;
 use crate::failure::Failure;
@@ -27,6 +27,9 @@ pub(crate) enum Command {
     /// Run jobs, and see their schedules and results.
     #[command(subcommand)]
     Job(job::Command),
+    /// Manage the HTTP and HTTPS routes of services.
+    #[command(subcommand)]
+    Route(route::Command),
     /// Manage the swarm.
     #[command(subcommand)]
     Swarm(swarm::Command),
@@ -97,6 +100,7 @@ impl Command {
             Self::Stack(command) => command.run(client).await,
             Self::Service(command) => Box::pin(command.run(client)).await,
             Self::Job(command) => command.run(client).await,
+            Self::Route(command) => command.run(client).await,
             Self::Swarm(command) => command.run(client).await,
             Self::Node(command) => command.run(client).await,
             Self::Secret(command) => command.run(content::Noun::Secret, client).await,

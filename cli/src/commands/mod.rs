@@ -32,6 +32,7 @@ mod node;
 mod pause;
 mod pin;
 mod program;
+mod route;
 mod saved;
 mod service;
 mod service_lines;

@@ -9,14 +9,14 @@ use crate::client::{Client, Query};
 use crate::failure::Failure;
 use crate::output::{self, inspected};
 
-/// Explain the state of a task, service or stack: what was requested, what the scheduler and the node
+/// Explain the state of a task, service, stack or URL: what was requested, what the scheduler and the node
 /// reported, and the last log lines.
 #[derive(Debug, Args)]
 pub(crate) struct Why {
     /// Format output: 'json', or a template like '{{.Reason}}'.
     #[arg(short, long, value_name = "FORMAT")]
     format: Option<String>,
-    /// Name of a service, stack or container, id of a task (also a removed one), or SERVICE.SLOT.
+    /// Name of a service, stack or container, id of a task (also a removed one), SERVICE.SLOT, or a URL.
     name: String,
 }
 

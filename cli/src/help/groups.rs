@@ -3,7 +3,10 @@
 use clap::Command;
 
 const GROUPS: &[(&str, &[&str])] = &[
-    ("Deploy", &["up", "down", "stack", "service", "job", "secret", "config", "start", "stop", "restart"]),
+    (
+        "Deploy",
+        &["up", "down", "stack", "service", "job", "route", "secret", "config", "start", "stop", "restart"],
+    ),
     ("Monitor and troubleshoot", &["why", "doctor", "dashboard", "top", "logs", "exec", "events", "inspect"]),
     ("Manage the swarm", &["swarm", "node", "network", "volume", "context"]),
     (

@@ -70,6 +70,10 @@ const FLAGS: &[(&str, &[&str])] = &[
     ("DataPathPort", &["--data-path-port"]),
     ("Dispatcher.HeartbeatPeriod", &["--dispatcher-heartbeat"]),
     ("Orchestration.RebalancePercent", &["--rebalance"]),
+    ("HTTP.ACMEDirectory", &["--acme-directory"]),
+    ("HTTP.ACMEEmail", &["--acme-email"]),
+    ("HTTP.ACMERoots", &["--acme-ca"]),
+    ("HTTP.TrustedProxies", &["--trusted-proxy"]),
 ];
 
 /// `words` are the arguments of the command line. A failure that is not about one of them stays as it is.

@@ -33,6 +33,13 @@ impl Ending {
             _ if update.paused_by_user => Some(Self::Held(format!(
                 "The update of {name} was paused by a user. To continue: skep service resume {name}"
             ))),
+            "paused" if update.canary => Some(Self::Paused(format!(
+                "The update of {name} is paused: {}\nTo decide now: skep service promote {name}, or skep service rollback {name}",
+                update.message
+            ))),
+            "rollback_completed" if !baseline.is_rollback && update.message.contains("canary") => {
+                Some(Self::RolledBack(format!("The update of {name} was rolled back: {}", update.message)))
+            }
             "rollback_completed" if !baseline.is_rollback => Some(Self::RolledBack(format!(
                 "The update of {name} was rolled back{first}\nThe service runs its previous spec again. More: skep why {name}"
             ))),

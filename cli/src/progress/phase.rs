@@ -11,6 +11,9 @@ use super::tasks::{ended_badly, label, reason};
 /// that the command caused.
 pub(super) fn phase(count: Count, update: Option<&UpdateStatus>, mine: &[&Task], new: &[&Task]) -> String {
     let words = words(count, mine, new).join(", ");
+    if let Some(update) = update.filter(|update| update.canary && words.is_empty()) {
+        return update.message.clone();
+    }
     let doing = match update.map(|update| update.state.as_str()) {
         Some("updating") => "updating",
         Some("rollback_started") => "rolling back",

@@ -2,7 +2,7 @@
 
 use std::io::{self, BufReader, Write};
 use std::net::TcpStream;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 use std::time::Duration;
 
@@ -31,6 +31,13 @@ fn answer_all(server: &Server, stream: TcpStream) -> io::Result<()> {
             }
             Err(error) => return Err(error),
         };
+        if request.path() == "/echo" {
+            let head =
+                "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n";
+            let mut back = stream.get_ref().try_clone()?;
+            back.write_all((head.to_owned() + &whoami(server, &request, &back)?).as_bytes())?;
+            return io::copy(&mut stream, &mut back).map(drop);
+        }
         let answer = answer(server, &request, stream.get_ref())?;
         let close = request.close || server.ending.has_begun();
         write(stream.get_mut(), answer, close)?;
@@ -61,6 +68,8 @@ fn answer(server: &Server, request: &Request, stream: &TcpStream) -> io::Result<
             server.ignores_sigterm.store(true, Ordering::Relaxed);
             (200, "SIGTERM is ignored from now on\n".into())
         }
+        "/" if fails(server.settings.fail_percent) => (503, "failing on purpose\n".into()),
+        path if path.ends_with("/headers") => (200, whoami(server, request, stream)? + &request.headers),
         "/" => (200, whoami(server, request, stream)?),
         other => (404, format!("nothing is at {other}\n")),
     })
@@ -71,6 +80,13 @@ fn whoami(server: &Server, request: &Request, stream: &TcpStream) -> io::Result<
     let (address, client) = (shown(stream.local_addr()?), shown(stream.peer_addr()?));
     let (method, target) = (&request.method, &request.target);
     Ok(format!("{own}Address: {address}\nClient: {client}\nRequest: {method} {target}\n"))
+}
+
+/// True for this share of the calls, spread evenly.
+fn fails(percent: u32) -> bool {
+    static CALLS: AtomicU64 = AtomicU64::new(0);
+    let percent = u64::from(percent);
+    percent > 0 && CALLS.fetch_add(1, Ordering::Relaxed) % 100 * percent % 100 < percent
 }
 
 fn healthy(server: &Server, healthy: bool) -> Answer {

@@ -9,6 +9,8 @@
 //! | `/?delay=MS` | delays the response (works with every path) |
 //! | `/health` | 200, or 503 after `/health/fail` until `/health/ok` |
 //! | `/env` | shows the server's environment variables |
+//! | `/headers` | shows the headers of the request, with any path before it |
+//! | `/echo` | switches protocols, as for a WebSocket, then sends the lines of `/` and every byte that it gets |
 //! | `/call?url=http://back/` | calls another server and shows `Called`, `Status` and its response |
 //! | `/log?line=TEXT&stderr=1` | writes a line to standard output, or with `stderr` to standard error |
 //! | `/crash?code=N` | exits at once with this code |
@@ -26,6 +28,7 @@
 //! | `WHOAMI_DELAY_MS` | delays all responses |
 //! | `WHOAMI_START_DELAY_MS` | waits before it starts to listen |
 //! | `WHOAMI_FAIL_HEALTH=1` | is unhealthy from the start |
+//! | `WHOAMI_FAIL_PERCENT` | answers this share of the requests for `/` with 503 |
 //! | `WHOAMI_CRASH_AFTER_MS`, `WHOAMI_EXIT_CODE` | exits by itself, with this code (default: 1) |
 //! | `WHOAMI_IGNORE_SIGTERM=1` | ignores SIGTERM |
 //! | `WHOAMI_LOG=1` | logs each request |

@@ -17,6 +17,8 @@ pub(crate) struct Request {
     pub(crate) target: String,
     /// Whether the connection closes after the response.
     pub(crate) close: bool,
+    /// Its header lines, if its path ends with `/headers`.
+    pub(crate) headers: String,
 }
 
 impl Request {
@@ -35,8 +37,12 @@ impl Request {
         if method.is_empty() || !target.starts_with('/') || !version.starts_with("HTTP/1.") {
             return Err(malformed());
         }
-        let mut request =
-            Self { method: method.to_owned(), target: target.to_owned(), close: version == "HTTP/1.0" };
+        let mut request = Self {
+            method: method.to_owned(),
+            target: target.to_owned(),
+            close: version == "HTTP/1.0",
+            headers: String::new(),
+        };
         let mut length = 0;
         for _ in 0..HEADERS_MAX {
             let header = line(stream)?.ok_or_else(malformed)?;
@@ -45,6 +51,9 @@ impl Request {
                 return Ok(Some(request));
             }
             let (name, value) = header.split_once(':').ok_or_else(malformed)?;
+            if request.path().ends_with("/headers") {
+                request.headers.extend([&header, "\n"]);
+            }
             let value = value.trim();
             match name.to_ascii_lowercase().as_str() {
                 "connection" => request.close = value.eq_ignore_ascii_case("close"),

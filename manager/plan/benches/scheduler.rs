@@ -179,6 +179,7 @@ fn service(id: u128, spec: &Arc<ServiceSpec>) -> Service {
         job: None,
         runs: None,
         pre_start: None,
+        paused_routes: Vec::new(),
         rebalance: Vec::new(),
         registry_login: Content::default(),
         endpoint: ServiceEndpoint::default(),

@@ -94,5 +94,5 @@ pub use scheduler::{Filter, MissingResource, NodeUsage, Refusal, Refusals, Sched
 pub use shared_network::SharedNetworks;
 pub use steps::Steps;
 pub use take_back::taken_back;
-pub use update::{Staleness, Updater, fallback};
+pub use update::{Staleness, Updater, fallback, judge_canary};
 pub use volumes::VolumeRecords;

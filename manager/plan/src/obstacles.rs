@@ -1,16 +1,16 @@
 //! Finds what keeps a spec from running in the swarm as it is now.
 
-use skep_model::{ContentReference, PortConfig, PortMode, ServiceId, ServiceSpec};
+use skep_model::{ContentReference, PortConfig, PortMode, Protocol, ServiceId, ServiceSpec};
 use skep_store::View;
 
 /// Names a network, secret or config that a stored spec refers to and that is gone.
 pub fn missing(view: &View, spec: &ServiceSpec) -> Option<String> {
-    fn gone<I: Copy>(
+    fn gone<'a, I: Copy + 'a>(
         kind: &str,
-        all: &[ContentReference<I>],
+        mut all: impl Iterator<Item = &'a ContentReference<I>>,
         exists: impl Fn(I, u64) -> bool,
     ) -> Option<String> {
-        let gone = all.iter().find(|own| own.id.is_some_and(|id| !exists(id, own.version)))?;
+        let gone = all.find(|own| own.id.is_some_and(|id| !exists(id, own.version)))?;
         Some(format!("{kind} {} no longer exists", gone.name))
     }
     let (task, container) = (&spec.task, &spec.task.container);
@@ -20,13 +20,52 @@ pub fn missing(view: &View, spec: &ServiceSpec) -> Option<String> {
     let has_config = |id, version| view.config(id).is_some_and(|own| own.content(version).is_some());
     network
         .map(|id| format!("network {id} no longer exists"))
-        .or_else(|| gone("secret", &container.secrets, has_secret))
-        .or_else(|| gone("config", &container.configs, has_config))
+        .or_else(|| gone("secret", spec.secrets(), has_secret))
+        .or_else(|| gone("config", container.configs.iter(), has_config))
 }
 
-/// Names a port of the spec that another service than `own` already publishes. Ports that were allocated for an older
-/// spec are being given up.
+/// Names a port or route of the spec that another service than `own` already has.
 pub fn taken_port(view: &View, own: Option<ServiceId>, spec: &ServiceSpec) -> Option<String> {
+    published_twice(view, own, spec)
+        .or_else(|| routed_twice(view, own, spec))
+        .or_else(|| port_of_proxy(view, own, spec))
+}
+
+fn routed_twice(view: &View, own: Option<ServiceId>, spec: &ServiceSpec) -> Option<String> {
+    spec.routes.iter().find_map(|route| {
+        let others = view.routes_of(&route.host).into_iter().filter(|(service, _)| Some(service.id) != own);
+        let (service, _) = others.into_iter().find(|(_, other)| other.path == route.path)?;
+        Some(format!(
+            "the route {} is already used by service '{}': give service '{}' another host name or path",
+            route.name(),
+            service.spec.name,
+            spec.name
+        ))
+    })
+}
+
+/// While there are routes, the proxies have ports 80 and 443 of all nodes.
+fn port_of_proxy(view: &View, own: Option<ServiceId>, spec: &ServiceSpec) -> Option<String> {
+    let web_port = |spec: &ServiceSpec| {
+        let mut tcp = spec.endpoint.ports.iter().filter(|port| port.protocol == Protocol::Tcp);
+        tcp.find(|port| [80, 443].contains(&port.published)).map(|port| port.published)
+    };
+    let is_routed = |spec: &ServiceSpec| !spec.routes.is_empty();
+    if !is_routed(spec) && web_port(spec).is_none() {
+        return None;
+    }
+    let all = || view.services().filter(|service| Some(service.id) != own).map(|service| &*service.spec);
+    let routed = [spec].into_iter().chain(all()).find(|spec| is_routed(spec))?;
+    let (publisher, port) = [spec].into_iter().chain(all()).find_map(|spec| Some((spec, web_port(spec)?)))?;
+    Some(format!(
+        "service '{}' publishes port {port}, and the routes of service '{}' need ports 80 and 443 on every node: give '{0}' a \
+         route instead (x-skep: {{http: NAME}}), or publish it on another port",
+        publisher.name, routed.name
+    ))
+}
+
+/// Ports that were allocated for an older spec are being given up.
+fn published_twice(view: &View, own: Option<ServiceId>, spec: &ServiceSpec) -> Option<String> {
     // Such a spec does not depend on other services, so their changes do not make its write outdated.
     if spec.endpoint.ports.is_empty() {
         return None;

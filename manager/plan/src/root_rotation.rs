@@ -133,6 +133,7 @@ mod tests {
             join_tokens: JoinTokens::default(),
             epoch: 0,
             unlock_key: skep_model::UnlockKey::default(),
+            http_keys: None,
             format: 0,
         }
     }

@@ -82,5 +82,5 @@ pub(crate) fn takes_tasks(node: &Node) -> bool {
 
 /// Whether others connect to the tasks of a spec, over a network or a published port.
 pub(crate) fn is_reached(spec: &ServiceSpec) -> bool {
-    !spec.task.networks.is_empty() || !spec.endpoint.ports.is_empty()
+    !spec.task.networks.is_empty() || spec.uses_ingress()
 }

@@ -107,6 +107,13 @@ impl ControlApi {
             .change(|view| {
                 let held = read::<I>(view, reference, version)?;
                 let former = held.latest();
+                let new = |secret: &skep_model::SecretReference| {
+                    Some(&content).filter(|_| secret.id.map(ContentKind::key) == Some(held.id.key()))
+                };
+                if I::KIND == skep_model::Kind::Secret {
+                    view.routed_services()
+                        .try_for_each(|service| super::route::check_secrets(&service.spec, new))?;
+                }
                 if held.content(former) == Some(&content) {
                     let (changes, services) = brought(view, held.id, former, now, |_| true);
                     return Ok((Transaction { changes }, ContentRotated { version: former, services }));
@@ -261,7 +268,7 @@ fn resolve<I: ContentKind>(view: &View, spec: &mut ServiceSpec) -> Result<(), Co
 
 /// The names of the services that use a secret or config, sorted.
 fn users<I: ContentKind>(view: &View, id: I) -> Vec<&str> {
-    let uses = |spec: &ServiceSpec| I::references(spec).iter().any(|reference| reference.id == Some(id));
+    let uses = |spec: &ServiceSpec| I::references(spec).any(|reference| reference.id == Some(id));
     let using = view.references().filter(|it| it.is_in_use() && uses(it.spec));
     using.map(|it| it.spec.name.as_str()).collect::<BTreeSet<_>>().into_iter().collect()
 }

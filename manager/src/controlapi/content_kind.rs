@@ -32,9 +32,9 @@ pub trait ContentKind: Copy + Eq + Send + Sync + std::fmt::Display + 'static {
     /// If no object matches, or more than one.
     fn find<'a>(view: &'a View, reference: &str) -> Result<&'a Arc<ContentObject<Self>>, FindError>;
     /// The references to objects of this kind in a spec.
-    fn references(spec: &ServiceSpec) -> &[ContentReference<Self>];
+    fn references(spec: &ServiceSpec) -> impl Iterator<Item = &ContentReference<Self>>;
     /// The same references, for changing them.
-    fn references_mut(spec: &mut ServiceSpec) -> &mut [ContentReference<Self>];
+    fn references_mut(spec: &mut ServiceSpec) -> impl Iterator<Item = &mut ContentReference<Self>>;
     /// The key of one version of its content.
     fn version(self, number: u64) -> ContentKey;
 }
@@ -64,11 +64,11 @@ impl ContentKind for SecretId {
     fn find<'a>(view: &'a View, reference: &str) -> Result<&'a Arc<ContentObject<Self>>, FindError> {
         view.find_secret(reference)
     }
-    fn references(spec: &ServiceSpec) -> &[SecretReference] {
-        &spec.task.container.secrets
+    fn references(spec: &ServiceSpec) -> impl Iterator<Item = &SecretReference> {
+        spec.secrets()
     }
-    fn references_mut(spec: &mut ServiceSpec) -> &mut [SecretReference] {
-        &mut spec.task.container.secrets
+    fn references_mut(spec: &mut ServiceSpec) -> impl Iterator<Item = &mut SecretReference> {
+        spec.secrets_mut()
     }
     fn version(self, number: u64) -> ContentKey {
         ContentKey::Secret(self, number)
@@ -100,11 +100,11 @@ impl ContentKind for ConfigId {
     fn find<'a>(view: &'a View, reference: &str) -> Result<&'a Arc<ContentObject<Self>>, FindError> {
         view.find_config(reference)
     }
-    fn references(spec: &ServiceSpec) -> &[ConfigReference] {
-        &spec.task.container.configs
+    fn references(spec: &ServiceSpec) -> impl Iterator<Item = &ConfigReference> {
+        spec.task.container.configs.iter()
     }
-    fn references_mut(spec: &mut ServiceSpec) -> &mut [ConfigReference] {
-        &mut spec.task.container.configs
+    fn references_mut(spec: &mut ServiceSpec) -> impl Iterator<Item = &mut ConfigReference> {
+        spec.task.container.configs.iter_mut()
     }
     fn version(self, number: u64) -> ContentKey {
         ContentKey::Config(self, number)

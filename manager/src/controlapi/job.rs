@@ -20,6 +20,9 @@ impl ControlApi {
                     let text = format!("service {name} is not a job: to replace its tasks, use skep service restart {name}");
                     return Err(ControlError::Precondition(text));
                 }
+                if service.spec.mode.is_suspended_job() {
+                    return Err(ControlError::Precondition(format!("job {name} is scaled to 0: first run skep service scale {name}=1")));
+                }
                 let mut runs = service.runs.as_deref().cloned().unwrap_or_default();
                 current_run(view, service).into_iter().for_each(|run| runs.add(run));
                 let stops = view.service_tasks(service.id).any(|task| {

@@ -24,6 +24,7 @@ mod rebalance;
 mod root;
 #[cfg(test)]
 mod root_test;
+mod route;
 mod service;
 mod stack;
 mod stack_contents;

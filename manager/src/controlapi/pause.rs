@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use skep_model::{Change, Service, ServiceSpec, Timestamp, Transaction, UpdateStatus};
+use skep_model::{
+    Change, RevisionOutcome, Service, ServiceSpec, StackRecord, Timestamp, Transaction, UpdateStatus,
+};
 use skep_store::View;
 
 use super::service::updated;
@@ -29,7 +31,14 @@ impl ControlApi {
                 .is_some_and(|update| update.state.is_running())
                 .then(|| held(service, true).into_iter().collect())
         };
-        self.writer.change(|view| each(view, updates, "in progress", pause)).await
+        self.writer
+            .change(|view| {
+                let (mut transaction, names) = each(view, updates, "in progress", pause)?;
+                let stack = names.first().and_then(|name| view.service_named(name)?.spec.stack());
+                transaction.changes.extend(stack.and_then(|stack| without_time_limit(view, stack)));
+                Ok((transaction, names))
+            })
+            .await
     }
 
     /// Continues paused updates and rollbacks, also those that a failure has paused. Returns the names of the services.
@@ -50,6 +59,14 @@ pub(super) fn held(service: &Service, held: bool) -> Option<Change> {
         service.update.as_deref().filter(|update| update.state.is_running() && update.held != held)?;
     let update = Some(Box::new(UpdateStatus { held, ..update.clone() }));
     Some(Change::Update(Service { update, ..service.clone() }.into()))
+}
+
+/// Whoever pauses a deployment decides how long it takes.
+fn without_time_limit(view: &View, stack: &str) -> Option<Change> {
+    let open =
+        view.stack_records(stack).next_back().filter(|it| it.outcome == RevisionOutcome::InProgress)?;
+    let mut record = StackRecord::clone(open);
+    record.policy.timeout.take().map(|_| Change::Update(record.into()))
 }
 
 fn resumed(service: &Service, now: Timestamp) -> Option<Vec<Change>> {

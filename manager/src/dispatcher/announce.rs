@@ -1,4 +1,4 @@
-//! Follows the store and wakes the sessions that a commit concerns.
+//! Follows the store and wakes the sessions that a commit concerns, and the streams of proxies.
 
 use std::sync::Arc;
 
@@ -13,5 +13,6 @@ pub(super) async fn run(writer: StoreWriter, sessions: Arc<Sessions>) {
         seen = writer.store().version().changed(seen).await.0;
         let (concerned, version) = sessions.endpoint_index().concerned(writer.store());
         sessions.announce(&concerned, version);
+        sessions.proxies.refresh(&writer.view());
     }
 }

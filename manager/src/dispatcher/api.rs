@@ -7,7 +7,8 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use skep_model::{
-    CallId, CallPiece, Change, NodeCall, NodeId, NodeState, NodeStatus, SessionId, TaskReport, Transaction,
+    CallId, CallPiece, Change, NodeCall, NodeId, NodeState, NodeStatus, ProxyReport, ProxyStatus,
+    ProxyUpdate, SessionId, TaskReport, Transaction,
 };
 use skep_runtime::{Duplex, Env, Latest, Task};
 use skep_store::StoreWriter;
@@ -25,6 +26,7 @@ use super::{announce, assignments, clock, liveness, needed};
 use crate::doctor::Checkups;
 use crate::images::ImageCatalogue;
 use crate::relay::CallQueue;
+use crate::routes::{Proxies, feed};
 
 /// The status message of a node that is about to stop.
 const LEAVING: &str = "the node is shutting down gracefully";
@@ -121,16 +123,42 @@ impl Dispatcher {
             leaving: arrival.leaving,
         };
         let updates = assignments::run(feed, SentEndpoints::new(arrival.takes_backend_changes), sender);
-        let updates = Arc::new(self.env.spawn("assignments", updates));
+        self.keep(self.env.spawn("assignments", updates));
+        Ok(ReceiverStream::new(receiver).boxed())
+    }
+
+    /// Opens the stream of a node's proxy.
+    pub(crate) fn follow_routes(
+        &self,
+        node: NodeId,
+        reports: BoxStream<'static, ProxyReport>,
+    ) -> BoxStream<'static, ProxyUpdate> {
+        let (sender, receiver) = tokio::sync::mpsc::channel(1);
+        self.keep(self.env.spawn(
+            "proxy",
+            feed(self.env.clone(), self.writer.clone(), self.proxies(), node, reports, sender),
+        ));
+        ReceiverStream::new(receiver).boxed()
+    }
+
+    pub(crate) fn proxies(&self) -> Arc<Proxies> {
+        Arc::clone(&self.sessions.proxies)
+    }
+
+    pub(crate) fn proxy_status(&self) -> ProxyStatus {
+        self.sessions.proxies.status(self.env.uptime())
+    }
+
+    /// Lets a task run until it ends or the dispatcher does.
+    fn keep(&self, task: Task<()>) {
         self.loops.update(|loops| {
             // Only before the list would grow, so that not every new session walks all others.
             if loops.len() == loops.capacity() {
                 loops.retain(|task| !task.is_finished());
                 loops.reserve(loops.len());
             }
-            loops.push(updates);
+            loops.push(Arc::new(task));
         });
-        Ok(ReceiverStream::new(receiver).boxed())
     }
 
     /// Waits until it is the node's turn. Managers and nodes that are about to stop need none.

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use skep_model::{
     AssignedContent, Checkup, Content, ContentKey, Kind, NodeId, NodeRole, RelayedCall, ServiceId, SessionId,
-    SwarmView, Task, TaskAssignment, TaskId, TaskState, Timestamp,
+    SwarmView, Task, TaskAssignment, TaskId, TaskState, Timestamp, limits,
 };
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View};
@@ -35,8 +35,8 @@ struct SentState {
     /// The store version up to which the node knows all endpoints, including the next update.
     current: u64,
     swarm: Option<SwarmView>,
-    /// Tasks whose stop is delayed for other nodes, with the time when the delay began.
-    draining: BTreeMap<TaskId, Timestamp>,
+    /// Tasks whose stop is delayed for other nodes, with the times at which the delay began and ends at the latest.
+    draining: BTreeMap<TaskId, (Timestamp, Timestamp)>,
     /// The secrets and configs that the node has.
     contents: BTreeSet<ContentKey>,
     /// The service specs for which `contents` was determined.
@@ -93,6 +93,7 @@ pub(super) async fn run(feed: Feed, endpoints: SentEndpoints, updates: Sender<Se
     // Read what has changed before the state, so that a change in between ends the wait below.
     while let Some(delta) = sessions.take_pending(node, session.id) {
         acknowledged = sessions.acknowledged().get_versioned().0.max(acknowledged);
+        let confirmed = sessions.proxies.confirmed.get_versioned().0;
         let (now_asked, checkup) = checkups.asked().get_versioned();
         let checkup = checkup.filter(|_| now_asked > asked);
         asked = now_asked;
@@ -118,13 +119,14 @@ pub(super) async fn run(feed: Feed, endpoints: SentEndpoints, updates: Sender<Se
             }
             sent_at = Some(env.uptime());
         }
-        let deadline = delivered.draining.values().min().map(|since| since.plus(DRAIN_WAIT_MAX));
+        let deadline = delivered.draining.values().map(|(_, until)| *until).min();
         tokio::select! {
             biased;
             () = updates.closed() => return,
             () = woken(&env, &sessions, node, session.id, &wake, sent_at) => {}
             _ = checkups.asked().changed(asked) => {}
             _ = sessions.acknowledged().changed(acknowledged), if deadline.is_some() => {}
+            _ = sessions.proxies.confirmed.changed(confirmed), if deadline.is_some() => {}
             () = until(&env, deadline) => {}
         }
     }
@@ -239,7 +241,9 @@ impl SentState {
 
     fn swarm_delta(&mut self, view: &View) -> Option<SwarmView> {
         let changed_at = view.changed_at(Kind::Node).max(view.changed_at(Kind::Cluster));
-        if self.swarm.is_some() && changed_at <= self.looked {
+        if self.swarm.as_ref().is_some_and(|swarm| swarm.has_routes == view.has_routes())
+            && changed_at <= self.looked
+        {
             return None;
         }
         let now = Some(swarm_view(view, self.node)?).filter(|now| self.swarm.as_ref() != Some(now))?;
@@ -259,14 +263,14 @@ impl SentState {
         let here = looked.iter().filter_map(|id| view.task(*id)).filter(|task| task.node == node);
         for task in here.filter(|task| task.status.state >= TaskState::Assigned) {
             let delivered = self.tasks.get(&task.id).copied();
-            if delivered == Some(task.desired) || self.must_drain(task, delivered, sessions, now) {
+            if delivered == Some(task.desired) || self.must_drain(view, task, delivered, sessions, now) {
                 continue;
             }
             // The tasks of a node that leaves may be stopped before its first update, which must name them all. Other
             // nodes are never told that a stopped task should run: after a reboot they would start it.
             let runs_on = delivered.is_none()
                 && self.leaving
-                && self.must_drain(task, Some(TaskState::Running), sessions, now);
+                && self.must_drain(view, task, Some(TaskState::Running), sessions, now);
             if let Some(assignment) = assignment(view, task, self.node) {
                 let desired = if runs_on { TaskState::Running } else { task.desired };
                 self.tasks.insert(task.id, desired);
@@ -279,9 +283,10 @@ impl SentState {
         delta
     }
 
-    /// Whether stopping the task must wait because other nodes may still send new connections to it.
+    /// Whether stopping the task must wait because other nodes may still send new connections to it, or have open requests.
     fn must_drain(
         &mut self,
+        view: &View,
         task: &Task,
         delivered: Option<TaskState>,
         sessions: &Sessions,
@@ -292,9 +297,16 @@ impl SentState {
         if !stops || task.status.state != TaskState::Running {
             return false;
         }
-        let since = *self.draining.entry(task.id).or_insert(now);
+        let since = self.draining.get(&task.id).map_or(now, |(since, _)| *since);
         let elsewhere = sessions.all_applied(task.meta.version, Some(self.node));
-        !(elsewhere && self.current >= task.meta.version) && now.since(since) < DRAIN_WAIT_MAX
+        let mut limit =
+            if elsewhere && self.current >= task.meta.version { Duration::ZERO } else { DRAIN_WAIT_MAX };
+        if sessions.proxies.still_use(view, task) {
+            let grace = view.task_spec(task).and_then(|spec| spec.task.container.stop_grace);
+            limit = grace.unwrap_or(limits::REQUEST_DRAIN_DEFAULT).max(DRAIN_WAIT_MAX);
+        }
+        self.draining.insert(task.id, (since, since.plus(limit.max(DRAIN_WAIT_MAX))));
+        now.since(since) < limit
     }
 }
 
@@ -311,6 +323,7 @@ fn swarm_view(view: &View, node: NodeId) -> Option<SwarmView> {
         root_pem: cluster.root_ca.certificate_pem.clone(),
         issuer: asked.then(|| cluster.issuing_root().issuer.clone()),
         certificate: node.certificate.clone(),
+        has_routes: view.has_routes(),
     })
 }
 

@@ -73,6 +73,13 @@ impl Concerned {
         if was != is {
             self.tell_everybody();
         }
+        // Nodes run a proxy while the swarm has routes.
+        let [was, is] = both.map(
+            |object| matches!(object, Some(Object::Service(service)) if !service.spec.routes.is_empty()),
+        );
+        if was != is {
+            self.tell_everybody();
+        }
         for object in both.into_iter().flatten() {
             match object {
                 Object::Attachment(own) => self.tell(own.node),

@@ -18,7 +18,8 @@
 //! ```
 //!
 //! A running task is told to stop only when all other nodes have applied an endpoint table without it, or
-//! after two seconds. Until then they may still send it new connections.
+//! after two seconds. Until then they may still send it new connections. A task with routes also waits until no proxy
+//! has an open request to it, or its grace period is over.
 
 mod admission;
 mod announce;

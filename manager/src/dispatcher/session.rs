@@ -63,6 +63,7 @@ pub(super) struct Sessions {
     acknowledged: Latest<u64>,
     /// The source of the endpoint tables for all sessions.
     endpoint_index: EndpointIndex,
+    pub(super) proxies: Arc<crate::routes::Proxies>,
 }
 
 impl Default for Sessions {
@@ -71,6 +72,7 @@ impl Default for Sessions {
             state: Mutex::default(),
             acknowledged: Latest::new(0),
             endpoint_index: EndpointIndex::default(),
+            proxies: Arc::default(),
         }
     }
 }

@@ -29,6 +29,8 @@ pub(crate) struct Evidence<'a> {
     pub(crate) connected: BTreeSet<NodeId>,
     /// The nodes' answers.
     pub(crate) answers: BTreeMap<NodeId, Arc<Answer>>,
+    /// What proxies cannot serve.
+    pub(crate) proxies: Vec<skep_model::NodeProblem>,
 }
 
 impl Evidence<'_> {

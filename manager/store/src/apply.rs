@@ -104,6 +104,7 @@ fn user_version(index: u64, before: Option<&Object>, after: &Object) -> u64 {
             | Object::Attachment(_)
             | Object::ServiceRevision(_)
             | Object::StackRecord(_)
+            | Object::Certificate(_)
             | Object::Volume(_),
             _,
         ) => 0,

@@ -10,6 +10,7 @@ use skep_model::{
 use crate::name_key::NameKey;
 use crate::node_index::NodeIndexes;
 use crate::release_index::ReleaseIndexes;
+use crate::route_index::RouteIndexes;
 use crate::task_index::TaskIndexes;
 
 /// All indexes. They can be rebuilt from the tables.
@@ -22,6 +23,7 @@ pub(crate) struct Indexes {
     pub(crate) tasks: TaskIndexes,
     pub(crate) nodes: NodeIndexes,
     pub(crate) releases: ReleaseIndexes,
+    pub(crate) routes: RouteIndexes,
     /// Services by the name of the service whose network namespace they share.
     pub(crate) network_sharers: OrdSet<(String, ServiceId)>,
     /// Attachments by node.
@@ -99,6 +101,7 @@ impl Indexes {
         });
         self.nodes.change(nodes, &self.tasks);
         self.releases.change([before, after]);
+        self.routes.change([before, after]);
     }
 }
 
@@ -149,6 +152,7 @@ pub(crate) fn name_of(object: &Object) -> Option<&str> {
         | Object::TaskRecord(_)
         | Object::Attachment(_)
         | Object::StackRecord(_)
+        | Object::Certificate(_)
         | Object::Volume(_) => None,
     }
 }

@@ -31,6 +31,7 @@ mod references;
 mod refused;
 mod release_index;
 mod released_addresses;
+mod route_index;
 mod scratch;
 mod store;
 mod tables;

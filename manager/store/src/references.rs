@@ -60,7 +60,12 @@ impl View {
             let (id, version) = (revision.service, revision.spec_version);
             let hold = match self.owner(id) {
                 Some(service) if (service.id, service.spec_version) == (id, version) => return None,
-                Some(_) if self.wanted_versions(id).any(|wanted| wanted.0 == version) => Hold::Running,
+                Some(service)
+                    if !service.is_between_runs()
+                        && self.wanted_versions(id).any(|wanted| wanted.0 == version) =>
+                {
+                    Hold::Running
+                }
                 _ if self.is_recorded(id, version) => Hold::Kept,
                 _ => Hold::Ended,
             };

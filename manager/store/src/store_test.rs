@@ -24,6 +24,7 @@ fn service(id: u128, name: &str) -> Service {
         job: None,
         runs: None,
         pre_start: None,
+        paused_routes: Vec::new(),
         rebalance: Vec::new(),
         registry_login: Content::default(),
         endpoint: ServiceEndpoint::default(),

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 use skep_model::{
-    Attachment, AttachmentId, Cluster, ClusterId, Config, ConfigId, Kind, Network, NetworkId, Node, NodeId,
-    Object, ObjectKey, Secret, SecretId, Service, ServiceId, ServiceRevision, Stack, StackId, StackRecord,
-    Task, TaskId, TaskRecord, Volume, VolumeId,
+    Attachment, AttachmentId, Certificate, CertificateId, Cluster, ClusterId, Config, ConfigId, Kind,
+    Network, NetworkId, Node, NodeId, Object, ObjectKey, Secret, SecretId, Service, ServiceId,
+    ServiceRevision, Stack, StackId, StackRecord, Task, TaskId, TaskRecord, Volume, VolumeId,
 };
 
 use crate::index::Indexes;
@@ -76,6 +76,7 @@ tables! {
     records: TaskRecord by TaskId,
     volumes: Volume by VolumeId,
     stack_records: StackRecord by (StackId, u64),
+    certificates: Certificate by CertificateId,
 }
 
 impl Tables {

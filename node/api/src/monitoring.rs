@@ -1,8 +1,10 @@
 //! The interface to what a node measures.
 
+use std::collections::BTreeMap;
+
 use async_trait::async_trait;
 use skep_manager::{Delays, RaftMetrics};
-use skep_model::CallPiece;
+use skep_model::{CallPiece, ProxyStatus, Traffic};
 use skep_rest::UsageHistory;
 use skep_runtime::Duplex;
 use skep_usage::{Reading, Subject, Window};
@@ -23,6 +25,12 @@ pub trait Monitoring {
 
     /// The state of Raft, and on the leader the planners' delays. None if this node is no manager.
     fn manager_figures(&self) -> Option<(RaftMetrics, Option<Delays>)>;
+
+    /// The requests that this node's proxy has counted for each route.
+    fn route_traffic(&self) -> BTreeMap<String, Traffic>;
+
+    /// What the leader knows of all proxies; none if it does not answer.
+    async fn proxy_status(&self) -> Option<ProxyStatus>;
 
     /// Waits until a manager asks for a report. Returns the report's path and the line to the manager, or none if no
     /// more calls will come.

@@ -13,9 +13,9 @@ use crate::refusal::Refusal;
 use crate::resources::content::ContentJson;
 use crate::resources::{
     build, container, container_calls, container_change, container_files, container_stats, content, daemon,
-    disk_usage, doctor, exec, image, image_archive, image_transfer, job, network, node, pause, service,
-    service_change, service_rebalance, stack, stack_history, swarm, swarm_volumes, system, task, unsupported,
-    usage, volume, why,
+    disk_usage, doctor, exec, image, image_archive, image_transfer, job, network, node, pause, route,
+    service, service_change, service_rebalance, stack, stack_history, swarm, swarm_volumes, system, task,
+    unsupported, usage, volume, why,
 };
 use crate::version::negotiate;
 use crate::{events, logs, overview};
@@ -148,7 +148,7 @@ fn swarm_calls() -> Router<Api> {
         .route("/overview/services/{id}", get(overview::details))
 }
 
-/// Calls about stacks, updates and jobs, which Docker does not have.
+/// Calls about stacks, updates, jobs and routes, which Docker does not have.
 fn release_calls() -> Router<Api> {
     Router::new()
         .route("/stacks", get(stack::list))
@@ -165,6 +165,12 @@ fn release_calls() -> Router<Api> {
         .route("/jobs/{id}", get(job::inspect))
         .route("/jobs/{id}/run", post(job::run))
         .route("/jobs/{id}/stop", post(job::stop))
+        .route("/routes", get(route::list))
+        .route("/routes/ca", get(route::authority))
+        .route("/routes/pause", post(route::pause::<true>))
+        .route("/routes/resume", post(route::pause::<false>))
+        .route("/routes/renew", post(route::renew))
+        .route("/services/{id}/promote", post(route::promote))
 }
 
 /// The calls of secrets or of configs.

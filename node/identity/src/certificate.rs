@@ -66,7 +66,7 @@ pub(crate) fn valid_from(now: Timestamp) -> OffsetDateTime {
     date(now) - limits::CERTIFICATE_BACKDATE
 }
 
-fn validity(now: Timestamp, valid: Duration) -> (OffsetDateTime, OffsetDateTime) {
+pub(crate) fn validity(now: Timestamp, valid: Duration) -> (OffsetDateTime, OffsetDateTime) {
     (valid_from(now), date(now) + valid)
 }
 

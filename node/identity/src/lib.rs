@@ -12,6 +12,7 @@
 //! tls.rs, peer.rs         TLS between nodes, and who the other end is
 //! gathered.rs             small writes are sent together
 //! bulk.rs                 connections to any node, for large amounts of data
+//! web.rs                  certificates for routes, and the swarm's authority for private names
 //! key_encryption_key.rs   the key behind an unlock key
 //! ```
 
@@ -32,6 +33,7 @@ mod rotation_test;
 mod tls;
 mod token;
 mod verify;
+pub mod web;
 
 pub use authority::{Authority, Subject, key_digest};
 pub use bulk::node_channel;

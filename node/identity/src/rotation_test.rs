@@ -26,6 +26,7 @@ fn cluster() -> Cluster {
         join_tokens: JoinTokens::default(),
         epoch: 0,
         unlock_key: skep_model::UnlockKey::default(),
+        http_keys: None,
         format: 0,
     }
 }

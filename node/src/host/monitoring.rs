@@ -1,13 +1,16 @@
 //! The API's calls for what this node measures.
 
+use std::collections::BTreeMap;
+
 use async_trait::async_trait;
 use skep_api::{HostError, HostErrorKind, Monitoring};
 use skep_manager::{Delays, RaftMetrics};
-use skep_model::CallPiece;
+use skep_model::{CallPiece, ProxyStatus, Traffic};
 use skep_rest::UsageHistory;
 use skep_runtime::Duplex;
 use skep_usage::{History, Reading, Subject, Window};
 
+use crate::member::Member;
 use crate::node::Node;
 use crate::usage;
 
@@ -27,6 +30,14 @@ impl Monitoring for Node {
 
     fn manager_figures(&self) -> Option<(RaftMetrics, Option<Delays>)> {
         self.member(|member| member.manager.as_ref().map(|manager| (manager.metrics(), manager.delays())))?
+    }
+
+    fn route_traffic(&self) -> BTreeMap<String, Traffic> {
+        self.setup.proxy.counted.get()
+    }
+
+    async fn proxy_status(&self) -> Option<ProxyStatus> {
+        skep_manager::routes::status(&self.member(Member::contacts)?).await.ok()
     }
 
     async fn next_report_call(&self) -> Option<(String, Duplex<CallPiece>)> {

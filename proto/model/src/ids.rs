@@ -110,6 +110,8 @@ id_types! {
     ConfigId,
     /// The record of a volume in one slot of a service.
     VolumeId,
+    /// The certificate for one name of routes.
+    CertificateId,
     /// A call to one node that lasts as long as the user watches, such as following a log.
     CallId,
     /// The session of one agent with one dispatcher.

@@ -27,6 +27,7 @@ mod local_image;
 mod node_call;
 mod object;
 mod pattern;
+mod proxy;
 mod slot_volume;
 mod spec;
 mod subnet6;
@@ -36,7 +37,9 @@ mod task_template;
 pub mod template;
 mod ticks;
 mod timestamp;
+mod traffic;
 mod tunnel_key;
+mod users;
 mod validate;
 mod wait_condition;
 
@@ -59,35 +62,40 @@ pub use free_name::free_name;
 pub use host_facts::HostFacts;
 pub use host_ranges::HostRanges;
 pub use ids::{
-    AttachmentId, CallId, ClusterId, ConfigId, ID_DIGITS, NetworkId, NodeId, SecretId, ServiceId, SessionId,
-    StackId, TaskId, VolumeId, from_base36, to_base36,
+    AttachmentId, CallId, CertificateId, ClusterId, ConfigId, ID_DIGITS, NetworkId, NodeId, SecretId,
+    ServiceId, SessionId, StackId, TaskId, VolumeId, from_base36, to_base36,
 };
 pub use image_name::ImageName;
 pub use local_image::{FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder};
 pub use node_call::{CallPiece, ExecSpec, LogQuery, NodeCall, RelayedCall};
 pub use object::{
-    AttachedNetwork, Attachment, CertIssuer, Cluster, Config, ContainerStatus, Content, ContentObject,
-    ContentVersion, Dismissal, JobHistory, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus, Meta, Network,
-    Node, NodeCertificate, NodeDescription, NodeRole, NodeState, NodeStatus, Object, ObjectKey, Period,
-    PreStart, RecordedNetwork, RecordedService, RestartHistory, RevisionCause, RevisionOutcome, RootCa,
-    RootRotation, RunRecord, RunResult, Secret, Service, ServiceEndpoint, ServiceRevision, Stack,
-    StackRecord, StackRevision, Task, TaskNetwork, TaskRecord, TaskStatus, UnlockKey, UpdateFailure,
-    UpdateState, UpdateStatus, Volume,
+    AcmeOrder, AttachedNetwork, Attachment, CanaryState, CertIssuer, Certificate, CertificateRequest,
+    Cluster, Config, ContainerStatus, Content, ContentObject, ContentVersion, Dismissal, HttpKeys,
+    JobHistory, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus, Meta, Network, Node, NodeCertificate,
+    NodeDescription, NodeRole, NodeState, NodeStatus, Object, ObjectKey, Period, PreStart, RecordedNetwork,
+    RecordedService, RestartHistory, RevisionCause, RevisionOutcome, RootCa, RootRotation, RunRecord,
+    RunResult, Secret, Service, ServiceEndpoint, ServiceRevision, Stack, StackRecord, StackRevision, Task,
+    TaskNetwork, TaskRecord, TaskStatus, UnlockKey, UpdateFailure, UpdateState, UpdateStatus, Volume,
 };
 pub use pattern::{Pattern, PatternError, clean_path};
+pub use proxy::{
+    LeavingTask, NodeProblem, ProxyReport, ProxyStatus, ProxyUpdate, RouteBackend, RouteProblem,
+    RouteTraffic, ServedCertificate, ServedRoute,
+};
 pub use slot_volume::SlotVolume;
 pub use spec::{
-    Availability, BALANCE_LABEL, Balance, ClusterSpec, ConfigReference, Constraint, ContainerSpec,
+    Availability, BALANCE_LABEL, Balance, Canary, ClusterSpec, ConfigReference, Constraint, ContainerSpec,
     ContentReference, ContentSpec, Dependency, DependencyCondition, Device, DeviceKind, DeviceRule,
     DiskLimit, DiskLimitKind, DnsConfig, EndpointMode, EndpointSpec, FailureAction, FileTarget, GenericCount,
     GenericResource, GenericValue, HealthCheck, HealthTest, Hook, HostSettings, ImageCommand, ImageMount,
     LOG_DRIVERS, Labels, Limits, LogDriver, LogFiles, Mount, MountKind, NamedNetwork, NamespaceMode,
     Neighbours, NetworkMode, NetworkSpec, NetworkTarget, NodeSpec, PREFER_LOCAL_LABEL, Placement, Platform,
     PortConfig, PortMode, Propagation, Protocol, PullPolicy, Recursion, ReleasePolicy, RequestedNetwork,
-    Reservations, Resources, RestartCondition, RestartMode, RestartPolicy, RunOverlap, STACK_LABEL,
+    Reservations, Resources, RestartCondition, RestartMode, RestartPolicy, Route, RunOverlap, STACK_LABEL,
     STOPPED_LABEL, Schedule, SeccompMode, SecretReference, ServiceMode, ServiceNetwork, ServiceSpec,
     SharedMemory, Shares, StackContent, StackSpec, StandaloneNetwork, StandaloneSpec, Step, Subject,
-    TaskSpec, Ulimit, UpdateConfig, UpdateOrder, VendorDevice, VolumeMount, VolumesFrom, parse_size,
+    TaskSpec, Ulimit, UpdateConfig, UpdateOrder, VendorDevice, VolumeMount, VolumesFrom, address_range,
+    host_matches, is_private_name, parse_size,
 };
 pub use subnet6::Subnet6;
 pub use swarm_view::SwarmView;
@@ -95,11 +103,13 @@ pub use task_state::{StateOwner, TaskState};
 pub use task_template::TaskTemplate;
 pub use ticks::Ticks;
 pub use timestamp::Timestamp;
+pub use traffic::Traffic;
 pub use tunnel_key::TunnelKey;
+pub use users::{RouteUser, route_users};
 pub use validate::{
-    validate_cluster, validate_container_name, validate_content_spec, validate_image, validate_ipv6_in_swarm,
-    validate_local_network, validate_mount_target, validate_name, validate_named_network, validate_network,
-    validate_no_overlap, validate_service, validate_stack, validate_stack_name, validate_standalone,
-    validate_ulimit, validate_volume_name, validate_volume_options,
+    check_route, validate_cluster, validate_container_name, validate_content_spec, validate_image,
+    validate_ipv6_in_swarm, validate_local_network, validate_mount_target, validate_name,
+    validate_named_network, validate_network, validate_no_overlap, validate_service, validate_stack,
+    validate_stack_name, validate_standalone, validate_ulimit, validate_volume_name, validate_volume_options,
 };
 pub use wait_condition::WaitCondition;

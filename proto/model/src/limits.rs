@@ -276,3 +276,18 @@ pub const LOG_TAIL_LINES: usize = 20;
 pub const LOG_TAIL_LINE_BYTES_MAX: usize = 256;
 /// Number of records of deleted tasks that are kept in the whole swarm.
 pub const TASK_RECORDS_KEPT: usize = 2_000;
+
+/// Most routes of one service.
+pub const ROUTES_MAX: usize = 1_000;
+/// Longest path of a route.
+pub const ROUTE_PATH_BYTES_MAX: usize = 1_024;
+/// Most headers that a route changes in requests, and in responses.
+pub const ROUTE_HEADERS_MAX: usize = 32;
+/// Largest maintenance page of a route.
+pub const MAINTENANCE_PAGE_BYTES_MAX: usize = 64 << 10;
+/// How long the stop of a task waits for its open requests, unless it has a `stop_grace_period`.
+pub const REQUEST_DRAIN_DEFAULT: Duration = Duration::from_secs(30);
+/// Fewest requests that each version needs before a canary is promoted.
+pub const CANARY_REQUESTS_MIN: u64 = 100;
+/// Highest cost of a bcrypt hash in a route's users. Checking one takes about a second.
+pub const BCRYPT_COST_MAX: u32 = 14;

@@ -20,4 +20,6 @@ pub struct SwarmView {
     pub issuer: Option<CertIssuer>,
     /// What managers know about the node's certificate. If that is out of date, the node reports it again.
     pub certificate: Option<NodeCertificate>,
+    /// Whether the swarm has routes, so that the node must run a proxy.
+    pub has_routes: bool,
 }

@@ -38,6 +38,7 @@ mod plan;
 mod rebalance;
 mod registry_auth;
 mod request;
+mod route;
 mod service;
 mod spec;
 mod stack;
@@ -102,14 +103,16 @@ pub use plan::{PlanStep, Setting, SettingChange};
 pub use rebalance::{Rebalanced, TaskMove};
 pub use registry_auth::{AuthConfig, InvalidAuth, LoginAnswer};
 pub use request::{MISSING_FIELDS, MissingFields, RequestError, Whole, read_request, way_around};
+pub use route::{RouteAuthority, RouteStatus, RoutesChanged};
 pub use service::{Endpoint, Service, ServiceCreated, ServiceStatus, ServiceUpdated, VirtualIp};
 pub use spec::{
-    AppArmor, BindOptions, ConfigFile, ContainerSpec, Dependency, Device, DiscreteResource, DnsConfig,
-    EndpointSpec, FileTarget, GenericResource, HealthConfig, Hook, ImageOptions, LimitResources, Mount,
-    NamedResource, NetworkAttachmentConfig, Nothing, Placement, PlacementPreference, PortConfig, Privileges,
-    ReleasePolicy, Replicated, ReplicatedJob, ReservationResources, ResourceRequirements, RestartPolicy,
-    Schedule, Seccomp, SecretReference, ServiceMode, ServiceSpec, SpecPlatform, SpreadOver, Step,
-    TaskHostConfig, TaskLogDriver, TaskSpec, TmpfsOptions, Ulimit, UpdateConfig, VolumeDriver, VolumeOptions,
+    AppArmor, BindOptions, Canary, ConfigFile, ContainerSpec, Dependency, Device, DiscreteResource,
+    DnsConfig, EndpointSpec, FileTarget, GenericResource, HealthConfig, Hook, ImageOptions, LimitResources,
+    Mount, NamedResource, NetworkAttachmentConfig, Nothing, Placement, PlacementPreference, PortConfig,
+    Privileges, ReleasePolicy, Replicated, ReplicatedJob, ReservationResources, ResourceRequirements,
+    RestartPolicy, Route, RouteSecret, Schedule, Seccomp, SecretReference, ServiceMode, ServiceSpec,
+    SpecPlatform, SpreadOver, Step, TaskHostConfig, TaskLogDriver, TaskSpec, TmpfsOptions, Ulimit,
+    UpdateConfig, VolumeDriver, VolumeOptions,
 };
 pub use stack::{
     ContentsDeployed, StackDeploy, StackDeployed, StackInspect, StackPlan, StackRemoved, StackRevision,
@@ -118,7 +121,7 @@ pub use stack::{
 pub use stack_history::{HistoryEntry, StackDiff, StackRollback, StackRolledBack, UpdatesChanged};
 pub use swarm::{JoinTokens, Swarm, SwarmInit, SwarmJoin, SwarmSpec, SwarmUnlockKey, Version};
 pub use swarm_settings::{
-    CaSettings, DispatcherSettings, EncryptionSettings, OrchestrationSettings, RaftSettings,
+    CaSettings, DispatcherSettings, EncryptionSettings, HttpSettings, OrchestrationSettings, RaftSettings,
 };
 pub use system::{
     ClusterInfo, DriverNames, EngineVersion, Info, Peer, RuntimePath, SwarmInfo, VersionComponent,

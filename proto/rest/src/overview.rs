@@ -20,6 +20,8 @@ pub struct Overview {
     pub tasks: BTreeMap<String, Option<TaskOverview>>,
     /// What nodes use now.
     pub usage: BTreeMap<String, Option<NodeUsage>>,
+    /// Routes, by their URLs. Like the usage, they are sent only on request.
+    pub routes: BTreeMap<String, Option<crate::RouteStatus>>,
 }
 
 /// A node in short.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 pub struct PlanStep {
     /// `create`, `update`, `remove` or `keep`.
     pub action: String,
-    /// `service`, `network`, `secret` or `config`.
+    /// `service`, `network`, `secret`, `config` or `stack`.
     pub kind: String,
     pub name: String,
     /// Number of tasks that are replaced.

@@ -141,6 +141,8 @@ pub struct SwarmSpec {
     pub raft: RaftSettings,
     /// What is encrypted.
     pub encryption_config: EncryptionSettings,
+    #[serde(rename = "HTTP", skip_serializing_if = "Option::is_none")]
+    pub http: Option<crate::HttpSettings>,
     /// Defaults for tasks. Not supported: always `{}`, which some clients need.
     pub task_defaults: BTreeMap<String, Value>,
     /// Labels of the swarm. Not supported: always `{}`.
@@ -180,6 +182,12 @@ impl From<&Cluster> for ClusterInfo {
                     auto_lock_managers: Some(cluster.spec.autolock),
                     encrypt_networks: Some(cluster.spec.encrypt_networks),
                 },
+                http: cluster.spec.has_http_settings().then(|| crate::HttpSettings {
+                    acme_directory: Some(cluster.spec.acme_directory.clone()),
+                    acme_email: Some(cluster.spec.acme_email.clone()),
+                    acme_roots: Some(cluster.spec.acme_roots.clone()),
+                    trusted_proxies: Some(cluster.spec.trusted_proxies.clone()),
+                }),
                 task_defaults: BTreeMap::new(),
                 labels: BTreeMap::new(),
             },

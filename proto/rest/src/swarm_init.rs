@@ -121,6 +121,11 @@ impl SwarmSpec {
         if let Some(entries) = given(self.raft.snapshot_interval) {
             spec.snapshot_interval_entries = entries;
         }
+        let http = self.http.clone().unwrap_or_default();
+        spec.acme_directory = http.acme_directory.unwrap_or(spec.acme_directory);
+        spec.acme_email = http.acme_email.unwrap_or(spec.acme_email);
+        spec.acme_roots = http.acme_roots.unwrap_or(spec.acme_roots);
+        spec.trusted_proxies = http.trusted_proxies.unwrap_or(spec.trusted_proxies);
         spec.autolock = self.encryption_config.auto_lock_managers.unwrap_or(spec.autolock);
         spec.encrypt_networks = self.encryption_config.encrypt_networks.unwrap_or(spec.encrypt_networks);
         spec

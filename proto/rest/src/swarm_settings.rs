@@ -83,3 +83,20 @@ pub struct EncryptionSettings {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub encrypt_networks: Option<bool>,
 }
+
+/// Settings for routes. Docker does not have them. An empty value restores the default.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct HttpSettings {
+    /// The URL of the ACME server.
+    #[serde(rename = "ACMEDirectory")]
+    pub acme_directory: Option<String>,
+    /// The contact of the swarm's account there.
+    #[serde(rename = "ACMEEmail")]
+    pub acme_email: Option<String>,
+    /// Root certificates in PEM that are trusted for that server, besides the host's.
+    #[serde(rename = "ACMERoots")]
+    pub acme_roots: Option<String>,
+    /// The addresses and ranges of proxies whose `X-Forwarded-*` headers are believed.
+    pub trusted_proxies: Option<Vec<String>>,
+}

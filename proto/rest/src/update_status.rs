@@ -27,6 +27,9 @@ pub struct UpdateStatus {
     /// Whether it is paused on request, and not by a failure. Docker does not have this field.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub paused_by_user: bool,
+    /// Whether the new version is a canary that has not been promoted. Docker does not have this field.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub canary: bool,
 }
 
 /// The progress of a service's `pre_start` steps.
@@ -78,7 +81,8 @@ impl From<&skep_model::UpdateStatus> for UpdateStatus {
             started_at: rfc3339(status.started_at),
             completed_at: status.completed_at.map(rfc3339).unwrap_or_default(),
             message: if status.held { "paused by a user".into() } else { status.message.clone() },
-            paused_by_user: status.held,
+            paused_by_user: status.held && status.canary != skep_model::CanaryState::TooFewRequests,
+            canary: status.is_trial(),
             slots: status.slots,
             failures: status.failures,
             first_failure: status.first_failure.as_deref().map(UpdateFailure::from),

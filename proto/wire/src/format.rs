@@ -16,7 +16,7 @@ pub const FORMAT: u32 = 6;
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS == 672,
+    STORED_FIELDS == 736,
     "a stored field was added: raise FORMAT if it is released, let `of_object` name the field, then correct this number"
 );
 /// The first format with the addresses and routes of hosts, unreachable nodes, and pools that can be changed.
@@ -69,6 +69,10 @@ fn of_object(object: &Object) -> (u32, &'static str) {
         Object::Node(node) if node.description.ranges.is_some() => (FORMAT_RANGES, "a node's routes"),
         Object::Node(node) if node.status.unreachable => (FORMAT_RANGES, "an unreachable node"),
         Object::Node(node) if node.description.disk_full => (2, "a node's full disk"),
+        Object::Cluster(cluster) if cluster.spec.has_http_settings() || cluster.http_keys.is_some() => {
+            (Cluster::FORMAT_RELEASES.max(cluster.format), "a setting for routes")
+        }
+        Object::Certificate(_) => (Cluster::FORMAT_RELEASES, "a certificate for a route"),
         Object::Cluster(cluster) if cluster.spec.pools_given && cluster.format < FORMAT_RANGES => {
             (FORMAT_RANGES, "a change of the address pools")
         }
@@ -95,6 +99,7 @@ fn of_object(object: &Object) -> (u32, &'static str) {
 fn sixth(service: &Service) -> Option<&'static str> {
     let used = [
         (service.spec.schedule.is_some(), "a schedule"),
+        (!service.spec.routes.is_empty(), "a route"),
         (service.runs.is_some(), "running a job by hand"),
         (!service.spec.pre_start.is_empty(), "pre_start"),
         (service.update.as_ref().is_some_and(|update| update.held), "pausing an update"),

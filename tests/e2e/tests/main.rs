@@ -60,6 +60,7 @@ mod releases;
 mod rolling;
 mod rollouts;
 mod root_rotation;
+mod routes;
 mod run;
 mod run_host_settings;
 mod run_networks;

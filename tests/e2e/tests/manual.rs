@@ -62,6 +62,7 @@ mod tests {
         updates: "updates",
         releases: "releases",
         jobs: "jobs",
+        routes: "routes",
         volumes: "volumes",
         backups: "backups",
         images: "images",

@@ -99,6 +99,11 @@ mod tests {
         ] {
             manager.skep(&line.split(' ').collect::<Vec<_>>()).ok();
         }
+        let job = "job: {image: skep/whoami, deploy: {mode: replicated-job}, x-skep: {schedule: '@yearly'}}";
+        let www = "www: {image: skep/whoami, deploy: {replicas: 0}, x-skep: {http: {url: a.internal, redirect: b.internal}}}";
+        manager
+            .skep_with_input(&["stack", "deploy", "-c", "-", "more"], &format!("services: {{{job}, {www}}}"))
+            .ok();
         assert_eq!(manager.get(9323, "/info").unwrap().status, 404);
         for query in [
             r#"swarm_manager_nodes{state="ready"} == 2"#,

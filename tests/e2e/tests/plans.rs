@@ -71,7 +71,11 @@ mod tests {
                 line.split_once("ing ").filter(|it| ["Creat", "Updat", "Remov"].contains(&it.0))?;
             Some(format!("{}e {object}", verb.to_lowercase()))
         });
-        let steps = planned["Steps"].as_array().unwrap().iter().filter(|step| step["Action"] != "keep");
+        // A deployment does not name the networks that it gives up.
+        let is_named = |step: &&Value| {
+            step["Action"] != "keep" && (step["Action"] != "remove" || step["Kind"] != "network")
+        };
+        let steps = planned["Steps"].as_array().unwrap().iter().filter(is_named);
         let said =
             steps.map(|step| ["Action", "Kind", "Name"].map(|key| step[key].as_str().unwrap()).join(" "));
         assert_eq!(said.collect::<BTreeSet<_>>(), did.collect(), "{files:?}");

@@ -51,7 +51,9 @@ mod tests {
 
     #[test]
     fn after_five_releases_the_second_comes_back_without_files_or_registry() {
-        let host = Host::started();
+        let mut host = Host::new();
+        host.flag("--insecure-registry=10.0.0.0/8");
+        host.start();
         let mut registry = Registry::on(&host);
         host.skep(&["swarm", "init"]).ok();
         let image = format!("{}/web:1", registry.address());
@@ -150,12 +152,12 @@ mod tests {
         let results = || host.skep(&["job", "history", "--format", "{{.Result}}", "cron_job"]).ok();
         deploy("@every 2s", "echo tick");
         until("two runs", || (results().matches("succeeded").count() >= 2).then_some(()));
-        deploy("@yearly", "echo broken; exit 7");
+        deploy("@yearly", "printf broken; exit 7");
         until("the last run has ended", || (!results().contains("running")).then_some(()));
         let earlier = host.skep(&["job", "history", "--format", "{{.Run}}", "cron_job"]).ok();
         let failed = host.skep(&["job", "run", "cron_job"]);
         assert!(
-            failed.code == 3 && failed.out == "broken\n" && failed.err.contains("exit (7)"),
+            failed.code == 3 && failed.out.trim_end() == "broken" && failed.err.contains("exit (7)"),
             "{failed:?}"
         );
         assert_eq!(
@@ -163,5 +165,11 @@ mod tests {
             "tick\n"
         );
         assert!(host.skep(&["doctor"]).out.contains("of job cron_job failed"));
+        assert!(
+            host.skep(&["service", "logs", "cron_job"]).ok().contains("broken"),
+            "a line without its end is shown"
+        );
+        host.skep(&["service", "scale", "-d", "cron_job=0"]).ok();
+        assert!(host.skep(&["job", "run", "cron_job"]).failed().contains("scaled to 0"));
     }
 }

@@ -86,6 +86,7 @@ fn first_transaction(world: &World) -> Transaction {
         join_tokens,
         epoch: 0,
         unlock_key,
+        http_keys: None,
         format: skep_wire::FORMAT,
     };
     let mut changes = vec![Change::Create(cluster.into()), Change::Create(ingress().into())];

@@ -2,6 +2,7 @@
 //! sock_diag(7)).
 
 use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::os::fd::AsFd;
 
 use crate::netlink::{Message, NetlinkSocket};
@@ -19,6 +20,8 @@ const LISTENING: u32 = 1 << 10;
 const REQUEST_BYTES: usize = 56;
 /// Position of the local port in `struct inet_diag_msg`, in network byte order.
 const SOURCE_PORT: std::ops::Range<usize> = 4..6;
+/// Position of the local address there. One of IPv4 takes the first four bytes.
+const SOURCE_ADDRESS: std::ops::Range<usize> = 8..24;
 
 /// Lists the listening ports of one namespace. Each query takes some 10 µs.
 #[derive(Debug)]
@@ -40,6 +43,18 @@ impl Listeners {
     /// # Errors
     /// When the kernel does not support the query (it was built without `CONFIG_INET_DIAG`).
     pub fn ports(&mut self) -> Result<BTreeSet<u16>> {
+        self.ports_where(|_| true)
+    }
+
+    /// The ports with a listener that other hosts can reach.
+    ///
+    /// # Errors
+    /// As for [`Self::ports`].
+    pub fn outward_ports(&mut self) -> Result<BTreeSet<u16>> {
+        self.ports_where(|address| !address.to_canonical().is_loopback())
+    }
+
+    fn ports_where(&mut self, counts: fn(IpAddr) -> bool) -> Result<BTreeSet<u16>> {
         let mut ports = BTreeSet::new();
         for family in FAMILIES {
             let mut request = [0; REQUEST_BYTES];
@@ -48,7 +63,11 @@ impl Listeners {
             let message = Message::new(BY_FAMILY, 0, &request, "list the listening sockets");
             let found = self.socket.dump(message)?;
             let port = |body: &Vec<u8>| body.get(SOURCE_PORT)?.try_into().ok().map(u16::from_be_bytes);
-            ports.extend(found.iter().filter_map(port));
+            let address = |body: &Vec<u8>| match <[u8; 16]>::try_from(body.get(SOURCE_ADDRESS)?).ok()? {
+                [a, b, c, d, ..] if family == FAMILIES[0] => Some(IpAddr::from([a, b, c, d])),
+                bytes => Some(IpAddr::from(bytes)),
+            };
+            ports.extend(found.iter().filter(|body| address(body).is_some_and(counts)).filter_map(port));
         }
         Ok(ports)
     }
@@ -70,7 +89,9 @@ mod tests {
         let four = inside(&namespace, || TcpListener::bind((Ipv4Addr::UNSPECIFIED, 80)).unwrap());
         let six = inside(&namespace, || TcpListener::bind((Ipv6Addr::UNSPECIFIED, 8080)).unwrap());
         assert_eq!(listeners.ports().unwrap(), BTreeSet::from([80, 8080]));
-        drop((four, six));
+        let local = inside(&namespace, || TcpListener::bind((Ipv4Addr::LOCALHOST, 81)));
+        assert_eq!(listeners.outward_ports().unwrap(), BTreeSet::from([80, 8080]));
+        drop((four, six, local));
         assert_eq!(listeners.ports().unwrap(), BTreeSet::new());
     }
 }

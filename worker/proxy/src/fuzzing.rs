@@ -80,7 +80,7 @@ fn table() -> Table {
         route("/moved", Action::Redirect { url: "https://b.test".into(), strip_prefix: true }),
         route("/closed", Action::Maintenance { html: None }),
     ];
-    let backends = vec![Backend { address: TASK.into(), version: 1 }];
+    let backends = vec![Backend { address: TASK.into(), port: 0, version: 1 }];
     let pools =
         vec![Pool { name: "p".into(), backends, canary: Some(Canary { version: 1, share: 500_000 }) }];
     Table { routes, pools, challenges: [("token".into(), "proof".into())].into(), ..Table::default() }

@@ -1,7 +1,8 @@
 use super::*;
 
 fn seeds() -> Vec<Vec<u8>> {
-    let directory = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/seeds")).unwrap();
+    let directory =
+        std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/fuzz/seeds/proxy")).unwrap();
     let mut seeds: Vec<_> = directory.map(|entry| std::fs::read(entry.unwrap().path()).unwrap()).collect();
     seeds.sort();
     seeds

@@ -30,7 +30,7 @@ mod table;
 pub use daemon::{Options, Proxy};
 pub use error::Error;
 pub use process::run;
-pub use routing::{CertificateFacts, check_certificate, check_route, check_users, normal_prefix};
+pub use routing::{check_route, check_users, normal_prefix};
 pub use stats::{Counts, LATENCY_BOUNDS_MICROS, RouteStats, Stats};
 pub use table::{
     Action, Backend, Canary, Certificate, Forward, HeaderRules, Pool, Problem, Route, Secret, Table,

@@ -74,8 +74,6 @@ pub const TASK_IDLE_CONNECTIONS: usize = 256;
 /// Streams on one connection to a task. More open another connection.
 pub const TASK_STREAMS: usize = 100;
 
-/// The highest cost of a bcrypt hash. It takes about a second to check.
-pub const BCRYPT_COST: u32 = 14;
 /// Requests that wait for a password check, for each list of users. More get 429.
 pub const PASSWORDS_WAITING: usize = 64;
 /// Right passwords that are remembered, for each list of users.

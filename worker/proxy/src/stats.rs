@@ -5,10 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 /// The upper bounds of the buckets in [`Counts::latency`]. A last bucket has all that is slower.
-pub const LATENCY_BOUNDS_MICROS: [u64; 17] = [
-    250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000, 1_000_000, 2_500_000,
-    5_000_000, 10_000_000, 30_000_000, 60_000_000,
-];
+pub const LATENCY_BOUNDS_MICROS: [u64; 17] = skep_model::Traffic::BOUNDS_MICROS;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]

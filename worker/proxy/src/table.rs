@@ -74,6 +74,7 @@ impl Default for Action {
 pub struct Forward {
     /// A pool that the table lacks is like one without backends.
     pub pool: String,
+    /// 0 means the port of each backend.
     pub port: u16,
     /// Removes the route's prefix from the path, and names it in `X-Forwarded-Prefix`.
     pub strip_prefix: bool,
@@ -109,6 +110,8 @@ pub struct Pool {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Backend {
     pub address: IpAddr,
+    /// For routes without a port.
+    pub port: u16,
     pub version: u64,
 }
 

@@ -57,6 +57,21 @@ impl Contents {
         found
     }
 
+    /// The one that a value names, for a use without a file.
+    pub(super) fn named<I>(
+        &self,
+        field: &Field<'_>,
+        section: &str,
+        out: &mut Findings,
+    ) -> Option<ContentReference<I>> {
+        let source = field.text(out)?;
+        let name = self.names.get(&source).cloned();
+        if name.is_none() {
+            field.refuse(out, format!("'{source}' is not declared: name it under '{section}:'"));
+        }
+        Some(ContentReference { id: None, name: name?, version: 0, file: FileTarget::default() })
+    }
+
     /// The secrets or configs that are created with the stack, sorted by name.
     pub(super) fn into_specs(mut self) -> Vec<StackContent> {
         self.own.sort_by(|one, other| one.spec.name.cmp(&other.spec.name));

@@ -23,6 +23,7 @@ mod release;
 mod resources;
 mod restart;
 mod rollout;
+mod route;
 mod service;
 mod sharing;
 mod stack;

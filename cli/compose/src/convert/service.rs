@@ -14,6 +14,7 @@ use super::process::{logging, process};
 use super::release::release;
 use super::resources::Bounds;
 use super::restart::restart;
+use super::route::routes;
 use super::sharing::sharing;
 use super::tmpfs::tmpfs;
 use super::volume::volumes;
@@ -54,6 +55,7 @@ pub(super) fn service(
         deploy(entry, &mut spec, out);
     }
     release(&entries, &mut spec, caller, out);
+    routes(&entries, &mut spec, declared, out);
     if spec.task.container.image.is_empty() && find("build").is_some_and(|entry| !entry.node.is_null()) {
         spec.task.container.image = image_name(caller, field.key);
     }

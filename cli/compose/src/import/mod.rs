@@ -10,10 +10,12 @@ mod deploy;
 mod fields;
 mod mounts;
 mod network;
+mod routes;
 mod section;
 mod service;
 mod stack_file;
 mod swarm;
+mod traefik;
 
 pub use stack_file::StackFile;
 pub use swarm::{SwarmObjects, stack_files};

@@ -4,6 +4,7 @@ use super::container::{container, environment};
 use super::declared::Declared;
 use super::deploy::deploy;
 use super::fields::Fields;
+use super::routes::{canary, route};
 use super::section::{Section, Written, duration, plain};
 use crate::keys::EXTENSION;
 use crate::yaml::Node;
@@ -26,7 +27,7 @@ pub(super) fn service(spec: &mut Fields, declared: &mut Declared<'_>) -> (String
     section.put("ports", spec.within("EndpointSpec", |endpoint| endpoint.each("Ports", port)));
     section.put("depends_on", dependencies(spec, declared));
     section.put("deploy", deploy(spec));
-    section.put(EXTENSION, extension(spec));
+    section.put(EXTENSION, extension(spec, declared));
     declared.lost.extend(spec.left().iter().map(|left| format!("service {name}: {left}")));
     (key, section)
 }
@@ -99,8 +100,8 @@ fn dependencies(spec: &mut Fields, declared: &Declared<'_>) -> Section {
     all
 }
 
-/// Writes the steps and the schedule, which only Skep has.
-fn extension(spec: &mut Fields) -> Section {
+/// Writes the steps, the schedule and the routes, which only Skep has.
+fn extension(spec: &mut Fields, declared: &mut Declared<'_>) -> Section {
     let mut section = Section::default();
     let steps = spec.each("PreStart", |step| {
         let mut section = Section::default();
@@ -125,5 +126,7 @@ fn extension(spec: &mut Fields) -> Section {
         section
     });
     section.put("schedule", schedule);
+    section.put("http", spec.each("Routes", |own| route(own, declared)));
+    section.put("canary", spec.within("Canary", canary));
     section
 }

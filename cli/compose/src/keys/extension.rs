@@ -14,10 +14,37 @@ pub(super) const OF_FILE: &[Key] = &[
 ];
 
 pub(super) const OF_SERVICE: &[Key] = &[
+    honoured("http", "One route or a list: a URL like `shop.example.com/api`, or the long form")
+        .of(Shape::Keys(ROUTE)),
+    honoured("canary", "Tries a new version on some clients first").of(Shape::Keys(CANARY)),
     honoured("schedule", "When a job runs, e.g. `0 3 * * * Europe/Berlin`, `@daily` or `@every 10m`")
         .of(Shape::Keys(SCHEDULE)),
     honoured("pre_start", "The same as `pre_start`, for files that `docker stack deploy` must load")
         .of(Shape::Keys(STEP)),
+];
+
+const ROUTE: &[Key] = &[
+    honoured("url", "Host name and path prefix; with `http://` it has no TLS"),
+    honoured("port", "The port of the tasks; by default the one that they listen on").of(Shape::Number),
+    honoured("strip", "Removes the path prefix from requests").of(Shape::Switch),
+    honoured("redirect", "Redirects to this URL instead"),
+    honoured("protocol", "`h2c` for HTTP/2 to the tasks, as gRPC needs"),
+    honoured("allow", "The addresses and ranges of the clients that may use it"),
+    honoured("basic_auth", "A secret with lines from `htpasswd -nB`"),
+    honoured("certificate", "A secret with a certificate chain and its key"),
+    honoured("headers", "Headers to set in responses; an empty value removes one"),
+    honoured("request_headers", "The same for requests"),
+    honoured("max_body", "The largest request body"),
+    honoured("timeout", "The longest silence before a response begins"),
+    honoured("idle_timeout", "The longest silence after that"),
+    honoured("sticky", "Keeps a client on its task, with a cookie").of(Shape::Switch),
+    honoured("access_log", "Logs each request").of(Shape::Switch),
+    honoured("maintenance_page", "The HTML that is served while the route is paused"),
+];
+
+const CANARY: &[Key] = &[
+    honoured("share", "The share of clients that get the new version; `10%` by default"),
+    honoured("for", "How long it is tried; `5m` by default"),
 ];
 
 const SCHEDULE: &[Key] = &[

@@ -43,7 +43,10 @@ pub(crate) fn merge(sources: &[Source<'_>], spelling: Spelling<'_>, out: &mut Fi
 /// Whether variables are replaced in a section. As in Docker, this leaves out extensions, which may contain
 /// dollar signs.
 pub(crate) fn has_variables(section: &str) -> bool {
-    matches!(section, "name" | "include" | "services" | "networks" | "volumes" | "secrets" | "configs")
+    matches!(
+        section,
+        "name" | "include" | "services" | "networks" | "volumes" | "secrets" | "configs" | "x-skep"
+    )
 }
 
 impl Merger<'_> {

@@ -109,7 +109,7 @@ fn takes_null(path: &[&str]) -> bool {
 fn is_whole(path: &[&str], base: &Node, over: &Node, dialect: Dialect) -> bool {
     match path {
         ["services", _, "command" | "entrypoint"] | ["services", _, "healthcheck", "test"] => true,
-        ["services", _, "x-skep", "pre_start"] => true,
+        ["services", _, "x-skep", "pre_start" | "http"] => true,
         ["networks" | "volumes" | "secrets" | "configs", _]
         | ["services", _, "networks", _, "aliases"]
         | ["services", _, "post_start" | "pre_stop" | "pre_start"] => dialect == Dialect::Stack,

@@ -99,6 +99,7 @@ fn swarm(spec: &StackSpec) -> SwarmObjects {
     };
     let configs = spec.configs.iter().map(|own| json!({"Spec": skep_rest::ContentSpec::from(&own.spec)}));
     SwarmObjects {
+        replaces_traefik: false,
         cluster: Value::Null,
         services: services.collect(),
         networks: spec.networks.iter().map(network).collect(),
@@ -159,6 +160,7 @@ fn what_skep_refuses_is_left_out() {
 #[test]
 fn what_belongs_to_no_stack_is_named() {
     let swarm = SwarmObjects {
+        replaces_traefik: false,
         cluster: json!({"DefaultAddrPool": ["10.0.0.0/8"], "SubnetSize": 24}),
         services: vec![json!({"Spec": {
             "Name": "lone",

@@ -10,6 +10,7 @@ mod limits_test;
 mod merge_test;
 mod node_access_test;
 mod release_test;
+mod route_test;
 mod services_test;
 mod volumes_from_test;
 mod whole_file_test;

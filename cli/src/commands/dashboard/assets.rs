@@ -38,6 +38,7 @@ const FILES: &[(&str, &str)] = files![
     "views/node.js",
     "views/overview.js",
     "views/resources.js",
+    "views/routes.js",
     "views/service.js",
     "views/services.js",
     "views/shell.js",

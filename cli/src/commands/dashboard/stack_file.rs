@@ -16,6 +16,7 @@ pub(super) async fn file(
     Path(name): Path<String>,
 ) -> Result<Json<String>, Refusal> {
     let swarm = SwarmObjects {
+        replaces_traefik: false,
         cluster: client.get("/swarm").await?,
         services: stack_services(&client, &name).await?,
         networks: client.get("/networks").await?,

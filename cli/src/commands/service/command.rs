@@ -2,7 +2,7 @@
 
 use clap::Subcommand;
 
-use super::{create, exec, inspect, logs, ls, ps, rebalance, restart, rm, rollback, scale, update};
+use super::{create, exec, inspect, logs, ls, promote, ps, rebalance, restart, rm, rollback, scale, update};
 use crate::client::Client;
 use crate::commands::pause::{Of, Pause, Resume};
 use crate::failure::Failure;
@@ -23,6 +23,8 @@ pub(crate) enum Command {
     Ls(ls::Ls),
     /// Pause the update of a service.
     Pause(Pause),
+    /// Promote the canary of a service.
+    Promote(promote::Promote),
     /// List the tasks of one or more services.
     Ps(ps::Ps),
     /// Move tasks to spread services evenly over the nodes.
@@ -52,6 +54,7 @@ impl Command {
             Self::Ls(ls) => ls.run(client).await,
             Self::Pause(pause) => pause.run(Of::Service, client).await,
             Self::Resume(resume) => resume.run(Of::Service, client).await,
+            Self::Promote(promote) => promote.run(client).await,
             Self::Ps(ps) => ps.run(client).await,
             Self::Rebalance(rebalance) => rebalance.run(client).await,
             Self::Restart(restart) => restart.run(client).await,

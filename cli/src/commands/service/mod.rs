@@ -8,6 +8,7 @@ mod inspect;
 mod logs;
 mod ls;
 mod pretty;
+mod promote;
 mod ps;
 mod rebalance;
 mod registry;

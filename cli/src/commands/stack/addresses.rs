@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use futures::future::join_all;
-use skep_rest::{Finding, PortConfig, Service, ServiceMode};
+use skep_rest::{Finding, PortConfig, RouteStatus, Service, ServiceMode};
 use tokio::time::{Instant, sleep};
 
 use super::exposed;
@@ -13,11 +13,14 @@ use crate::output;
 
 /// How long a program may take to listen after its start. One that needs longer should have a health check.
 const PATIENCE: Duration = Duration::from_secs(5);
+/// How long the first certificate of a route is waited for.
+const CERTIFICATE_PATIENCE: Duration = Duration::from_secs(20);
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// Prints a line for each published port, and says why if one does not answer.
+/// Prints a line for each route and published port, and says why if one does not answer.
 pub(crate) async fn print_addresses(client: &Client, stack: &str) -> Result<(), Failure> {
     let services = exposed::read(client, stack).await?;
+    print_routes(client, &services).await?;
     let ports: Vec<_> = services
         .iter()
         .flat_map(|service| service.endpoint.ports.iter().map(move |port| (service, port)))
@@ -35,6 +38,28 @@ pub(crate) async fn print_addresses(client: &Client, stack: &str) -> Result<(), 
         fault.iter().for_each(|fault| output::warning(&output::finding(fault)));
     }
     Ok(())
+}
+
+async fn print_routes(client: &Client, services: &[Service]) -> Result<(), Failure> {
+    if services.iter().all(|service| service.spec.routes.is_none()) {
+        return Ok(());
+    }
+    let end = Instant::now() + CERTIFICATE_PATIENCE;
+    loop {
+        let mut routes: Vec<RouteStatus> = client.get("/routes").await?;
+        routes.retain(|route| services.iter().any(|service| service.id == route.service_id));
+        if Instant::now() < end && routes.iter().any(|route| route.state == "waiting") {
+            sleep(PAUSE * 4).await;
+            continue;
+        }
+        return routes.iter().try_for_each(|RouteStatus { url, service, reason, .. }| {
+            output::line(if reason.is_empty() {
+                format!("{url}  {service}")
+            } else {
+                format!("{url}  {service}: {}", output::one_line(reason))
+            })
+        });
+    }
 }
 
 /// Why a port does not answer; none if it does, or if it cannot be tried.

@@ -137,7 +137,9 @@ pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<()
         return plan::show(client, &path, &request, &release.plan).await;
     }
     host_paths::create(client, &spec, &deployment.host_paths, quiet).await?;
-    let mut goal = Goal::stack(client, &spec.name, timeout, quiet).await?;
+    let trial =
+        spec.services.iter().filter_map(|service| Some(service.canary?.period)).max().unwrap_or_default();
+    let mut goal = Goal::stack(client, &spec.name, timeout.saturating_add(trial), quiet).await?;
     let before = if announce { exposed::read(client, &spec.name).await? } else { Vec::new() };
     let done: StackDeployed = client.put(&path, &request).await?;
     done.warnings.iter().for_each(|warning| output::warning(&format!("WARNING: {warning}")));

@@ -1,9 +1,10 @@
 //! The settings of a swarm: flags that `skep swarm init` and `skep swarm update` share.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
-use skep_rest::SwarmSpec;
+use skep_rest::{HttpSettings, SwarmSpec};
 
 use super::ca::refuse_external;
 use crate::commands::some_time;
@@ -29,6 +30,19 @@ pub(super) struct Settings {
     /// large state).
     #[arg(long, value_name = "COUNT")]
     snapshot_interval: Option<u64>,
+    /// URL of the ACME server that certifies the names of routes (Let's Encrypt in a new swarm).
+    #[arg(long, value_name = "URL")]
+    acme_directory: Option<String>,
+    /// Contact address for the swarm's ACME account.
+    #[arg(long, value_name = "ADDRESS")]
+    acme_email: Option<String>,
+    /// File with root certificates (PEM) to trust for the ACME server.
+    #[arg(long, value_name = "FILE")]
+    acme_ca: Option<PathBuf>,
+    /// Address or range of a load balancer whose X-Forwarded-* headers routes believe. Can be repeated, and replaces the
+    /// earlier list; "" empties it.
+    #[arg(long, value_name = "CIDR", value_delimiter = ',')]
+    trusted_proxy: Option<Vec<String>>,
     /// Only 0 is supported: managers keep one snapshot. Use "skep swarm backup" to save copies.
     #[arg(long, value_name = "COUNT")]
     max_snapshots: Option<u64>,
@@ -39,7 +53,11 @@ pub(super) struct Settings {
 
 impl Settings {
     /// The ids of these flags in clap.
-    pub(super) const FLAGS: [&str; 7] = [
+    pub(super) const FLAGS: [&str; 11] = [
+        "acme_directory",
+        "acme_email",
+        "acme_ca",
+        "trusted_proxy",
         "task_history_limit",
         "rebalance",
         "dispatcher_heartbeat",
@@ -60,6 +78,16 @@ impl Settings {
         set(&mut spec.ca_config.node_cert_expiry, nanos(self.cert_expiry));
         set(&mut spec.raft.snapshot_interval, self.snapshot_interval);
         set(&mut spec.raft.keep_old_snapshots, self.max_snapshots);
+        let read = |path: PathBuf| {
+            std::fs::read_to_string(&path)
+                .map_err(|error| Failure::operation(format!("cannot read {}", path.display()), error))
+        };
+        let trusted_proxies =
+            self.trusted_proxy.map(|all| all.into_iter().filter(|range| !range.is_empty()).collect());
+        let (acme_directory, acme_email, acme_roots) =
+            (self.acme_directory, self.acme_email, self.acme_ca.map(read).transpose()?);
+        let http = HttpSettings { acme_directory, acme_email, acme_roots, trusted_proxies };
+        spec.http = Some(http).filter(|http| *http != HttpSettings::default());
         Ok(())
     }
 }

@@ -23,7 +23,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, swarm: &Swarm, view: &mut View) {
         frame.render_widget(plain(&shown.title).bold(), title);
         frame.render_widget(text(shown, body), body);
     } else {
-        frame.render_widget(tabs(view), title);
+        frame.render_widget(tabs(view, swarm), title);
         let [list, below] = Layout::vertical([Fill(1), Length(2)]).areas(body);
         let (rows, chosen) = view.rows(swarm);
         frame.render_widget(table(&rows, chosen, view, list), list);
@@ -69,12 +69,17 @@ fn summary(swarm: &Swarm, name: &str) -> Line<'static> {
     ])
 }
 
-fn tabs(view: &View) -> Line<'static> {
+fn tabs(view: &View, swarm: &Swarm) -> Line<'static> {
     let tabs = [(Tab::Nodes, " 1 Nodes "), (Tab::Services, " 2 Services "), (Tab::Tasks, " 3 Tasks ")];
-    let tabs = tabs.map(|(tab, name)| if tab == view.tab { name.reversed() } else { name.into() });
+    let routes =
+        Some((Tab::Routes, " 4 Routes ")).filter(|_| !swarm.routes.is_empty() || view.tab == Tab::Routes);
+    let tabs = tabs
+        .into_iter()
+        .chain(routes)
+        .map(|(tab, name)| if tab == view.tab { name.reversed() } else { name.into() });
     let within =
         view.within.as_ref().map(|(row, _)| format!(" of {} (Esc: back)", one_line(&row.name)).into());
-    tabs.into_iter().chain(within).collect()
+    tabs.chain(within).collect()
 }
 
 /// The whole note of the chosen row, which its column may cut.

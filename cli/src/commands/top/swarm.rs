@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use skep_rest::{Load, NodeOverview, NodeUsage, Overview, ServiceOverview, TaskOverview};
+use skep_rest::{Load, NodeOverview, NodeUsage, Overview, RouteStatus, ServiceOverview, TaskOverview};
 
 use crate::output::{ago_seconds, image_name, short_id};
 
@@ -12,10 +12,11 @@ pub(super) struct Swarm {
     pub(super) nodes: BTreeMap<String, NodeOverview>,
     pub(super) services: BTreeMap<String, ServiceOverview>,
     pub(super) tasks: BTreeMap<String, TaskOverview>,
+    pub(super) routes: BTreeMap<String, RouteStatus>,
     usage: BTreeMap<String, NodeUsage>,
 }
 
-/// A node, service or task.
+/// A node, service, task or route.
 #[derive(Clone, Debug)]
 pub(super) struct Row {
     pub(super) id: String,
@@ -49,6 +50,7 @@ impl Swarm {
         merge(&mut self.services, changes.services);
         merge(&mut self.tasks, changes.tasks);
         merge(&mut self.usage, changes.usage);
+        merge(&mut self.routes, changes.routes);
     }
 
     pub(super) fn node_rows(&self) -> Vec<Row> {
@@ -93,6 +95,25 @@ impl Swarm {
             about: image_name(&service.image),
         };
         self.services.iter().map(row).collect()
+    }
+
+    pub(super) fn route_rows(&self) -> Vec<Row> {
+        let row = |route: &RouteStatus| Row {
+            id: route.url.clone(),
+            name: route.url.clone(),
+            state: route.state.clone(),
+            place: route.tasks.to_string(),
+            load: None,
+            restarts: 0,
+            urgency: if route.state == "failing" { Urgency::Failing } else { Urgency::Normal },
+            note: if route.reason.is_empty() {
+                route.traffic()
+            } else {
+                format!("{}; {}", route.traffic(), route.reason)
+            },
+            about: route.service.clone(),
+        };
+        self.routes.values().map(row).collect()
     }
 
     /// All tasks, or those of the node or service with this id.

@@ -47,6 +47,9 @@ pub(super) fn table(rows: &[Row], chosen: usize, view: &View, area: Rect) -> Tab
 
 fn columns(view: &View, width: u16) -> Vec<Column> {
     let mut all = vec![Column::Name, Column::State, Column::Place];
+    if view.tab == Tab::Routes {
+        return [all, vec![Column::Note]].concat();
+    }
     all.extend((view.tab != Tab::Nodes).then_some(Column::Restarts));
     all.extend([Order::Cpu, Order::Memory].map(Column::Amount));
     let rates = [Order::Network, Order::Disk].into_iter();

@@ -13,7 +13,7 @@ const LINES_MAX: usize = 5000;
 /// Lines that Page Up and Page Down move by.
 const PAGE: isize = 20;
 const HELP: &str = "\
-1 2 3, Tab   show nodes, services or tasks
+1 to 4, Tab  show nodes, services, tasks or routes
 ↑ ↓, j k     choose a row; also Page Up, Page Down, Home and End
 Enter, Esc   show the tasks of a row, and go back
 l            follow the log
@@ -31,6 +31,7 @@ pub(super) enum Tab {
     #[default]
     Services,
     Tasks,
+    Routes,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -49,7 +50,7 @@ pub(super) enum Effect {
     Quit,
     /// With the path of a service or task in the API.
     Logs(String),
-    /// With the id of a service or task.
+    /// With the id of a service or task, or a URL.
     Why(String),
     /// With the id of a task.
     Shell(String),
@@ -120,6 +121,7 @@ impl View {
         let mut rows = match self.tab {
             Tab::Nodes => swarm.node_rows(),
             Tab::Services => swarm.service_rows(),
+            Tab::Routes => swarm.route_rows(),
             Tab::Tasks => swarm.task_rows(self.within.as_ref().map(|(row, _)| row.id.as_str())),
         };
         let amount = |row: &Row| self.amounts.get(&(self.tab, row.name.clone())).copied().unwrap_or(-1.0);
@@ -149,12 +151,13 @@ impl View {
     }
 
     fn command(&mut self, key: KeyCode, swarm: &Swarm) -> Option<Effect> {
-        let tabs = [Tab::Nodes, Tab::Services, Tab::Tasks];
+        let tabs = [Tab::Nodes, Tab::Services, Tab::Tasks, Tab::Routes];
+        let count = if swarm.routes.is_empty() { 3 } else { 4 };
         match key {
             KeyCode::Char('q') => return Some(Effect::Quit),
-            KeyCode::Char(digit @ '1'..='3') => self.show(tabs[digit as usize - '1' as usize]),
-            KeyCode::Tab | KeyCode::Right => self.show(tabs[(self.tab as usize + 1) % 3]),
-            KeyCode::BackTab | KeyCode::Left => self.show(tabs[(self.tab as usize + 2) % 3]),
+            KeyCode::Char(digit @ '1'..='4') => self.show(tabs[digit as usize - '1' as usize]),
+            KeyCode::Tab | KeyCode::Right => self.show(tabs[(self.tab as usize + 1) % count]),
+            KeyCode::BackTab | KeyCode::Left => self.show(tabs[(self.tab as usize + count - 1) % count]),
             KeyCode::Char('c') => self.sort(Order::Cpu, swarm),
             KeyCode::Char('m') => self.sort(Order::Memory, swarm),
             KeyCode::Char('n') => self.sort(Order::Network, swarm),
@@ -198,6 +201,7 @@ impl View {
             (KeyCode::Char('l' | 's' | 'w'), Tab::Nodes) => {
                 self.notice = "Press Enter and choose a task first.".into()
             }
+            (KeyCode::Char('l' | 's'), Tab::Routes) => self.notice = "Choose a service or task first.".into(),
             (KeyCode::Char('w') | KeyCode::Enter, _) => {
                 self.text =
                     Some(Text { title: format!("Why {}", row.name), first: Some(0), ..Text::default() });

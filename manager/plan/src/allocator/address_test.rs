@@ -48,6 +48,7 @@ impl World {
             join_tokens: JoinTokens::default(),
             epoch: 0,
             unlock_key: UnlockKey::default(),
+            http_keys: None,
             format: 0,
         };
         let mut world = Self { store: Store::default(), now: Timestamp::from_nanos(1 << 60), wake_at: None };
@@ -125,6 +126,7 @@ impl World {
             job: None,
             runs: None,
             pre_start: None,
+            paused_routes: Vec::new(),
             rebalance: Vec::new(),
             registry_login: Content::default(),
             endpoint: ServiceEndpoint::default(),

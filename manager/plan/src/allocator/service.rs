@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_model::{Change, EndpointMode, NetworkId, Object, PortMode, Service, ServiceEndpoint};
+use skep_model::{Change, EndpointMode, NetworkId, Object, Service, ServiceEndpoint};
 use skep_store::View;
 
 use super::addresses::Addresses;
@@ -39,7 +39,7 @@ fn networks(service: &Service, ingress: Option<NetworkId>) -> impl Iterator<Item
         EndpointMode::Vip => service.spec.task.networks.as_slice(),
         EndpointMode::Dnsrr => &[],
     };
-    let is_published = service.spec.endpoint.ports.iter().any(|port| port.mode == PortMode::Ingress);
+    let is_published = service.spec.endpoint.ingress_ports().next().is_some() || service.spec.is_proxied();
     let own = attachments.iter().filter_map(|attachment| attachment.target.id());
     own.chain(ingress.filter(|_| is_published))
 }

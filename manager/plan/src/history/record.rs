@@ -103,6 +103,7 @@ pub(super) fn service_changes(view: &View, name: &str, now: Timestamp) -> Vec<Ch
     let was_changed = |name: &str| last.service(name).is_some_and(|it| it.watched);
     let joined = Some(last).filter(|last| {
         last.cause == cause
+            && last.outcome != RevisionOutcome::Succeeded
             && now.since(last.at) < limits::REVISION_JOINED_WITHIN
             && !names.iter().any(|name| was_changed(name))
     });

@@ -27,10 +27,16 @@ pub struct RolledBack {
 /// The revision before this one to which a rollback returns: the last that has succeeded, or else the last that has not
 /// failed. What a failed deployment has left behind is none.
 pub fn last_good<'v>(view: &'v View, name: &str, before: u64) -> Option<&'v Arc<StackRecord>> {
+    let follows_failure = |record: &StackRecord| {
+        let whole =
+            view.stack_records(name).rfind(|it| it.cause.is_whole() && it.revision <= record.revision);
+        whole.is_some_and(|it| it.outcome == RevisionOutcome::Failed)
+    };
     let earlier = || {
         view.stack_records(name)
             .rev()
             .filter(|it| it.revision < before && it.cause != RevisionCause::ServiceRollback)
+            .filter(|it| !follows_failure(it))
     };
     let with = |outcomes: &[RevisionOutcome]| {
         earlier().find(|it| outcomes.contains(&it.outcome) && !it.services.is_empty())
@@ -56,7 +62,16 @@ pub fn roll_back(view: &View, target: &StackRecord, new: NewRevision) -> Result<
     for recorded in &target.services {
         way.service(recorded, &networks).map_err(|error| format!("service {}: {error}", recorded.name))?;
     }
-    let Rollback { mut scratch, warnings, .. } = way;
+    let Rollback { mut scratch, mut warnings, .. } = way;
+    if matches!(target.outcome, RevisionOutcome::Failed | RevisionOutcome::RolledBack) {
+        warnings.insert(
+            0,
+            format!(
+                "revision {} has failed, and a rollback runs no pre_start steps: {}",
+                target.revision, target.error
+            ),
+        );
+    }
     let after = scratch.view();
     if let Some(taken) =
         after.stack_services(name).into_iter().find_map(|it| taken_port(&after, Some(it.id), &it.spec))

@@ -47,8 +47,8 @@ pub fn stack_state(view: &View, name: &str) -> StackState {
     };
     let of_whole =
         |it: &Service| whole.and_then(|record| record.service(&it.spec.name)).is_some_and(|it| it.watched);
-    let (old, new) =
-        (names(&|it| of_whole(it) && went_back(it)), names(&|it| of_whole(it) && !went_back(it)));
+    let is_back = |it: &Service| it.update.as_ref().is_some_and(|update| update.state.is_rollback());
+    let (old, new) = (names(&|it| of_whole(it) && is_back(it)), names(&|it| of_whole(it) && !is_back(it)));
     let failure = |revision: u64, error: &str| format!("revision {revision} failed: {error}");
     match (last.outcome, last.cause) {
         _ if !old.is_empty() && !new.is_empty() => {

@@ -147,6 +147,7 @@ pub(crate) fn service(id: ServiceId, spec_version: u64, spec: Arc<ServiceSpec>) 
         job: None,
         runs: None,
         pre_start: None,
+        paused_routes: Vec::new(),
         rebalance: Vec::new(),
         registry_login: Content::default(),
         endpoint: ServiceEndpoint::default(),

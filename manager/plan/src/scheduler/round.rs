@@ -210,12 +210,12 @@ pub(super) fn volumes_of(view: &View, task: &Task) -> Vec<String> {
 fn networks_of(view: &View, spec: &ServiceSpec) -> Vec<NetworkId> {
     let attachments = spec.task.networks.iter();
     let mut wanted: Vec<NetworkId> = attachments.filter_map(|attachment| attachment.target.id()).collect();
-    // Traffic for published ports reaches a task at its address on the ingress network. A task without any
+    // Traffic for published ports and routes reaches a task at its address on the ingress network. A task without any
     // network also gets an address there while there are plenty, to reach the outside. With network mode
     // host or none, no address is needed.
     if let Some(ingress) = view.ingress()
         && spec.task.network_mode == NetworkMode::Swarm
-        && (wanted.is_empty() || !spec.endpoint.ports.is_empty())
+        && (wanted.is_empty() || spec.uses_ingress())
     {
         wanted.push(ingress.id);
     }

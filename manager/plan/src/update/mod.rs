@@ -8,12 +8,14 @@
 //! are stored, in `Service.update`. If too many tasks fail, the update pauses or the previous spec comes back
 //! (`verdict.rs`).
 //!
-//! An old task stays for as long as the new one may still prove useless (`overlap.rs`).
+//! An old task stays for as long as the new one may still prove useless (`overlap.rs`). With a canary, only a few slots get a new
+//! task, beside their old one, until it is promoted (`canary.rs`).
 //!
 //! A task that is restarted or moved keeps its spec while its slot waits for its turn, or while the update is
 //! paused. A service without an update costs only a look at the spec versions that its tasks have. While an
 //! update runs, each of its tasks is looked at.
 
+mod canary;
 mod fallback;
 mod overlap;
 mod planner;
@@ -23,6 +25,7 @@ mod staleness;
 mod step;
 mod verdict;
 
+pub use canary::judge_canary;
 pub use fallback::fallback;
 pub use planner::Updater;
 pub use staleness::Staleness;

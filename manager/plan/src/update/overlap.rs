@@ -13,8 +13,10 @@ use crate::scheduler::{has_run, unmet};
 pub(super) struct Overlap {
     /// How long a new task must run beside it. A program that crashes at its start is also running for a moment.
     pub(super) proof: Duration,
-    /// Whether old tasks are restarted as if there were no update, because the new spec waits for another service.
+    /// Whether old tasks are restarted as if there were no update, because the new spec waits for another service or is on trial.
     pub(super) heals: bool,
+    /// Whether the new tasks are canaries, which take no old task's place.
+    pub(super) is_trial: bool,
     /// When this leader took over. Nobody may have heard of a crash before that.
     pub(super) leading_since: Timestamp,
 }
@@ -37,10 +39,13 @@ impl Overlap {
             let staleness = Staleness::new(view, service);
             view.service_tasks(service.id).any(|task| has_run(task) && staleness.is_stale(task))
         };
+        let is_trial = service.is_on_trial();
         Self {
             proof,
             leading_since,
-            heals: unmet(view, service.id, service.spec_version, &service.spec).is_some() && has_served(),
+            is_trial,
+            heals: is_trial
+                || (unmet(view, service.id, service.spec_version, &service.spec).is_some() && has_served()),
         }
     }
 }

@@ -127,6 +127,9 @@ impl<'a> Slot<'a> {
 
     /// Whether a new task has shown that it serves, or is all that the slot has.
     fn is_served(&self, now: Timestamp, overlap: Overlap, plan: &mut Plan) -> bool {
+        if overlap.is_trial && !self.stale.is_empty() {
+            return false;
+        }
         let Some(since) = self.fresh.iter().filter(|task| runs(task)).map(|task| task.status.at).min() else {
             return false;
         };

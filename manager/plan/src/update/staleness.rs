@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use skep_model::{EndpointSpec, Service, ServiceSpec, Task, TaskSpec, UpdateState};
+use skep_model::{Service, ServiceSpec, Task, TaskSpec, UpdateState};
 use skep_store::View;
 
 use crate::node_matcher::NodeMatcher;
@@ -93,7 +93,6 @@ fn compare(old: &ServiceSpec, new: &ServiceSpec) -> Difference {
         log_driver,
         force_update,
     } = &old.task;
-    let publishes = |endpoint: &EndpointSpec| !endpoint.ports.is_empty();
     let same = *container == new.task.container
         && *resources == new.task.resources
         && *restart == new.task.restart
@@ -102,8 +101,9 @@ fn compare(old: &ServiceSpec, new: &ServiceSpec) -> Difference {
         && *network_of == new.task.network_of
         && *log_driver == new.task.log_driver
         && *force_update == new.task.force_update
-        // A task gets its address on the ingress network only when it is created.
-        && publishes(&old.endpoint) == publishes(&new.endpoint)
+        // A task gets its address on the ingress network only when it is created, and its port is found when it starts.
+        && old.uses_ingress() == new.uses_ingress()
+        && old.needs_http_port() == new.needs_http_port()
         && old.endpoint.host_ports().eq(new.endpoint.host_ports());
     match (same, *placement == new.task.placement) {
         (false, _) => Difference::Task,

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    Change, Service, ServiceMode, Task, TaskState, Timestamp, UpdateConfig, UpdateOrder, UpdateState,
-    UpdateStatus,
+    CanaryState, Change, FailureAction, Service, ServiceMode, Task, TaskState, Timestamp, UpdateConfig,
+    UpdateOrder, UpdateState, UpdateStatus,
 };
 use skep_store::View;
 
@@ -13,7 +13,7 @@ use super::overlap::Overlap;
 use super::slot::{Readiness, Replacer, Slot, Urgency, slots};
 use super::slot_result::SlotResult;
 use super::staleness::{Staleness, is_possible};
-use super::verdict;
+use super::{canary, verdict};
 use crate::new_task::{dismiss, replacement};
 use crate::obstacles::missing;
 use crate::reconciler::Plan;
@@ -48,6 +48,11 @@ pub(super) fn plan_service(
     });
     if status.slots == 0 {
         status.slots = u32::try_from(stale).unwrap_or(u32::MAX);
+    }
+    if service.update.is_none() && canary::is_called_for(view, service, &slots) {
+        // The next round sees the trial.
+        let update = Some(Box::new(status.with_canary(CanaryState::Trying, "the canary is starting".into())));
+        return plan.group([Change::Update(Service { update, ..service.clone() }.into())]);
     }
     let config = config_of(service, status.state);
     let results = results(view, service, (&staleness, &slots), watch_time(&config));
@@ -184,7 +189,7 @@ fn go_on(view: &View, now: Timestamp, service: &Service, rollout: &Rollout<'_, '
     }
     due.sort_by_key(|(urgency, _)| *urgency);
     let at_once = due.iter().filter(|(urgency, _)| *urgency == Urgency::Now && !overlap.heals).count();
-    for (_, slot) in due.into_iter().take(at_once.saturating_add(workers)) {
+    for (_, slot) in due.into_iter().take(at_once.saturating_add(workers).min(canary::room(service, slots))) {
         slot.replace(&by, plan);
     }
 }
@@ -198,7 +203,10 @@ fn most_at_once(config: &UpdateConfig) -> usize {
 }
 
 fn config_of(service: &Service, state: UpdateState) -> UpdateConfig {
-    let update = service.spec.update.unwrap_or_default();
+    let mut update = service.spec.update.unwrap_or_default();
+    if service.is_on_trial() {
+        update.failure_action = FailureAction::Rollback;
+    }
     // A service that must not go down for an update must not for the way back either.
     let rollback =
         || service.spec.rollback.unwrap_or(UpdateConfig { order: update.order, ..UpdateConfig::default() });
@@ -255,6 +263,9 @@ fn conclude(
         false => (UpdateState::Completed, "update completed"),
     };
     (status.state, status.held) = (state, false);
-    status.message = message.into();
+    status.message = match status.canary {
+        CanaryState::Promoted => format!("{message}; {}", status.message),
+        _ => message.into(),
+    };
     status.completed_at = Some(now);
 }

@@ -1,7 +1,8 @@
 //! Decides what to do when tasks fail during an update.
 
 use skep_model::{
-    Change, FailureAction, Service, Task, Timestamp, UpdateConfig, UpdateFailure, UpdateState, UpdateStatus,
+    CanaryState, Change, FailureAction, Service, Task, Timestamp, UpdateConfig, UpdateFailure, UpdateState,
+    UpdateStatus,
 };
 
 use skep_store::View;
@@ -20,6 +21,9 @@ pub(super) fn tally(
     if let Some(steps) = service.failed_steps().filter(|steps| steps.holds_tasks) {
         status.first_failure.clone_from(&steps.failure);
         return Some(format!("because {steps}"));
+    }
+    if status.canary == CanaryState::Failed {
+        return Some(format!("because {}", status.message));
     }
     let failed = results.iter().filter_map(|result| result.failure);
     let first = failed.clone().min_by_key(|task| (task.status.at, task.id))?;

@@ -46,6 +46,7 @@ impl World {
             join_tokens: JoinTokens::default(),
             epoch: 0,
             unlock_key: skep_model::UnlockKey::default(),
+            http_keys: None,
             format: Cluster::FORMAT_RELEASES,
         };
         // Large enough for many tasks, as in a real swarm.

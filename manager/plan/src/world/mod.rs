@@ -2,6 +2,7 @@
 //! or a clock.
 
 mod address_test;
+mod canary_test;
 mod deploy_test;
 mod fixture;
 mod global_test;

@@ -56,7 +56,10 @@ pub(super) fn attached_audience(attachment: &Attachment) -> Audience {
 /// The nodes that are told about the service.
 pub(super) fn audience(service: &Service) -> Audience {
     let networks = service.spec.task.networks.iter().filter_map(|attachment| attachment.target.id());
-    Audience { networks: networks.collect(), everybody: ingress_ports(service).next().is_some() }
+    Audience {
+        networks: networks.collect(),
+        everybody: ingress_ports(service).next().is_some() || service.spec.is_proxied(),
+    }
 }
 
 /// The UDP port of the tunnel; 0 means the default.

@@ -54,6 +54,7 @@ fn cluster() -> Cluster {
         join_tokens: JoinTokens::default(),
         epoch: 0,
         unlock_key: UnlockKey::default(),
+        http_keys: None,
         format: 0,
     }
 }
@@ -84,6 +85,7 @@ pub(super) fn service(id: u128, networks: &[u128], port: u16) -> Service {
         job: None,
         runs: None,
         pre_start: None,
+        paused_routes: Vec::new(),
         rebalance: Vec::new(),
         registry_login: Content::default(),
         endpoint: ServiceEndpoint { ports, ..ServiceEndpoint::default() },

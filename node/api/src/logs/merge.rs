@@ -26,7 +26,8 @@ pub(crate) struct Source {
 
 impl Source {
     pub(crate) fn new(attributes: impl Into<Arc<str>>, lines: LogStream) -> Self {
-        Self { attributes: attributes.into(), lines, head: None, open: Vec::new() }
+        // After its end, it is asked again for each line that lacks its line end.
+        Self { attributes: attributes.into(), lines: lines.fuse().boxed(), head: None, open: Vec::new() }
     }
 
     /// The next line. With `whole`, pieces of a line are collected until it ends or is very long.

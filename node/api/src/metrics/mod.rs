@@ -4,6 +4,7 @@
 
 mod node;
 mod releases;
+mod routes;
 mod server;
 mod sheet;
 mod swarm;

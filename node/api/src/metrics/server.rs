@@ -15,7 +15,7 @@ use tokio::sync::Mutex;
 use tokio_stream::wrappers::TcpListenerStream;
 
 use super::sheet::Sheet;
-use super::{node, swarm};
+use super::{node, routes, swarm};
 use crate::host::Host;
 use crate::majority::is_led;
 
@@ -69,7 +69,7 @@ async fn connection(
             (&Method::GET | &Method::HEAD, "/metrics") => {
                 let led = is_led(host, env).await;
                 let _turn = turn.lock().await;
-                answer(host, led).await
+                answer(host, env, led).await
             }
             _ => Ok((StatusCode::NOT_FOUND, "This port has only /metrics.\n").into_response()),
         }
@@ -77,10 +77,11 @@ async fn connection(
     http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service).await
 }
 
-async fn answer(host: &dyn Host, led: bool) -> Result<Response, std::fmt::Error> {
+async fn answer(host: &dyn Host, env: &Env, led: bool) -> Result<Response, std::fmt::Error> {
     let mut sheet = Sheet::default();
     node::daemon(&mut sheet, host);
     node::usage(&mut sheet, &host.reading().await);
-    swarm::all(&mut sheet, host, led);
+    routes::requests(&mut sheet, &host.route_traffic());
+    swarm::all(&mut sheet, host, led, env.now());
     Ok(([(header::CONTENT_TYPE, OPEN_METRICS)], sheet.text()?).into_response())
 }

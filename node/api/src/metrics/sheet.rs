@@ -9,6 +9,7 @@ use prometheus_client::registry::Registry;
 
 type Text = &'static str;
 pub(super) type Labels = Vec<(Text, String)>;
+type Buckets = Vec<(f64, u64)>;
 
 /// Metrics with their names and descriptions.
 #[derive(Debug, Default)]
@@ -21,6 +22,7 @@ pub(super) enum Values {
     Counters(Vec<(Labels, f64)>),
     /// The sum, and each bucket's upper bound with its own count.
     Histogram(f64, Vec<(f64, u64)>),
+    Histograms(Vec<(Labels, f64, Buckets)>),
 }
 
 impl Sheet {
@@ -65,6 +67,13 @@ impl Collector for Sheet {
                 all.iter().try_for_each(|(labels, value)| match labels.is_empty() {
                     true => out.encode_counter::<NoLabelSet, _, f64>(value, None),
                     false => out.encode_family(labels)?.encode_counter::<NoLabelSet, _, f64>(value, None),
+                })
+            }
+            Values::Histograms(all) => {
+                let mut out = out.encode_descriptor(name, help, None, MetricType::Histogram)?;
+                all.iter().try_for_each(|(labels, sum, buckets)| {
+                    let count = buckets.iter().map(|(_, count)| count).sum();
+                    out.encode_family(labels)?.encode_histogram::<NoLabelSet>(*sum, count, buckets, None)
                 })
             }
             Values::Histogram(sum, buckets) => {

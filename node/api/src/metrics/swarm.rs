@@ -9,7 +9,7 @@ use crate::host::{Host, SwarmState};
 use crate::overview::counts;
 
 /// `led` says whether a leader with a majority answers.
-pub(super) fn all(sheet: &mut Sheet, host: &dyn Host, led: bool) {
+pub(super) fn all(sheet: &mut Sheet, host: &dyn Host, led: bool, now: skep_model::Timestamp) {
     let member = if let SwarmState::Member(member) = host.swarm() { Some(member) } else { None };
     let view = member.as_ref().and_then(|member| Some(member.control.as_ref()?.view()));
     let leads = led && member.is_some_and(|member| member.leader == Some(member.node));
@@ -20,6 +20,7 @@ pub(super) fn all(sheet: &mut Sheet, host: &dyn Host, led: bool) {
     objects(sheet, &view);
     services(sheet, &view);
     super::releases::all(sheet, &view);
+    super::routes::states(sheet, &view, now);
     let Some((state, delays)) = host.manager_figures() else { return };
     raft(sheet, &view, &state);
     if let Some(Delays { sum, counts }) = delays {

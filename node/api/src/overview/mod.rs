@@ -6,6 +6,7 @@
 //! | `rows.rs`          | nodes, services and tasks in short |
 //! | `sent.rs`          | what a client does not know yet |
 //! | `live_usage.rs`    | asks the nodes what they use |
+//! | `live_routes.rs`   | asks the leader for the requests of routes |
 //! | `resources.rs`     | secrets, configs, networks and volumes, with their users |
 //! | `releases.rs`      | the settings and releases of services |
 //! | `event_stream.rs`  | `GET /overview/events`, which merges the next two |
@@ -14,6 +15,7 @@
 
 mod daemon_events;
 mod event_stream;
+mod live_routes;
 mod live_usage;
 mod releases;
 mod resources;

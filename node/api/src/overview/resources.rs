@@ -47,7 +47,7 @@ fn users<K: Ord>(
 }
 
 fn contents<I: ContentKind + Ord>(view: &View) -> Vec<ContentOverview> {
-    let mut users = users(view, |_, spec| I::references(spec).iter().filter_map(|it| it.id).collect());
+    let mut users = users(view, |_, spec| I::references(spec).filter_map(|it| it.id).collect());
     let all = I::all(view).map(|object| ContentOverview {
         name: object.spec.name.clone(),
         stack: object.spec.labels.get(STACK_LABEL).cloned().unwrap_or_default(),

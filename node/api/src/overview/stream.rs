@@ -9,6 +9,7 @@ use skep_model::NodeId;
 use skep_rest::Overview;
 use skep_runtime::{Latest, Task};
 
+use super::live_routes::LiveRoutes;
 use super::live_usage::LiveUsage;
 use super::sent::Sent;
 use crate::api::Api;
@@ -29,6 +30,7 @@ struct Watcher {
     own: NodeId,
     sent: Sent,
     usage: Option<LiveUsage>,
+    routes: Option<LiveRoutes>,
     took: Duration,
     led: Latest<bool>,
     _checking: Task<()>,
@@ -39,10 +41,11 @@ struct Watcher {
 pub(crate) async fn follow(State(api): State<Api>, params: Params) -> Result<Response, Refusal> {
     let (own, stop) = (api.managing()?.node, api.shutdown.clone().cancelled_owned());
     let usage = params.flag("usage").then(LiveUsage::default);
+    let routes = usage.as_ref().map(|_| LiveRoutes::start(&api));
     let led = Latest::new(true);
     let _checking = api.env.spawn("leader check", check_leader(api.clone(), led.clone()));
     let mut watcher =
-        Watcher { api, own, sent: Sent::default(), usage, took: Duration::ZERO, led, _checking };
+        Watcher { api, own, sent: Sent::default(), usage, routes, took: Duration::ZERO, led, _checking };
     let lines = stream::iter(watcher.changes()).chain(stream::unfold(watcher, Watcher::next));
     Ok(streamed("application/json", lines.take_until(stop).map(|line| json_line(&line))))
 }
@@ -76,6 +79,7 @@ impl Watcher {
         let mut changes =
             self.sent.changes(&view, managing.leader.filter(|_| self.led.get()), self.api.env.now());
         changes.usage = self.usage.as_mut().map(|usage| usage.changes(&self.api, &view)).unwrap_or_default();
+        changes.routes = self.routes.as_mut().map(LiveRoutes::changes).unwrap_or_default();
         self.took = self.api.env.uptime().saturating_sub(began);
         Some(changes)
     }

@@ -47,6 +47,9 @@ const KEYS: &[(&str, &str)] = &[
     ("update_config", "deploy.update_config"),
     ("rollback_config", "deploy.rollback_config"),
     ("schedule", "x-skep.schedule"),
+    ("routes", "x-skep.http"),
+    ("canary.period", "x-skep.canary.for"),
+    ("canary", "x-skep.canary"),
 ];
 /// Settings for which 0 is not the same as nothing.
 const ZERO_MATTERS: [&str; 4] = ["parallelism", "restart_policy.delay", "stop_grace_period", "catch_up"];
@@ -112,6 +115,9 @@ fn by_rule(field: &str, value: &Value) -> Option<Vec<Setting>> {
             (text(&it["Target"]).into(), aliases.unwrap_or_else(|| "attached".into()))
         }),
         "ports" => each(&port),
+        "x-skep.http" => items.iter().flat_map(route).collect(),
+        "x-skep.canary.share" => vec![setting(field, "", format!("{}%", value.as_f64()?))],
+        "x-skep.canary.for" => vec![setting(field, "", units::number("timeout", value))],
         "depends_on" => each(&|it| {
             let optional = if it["Required"] == false { ", optional" } else { "" };
             (text(&it["Service"]).into(), format!("{}{optional}", text(&it["Condition"])))
@@ -181,6 +187,38 @@ fn mount(mount: &Value) -> Vec<Setting> {
     let driver =
         driver.map(|value| Setting { sensitive: true, ..setting("volumes.driver_opts", target, value) });
     [setting("volumes", target, parts.join(", "))].into_iter().chain(driver).collect()
+}
+
+/// A route is one setting. The headers of its requests are another, since they may carry a token.
+fn route(route: &Value) -> Vec<Setting> {
+    let (url, mut parts, mut headers) = (text(&route["URL"]), Vec::new(), None);
+    let pairs = |value: &Value| {
+        let pairs =
+            value.as_object().into_iter().flatten().map(|(name, value)| format!("{name}={}", text(value)));
+        pairs.collect::<Vec<_>>().join(" ")
+    };
+    for (name, value) in route
+        .as_object()
+        .into_iter()
+        .flatten()
+        .filter(|(name, value)| *name != "URL" && !is_unset(value, name))
+    {
+        let key = units::key(name);
+        match key.as_str() {
+            "request_headers" => {
+                headers = Some(Setting {
+                    sensitive: true,
+                    ..setting("x-skep.http.request_headers", url, pairs(value))
+                })
+            }
+            "response_headers" => parts.push(format!("{key}: {}", pairs(value))),
+            "basic_auth" | "certificate" => parts.push(format!("{key}: {}", content(value, "Secret").1)),
+            "max_body" => parts.push(format!("{key}: {}", units::number("memory", value))),
+            _ => parts.push(format!("{key}: {}", shown(&key, value))),
+        }
+    }
+    let value = if parts.is_empty() { "served".to_owned() } else { parts.join(", ") };
+    [setting("x-skep.http", url, value)].into_iter().chain(headers).collect()
 }
 
 fn content(reference: &Value, kind: &str) -> (String, String) {

@@ -114,7 +114,7 @@ fn named<'a>(mut spec: ServiceSpec, name: impl Fn(NetworkId) -> Option<&'a Strin
             attachment.target = NetworkTarget::Name(name.clone());
         }
     }
-    spec.task.container.secrets.iter_mut().for_each(|secret| secret.id = None);
+    spec.secrets_mut().for_each(|secret| secret.id = None);
     spec.task.container.configs.iter_mut().for_each(|config| config.id = None);
     spec
 }

@@ -24,6 +24,7 @@ mod network_members;
 pub(crate) mod node;
 pub(crate) mod pause;
 pub(crate) mod port;
+pub(crate) mod route;
 pub(crate) mod service;
 pub(crate) mod service_change;
 pub(crate) mod service_rebalance;

@@ -4,7 +4,8 @@ use axum::Json;
 use axum::extract::{Path, State};
 use skep_manager::{RevisionRequest, StackRequest, current_revision, stack_state};
 use skep_rest::{
-    ContentsDeployed, StackDeploy, StackDeployed, StackInspect, StackPlan, StackRemoved, StackSummary,
+    ContentsDeployed, PlanStep, SettingChange, StackDeploy, StackDeployed, StackInspect, StackPlan,
+    StackRemoved, StackSummary,
 };
 use skep_store::View;
 
@@ -70,6 +71,7 @@ pub(crate) async fn plan(
     {
         step.notes.push("It is not in the file; pruning would remove it.".into());
     }
+    steps.extend(policy_step(&before, &after, &name));
     let changed = |name: &String| {
         Some((name.clone(), differences(&before.service_named(name)?.spec, &after.service_named(name)?.spec)))
     };
@@ -81,6 +83,36 @@ pub(crate) async fn plan(
         steps,
         result: deployed(done, warnings),
     }))
+}
+
+/// The change of the `x-skep` at the top of the file.
+fn policy_step(before: &View, after: &View, name: &str) -> Option<PlanStep> {
+    let [old, new] = [before.stack_named(name)?, after.stack_named(name)?].map(|stack| {
+        let policy = stack.spec.release.unwrap_or_default();
+        [
+            Some(if policy.rolls_back { "rollback" } else { "pause" }.to_owned()),
+            policy.timeout.map(|limit| format!("{limit:?}")),
+        ]
+    });
+    let pairs = ["x-skep.on_failure", "x-skep.timeout"]
+        .into_iter()
+        .zip(old.into_iter().zip(new))
+        .filter(|(_, (old, new))| old != new);
+    let changes: Vec<_> = pairs
+        .map(|(field, (before, after))| SettingChange {
+            field: field.into(),
+            before,
+            after,
+            ..SettingChange::default()
+        })
+        .collect();
+    (!changes.is_empty()).then(|| PlanStep {
+        action: "update".into(),
+        kind: "stack".into(),
+        name: name.into(),
+        changes,
+        ..PlanStep::default()
+    })
 }
 
 fn model(request: StackDeploy, name: &str) -> Result<StackRequest, Refusal> {

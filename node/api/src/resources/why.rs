@@ -1,4 +1,4 @@
-//! Explains the state of tasks, services and stacks. Docker has no such call.
+//! Explains the state of tasks, services, stacks and routes. Docker has no such call.
 
 use axum::Json;
 use axum::extract::{Path, State};
@@ -6,10 +6,12 @@ use skep_rest::Why;
 
 use crate::api::Api;
 use crate::refusal::Refusal;
-use crate::why::explain;
+use crate::why::{explain, explain_url};
 
 /// `GET /why/{name}`.
 pub(crate) async fn why(State(api): State<Api>, Path(reference): Path<String>) -> Result<Json<Why>, Refusal> {
     let view = api.reading().await?.view();
-    Ok(Json(explain(&view, &reference, api.env.now())?))
+    let explained = explain(&view, &reference, api.env.now());
+    let of_url = if explained.is_err() { explain_url(&api, &view, &reference).await } else { None };
+    Ok(Json(of_url.unwrap_or(explained)?))
 }

@@ -1,8 +1,10 @@
 //! What the fake node measures: always one byte of memory.
 
+use std::collections::BTreeMap;
+
 use async_trait::async_trait;
 use skep_manager::{Delays, RaftMetrics};
-use skep_model::CallPiece;
+use skep_model::{CallPiece, ProxyStatus, Traffic};
 use skep_rest::{Load, UsageHistory};
 use skep_runtime::Duplex;
 use skep_usage::{Counters, Reading, Subject, Window};
@@ -23,6 +25,14 @@ impl Monitoring for FakeHost {
     }
 
     fn manager_figures(&self) -> Option<(RaftMetrics, Option<Delays>)> {
+        None
+    }
+
+    fn route_traffic(&self) -> BTreeMap<String, Traffic> {
+        BTreeMap::new()
+    }
+
+    async fn proxy_status(&self) -> Option<ProxyStatus> {
         None
     }
 

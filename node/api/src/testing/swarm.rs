@@ -87,6 +87,7 @@ fn cluster() -> Cluster {
         join_tokens: JoinTokens { worker: "SWMTKN-w".into(), manager: "SWMTKN-m".into() },
         epoch: 0,
         unlock_key: UnlockKey::default(),
+        http_keys: None,
         format: 0,
     }
 }

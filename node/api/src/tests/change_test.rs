@@ -100,7 +100,10 @@ async fn stacks_are_deployed_shown_and_removed() {
     assert_eq!((&again["Revision"], &again["Unchanged"][0]), (&1.into(), &"app_web".into()));
     bench.ask("PUT", "/stacks/app", body.replace("web:1", "web:2")).await;
     let listed = bench.get("/stacks").await.json();
-    assert_eq!(listed, serde_json::json!([{ "Name": "app", "Services": 1, "Revision": 2, "Status": "deployed" }]));
+    assert_eq!(
+        listed,
+        serde_json::json!([{ "Name": "app", "Services": 1, "Revision": 2, "Status": "deployed" }])
+    );
     let shown = bench.get("/stacks/app").await.json();
     assert_eq!((&shown["Name"], &shown["Previous"][0]["Revision"]), (&"app".into(), &1.into()));
     assert_eq!(shown["Spec"]["Services"][0]["TaskTemplate"]["ContainerSpec"]["Image"], "web:2");

@@ -5,6 +5,7 @@ mod crashes;
 mod explain;
 mod history;
 mod job;
+mod route;
 mod service;
 mod spec_change;
 mod stack;
@@ -13,6 +14,7 @@ mod volumes;
 
 pub(crate) use crashes::{crashes, failure};
 pub(crate) use explain::explain;
+pub(crate) use route::explain_url;
 pub(crate) use service::state_of;
 pub(crate) use spec_change::{changes, differences};
 pub(crate) use volumes::left_behind;

@@ -147,6 +147,9 @@ fn judged(
     let what = if service.spec.mode.is_job() { "tasks are complete" } else { "tasks run" };
     let count = format!("{done} of {wanted} {what}");
     if let Some(update) = service.update.as_deref().filter(|update| update.state != UpdateState::Completed) {
+        if update.is_trial() && !(update.held && update.canary == skep_model::CanaryState::Trying) {
+            return (if update.held { "paused" } else { "updating" }, format!("{count}; {}", update.message));
+        }
         if update.held {
             return ("paused", format!("{count}; a user has paused the update"));
         }

@@ -45,6 +45,16 @@ pub(crate) fn changes(before: &skep_model::ServiceSpec, after: &skep_model::Serv
 fn without_passwords(spec: &skep_model::ServiceSpec) -> skep_model::ServiceSpec {
     let mut spec = spec.clone();
     spec.task.container.environment.clear();
+    let container = &mut spec.task.container;
+    let of_hooks =
+        container.post_start.iter_mut().chain(&mut container.pre_stop).map(|hook| &mut hook.environment);
+    for variable in of_hooks.chain(spec.pre_start.iter_mut().map(|step| &mut step.environment)).flatten() {
+        variable.truncate(variable.find('=').unwrap_or(variable.len()));
+    }
+    spec.routes
+        .iter_mut()
+        .flat_map(|route| route.request_headers.values_mut())
+        .for_each(|value| *value = "********".into());
     for mount in &mut spec.task.container.mounts {
         if let MountKind::Volume(volume) = &mut mount.kind {
             volume.options.values_mut().for_each(|option| *option = "********".into());

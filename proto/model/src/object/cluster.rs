@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::{CertIssuer, ClusterId, ClusterSpec, Meta, limits};
+use crate::{CertIssuer, ClusterId, ClusterSpec, HttpKeys, Meta, limits};
 
 /// One swarm.
 #[derive(Clone, Debug, PartialEq)]
@@ -30,6 +30,7 @@ pub struct Cluster {
     /// The newest data format that every manager can read. Changes that need a newer one are refused. 0 is
     /// the format of the first release.
     pub format: u32,
+    pub http_keys: Option<Box<HttpKeys>>,
 }
 
 /// An unlock key in the form that users see, `SWMKEY-1-...`; empty if there is none. Secret.
@@ -47,7 +48,7 @@ impl Cluster {
     /// The first format with records of volumes, and in which a write says what it has read.
     pub const FORMAT_VOLUMES: u32 = 4;
 
-    /// The first format with the history of stacks, schedules and `pre_start` steps.
+    /// The first format with the history of stacks, schedules, `pre_start` steps and routes.
     pub const FORMAT_RELEASES: u32 = 6;
 
     /// Whether all managers know [`crate::Volume`] and [`crate::NodeStatus::given_up`].

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use crate::{
-    Attachment, AttachmentId, Cluster, ClusterId, Config, ConfigId, Meta, Network, NetworkId, Node, NodeId,
-    Secret, SecretId, Service, ServiceId, ServiceRevision, Stack, StackId, StackRecord, Task, TaskId,
-    TaskRecord, Volume, VolumeId,
+    Attachment, AttachmentId, Certificate, CertificateId, Cluster, ClusterId, Config, ConfigId, Meta,
+    Network, NetworkId, Node, NodeId, Secret, SecretId, Service, ServiceId, ServiceRevision, Stack, StackId,
+    StackRecord, Task, TaskId, TaskRecord, Volume, VolumeId,
 };
 
 macro_rules! objects {
@@ -99,4 +99,5 @@ objects! {
     TaskRecord(TaskRecord, TaskId, |object: &TaskRecord| object.id, "task record"),
     Volume(Volume, VolumeId, |object: &Volume| object.id, "volume"),
     StackRecord(StackRecord, (StackId, u64), |object: &StackRecord| (object.stack, object.revision), "stack revision"),
+    Certificate(Certificate, CertificateId, |object: &Certificate| object.id, "certificate"),
 }

@@ -28,6 +28,8 @@ pub struct Service {
     pub runs: Option<Box<JobHistory>>,
     /// The progress of the latest `pre_start` steps; none if there are none to run.
     pub pre_start: Option<Box<PreStart>>,
+    /// The names of the routes that serve their maintenance page. This is no part of the spec, so it outlasts a deployment.
+    pub paused_routes: Vec<String>,
     /// Tasks that will be moved to other nodes to balance the service again, in this order.
     pub rebalance: Vec<TaskId>,
     /// Registry login for pulling the image: Docker's `AuthConfig` as JSON. Empty if there is none.
@@ -50,6 +52,7 @@ impl Service {
             job: (spec.mode.is_job() && spec.schedule.is_none()).then_some(job),
             runs: spec.schedule.as_ref().map(|_| Box::default()),
             pre_start: steps_of(&spec, 1, true),
+            paused_routes: Vec::new(),
             rebalance: Vec::new(),
             registry_login: Content::default(),
         };
@@ -98,8 +101,20 @@ impl Service {
             Some(Arc::clone(&self.spec))
         };
         let pre_start = self.steps_for(&spec);
-        Self { spec, spec_version, previous_spec, update: None, job, runs, pre_start, ..self.clone() }
-            .with_revision()
+        let mut paused_routes = self.paused_routes.clone();
+        paused_routes.retain(|name| spec.routes.iter().any(|route| route.name() == *name));
+        Self {
+            spec,
+            spec_version,
+            previous_spec,
+            update: None,
+            job,
+            runs,
+            pre_start,
+            paused_routes,
+            ..self.clone()
+        }
+        .with_revision()
     }
 
     /// The same for a spec that the service had before. Its `pre_start` steps do not run again: they would not undo
@@ -132,6 +147,11 @@ impl Service {
             |run: &&RunRecord| self.job.is_some_and(|job| job.since_spec_version == run.since_spec_version);
         let run = self.runs.as_ref().and_then(|runs| runs.last_run()).filter(current);
         run.map_or(self.spec.schedule.is_some(), |run| run.result != RunResult::Running)
+    }
+
+    /// Whether its new version is a canary that has not been promoted.
+    pub fn is_on_trial(&self) -> bool {
+        self.update.as_ref().is_some_and(|update| update.is_trial())
     }
 
     /// The failure of its `pre_start` steps.

@@ -80,6 +80,8 @@ pub struct ContainerStatus {
     pub log_tail: Vec<String>,
     /// True if it was killed because the machine restarted, or the process that supervises containers did.
     pub killed_with_host: bool,
+    /// The port for routes that name none; 0 if there are no such routes, or nothing listens.
+    pub http_port: u16,
 }
 
 /// The earlier restarts in a task's slot, as far as the restart policy needs them. They are stored so that a

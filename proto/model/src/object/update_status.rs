@@ -23,9 +23,42 @@ pub struct UpdateStatus {
     pub first_failure: Option<Box<UpdateFailure>>,
     /// True while a user has paused it. The state stays a running one, because the slots that have begun are still watched.
     pub held: bool,
+    pub canary: CanaryState,
+}
+
+/// How far the canary of an update has come.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub enum CanaryState {
+    /// The update has none.
+    #[default]
+    None,
+    Trying,
+    /// Its time is over, and it is tried on until there are enough requests to judge it.
+    TooFewRequests,
+    Promoted,
+    Failed,
 }
 
 impl UpdateStatus {
+    /// Whether it has a canary that has not been promoted.
+    pub fn is_trial(&self) -> bool {
+        self.state == UpdateState::Updating
+            && !matches!(self.canary, CanaryState::None | CanaryState::Promoted)
+    }
+
+    /// The update with another state of its canary. It is paused while there are too few requests.
+    #[must_use]
+    pub fn with_canary(&self, canary: CanaryState, message: String) -> Self {
+        let waits = [self.canary, canary].map(|state| state == CanaryState::TooFewRequests);
+        Self {
+            canary,
+            message,
+            held: if waits[0] == waits[1] { self.held } else { waits[1] },
+            ..self.clone()
+        }
+    }
+
     /// The state as users see it.
     pub fn shown_state(&self) -> UpdateState {
         match self.state {

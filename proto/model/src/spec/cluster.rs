@@ -34,6 +34,14 @@ pub struct ClusterSpec {
     pub data_path_port: u16,
     /// Share of a service's tasks, in percent, that is moved to a new or returned node; 0 turns this off.
     pub rebalance_percent: u8,
+    /// The URL of the ACME server that certifies the names of routes; empty for Let's Encrypt.
+    pub acme_directory: String,
+    /// The contact of the swarm's account there; may be empty.
+    pub acme_email: String,
+    /// Root certificates in PEM that are trusted for that server, besides the host's.
+    pub acme_roots: String,
+    /// The addresses and ranges of proxies whose `X-Forwarded-*` headers are believed.
+    pub trusted_proxies: Vec<String>,
 }
 
 impl ClusterSpec {
@@ -41,6 +49,21 @@ impl ClusterSpec {
     pub fn has_automatic_pool(&self) -> bool {
         let is_automatic = |pool| limits::ADDRESS_POOLS_AUTOMATIC.contains(pool);
         !self.pools_given && matches!(self.address_pools.as_slice(), [pool] if is_automatic(pool))
+    }
+
+    /// The URL of the ACME server.
+    pub fn acme_server(&self) -> &str {
+        if self.acme_directory.is_empty() {
+            "https://acme-v02.api.letsencrypt.org/directory"
+        } else {
+            &self.acme_directory
+        }
+    }
+
+    /// Whether anything about routes is set.
+    pub fn has_http_settings(&self) -> bool {
+        let texts = [&self.acme_directory, &self.acme_email, &self.acme_roots];
+        texts.iter().any(|text| !text.is_empty()) || !self.trusted_proxies.is_empty()
     }
 
     /// The UDP port of every node's tunnel.
@@ -64,6 +87,10 @@ impl Default for ClusterSpec {
             encrypt_networks: false,
             data_path_port: 0,
             rebalance_percent: 0,
+            acme_directory: String::new(),
+            acme_email: String::new(),
+            acme_roots: String::new(),
+            trusted_proxies: Vec::new(),
         }
     }
 }

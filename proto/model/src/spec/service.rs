@@ -2,9 +2,9 @@
 
 use crate::image_name::familiar_image;
 use crate::{
-    ContainerSpec, ContentKey, Dependency, EndpointSpec, Labels, LogDriver, NetworkMode, Placement,
-    Resources, RestartCondition, RestartPolicy, STACK_LABEL, Schedule, ServiceMode, ServiceNetwork, Step,
-    UpdateConfig,
+    Canary, ContainerSpec, ContentKey, Dependency, EndpointSpec, Labels, LogDriver, NetworkMode, Placement,
+    Resources, RestartCondition, RestartPolicy, Route, STACK_LABEL, Schedule, SecretReference, ServiceMode,
+    ServiceNetwork, Step, UpdateConfig,
 };
 
 /// The label of a stopped service, with the number of replicas that it had.
@@ -32,6 +32,9 @@ pub struct ServiceSpec {
     pub pre_start: Vec<Step>,
     /// When a job runs. With none, it runs when it is deployed.
     pub schedule: Option<Box<Schedule>>,
+    /// The URLs under which the nodes' proxies offer it.
+    pub routes: Vec<Route>,
+    pub canary: Option<Canary>,
 }
 
 impl ServiceSpec {
@@ -40,11 +43,34 @@ impl ServiceSpec {
         self.labels.get(STACK_LABEL).map(String::as_str)
     }
 
-    /// The secret and config versions that its tasks need.
+    /// Whether proxies send requests to its tasks.
+    pub fn is_proxied(&self) -> bool {
+        self.routes.iter().any(Route::forwards)
+    }
+
+    /// Whether a task's node must find out on which port it serves HTTP.
+    pub fn needs_http_port(&self) -> bool {
+        self.routes.iter().any(|route| route.forwards() && route.port == 0)
+    }
+
+    /// Whether clients reach its tasks over the ingress network.
+    pub fn uses_ingress(&self) -> bool {
+        !self.endpoint.ports.is_empty() || self.is_proxied()
+    }
+
+    /// The secrets of its containers and routes.
+    pub fn secrets(&self) -> impl Iterator<Item = &SecretReference> {
+        self.task.container.secrets.iter().chain(self.routes.iter().flat_map(Route::secrets))
+    }
+
+    pub fn secrets_mut(&mut self) -> impl Iterator<Item = &mut SecretReference> {
+        self.task.container.secrets.iter_mut().chain(self.routes.iter_mut().flat_map(Route::secrets_mut))
+    }
+
+    /// The secret and config versions that it needs.
     pub fn contents(&self) -> impl Iterator<Item = ContentKey> {
         let container = &self.task.container;
-        let secrets =
-            container.secrets.iter().filter_map(|own| Some(ContentKey::Secret(own.id?, own.version)));
+        let secrets = self.secrets().filter_map(|own| Some(ContentKey::Secret(own.id?, own.version)));
         let configs =
             container.configs.iter().filter_map(|own| Some(ContentKey::Config(own.id?, own.version)));
         secrets.chain(configs)

@@ -31,6 +31,11 @@ impl Default for ServiceMode {
 }
 
 impl ServiceMode {
+    /// Whether it is a job whose runs would have no task.
+    pub fn is_suspended_job(self) -> bool {
+        matches!(self, Self::ReplicatedJob { total_completions: 0, .. })
+    }
+
     /// Whether its tasks are meant to end.
     pub fn is_job(self) -> bool {
         matches!(self, Self::ReplicatedJob { .. } | Self::GlobalJob)

@@ -34,6 +34,7 @@ pub fn validate_cluster(spec: &ClusterSpec) -> Result<(), Invalid> {
         let reason = format!("{} is not between 0 and 100", spec.rebalance_percent);
         return Err(Invalid::new("Orchestration.RebalancePercent", reason));
     }
+    super::route::validate_http_settings(spec)?;
     let (min, max) = (limits::DATA_PATH_PORT_MIN, limits::DATA_PATH_PORT_MAX);
     if spec.data_path_port != 0 && !(min..=max).contains(&spec.data_path_port) {
         let reason = format!("{} is not in the valid range ({min}-{max})", spec.data_path_port);

@@ -16,6 +16,7 @@ mod process;
 mod release;
 mod resources;
 mod restart;
+mod route;
 mod service;
 mod service_mode;
 mod task;
@@ -41,6 +42,7 @@ pub use resources::{
     ResourceRequirements,
 };
 pub use restart::RestartPolicy;
+pub use route::{Canary, Route, RouteSecret};
 pub use service::ServiceSpec;
 pub use service_mode::{Nothing, Replicated, ReplicatedJob, ServiceMode};
 pub use task::{NetworkAttachmentConfig, TaskSpec};

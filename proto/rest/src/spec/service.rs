@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use skep_model as model;
 
-use super::{Dependency, EndpointSpec, Schedule, ServiceMode, Step, TaskSpec, UpdateConfig, filled};
+use super::{
+    Canary, Dependency, EndpointSpec, Route, Schedule, ServiceMode, Step, TaskSpec, UpdateConfig, filled,
+};
 use crate::error::Unsupported;
 
 /// The settings of a service.
@@ -35,6 +37,11 @@ pub struct ServiceSpec {
     /// When a job runs. Docker does not have this field.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub schedule: Option<Schedule>,
+    /// The URLs under which the nodes' proxies offer it. Docker does not have this field, nor the next.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub routes: Option<Vec<Route>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub canary: Option<Canary>,
 }
 
 impl From<&model::ServiceSpec> for ServiceSpec {
@@ -50,6 +57,8 @@ impl From<&model::ServiceSpec> for ServiceSpec {
             depends_on: filled(spec.depends_on.iter().map(Dependency::from).collect()),
             pre_start: filled(spec.pre_start.iter().map(Step::from).collect()),
             schedule: spec.schedule.as_deref().map(Schedule::from),
+            routes: filled(spec.routes.iter().map(Route::from).collect()),
+            canary: spec.canary.map(Canary::from),
         }
     }
 }
@@ -74,6 +83,8 @@ impl TryFrom<ServiceSpec> for model::ServiceSpec {
                 .collect::<Result<_, _>>()?,
             pre_start: spec.pre_start.into_iter().flatten().map(Into::into).collect(),
             schedule: spec.schedule.map(TryInto::try_into).transpose()?.map(Box::new),
+            routes: spec.routes.into_iter().flatten().map(TryInto::try_into).collect::<Result<_, _>>()?,
+            canary: spec.canary.map(Into::into),
         })
     }
 }

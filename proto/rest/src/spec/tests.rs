@@ -38,6 +38,12 @@ fn normal(mut spec: model::ServiceSpec) -> model::ServiceSpec {
         schedule.timeout.iter_mut().for_each(cut);
     }
     spec.pre_start.iter_mut().filter_map(|step| step.timeout.as_mut()).for_each(cut);
+    spec.canary.iter_mut().for_each(|canary| cut(&mut canary.period));
+    for route in &mut spec.routes {
+        (route.host, route.path) = ("example.com".into(), "/a".into());
+        route.timeout.iter_mut().chain(&mut route.idle_timeout).for_each(cut);
+        route.secrets_mut().for_each(|secret| (secret.id, secret.file) = Default::default());
+    }
     for joined in &mut spec.task.networks {
         if let model::NetworkTarget::Name(name) = &mut joined.target {
             name.insert(0, '-');

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    AttachmentId, CallId, ClusterId, ConfigId, Content, NetworkId, NodeId, SecretId, ServiceId, SessionId,
-    StackId, Subnet, Subnet6, TaskId, TaskNetwork, TaskState, Timestamp, TunnelKey, VolumeId,
+    AttachmentId, CallId, CertificateId, ClusterId, ConfigId, Content, NetworkId, NodeId, SecretId,
+    ServiceId, SessionId, StackId, Subnet, Subnet6, TaskId, TaskNetwork, TaskState, Timestamp, TunnelKey,
+    VolumeId,
 };
 
 use super::{Wire, required, words};
@@ -66,6 +67,7 @@ macro_rules! ids {
 ids!(
     AttachmentId,
     VolumeId,
+    CertificateId,
     CallId,
     ClusterId,
     ConfigId,

@@ -15,6 +15,7 @@ mod relay;
 mod release;
 #[cfg(test)]
 mod round_trip_test;
+mod route;
 mod spec;
 mod store;
 mod wire;

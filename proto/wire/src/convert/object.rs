@@ -8,7 +8,7 @@ use crate::{WireError, v1};
 words!(NodeState { Unknown, Down, Ready, Disconnected });
 
 message!(Meta { version, created_at, updated_at, user_version });
-message!(Cluster { id, epoch, root_rotation, cross_certificates, unlock_key, format } nested { meta, spec, root_ca, join_tokens });
+message!(Cluster { id, epoch, root_rotation, cross_certificates, unlock_key, format, http_keys } nested { meta, spec, root_ca, join_tokens });
 message!(RootRotation { cross_certificate_pem } nested { root_ca, join_tokens });
 message!(NodeCertificate { trust_root_pem, renewal_asked_at } nested { issuer });
 message!(JoinTokens { worker, manager });
@@ -35,17 +35,27 @@ message!(ManagerStatus { raft_id, address });
 message!(Stack { id, revision, previous } nested { meta, spec });
 message!(StackRevision { revision, deployed_at } nested { spec });
 message!(Network { id, subnet, subnet6, address_cursor, removing } nested { meta, spec });
-message!(Service { id, spec_version, previous_spec, update, job, runs, pre_start, rebalance, registry_login } nested { meta, spec, endpoint });
+message!(Service { id, spec_version, previous_spec, update, job, runs, pre_start, paused_routes, rebalance, registry_login } nested { meta, spec, endpoint });
 message!(ServiceEndpoint { spec_version, ports, vips, error });
 message!(ServiceRevision { service, spec_version } nested { meta, spec });
 message!(Task { id, service, spec_version, slot, node, desired, networks, restarts, generic, timeline, dismissed, network_of } nested { meta, status });
 message!(Dismissal { at, why });
 message!(TaskStatus { state, at, message, error, container });
-message!(ContainerStatus { id, pid, exit_code, oom_killed, ports, log_tail, killed_with_host });
+message!(ContainerStatus { id, pid, exit_code, oom_killed, ports, log_tail, killed_with_host, http_port });
 message!(Attachment { id, node, container, name, places, error } nested { meta });
 message!(AttachedNetwork as AttachedPlace { network, aliases, address });
 words!(UpdateState { Updating, Paused, Completed, RollbackStarted, RollbackPaused, RollbackCompleted });
-message!(UpdateStatus { state, started_at, completed_at, message, slots, failures, first_failure, held });
+message!(UpdateStatus {
+    state,
+    started_at,
+    completed_at,
+    message,
+    slots,
+    failures,
+    first_failure,
+    held,
+    canary
+});
 message!(UpdateFailure { task, error, log_tail });
 message!(JobRun { iteration, since_spec_version, started_at });
 message!(ContentVersion { number, created_at, content });
@@ -110,6 +120,7 @@ impl Wire for Object {
             Self::TaskRecord(object) => Form::TaskRecord(object.to_wire().into()),
             Self::Volume(object) => Form::Volume(object.to_wire().into()),
             Self::StackRecord(object) => Form::StackRecord(object.to_wire().into()),
+            Self::Certificate(object) => Form::Certificate(object.to_wire().into()),
         };
         v1::Object { object: Some(object) }
     }
@@ -129,6 +140,7 @@ impl Wire for Object {
             Form::TaskRecord(object) => Self::TaskRecord(Wire::from_wire(*object)?),
             Form::Volume(object) => Self::Volume(Wire::from_wire(*object)?),
             Form::StackRecord(object) => Self::StackRecord(Wire::from_wire(*object)?),
+            Form::Certificate(object) => Self::Certificate(Wire::from_wire(*object)?),
         })
     }
 }
@@ -151,6 +163,7 @@ impl Wire for ObjectKey {
             Self::Attachment(id) => Key::Attachment(id.to_wire()),
             Self::Secret(id) => Key::Secret(id.to_wire()),
             Self::Config(id) => Key::Config(id.to_wire()),
+            Self::Certificate(id) => Key::Certificate(id.to_wire()),
             Self::TaskRecord(id) => Key::TaskRecord(id.to_wire()),
             Self::Volume(id) => Key::Volume(id.to_wire()),
             Self::StackRecord((stack, revision)) => {
@@ -176,6 +189,7 @@ impl Wire for ObjectKey {
             Key::Config(id) => Self::Config(Wire::from_wire(id)?),
             Key::TaskRecord(id) => Self::TaskRecord(Wire::from_wire(id)?),
             Key::Volume(id) => Self::Volume(Wire::from_wire(id)?),
+            Key::Certificate(id) => Self::Certificate(Wire::from_wire(id)?),
             Key::StackRecord(key) => Self::StackRecord((Wire::from_wire(key.stack)?, key.revision)),
         })
     }

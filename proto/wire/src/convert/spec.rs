@@ -21,7 +21,7 @@ defaulted_words!(NamespaceMode { Own, Host });
 defaulted_words!(SeccompMode { Default, Unconfined });
 defaulted_words!(PullPolicy { Missing, Always, Never });
 
-message!(ServiceSpec { name, labels, update, rollback, depends_on, pre_start, schedule } nested { task, mode, endpoint });
+message!(ServiceSpec { name, labels, update, rollback, depends_on, pre_start, schedule, routes, canary } nested { task, mode, endpoint });
 message!(Dependency { service, condition, required });
 message!(TaskSpec { networks, force_update, log_driver, network_mode, network_of } nested { container, resources, restart, placement });
 message!(ContainerSpec {
@@ -99,7 +99,7 @@ message!(NetworkSpec {
 });
 message!(StackSpec { name, services, networks, secrets, configs, release });
 message!(NodeSpec { labels, role, availability });
-message!(ClusterSpec { task_history_per_slot, address_pools, pools_given, subnet_prefix_bits, force_rotate, autolock, snapshot_interval_entries, encrypt_networks, data_path_port, rebalance_percent } nested {
+message!(ClusterSpec { task_history_per_slot, address_pools, pools_given, subnet_prefix_bits, force_rotate, autolock, snapshot_interval_entries, encrypt_networks, data_path_port, rebalance_percent, acme_directory, acme_email, acme_roots, trusted_proxies } nested {
     heartbeat_period, node_certificate_validity,
 });
 

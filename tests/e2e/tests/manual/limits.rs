@@ -177,6 +177,8 @@ fn networks() -> Rows {
                 own::SUBNET_PREFIX_BITS_MAX
             ),
         ),
+        ("routes of a service", own::ROUTES_MAX.to_string()),
+        ("headers that a route changes in requests, and in responses", own::ROUTE_HEADERS_MAX.to_string()),
         ("addresses for networks of one host", own::LOCAL_POOL.to_string()),
         ("addresses for containers without a network", own::LOCAL_SUBNET.to_string()),
         (

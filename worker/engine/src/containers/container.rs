@@ -203,6 +203,7 @@ impl Container {
             ports: self.info.ports.iter().filter_map(HostPort::config).collect(),
             log_tail: Vec::new(),
             killed_with_host: state.killed_with_host,
+            http_port: 0,
         }
     }
 }

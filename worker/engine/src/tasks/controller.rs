@@ -1,6 +1,6 @@
 //! Drives the container of one task: create, start, watch, stop and remove it.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -43,6 +43,8 @@ pub(crate) struct ContainerController {
     id: String,
     /// Progress of the preparation, for users to see.
     progress: Latest<String>,
+    /// The port for routes that name none, once it is found.
+    http_port: OnceLock<u16>,
 }
 
 impl ContainerController {
@@ -54,6 +56,7 @@ impl ContainerController {
             assignment,
             id,
             progress: Latest::new(String::new()),
+            http_port: OnceLock::new(),
         }
     }
 
@@ -206,17 +209,31 @@ impl ContainerController {
         self.containers.launch(container, launch, early).await
     }
 
-    /// Waits until the published ports accept connections, while the container runs.
+    /// Waits until the published and routed ports accept connections, while the container runs. One that has passed a
+    /// health check is not waited for.
     async fn until_serving(&self, container: &Container) {
-        let ports = listening::ports(&self.assignment.spec.endpoint);
-        let state = container.state.get();
-        let pid = state.pid.and_then(|pid| i32::try_from(pid).ok());
-        let (Some(pid), false) = (pid, ports.is_empty()) else { return };
-        let runs = Duration::from_nanos(self.engine.env.now().as_nanos().saturating_sub(state.started_ns));
+        let (env, spec, state) = (&self.engine.env, &self.assignment.spec, container.state.get());
+        let Some(pid) = state.pid.and_then(|pid| i32::try_from(pid).ok()) else { return };
+        let runs = || match container.info.programs.health {
+            Some(_) => Duration::MAX,
+            None => Duration::from_nanos(env.now().as_nanos().saturating_sub(state.started_ns)),
+        };
+        let serving = async {
+            let ports = listening::ports(spec);
+            if !ports.is_empty() {
+                listening::until_listening(env, &self.id, pid, runs(), &ports).await;
+            }
+            if spec.needs_http_port() {
+                let exposed =
+                    container.info.settings.as_ref().map_or(&[][..], |settings| &settings.exposed_ports);
+                let port = listening::http_port(env, pid, runs(), exposed).await;
+                self.http_port.get_or_init(|| port);
+            }
+        };
         tokio::select! {
             biased;
             _ = container.state.wait_for(|state| state.phase == Phase::Exited) => {}
-            () = listening::until_listening(&self.engine.env, &self.id, pid, runs, &ports) => {}
+            () = serving => {}
         }
     }
 
@@ -307,13 +324,11 @@ impl Controller for ContainerController {
             self.containers.run_process(&container).await.map_err(|error| start_error(error, &container))?;
         }
         self.run_hooks(&container).await?;
-        match container.info.programs.health {
-            Some(_) => self.until_healthy(&container).await,
-            None => {
-                self.until_serving(&container).await;
-                Ok(())
-            }
+        if container.info.programs.health.is_some() {
+            self.until_healthy(&container).await?;
         }
+        self.until_serving(&container).await;
+        Ok(())
     }
 
     async fn wait(&self) -> Result<ContainerStatus, ControllerError> {
@@ -347,7 +362,8 @@ impl Controller for ContainerController {
     }
 
     async fn status(&self) -> Option<ContainerStatus> {
-        self.made().map(|container| container.status())
+        let http_port = self.http_port.get().copied().unwrap_or(0);
+        self.made().map(|container| ContainerStatus { http_port, ..container.status() })
     }
 
     async fn log_tail(&self) -> Vec<String> {

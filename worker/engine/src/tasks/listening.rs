@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use skep_model::{EndpointSpec, Protocol};
+use skep_model::{Protocol, ServiceSpec};
 use skep_network::{Listeners, NetworkError, namespace_of};
 use skep_runtime::Env;
 
@@ -16,10 +16,37 @@ const LOOK_FIRST: Duration = Duration::from_millis(1);
 /// Longest such wait, and so the longest delay before a started server is noticed.
 const LOOK_LONGEST: Duration = Duration::from_millis(100);
 
-/// The task's ports that must have a listener: published TCP ports.
-pub(crate) fn ports(endpoint: &EndpointSpec) -> BTreeSet<u16> {
-    let published = endpoint.ports.iter().filter(|port| port.protocol == Protocol::Tcp);
-    published.map(|port| port.target).collect()
+/// The task's ports that must have a listener: published TCP ports, and those that routes name.
+pub(crate) fn ports(spec: &ServiceSpec) -> BTreeSet<u16> {
+    let published = spec.endpoint.ports.iter().filter(|port| port.protocol == Protocol::Tcp);
+    let routed = spec.routes.iter().map(|route| route.port).filter(|port| *port != 0);
+    published.map(|port| port.target).chain(routed).collect()
+}
+
+/// Finds the port for routes that name none. It waits for a listener on a port that the image exposes, or on any if
+/// that has none. Returns 0 if nothing is known.
+pub(crate) async fn http_port(env: &Env, pid: i32, runs: Duration, exposed: &[String]) -> u16 {
+    let exposed: BTreeSet<u16> =
+        exposed.iter().filter_map(|port| port.strip_suffix("/tcp").unwrap_or(port).parse().ok()).collect();
+    let (end, mut wait, mut open) = (env.uptime() + LIMIT.saturating_sub(runs), LOOK_FIRST, BTreeSet::new());
+    let looking = async {
+        let mut listeners = Listeners::open(namespace_of(pid)?).await?;
+        loop {
+            open = listeners.outward_ports()?;
+            if !open.is_disjoint(&exposed) || (exposed.is_empty() && !open.is_empty()) || env.uptime() >= end
+            {
+                return Ok::<_, NetworkError>(());
+            }
+            env.sleep(wait).await;
+            wait = (wait * 2).min(LOOK_LONGEST);
+        }
+    };
+    if let Err(error) = looking.await {
+        tracing::debug!(%error, "cannot see on which ports a container listens");
+    }
+    let likeliest =
+        [&open & &exposed, open, exposed].into_iter().find(|ports| !ports.is_empty()).unwrap_or_default();
+    [80, 8080].into_iter().find(|usual| likeliest.contains(usual)).or(likeliest.first().copied()).unwrap_or(0)
 }
 
 /// Waits until all ports have a listener in the network namespace of process `pid`, or the container has run
@@ -41,7 +68,7 @@ pub(crate) async fn until_listening(
         Err(_) => tracing::warn!(
             container,
             ?ports,
-            "nothing listens on all of the task's published ports after {} s; it counts as running now, and connections to it \
+            "nothing listens on all of the task's published and routed ports after {} s; it counts as running now, and connections to it \
              may be refused",
             LIMIT.as_secs()
         ),
@@ -62,7 +89,7 @@ async fn all_listen(env: &Env, pid: i32, ports: &BTreeSet<u16>) -> Result<(), Ne
 mod tests {
     use std::net::{Ipv4Addr, TcpListener};
 
-    use skep_model::{PortConfig, PortMode};
+    use skep_model::{EndpointSpec, PortConfig, PortMode};
 
     use super::*;
 
@@ -75,7 +102,12 @@ mod tests {
             mode: PortMode::Ingress,
             address: None,
         };
-        let ports = |ports| super::ports(&EndpointSpec { ports, ..EndpointSpec::default() });
+        let ports = |ports| {
+            super::ports(&ServiceSpec {
+                endpoint: EndpointSpec { ports, ..EndpointSpec::default() },
+                ..ServiceSpec::default()
+            })
+        };
         assert_eq!(ports(vec![port(Protocol::Tcp, 80), port(Protocol::Udp, 53)]), BTreeSet::from([80]));
         assert!(ports(Vec::new()).is_empty());
     }

@@ -138,6 +138,11 @@ impl Processes {
 /// Ends all processes of a directory, and forgets the table.
 pub(super) fn stop(directory: &Directory) -> Result<(), Error> {
     stored::remove(&directory.path)?;
+    end(directory)
+}
+
+/// Ends all processes of a directory.
+pub(super) fn end(directory: &Directory) -> Result<(), Error> {
     for generation in directory.generations()? {
         if let Some((_, _, mut stream)) = unless_gone(directory.converse(generation, &Order::Stop))? {
             // The connection closes when the process ends. Another call then removes its socket.

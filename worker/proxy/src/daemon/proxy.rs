@@ -99,6 +99,13 @@ impl Proxy {
             .await
     }
 
+    /// Like `stop_in`, but keeps the table for the next start.
+    pub async fn suspend_in(directory: &Path) -> Result<(), Error> {
+        let path = directory.to_owned();
+        blocking(move || if path.exists() { processes::end(&Directory::create(&path)?) } else { Ok(()) })
+            .await
+    }
+
     pub fn http_address(&self) -> SocketAddr {
         self.processes.addresses[0]
     }

@@ -8,6 +8,7 @@ use crate::routing::{Member, Tally, Task};
 /// While it exists, the task is not drained.
 pub(super) struct Claim<'a> {
     pub(super) task: Arc<Task>,
+    pub(super) port: u16,
     pub(super) version: u64,
     pub(super) token: u64,
     tally: &'a Tally,
@@ -17,7 +18,13 @@ impl<'a> Claim<'a> {
     pub(super) fn new(member: &Member, tally: &'a Tally) -> Self {
         member.task.open.fetch_add(1, Relaxed);
         tally.change(Some(member.version), |counts| counts.open += 1);
-        Self { task: Arc::clone(&member.task), version: member.version, token: member.token, tally }
+        Self {
+            task: Arc::clone(&member.task),
+            port: member.port,
+            version: member.version,
+            token: member.token,
+            tally,
+        }
     }
 
     /// Counts that the request goes to another task.

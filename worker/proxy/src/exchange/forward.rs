@@ -110,7 +110,8 @@ impl Visit<'_> {
     }
 
     async fn attempt(&mut self, attempts: &mut Attempts<'_>, claim: &Claim<'_>) -> Result<(), Miss> {
-        let task = SocketAddr::new(claim.task.address, attempts.forward.port);
+        let port = Some(attempts.forward.port).filter(|port| *port != 0).unwrap_or(claim.port);
+        let task = SocketAddr::new(claim.task.address, port);
         let (mut link, reused) = self.link(attempts, task).await.map_err(|error| {
             claim.task.shun();
             Miss::Task(unreachable(&error))

@@ -1,44 +1,9 @@
 //! Reads certificates and their keys.
 
-use std::time::{Duration, SystemTime};
-
 use rustls::crypto::ring::sign::any_supported_type;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
-use x509_parser::extensions::GeneralName;
-
-/// What the first certificate of a chain says.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct CertificateFacts {
-    /// Its DNS names, in lower case.
-    pub names: Vec<String>,
-    pub not_before: SystemTime,
-    pub not_after: SystemTime,
-}
-
-/// Checks that a PEM text has a chain, with the leaf first, and the leaf's key. It does not check whether
-/// clients trust the chain, nor whether it has expired.
-pub fn check_certificate(bundle: &str) -> Result<CertificateFacts, String> {
-    let key = load(bundle, bundle)?;
-    let leaf = key.end_entity_cert().map_err(unreadable)?;
-    let (_, leaf) = x509_parser::parse_x509_certificate(leaf).map_err(unreadable)?;
-    let alternatives = leaf.subject_alternative_name().map_err(unreadable)?;
-    let mut names = Vec::new();
-    for name in alternatives.iter().flat_map(|extension| &extension.value.general_names) {
-        if let GeneralName::DNSName(name) = name {
-            names.push(name.to_ascii_lowercase());
-        }
-    }
-    if names.is_empty() {
-        return Err("the certificate has no DNS name in its subjectAltName, so browsers refuse it".into());
-    }
-    let time = |seconds: i64| SystemTime::UNIX_EPOCH + Duration::from_secs(seconds.try_into().unwrap_or(0));
-    let validity = leaf.validity();
-    let (not_before, not_after) =
-        (time(validity.not_before.timestamp()), time(validity.not_after.timestamp()));
-    Ok(CertificateFacts { names, not_before, not_after })
-}
 
 pub(super) fn load(chain: &str, key: &str) -> Result<CertifiedKey, String> {
     let chain: Vec<_> =

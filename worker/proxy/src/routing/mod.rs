@@ -10,7 +10,6 @@ mod route;
 mod tally;
 mod users;
 
-pub use certificate::{CertificateFacts, check_certificate};
 pub(crate) use compiler::{Compiler, versions_by_route};
 pub(crate) use lookup::Routing;
 pub use path::normal_prefix;

@@ -33,6 +33,7 @@ struct Side {
 
 pub(crate) struct Member {
     pub(crate) task: Arc<Task>,
+    pub(crate) port: u16,
     pub(crate) version: u64,
     /// Stands for the task in a cookie. It is the same on all nodes.
     pub(crate) token: u64,
@@ -59,8 +60,13 @@ impl Balancer {
         let mut sides = [Side::default(), Side::default()];
         for backend in &pool.backends {
             let side = usize::from(pool.canary.is_some_and(|canary| canary.version == backend.version));
-            let token = stable_hash(&format!("{} {} {}", pool.name, backend.address, backend.version));
-            sides[side].members.push(Member { task: task(backend.address), version: backend.version, token });
+            let token = stable_hash(&format!("{} {}", pool.name, backend.address));
+            sides[side].members.push(Member {
+                task: task(backend.address),
+                port: backend.port,
+                version: backend.version,
+                token,
+            });
         }
         Self { canary: pool.canary, cookie_suffix: format!("{:08x}", stable_hash(&pool.name) >> 32), sides }
     }

@@ -59,7 +59,6 @@ impl ReadyRoute {
             ));
         }
         let deed = match &route.action {
-            Action::Forward(forward) if forward.port == 0 => return Err("the task's port is missing".into()),
             Action::Forward(forward) => Deed::Forward(forward.clone()),
             Action::Redirect { url, strip_prefix } => {
                 Deed::Redirect { url: base_url(url)?, strip_prefix: *strip_prefix }

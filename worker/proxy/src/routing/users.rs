@@ -12,8 +12,6 @@ use crate::process::lock;
 
 /// One hash at a time, so that guessing can never take more than one CPU.
 static HASHING: Semaphore = Semaphore::const_new(1);
-/// How the hashes begin that htpasswd and crypt write, other than bcrypt. They must not pass as passwords.
-const OTHER_HASHES: [&str; 8] = ["$apr1$", "{SHA}", "{SSHA}", "$1$", "$5$", "$6$", "$y$", "$argon2"];
 
 /// Checks a list of users: lines of `user:bcrypt-hash` or `user:password`, empty lines, and comments that
 /// begin with `#`. The message names the line, but nothing in it.
@@ -41,30 +39,12 @@ pub(crate) enum Admission {
 
 impl Users {
     pub(super) fn parse(text: &str) -> Result<Self, String> {
-        let (mut plain, mut hashed, mut names) = (Vec::new(), Vec::new(), HashSet::new());
-        let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim).zip(1..);
-        for (line, number) in lines.filter(|(line, _)| !line.is_empty() && !line.starts_with('#')) {
-            let wrong = |what: &str| format!("line {number} {what}: write it with `htpasswd -nB USER`");
-            let parts = line.split_once(':').filter(|(name, secret)| !name.is_empty() && !secret.is_empty());
-            let (name, secret) = parts.ok_or_else(|| wrong("is not user:password"))?;
-            if !names.insert(name) {
-                return Err(format!("line {number} repeats a user: remove one of the lines"));
-            } else if ["$2a$", "$2b$", "$2x$", "$2y$", "$$2"].iter().any(|start| secret.starts_with(start)) {
-                let hash: bcrypt::HashParts =
-                    secret.parse().map_err(|_| wrong("has a damaged bcrypt hash"))?;
-                if !(4..=limits::BCRYPT_COST).contains(&hash.get_cost()) {
-                    return Err(wrong(&format!("has a cost outside of 4 to {}", limits::BCRYPT_COST)));
-                }
-                hashed.push((digest(name.as_bytes()), secret.to_owned()));
-            } else if OTHER_HASHES.iter().any(|start| secret.starts_with(start)) {
-                return Err(wrong("has a hash other than bcrypt"));
-            } else {
-                plain.push(digest(line.as_bytes()));
-            }
-        }
-        if names.is_empty() {
-            return Err("there is no user: write a line with `htpasswd -nB USER`".into());
-        }
+        let (hashed, plain): (Vec<_>, Vec<_>) =
+            skep_model::route_users(text)?.into_iter().partition(|user| user.is_hashed);
+        let plain =
+            plain.iter().map(|user| digest(format!("{}:{}", user.name, user.secret).as_bytes())).collect();
+        let hashed =
+            hashed.iter().map(|user| (digest(user.name.as_bytes()), user.secret.to_owned())).collect();
         let (waiting, turn) = (Semaphore::new(limits::PASSWORDS_WAITING), Semaphore::new(1));
         Ok(Self { plain, hashed, checked: Mutex::default(), waiting, turn })
     }

@@ -25,7 +25,7 @@ pub(crate) struct Door {
 }
 
 pub(crate) fn backend(number: u8, version: u64) -> Backend {
-    Backend { address: task::address(number), version }
+    Backend { address: task::address(number), port: 0, version }
 }
 
 impl Door {

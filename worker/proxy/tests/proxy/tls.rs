@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use skep_proxy::{Problem, check_certificate};
+use skep_proxy::Problem;
 
 use crate::door::Door;
 
@@ -33,12 +33,10 @@ fn a_bad_certificate_is_reported_and_harms_no_other() {
     let (bad, good) = (door.certify(&["b.test"]), door.certify(&["a.test", "*.a.test"]));
     door.table.certificates[0].key = good.key.clone();
     let problems = door.route("a.test", |route, _| route.tls = true);
-    let reason = check_certificate(&format!("{}{}", bad.chain, good.key.0)).unwrap_err();
+    let reason =
+        "the private key does not belong to the first certificate: the site's own must be first".into();
     assert_eq!(problems, [Problem::Certificate { names: bad.names, reason }]);
     assert_eq!(door.tls("a.test").get("a.test/", "").status(), 200);
-    let facts = check_certificate(&format!("{}{}", good.key.0, good.chain)).unwrap();
-    assert!(facts.names == good.names && facts.not_after > facts.not_before);
-    assert!(check_certificate(&good.chain).is_err() && check_certificate(&good.key.0).is_err());
     assert!(!format!("{:?}", door.table).contains("PRIVATE"));
 }
 

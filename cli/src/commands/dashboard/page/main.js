@@ -5,13 +5,14 @@
 import { enter, resource, session } from './api.js';
 import { h, patch, redraw } from './dom.js';
 import { empty, gone, heading, problem } from './parts.js';
-import { nodes, swarmName, version, watch } from './swarm.js';
+import { nodes, routes, swarmName, version, watch } from './swarm.js';
 import deploy from './views/deploy.js';
 import disks from './views/disks.js';
 import events from './views/events.js';
 import node from './views/node.js';
 import overview from './views/overview.js';
 import { resources } from './views/resources.js';
+import allRoutes from './views/routes.js';
 import { service, serviceEvents, serviceLogs, serviceReleases, serviceSettings } from './views/service.js';
 import services from './views/services.js';
 import shell from './views/shell.js';
@@ -36,6 +37,7 @@ const ROUTES = [
   ['stacks/+/events', 'Services', stackEvents],
   ['tasks/*', 'Services', task],
   ['tasks/*/shell', 'Services', shell],
+  ['routes', 'Routes', allRoutes],
   ['volumes', 'Resources', resources('Volumes')],
   ['secrets', 'Resources', resources('Secrets')],
   ['configs', 'Resources', resources('Configs')],
@@ -88,7 +90,7 @@ function name() {
 }
 
 function header() {
-  const entries = ROUTES.filter(([path, entry], at) => entry !== ROUTES[at - 1]?.[1] && !(session.ReadOnly && path === 'deploy'));
+  const entries = ROUTES.filter(([path, entry], at) => entry !== ROUTES[at - 1]?.[1] && !(session.ReadOnly && path === 'deploy') && (path !== 'routes' || routes.size > 0));
   const entry = ([path, title]) => h('a', { href: `#/${path}`, 'aria-current': title === section && 'page' }, title);
   const state = connection.error ? h('span.badge.bad', 'not live') : version > 0 && h('span.badge.good', 'live');
   return [

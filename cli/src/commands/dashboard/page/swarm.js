@@ -8,7 +8,8 @@ export const nodes = new Map();
 export const services = new Map();
 export const tasks = new Map();
 export const usage = new Map();
-const PARTS = { Nodes: nodes, Services: services, Tasks: tasks, Usage: usage };
+export const routes = new Map();
+const PARTS = { Nodes: nodes, Services: services, Tasks: tasks, Usage: usage, Routes: routes };
 
 // Grows with each change of a node, service or task; 0 before the first line.
 export let version = 0;
@@ -32,13 +33,13 @@ export function watch(life) {
 function apply(changes) {
   swarmName = changes.Name ?? swarmName;
   for (const [part, known] of Object.entries(PARTS)) {
-    for (const [id, value] of Object.entries(changes[part])) {
+    for (const [id, value] of Object.entries(changes[part] ?? {})) {
       const [before, after] = [known.get(id), value && { ...value, id, State: value.Job?.State ?? value.State }];
       if (after) known.set(id, after);
       else known.delete(id);
       if (known === tasks) regroup(id, before, after);
       if (known === services) named = null;
-      if (known !== usage) version++;
+      if (known !== usage && known !== routes) version++;
     }
   }
 }

@@ -20,6 +20,10 @@ pub(crate) struct Import {
     /// Socket of a manager of the swarm.
     #[arg(long, value_name = "unix://PATH", default_value = "unix:///var/run/docker.sock")]
     from: String,
+    /// Translate Traefik's labels into routes even if a service publishes port 80 or 443. That service cannot run beside
+    /// routes.
+    #[arg(long)]
+    routes: bool,
     /// Directory for the files; created if it does not exist.
     #[arg(default_value = ".")]
     directory: PathBuf,
@@ -33,6 +37,7 @@ impl Import {
             services: engine.list("/services").await?,
             networks: engine.list("/networks").await?,
             configs: engine.list("/configs").await?,
+            replaces_traefik: self.routes,
         };
         for id in swarm.missing_networks() {
             // Skep names such a network instead, and does not know it by an id.

@@ -1,0 +1,134 @@
+//! Converts `x-skep.http` and `x-skep.canary`.
+
+use std::time::Duration;
+
+use skep_model::{Canary, Labels, MountKind, Route, ServiceSpec, UpdateOrder, check_route};
+
+use super::declared::Declared;
+use crate::keys::EXTENSION;
+use crate::reader::{Field, Findings};
+use crate::words::{parse_bytes, parse_duration};
+
+const CANARY: Canary = Canary { share_ppm: 100_000, period: Duration::from_secs(300) };
+
+/// Reads the routes and the canary of a service with these entries.
+pub(super) fn routes(entries: &[Field<'_>], spec: &mut ServiceSpec, declared: &Declared, out: &mut Findings) {
+    let find = |key: &str| entries.iter().find(|entry| entry.key == key);
+    for field in find(EXTENSION)
+        .map(|field| field.entries(out))
+        .unwrap_or_default()
+        .iter()
+        .filter(|it| !it.node.is_null())
+    {
+        match field.key {
+            "http" => {
+                spec.routes =
+                    field.one_or_more(out).iter().filter_map(|item| route(item, declared, out)).collect()
+            }
+            "canary" => spec.canary = Some(canary(field, out)),
+            _ => {}
+        }
+    }
+    let config = find("deploy").and_then(|deploy| deploy.node.entry("update_config"));
+    let has_order = config.is_some_and(|config| config.value.entry("order").is_some());
+    // Otherwise a service with one replica would answer 503 during each update.
+    if spec.is_proxied() && !has_order && (spec.canary.is_some() || can_run_twice(spec)) {
+        spec.update.get_or_insert_default().order = UpdateOrder::StartFirst;
+    }
+}
+
+/// Whether an old and a new task can run side by side without sharing data or a place.
+fn can_run_twice(spec: &ServiceSpec) -> bool {
+    let writes = spec
+        .task
+        .container
+        .mounts
+        .iter()
+        .any(|mount| !mount.read_only && !matches!(mount.kind, MountKind::Tmpfs { .. }));
+    !writes && spec.endpoint.host_ports().next().is_none() && spec.task.placement.max_replicas_per_node == 0
+}
+
+/// None if it is wrong, which is then reported.
+fn route(item: &Field<'_>, declared: &Declared, out: &mut Findings) -> Option<Route> {
+    let entries = if item.is_mapping() { item.entries(out) } else { Vec::new() };
+    let url = entries.iter().find(|entry| entry.key == "url");
+    if item.is_mapping() && url.is_none() {
+        item.refuse(out, "needs the key 'url', e.g. url: shop.example.com");
+        return None;
+    }
+    let mut route = url.unwrap_or(item).parsed(out, Route::at)?;
+    for entry in &entries {
+        match entry.key {
+            "port" => route.port = entry.parsed(out, port)?,
+            "strip" => route.strip = entry.switch(out)?,
+            "redirect" => route.redirect = entry.parsed(out, Route::at)?.url(),
+            "protocol" => route.h2c = entry.parsed(out, is_h2c)?,
+            "allow" => route.allow = allowed(entry, out)?,
+            "basic_auth" => route.basic_auth = Some(declared.secrets.named(entry, "secrets", out)?),
+            "certificate" => route.certificate = Some(declared.secrets.named(entry, "secrets", out)?),
+            "headers" => route.response_headers = headers(entry, out),
+            "request_headers" => route.request_headers = headers(entry, out),
+            "max_body" => route.max_body = entry.parsed(out, parse_bytes)?,
+            "timeout" => route.timeout = Some(entry.parsed(out, parse_duration)?),
+            "idle_timeout" => route.idle_timeout = Some(entry.parsed(out, parse_duration)?),
+            "sticky" => route.sticky = entry.switch(out)?,
+            "access_log" => route.access_log = entry.switch(out)?,
+            "maintenance_page" => route.maintenance_page = entry.text(out)?,
+            _ => {}
+        }
+    }
+    check_route(&route).map_err(|reason| item.refuse(out, reason)).ok().map(|()| route)
+}
+
+/// An empty list must not pass: it reads like "nobody", and would mean everybody.
+fn allowed(field: &Field<'_>, out: &mut Findings) -> Option<Vec<String>> {
+    let items = if field.node.is_null() { Vec::new() } else { field.one_or_more(out) };
+    if items.is_empty() {
+        field.refuse_key(out, "is empty: name an address or a range, or remove the key to allow all clients");
+        return None;
+    }
+    items.iter().map(|item| item.word(out)).collect()
+}
+
+fn headers(field: &Field<'_>, out: &mut Findings) -> Labels {
+    let entries = field.entries(out);
+    let pair = |entry: &Field<'_>| {
+        Some((entry.key.to_owned(), if entry.node.is_null() { String::new() } else { entry.word(out)? }))
+    };
+    entries.iter().filter_map(pair).collect()
+}
+
+fn port(text: &str) -> Result<u16, String> {
+    text.parse()
+        .ok()
+        .filter(|port| *port != 0)
+        .ok_or_else(|| format!("'{text}' is not a port from 1 to 65535"))
+}
+
+fn is_h2c(word: &str) -> Result<bool, String> {
+    match word {
+        "http" | "h2c" => Ok(word == "h2c"),
+        _ => Err(format!(
+            "'{word}' is not known: use http or h2c; WebSockets work with both, and gRPC needs h2c"
+        )),
+    }
+}
+
+fn canary(field: &Field<'_>, out: &mut Findings) -> Canary {
+    let mut canary = CANARY;
+    for entry in field.entries(out) {
+        match entry.key {
+            "share" => canary.share_ppm = entry.parsed(out, share).unwrap_or(CANARY.share_ppm),
+            "for" => canary.period = entry.parsed(out, parse_duration).unwrap_or(CANARY.period),
+            _ => {}
+        }
+    }
+    canary
+}
+
+fn share(text: &str) -> Result<u32, String> {
+    let percent = text.strip_suffix('%').and_then(|number| number.trim().parse::<f64>().ok());
+    let ppm =
+        percent.map(|percent| (percent * 10_000.0).round() as u32).filter(|ppm| (1..1_000_000).contains(ppm));
+    ppm.ok_or_else(|| format!("'{text}' is not a share: write it like 10%, above 0% and below 100%"))
+}

@@ -1,0 +1,32 @@
+// The routes of the swarm, with their requests of the last minute.
+
+import { h } from '../dom.js';
+import { natural, sentence } from '../format.js';
+import { badge, card, empty, heading, paging, table } from '../parts.js';
+import { routes } from '../swarm.js';
+
+const figure = (route, text) => (route.LatencyP95 == null ? '–' : text());
+const COLUMNS = [
+  ['URL', '', ({ URL, Reason }) => [h('a', { href: URL, target: '_blank', rel: 'noreferrer' }, URL), Reason && h('p.muted', sentence(Reason))]],
+  ['Service', '', ({ Service, ServiceID }) => h('a', { href: `#/services/${ServiceID}` }, Service)],
+  ['State', '', ({ State }) => badge(State)],
+  ['Requests/s', '.number', (route) => figure(route, () => route.RequestsPerSecond.toFixed(1))],
+  ['Errors', '.number', (route) => figure(route, () => `${route.ErrorPercent.toFixed(1)}%`)],
+  ['p95', '.number', (route) => figure(route, () => `${route.LatencyP95} ms`)],
+  ['Certificate until', '', ({ ExpiresAt }) => ExpiresAt.slice(0, 10) || '–'],
+];
+
+const sorted = () => [...routes.values()].sort((one, other) => natural(one.URL, other.URL));
+
+export function serviceRoutes(id) {
+  const own = sorted().filter(({ ServiceID }) => ServiceID === id);
+  return own.length > 0 && card('Routes', null, table(COLUMNS, own));
+}
+
+export default function allRoutes() {
+  const page = paging(100);
+  return () => [
+    heading('Routes', h('span.muted', 'requests of all nodes in the last minute')),
+    h('div.card', routes.size ? page(sorted(), (rows) => table(COLUMNS, rows)) : empty('No service has a route.')),
+  ];
+}

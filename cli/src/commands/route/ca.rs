@@ -1,0 +1,11 @@
+//! `skep route ca`.
+
+use skep_rest::RouteAuthority;
+
+use crate::client::Client;
+use crate::failure::Failure;
+use crate::output;
+
+pub(super) async fn run(client: &Client) -> Result<(), Failure> {
+    client.get::<RouteAuthority>("/routes/ca").await?.certificate.lines().try_for_each(output::line)
+}

@@ -1,0 +1,32 @@
+//! `skep service promote`.
+
+use clap::Args;
+use skep_rest::UpdatesChanged;
+
+use super::flags::Waiting;
+use super::one;
+use crate::client::Client;
+use crate::failure::{Failure, WAITING_CODES};
+use crate::output;
+use crate::progress::{Goal, converge};
+
+/// End the trial of a canary, and update all tasks to its version. To reject it: skep service rollback.
+#[derive(Debug, Args)]
+#[command(after_help = WAITING_CODES)]
+pub(crate) struct Promote {
+    #[command(flatten)]
+    waiting: Waiting,
+    /// Name or id.
+    service: String,
+}
+
+impl Promote {
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let (Waiting { detach, quiet, timeout }, id) = (self.waiting, one(client, &self.service).await?.id);
+        let mut goal = Goal::service(client, &id, timeout, quiet).await?;
+        goal.resuming();
+        let promoted: UpdatesChanged = client.post(&format!("/services/{id}/promote"), &()).await?;
+        promoted.services.into_iter().try_for_each(output::line)?;
+        if detach { Ok(()) } else { converge(client, &goal).await }
+    }
+}

@@ -1,0 +1,125 @@
+//! Canaries: which updates get one, how many tasks it has, and what its requests say about it.
+//!
+//! The new version is compared with the old one in the same minutes, never with a fixed limit. So a fault that hits
+//! both, such as a database that is down, is not held against it.
+
+use std::time::Duration;
+
+use skep_model::{CanaryState, Service, TaskState, Traffic, limits};
+use skep_store::View;
+
+use super::slot::Slot;
+
+/// By how many standard deviations the canary must be worse at the end of its time.
+const CERTAIN: f64 = 3.0;
+/// The same before that. It is higher, because chance gets another try with each look.
+const CERTAIN_EARLY: f64 = 4.5;
+/// Fewer bad requests than this prove nothing, whatever their share.
+const BAD_MIN: u64 = 3;
+/// The share of errors must be higher by this much. With enough requests, any difference would be certain.
+const MORE_ERRORS: f64 = 0.005;
+/// The same for slow responses.
+const MORE_SLOW: f64 = 0.1;
+/// A response is slow if it takes this long, and twice as long as 90% of the old version's do.
+const SLOW_MIN: Duration = Duration::from_millis(25);
+
+/// Whether an update begins with a canary: an old version runs, and its container differs. A restart needs none.
+pub(super) fn is_called_for(view: &View, service: &Service, slots: &[Slot<'_>]) -> bool {
+    let running =
+        slots.iter().flat_map(|slot| &slot.stale).filter(|task| task.status.state == TaskState::Running);
+    let mut specs = running.filter_map(|task| view.task_spec(task));
+    service.spec.canary.is_some()
+        && specs.any(|old| old.is_proxied() && old.task.container != service.spec.task.container)
+}
+
+/// How many more slots may get a new task.
+pub(super) fn room(service: &Service, slots: &[Slot<'_>]) -> usize {
+    let Some(canary) = service.spec.canary.filter(|_| service.is_on_trial()) else { return usize::MAX };
+    let wanted = (slots.len() as u64 * u64::from(canary.share_ppm)).div_ceil(1_000_000) as usize;
+    wanted.saturating_sub(slots.iter().filter(|slot| !slot.fresh.is_empty()).count())
+}
+
+/// Judges a canary by the requests of both versions, and says why. `left` is what remains of its time.
+pub fn judge_canary(old: &Traffic, new: &Traffic, left: Duration) -> (CanaryState, String) {
+    let figures = format!("new version: {new}; old version: {old}");
+    let is_enough = old.requests.min(new.requests) >= limits::CANARY_REQUESTS_MIN;
+    let is_final = left.is_zero() && is_enough;
+    let errors = [old, new].map(|side| (side.errors, side.requests));
+    let slow_from = old.percentile(90).map_or(Duration::MAX, |usual| usual * 2).max(SLOW_MIN);
+    // Only buckets that begin at that time or later count.
+    let bounds = Traffic::BOUNDS_MICROS.map(Duration::from_micros);
+    let slow_from = bounds.into_iter().find(|bound| *bound >= slow_from).unwrap_or(Duration::MAX);
+    let slow = [old, new].map(|side| (side.slower_than(slow_from), side.slower_than(Duration::ZERO)));
+    if is_worse(errors, MORE_ERRORS, if is_final { CERTAIN } else { CERTAIN_EARLY }) {
+        (CanaryState::Failed, format!("the canary had more errors ({figures})"))
+    } else if !left.is_zero() {
+        // Latency counts only at the end: a new task is slow until its caches are warm.
+        (CanaryState::Trying, format!("trying the canary for {}s more ({figures})", left.as_secs().max(1)))
+    } else if !is_enough {
+        let least = limits::CANARY_REQUESTS_MIN;
+        (
+            CanaryState::TooFewRequests,
+            format!("the canary waits until each version has had {least} requests ({figures})"),
+        )
+    } else if is_worse(slow, MORE_SLOW, CERTAIN) {
+        (CanaryState::Failed, format!("the canary was slower ({figures})"))
+    } else {
+        (CanaryState::Promoted, format!("the canary was promoted ({figures})"))
+    }
+}
+
+/// A one-sided z-test of two proportions, each given as the bad ones and all.
+fn is_worse(sides: [(u64, u64); 2], least: f64, deviations: f64) -> bool {
+    let [(old_bad, old), (new_bad, new)] = sides.map(|(bad, all)| (bad.min(all) as f64, all as f64));
+    let (excess, pooled) = (new_bad / new - old_bad / old, (old_bad + new_bad) / (old + new));
+    let deviation = (pooled * (1.0 - pooled) * (1.0 / old + 1.0 / new)).sqrt();
+    sides[1].0 >= BAD_MIN && excess >= least && excess >= deviations * deviation
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_runtime::Random;
+
+    use super::*;
+
+    /// Runs a trial of 300 looks with 90 and 10 requests each. These per mille of them fail.
+    fn trial(random: &Random, failing: impl Fn(u64) -> [u128; 2]) -> CanaryState {
+        let mut sides = [Traffic::default(), Traffic::default()];
+        for look in (0..300).rev() {
+            for ((side, requests), failing) in sides.iter_mut().zip([90, 10]).zip(failing(look)) {
+                side.requests += requests;
+                side.errors += (0..requests).filter(|_| random.id() % 1_000 < failing).count() as u64;
+            }
+            match judge_canary(&sides[0], &sides[1], Duration::from_secs(look)).0 {
+                CanaryState::Trying => {}
+                verdict => return verdict,
+            }
+        }
+        CanaryState::Trying
+    }
+
+    #[test]
+    fn five_percent_fail_it_and_an_outage_of_both_versions_does_not() {
+        let random = Random::seeded(35);
+        let outage = |look| if (100..160).contains(&look) { 800 } else { 1 };
+        for _ in 0..30 {
+            assert_eq!(trial(&random, |_| [0, 50]), CanaryState::Failed);
+            assert_eq!(trial(&random, |look| [outage(look), outage(look) + 50]), CanaryState::Failed);
+            assert_eq!(trial(&random, |look| [outage(look); 2]), CanaryState::Promoted);
+        }
+    }
+
+    #[test]
+    fn a_slow_canary_fails_and_one_without_requests_waits() {
+        let taking = |bucket: usize, requests| {
+            let latency = [vec![0; bucket], vec![requests]].concat();
+            Traffic { requests, latency, ..Traffic::default() }
+        };
+        let verdict = |new: Traffic| judge_canary(&taking(5, 900), &new, Duration::ZERO);
+        assert_eq!(verdict(taking(6, 100)).0, CanaryState::Promoted);
+        assert_eq!(verdict(taking(5, 99)).0, CanaryState::TooFewRequests);
+        assert_eq!(verdict(Traffic::default()).0, CanaryState::TooFewRequests);
+        let slower = "the canary was slower (new version: 100 requests, 0.0% errors, p95 100ms; old version: 900 requests, 0.0% errors, p95 10ms)";
+        assert_eq!(verdict(taking(8, 100)), (CanaryState::Failed, slower.into()));
+    }
+}

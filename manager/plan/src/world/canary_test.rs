@@ -1,0 +1,85 @@
+//! Tests of updates with a canary.
+
+use std::time::Duration;
+
+use skep_model::{
+    Canary, CanaryState, Change, Route, Service, ServiceSpec, TaskState, UpdateConfig, UpdateOrder,
+    UpdateState,
+};
+
+use super::fixture::{World, spec};
+
+fn version(tag: u32) -> ServiceSpec {
+    let mut spec = spec(4);
+    spec.task.container.image = format!("web:{tag}");
+    spec.task.restart.delay = Duration::ZERO;
+    spec.routes = vec![Route::at("shop.internal").unwrap()];
+    spec.canary = Some(Canary { share_ppm: 100_000, period: Duration::from_secs(300) });
+    spec.update = Some(UpdateConfig { order: UpdateOrder::StartFirst, ..UpdateConfig::default() });
+    spec
+}
+
+/// The running tasks of the first and the second image.
+fn serving(world: &World) -> [usize; 2] {
+    let view = world.view();
+    ["web:1", "web:2"].map(|image| {
+        world.count(|task| {
+            task.is_wanted()
+                && task.status.state == TaskState::Running
+                && view.task_spec(task).unwrap().task.container.image == image
+        })
+    })
+}
+
+fn pass_time(world: &mut World) {
+    for _ in 0..12 {
+        world.work();
+        world.wait(Duration::from_secs(10));
+    }
+}
+
+fn on_trial() -> World {
+    let mut world = World::new(3);
+    world.deploy(version(1));
+    world.finish();
+    world.deploy(version(2));
+    pass_time(&mut world);
+    assert_eq!(serving(&world), [4, 1]);
+    world
+}
+
+fn decide(world: &mut World, state: CanaryState) {
+    let update = Some(Box::new(world.update().with_canary(state, "it was judged".into())));
+    world.write(vec![Change::Update(Service { update, ..Service::clone(&world.service()) }.into())]);
+    pass_time(world);
+}
+
+#[test]
+fn old_tasks_stay_and_heal_until_the_canary_is_promoted() {
+    let mut world = on_trial();
+    world.report(TaskState::Failed, |task| task.spec_version == 1 && task.status.state == TaskState::Running);
+    decide(&mut world, CanaryState::TooFewRequests);
+    assert_eq!((serving(&world), world.update().shown_state()), ([4, 1], UpdateState::Paused));
+    decide(&mut world, CanaryState::Promoted);
+    assert_eq!((serving(&world), world.update().state), ([0, 4], UpdateState::Completed));
+}
+
+#[test]
+fn a_failed_canary_goes_without_a_restart_of_the_old_tasks() {
+    let mut world = on_trial();
+    decide(&mut world, CanaryState::Failed);
+    assert_eq!((serving(&world), world.update().state), ([4, 0], UpdateState::RollbackCompleted));
+    assert_eq!(world.count(|task| task.spec_version == 1 && task.is_wanted()), 4);
+}
+
+#[test]
+fn a_restart_has_no_canary() {
+    let mut world = World::new(3);
+    world.deploy(version(1));
+    world.finish();
+    let mut restarted = version(1);
+    restarted.task.force_update = 1;
+    world.deploy(restarted);
+    pass_time(&mut world);
+    assert_eq!((world.update().state, world.update().canary), (UpdateState::Completed, CanaryState::None));
+}

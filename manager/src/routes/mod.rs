@@ -1,0 +1,31 @@
+//! The managers' part of routes: what the nodes' proxies serve, their certificates, and canaries.
+//!
+//! ```text
+//! table.rs         what all proxies serve, computed from the store
+//! proxies.rs       what they have confirmed; feed.rs: the stream to one of them
+//! traffic.rs       the requests that they have counted, in memory only
+//! canaries.rs      has canaries judged by these requests
+//! certificates/    orders and renews certificates
+//! state.rs         the state of one route, and what is wrong with it
+//! server.rs, client.rs   gRPC
+//! ```
+
+mod canaries;
+mod certificates;
+mod client;
+mod feed;
+mod proxies;
+mod server;
+mod state;
+mod table;
+mod traffic;
+
+pub(crate) use canaries::judge_canaries;
+pub use certificates::{Acme, AcmeAccount, AcmeError, RenewalWindow};
+pub(crate) use certificates::{keep_certificates, web_root};
+pub use client::{follow, status};
+pub(crate) use feed::feed;
+pub(crate) use proxies::Proxies;
+pub(crate) use server::ProxiesServer;
+pub(crate) use state::findings;
+pub use state::{RouteState, route_for, route_state};

@@ -1,0 +1,120 @@
+//! What the leader knows of the nodes' proxies: what they should serve, and what they have confirmed.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use skep_model::{Kind, NodeId, NodeProblem, ProxyReport, ProxyStatus, Task};
+use skep_runtime::Latest;
+use skep_store::View;
+
+use super::table::Table;
+use super::traffic::TrafficLog;
+
+#[derive(Debug)]
+pub(crate) struct Proxies {
+    pub(super) table: Latest<Table>,
+    /// Changes with the services, certificates and settings of a swarm that has routes.
+    pub(super) wishes: Latest<()>,
+    /// Changes when a proxy confirms something, or goes away.
+    pub(crate) confirmed: Latest<()>,
+    /// The store's version that `table` is for.
+    seen: Mutex<u64>,
+    /// The last report on each stream, without its traffic. A node may have a dead stream beside its new one.
+    reports: Mutex<BTreeMap<NodeId, (u64, ProxyReport)>>,
+    traffic: Mutex<TrafficLog>,
+}
+
+impl Default for Proxies {
+    fn default() -> Self {
+        let (table, wishes, confirmed) = (Latest::new(Table::default()), Latest::new(()), Latest::new(()));
+        Self {
+            table,
+            wishes,
+            confirmed,
+            seen: Mutex::default(),
+            reports: Mutex::default(),
+            traffic: Mutex::default(),
+        }
+    }
+}
+
+impl Proxies {
+    /// Brings the table up to this view.
+    pub(crate) fn refresh(&self, view: &View) {
+        if !view.has_routes() && self.table.read(|table| table.routes.is_empty()) {
+            return;
+        }
+        let mut seen = lock(&self.seen);
+        if view.version() <= *seen {
+            return;
+        }
+        if let Some(next) = self.table.get().after(view, *seen) {
+            self.table.set(next);
+        }
+        if [Kind::Service, Kind::Certificate, Kind::Cluster].iter().any(|kind| view.changed_at(*kind) > *seen)
+        {
+            self.wishes.set(());
+        }
+        *seen = view.version();
+    }
+
+    /// Whether a proxy may still have open requests to a task that is to stop.
+    pub(crate) fn still_use(&self, view: &View, task: &Task) -> bool {
+        self.refresh(view);
+        let is_leaving = |table: &Table| {
+            table.leaving.get(&task.service).is_some_and(|all| all.iter().any(|it| it.task == task.id))
+        };
+        // A node that shuts down counts as down, but its proxy still serves.
+        let counts =
+            |node: NodeId| task.node == Some(node) || view.node(node).is_some_and(|node| node.may_be_there());
+        self.table.read(is_leaving)
+            && lock(&self.reports)
+                .iter()
+                .any(|(node, (_, report))| counts(*node) && !report.drained.contains(&task.id))
+    }
+
+    /// Whether all nodes that are up serve this version of the table.
+    pub(super) fn all_serve(&self, view: &View, version: u64) -> bool {
+        let reports = lock(&self.reports);
+        let mut nodes = view.nodes().filter(|node| node.may_be_there());
+        nodes.all(|node| reports.get(&node.id).is_some_and(|(_, report)| report.applied >= version))
+    }
+
+    pub(crate) fn status(&self, now: Duration) -> ProxyStatus {
+        let (traffic, period) = self.traffic().recent(now);
+        let reports = lock(&self.reports);
+        let problems = reports.iter().flat_map(|(node, (_, report))| {
+            report.problems.iter().map(|problem| NodeProblem { node: *node, problem: problem.clone() })
+        });
+        ProxyStatus { traffic, period, problems: problems.collect() }
+    }
+
+    pub(super) fn traffic(&self) -> MutexGuard<'_, TrafficLog> {
+        lock(&self.traffic)
+    }
+
+    /// Notes a stream with this number, which replaces the node's earlier one.
+    pub(super) fn opened(&self, node: NodeId, stream: u64) {
+        lock(&self.reports).insert(node, (stream, ProxyReport::default()));
+    }
+
+    pub(super) fn reported(&self, (node, stream): (NodeId, u64), mut report: ProxyReport, now: Duration) {
+        self.traffic().count(&self.table.get(), std::mem::take(&mut report.traffic), now);
+        if let Some(known) =
+            lock(&self.reports).get_mut(&node).filter(|known| known.0 == stream && known.1 != report)
+        {
+            known.1 = report;
+            self.confirmed.set(());
+        }
+    }
+
+    pub(super) fn closed(&self, node: NodeId, stream: u64) {
+        lock(&self.reports).retain(|known, (number, _)| (*known, *number) != (node, stream));
+        self.confirmed.set(());
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

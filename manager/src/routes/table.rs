@@ -1,0 +1,175 @@
+//! What all proxies serve. It follows the store, and a change costs only as much as the services that it concerns.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use imbl::OrdMap;
+use imbl::ordmap::DiffItem;
+use skep_model::{
+    Content, Kind, LeavingTask, ProxyUpdate, Route, RouteBackend, SecretReference, ServedCertificate,
+    ServedRoute, Service, ServiceId, Task, TaskState,
+};
+use skep_plan::Staleness;
+use skep_store::View;
+
+/// For a task whose node has not found its port.
+const PORT_DEFAULT: u16 = 80;
+
+/// A clone shares its data.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Table {
+    /// The store's version at the last change of what is served.
+    pub(super) version: u64,
+    pub(super) routes: OrdMap<String, Arc<ServedRoute>>,
+    certificates: OrdMap<String, Arc<ServedCertificate>>,
+    trusted_proxies: Vec<String>,
+    pub(super) leaving: OrdMap<ServiceId, Vec<LeavingTask>>,
+    /// The names of each service's routes.
+    names: OrdMap<ServiceId, Vec<String>>,
+}
+
+impl Table {
+    /// The table for this view, if this one is for the store's version `seen`. None if nothing differs.
+    pub(super) fn after(&self, view: &View, seen: u64) -> Option<Self> {
+        let has_changed = |kind| view.changed_at(kind) > seen;
+        let is_routed = |id: &ServiceId| {
+            self.names.contains_key(id) || view.service(*id).is_some_and(|it| !it.spec.routes.is_empty())
+        };
+        let changed: BTreeSet<ServiceId> = match view
+            .services_changed_since(seen)
+            .filter(|_| !has_changed(Kind::Node))
+        {
+            Some(changed) => changed.into_iter().filter(is_routed).collect(),
+            None => {
+                self.names.keys().copied().chain(view.routed_services().map(|service| service.id)).collect()
+            }
+        };
+        let mut next = self.clone();
+        // All go first, because a route may move from one service to another.
+        for id in &changed {
+            next.leaving.remove(id);
+            next.names.remove(id).into_iter().flatten().for_each(|name| drop(next.routes.remove(&name)));
+        }
+        changed.iter().filter_map(|id| view.service(*id)).for_each(|service| next.add(view, service));
+        if has_changed(Kind::Certificate) || (has_changed(Kind::Service) && !changed.is_empty()) {
+            next.certify(view);
+        }
+        next.trusted_proxies =
+            view.cluster().map(|cluster| cluster.spec.trusted_proxies.clone()).unwrap_or_default();
+        let is_same = (&next.routes, &next.certificates, &next.trusted_proxies, &next.leaving)
+            == (&self.routes, &self.certificates, &self.trusted_proxies, &self.leaving);
+        (!is_same).then_some(Self { version: view.version(), ..next })
+    }
+
+    /// What a proxy that has `known` must be told.
+    pub(super) fn update_of(&self, known: &Self) -> ProxyUpdate {
+        let (routes, routes_gone) = differences(&known.routes, &self.routes);
+        let (certificates, certificates_gone) = differences(&known.certificates, &self.certificates);
+        let (trusted_proxies, leaving) =
+            (self.trusted_proxies.clone(), self.leaving.values().flatten().copied().collect());
+        ProxyUpdate {
+            version: self.version,
+            routes,
+            routes_gone,
+            certificates,
+            certificates_gone,
+            trusted_proxies,
+            leaving,
+        }
+    }
+
+    fn add(&mut self, view: &View, service: &Service) {
+        if service.spec.routes.is_empty() {
+            return;
+        }
+        let unwanted = running(view, service).filter(|task| !task.is_wanted());
+        let leaving: Vec<_> = unwanted
+            .filter_map(|task| Some(LeavingTask { task: task.id, address: address(view, task)? }))
+            .collect();
+        if !leaving.is_empty() {
+            self.leaving.insert(service.id, leaving);
+        }
+        self.names.insert(service.id, service.spec.routes.iter().map(Route::name).collect());
+        for route in &service.spec.routes {
+            let (name, backends) = (route.name(), backends(view, service, route));
+            let served = ServedRoute {
+                route: route.clone(),
+                service: service.id,
+                paused: service.paused_routes.contains(&name),
+                users: content(view, route.basic_auth.as_ref()),
+                certificate: content(view, route.certificate.as_ref()),
+                canary: backends.iter().map(|backend| backend.version).max().unwrap_or(0),
+                canary_share_ppm: service.spec.canary.map_or(0, |canary| canary.share_ppm),
+                backends,
+            };
+            self.routes.insert(name, Arc::new(served));
+        }
+    }
+
+    /// Nodes get only the keys that they serve.
+    fn certify(&mut self, view: &View) {
+        let needed = view.certificates().filter(|certificate| view.needs_certificate(&certificate.name));
+        let served = needed.map(|certificate| {
+            let order = certificate.request.order.clone().unwrap_or_default();
+            let (name, bundle) = (certificate.name.clone(), certificate.bundle.clone());
+            (
+                name.clone(),
+                Arc::new(ServedCertificate { name, bundle, token: order.token, answer: order.answer }),
+            )
+        });
+        let (changed, gone) = differences(&self.certificates, &served.collect());
+        gone.iter().for_each(|name| drop(self.certificates.remove(name)));
+        self.certificates.extend(changed.into_iter().map(|served| (served.name.clone(), served)));
+    }
+}
+
+/// The tasks that take new requests of a route.
+pub(super) fn backends(view: &View, service: &Service, route: &Route) -> Vec<RouteBackend> {
+    let staleness = Staleness::new(view, service);
+    let is_there =
+        |task: &Task| task.node.and_then(|id| view.node(id)).is_some_and(|node| node.may_be_there());
+    let ready = running(view, service).filter(|task| route.forwards() && task.is_wanted() && is_there(task));
+    let backend = |task: &Arc<Task>| {
+        let is_stale = staleness.is_stale(task);
+        // An update may change the port together with the program.
+        let routes = view.task_spec(task).filter(|_| is_stale).map_or(&[][..], |spec| &spec.routes);
+        let own =
+            routes.iter().find(|own| own.forwards() && (&own.host, &own.path) == (&route.host, &route.path));
+        let found = task.status.container.as_ref().map_or(0, |container| container.http_port);
+        let port =
+            [own.unwrap_or(route).port, found].into_iter().find(|port| *port != 0).unwrap_or(PORT_DEFAULT);
+        let version = if service.is_on_trial() && !is_stale { service.spec_version } else { 0 };
+        Some(RouteBackend { address: address(view, task)?, port, version })
+    };
+    ready.filter_map(backend).collect()
+}
+
+pub(super) fn content(view: &View, secret: Option<&SecretReference>) -> Content {
+    secret.and_then(|secret| view.secret(secret.id?)?.content(secret.version).cloned()).unwrap_or_default()
+}
+
+fn running<'v>(view: &'v View, service: &Service) -> impl Iterator<Item = &'v Arc<Task>> + use<'v> {
+    view.service_tasks(service.id).filter(|task| task.status.state == TaskState::Running)
+}
+
+fn address(view: &View, task: &Task) -> Option<std::net::Ipv4Addr> {
+    let ingress = view.ingress()?.id;
+    task.networks.iter().find(|place| place.network == ingress).map(|place| place.address)
+}
+
+/// What is new or has changed, and the names of what is gone.
+fn differences<T: Eq>(
+    old: &OrdMap<String, Arc<T>>,
+    new: &OrdMap<String, Arc<T>>,
+) -> (Vec<Arc<T>>, Vec<String>) {
+    let (mut changed, mut gone) = (Vec::new(), Vec::new());
+    for item in old.diff(new) {
+        match item {
+            DiffItem::Add(_, value) | DiffItem::Update { new: (_, value), .. } => {
+                changed.push(Arc::clone(value))
+            }
+            DiffItem::Remove(name, _) => gone.push(name.clone()),
+        }
+    }
+    (changed, gone)
+}

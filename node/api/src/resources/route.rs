@@ -1,0 +1,118 @@
+//! Lists, pauses and renews routes, and promotes canaries. Docker's API has no such calls.
+
+use std::collections::BTreeMap;
+
+use axum::Json;
+use axum::extract::{Path, State};
+use skep_manager::routes::{RouteState, route_state};
+use skep_model::{ProxyStatus, Route, Service, Severity, Timestamp, Traffic};
+use skep_rest::{RouteAuthority, RouteStatus, RoutesChanged, UpdatesChanged, rfc3339};
+use skep_store::View;
+
+use crate::api::Api;
+use crate::params::Params;
+use crate::refusal::Refusal;
+
+/// `GET /routes`.
+pub(crate) async fn list(State(api): State<Api>) -> Result<Json<Vec<RouteStatus>>, Refusal> {
+    let view = api.reading().await?.view();
+    Ok(Json(all(&api, &view).await))
+}
+
+/// `GET /routes/ca`.
+pub(crate) async fn authority(State(api): State<Api>) -> Result<Json<RouteAuthority>, Refusal> {
+    Ok(Json(RouteAuthority { certificate: api.reading().await?.control.route_authority().await? }))
+}
+
+/// `POST /routes/pause?route=` and `POST /routes/resume?route=`.
+pub(crate) async fn pause<const PAUSE: bool>(
+    State(api): State<Api>,
+    params: Params,
+) -> Result<Json<RoutesChanged>, Refusal> {
+    let control = api.reading().await?.control;
+    Ok(Json(RoutesChanged {
+        routes: control.pause_routes(params.get("route").unwrap_or_default(), PAUSE).await?,
+    }))
+}
+
+/// `POST /routes/renew?route=`.
+pub(crate) async fn renew(State(api): State<Api>, params: Params) -> Result<Json<RoutesChanged>, Refusal> {
+    let control = api.reading().await?.control;
+    Ok(Json(RoutesChanged {
+        routes: vec![control.renew_certificate(params.get("route").unwrap_or_default()).await?],
+    }))
+}
+
+/// `POST /services/{id}/promote`.
+pub(crate) async fn promote(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+) -> Result<Json<UpdatesChanged>, Refusal> {
+    Ok(Json(UpdatesChanged { services: vec![api.reading().await?.control.promote_canary(&name).await?] }))
+}
+
+/// Without a leader, there are no figures.
+pub(crate) async fn all(api: &Api, view: &View) -> Vec<RouteStatus> {
+    if !view.has_routes() {
+        return Vec::new();
+    }
+    let (proxies, now) = (api.host.proxy_status().await.unwrap_or_default(), api.env.now());
+    let traffic: BTreeMap<&String, &Traffic> =
+        proxies.traffic.iter().map(|it| (&it.route, &it.traffic)).collect();
+    let each = view.routes().map(|(service, route)| {
+        let state = route_state(view, service, route, &proxies.problems, now);
+        shown(service, route, &state, traffic.get(&route.name()).copied(), &proxies)
+    });
+    each.collect()
+}
+
+pub(crate) fn shown(
+    service: &Service,
+    route: &Route,
+    state: &RouteState,
+    traffic: Option<&Traffic>,
+    proxies: &ProxyStatus,
+) -> RouteStatus {
+    let (word, reason) = verdict(service, route, state);
+    let Traffic { requests, errors, .. } = traffic.cloned().unwrap_or_default();
+    RouteStatus {
+        url: route.url(),
+        service: service.spec.name.clone(),
+        service_id: service.id.to_string(),
+        redirect: route.redirect.clone(),
+        state: word.into(),
+        reason,
+        tasks: state.ports.len() as u64,
+        issuer: state.issuer.clone(),
+        expires_at: if state.expires_at == Timestamp::NEVER {
+            String::new()
+        } else {
+            rfc3339(state.expires_at)
+        },
+        addresses: state.addresses.clone(),
+        requests_per_second: requests as f64 / proxies.period.as_secs_f64().max(1.0),
+        error_percent: errors as f64 * 100.0 / requests.max(1) as f64,
+        latency_p95: traffic
+            .and_then(|traffic| traffic.percentile(95))
+            .map(|time| time.as_micros() as f64 / 1_000.0),
+    }
+}
+
+fn verdict(service: &Service, route: &Route, state: &RouteState) -> (&'static str, String) {
+    let worst = state.findings.iter().min_by_key(|finding| finding.severity);
+    let said = worst.map(|finding| format!("{}: {}", finding.failed, finding.cause)).unwrap_or_default();
+    match worst {
+        Some(finding) if finding.severity == Severity::Fault => ("failing", said),
+        _ if service.paused_routes.contains(&route.name()) => {
+            ("paused", "it serves its maintenance page".into())
+        }
+        _ if route.forwards() && state.ports.is_empty() => {
+            ("failing", format!("no task of {} is ready", service.spec.name))
+        }
+        _ if !route.plain && state.issuer.is_empty() => {
+            ("waiting", "its certificate is being ordered".into())
+        }
+        Some(_) => ("impaired", said),
+        None => ("ok", said),
+    }
+}

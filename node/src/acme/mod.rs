@@ -1,0 +1,6 @@
+//! Talks to ACME servers, with instant-acme.
+
+mod account;
+mod transport;
+
+pub(crate) use account::AcmeClient;

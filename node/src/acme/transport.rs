@@ -1,0 +1,97 @@
+//! HTTP for instant-acme. That passes over `Retry-After`, so rate limits and outages become errors here.
+
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::{Duration, UNIX_EPOCH};
+
+use bytes::Bytes;
+use http::{Request, StatusCode, header};
+use http_body_util::{BodyExt, Limited};
+use instant_acme::{BodyWrapper, BytesResponse, Error, HttpClient, Problem};
+use rustls::{ClientConfig, RootCertStore};
+use rustls_pki_types::CertificateDer;
+use rustls_pki_types::pem::PemObject;
+use skep_manager::routes::AcmeError;
+use skep_runtime::Env;
+
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+const ANSWER_BYTES_MAX: usize = 1 << 20;
+/// For a rate limit without `Retry-After`.
+const LIMIT_DEFAULT: Duration = Duration::from_secs(3_600);
+
+#[derive(Clone)]
+pub(super) struct Transport {
+    env: Env,
+    client: reqwest::Client,
+}
+
+impl Transport {
+    /// Trusts the host's root certificates, and these in PEM.
+    pub(super) async fn open(env: &Env, roots: &str) -> Result<Box<dyn HttpClient>, AcmeError> {
+        let system =
+            env.spawn_blocking("certificates", || rustls_native_certs::load_native_certs().certs).await;
+        let mut store = RootCertStore::empty();
+        store.add_parsable_certificates(system.unwrap_or_default());
+        store.add_parsable_certificates(CertificateDer::pem_slice_iter(roots.as_bytes()).flatten());
+        let builder = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+        let builder = builder.with_safe_default_protocol_versions().map_err(|error| unavailable(&error))?;
+        let client = reqwest::Client::builder()
+            .tls_backend_preconfigured(builder.with_root_certificates(store).with_no_client_auth())
+            .timeout(REQUEST_TIMEOUT)
+            .user_agent(concat!("skep/", env!("CARGO_PKG_VERSION")));
+        Ok(Box::new(Self { env: env.clone(), client: client.build().map_err(|error| unavailable(&error))? }))
+    }
+
+    async fn send(self, request: Request<BodyWrapper<Bytes>>) -> Result<BytesResponse, AcmeError> {
+        let (head, body) = request.into_parts();
+        let Ok(body) = body.collect().await;
+        let request = self
+            .client
+            .request(head.method, head.uri.to_string())
+            .headers(head.headers)
+            .body(body.to_bytes());
+        let response = request.send().await.map_err(|error| unavailable(&error))?;
+        let (parts, body) = http::Response::<reqwest::Body>::from(response).into_parts();
+        let body = Limited::new(body, ANSWER_BYTES_MAX)
+            .collect()
+            .await
+            .map_err(|error| unavailable(&*error))?
+            .to_bytes();
+        if parts.status != StatusCode::TOO_MANY_REQUESTS && !parts.status.is_server_error() {
+            return Ok(BytesResponse { parts, body: Box::new(body) });
+        }
+        let detail = serde_json::from_slice::<Problem>(&body).ok().and_then(|problem| problem.detail);
+        let reason = format!(
+            "the ACME server answered {}: {}",
+            parts.status,
+            detail.as_deref().unwrap_or("no reason")
+        );
+        let wait = parts.headers.get(header::RETRY_AFTER).and_then(|value| self.wait(value.to_str().ok()?));
+        Err(match wait {
+            None if parts.status.is_server_error() => AcmeError::Unavailable(reason),
+            wait => AcmeError::Limited(reason, wait.unwrap_or(LIMIT_DEFAULT)),
+        })
+    }
+
+    /// `Retry-After` is seconds or a date (RFC 9110, 10.2.3).
+    fn wait(&self, text: &str) -> Option<Duration> {
+        let now = UNIX_EPOCH + Duration::from_nanos(self.env.now().as_nanos());
+        let until = || Some(httpdate::parse_http_date(text).ok()?.duration_since(now).unwrap_or_default());
+        text.trim().parse().ok().map(Duration::from_secs).or_else(until)
+    }
+}
+
+impl HttpClient for Transport {
+    fn request(
+        &self,
+        request: Request<BodyWrapper<Bytes>>,
+    ) -> Pin<Box<dyn Future<Output = Result<BytesResponse, Error>> + Send>> {
+        let sending = self.clone().send(request);
+        Box::pin(async move { sending.await.map_err(|error| Error::Other(Box::new(error))) })
+    }
+}
+
+fn unavailable(error: &(dyn std::error::Error + 'static)) -> AcmeError {
+    let innermost = std::iter::successors(Some(error), |error| error.source()).last().unwrap_or(error);
+    AcmeError::Unavailable(format!("cannot reach the ACME server: {innermost}"))
+}

@@ -1,0 +1,106 @@
+//! Keeps the proxy up to date with the leader. Without one, the proxy goes on with its last table.
+
+use std::time::Duration;
+
+use futures::StreamExt;
+use skep_identity::LiveIdentity;
+use skep_manager::{Contacts, routes};
+use skep_model::{ProxyReport, SwarmView};
+use skep_proxy::Table;
+use skep_runtime::{Backoff, Env, Latest, Task};
+
+use super::ProxySetup;
+use super::process::Process;
+use super::served::Served;
+use crate::member::Member;
+
+const RETRY_FIRST: Duration = Duration::from_millis(200);
+const RETRY_LONGEST: Duration = Duration::from_secs(3);
+/// How often the counters are read, and how often while a task waits for its requests to end.
+const LOOK: Duration = Duration::from_secs(1);
+const LOOK_DRAINING: Duration = Duration::from_millis(50);
+
+struct Follower {
+    env: Env,
+    identity: LiveIdentity,
+    managers: Latest<Vec<String>>,
+    /// It is set anew with each session, and so with each leader.
+    swarm: Latest<Option<SwarmView>>,
+}
+
+impl Member {
+    pub(crate) fn follow_routes(&self, setup: ProxySetup) -> Task<()> {
+        let (identity, managers, swarm) = (self.identity.clone(), self.managers.clone(), self.swarm.clone());
+        self.env.spawn("proxy", Follower { env: self.env.clone(), identity, managers, swarm }.run(setup))
+    }
+}
+
+impl Follower {
+    async fn run(self, setup: ProxySetup) {
+        let (mut process, mut backoff) =
+            (Process::resume(setup).await, Backoff::new(RETRY_FIRST, RETRY_LONGEST));
+        loop {
+            let (seen, swarm) = self.swarm.get_versioned();
+            let has_routes = swarm.map(|swarm| swarm.has_routes);
+            match has_routes {
+                Some(true) if self.follow(&mut process, seen).await => backoff.reset(),
+                Some(false) if process.has_routes() => process.serve(Table::default()).await,
+                _ => {}
+            }
+            process.traffic().await;
+            process.repair().await;
+            let is_needed = process.has_routes() || has_routes == Some(true);
+            tokio::select! {
+                biased;
+                _ = self.swarm.changed(seen) => {}
+                () = self.env.sleep(backoff.next_wait(self.env.random())), if is_needed => {}
+            }
+        }
+    }
+
+    /// Follows one leader, until it is gone or the node hears of another. Returns false if none answers.
+    async fn follow(&self, process: &mut Process, seen: u64) -> bool {
+        let opened = routes::follow(&Contacts::new(self.identity.clone(), self.managers.get())).await;
+        let Ok((reports, mut updates)) =
+            opened.inspect_err(|error| tracing::debug!(%error, "no manager sends the routes"))
+        else {
+            return false;
+        };
+        let (mut served, mut reported, mut look_at) =
+            (Served::default(), ProxyReport::default(), self.env.uptime());
+        loop {
+            let is_draining = reported.drained.len() < served.leaving.len();
+            let pause = if is_draining { LOOK_DRAINING } else { look_at.saturating_sub(self.env.uptime()) };
+            tokio::select! {
+                biased;
+                _ = self.swarm.changed(seen) => return true,
+                update = updates.next() => {
+                    let Some(update) = update else { return true };
+                    served.merge(update);
+                    process.serve(served.table()).await;
+                }
+                () = self.env.sleep(pause) => {}
+            }
+            let mut traffic = Vec::new();
+            if self.env.uptime() >= look_at {
+                (traffic, look_at) = (process.traffic().await, self.env.uptime() + LOOK);
+                process.repair().await;
+            }
+            let (drained, problems) = (process.drained(&served.leaving).await, process.problems.clone());
+            let report = ProxyReport { applied: served.version, drained, problems, traffic };
+            if report != reported {
+                reported = ProxyReport { traffic: Vec::new(), ..report.clone() };
+                // The queue is full only if the leader is gone.
+                if self
+                    .env
+                    .timeout(RETRY_LONGEST, reports.send(report))
+                    .await
+                    .ok()
+                    .is_none_or(|sent| sent.is_err())
+                {
+                    return true;
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,178 @@
+//! Starts the proxy, gives it tables and reads its counters.
+
+use std::collections::BTreeMap;
+use std::os::unix::fs::MetadataExt;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use skep_model::{LeavingTask, RouteProblem, RouteTraffic, TaskId, Traffic};
+use skep_proxy::{Error, Options, Problem, Proxy, Table};
+use skep_runtime::Latest;
+
+/// The requests of each route since the daemon started.
+pub(crate) type Counted = BTreeMap<String, Traffic>;
+
+#[derive(Clone, Debug)]
+pub(crate) struct ProxySetup {
+    pub(crate) options: Options,
+    pub(crate) counted: Latest<Counted>,
+}
+
+impl ProxySetup {
+    pub(crate) fn new(directory: PathBuf, program: PathBuf) -> Self {
+        // A proxy from another file is replaced, also if both have the same version.
+        let file = std::fs::metadata("/proc/self/exe")
+            .map(|file| (file.ino(), file.mtime(), file.len()))
+            .unwrap_or_default();
+        let build = format!("{} {file:?}", env!("CARGO_PKG_VERSION"));
+        // The directory is only for those who list processes.
+        let arguments = vec!["proxy".into(), directory.clone().into()];
+        Self {
+            options: Options::new(directory, program, arguments, build),
+            counted: Latest::new(Counted::new()),
+        }
+    }
+
+    /// Ends the proxy, and removes its routes and keys from the disk.
+    pub(crate) async fn remove(&self) {
+        if let Err(error) = Proxy::stop_in(&self.options.directory).await {
+            tracing::warn!(%error, "cannot stop the proxy");
+        }
+    }
+}
+
+/// The proxy, while there is something to serve. Dropping this leaves it running.
+#[derive(Debug)]
+pub(super) struct Process {
+    setup: ProxySetup,
+    table: Table,
+    running: Option<Proxy>,
+    /// Whether the proxy has `table`.
+    is_applied: bool,
+    pub(super) problems: Vec<RouteProblem>,
+    /// The counters as they were last read, by route and version.
+    read: BTreeMap<(String, Option<u64>), Traffic>,
+}
+
+impl Process {
+    /// Serves the table that is on the disk, if there is one.
+    pub(super) async fn resume(setup: ProxySetup) -> Self {
+        let stored = Proxy::stored_table(&setup.options.directory).await;
+        let table = stored
+            .inspect_err(|error| tracing::warn!(%error, "routes wait for a manager"))
+            .ok()
+            .flatten()
+            .unwrap_or_default();
+        let mut process = Self {
+            setup,
+            table,
+            running: None,
+            is_applied: false,
+            problems: Vec::new(),
+            read: BTreeMap::new(),
+        };
+        process.repair().await;
+        // These requests were reported before.
+        process.traffic().await;
+        process.setup.counted.set(Counted::new());
+        process
+    }
+
+    pub(super) fn has_routes(&self) -> bool {
+        !self.table.routes.is_empty()
+    }
+
+    pub(super) async fn serve(&mut self, table: Table) {
+        self.setup.counted.update(|counted| {
+            *counted = table
+                .routes
+                .iter()
+                .map(|route| (route.id.clone(), counted.remove(&route.id).unwrap_or_default()))
+                .collect();
+        });
+        (self.table, self.is_applied) = (table, false);
+        if !self.has_routes() {
+            (self.running, self.problems) = Default::default();
+            self.setup.remove().await;
+        }
+        self.repair().await;
+    }
+
+    /// Starts the proxy if it does not run, and applies a table that it lacks.
+    pub(super) async fn repair(&mut self) {
+        if !self.has_routes() || self.is_applied {
+            return;
+        }
+        let applied = match self.apply().await {
+            Err(Error::Gone) => self.apply().await,
+            applied => applied,
+        };
+        self.is_applied = applied.is_ok();
+        let problem = |problem| match problem {
+            Problem::Route { id, reason } => RouteProblem { route: id, reason },
+            Problem::Certificate { names, reason } => RouteProblem { route: names.concat(), reason },
+        };
+        let problems = match applied {
+            Ok(problems) => problems.into_iter().map(problem).collect(),
+            Err(error) => vec![RouteProblem { route: String::new(), reason: error.to_string() }],
+        };
+        for RouteProblem { route, reason } in
+            problems.iter().filter(|problem| !self.problems.contains(problem))
+        {
+            tracing::error!(route, reason, "this node cannot serve a route");
+        }
+        self.problems = problems;
+    }
+
+    async fn apply(&mut self) -> Result<Vec<Problem>, Error> {
+        let proxy = match self.running.take() {
+            Some(proxy) => proxy,
+            None => Proxy::open(&self.setup.options, &self.table).await?,
+        };
+        let applied = proxy.apply(&self.table).await;
+        self.running = Some(proxy).filter(|_| !matches!(applied, Err(Error::Gone)));
+        applied
+    }
+
+    /// Those of these tasks to which there is no open request.
+    pub(super) async fn drained(&self, leaving: &[LeavingTask]) -> Vec<TaskId> {
+        let mut drained = Vec::new();
+        for LeavingTask { task, address } in leaving {
+            let is_used = match &self.running {
+                Some(proxy) => matches!(proxy.drained((*address).into(), Duration::ZERO).await, Ok(false)),
+                None => false,
+            };
+            drained.extend((!is_used).then_some(*task));
+        }
+        drained
+    }
+
+    /// The requests since the last call. It also notices a proxy that has ended.
+    pub(super) async fn traffic(&mut self) -> Vec<RouteTraffic> {
+        let Some(proxy) = &self.running else { return Vec::new() };
+        let stats = match proxy.stats().await {
+            Ok(stats) => stats,
+            Err(error) => {
+                tracing::warn!(%error, "the proxy does not answer, and is started again");
+                (self.running, self.is_applied) = (None, false);
+                return Vec::new();
+            }
+        };
+        let (mut before, mut news) = (std::mem::take(&mut self.read), Vec::new());
+        for one in stats.routes {
+            let (key, counts) = ((one.route, one.version), one.counts);
+            let (requests, errors, latency_sum_micros) =
+                (counts.requests, counts.errors, counts.latency_sum_micros);
+            let all = Traffic { requests, errors, latency: counts.latency.into(), latency_sum_micros };
+            let traffic = all.since(&before.remove(&key).unwrap_or_default());
+            if traffic.requests + traffic.errors > 0 {
+                news.push(RouteTraffic { route: key.0.clone(), version: key.1, traffic });
+            }
+            self.read.insert(key, all);
+        }
+        self.setup.counted.update(|counted| {
+            news.iter().for_each(|it| counted.entry(it.route.clone()).or_default().add(&it.traffic))
+        });
+        news
+    }
+}

@@ -1,0 +1,61 @@
+//! Reads the users of a route: lines of `user:bcrypt-hash` or `user:password`.
+
+use std::collections::BTreeSet;
+
+use crate::limits;
+
+/// How the hashes begin that htpasswd and crypt write, other than bcrypt. They must not pass as passwords.
+const OTHER_HASHES: [&str; 8] = ["$apr1$", "{SHA}", "{SSHA}", "$1$", "$5$", "$6$", "$y$", "$argon2"];
+
+#[derive(Clone, Copy)]
+pub struct RouteUser<'t> {
+    pub name: &'t str,
+    /// The password, or its hash.
+    pub secret: &'t str,
+    pub is_hashed: bool,
+}
+
+impl std::fmt::Debug for RouteUser<'_> {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.write_str("RouteUser(..)")
+    }
+}
+
+/// Empty lines, and those that begin with `#`, are skipped.
+///
+/// # Errors
+/// The number of the first wrong line, but nothing that is in it.
+pub fn route_users(text: &str) -> Result<Vec<RouteUser<'_>>, String> {
+    let (mut users, mut names) = (Vec::new(), BTreeSet::new());
+    let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim).zip(1..);
+    for (line, number) in lines.filter(|(line, _)| !line.is_empty() && !line.starts_with('#')) {
+        let wrong = |what: &str| format!("line {number} {what}: write it with `htpasswd -nB USER`");
+        let parts = line.split_once(':').filter(|(name, secret)| !name.is_empty() && !secret.is_empty());
+        let (name, secret) = parts.ok_or_else(|| wrong("is not user:password"))?;
+        let is_hashed = ["$2a$", "$2b$", "$2x$", "$2y$", "$$2"].iter().any(|start| secret.starts_with(start));
+        if !names.insert(name) {
+            return Err(format!("line {number} repeats a user: remove one of the lines"));
+        } else if OTHER_HASHES.iter().any(|start| secret.starts_with(start)) {
+            return Err(wrong("has a hash other than bcrypt"));
+        } else if is_hashed {
+            let cost = bcrypt_cost(secret).ok_or_else(|| wrong("has a damaged bcrypt hash"))?;
+            if !(4..=limits::BCRYPT_COST_MAX).contains(&cost) {
+                return Err(wrong(&format!("has a cost outside of 4 to {}", limits::BCRYPT_COST_MAX)));
+            }
+        }
+        users.push(RouteUser { name, secret, is_hashed });
+    }
+    if users.is_empty() {
+        Err("there is no user: write a line with `htpasswd -nB USER`".into())
+    } else {
+        Ok(users)
+    }
+}
+
+/// A hash is `$2y$`, two digits, `$`, and 53 characters of salt and digest.
+fn bcrypt_cost(hash: &str) -> Option<u32> {
+    let (cost, rest) = hash.get(4..)?.split_once('$')?;
+    let is_whole =
+        rest.len() == 53 && rest.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"./".contains(&byte));
+    cost.parse().ok().filter(|_| cost.len() == 2 && is_whole)
+}

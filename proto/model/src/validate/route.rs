@@ -1,0 +1,213 @@
+//! Validation of routes, canaries and the swarm's settings for them.
+
+use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
+use std::time::Duration;
+
+use crate::{
+    ClusterSpec, Invalid, Labels, NetworkMode, Route, ServiceSpec, UpdateOrder, address_range,
+    is_private_name, limits,
+};
+
+/// Headers that belong to one connection (RFC 9110, 7.6.1), or frame a message.
+const OWN_HEADERS: [&str; 8] = [
+    "connection",
+    "content-length",
+    "keep-alive",
+    "proxy-connection",
+    "te",
+    "trailer",
+    "transfer-encoding",
+    "upgrade",
+];
+
+pub(super) fn validate_routes(spec: &ServiceSpec) -> Result<(), Invalid> {
+    let wrong = |reason: String| Invalid::new("routes", reason);
+    if spec.routes.len() > limits::ROUTES_MAX {
+        return Err(wrong(format!("a service can have at most {} routes", limits::ROUTES_MAX)));
+    }
+    let mut names = BTreeSet::new();
+    for route in &spec.routes {
+        check_route(route).map_err(wrong)?;
+        if !names.insert((&route.host, &route.path)) {
+            return Err(wrong(format!("the route {} is given twice: remove one", route.name())));
+        }
+    }
+    if !spec.routes.is_empty() && spec.mode.is_job() {
+        return Err(wrong("a job cannot have routes: give them to a service that keeps running".into()));
+    }
+    if spec.is_proxied() && spec.task.network_mode != NetworkMode::Swarm {
+        return Err(wrong("a service with a network_mode cannot have routes: remove one of the two".into()));
+    }
+    let Some(canary) = spec.canary else { return Ok(()) };
+    let reason = if !spec.is_proxied() {
+        "a canary is judged by its requests, so the service needs a route"
+    } else if !(1..1_000_000).contains(&canary.share_ppm) {
+        "the share must be more than 0% and less than 100%"
+    } else if canary.period < Duration::from_secs(1) {
+        "a canary must run for at least 1s"
+    } else if spec.update.is_none_or(|update| update.order != UpdateOrder::StartFirst) {
+        "a canary runs beside the old version: set the update order to start-first"
+    } else {
+        return Ok(());
+    };
+    Err(Invalid::new("canary", reason))
+}
+
+/// Checks one route on its own.
+///
+/// # Errors
+/// What is wrong, and what to change.
+pub fn check_route(route: &Route) -> Result<(), String> {
+    check_place(route)?;
+    let host = &route.host;
+    let is_public = !route.plain && route.certificate.is_none() && !is_private_name(host);
+    if is_public && host.starts_with("*.") {
+        return Err(format!(
+            "Skep cannot order a wildcard certificate for {host}: give the route a 'certificate', or list the names"
+        ));
+    } else if !route.plain && host.parse::<Ipv4Addr>().is_ok() {
+        return Err(format!("HTTPS needs a host name: use one, or write http://{host}"));
+    } else if is_public && !host.contains('.') {
+        return Err(format!(
+            "no public authority certifies '{host}': write {host}.internal, {host}.localhost or http://{host}"
+        ));
+    } else if route.plain && route.certificate.is_some() {
+        return Err(format!("{} has no TLS, so it cannot have a certificate: remove http://", route.url()));
+    }
+    check_ranges(&route.allow)?;
+    check_headers(&route.request_headers)?;
+    check_headers(&route.response_headers)?;
+    if [route.timeout, route.idle_timeout].contains(&Some(Duration::ZERO)) {
+        return Err("a timeout must be more than 0".into());
+    } else if route.maintenance_page.len() > limits::MAINTENANCE_PAGE_BYTES_MAX {
+        return Err(format!(
+            "a maintenance page can have at most {} bytes",
+            limits::MAINTENANCE_PAGE_BYTES_MAX
+        ));
+    }
+    if route.forwards() { Ok(()) } else { check_redirect(route) }
+}
+
+/// Only paths that are in the proxy's normal form are accepted, so that two routes conflict if their names are equal.
+fn check_place(route: &Route) -> Result<(), String> {
+    let Route { host, path, .. } = route;
+    let is_label = |label: &str| {
+        let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
+        (1..=63).contains(&label.len())
+            && label.bytes().all(is_allowed)
+            && !label.starts_with('-')
+            && !label.ends_with('-')
+    };
+    if host.contains(':') {
+        return Err(format!(
+            "'{host}' is not a host name: routes are served on ports 80 and 443, and 'port' names that of the task"
+        ));
+    } else if host.len() > 253 || !host.strip_prefix("*.").unwrap_or(host).split('.').all(is_label) {
+        return Err(format!(
+            "'{host}' is not a host name: write it like shop.example.com, and an international name with xn--"
+        ));
+    }
+    let is_segment = |segment: &str| {
+        let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~!$&'()+,=:@".contains(&byte);
+        !matches!(segment, "" | "." | "..") && segment.bytes().all(is_allowed)
+    };
+    let is_path =
+        path.is_empty() || path.strip_prefix('/').is_some_and(|rest| rest.split('/').all(is_segment));
+    if is_path && path.len() <= limits::ROUTE_PATH_BYTES_MAX {
+        return Ok(());
+    }
+    Err(format!(
+        "'{path}' is not a path prefix: write it like /api/v1, without a query or patterns; it covers all paths below it"
+    ))
+}
+
+fn check_redirect(route: &Route) -> Result<(), String> {
+    let target = Route::at(&route.redirect)?;
+    let (host, port) = target.host.split_once(':').unwrap_or((&target.host, "1"));
+    check_place(&Route { host: host.to_owned(), ..target.clone() })?;
+    let of_tasks = route.port != 0
+        || route.h2c
+        || route.sticky
+        || route.max_body != 0
+        || !route.request_headers.is_empty();
+    if !route.redirect.contains("://") || port.parse::<u16>().is_err() || host.starts_with('*') {
+        Err(format!("cannot redirect to '{}': write it like https://shop.example.com", route.redirect))
+    } else if target.url() == route.url() {
+        Err(format!("{} redirects to itself", route.url()))
+    } else if of_tasks || route.timeout.or(route.idle_timeout).is_some() {
+        Err("a redirect reaches no task: remove port, protocol, sticky, max_body, request_headers and the timeouts".into())
+    } else {
+        Ok(())
+    }
+}
+
+fn check_ranges(ranges: &[String]) -> Result<(), String> {
+    let wrong = ranges.iter().find(|text| address_range(text).is_none());
+    wrong.map_or(Ok(()), |text| Err(format!("'{text}' is not an address or a range like 192.0.2.0/24")))
+}
+
+fn check_headers(headers: &Labels) -> Result<(), String> {
+    if headers.len() > limits::ROUTE_HEADERS_MAX {
+        return Err(format!("a route can change at most {} headers", limits::ROUTE_HEADERS_MAX));
+    }
+    for (name, value) in headers {
+        if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
+        {
+            return Err(format!("'{name}' is not the name of a header"));
+        } else if OWN_HEADERS.iter().any(|own| own.eq_ignore_ascii_case(name)) {
+            return Err(format!("the header {name} belongs to one connection, so a route cannot change it"));
+        } else if value.trim().contains(char::is_control) {
+            return Err(format!("the value of the header {name} has a control character"));
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn validate_http_settings(spec: &ClusterSpec) -> Result<(), Invalid> {
+    check_ranges(&spec.trusted_proxies).map_err(|reason| Invalid::new("HTTP.TrustedProxies", reason))?;
+    let (server, email) = (spec.acme_server(), &spec.acme_email);
+    if server
+        .strip_prefix("https://")
+        .is_none_or(|rest| rest.is_empty() || rest.contains(char::is_whitespace))
+    {
+        Err(Invalid::new("HTTP.ACMEDirectory", format!("'{server}' is not a URL that begins with https://")))
+    } else if !email.is_empty() && (!email.contains('@') || email.contains([' ', ',', ':'])) {
+        Err(Invalid::new("HTTP.ACMEEmail", format!("'{email}' is not an e-mail address")))
+    } else if spec.acme_roots.contains("PRIVATE KEY")
+        || !(spec.acme_roots.is_empty() || spec.acme_roots.contains("BEGIN CERTIFICATE"))
+    {
+        Err(Invalid::new("HTTP.ACMERoots", "it must be certificates in PEM form, without a key"))
+    } else {
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn urls_are_normalized_or_refused_with_the_right_form() {
+        let checked = |url: &str| Route::at(url).and_then(|route| check_route(&route).map(|()| route.url()));
+        assert_eq!(checked("Shop.Example.com./api/").unwrap(), "https://shop.example.com/api");
+        for url in
+            ["http://192.0.2.1", "https://*.shop.internal", "https://localhost", "http://*.example.com/a/b"]
+        {
+            assert_eq!(checked(url).unwrap(), url);
+        }
+        for (url, reason) in [
+            ("shop.example.com:8080", "ports 80 and 443"),
+            ("tcp://a.example.com", "not an HTTP address"),
+            ("*.example.com", "wildcard"),
+            ("shop", "shop.internal"),
+            ("192.0.2.1", "http://192.0.2.1"),
+            ("a..example.com", "not a host name"),
+            ("a.example.com/api/*", "path prefix"),
+            ("a.example.com/a/../b", "path prefix"),
+            ("", "not a host name"),
+        ] {
+            assert!(checked(url).unwrap_err().contains(reason), "{url}");
+        }
+    }
+}

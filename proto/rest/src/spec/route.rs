@@ -1,0 +1,139 @@
+//! Routes and canaries in a service's spec. Docker does not have them.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use skep_model as model;
+
+use super::nanos;
+use crate::error::Unsupported;
+
+/// Requests for a host name and a path. The fields are those of `x-skep.http` in a stack file.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct Route {
+    /// `https://` may be left out.
+    #[serde(rename = "URL")]
+    pub url: String,
+    pub port: u16,
+    pub strip: bool,
+    pub redirect: String,
+    /// `h2c`, or empty for HTTP/1.1.
+    pub protocol: String,
+    pub allow: Vec<String>,
+    pub basic_auth: Option<RouteSecret>,
+    pub certificate: Option<RouteSecret>,
+    pub request_headers: BTreeMap<String, String>,
+    pub response_headers: BTreeMap<String, String>,
+    /// In bytes.
+    pub max_body: u64,
+    /// In nanoseconds, like the next one.
+    pub timeout: Option<u64>,
+    pub idle_timeout: Option<u64>,
+    pub sticky: bool,
+    pub access_log: bool,
+    pub maintenance_page: String,
+}
+
+/// A secret that the proxies read.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct RouteSecret {
+    pub secret_name: String,
+    /// 0 for the current one.
+    pub secret_version: u64,
+}
+
+/// How a new version is tried on some clients first.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct Canary {
+    /// The share of clients, in percent.
+    pub share: f64,
+    /// In nanoseconds.
+    pub period: u64,
+}
+
+impl From<&model::Route> for Route {
+    fn from(route: &model::Route) -> Self {
+        let secret = |it: &model::SecretReference| RouteSecret {
+            secret_name: it.name.clone(),
+            secret_version: it.version,
+        };
+        Self {
+            url: route.url(),
+            port: route.port,
+            strip: route.strip,
+            redirect: route.redirect.clone(),
+            protocol: if route.h2c { "h2c".into() } else { String::new() },
+            allow: route.allow.clone(),
+            basic_auth: route.basic_auth.as_ref().map(secret),
+            certificate: route.certificate.as_ref().map(secret),
+            request_headers: route.request_headers.clone(),
+            response_headers: route.response_headers.clone(),
+            max_body: route.max_body,
+            timeout: route.timeout.map(nanos),
+            idle_timeout: route.idle_timeout.map(nanos),
+            sticky: route.sticky,
+            access_log: route.access_log,
+            maintenance_page: route.maintenance_page.clone(),
+        }
+    }
+}
+
+impl TryFrom<Route> for model::Route {
+    type Error = Unsupported;
+
+    fn try_from(route: Route) -> Result<Self, Unsupported> {
+        if !matches!(route.protocol.as_str(), "" | "http" | "h2c") {
+            return Err(Unsupported::value(
+                "Routes.Protocol",
+                format!("'{}' is not one of http, h2c", route.protocol),
+            ));
+        }
+        let model::Route { host, path, plain, .. } =
+            Self::at(&route.url).map_err(|reason| Unsupported::value("Routes.URL", reason))?;
+        let secret = |RouteSecret { secret_name: name, secret_version: version }| model::SecretReference {
+            id: None,
+            name,
+            version,
+            file: model::FileTarget::default(),
+        };
+        Ok(Self {
+            host,
+            path,
+            plain,
+            port: route.port,
+            strip: route.strip,
+            redirect: route.redirect,
+            h2c: route.protocol == "h2c",
+            allow: route.allow,
+            basic_auth: route.basic_auth.map(secret),
+            certificate: route.certificate.map(secret),
+            request_headers: route.request_headers,
+            response_headers: route.response_headers,
+            max_body: route.max_body,
+            timeout: route.timeout.map(Duration::from_nanos),
+            idle_timeout: route.idle_timeout.map(Duration::from_nanos),
+            sticky: route.sticky,
+            access_log: route.access_log,
+            maintenance_page: route.maintenance_page,
+        })
+    }
+}
+
+impl From<model::Canary> for Canary {
+    fn from(canary: model::Canary) -> Self {
+        Self { share: f64::from(canary.share_ppm) / 10_000.0, period: nanos(canary.period) }
+    }
+}
+
+impl From<Canary> for model::Canary {
+    fn from(canary: Canary) -> Self {
+        Self {
+            share_ppm: (canary.share * 10_000.0).round() as u32,
+            period: Duration::from_nanos(canary.period),
+        }
+    }
+}

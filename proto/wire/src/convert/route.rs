@@ -1,0 +1,51 @@
+//! Conversions of routes, their certificates, and the messages of proxies.
+
+use super::{defaulted_words, message};
+
+message!(Route {
+    host,
+    path,
+    plain,
+    port,
+    strip,
+    redirect,
+    h2c,
+    allow,
+    basic_auth,
+    certificate,
+    request_headers,
+    response_headers,
+    max_body,
+    timeout,
+    idle_timeout,
+    sticky,
+    access_log,
+    maintenance_page,
+});
+message!(Canary { share_ppm } nested { period });
+defaulted_words!(CanaryState { None, Trying, TooFewRequests, Promoted, Failed });
+
+message!(Certificate { id, name, bundle, issuer, expires_at, renew_at, looked_up, addresses } nested { meta, request });
+message!(CertificateRequest { server, order, failures, error, retry_at, is_limited });
+message!(AcmeOrder { url, key, token, answer });
+message!(HttpKeys { root, account, account_of });
+
+message!(ProxyUpdate {
+    version,
+    routes,
+    routes_gone,
+    certificates,
+    certificates_gone,
+    trusted_proxies,
+    leaving
+});
+message!(ServedRoute { service, paused, users, certificate, backends, canary, canary_share_ppm } nested { route });
+message!(RouteBackend { address, port, version });
+message!(ServedCertificate { name, bundle, token, answer });
+message!(LeavingTask { task, address });
+message!(ProxyReport { applied, drained, problems, traffic });
+message!(RouteProblem { route, reason });
+message!(RouteTraffic { route, version } nested { traffic });
+message!(Traffic { requests, errors, latency, latency_sum_micros });
+message!(ProxyStatus { traffic, problems } nested { period });
+message!(NodeProblem { node } nested { problem });

@@ -1,0 +1,292 @@
+//! Tests routes, their certificates and canaries with real containers and clients.
+
+#[cfg(test)]
+#[path = "routes/clients.rs"]
+mod clients;
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::process::Command;
+
+    use skep_harness::{Cluster, Host, eventually, example, skep_binary, until, workspace};
+
+    use super::clients::{Script, Visitor};
+
+    const QUICK: &str = "update_config: {monitor: 1ms}";
+
+    fn deploy(host: &Host, stack: &str, file: &str) -> skep_harness::Ran {
+        host.skep_with_input(&["stack", "deploy", "-c", "-", stack], file)
+    }
+
+    /// A host on the swarm's network that is no member.
+    fn outsider(cluster: &Cluster) -> Host {
+        Host::on(cluster.switch(), 9)
+    }
+
+    fn has_proxy(host: &Host) -> bool {
+        host.connect(443).is_ok()
+    }
+
+    #[test]
+    fn routes_are_served_guarded_explained_and_removed() {
+        let cluster = Cluster::with(1, 1, |host| host.flag("--metrics-addr=:9323"));
+        let (manager, worker, outside) = (cluster.host(0), cluster.host(1), outsider(&cluster));
+        assert!(!has_proxy(worker) && !worker.path("data/proxy").exists());
+        manager.skep_with_input(&["secret", "create", "users", "-"], "ann:secret").ok();
+        let file = "services:
+  web:
+    image: skep/whoami
+    environment: {WHOAMI_PORT: 3000}
+    deploy: {placement: {constraints: [node.role==manager]}}
+    x-skep:
+      http:
+        - {url: shop.internal, headers: {X-Frame-Options: DENY}, max_body: 1k, access_log: true, maintenance_page: back soon}
+        - {url: shop.internal/api, port: 3000, strip: true, basic_auth: users}
+        - {url: shop.internal/admin, allow: 192.0.2.0/24}
+        - {url: www.shop.internal, redirect: shop.internal}
+secrets: {users: {external: true}}";
+        deploy(manager, "shop", file).ok();
+        let visitor = Visitor::of(&outside, manager);
+        let client = format!("x-forwarded-for: {}", outside.namespaces().address());
+        for node in [manager, worker] {
+            visitor.sees(node, "https://shop.internal/headers", &client);
+        }
+        for (url, flags, wanted) in [
+            ("https://shop.internal/", &[][..], "x-frame-options: DENY"),
+            ("http://shop.internal/a?b", &[], "location: https://shop.internal/a?b"),
+            ("https://shop.internal/", &["-d", &"x".repeat(2000)], "HTTP/2 413"),
+            ("https://shop.internal/api/headers", &[], "HTTP/2 401"),
+            ("https://shop.internal/api/headers", &["-u", "ann:secret"], "Request: GET /headers"),
+            ("https://shop.internal/x/../admin", &["--path-as-is"], "HTTP/2 403"),
+        ] {
+            let answer = visitor.get(worker, url, flags);
+            assert!(answer.contains(wanted), "{url}: {answer}");
+        }
+        visitor.sees(worker, "https://www.shop.internal/a", "location: https://shop.internal/a");
+        let other = |keys: &str| {
+            deploy(manager, "other", &format!("services: {{web: {{image: skep/whoami, {keys}}}}}")).failed()
+        };
+        assert!(other("x-skep: {http: shop.internal/api/}").contains("already used by service 'shop_web'"));
+        assert!(other("ports: ['443:80']").contains("need ports 80 and 443"));
+        let rotated =
+            manager.skep_with_input(&["secret", "update", "--update-from", "-", "users"], "ann:$apr1$x");
+        assert!(rotated.failed().contains("other than bcrypt"));
+
+        manager.skep(&["route", "pause", "shop.internal"]).ok();
+        deploy(manager, "shop", &file.replace("1k", "2k")).ok();
+        visitor.sees(worker, "https://shop.internal/", "back soon");
+        manager.skep(&["route", "resume", "shop_web"]).ok();
+        let why = manager.skep(&["why", "https://shop.internal/api/orders?id=1"]).ok();
+        assert!(
+            why.starts_with("route https://shop.internal/api is ok") && why.contains("on port 3000"),
+            "{why}"
+        );
+        until("requests are counted", || {
+            manager.skep(&["route", "ls"]).ok().contains("requests/s").then_some(())
+        });
+        until("the metrics", || {
+            worker
+                .get(9323, "/metrics")
+                .ok()
+                .filter(|it| it.body.contains("skep_route_requests_total{route=\"shop.internal/api\"} 2"))
+        });
+        until("the access log", || {
+            fs::read_to_string(worker.path("data/proxy/access.log"))
+                .ok()
+                .filter(|log| log.contains("/headers"))
+        });
+
+        manager.skep(&["stack", "rm", "shop"]).ok();
+        until("the ports are free", || (!has_proxy(worker) && !has_proxy(manager)).then_some(()));
+        assert!(!worker.path("data/proxy/table.json").exists());
+    }
+
+    /// `SKEP_TEST_REQUESTS=1000000 PAUSE=0` makes it a long run.
+    #[test]
+    fn no_request_fails_through_updates_a_drain_and_an_upgrade() {
+        let mut cluster = Cluster::new(1, 2);
+        let outside = outsider(&cluster);
+        let file = |version: u32| {
+            format!(
+                "services: {{web: {{image: skep/whoami, environment: {{V: {version}}}, stop_grace_period: 5s, \
+                 deploy: {{replicas: 2, {QUICK}}}, x-skep: {{http: shop.internal}}}}}}"
+            )
+        };
+        deploy(cluster.host(0), "shop", &file(0)).ok();
+        let visitor = Visitor::of(&outside, cluster.host(0));
+        let mut load = visitor.load("shop.internal", &[cluster.host(0), cluster.host(1), cluster.host(2)]);
+        let other = |name: &str| {
+            format!("services: {{web: {{image: skep/whoami, x-skep: {{http: {name}.internal}}}}}}")
+        };
+        ["a", "b"].iter().for_each(|name| drop(deploy(cluster.host(0), "other", &other(name)).ok()));
+        let (upgraded, sockets) = (outside.path("skep"), cluster.host(1).path("data/proxy"));
+        fs::copy(skep_binary(), &upgraded).unwrap();
+        cluster.host_mut(1).stop_daemon();
+        cluster.host_mut(1).install(&upgraded);
+        cluster.host_mut(1).start();
+        until("the new proxy runs", || sockets.join("proxy-2.sock").exists().then_some(()));
+        assert_eq!(load.assert_flawless()["closed"].to_string(), "[]", "a WebSocket ends only with its task");
+
+        let wanted = std::env::var("SKEP_TEST_REQUESTS").map_or(0, |count| count.parse().unwrap());
+        let manager = cluster.host(0);
+        manager.skep(&["node", "update", "--availability", "drain", "host2"]).ok();
+        for version in 1.. {
+            deploy(manager, "shop", &file(version)).ok();
+            if load.answered() >= wanted {
+                break;
+            }
+        }
+        println!("{}", load.assert_flawless()["statuses"]);
+    }
+
+    #[test]
+    fn a_task_ends_after_its_requests_and_a_node_serves_after_a_reboot_without_managers() {
+        let mut cluster = Cluster::new(1, 1);
+        let outside = outsider(&cluster);
+        let placement = "placement: {constraints: [node.role==worker]}";
+        let file = format!(
+            "services: {{web: {{image: skep/whoami, deploy: {{{placement}, {QUICK}}}, x-skep: {{http: shop.internal}}}}}}"
+        );
+        let (manager, worker) = (cluster.host(0), cluster.host(1));
+        deploy(manager, "shop", &file.replace("whoami,", "whoami, environment: {WHOAMI_LOG: 1},")).ok();
+        let visitor = Visitor::of(&outside, manager);
+        visitor.sees(manager, "https://shop.internal/", "Hostname");
+        std::thread::scope(|scope| {
+            // The server itself would wait for one second.
+            let slow = scope.spawn(|| visitor.get(manager, "https://shop.internal/?delay=8000", &[]));
+            until("the request has arrived", || {
+                manager.skep(&["service", "logs", "shop_web"]).ok().contains("delay").then_some(())
+            });
+            deploy(manager, "shop", &file).ok();
+            assert!(slow.join().unwrap().contains("HTTP/2 200"));
+        });
+        visitor.sees(worker, "https://shop.internal/", "Hostname");
+        cluster.each_at_once(Host::kill_everything);
+        cluster.host_mut(1).start();
+        visitor.sees(cluster.host(1), "https://shop.internal/", "Hostname");
+    }
+
+    #[test]
+    fn ten_names_get_ten_orders_although_the_leader_dies_and_are_renewed_under_load() {
+        let mut cluster = Cluster::new(3, 0);
+        let outside = outsider(&cluster);
+        let names: Vec<String> = (1..10)
+            .map(|number| format!("n{number}"))
+            .chain(["limited".into()])
+            .map(|name| name + ".example.com")
+            .collect();
+        let records = names
+            .iter()
+            .zip((0..3).cycle())
+            .map(|(name, host)| format!("{name}={}", cluster.host(host).namespaces().address()));
+        let address = outside.namespaces().address().to_string();
+        let arguments: Vec<String> =
+            [outside.path("").display().to_string(), address.clone()].into_iter().chain(records).collect();
+        let _server = Script::start(&outside, "acme_server.py", &arguments);
+        let count = |event: &str| {
+            fs::read_to_string(outside.path("events")).unwrap_or_default().matches(event).count()
+        };
+        until("the ACME server", || (count("ready") == 1).then_some(()));
+        let (directory, ca) =
+            (format!("https://{address}:14443/dir"), outside.path("ca.pem").display().to_string());
+        cluster.host(0).skep(&["swarm", "update", "--acme-directory", &directory, "--acme-ca", &ca]).ok();
+        deploy(
+            cluster.host(0),
+            "shop",
+            &format!("services: {{web: {{image: skep/whoami, x-skep: {{http: {names:?}}}}}}}"),
+        )
+        .ok();
+        let listed = |cluster: &Cluster| {
+            cluster.host(0).skep(&["route", "ls", "--format", "{{.Issuer}} {{.ExpiresAt}} {{.Reason}}"]).out
+        };
+        let issued = |cluster: &Cluster, least: usize| {
+            eventually(|| {
+                Some(listed(cluster)).filter(|all| all.matches(":14443 ").count() < least).map_or(Ok(()), Err)
+            });
+        };
+        let restart_leader = |cluster: &mut Cluster| {
+            let leader = cluster.leader();
+            cluster.host_mut(leader).kill_daemon();
+            cluster.host_mut(leader).start();
+        };
+        // One order waits for its finalization, and one for the end of its rate limit.
+        issued(&cluster, 8);
+        until("the held order and the refusal", || {
+            (count("held") == 1 && count("refused") == 1).then_some(())
+        });
+        restart_leader(&mut cluster);
+        issued(&cluster, 10);
+        assert_eq!(["account", "order ", "refused"].map(count), [1, 10, 1]);
+        assert!(cluster.host(0).skep(&["doctor"]).out.contains("n1.example.com does not resolve"));
+
+        let visitor = Visitor { host: &outside, root: outside.path("issuer.pem") };
+        let mut load = visitor.load(&names[0], &[cluster.host(0), cluster.host(1), cluster.host(2)]);
+        let before = listed(&cluster);
+        fs::write(outside.path("renew"), "").unwrap();
+        // A new leader asks at once when to renew.
+        restart_leader(&mut cluster);
+        until("all are renewed", || {
+            let now = listed(&cluster);
+            (now.lines().count() == 10 && now.lines().zip(before.lines()).all(|(now, before)| now != before))
+                .then_some(())
+        });
+        assert_eq!(["order ", "renewal "].map(count), [10, 10]);
+        load.assert_flawless();
+    }
+
+    #[test]
+    fn a_failing_canary_is_rolled_back_and_a_good_one_promoted() {
+        let cluster = Cluster::new(1, 0);
+        let (host, outside) = (cluster.host(0), outsider(&cluster));
+        let release = |version: u32, failing: u32, period: &str| {
+            let file = format!(
+                "services: {{web: {{image: skep/whoami, environment: {{V: {version}, WHOAMI_FAIL_PERCENT: {failing}}}, \
+                 stop_grace_period: 1s, deploy: {{replicas: 2, {QUICK}}}, \
+                 x-skep: {{http: shop.internal, canary: {{share: 40%, for: {period}}}}}}}}}"
+            );
+            deploy(host, "shop", &file)
+        };
+        release(1, 0, "1s").ok();
+        let idle = release(2, 0, "1s");
+        assert!(idle.code != 0 && idle.err.contains("skep service promote shop_web"), "{idle:?}");
+        host.skep(&["service", "promote", "shop_web"]).ok();
+        let visitor = Visitor::of(&outside, host);
+        let _load = [(); 2].map(|()| visitor.load("shop.internal", &[host; 4]));
+        let failed = release(3, 5, "2m");
+        assert!(
+            failed.code == 5 && failed.err.contains("the canary had more errors (new version: "),
+            "{failed:?}"
+        );
+        visitor.sees(host, "https://shop.internal/env", "V=2");
+        release(4, 0, "3s");
+        let update =
+            || host.skep(&["service", "inspect", "--format", "{{.UpdateStatus.Message}}", "shop_web"]).ok();
+        eventually(|| {
+            Some(update())
+                .filter(|text| !text.starts_with("update completed; the canary was promoted"))
+                .map_or(Ok(()), Err)
+        });
+        visitor.sees(host, "https://shop.internal/env", "V=4");
+    }
+
+    #[test]
+    fn chromium_opens_the_example_by_its_name() {
+        let host = Host::started();
+        let said = host.skep(&["up", &example("https").display().to_string()]).ok();
+        assert!(said.contains("\nhttps://shop.localhost  https_web\n"), "{said}");
+        let (root, database) = (Visitor::of(&host, &host), host.path("home/.pki/nssdb"));
+        root.sees(&host, "https://shop.localhost/", "Hostname");
+        fs::create_dir_all(&database).unwrap();
+        let mut trust = Command::new("certutil");
+        trust
+            .args(["-d", &format!("sql:{}", database.display()), "-A", "-t", "C,,", "-n", "skep", "-i"])
+            .arg(&root.root);
+        assert!(trust.status().expect("tests/run installs certutil").success());
+        let mut node = Command::new("node");
+        node.arg(workspace().join("tests/browser/route.js")).env("HOME", host.path("home"));
+        host.enter(node.env("NODE_PATH", workspace().join("target/clients/browser/node_modules")));
+        let output = node.output().unwrap();
+        assert!(String::from_utf8_lossy(&output.stdout).contains("x-forwarded-proto: https"), "{output:?}");
+    }
+}

@@ -1,0 +1,102 @@
+//! The clients of routes, and an ACME server.
+
+use std::fs;
+use std::io::{BufRead, BufReader, Write};
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+
+use serde_json::Value;
+use skep_harness::{Host, until, workspace};
+
+/// A script of `tests/clients` that ends with its input.
+pub(super) struct Script(Child);
+
+impl Script {
+    pub(super) fn start(host: &Host, name: &str, arguments: &[String]) -> Self {
+        let mut command = Command::new("python3");
+        command
+            .arg(workspace().join("tests/clients").join(name))
+            .args(arguments)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped());
+        host.enter(&mut command);
+        Self(command.spawn().unwrap())
+    }
+
+    /// The counts of `route_load.py` so far.
+    pub(super) fn counts(&mut self) -> Value {
+        self.0.stdin.as_ref().unwrap().write_all(b"\n").unwrap();
+        serde_json::from_str(
+            &BufReader::new(self.0.stdout.as_mut().unwrap()).lines().next().unwrap().unwrap(),
+        )
+        .unwrap()
+    }
+
+    pub(super) fn answered(&mut self) -> u64 {
+        self.counts()["statuses"]["200"].as_u64().unwrap_or(0)
+    }
+
+    /// Checks that no request has failed, after some more of them.
+    pub(super) fn assert_flawless(&mut self) -> Value {
+        let before = self.answered();
+        until("more requests", || (self.answered() > before + 20).then_some(()));
+        let counts = self.counts();
+        let is_good =
+            counts["statuses"].as_object().unwrap().keys().all(|status| status == "200" || status == "101");
+        assert!(is_good && counts["failures"] == Value::Array(Vec::new()), "{counts}");
+        counts
+    }
+}
+
+impl Drop for Script {
+    fn drop(&mut self) {
+        drop(self.0.stdin.take());
+        drop(self.0.wait());
+    }
+}
+
+/// A client that trusts one root certificate.
+pub(super) struct Visitor<'h> {
+    pub(super) host: &'h Host,
+    pub(super) root: PathBuf,
+}
+
+impl<'h> Visitor<'h> {
+    /// It trusts the swarm's own authority.
+    pub(super) fn of(host: &'h Host, manager: &Host) -> Self {
+        fs::write(host.path("root.pem"), manager.skep(&["route", "ca"]).ok()).unwrap();
+        Self { host, root: host.path("root.pem") }
+    }
+
+    /// The head and body of the answer of a node, or curl's error.
+    pub(super) fn get(&self, node: &Host, url: &str, flags: &[&str]) -> String {
+        let mut curl = Command::new("curl");
+        curl.args([
+            "-sSi",
+            "--noproxy",
+            "*",
+            "--max-time",
+            "30",
+            "--connect-to",
+            &format!("::{}:", node.namespaces().address()),
+        ]);
+        self.host.enter(curl.arg("--cacert").arg(&self.root).args(flags).arg(url));
+        let output = curl.output().expect("tests/run installs curl");
+        String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+    }
+
+    /// Waits for an answer with this text.
+    pub(super) fn sees(&self, node: &Host, url: &str, text: &str) {
+        skep_harness::eventually(|| {
+            Some(self.get(node, url, &[])).filter(|answer| !answer.contains(text)).map_or(Ok(()), Err)
+        });
+    }
+
+    pub(super) fn load(&self, name: &str, nodes: &[&Host]) -> Script {
+        nodes.iter().for_each(|node| self.sees(node, &format!("https://{name}/health"), "\nok\n"));
+        let addresses = nodes.iter().map(|node| node.namespaces().address().to_string());
+        let arguments: Vec<String> =
+            [self.root.display().to_string(), name.to_owned()].into_iter().chain(addresses).collect();
+        Script::start(self.host, "route_load.py", &arguments)
+    }
+}
