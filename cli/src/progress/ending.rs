@@ -37,9 +37,6 @@ impl Ending {
                 "The update of {name} is paused: {}\nTo decide now: skep service promote {name}, or skep service rollback {name}",
                 update.message
             ))),
-            "rollback_completed" if !baseline.is_rollback && update.message.contains("canary") => {
-                Some(Self::RolledBack(format!("The update of {name} was rolled back: {}", update.message)))
-            }
             "rollback_completed" if !baseline.is_rollback => Some(Self::RolledBack(format!(
                 "The update of {name} was rolled back{first}\nThe service runs its previous spec again. More: skep why {name}"
             ))),
@@ -130,6 +127,9 @@ fn first_failure(service: &str, update: &UpdateStatus, tasks: &[&Task]) -> Strin
     let Some(UpdateFailure { task_id, error, log_tail }) = &update.first_failure else {
         return format!(": {}", update.message);
     };
+    if task_id.is_empty() {
+        return format!(": {error}");
+    }
     let task = tasks.iter().find(|task| task.id == *task_id);
     let task = task.map_or_else(|| task_id.clone(), |task| format!("{service}.{} ({task_id})", label(task)));
     format!(": task {task} failed: {error}{}", quoted(log_tail))

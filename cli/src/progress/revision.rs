@@ -35,8 +35,8 @@ impl Revision {
                 back.restores, back.error
             ))),
             ("rolled back", back) => Err(Failure::RolledBack(format!(
-                "{failed}\nThe whole stack was rolled back to revision {}. More: skep stack history {stack}",
-                back.map_or(0, |back| back.restores)
+                "{failed}\nThe whole stack was rolled back{}. More: skep stack history {stack}",
+                back.map(|back| format!(" to revision {}", back.restores)).unwrap_or_default()
             ))),
             ("superseded", _) => Err(Failure::NotConverged(format!(
                 "Revision {number} of {stack} was replaced before it was complete. More: skep stack history {stack}"

@@ -9,7 +9,7 @@ use skep_store::View;
 
 use crate::slots::SlotKey;
 
-/// A new task for this slot of a service. It has the service's current spec and may start at once.
+/// A new task for this slot of a service. It has the service's current spec, unless that is on trial, and may start at once.
 pub(crate) fn new_task(view: &View, now: Timestamp, service: &Service, slot_key: SlotKey) -> Task {
     Task {
         meta: Meta { created_at: now, updated_at: now, ..Meta::default() },
@@ -19,7 +19,7 @@ pub(crate) fn new_task(view: &View, now: Timestamp, service: &Service, slot_key:
         ..Task::new(
             derive_id(view, now, service, slot_key, None),
             service.id,
-            service.spec_version,
+            crate::update::version_for_new_slots(view, service),
             slot_key.slot,
         )
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use skep_model::{
     Change, Content, Kind, NetworkTarget, ObjectKey, Service, ServiceId, ServiceMode, ServiceSpec, Timestamp,
-    Transaction, free_name, validate_service,
+    Transaction, UpdateFailure, free_name, validate_service,
 };
 use skep_store::View;
 
@@ -125,8 +125,13 @@ impl ControlApi {
                     return Err(ControlError::Precondition(text));
                 }
                 check_ports(view, Some(service.id), &spec)?;
-                let (next, revision) =
+                let (mut next, revision) =
                     service.rolled_back_to(spec, "manually requested rollback".into(), now);
+                if let Some(update) = next.update.as_mut().filter(|_| service.is_on_trial()) {
+                    let error = "a user rejected the canary".into();
+                    update.first_failure =
+                        Some(Box::new(UpdateFailure { error, ..UpdateFailure::default() }));
+                }
                 let changes = vec![Change::Update(next.into()), Change::Create(revision.into())];
                 Ok((Transaction { changes }, ()))
             })

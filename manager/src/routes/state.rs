@@ -127,7 +127,7 @@ impl RouteState {
             };
             let minutes = request.retry_at.since(now).as_secs().div_ceil(60);
             let fix = format!(
-                "check that port 80 of {name} is reachable from the internet; the next attempt is in {minutes} min, or run \"skep route renew {name}\""
+                "the leader must reach the ACME server, and that must reach port 80 of {name}; the next attempt is in {minutes} min, or run \"skep route renew {name}\""
             );
             self.findings.push(finding.cause(&request.error).fix(fix).at(name));
         }

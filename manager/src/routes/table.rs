@@ -37,7 +37,7 @@ impl Table {
         };
         let changed: BTreeSet<ServiceId> = match view
             .services_changed_since(seen)
-            .filter(|_| !has_changed(Kind::Node))
+            .filter(|_| !has_changed(Kind::Node) && !has_changed(Kind::Secret))
         {
             Some(changed) => changed.into_iter().filter(is_routed).collect(),
             None => {
@@ -144,8 +144,12 @@ pub(super) fn backends(view: &View, service: &Service, route: &Route) -> Vec<Rou
     ready.filter_map(backend).collect()
 }
 
+/// The current content, whatever version the spec names: a rollback must not bring back a revoked password or an expired
+/// certificate.
 pub(super) fn content(view: &View, secret: Option<&SecretReference>) -> Content {
-    secret.and_then(|secret| view.secret(secret.id?)?.content(secret.version).cloned()).unwrap_or_default()
+    secret
+        .and_then(|secret| Some(view.secret(secret.id?)?.versions.last()?.content.clone()))
+        .unwrap_or_default()
 }
 
 fn running<'v>(view: &'v View, service: &Service) -> impl Iterator<Item = &'v Arc<Task>> + use<'v> {

@@ -140,7 +140,7 @@ fn swarm_calls() -> Router<Api> {
         .route("/networks/{id}/connect", post(network::connect))
         .route("/networks/{id}/disconnect", post(network::disconnect))
         .route("/swarm/volumes", get(swarm_volumes::list))
-        .route("/why/{name}", get(why::why))
+        .route("/why/{*name}", get(why::why))
         .route("/overview", get(overview::follow))
         .route("/overview/events", get(overview::events))
         .route("/overview/releases", get(overview::releases))

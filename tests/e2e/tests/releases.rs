@@ -11,11 +11,13 @@ mod tests {
     fn shop(host: &Host, registry: &str, version: u32, failing: &str) -> String {
         let dir = host.path("shop");
         fs::create_dir_all(&dir).unwrap();
+        // Images that are built on the built-in one cannot be sent to other nodes.
+        let node = host.skep(&["info", "--format", "{{.Name}}"]).ok().trim().to_owned();
         let service = |name: &str, port: u16, source: &str| {
             format!(
                 "  {name}:\n    {source}\n    ports: ['{port}:80']\n    secrets: [key]\n    environment: {{WHOAMI_FAIL_HEALTH: '{}'}}\n    \
                  healthcheck: {{test: [CMD, /skep, whoami, check], interval: 200ms, timeout: 1m, retries: 10}}\n    \
-                 deploy: {{update_config: {{order: start-first, monitor: 1ms}}, rollback_config: {{order: start-first, monitor: 1ms}}}}\n",
+                 deploy: {{placement: {{constraints: [node.hostname=={node}]}}, update_config: {{order: start-first, monitor: 1ms}}, rollback_config: {{order: start-first, monitor: 1ms}}}}\n",
                 u8::from(name == failing)
             )
         };

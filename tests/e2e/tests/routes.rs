@@ -48,13 +48,13 @@ mod tests {
 secrets: {users: {external: true}}";
         deploy(manager, "shop", file).ok();
         let visitor = Visitor::of(&outside, manager);
-        let client = format!("x-forwarded-for: {}", outside.namespaces().address());
+        let client = format!("X-Forwarded-For: {}", outside.namespaces().address());
         for node in [manager, worker] {
             visitor.sees(node, "https://shop.internal/headers", &client);
         }
         for (url, flags, wanted) in [
             ("https://shop.internal/", &[][..], "x-frame-options: DENY"),
-            ("http://shop.internal/a?b", &[], "location: https://shop.internal/a?b"),
+            ("http://shop.internal/a?b", &[], "Location: https://shop.internal/a?b"),
             ("https://shop.internal/", &["-d", &"x".repeat(2000)], "HTTP/2 413"),
             ("https://shop.internal/api/headers", &[], "HTTP/2 401"),
             ("https://shop.internal/api/headers", &["-u", "ann:secret"], "Request: GET /headers"),
@@ -144,7 +144,7 @@ secrets: {users: {external: true}}";
     fn a_task_ends_after_its_requests_and_a_node_serves_after_a_reboot_without_managers() {
         let mut cluster = Cluster::new(1, 1);
         let outside = outsider(&cluster);
-        let placement = "placement: {constraints: [node.role==worker]}";
+        let placement = "placement: {constraints: [node.role==manager]}";
         let file = format!(
             "services: {{web: {{image: skep/whoami, deploy: {{{placement}, {QUICK}}}, x-skep: {{http: shop.internal}}}}}}"
         );
@@ -162,7 +162,8 @@ secrets: {users: {external: true}}";
             assert!(slow.join().unwrap().contains("HTTP/2 200"));
         });
         visitor.sees(worker, "https://shop.internal/", "Hostname");
-        cluster.each_at_once(Host::kill_everything);
+        cluster.host_mut(0).kill_daemon();
+        cluster.host_mut(1).kill_everything();
         cluster.host_mut(1).start();
         visitor.sees(cluster.host(1), "https://shop.internal/", "Hostname");
     }
@@ -183,6 +184,10 @@ secrets: {users: {external: true}}";
         let address = outside.namespaces().address().to_string();
         let arguments: Vec<String> =
             [outside.path("").display().to_string(), address.clone()].into_iter().chain(records).collect();
+        // Lookups of the names then fail at once.
+        let no_dns =
+            "table inet dns { chain out { type filter hook output priority 0; udp dport 53 drop; }; }";
+        (0..3).for_each(|host| cluster.nft(host, no_dns));
         let _server = Script::start(&outside, "acme_server.py", &arguments);
         let count = |event: &str| {
             fs::read_to_string(outside.path("events")).unwrap_or_default().matches(event).count()
@@ -287,6 +292,6 @@ secrets: {users: {external: true}}";
         node.arg(workspace().join("tests/browser/route.js")).env("HOME", host.path("home"));
         host.enter(node.env("NODE_PATH", workspace().join("target/clients/browser/node_modules")));
         let output = node.output().unwrap();
-        assert!(String::from_utf8_lossy(&output.stdout).contains("x-forwarded-proto: https"), "{output:?}");
+        assert!(String::from_utf8_lossy(&output.stdout).contains("X-Forwarded-Proto: https"), "{output:?}");
     }
 }

@@ -4,7 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_manager::{ControlApi, ControlError};
-use skep_model::{ReleasePolicy, RestartCondition, STACK_LABEL, Schedule, ServiceMode, ServiceSpec, StackSpec, Step, UpdateConfig};
+use skep_model::{
+    ReleasePolicy, RestartCondition, STACK_LABEL, Schedule, ServiceMode, ServiceSpec, StackSpec, Step,
+    UpdateConfig,
+};
 
 use crate::owner::BAD_IMAGE;
 use crate::world::{Stream, World};
@@ -60,7 +63,10 @@ fn stack(version: u64, bad: bool) -> StackSpec {
     let update = Some(UpdateConfig { monitor: Duration::from_secs(2), ..UpdateConfig::default() });
     let pre_start = vec![Step { command: vec![FINITE.into()], ..Step::default() }];
     let api = ServiceSpec { update, pre_start, ..service("api", format!("api:{version}")) };
-    let web = ServiceSpec { update, ..service("web", if bad { BAD_IMAGE.into() } else { format!("web:{version}") }) };
+    let web = ServiceSpec {
+        update,
+        ..service("web", if bad { BAD_IMAGE.into() } else { format!("web:{version}") })
+    };
     let mut job = service("job", "job:1".into());
     job.mode = ServiceMode::ReplicatedJob { max_concurrent: 1, total_completions: 1 };
     job.schedule = Some(Box::new(Schedule { cron: "@every 1s".into(), ..Schedule::default() }));

@@ -14,8 +14,8 @@ use crate::nemesis::Nemesis;
 use crate::options::{Options, STEP};
 use crate::outcome::Outcome;
 use crate::owner::own;
-use crate::releaser::release;
 use crate::programs::Programs;
+use crate::releaser::release;
 use crate::rival::Rival;
 use crate::world::World;
 

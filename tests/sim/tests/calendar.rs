@@ -8,8 +8,8 @@ mod tests {
     use std::time::Duration;
 
     use skep_model::{
-        Change, RunResult, Schedule, Service, ServiceId, ServiceMode, ServiceSpec, Task, TaskState, TaskStatus, Ticks, Timestamp,
-        Transaction,
+        Change, RunResult, Schedule, Service, ServiceId, ServiceMode, ServiceSpec, Task, TaskState,
+        TaskStatus, Ticks, Timestamp, Transaction,
     };
     use skep_plan::{Jobs, Reaper, Reconciler, Schedules};
     use skep_store::{Scratch, Store};
@@ -33,7 +33,8 @@ mod tests {
 
     impl Year {
         fn draw(&mut self, below: u64) -> u64 {
-            self.seed = self.seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            self.seed =
+                self.seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
             (self.seed >> 33) % below
         }
 
@@ -76,7 +77,11 @@ mod tests {
                         self.missed.insert((service.id, record.due_at, record.ended_at));
                     } else {
                         let first = *self.taken.entry((service.id, record.due_at)).or_insert(record.run);
-                        assert_eq!(first, record.run, "{} ran twice at {:?}", service.spec.name, record.due_at);
+                        assert_eq!(
+                            first, record.run,
+                            "{} ran twice at {:?}",
+                            service.spec.name, record.due_at
+                        );
                     }
                 }
             }
@@ -84,11 +89,22 @@ mod tests {
     }
 
     fn year(seed: u64, faults: bool) -> Year {
-        let mut year = Year { store: Store::default(), seed, now: START, wrong_by: 0, taken: BTreeMap::new(), missed: BTreeSet::new() };
-        for (number, (zone, cron)) in (1..).zip(ZONES.into_iter().flat_map(|zone| LINES.map(|line| (zone, line)))) {
-            let schedule = Some(Box::new(Schedule { cron: cron.into(), zone: zone.into(), ..Schedule::default() }));
+        let mut year = Year {
+            store: Store::default(),
+            seed,
+            now: START,
+            wrong_by: 0,
+            taken: BTreeMap::new(),
+            missed: BTreeSet::new(),
+        };
+        for (number, (zone, cron)) in
+            (1..).zip(ZONES.into_iter().flat_map(|zone| LINES.map(|line| (zone, line))))
+        {
+            let schedule =
+                Some(Box::new(Schedule { cron: cron.into(), zone: zone.into(), ..Schedule::default() }));
             let mode = ServiceMode::ReplicatedJob { max_concurrent: 1, total_completions: 1 };
-            let spec = ServiceSpec { name: format!("{cron} {zone}"), mode, schedule, ..ServiceSpec::default() };
+            let spec =
+                ServiceSpec { name: format!("{cron} {zone}"), mode, schedule, ..ServiceSpec::default() };
             let (service, revision) = Service::new(ServiceId::new(number), spec.into(), START);
             year.write(vec![Change::Create(service.into()), Change::Create(revision.into())]);
         }
@@ -96,7 +112,10 @@ mod tests {
             let sleep = year.lead().min(Duration::from_secs(DAY / 4));
             year.now = year.now.plus(sleep);
             if faults && year.draw(if year.wrong_by == 0 { 100 } else { 10 }) == 0 {
-                let (outage, error) = ([10, 10, 7200][year.draw(3) as usize], [1, 1, 1, 1, 60, 7200, 3 * DAY, 200 * DAY][year.draw(8) as usize]);
+                let (outage, error) = (
+                    [10, 10, 7200][year.draw(3) as usize],
+                    [1, 1, 1, 1, 60, 7200, 3 * DAY, 200 * DAY][year.draw(8) as usize],
+                );
                 year.now = year.now.plus(Duration::from_secs(year.draw(outage)));
                 year.wrong_by = year.draw(error) as i64 * if year.draw(2) == 0 { 1 } else { -1 };
             }
@@ -111,8 +130,14 @@ mod tests {
         let (mut ran, mut missed) = (0, 0);
         for service in year.store.view().services() {
             let ticks = Ticks::of(service.spec.schedule.as_ref().unwrap()).unwrap();
-            for tick in std::iter::successors(ticks.after(START), |at| ticks.after(*at)).take_while(|at| *at <= year.now) {
-                let is_reported = || year.missed.iter().any(|(id, from, to)| *id == service.id && (*from..=*to).contains(&tick));
+            for tick in std::iter::successors(ticks.after(START), |at| ticks.after(*at))
+                .take_while(|at| *at <= year.now)
+            {
+                let is_reported = || {
+                    year.missed
+                        .iter()
+                        .any(|(id, from, to)| *id == service.id && (*from..=*to).contains(&tick))
+                };
                 match year.taken.contains_key(&(service.id, tick)) {
                     true => ran += 1,
                     false if is_reported() => missed += 1,

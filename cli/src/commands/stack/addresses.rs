@@ -40,6 +40,17 @@ pub(crate) async fn print_addresses(client: &Client, stack: &str) -> Result<(), 
     Ok(())
 }
 
+/// Warns of the routes of these services that fail.
+pub(super) async fn warn_of_routes(client: &Client, services: &[&String]) -> Result<(), Failure> {
+    let routes: Vec<RouteStatus> =
+        if services.is_empty() { Vec::new() } else { client.get("/routes").await? };
+    for route in routes.iter().filter(|route| route.state == "failing" && services.contains(&&route.service))
+    {
+        output::warning(&format!("WARNING: {} is failing: {}", route.url, output::one_line(&route.reason)));
+    }
+    Ok(())
+}
+
 async fn print_routes(client: &Client, services: &[Service]) -> Result<(), Failure> {
     if services.iter().all(|service| service.spec.routes.is_none()) {
         return Ok(());

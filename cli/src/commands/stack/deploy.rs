@@ -156,7 +156,13 @@ pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<()
     if announce {
         exposed::announce(client, &spec.name, &before).await?;
     }
-    if detach { Ok(()) } else { converge(client, &goal).await }
+    if detach {
+        return Ok(());
+    }
+    converge(client, &goal).await?;
+    let routed: Vec<&String> =
+        spec.services.iter().filter(|it| announce && !it.routes.is_empty()).map(|it| &it.name).collect();
+    super::addresses::warn_of_routes(client, &routed).await
 }
 
 fn report(done: &StackDeployed) -> Result<(), Failure> {

@@ -23,13 +23,31 @@ const MORE_SLOW: f64 = 0.1;
 /// A response is slow if it takes this long, and twice as long as 90% of the old version's do.
 const SLOW_MIN: Duration = Duration::from_millis(25);
 
-/// Whether an update begins with a canary: an old version runs, and its container differs. A restart needs none.
+/// Whether an update begins with a canary: an old version runs, and its container differs. A restart needs none, nor
+/// does the return to a version that still serves.
 pub(super) fn is_called_for(view: &View, service: &Service, slots: &[Slot<'_>]) -> bool {
     let running =
         slots.iter().flat_map(|slot| &slot.stale).filter(|task| task.status.state == TaskState::Running);
     let mut specs = running.filter_map(|task| view.task_spec(task));
+    let is_known =
+        slots.iter().flat_map(|slot| &slot.fresh).any(|task| task.status.state == TaskState::Running);
     service.spec.canary.is_some()
+        && !is_known
         && specs.any(|old| old.is_proxied() && old.task.container != service.spec.task.container)
+}
+
+/// The spec version of a slot's first task. Until a canary is promoted, that is the old one: so every slot has a task of
+/// it, and the canary is never all that a slot can go back to.
+pub(crate) fn version_for_new_slots(view: &View, service: &Service) -> u64 {
+    let may_be_tried = service.spec.canary.is_some() && (service.update.is_none() || service.is_on_trial());
+    let oldest =
+        may_be_tried.then(|| view.wanted_versions(service.id).map(|(version, _)| version).min()).flatten();
+    let differs = |version: &u64| {
+        view.revision(service.id, *version).is_some_and(|old| {
+            old.spec.is_proxied() && old.spec.task.container != service.spec.task.container
+        })
+    };
+    oldest.filter(differs).unwrap_or(service.spec_version)
 }
 
 /// How many more slots may get a new task.

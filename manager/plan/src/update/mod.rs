@@ -26,6 +26,7 @@ mod step;
 mod verdict;
 
 pub use canary::judge_canary;
+pub(crate) use canary::version_for_new_slots;
 pub use fallback::fallback;
 pub use planner::Updater;
 pub use staleness::Staleness;

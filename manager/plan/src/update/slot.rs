@@ -150,6 +150,10 @@ impl<'a> Slot<'a> {
             None => "it had ended when the service was updated".to_owned(),
         };
         gone.for_each(|task| plan.group(dismiss(task, TaskState::Shutdown, now, &why())));
+        let oldest = self.stale.iter().map(|task| task.spec_version).min().filter(|_| overlap.is_trial);
+        for task in self.stale.iter().filter(|task| oldest.is_some_and(|oldest| task.spec_version > oldest)) {
+            plan.group(dismiss(task, TaskState::Shutdown, now, "a newer canary took its place"));
+        }
     }
 
     /// Leaves the slot with one task when its update is called off: the new task if it serves, otherwise the

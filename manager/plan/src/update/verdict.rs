@@ -23,6 +23,8 @@ pub(super) fn tally(
         return Some(format!("because {steps}"));
     }
     if status.canary == CanaryState::Failed {
+        status.first_failure =
+            Some(Box::new(UpdateFailure { error: status.message.clone(), ..UpdateFailure::default() }));
         return Some(format!("because {}", status.message));
     }
     let failed = results.iter().filter_map(|result| result.failure);

@@ -83,3 +83,27 @@ fn a_restart_has_no_canary() {
     pass_time(&mut world);
     assert_eq!((world.update().state, world.update().canary), (UpdateState::Completed, CanaryState::None));
 }
+
+#[test]
+fn whatever_is_deployed_during_a_trial_the_way_back_leads_to_the_old_version() {
+    let mut world = on_trial();
+    let scaled = |tag, replicas| ServiceSpec {
+        mode: skep_model::ServiceMode::Replicated { replicas },
+        ..version(tag)
+    };
+    world.deploy(scaled(2, 12));
+    pass_time(&mut world);
+    assert_eq!(serving(&world), [12, 2]);
+    let mut restarted = scaled(2, 6);
+    restarted.task.force_update = 1;
+    world.deploy(restarted);
+    pass_time(&mut world);
+    assert_eq!(serving(&world), [6, 1]);
+    world.deploy(scaled(3, 8));
+    pass_time(&mut world);
+    assert_eq!(serving(&world), [8, 0]);
+    assert_eq!(crate::fallback(&world.view(), &world.service()), Some(scaled(1, 8)));
+    world.deploy(scaled(1, 8));
+    pass_time(&mut world);
+    assert_eq!((serving(&world), world.running(), world.update().state), ([8, 0], 8, UpdateState::Completed));
+}

@@ -211,7 +211,7 @@ fn route(route: &Value) -> Vec<Setting> {
                     ..setting("x-skep.http.request_headers", url, pairs(value))
                 })
             }
-            "response_headers" => parts.push(format!("{key}: {}", pairs(value))),
+            "response_headers" => parts.push(format!("headers: {}", pairs(value))),
             "basic_auth" | "certificate" => parts.push(format!("{key}: {}", content(value, "Secret").1)),
             "max_body" => parts.push(format!("{key}: {}", units::number("memory", value))),
             _ => parts.push(format!("{key}: {}", shown(&key, value))),

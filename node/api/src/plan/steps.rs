@@ -15,7 +15,8 @@ use super::changes::changes;
 use super::effects;
 
 /// What a plan shows of a new service, apart from what is dangerous.
-const ESSENTIAL: [&str; 7] = [
+const ESSENTIAL: [&str; 8] = [
+    "x-skep.http",
     "image",
     "deploy.replicas",
     "ports",

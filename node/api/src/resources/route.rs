@@ -73,8 +73,19 @@ pub(crate) fn shown(
     traffic: Option<&Traffic>,
     proxies: &ProxyStatus,
 ) -> RouteStatus {
-    let (word, reason) = verdict(service, route, state);
     let Traffic { requests, errors, .. } = traffic.cloned().unwrap_or_default();
+    let (word, reason) = match (verdict(service, route, state), state.ports.first()) {
+        (("ok" | "impaired", _), Some(port)) if errors > requests / 2 => {
+            let name = &service.spec.name;
+            (
+                "failing",
+                format!(
+                    "most requests of the last minute failed: check that {name} listens on port {port}, and read its logs"
+                ),
+            )
+        }
+        (verdict, _) => verdict,
+    };
     RouteStatus {
         url: route.url(),
         service: service.spec.name.clone(),

@@ -195,6 +195,7 @@ fn chain(service: &Service) -> Vec<WhyLink> {
         if let Some(failure) = update.first_failure.as_deref() {
             let task = failure.task.map(|task| task.to_string()).unwrap_or_default();
             let what = match update.failures {
+                _ if failure.task.is_none() => failure.error.clone(),
                 0 | 1 => format!("task {task} failed during the update: {}", failure.error),
                 count => format!("{count} tasks failed during the update, first {task}: {}", failure.error),
             };

@@ -91,9 +91,11 @@ impl Service {
         if spec.schedule != self.spec.schedule {
             runs.get_or_insert_default().next_at = Timestamp::NEVER;
         }
-        // A version whose update has failed or was paused is not one to go back to.
-        let has_failed =
-            self.update.as_ref().is_some_and(|update| update.shown_state() == UpdateState::Paused);
+        // A version whose update has failed or was paused, or that is on trial, is not one to go back to.
+        let has_failed = self
+            .update
+            .as_ref()
+            .is_some_and(|update| update.shown_state() == UpdateState::Paused || update.is_trial());
         let is_retry = has_failed && self.rollback_spec().is_some_and(|good| good != *spec);
         let previous_spec = if is_retry || *spec == *self.spec {
             self.previous_spec.clone()

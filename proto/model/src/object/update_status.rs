@@ -73,7 +73,7 @@ impl UpdateStatus {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct UpdateFailure {
-    /// The task; none only in an empty record.
+    /// The task; none if a canary has failed by its requests.
     pub task: Option<TaskId>,
     pub error: String,
     /// The last lines of its output, oldest first.

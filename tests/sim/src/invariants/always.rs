@@ -9,7 +9,8 @@ use skep_store::{Commit, View, Watch};
 
 use super::{
     committed_is_on_a_majority, data_stays, forward_only, good_version_stays, log_matching, no_conflicts,
-    no_needless_restart, nobody_stops_by_itself, one_leader_a_term, one_writer, releases_hold, replicas_agree,
+    no_needless_restart, nobody_stops_by_itself, one_leader_a_term, one_writer, releases_hold,
+    replicas_agree,
 };
 use crate::managers::Running;
 use crate::programs::Programs;

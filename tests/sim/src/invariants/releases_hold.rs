@@ -18,18 +18,28 @@ impl Releases {
     pub(crate) fn check(&mut self, view: &View) -> Result<(), String> {
         for service in view.stack_services(STACK) {
             let name = &service.spec.name;
-            for record in service.runs.iter().flat_map(|runs| &runs.records).filter(|record| record.run != 0) {
+            for record in service.runs.iter().flat_map(|runs| &runs.records).filter(|record| record.run != 0)
+            {
                 if *self.runs.entry((service.id, record.due_at)).or_insert(record.run) != record.run {
                     return Err(format!("{name} ran twice for the tick at {:?}", record.due_at));
                 }
             }
-            for task in view.service_tasks(service.id).chain(view.service_tasks(service.id.steps())).filter(|it| it.is_given()) {
-                let is_finite = view.task_spec(task).is_some_and(|spec| spec.task.container.command == [FINITE]);
-                if is_finite && *self.tasks.entry((task.service, task.spec_version)).or_insert(task.id) != task.id {
+            for task in view
+                .service_tasks(service.id)
+                .chain(view.service_tasks(service.id.steps()))
+                .filter(|it| it.is_given())
+            {
+                let is_finite =
+                    view.task_spec(task).is_some_and(|spec| spec.task.container.command == [FINITE]);
+                if is_finite
+                    && *self.tasks.entry((task.service, task.spec_version)).or_insert(task.id) != task.id
+                {
                     return Err(format!("task {} repeats a run or step of {name}", task.id));
                 }
-                let held = service.pre_start.as_ref().filter(|steps| steps.holds_tasks && !steps.has_succeeded());
-                if task.service == service.id && held.is_some_and(|steps| task.spec_version >= steps.version) {
+                let held =
+                    service.pre_start.as_ref().filter(|steps| steps.holds_tasks && !steps.has_succeeded());
+                if task.service == service.id && held.is_some_and(|steps| task.spec_version >= steps.version)
+                {
                     return Err(format!("task {} of {name} got a node before its steps", task.id));
                 }
             }
@@ -39,7 +49,8 @@ impl Releases {
 }
 
 fn is_whole(view: &View) -> Result<(), String> {
-    let last = view.stack_records(STACK).next_back().filter(|last| last.cause == RevisionCause::AutomaticRollback);
+    let last =
+        view.stack_records(STACK).next_back().filter(|last| last.cause == RevisionCause::AutomaticRollback);
     let restored = last.and_then(|last| view.stack_record(STACK, last.restores));
     for recorded in restored.into_iter().flat_map(|record| &record.services) {
         let wanted = view.revision(recorded.id, recorded.spec_version).map(|revision| &revision.spec);

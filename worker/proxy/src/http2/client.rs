@@ -15,7 +15,9 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::cork::Cork;
 use super::stream::{self, Stream, broken};
-use crate::exchange::{self, Answer, Broken, Client, Peer, Request, Response, Side, Transport, fields};
+use crate::exchange::{
+    self, Answer, Broken, Client, Peer, Piece, Request, Response, Side, Transport, fields,
+};
 use crate::limits;
 use crate::process::Phase;
 
@@ -137,6 +139,12 @@ fn start(
                 client.activity.count_reset();
             }
             client.respond.send_reset(Reason::INTERNAL_ERROR);
+        } else if client.stream.incoming.as_ref().is_some_and(|body| !body.is_end_stream()) {
+            // A reset after a whole response is allowed (RFC 9113, 8.1), but curl before 8 then drops the response.
+            let rest = async {
+                while let Ok(Piece::More(_)) = poll_fn(|context| client.stream.poll_piece(context)).await {}
+            };
+            let _ = tokio::time::timeout(limits::LINGER, rest).await;
         }
     });
 }
