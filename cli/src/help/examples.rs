@@ -36,7 +36,7 @@ pub(super) const EXAMPLES: &[(&str, &[&str])] = &[
     ("stack diff", &["stack diff shop", "stack diff shop 6 7"]),
     ("stack rollback", &["stack rollback shop", "stack rollback --dry-run shop 6"]),
     ("route ls", &["route ls"]),
-    ("route ca", &["route ca > swarm-root.pem"]),
+    ("route ca", &["route ca"]),
     ("route pause", &["route pause shop.example.com/api", "route pause shop_web"]),
     ("job ls", &["job ls"]),
     ("job run", &["job run shop_report"]),
