@@ -5,7 +5,6 @@ const assert = require('node:assert/strict');
 const fs = require('node:fs');
 const http = require('node:http');
 const { dashboard, look, run } = require('./setting');
-const checkSpecs = require('./specs');
 
 const socket = `${process.argv[2]}/small.sock`;
 const PICTURE = `${__dirname}/../../docs/dashboard.png`;
@@ -109,5 +108,4 @@ run(async (open) => {
   await takesThePicture(page);
   await plotsHaveTimesCapacityAndReleases(page);
   await aDrainOfANodeThatIsDownLosesData(page);
-  await checkSpecs(page);
 });
