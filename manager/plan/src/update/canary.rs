@@ -3,9 +3,10 @@
 //! The new version is compared with the old one in the same minutes, never with a fixed limit. So a fault that hits
 //! both, such as a database that is down, is not held against it.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use skep_model::{CanaryState, Service, TaskState, Traffic, limits};
+use skep_model::{CanaryState, Service, Task, TaskState, Traffic, limits};
 use skep_store::View;
 
 use super::slot::Slot;
@@ -24,16 +25,22 @@ const MORE_SLOW: f64 = 0.1;
 const SLOW_MIN: Duration = Duration::from_millis(25);
 
 /// Whether an update begins with a canary: an old version runs, and its container differs. A restart needs none, nor
-/// does the return to a version that still serves.
+/// does the return to an older version that still serves.
 pub(super) fn is_called_for(view: &View, service: &Service, slots: &[Slot<'_>]) -> bool {
     let running =
         slots.iter().flat_map(|slot| &slot.stale).filter(|task| task.status.state == TaskState::Running);
     let mut specs = running.filter_map(|task| view.task_spec(task));
-    let is_known =
-        slots.iter().flat_map(|slot| &slot.fresh).any(|task| task.status.state == TaskState::Running);
+    let oldest = running_since(slots.iter().flat_map(|slot| &slot.stale));
+    let is_known = running_since(slots.iter().flat_map(|slot| &slot.fresh)) < oldest;
     service.spec.canary.is_some()
         && !is_known
         && specs.any(|old| old.is_proxied() && old.task.container != service.spec.task.container)
+}
+
+/// The lowest spec version of those of these tasks that run.
+fn running_since<'t>(tasks: impl Iterator<Item = &'t &'t Arc<Task>>) -> u64 {
+    let running = tasks.filter(|task| task.status.state == TaskState::Running);
+    running.map(|task| task.spec_version).min().unwrap_or(u64::MAX)
 }
 
 /// The spec version of a slot's first task. Until a canary is promoted, that is the old one: so every slot has a task of
