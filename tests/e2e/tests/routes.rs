@@ -68,7 +68,7 @@ secrets: {users: {external: true}}";
             deploy(manager, "other", &format!("services: {{web: {{image: skep/whoami, {keys}}}}}")).failed()
         };
         assert!(other("x-skep: {http: shop.internal/api/}").contains("already used by service 'shop_web'"));
-        assert!(other("ports: ['443:80']").contains("443"));
+        assert!(other("ports: ['443:80']").contains("need ports 80 and 443"));
         let rotated =
             manager.skep_with_input(&["secret", "update", "--update-from", "-", "users"], "ann:$apr1$x");
         assert!(rotated.failed().contains("other than bcrypt"));

@@ -44,7 +44,14 @@ pub(crate) async fn firewall_warnings(host: &dyn Host, ports: &[PortConfig]) -> 
     found.iter().map(|finding| format!("{}: {}; {}", finding.place, finding.failed, finding.fix)).collect()
 }
 
+/// Whether the swarm itself has the port. The manager then judges the conflict, and names the service.
 fn is_published(view: &View, wanted: &PortConfig) -> bool {
+    if view.has_routes()
+        && wanted.protocol == skep_model::Protocol::Tcp
+        && [80, 443].contains(&wanted.published)
+    {
+        return true;
+    }
     view.services().any(|service| {
         let mut ports = service.endpoint.ports.iter().chain(&service.spec.endpoint.ports);
         ports.any(|port| port.published == wanted.published && port.protocol == wanted.protocol)
