@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
-use openraft::ReadPolicy;
+use openraft::LinearizerOption;
 use openraft::errors::{Fatal, ForwardToLeader, LinearizableReadError, RaftError};
 use openraft::metrics::WaitError;
 use openraft::type_config::TypeConfigExt;
@@ -231,7 +231,10 @@ impl RaftNode {
     /// # Errors
     /// [`ReadError::NotLeader`] on followers, [`ReadError::NoQuorum`] also when `limit` passes.
     pub async fn linearizable(&self, limit: Duration) -> Result<(), ReadError> {
-        let read = self.inner.raft.ensure_linearizable(ReadPolicy::ReadIndex);
+        // An age of zero asks a majority anew (ReadIndex). By default, openraft gives up after one lease, which a
+        // busy host can exceed.
+        let option = LinearizerOption::new(Some(Duration::ZERO), true).with_wait_timeout(limit);
+        let read = self.inner.raft.ensure_linearizable(option);
         match TypeConfig::timeout(limit, read).await {
             Err(_) => Err(ReadError::NoQuorum),
             Ok(Ok(_)) => Ok(()),

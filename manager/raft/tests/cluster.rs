@@ -212,6 +212,21 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread")]
+    async fn a_read_outlasts_a_majority_that_is_silent_for_longer_than_a_lease() {
+        let cluster = Cluster::of(2).await;
+        cluster.write("before").await;
+        let leader = cluster.leader().await;
+        cluster.network.set_cut(1, 2, true);
+        let repair = async {
+            tokio::time::sleep(Duration::from_millis(1200)).await;
+            cluster.network.set_cut(1, 2, false);
+        };
+        let (read, ()) = tokio::join!(cluster.managers[&leader].node.linearizable(LIMIT), repair);
+        // The other member may win an election at once. Callers then ask that one.
+        assert!(matches!(read, Ok(()) | Err(ReadError::NotLeader { .. })), "{read:?}");
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
     async fn leadership_is_handed_over_and_watched() {
         let cluster = Cluster::of(3).await;
         let leader = cluster.leader().await;
