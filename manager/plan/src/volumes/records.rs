@@ -1,7 +1,7 @@
 //! The planner that records where each slot has its volumes.
 
 use skep_model::{
-    Change, Kind, LeftCopy, Meta, Node, NodeState, ObjectKey, Service, Task, Timestamp, Volume,
+    Change, Kind, LeftCopy, Meta, Node, NodeState, ObjectKey, Service, Task, TaskState, Timestamp, Volume,
 };
 use skep_store::View;
 
@@ -59,9 +59,13 @@ fn recorded(view: &View, task: &Task, now: Timestamp) -> Vec<Change> {
     };
     let change = |name: String| {
         let known = view.slot_volume(&spec.name, task.slot, &name);
-        if known.is_some_and(|known| known.task == task.id)
-            || (task.status.state.is_ended() && !has(node, &name))
-        {
+        // Until the node reports the volume, the state of the record's task is the only evidence of data. A successor
+        // that has not started would erase it.
+        let is_evidence = |known: &Volume| {
+            known.node == node.id && task.status.state < TaskState::Starting && holds_data(view, known, now)
+        };
+        let is_unproven = task.status.state.is_ended() || known.is_some_and(|known| is_evidence(known));
+        if known.is_some_and(|known| known.task == task.id) || (is_unproven && !has(node, &name)) {
             return None;
         }
         let left = match newer_copy(view, task, node, &name, now) {

@@ -99,6 +99,25 @@ fn a_service_returns_to_the_copy_that_it_wrote_last_under_any_name() {
 }
 
 #[test]
+fn a_successor_that_never_started_does_not_hide_an_unreported_volume() {
+    let mut world = World::new(3);
+    (1..=2).for_each(|id| world.change_node(id, |node| node.spec.availability = Availability::Pause));
+    world.deploy(db("data", 1));
+    world.work();
+    (1..=2).for_each(|id| world.change_node(id, |node| node.spec.availability = Availability::Active));
+    // The node is out of touch from here on.
+    let mut updated = db("data", 1);
+    updated.task.force_update = 1;
+    world.deploy(updated);
+    world.remove_service();
+    world.wait(Duration::from_secs(10));
+    world.deploy_as(78, db("data", 1));
+    assert_eq!(world.homes(), [0], "it waits for the old task to end");
+    world.work();
+    assert_eq!(world.homes(), [3]);
+}
+
+#[test]
 fn volumes_with_a_template_in_their_name_hold_their_slots() {
     let mut world = World::new(3);
     world.deploy(db("t-{{.Task.Slot}}", 3));
