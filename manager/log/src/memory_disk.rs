@@ -286,10 +286,13 @@ fn apply(names: &mut BTreeMap<String, u64>, step: Move) {
 }
 
 fn put(bytes: &mut Vec<u8>, at: usize, piece: &[u8]) {
-    if bytes.len() < at + piece.len() {
-        bytes.resize(at + piece.len(), 0);
+    if bytes.len() < at {
+        bytes.resize(at, 0);
     }
-    bytes[at..at + piece.len()].copy_from_slice(piece);
+    // Filling first would take a debug build longer than everything else.
+    let (over, beyond) = piece.split_at(piece.len().min(bytes.len() - at));
+    bytes[at..at + over.len()].copy_from_slice(over);
+    bytes.extend_from_slice(beyond);
 }
 
 /// A random number from 0 to `below - 1` (splitmix64, Steele, Lea and Flood 2014).

@@ -141,8 +141,9 @@ impl Cluster {
 
     pub(crate) async fn all_equal(&self, lines: usize) {
         until("equal states", async || {
-            let states: Vec<_> = self.managers.values().map(|manager| manager.ledger.all()).collect();
-            states.iter().all(|state| state.len() == lines && *state == states[0]).then_some(())
+            let states: Vec<_> = self.managers.values().map(|it| it.ledger.0.lock().unwrap()).collect();
+            let is_complete = states.iter().all(|state| state.len() == lines);
+            (is_complete && states.iter().skip(1).all(|state| **state == *states[0])).then_some(())
         })
         .await;
     }
