@@ -46,6 +46,7 @@ impl Processes {
                 describe(&directory, generation)?.ok_or(Error::Gone)?
             }
         };
+        directory.note_pid(serving.generation, serving.pid);
         let address =
             |index: usize| serving.listeners[index].local_addr().map_err(Error::io("reading a port"));
         let processes = Self {

@@ -62,6 +62,22 @@ fn a_new_daemon_finds_the_proxy_and_a_dead_one_starts_from_the_stored_table() {
 }
 
 #[test]
+fn a_process_that_hangs_is_replaced() {
+    let mut door = Door::open(1);
+    let pid = door.proxy.pid();
+    kill_process(Pid::from_raw(pid as i32).unwrap(), Signal::STOP).unwrap();
+    let is_stopped = |thread: fs::DirEntry| {
+        fs::read_to_string(thread.path().join("stat")).is_ok_and(|stat| stat.contains(") T "))
+    };
+    wait_until("it has stopped", || {
+        fs::read_dir(format!("/proc/{pid}/task")).unwrap().flatten().all(is_stopped)
+    });
+    door.reopen("1");
+    wait_until("the process has ended", || has_ended(pid));
+    assert_eq!(door.get("a.test/", "").status(), 200);
+}
+
+#[test]
 fn an_unreadable_table_is_reported_and_kept() {
     let mut door = Door::open(1);
     let path = door.options.directory.join("table.json");
