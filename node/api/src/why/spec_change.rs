@@ -1,6 +1,6 @@
 //! Describes the differences between two specs of a service.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde_json::Value;
@@ -34,12 +34,25 @@ pub(crate) fn changes(before: &skep_model::ServiceSpec, after: &skep_model::Serv
     let (old, new) = (variables(before), variables(after));
     let names = old.symmetric_difference(&new).filter_map(|variable| variable.split('=').next());
     found.extend(names.collect::<BTreeSet<_>>().into_iter().map(|name| format!("variable {name}")));
+    found.extend(route_changes(before, after));
     let more = found.len().saturating_sub(NAMED_MAX);
     found.truncate(NAMED_MAX);
     if more > 0 {
         found.push(format!("and {more} more"));
     }
     if found.is_empty() { "no visible change".to_owned() } else { found.join(", ") }
+}
+
+/// Only names, because a route's headers may hold passwords.
+fn route_changes(before: &skep_model::ServiceSpec, after: &skep_model::ServiceSpec) -> Vec<String> {
+    let [old, new] = [before, after]
+        .map(|spec| spec.routes.iter().map(|route| (route.name(), route)).collect::<BTreeMap<_, _>>());
+    let change = |name: &String| match (old.get(name), new.get(name)) {
+        (None, _) => Some(format!("route {name} added")),
+        (_, None) => Some(format!("route {name} removed")),
+        (one, other) => (one != other).then(|| format!("route {name} changed")),
+    };
+    old.keys().chain(new.keys()).collect::<BTreeSet<_>>().into_iter().filter_map(change).collect()
 }
 
 fn without_passwords(spec: &skep_model::ServiceSpec) -> skep_model::ServiceSpec {
@@ -51,10 +64,7 @@ fn without_passwords(spec: &skep_model::ServiceSpec) -> skep_model::ServiceSpec 
     for variable in of_hooks.chain(spec.pre_start.iter_mut().map(|step| &mut step.environment)).flatten() {
         variable.truncate(variable.find('=').unwrap_or(variable.len()));
     }
-    spec.routes
-        .iter_mut()
-        .flat_map(|route| route.request_headers.values_mut())
-        .for_each(|value| *value = "********".into());
+    spec.routes.clear();
     for mount in &mut spec.task.container.mounts {
         if let MountKind::Volume(volume) = &mut mount.kind {
             volume.options.values_mut().for_each(|option| *option = "********".into());
@@ -149,6 +159,20 @@ mod tests {
             spec
         };
         assert_eq!(changes(&with("one"), &with("two")), "variable PASSWORD");
+    }
+
+    #[test]
+    fn routes_are_named_without_their_settings() {
+        let with = |routes: [(&str, u16); 3]| {
+            let route = |(host, port): (&str, u16)| skep_model::Route {
+                host: host.into(),
+                port,
+                ..Default::default()
+            };
+            skep_model::ServiceSpec { routes: routes.map(route).into(), ..Default::default() }
+        };
+        let (before, after) = (with([("a", 1), ("b", 1), ("c", 1)]), with([("b", 1), ("c", 2), ("d", 1)]));
+        assert_eq!(changes(&before, &after), "route a removed, route c changed, route d added");
     }
 
     #[test]
