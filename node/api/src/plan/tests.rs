@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use proptest::prelude::*;
-use skep_model::{Mount, MountKind, ServiceSpec, VolumeMount};
+use skep_model::{
+    Hook, Mount, MountKind, PortConfig, PortMode, Protocol, ServiceMode, ServiceSpec, VolumeMount,
+};
 use skep_store::Store;
 
 use super::changes;
@@ -42,6 +44,37 @@ fn changes_have_the_keys_and_units_of_stack_files_and_danger_comes_first() {
             "deploy.restart_policy.delay : 5s > 1h30m",
         ]
     );
+}
+
+fn with_volume(options: &[(&str, &str)], read_only: bool) -> ServiceSpec {
+    let options = options.iter().map(|(key, value)| ((*key).into(), (*value).into())).collect();
+    let kind = MountKind::Volume(VolumeMount { name: "data".into(), options, ..VolumeMount::default() });
+    let mut spec = ServiceSpec::default();
+    spec.task.container.mounts.push(Mount { target: "/data".into(), kind, read_only });
+    spec
+}
+
+#[test]
+fn stopping_and_closing_are_dangers_and_a_volume_that_stays_is_none() {
+    let mut before = with_volume(&[], false);
+    let (protocol, mode) = (Protocol::Tcp, PortMode::Ingress);
+    before.endpoint.ports.push(PortConfig { protocol, target: 80, published: 443, mode, address: None });
+    let after = ServiceSpec { mode: ServiceMode::Replicated { replicas: 0 }, ..with_volume(&[], true) };
+    let found = changes(&Store::default().view(), Some(&before), &after);
+    let mut dangers: Vec<_> = found.iter().map(|change| change.danger.as_str()).collect();
+    dangers.sort_unstable();
+    assert_eq!(dangers, ["", "All tasks stop.", "Port 443/tcp closes."]);
+}
+
+#[test]
+fn whatever_may_hold_a_password_is_marked() {
+    let mut spec = with_volume(&[("o", "password=hidden")], false);
+    let environment = vec!["A=hidden".to_owned()];
+    spec.task.container.pre_stop.push(Hook { environment: environment.clone(), ..Hook::default() });
+    spec.task.container.environment = environment;
+    let found = changes(&Store::default().view(), None, &spec).into_iter();
+    let having = found.filter(|change| change.after.as_ref().is_some_and(|value| value.contains("hidden")));
+    assert_eq!(having.map(|change| change.sensitive).collect::<Vec<_>>(), [true; 3]);
 }
 
 proptest! {
