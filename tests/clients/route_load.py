@@ -3,12 +3,13 @@
     route_load.py ROOT NAME ADDRESS...
 
 Each address gets GETs and POSTs on a kept connection, GETs on new ones, and messages on an upgraded one. A line of input asks for the
-counts so far.
+counts so far. If it is a number, that percentage of the requests makes skep/whoami call http://db from then on.
 """
 
 import collections
 import json
 import os
+import random
 import socket
 import ssl
 import sys
@@ -21,6 +22,8 @@ pause = float(os.environ.get("PAUSE", "0.02"))
 done, statuses, failures, closed = threading.Event(), collections.Counter(), [], []
 GET = f"GET / HTTP/1.1\r\nHost: {name}\r\n\r\n".encode()
 POST = f"POST / HTTP/1.1\r\nHost: {name}\r\nContent-Length: 2000\r\n\r\n{'x' * 2000}".encode()
+CALL = f"GET /call?url=http://db/ HTTP/1.1\r\nHost: {name}\r\n\r\n".encode()
+calls = 0
 UPGRADE = f"GET /echo HTTP/1.1\r\nHost: {name}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n".encode()
 
 
@@ -31,7 +34,7 @@ def connect(address):
 
 
 def ask(stream, request):
-    stream.write(request)
+    stream.write(CALL if request is not UPGRADE and random.randrange(100) < calls else request)
     stream.flush()
     status, head = stream.readline().split()[1].decode(), {}
     while line := stream.readline().strip():
@@ -85,7 +88,8 @@ def report():
 threads = [threading.Thread(target=repeat, args=(client, address)) for client in (kept, fresh, upgraded) for address in addresses]
 for thread in threads:
     thread.start()
-for _ in sys.stdin:
+for line in sys.stdin:
+    calls = int(line.strip() or calls)
     report()
 done.set()
 for thread in threads:

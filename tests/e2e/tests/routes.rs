@@ -248,7 +248,8 @@ secrets: {users: {external: true}}";
             let file = format!(
                 "services: {{web: {{image: skep/whoami, environment: {{V: {version}, WHOAMI_FAIL_PERCENT: {failing}}}, \
                  stop_grace_period: 1s, deploy: {{replicas: 2, {QUICK}}}, \
-                 x-skep: {{http: shop.internal, canary: {{share: 40%, for: {period}}}}}}}}}"
+                 x-skep: {{http: shop.internal, canary: {{share: 40%, for: {period}}}}}}}, \
+                 db: {{image: skep/whoami, deploy: {{replicas: 0}}}}}}"
             );
             deploy(host, "shop", &file)
         };
@@ -257,22 +258,29 @@ secrets: {users: {external: true}}";
         assert!(idle.code != 0 && idle.err.contains("skep service promote shop_web"), "{idle:?}");
         host.skep(&["service", "promote", "shop_web"]).ok();
         let visitor = Visitor::of(&outside, host);
-        let _load = [(); 2].map(|()| visitor.load("shop.internal", &[host; 4]));
-        let failed = release(3, 5, "2m");
-        assert!(
-            failed.code == 5 && failed.err.contains("the canary had more errors (new version: "),
-            "{failed:?}"
-        );
-        visitor.sees(host, "https://shop.internal/env", "V=2");
-        release(4, 0, "3s");
+        let mut loads = [(); 2].map(|()| visitor.load("shop.internal", &[host; 4]));
         let update =
             || host.skep(&["service", "inspect", "--format", "{{.UpdateStatus.Message}}", "shop_web"]).ok();
-        eventually(|| {
-            Some(update())
-                .filter(|text| !text.starts_with("update completed; the canary was promoted"))
-                .map_or(Ok(()), Err)
-        });
-        visitor.sees(host, "https://shop.internal/env", "V=4");
+        // The database is down. At first no request needs it.
+        for (bad, needing_it) in [(3, [0, 0]), (5, [5, 100])] {
+            let mut use_database = |percent| loads.iter_mut().for_each(|load| load.use_database(percent));
+            use_database(needing_it[0]);
+            let failed = release(bad, 5, "3m");
+            assert!(
+                failed.code == 5 && failed.err.contains("the canary had more errors (new version: "),
+                "{failed:?}"
+            );
+            visitor.sees(host, "https://shop.internal/env", &format!("V={}", bad - 1));
+            use_database(needing_it[1]);
+            release(bad + 1, 0, "3s");
+            eventually(|| {
+                Some(update())
+                    .filter(|text| !text.starts_with("update completed; the canary was promoted"))
+                    .map_or(Ok(()), Err)
+            });
+            visitor.sees(host, "https://shop.internal/env", &format!("V={}", bad + 1));
+        }
+        assert!(!update().contains(" 0.0% errors"), "both versions have failed: {}", update());
     }
 
     #[test]

@@ -25,7 +25,16 @@ impl Script {
 
     /// The counts of `route_load.py` so far.
     pub(super) fn counts(&mut self) -> Value {
-        self.0.stdin.as_ref().unwrap().write_all(b"\n").unwrap();
+        self.ask("")
+    }
+
+    /// From now on, this percentage of the requests needs the service `db`.
+    pub(super) fn use_database(&mut self, percent: u32) {
+        self.ask(&percent.to_string());
+    }
+
+    fn ask(&mut self, line: &str) -> Value {
+        writeln!(self.0.stdin.as_ref().unwrap(), "{line}").unwrap();
         serde_json::from_str(
             &BufReader::new(self.0.stdout.as_mut().unwrap()).lines().next().unwrap().unwrap(),
         )
