@@ -45,6 +45,8 @@ mod leader_calls;
 mod locking;
 mod manager;
 mod members;
+#[cfg(test)]
+mod objects_test;
 mod proposer;
 mod quorum;
 mod raft_link;

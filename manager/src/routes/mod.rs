@@ -15,6 +15,8 @@ mod certificates;
 mod client;
 mod feed;
 mod proxies;
+#[cfg(test)]
+mod proxies_test;
 mod server;
 mod state;
 mod table;

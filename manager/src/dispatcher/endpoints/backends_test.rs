@@ -4,8 +4,8 @@ use skep_model::{Change, NodeId, NodeState, ObjectKey, TaskId};
 use skep_store::Store;
 use skep_store::testing::visits;
 
-use super::endpoint_index_test::{node, service, task, write};
 use super::{EndpointIndex, SentEndpoints};
+use crate::objects_test::{node, service, task, write};
 
 const NODE: NodeId = NodeId::new(1);
 

@@ -1,109 +1,15 @@
 //! Compares what nodes are told step by step with a table computed from the whole state.
 
-use std::sync::Arc;
-
 use skep_model::{
-    AttachedNetwork, Attachment, AttachmentId, Backend, CertIssuer, Change, Cluster, ClusterId, ClusterSpec,
-    Content, EndpointService, EndpointTable, JoinTokens, KnownServices, Meta, Network, NetworkId,
-    NetworkSpec, NetworkTarget, Node, NodeDescription, NodeId, NodeRole, NodeSpec, NodeState, NodeStatus,
-    ObjectKey, PortConfig, PortMode, Protocol, RootCa, Service, ServiceEndpoint, ServiceId, ServiceNetwork,
-    ServiceSpec, Task, TaskId, TaskNetwork, TaskState, TaskStatus, Timestamp, Transaction, TunnelKey,
-    UnlockKey,
+    AttachedNetwork, Attachment, AttachmentId, Backend, Change, Cluster, ClusterSpec, EndpointService,
+    EndpointTable, KnownServices, Meta, Network, NetworkId, NetworkSpec, Node, NodeId, NodeState, ObjectKey,
+    Service, ServiceId, Task, TaskState, TaskStatus, TunnelKey,
 };
 use skep_runtime::Random;
 use skep_store::{Store, View};
 
 use super::{EndpointIndex, SentEndpoints, compute};
-
-pub(super) fn node(id: u16, number: u16, address: &str, state: NodeState) -> Node {
-    Node {
-        id: NodeId::new(id.into()),
-        meta: Meta::default(),
-        spec: NodeSpec::default(),
-        role: NodeRole::Worker,
-        description: NodeDescription::default(),
-        status: NodeStatus { state, address: address.to_owned(), ..NodeStatus::default() },
-        manager: None,
-        key_digest: String::new(),
-        certificate: None,
-        number,
-    }
-}
-
-fn network(id: u128) -> Network {
-    Network {
-        id: NetworkId::new(id),
-        meta: Meta::default(),
-        spec: NetworkSpec { name: format!("net{id}"), ingress: id == 1, ..NetworkSpec::default() },
-        subnet: format!("10.{id}.0.0/16").parse().ok(),
-        subnet6: None,
-        address_cursor: 0,
-        removing: false,
-    }
-}
-
-fn cluster() -> Cluster {
-    let issuer = CertIssuer { subject: Vec::new(), public_key: Vec::new() };
-    Cluster {
-        id: ClusterId::new(1),
-        meta: Meta::default(),
-        spec: ClusterSpec::default(),
-        root_ca: RootCa { certificate_pem: String::new(), key_pem: String::new(), issuer },
-        root_rotation: None,
-        cross_certificates: Vec::new(),
-        join_tokens: JoinTokens::default(),
-        epoch: 0,
-        unlock_key: UnlockKey::default(),
-        http_keys: None,
-        format: 0,
-    }
-}
-
-/// A service on these networks. It publishes `port` unless that is 0.
-pub(super) fn service(id: u128, networks: &[u128], port: u16) -> Service {
-    let attach = |network: &u128| ServiceNetwork {
-        target: NetworkTarget::Id(NetworkId::new(*network)),
-        aliases: Vec::new(),
-    };
-    let mut spec = ServiceSpec { name: format!("service{id}"), ..ServiceSpec::default() };
-    spec.task.networks = networks.iter().map(attach).collect();
-    let port = PortConfig {
-        protocol: Protocol::Tcp,
-        target: 80,
-        published: port,
-        mode: PortMode::Ingress,
-        address: None,
-    };
-    let ports = Some(port).filter(|port| port.published != 0).into_iter().collect();
-    Service {
-        id: ServiceId::new(id),
-        meta: Meta::default(),
-        spec: Arc::new(spec),
-        spec_version: 1,
-        previous_spec: None,
-        update: None,
-        job: None,
-        runs: None,
-        pre_start: None,
-        paused_routes: Vec::new(),
-        rebalance: Vec::new(),
-        registry_login: Content::default(),
-        endpoint: ServiceEndpoint { ports, ..ServiceEndpoint::default() },
-    }
-}
-
-pub(super) fn task(id: u128, service: u128, node: u128, networks: &[u128]) -> Task {
-    let place = |network: &u128| TaskNetwork {
-        network: NetworkId::new(*network),
-        address: [10, *network as u8, 1, id as u8].into(),
-    };
-    Task {
-        node: Some(NodeId::new(node)),
-        status: TaskStatus { state: TaskState::Running, ..TaskStatus::default() },
-        networks: networks.iter().map(place).collect(),
-        ..Task::new(TaskId::new(id), ServiceId::new(service), 1, 1)
-    }
-}
+use crate::objects_test::{cluster, network, node, service, task, write};
 
 /// A standalone container on these networks.
 fn attachment(id: u128, node: u128, networks: &[u128]) -> Attachment {
@@ -121,11 +27,6 @@ fn attachment(id: u128, node: u128, networks: &[u128]) -> Attachment {
         places: networks.iter().map(place).collect(),
         error: String::new(),
     }
-}
-
-pub(super) fn write(store: &Store, changes: Vec<Change>) {
-    let index = store.view().version() + 1;
-    drop(store.apply(index, Timestamp::from_nanos(1), Transaction { changes }));
 }
 
 /// The complete table of a node, computed directly from the state.
