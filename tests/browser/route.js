@@ -1,14 +1,18 @@
-// Opens the example `https` by its name, and prints the page. The browser checks the certificate as it always does.
+// Opens the example `https` by its name, and finds that request in the dashboard. The browser checks the certificate as it always does.
 
-const { chromium } = require('playwright-core');
+const assert = require('node:assert/strict');
+const { dashboard, look, run } = require('./setting');
 
-(async () => {
-  const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--disable-gpu', '--disable-quic', '--no-proxy-server'] });
-  try {
-    const page = await browser.newPage();
-    await page.goto('http://shop.localhost/headers', { timeout: 120000 });
-    console.log(await page.innerText('body'));
-  } finally {
-    await browser.close();
-  }
-})();
+run(async (open) => {
+  const shop = await open('http://shop.localhost/headers');
+  assert.match(await shop.innerText('body'), /X-Forwarded-Proto: https/);
+
+  const page = await open((await dashboard('dashboard')).address());
+  await page.getByRole('link', { name: 'Routes' }).click();
+  const row = page.getByRole('row').filter({ has: page.getByRole('link', { name: 'https://shop.localhost', exact: true }) });
+  await row.getByText('0.0%').waitFor();
+  await look(page, 'routes');
+  await row.getByRole('link', { name: 'https_web' }).click();
+  await page.getByText('https_web.1').first().waitFor();
+  await row.waitFor();
+});

@@ -298,8 +298,9 @@ secrets: {users: {external: true}}";
         assert!(trust.status().expect("tests/run installs certutil").success());
         let mut node = Command::new("node");
         node.arg(workspace().join("tests/browser/route.js")).env("HOME", host.path("home"));
+        node.env("SKEP", skep_binary()).env("SKEP_HOST", format!("unix://{}", host.socket().display()));
         host.enter(node.env("NODE_PATH", workspace().join("target/clients/browser/node_modules")));
         let output = node.output().unwrap();
-        assert!(String::from_utf8_lossy(&output.stdout).contains("X-Forwarded-Proto: https"), "{output:?}");
+        assert!(String::from_utf8_lossy(&output.stdout).contains("all passed"), "{output:?}");
     }
 }

@@ -57,6 +57,22 @@ fn services_are_sorted_by_what_their_tasks_use_together() {
 }
 
 #[test]
+fn routes_have_a_tab_while_there_are_any() {
+    let (mut swarm, mut view) = (swarm(), View::default());
+    assert!(!screen(&mut view, &swarm, 120, 10).contains("Routes"));
+    let shop = json!({
+        "URL": "https://shop.example.com", "Service": "web", "State": "ok", "Tasks": 2,
+        "RequestsPerSecond": 12.5, "ErrorPercent": 0.4, "LatencyP95": 25.0,
+    });
+    receive(&mut swarm, json!({ "Routes": { "https://shop.example.com": shop } }));
+    press(&mut view, &swarm, &[Char('4')]);
+    let shown = screen(&mut view, &swarm, 120, 10);
+    for text in ["4 Routes", "https://shop.example.com", "12.5 requests/s, 0.4% errors, p95 25 ms"] {
+        assert!(shown.contains(text), "{text}: {shown}");
+    }
+}
+
+#[test]
 fn rows_stay_still_until_the_user_sorts_and_failing_ones_are_on_top() {
     let (mut swarm, mut view) = (swarm(), View::default());
     press(&mut view, &swarm, &[Char('c')]);
