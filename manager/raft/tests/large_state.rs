@@ -29,15 +29,17 @@ mod tests {
         }
         let first = cluster.managers[&1].node.clone();
         until("a snapshot of all of it", async || {
-            // Asked repeatedly, because a request is ignored while an earlier snapshot is being taken.
-            first.snapshot().await.unwrap();
             let metrics = first.metrics();
-            (metrics.snapshot == metrics.applied && metrics.purged.is_some()).then_some(())
+            let is_done = metrics.snapshot == metrics.applied && metrics.purged.is_some();
+            if !is_done {
+                // Asked repeatedly, because a request is ignored while an earlier snapshot is being taken.
+                first.snapshot().await.unwrap();
+            }
+            is_done.then_some(())
         })
         .await;
         cluster.start(2, MemoryDisk::default()).await;
         first.add_learner(2, &address(2), LIMIT).await.unwrap();
-        // Waits for up to a minute.
         cluster.all_equal(LINES).await;
         assert!(cluster.managers[&2].node.metrics().snapshot.is_some(), "as a snapshot");
     }

@@ -100,6 +100,8 @@ impl Cluster {
         if self.small_snapshots {
             options.timings.snapshot_entries = 40;
             options.timings.kept_entries = 5;
+            // Only the number of entries counts, however large they are.
+            options.timings.snapshot_bytes = 1 << 30;
         }
         let ledger = Arc::new(Ledger::default());
         let node = RaftNode::open(options, ledger.clone(), self.network.transport()).await.unwrap();
@@ -168,5 +170,6 @@ pub(crate) async fn until<T>(what: &str, mut check: impl AsyncFnMut() -> Option<
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(60), wait).await.unwrap_or_else(|_| panic!("no {what}"))
+    // Only against a hang: moving 200 MB can take a minute beside other tests.
+    tokio::time::timeout(Duration::from_secs(300), wait).await.unwrap_or_else(|_| panic!("no {what}"))
 }
