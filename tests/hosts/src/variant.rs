@@ -12,14 +12,14 @@ pub(crate) enum Variant {
     NoMemoryController,
 }
 
-// Operators open the ports of docs/networks.md, and do nothing else. 8071 is `CONTROL_PORT`.
+// Operators open the ports of docs/networks.md and docs/routes.md, and do nothing else. 8071 is `CONTROL_PORT`.
 const UFW: &str = "ufw allow proto tcp from 10.98.0.0/24 to any port 2377,7946
 ufw allow proto udp from 10.98.0.0/24 to any port 4789,4790
-ufw allow 8071/tcp
+ufw allow 80,443,8071/tcp
 ufw --force enable
 systemctl enable --now ufw";
 const FIREWALLD: &str = "systemctl enable --now firewalld
-firewall-cmd --permanent --add-port={2377,7946,8071}/tcp --add-port={4789,4790}/udp
+firewall-cmd --permanent --add-port={80,443,2377,7946,8071}/tcp --add-port={4789,4790}/udp
 firewall-cmd --reload";
 const DOCKER: &str = "systemctl enable --now docker
 tar -C / -c --transform s,usr/,, usr/bin/busybox | docker import - busybox

@@ -3,7 +3,7 @@
 use anyhow::Result;
 use clap::ValueEnum;
 
-use super::{containers, examples, programs, restarts, traces, web};
+use super::{containers, examples, programs, restarts, routes, traces, web};
 use crate::site::Site;
 
 /// The checks for each variant, in the order in which they run.
@@ -16,6 +16,7 @@ pub(crate) const EVERYWHERE: &[Check] = &[
     Check::Apparmor,
     Check::Voting,
     Check::Networks,
+    Check::Routes,
     Check::Networkd,
     Check::Firewall,
     Check::Reboot,
@@ -42,6 +43,8 @@ pub enum Check {
     Voting,
     /// Containers reach each other and the outside, and published ports answer through the other node
     Networks,
+    /// A route answers on all hosts, and its proxy outlives a restart of the daemon
+    Routes,
     /// A restart of systemd-networkd under load
     Networkd,
     /// A reload and a restart of the firewall under load
@@ -78,6 +81,7 @@ impl Check {
             Self::Voting => examples::voting(site),
             Self::Hello => examples::hello(site),
             Self::Networks => web::networks(site),
+            Self::Routes => routes::served(site),
             Self::Reboot => restarts::reboot(site),
             Self::Shutdown => restarts::shutdown(site),
             Self::Purge => traces::purge(site),

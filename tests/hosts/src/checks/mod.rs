@@ -5,6 +5,7 @@ mod containers;
 mod examples;
 mod programs;
 mod restarts;
+mod routes;
 mod traces;
 mod web;
 

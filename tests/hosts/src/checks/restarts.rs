@@ -3,7 +3,7 @@
 use anyhow::{Context, Result, ensure};
 use skep_harness::Load;
 
-use super::web;
+use super::{routes, web};
 use crate::machine::Machine;
 use crate::patience::eventually;
 use crate::site::Site;
@@ -48,7 +48,8 @@ pub(super) fn firewall(site: &Site<'_>) -> Result<String> {
 pub(super) fn reboot(site: &Site<'_>) -> Result<()> {
     web::deploy(site)?;
     reboot_all(site)?;
-    web::await_traffic(site)
+    web::await_traffic(site)?;
+    routes::await_answers(site)
 }
 
 /// Reads the journal of the boot before, from where the shutdown began.
