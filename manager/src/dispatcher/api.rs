@@ -134,9 +134,11 @@ impl Dispatcher {
         reports: BoxStream<'static, ProxyReport>,
     ) -> BoxStream<'static, ProxyUpdate> {
         let (sender, receiver) = tokio::sync::mpsc::channel(1);
+        let sessions = Arc::clone(&self.sessions);
+        let reaches = move |version| sessions.hasten(node, version);
         self.keep(self.env.spawn(
             "proxy",
-            feed(self.env.clone(), self.writer.clone(), self.proxies(), node, reports, sender),
+            feed(self.env.clone(), self.writer.clone(), self.proxies(), (node, reaches), reports, sender),
         ));
         ReceiverStream::new(receiver).boxed()
     }

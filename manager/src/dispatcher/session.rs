@@ -48,6 +48,14 @@ struct Open {
     wake: Arc<Notify>,
 }
 
+impl Open {
+    /// The store version up to which the node's endpoints are right. What does not concern it counts as applied.
+    fn applied_up_to(&self, announced: u64) -> u64 {
+        let current = self.unseen.map_or(announced, |unseen| unseen.0 - 1).max(self.current);
+        if self.applied >= self.sent { current.max(self.applied) } else { self.applied }
+    }
+}
+
 #[derive(Debug, Default)]
 struct State {
     open: BTreeMap<NodeId, Open>,
@@ -256,12 +264,21 @@ impl Sessions {
     /// Whether all nodes with a session, except `except`, have applied the endpoints of this store version.
     pub(super) fn all_applied(&self, version: u64, except: Option<NodeId>) -> bool {
         let state = self.lock();
-        state.open.iter().filter(|(node, _)| Some(**node) != except).all(|(_, open)| {
-            // What does not concern a node is no reason to wait for it.
-            let current = open.unseen.map_or(state.announced, |unseen| unseen.0 - 1).max(open.current);
-            let effective = if open.applied >= open.sent { current.max(open.applied) } else { open.applied };
-            effective >= version
-        })
+        let mut others = state.open.iter().filter(|(node, _)| Some(**node) != except);
+        others.all(|(_, open)| open.applied_up_to(state.announced) >= version)
+    }
+
+    /// Whether the node has applied the endpoints of this store version, or has no session. If not, it is sent them
+    /// without delay.
+    pub(super) fn hasten(&self, node: NodeId, version: u64) -> bool {
+        let is_applied = {
+            let state = self.lock();
+            state.open.get(&node).is_none_or(|open| open.applied_up_to(state.announced) >= version)
+        };
+        if !is_applied {
+            self.wake(node);
+        }
+        is_applied
     }
 
     /// The source of the endpoint tables for all sessions.

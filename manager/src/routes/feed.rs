@@ -14,13 +14,17 @@ use super::table::Table;
 
 /// Changes within this time go into one update, since a node writes each to its disk.
 const PAUSE: Duration = Duration::from_millis(50);
+/// How long a table waits for the node's network, and the time between two checks. Tasks that are to stop wait longer.
+const NETWORK_WAIT: Duration = Duration::from_secs(1);
+const NETWORK_LOOK: Duration = Duration::from_millis(5);
 
-/// Sends updates and takes reports, until either stream ends or the node is removed.
+/// Sends updates and takes reports, until either stream ends or the node is removed. `reaches` says whether the node's
+/// network knows the tasks of a store version.
 pub(crate) async fn feed(
     env: Env,
     writer: StoreWriter,
     proxies: Arc<Proxies>,
-    node: NodeId,
+    (node, reaches): (NodeId, impl Fn(u64) -> bool),
     reports: impl Stream<Item = ProxyReport>,
     updates: Sender<ProxyUpdate>,
 ) {
@@ -34,6 +38,11 @@ pub(crate) async fn feed(
             known = table;
             env.sleep(PAUSE).await;
             (seen, table) = proxies.table.changed(seen).await;
+            // Otherwise the proxy could leave the old tasks for new ones to which the node has no way yet.
+            let until = env.uptime() + NETWORK_WAIT;
+            while !reaches(table.version) && env.uptime() < until {
+                env.sleep(NETWORK_LOOK).await;
+            }
         }
     };
     let receiving = reports.for_each(|report| {

@@ -2,17 +2,19 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use skep_model::{
     Change, Node, NodeId, NodeState, ObjectKey, ProxyReport, Route, Service, ServiceId, Task, TaskId,
-    TaskState,
+    TaskState, Transaction,
 };
-use skep_runtime::Random;
+use skep_runtime::{Env, Random};
 use skep_store::Store;
+use skep_store::testing::DirectProposer;
 
-use super::Proxies;
 use super::table::Table;
+use super::{Proxies, feed};
 use crate::objects_test::{cluster, network, node, service, task, write};
 
 /// A swarm with an ingress network and two nodes.
@@ -116,4 +118,35 @@ fn a_task_stops_when_every_proxy_that_may_reach_it_has_drained_it() {
     set_state(&store, 2, NodeState::Ready);
     drained((other, 2));
     assert!(!is_used());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_proxy_gets_a_task_when_its_node_can_reach_it_or_has_had_its_time() {
+    let (env, proxies, applied) = (Env::real(), Arc::new(Proxies::default()), Arc::new(AtomicU64::new(0)));
+    let writer = DirectProposer::writer(env.clone());
+    let create = async |objects: Vec<skep_model::Object>| {
+        writer
+            .write(Transaction { changes: objects.into_iter().map(Change::Create).collect() })
+            .await
+            .unwrap();
+        proxies.refresh(&writer.view());
+    };
+    let own = node(1, 1, "192.0.2.1", NodeState::Ready);
+    create(vec![cluster().into(), network(1).into(), own.into(), routed(1, &[0]).into()]).await;
+    let ((sender, mut updates), known) = (tokio::sync::mpsc::channel(1), Arc::clone(&applied));
+    let to = (NodeId::new(1), move |version| known.load(Ordering::Relaxed) >= version);
+    let reports = futures::stream::pending();
+    let _feed =
+        env.spawn("proxy", feed(env.clone(), writer.clone(), Arc::clone(&proxies), to, reports, sender));
+    let mut backends_within = async |millis| {
+        let update = tokio::time::timeout(Duration::from_millis(millis), updates.recv()).await.ok()?;
+        Some(update.unwrap().routes[0].backends.len())
+    };
+    assert_eq!(backends_within(100).await, Some(0));
+    create(vec![task(1, 1, 1, &[1]).into()]).await;
+    assert_eq!(backends_within(500).await, None);
+    applied.store(writer.view().version(), Ordering::Relaxed);
+    assert_eq!(backends_within(100).await, Some(1));
+    create(vec![task(2, 1, 1, &[1]).into()]).await;
+    assert_eq!(backends_within(1_500).await, Some(2));
 }
