@@ -25,8 +25,8 @@ const CLIENTS: u64 = 3;
 const RIVALS: u64 = 3;
 
 thread_local! {
-    /// The panics on this thread.
-    static PANICS: RefCell<Vec<String>> = const { RefCell::new(Vec::new()) };
+    /// The panics of the run on this thread; none between runs.
+    static PANICS: RefCell<Option<Vec<String>>> = const { RefCell::new(None) };
 }
 
 /// Runs a cluster with this seed, first with faults and then without.
@@ -35,9 +35,12 @@ thread_local! {
 /// If the async runtime cannot be created.
 pub fn run(options: &Options) -> std::io::Result<Outcome> {
     watch_panics();
-    PANICS.take();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build()?;
-    Ok(runtime.block_on(live(options)))
+    PANICS.set(Some(Vec::new()));
+    let outcome = runtime.block_on(live(options));
+    drop(runtime);
+    PANICS.set(None);
+    Ok(outcome)
 }
 
 async fn live(options: &Options) -> Outcome {
@@ -70,7 +73,7 @@ async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
         tokio::time::sleep(STEP).await;
         programs.step(world);
         always.check(world, &programs)?;
-        if let Some(panic) = PANICS.with_borrow(|panics| panics.first().cloned()) {
+        if let Some(panic) = PANICS.with_borrow(|panics| panics.as_ref()?.first().cloned()) {
             return Err(format!("panic: {panic}"));
         }
         if let Some(violation) = world.violation() {
@@ -90,8 +93,12 @@ async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
 fn watch_panics() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
-        std::panic::set_hook(Box::new(|panic| {
-            PANICS.with_borrow_mut(|panics| panics.push(panic.to_string().replace('\n', " ")));
+        let usual = std::panic::take_hook();
+        std::panic::set_hook(Box::new(move |panic| {
+            PANICS.with_borrow_mut(|panics| match panics {
+                Some(panics) => panics.push(panic.to_string().replace('\n', " ")),
+                None => usual(panic),
+            });
         }));
     });
 }
