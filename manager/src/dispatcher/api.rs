@@ -26,7 +26,7 @@ use super::{announce, assignments, clock, liveness, needed};
 use crate::doctor::Checkups;
 use crate::images::ImageCatalogue;
 use crate::relay::CallQueue;
-use crate::routes::{Proxies, feed};
+use crate::routes::{Proxies, Recipient, feed};
 
 /// The status message of a node that is about to stop.
 const LEAVING: &str = "the node is shutting down gracefully";
@@ -135,10 +135,10 @@ impl Dispatcher {
     ) -> BoxStream<'static, ProxyUpdate> {
         let (sender, receiver) = tokio::sync::mpsc::channel(1);
         let sessions = Arc::clone(&self.sessions);
-        let reaches = move |version| sessions.hasten(node, version);
+        let to = Recipient { node, reaches: Box::new(move |version| sessions.hasten(node, version)) };
         self.keep(self.env.spawn(
             "proxy",
-            feed(self.env.clone(), self.writer.clone(), self.proxies(), (node, reaches), reports, sender),
+            feed(self.env.clone(), self.writer.clone(), self.proxies(), to, reports, sender),
         ));
         ReceiverStream::new(receiver).boxed()
     }

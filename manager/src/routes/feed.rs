@@ -18,13 +18,19 @@ const PAUSE: Duration = Duration::from_millis(50);
 const NETWORK_WAIT: Duration = Duration::from_secs(1);
 const NETWORK_LOOK: Duration = Duration::from_millis(5);
 
-/// Sends updates and takes reports, until either stream ends or the node is removed. `reaches` says whether the node's
-/// network knows the tasks of a store version.
+/// The node of a proxy.
+pub(crate) struct Recipient {
+    pub(crate) node: NodeId,
+    /// Whether its network knows the tasks of this store version.
+    pub(crate) reaches: Box<dyn Fn(u64) -> bool + Send + Sync>,
+}
+
+/// Sends updates and takes reports, until either stream ends or the node is removed.
 pub(crate) async fn feed(
     env: Env,
     writer: StoreWriter,
     proxies: Arc<Proxies>,
-    (node, reaches): (NodeId, impl Fn(u64) -> bool),
+    Recipient { node, reaches }: Recipient,
     reports: impl Stream<Item = ProxyReport>,
     updates: Sender<ProxyUpdate>,
 ) {

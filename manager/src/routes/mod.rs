@@ -26,7 +26,7 @@ pub(crate) use canaries::judge_canaries;
 pub use certificates::{Acme, AcmeAccount, AcmeError, RenewalWindow};
 pub(crate) use certificates::{keep_certificates, web_root};
 pub use client::{follow, status};
-pub(crate) use feed::feed;
+pub(crate) use feed::{Recipient, feed};
 pub(crate) use proxies::Proxies;
 pub(crate) use server::ProxiesServer;
 pub(crate) use state::findings;

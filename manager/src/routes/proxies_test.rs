@@ -14,7 +14,7 @@ use skep_store::Store;
 use skep_store::testing::DirectProposer;
 
 use super::table::Table;
-use super::{Proxies, feed};
+use super::{Proxies, Recipient, feed};
 use crate::objects_test::{cluster, network, node, service, task, write};
 
 /// A swarm with an ingress network and two nodes.
@@ -134,7 +134,10 @@ async fn a_proxy_gets_a_task_when_its_node_can_reach_it_or_has_had_its_time() {
     let own = node(1, 1, "192.0.2.1", NodeState::Ready);
     create(vec![cluster().into(), network(1).into(), own.into(), routed(1, &[0]).into()]).await;
     let ((sender, mut updates), known) = (tokio::sync::mpsc::channel(1), Arc::clone(&applied));
-    let to = (NodeId::new(1), move |version| known.load(Ordering::Relaxed) >= version);
+    let to = Recipient {
+        node: NodeId::new(1),
+        reaches: Box::new(move |version| known.load(Ordering::Relaxed) >= version),
+    };
     let reports = futures::stream::pending();
     let _feed =
         env.spawn("proxy", feed(env.clone(), writer.clone(), Arc::clone(&proxies), to, reports, sender));
