@@ -13,6 +13,7 @@ mod tests {
         (20, 2_000),
         (25, 2_000),
         (83, 2_000),
+        (95, 2_500),
         (96, 2_000),
         (124, 1_000),
         (1_795_654_575_349_129, 2_000),
@@ -119,13 +120,6 @@ mod tests {
     #[test]
     fn fixed_seeds_hold_on_the_wire() {
         (100..=104).for_each(|seed| holds(Tier::Wire, seed, STEPS));
-    }
-
-    /// The faults of this seed leave no majority until the repair, so its clients get no write through.
-    #[test]
-    fn a_swarm_that_was_long_without_a_majority_heals() {
-        let outcome = once(Tier::Messages, 95, 2_000);
-        assert_eq!(outcome.violation, None, "{}", outcome.lines.join("\n"));
     }
 
     #[test]

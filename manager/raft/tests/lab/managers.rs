@@ -170,6 +170,5 @@ pub(crate) async fn until<T>(what: &str, mut check: impl AsyncFnMut() -> Option<
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    // Only against a hang: moving 200 MB can take a minute beside other tests.
-    tokio::time::timeout(Duration::from_secs(300), wait).await.unwrap_or_else(|_| panic!("no {what}"))
+    tokio::time::timeout(Duration::from_secs(60), wait).await.unwrap_or_else(|_| panic!("no {what}"))
 }
