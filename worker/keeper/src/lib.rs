@@ -21,3 +21,4 @@ mod time;
 pub use error::{Error, Failure, FailureKind, Result};
 pub use first_process::{FIRST_PROCESS_ARGUMENT, first_process_main};
 pub use open_files::{raise_open_files, restore_open_files};
+pub use time::since_boot;

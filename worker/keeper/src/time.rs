@@ -1,6 +1,9 @@
-//! Converts wall-clock time between nanoseconds since 1970 and RFC 3339 text, without a calendar crate.
+//! Reads clocks, and converts wall-clock time between nanoseconds since 1970 and RFC 3339 text, without a
+//! calendar crate.
 
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use nix::time::ClockId;
 
 const NANOS: u64 = 1_000_000_000;
 
@@ -8,6 +11,13 @@ const NANOS: u64 = 1_000_000_000;
 pub(crate) fn now_ns() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     since.as_secs().saturating_mul(NANOS).saturating_add(u64::from(since.subsec_nanos()))
+}
+
+/// The time since the host's boot, including the time in which it was suspended.
+#[must_use]
+pub fn since_boot() -> Duration {
+    // Every kernel has this clock. Without it, all deadlines would count as passed.
+    ClockId::CLOCK_BOOTTIME.now().map_or(Duration::MAX, Duration::from)
 }
 
 /// Appends `ns` as `2006-01-02T15:04:05.000000000Z` (always nine digits, always UTC).

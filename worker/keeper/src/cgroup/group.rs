@@ -122,6 +122,17 @@ impl<'a> Group<'a> {
     /// Freezes or resumes all processes. Returns when this is done, or after 100 ms; the kernel then
     /// continues on its own.
     pub(crate) fn freeze(&self, frozen: bool) -> Result<(), Failure> {
+        for _ in 0..100 {
+            if self.ask_freeze(frozen)? {
+                break;
+            }
+            std::thread::sleep(Duration::from_millis(1));
+        }
+        Ok(())
+    }
+
+    /// The same without waiting. Returns whether it is done.
+    pub(crate) fn ask_freeze(&self, frozen: bool) -> Result<bool, Failure> {
         let twin = self.unified().map(|path| path.join("cgroup.freeze")).filter(|file| file.exists());
         let v1 = self.hierarchies.v1_root("freezer").map(|root| root.join(self.path).join("freezer.state"));
         let (file, value, seen_in, done) = match (twin, v1) {
@@ -135,14 +146,8 @@ impl<'a> Group<'a> {
             }
             (None, None) => return Err(missing("freezer", "pause")),
         };
-        for _ in 0..100 {
-            write_file(&file, value).step(FailureKind::System, || format!("writing {}", file.display()))?;
-            if fs::read_to_string(&seen_in).is_ok_and(|text| text.lines().any(|line| line == done)) {
-                break;
-            }
-            std::thread::sleep(Duration::from_millis(1));
-        }
-        Ok(())
+        write_file(&file, value).step(FailureKind::System, || format!("writing {}", file.display()))?;
+        Ok(fs::read_to_string(&seen_in).is_ok_and(|text| text.lines().any(|line| line == done)))
     }
 
     /// Kills every process of the group; returns whether there was any.

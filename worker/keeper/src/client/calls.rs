@@ -123,6 +123,41 @@ impl Client {
         self.done("Resume", Request::Resume { id: id.into() }, Vec::new())
     }
 
+    /// Freezes those of the containers that run, for at most `limit`. Returns the number for [`Self::thaw`] once all
+    /// their processes have stopped.
+    ///
+    /// # Errors
+    /// [`crate::FailureKind::Limit`] if they do not stop within the limit, or the node has no freezer.
+    pub fn freeze(&mut self, ids: &[String], limit: Duration) -> Result<u64> {
+        let before = self.timeout;
+        self.timeout = before.saturating_add(limit);
+        let answer = self.call("Freeze", Request::Freeze { ids: ids.to_vec(), limit }, Vec::new());
+        self.timeout = before;
+        match answer? {
+            (Answer::Frozen { freeze }, _) => Ok(freeze),
+            _ => unexpected("Freeze"),
+        }
+    }
+
+    /// Ends a freeze; paused containers stay paused. Returns whether the freeze held all the time.
+    ///
+    /// # Errors
+    /// Only connection errors.
+    pub fn thaw(&mut self, freeze: u64) -> Result<bool> {
+        match self.call("Thaw", Request::Thaw { freeze }, Vec::new())? {
+            (Answer::Thawed { held }, _) => Ok(held),
+            _ => unexpected("Thaw"),
+        }
+    }
+
+    /// Lets leased containers run until [`crate::since_boot`] reaches `until`.
+    ///
+    /// # Errors
+    /// Only connection errors.
+    pub fn renew_lease(&mut self, until: Duration) -> Result<()> {
+        self.done("RenewLease", Request::RenewLease { until }, Vec::new())
+    }
+
     /// Runs another process in a running container. `stdio` is for processes without a terminal; `None` means
     /// `/dev/null`.
     ///

@@ -38,6 +38,9 @@ pub struct LaterSettings {
     /// The AppArmor profile of all its processes, which must be loaded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub apparmor: Option<String>,
+    /// Whether it may run only while the node's lease is valid.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub leased: bool,
 }
 
 /// A program of the node that prepares a container: a hook `createContainer` of the OCI runtime specification.

@@ -39,6 +39,8 @@ impl Keeper {
     }
 
     fn on_container_exit(&mut self, id: &str, code: i32, signal: Option<i32>) {
+        self.lease.containers.remove(id);
+        self.break_freezes(id);
         self.on_reports(id);
         self.drain(id, Stream::Stdout);
         self.drain(id, Stream::Stderr);
@@ -73,7 +75,7 @@ impl Keeper {
         record.exit_code = Some(failure.as_ref().map_or(code, |f| f.kind.exit_code()));
         record.signal = signal;
         record.oom_killed = oom;
-        record.error = failure.clone();
+        record.error = failure.clone().or(record.error.take());
         let (record, deleting) = (container.record(), container.deleting);
         if let Some(number) = waiting {
             let failure = failure.unwrap_or_else(|| ended_early(id, code, oom));

@@ -62,6 +62,9 @@ impl Keeper {
             container.failure = Err::<(), _>(error).step(system, || "epoll").err();
             container.channel = None;
         }
+        if config.later.leased {
+            self.lease.containers.insert(config.id.clone());
+        }
         self.containers.insert(config.id.clone(), container);
         Ok(())
     }
@@ -91,6 +94,8 @@ impl Keeper {
 
     /// Tells the first process to run the command; connection `number` gets the answer when it runs.
     pub(super) fn start_container(&mut self, number: u64, id: &str) -> Result<(), Failure> {
+        self.check_lease(id)?;
+        self.break_freezes(id);
         let container = self.container(id)?;
         match container.record.status {
             Status::Created if !container.starting => {}
@@ -153,6 +158,9 @@ impl Keeper {
 
     /// Deletes a container: at once if its process has ended, else after it has been killed.
     pub(super) fn delete(&mut self, id: &str) {
+        if self.containers.get(id).is_some_and(Container::alive) {
+            self.break_freezes(id);
+        }
         let Some(container) = self.containers.get_mut(id) else { return };
         container.deleting = true;
         if container.alive() {

@@ -1,10 +1,13 @@
 //! The keeper process, parent of every container: a single thread with an epoll loop. It answers requests,
 //! copies output into logs and records how containers end. Nothing in it may block.
 
+mod alarm;
 mod connection;
 mod container;
 mod execs;
 mod exits;
+mod freezes;
+mod lease;
 mod lifecycle;
 mod options;
 mod output;

@@ -3,6 +3,7 @@
 use std::os::fd::OwnedFd;
 
 use super::connection::Mode;
+use super::freezes::DeferredExec;
 use super::server::Keeper;
 use super::upgrade;
 use crate::config::{ContainerConfig, LaterSettings, Neighbours};
@@ -23,6 +24,13 @@ impl From<()> for Outcome {
     fn from((): ()) -> Self {
         Self::Later
     }
+}
+
+fn later_settings(json: &str) -> Result<LaterSettings, Failure> {
+    serde_json::from_str(json).map_err(|error| {
+        let message = format!("the keeper is older than the daemon, and lacks a setting: {error}");
+        Failure::new(FailureKind::Config, message)
+    })
 }
 
 impl Keeper {
@@ -71,19 +79,21 @@ impl Keeper {
                 return self.create_beside(number, config).map(Into::into);
             }
             Request::CreateWith { config, shared, later } => {
-                let unknown = |error| {
-                    let message =
-                        format!("the keeper is older than the daemon, and lacks a setting: {error}");
-                    Failure::new(FailureKind::Config, message)
-                };
-                let later = serde_json::from_str(&later).map_err(unknown)?;
+                let later = later_settings(&later)?;
                 let config = ContainerConfig { node_namespaces: shared, later, ..*config };
                 return self.create_beside(number, config).map(Into::into);
             }
             Request::Start { id } => return self.start_container(number, &id).map(Into::into),
             Request::Exec { id, process } => {
-                return self.exec(number, &id, &process, descriptors).map(Into::into);
+                self.exec_when_thawed(DeferredExec { connection: number, id, process, descriptors });
+                return Ok(Outcome::Later);
             }
+            Request::Freeze { ids, limit } => {
+                self.freeze(number, ids, limit);
+                return Ok(Outcome::Later);
+            }
+            Request::Thaw { freeze } => return Ok(Outcome::Now(Answer::Thawed { held: self.thaw(freeze) })),
+            Request::RenewLease { until } => self.renew_lease(until),
             Request::WaitExec { exec } => return self.wait_exec(number, exec).map(Into::into),
             Request::Delete { id, force } => return self.delete_asked(number, &id, force).map(Into::into),
             Request::Shutdown { force } => return self.shutdown(number, force).map(Into::into),
@@ -152,6 +162,9 @@ impl Keeper {
     }
 
     fn kill(&mut self, id: &str, signal: i32, all: bool) -> Result<(), Failure> {
+        if signal == libc::SIGKILL {
+            self.break_freezes(id);
+        }
         let missing =
             || Failure::new(FailureKind::NotFound, format!("container {id} is not known to the keeper"));
         let container = self.containers.get(id).ok_or_else(missing)?;
@@ -172,9 +185,9 @@ impl Keeper {
             return Err(Failure::state(format!("container {id} is {status:?}, not {from:?}")));
         }
         if paused {
-            self.runtime.pause(&handle)?
-        } else {
-            self.runtime.resume(&handle)?
+            self.runtime.pause(&handle)?;
+        } else if !self.is_frozen(id) {
+            self.runtime.resume(&handle)?;
         }
         self.container(id)?.record.status = to;
         Ok(())

@@ -11,9 +11,12 @@ use nix::sys::epoll::EpollFlags;
 use nix::sys::signal::{SigSet, Signal};
 use nix::sys::signalfd::{SfdFlags, SignalFd};
 
+use super::alarm::Alarm;
 use super::connection::Connection;
 use super::container::Container;
 use super::execs::Exec;
+use super::freezes::Freeze;
+use super::lease::Lease;
 use super::sources::{Source, Sources};
 use super::{Options, rehearsal, seal, socket, upgrade};
 use crate::cgroup::{self, own_group};
@@ -24,7 +27,9 @@ use crate::{Error, Result};
 
 /// Interval in milliseconds at which the removal of busy control groups is retried.
 const RETRY_MS: u16 = 5;
-/// Time after which such a removal fails.
+/// Interval in milliseconds at which a freeze looks whether all processes have stopped.
+const FREEZING_MS: u16 = 1;
+/// Time after which the removal of a control group fails.
 const RETRY_FOR: Duration = Duration::from_secs(20);
 /// How long the start waits for processes of a killed keeper to end.
 const STALE_FOR: Duration = Duration::from_secs(5);
@@ -47,6 +52,9 @@ pub(super) struct Keeper {
     pub(super) ready: Vec<u64>,
     pub(super) held: BTreeMap<String, Vec<OwnedFd>>,
     pub(super) removals: Vec<Removal>,
+    pub(super) freezes: BTreeMap<u64, Freeze>,
+    pub(super) lease: Lease,
+    alarm: Alarm,
     /// Set during a shutdown: the keeper ends when all containers are gone. Contains the connections that
     /// wait for it.
     pub(super) ending: Option<Vec<u64>>,
@@ -147,6 +155,8 @@ impl Keeper {
         let input = EpollFlags::EPOLLIN;
         sources.add(&listener, input, Source::Listener).map_err(|e| Error::io("epoll", e))?;
         sources.add(&signals, input, Source::Signals).map_err(|e| Error::io("epoll", e))?;
+        let alarm = Alarm::new().map_err(|e| Error::io("timerfd", e))?;
+        sources.add(&alarm, input, Source::Alarm).map_err(|e| Error::io("epoll", e))?;
         if let Some(path) = &options.pid_file {
             let pid = format!("{}\n", std::process::id());
             fs::write(path, pid).map_err(|e| Error::io(format!("pid file {}", path.display()), e))?;
@@ -165,6 +175,9 @@ impl Keeper {
             ready: Vec::new(),
             held: BTreeMap::new(),
             removals: Vec::new(),
+            freezes: BTreeMap::new(),
+            lease: Lease::default(),
+            alarm,
             ending: None,
             number: 1,
             buffer: vec![0; 64 * 1024],
@@ -182,8 +195,13 @@ impl Keeper {
             if self.ended() {
                 return Ok(());
             }
-            let timeout = (!self.removals.is_empty()).then_some(RETRY_MS);
+            let deadline = self.freezes.values().map(|freeze| freeze.until).chain(self.lease.until).min();
+            self.alarm.set(deadline).map_err(|e| Error::io("timerfd", e))?;
+            let freezing = self.freezes.values().any(|freeze| freeze.waiting.is_some());
+            let timeout = freezing.then_some(FREEZING_MS).or((!self.removals.is_empty()).then_some(RETRY_MS));
             let events = self.sources.wait(timeout).map_err(|e| Error::io("epoll", e))?;
+            self.enforce_lease();
+            self.advance_freezes();
             for (source, flags) in events {
                 self.on_event(source, flags);
             }
@@ -198,6 +216,8 @@ impl Keeper {
         match source {
             Source::Listener => self.accept(),
             Source::Signals => self.on_signals(),
+            // The loop looks at the deadlines in every round.
+            Source::Alarm => {}
             Source::Connection(number) => self.on_connection(number, flags),
             Source::Report(id) => self.on_reports(&id),
             Source::ExecReport(exec) => self.on_exec_reports(exec),

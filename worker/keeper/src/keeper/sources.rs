@@ -15,6 +15,8 @@ pub(super) enum Source {
     Listener,
     /// SIGCHLD and the signals that control the keeper.
     Signals,
+    /// The end of a freeze or of the lease.
+    Alarm,
     /// A client.
     Connection(u64),
     /// Reports of a container's first process.

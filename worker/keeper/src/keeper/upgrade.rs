@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::connection::{Connection, Mode};
 use super::container::{Container, Input, Output};
 use super::execs;
+use super::lease::Lease;
 use super::server::Keeper;
 use super::sources::Source;
 use super::{Options, rehearsal, seal};
@@ -44,6 +45,8 @@ pub(super) struct Saved {
     open_files: Option<(u64, u64)>,
     /// The connection that requested the upgrade; the new binary answers it.
     asker: RawFd,
+    #[serde(skip)]
+    lease: Lease,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -60,17 +63,22 @@ struct SavedContainer {
     terminal: Option<RawFd>,
 }
 
-/// Replaces this process by `binary`. Returns only if that fails; nothing has changed then.
+/// Replaces this process by `binary`. Returns only if that fails; nothing has changed then, except that freezes may
+/// have ended.
 pub(super) fn upgrade(keeper: &mut Keeper, number: u64, binary: &Path) -> std::result::Result<(), Failure> {
     let busy = keeper
         .containers
         .values()
         .any(|c| c.waiting.is_some() || c.deleting || c.starting && c.channel.is_some())
-        || keeper.execs.values().any(|exec| exec.pid.is_none())
         || !keeper.removals.is_empty()
         || keeper.ending.is_some();
     if busy {
         return Err(Failure::state("a container is being started or removed; try again"));
+    }
+    // The new binary may not know freezes, and whoever made them loses the connection.
+    keeper.thaw_all();
+    if keeper.execs.values().any(|exec| exec.pid.is_none()) {
+        return Err(Failure::state("a command is being started; try again"));
     }
     let system = FailureKind::System;
     let mut kept = Vec::new();
@@ -118,6 +126,7 @@ fn save(keeper: &Keeper, asker: RawFd, kept: &mut Vec<RawFd>) -> Saved {
         number: keeper.number,
         open_files: keeper.runtime.open_files(),
         asker,
+        lease: keeper.lease.clone(),
     }
 }
 
@@ -166,10 +175,11 @@ pub(super) fn inherited() -> Result<Option<Saved>> {
     read(&state).map(Some)
 }
 
-/// Encodes the state, followed by each container's AppArmor profile. Older versions ignore what follows.
+/// Encodes the state, followed by each container's AppArmor profile and by the lease. Older versions ignore what
+/// follows.
 fn write(saved: &Saved) -> postcard::Result<Vec<u8>> {
     let profiles: Vec<_> = saved.containers.iter().map(|container| &container.handle.apparmor).collect();
-    postcard::to_stdvec(&(saved, profiles))
+    postcard::to_stdvec(&(saved, profiles, &saved.lease))
 }
 
 /// Reads the state of another binary.
@@ -177,9 +187,13 @@ pub(super) fn read(state: &[u8]) -> Result<Saved> {
     let unreadable = |e| Error::Protocol(format!("the previous keeper's state cannot be read: {e}"));
     let (mut saved, rest): (Saved, _) = postcard::take_from_bytes(state).map_err(unreadable)?;
     if !rest.is_empty() {
-        let profiles: Vec<Option<String>> = postcard::from_bytes(rest).map_err(unreadable)?;
+        let (profiles, rest): (Vec<Option<String>>, _) =
+            postcard::take_from_bytes(rest).map_err(unreadable)?;
         for (container, profile) in saved.containers.iter_mut().zip(profiles) {
             container.handle.apparmor = profile;
+        }
+        if !rest.is_empty() {
+            saved.lease = postcard::from_bytes(rest).map_err(unreadable)?;
         }
     }
     Ok(saved)
@@ -199,6 +213,7 @@ pub(super) fn restore(options: Options, saved: Saved) -> Result<Keeper> {
     runtime.set_open_files(saved.open_files);
     let mut keeper = Keeper::with(options, runtime, adopt(saved.lock).into(), adopt(saved.listener).into())?;
     keeper.number = saved.number;
+    keeper.lease = saved.lease;
     keeper.ended_execs = saved.ended_execs.into();
     keeper.held =
         saved.held.into_iter().map(|(name, fds)| (name, fds.into_iter().map(adopt).collect())).collect();
@@ -246,4 +261,29 @@ fn restore_container(keeper: &mut Keeper, saved: SavedContainer) -> std::io::Res
     container.stderr = output(Stream::Stderr, saved.stderr)?;
     keeper.containers.insert(id, container);
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_state_of_a_keeper_without_leases_is_read() {
+        let lease = Lease { until: Some(std::time::Duration::from_secs(7)), ..Lease::default() };
+        let saved = Saved {
+            lock: 3,
+            listener: 4,
+            containers: Vec::new(),
+            execs: Vec::new(),
+            ended_execs: Vec::new(),
+            held: Vec::new(),
+            number: 9,
+            open_files: None,
+            asker: 5,
+            lease,
+        };
+        let old = read(&postcard::to_stdvec(&(&saved, Vec::<Option<String>>::new())).unwrap()).unwrap();
+        assert_eq!((old.number, old.lease.until), (9, None));
+        assert_eq!(read(&write(&saved).unwrap()).unwrap().lease.until, saved.lease.until);
+    }
 }

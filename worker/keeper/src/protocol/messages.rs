@@ -1,6 +1,7 @@
 //! The messages between a client and the keeper.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -155,6 +156,23 @@ pub enum Request {
         /// Container.
         id: String,
     },
+    /// Freezes containers until `Thaw`, but at most for `limit`. Answer: `Frozen`, once all processes have stopped.
+    Freeze {
+        /// Containers. Those that are unknown or do not run are left alone.
+        ids: Vec<String>,
+        /// Time after which the keeper thaws them by itself.
+        limit: Duration,
+    },
+    /// Ends a freeze. Answer: `Thawed`.
+    Thaw {
+        /// Number from `Frozen`.
+        freeze: u64,
+    },
+    /// Extends the node's lease; it is never shortened.
+    RenewLease {
+        /// Its end, on the clock of [`crate::since_boot`].
+        until: Duration,
+    },
 }
 
 /// The keeper's answers.
@@ -195,6 +213,16 @@ pub enum Answer {
     Attached {
         /// The log's lines before this time, in nanoseconds since 1970, are all the output that came earlier.
         since_ns: u64,
+    },
+    /// Answer to `Freeze`.
+    Frozen {
+        /// Number for `Thaw`.
+        freeze: u64,
+    },
+    /// Answer to `Thaw`.
+    Thawed {
+        /// False if the freeze ended earlier, or one of its containers was started or killed.
+        held: bool,
     },
 }
 
@@ -262,7 +290,7 @@ pub struct Record {
     pub signal: Option<i32>,
     /// Whether the kernel killed one of its processes because memory ran out.
     pub oom_killed: bool,
-    /// Why its command did not run.
+    /// Why its command did not run, or that the lease ended it ([`super::LEASE_EXPIRED`]).
     pub error: Option<Failure>,
     /// Requested settings that could not be applied.
     pub warnings: Vec<String>,

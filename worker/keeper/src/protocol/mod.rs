@@ -13,3 +13,10 @@ pub use messages::{Answer, Event, ExecExit, Record, Request, Status};
 
 /// Version of the protocol; both sides must use the same.
 pub const VERSION: u32 = 2;
+
+/// The error of a container that was killed because the lease ran out. A new kind of failure would make the records
+/// unreadable for an older daemon.
+pub const LEASE_EXPIRED: &str =
+    "stopped because this node lost contact with the managers and its lease expired";
+/// The refusal to start a leased container.
+pub const LEASE_MISSING: &str = "waiting for a lease from the managers";

@@ -4,6 +4,8 @@
 #[cfg(test)]
 mod bench;
 #[cfg(test)]
+mod deadlines;
+#[cfg(test)]
 mod exec_ends;
 #[cfg(test)]
 mod first_process;
