@@ -1,0 +1,48 @@
+//! Files that hold one value and its checksum.
+
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::path::Path;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::Result;
+use crate::error::Doing;
+use crate::hash::hash;
+
+/// Seeds the checksum, so that a record in another format counts as damaged.
+const FORMAT: u64 = 1;
+
+/// Writes a record, without a sync.
+pub(crate) fn write(path: &Path, value: &impl Serialize) -> Result<File> {
+    let written = postcard::to_stdvec(value).map_err(io::Error::other).and_then(|bytes| {
+        let mut file = File::create(path)?;
+        file.write_all(&hash(FORMAT, &bytes))?;
+        file.write_all(&bytes)?;
+        Ok(file)
+    });
+    written.doing(|| format!("write {}", path.display()))
+}
+
+/// Reads a record; none if it is missing or damaged.
+pub(crate) fn read<T: DeserializeOwned>(path: &Path) -> Result<Option<T>> {
+    let bytes = match fs::read(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        read => read.doing(|| format!("read {}", path.display()))?,
+    };
+    let intact = bytes.split_first_chunk().filter(|(sum, rest)| **sum == hash(FORMAT, rest));
+    Ok(intact.and_then(|(_, rest)| postcard::from_bytes(rest).ok()))
+}
+
+/// Removes a record, or a directory with all that is in it.
+pub(crate) fn remove(path: &Path) -> Result<()> {
+    skep_trees::remove(path).doing(|| format!("remove {}", path.display()))
+}
+
+/// Creates a directory that only root can enter, with its parents.
+pub(crate) fn create_directory(path: &Path) -> Result<()> {
+    use std::os::unix::fs::DirBuilderExt;
+    let created = fs::DirBuilder::new().recursive(true).mode(0o700).create(path);
+    created.doing(|| format!("create {}", path.display()))
+}

@@ -1,0 +1,12 @@
+//! Mirrors and replicas of real trees. The tests need root, and `mkfs.ext4` and `mkfs.xfs` for loop devices.
+
+#[cfg(test)]
+mod disk;
+#[cfg(test)]
+mod mirror;
+#[cfg(test)]
+mod mutations;
+#[cfg(test)]
+mod replica;
+#[cfg(test)]
+mod world;
