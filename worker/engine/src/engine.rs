@@ -23,6 +23,7 @@ use crate::event::EngineEvents;
 use crate::images::Images;
 use crate::networks::Networks;
 use crate::tasks::ReportCalls;
+use crate::volume_data::VolumeData;
 use crate::volumes::Volumes;
 
 /// Options for opening an engine.
@@ -70,6 +71,7 @@ pub struct Engine {
     pub volumes: Arc<Volumes>,
     /// Its own networks, and those of the swarm that it knows.
     pub networks: Arc<Networks>,
+    volume_data: VolumeData,
     pub(crate) env: Env,
     pub(crate) data_root: PathBuf,
     pub(crate) exec_root: PathBuf,
@@ -96,12 +98,15 @@ impl Engine {
         let parts =
             Parts { table, images: images.clone(), volumes: volumes.clone(), networks: networks.clone() };
         let containers = Containers::open(&options, parts).await?;
+        let volume_data =
+            VolumeData::open(volumes.clone(), containers.table.clone(), containers.clone()).await?;
         let EngineOptions { env, data_root, exec_root, labels, generic, reports, .. } = options;
         let engine = Arc::new(Self {
             containers,
             images,
             volumes,
             networks,
+            volume_data,
             env,
             data_root,
             exec_root,
@@ -112,6 +117,11 @@ impl Engine {
         });
         build_host::remove_left(&engine).await;
         Ok(engine)
+    }
+
+    /// Copies, replaces and restores the data of volumes.
+    pub fn volume_data(&self) -> VolumeData {
+        self.volume_data.clone()
     }
 
     /// Whether containers of this host have IPv6.

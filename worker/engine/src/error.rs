@@ -29,6 +29,9 @@ pub enum EngineError {
         /// Why it did not arrive.
         reason: String,
     },
+    /// A volume could not be copied.
+    #[error(transparent)]
+    Copy(#[from] skep_snapshot::Error),
     /// The network failed.
     #[error(transparent)]
     Network(#[from] skep_network::NetworkError),

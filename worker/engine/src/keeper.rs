@@ -12,6 +12,7 @@ use skep_keeper::keeper::Options;
 use skep_keeper::{Error, FailureKind, Result};
 
 use crate::error::EngineError;
+use crate::lease::Lease;
 
 /// Timeout of a call. A container whose process starts slowly does not hold up the keeper.
 const CALL_TIMEOUT: Duration = Duration::from_secs(30);
@@ -38,13 +39,14 @@ pub(crate) struct Keeper {
     retired: AtomicBool,
     /// Held while the keeper is started, so that it is started only once.
     starting: Mutex<()>,
+    pub(crate) lease: Lease,
 }
 
 impl Keeper {
     /// Connects to the keeper, or starts it. One from before an upgrade then runs this daemon's program.
     pub(crate) async fn open(options: KeeperOptions) -> std::result::Result<Arc<Self>, EngineError> {
         let (idle, retired, starting) = (Mutex::default(), AtomicBool::new(false), Mutex::default());
-        let keeper = Arc::new(Self { options, idle, retired, starting });
+        let keeper = Arc::new(Self { options, idle, retired, starting, lease: Lease::new() });
         let own = Arc::clone(&keeper);
         tokio::task::spawn_blocking(move || own.renew()).await.map_err(|_| EngineError::Stopped)??;
         Ok(keeper)

@@ -10,10 +10,12 @@
 //! containers/    makes, runs and removes containers; uses the next three
 //! images/        finds images, and gets them from registries and other nodes
 //! volumes/       directories that outlive containers
+//! volume_data/   points in time of volumes, their replicas, restores
 //! networks/      the node's own networks, ports, and the containers' links
 //! tasks/         the executor's traits: a task as a container
 //! build_host/      runs the steps of image builds in containers
 //! keeper.rs      calls to the keeper process, and starting it
+//! lease.rs       the lease without which some tasks must not run
 //! disk_space.rs  whether disk and open files allow another container
 //! checkup.rs     checks of the host for `skep doctor`, with confinement_check.rs
 //! ```
@@ -30,10 +32,12 @@ mod event;
 mod host_facts;
 mod images;
 mod keeper;
+mod lease;
 mod networks;
 mod sizes;
 mod stored_mount;
 mod tasks;
+mod volume_data;
 mod volumes;
 
 pub use build_host::BuildMachine;
@@ -70,4 +74,5 @@ pub use skep_network::{FirewallMode, check_basics, check_node_ports, check_port,
 pub use skep_network::{host_ranges, is_container_link};
 pub use stored_mount::StoredMount;
 pub use tasks::{EngineExecutor, ReportCalls};
-pub use volumes::{Volume, Volumes};
+pub use volume_data::{Point, PointOptions, Progress, Sending, Sent, Source, Staging, VolumeData};
+pub use volumes::{KEPT_FROM, Volume, Volumes};

@@ -15,7 +15,7 @@ use crate::containers::forwarding::ForwardTarget;
 use crate::containers::health::Health;
 use crate::containers::making::programs::Programs;
 use crate::containers::standalone::{StandaloneRecord, Waiting};
-use crate::containers::state::ContainerState;
+use crate::containers::state::{ContainerState, Phase};
 use crate::networks::connection::{HostPort, NetworkConnection, StoredDns};
 use crate::stored_mount::StoredMount;
 
@@ -95,6 +95,9 @@ pub struct ContainerInfo {
     /// again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub of_build: bool,
+    /// True if it may run only while the node has a lease.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) leased: bool,
     /// Variables of its process that must not reach the disk.
     #[serde(skip)]
     pub(crate) hidden: HiddenVariables,
@@ -190,6 +193,17 @@ impl Container {
             turn: Arc::default(),
             waiting: Arc::default(),
         }
+    }
+
+    /// Whether it mounts a volume, or its volumes are unknown.
+    pub(crate) fn may_mount(&self, volume: &str) -> bool {
+        self.info.mounts.iter().any(|mount| mount.name == volume)
+            || self.damage.as_ref().is_some_and(|damage| damage.any_volume)
+    }
+
+    /// Whether it belongs to a task and has ended, so that it never runs again.
+    pub(crate) fn is_spent(&self) -> bool {
+        self.info.task.is_some() && self.state.get().phase == Phase::Exited
     }
 
     /// Its status, as reported to managers.

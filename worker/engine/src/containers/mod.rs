@@ -41,7 +41,7 @@ pub(crate) mod making;
 pub(crate) mod network_connections;
 mod process;
 pub(crate) mod processes;
-mod run_program;
+pub(crate) mod run_program;
 pub(crate) mod standalone;
 pub(crate) mod state;
 pub(crate) mod table;

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use skep_keeper::FailureKind;
+use skep_keeper::client::Client;
 use skep_keeper::config::ProcessConfig;
 use skep_model::limits;
 
@@ -49,7 +50,13 @@ impl Containers {
         let _turn = self.making.acquire().await.map_err(|_| EngineError::Stopped)?;
         let id = container.info.id.clone();
         self.attach_waiting(&container.waiting, &id).await?;
-        self.keeper.call(move |client| client.start(&id)).await?;
+        let _passing = self.volumes.gates.pass(&container.info.mounts).await;
+        let lease = self.keeper.lease.until().filter(|_| container.info.leased);
+        let start = move |client: &mut Client| {
+            lease.map_or(Ok(()), |until| client.renew_lease(until))?;
+            client.start(&id)
+        };
+        self.keeper.call(start).await?;
         let now = self.env.now().as_nanos();
         container.state.update(|state| {
             if state.phase < Phase::Running {

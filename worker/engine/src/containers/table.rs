@@ -99,11 +99,12 @@ impl ContainerTable {
 impl VolumeUsers for ContainerTable {
     /// A container whose volumes are unknown counts too.
     fn of_volume(&self, name: &str) -> Vec<String> {
-        let has = |container: &&Arc<Container>| {
-            container.info.mounts.iter().any(|mount| mount.name == name)
-                || container.damage.as_ref().is_some_and(|damage| damage.any_volume)
-        };
-        self.lock().values().filter(has).map(|container| container.info.id.clone()).collect()
+        self.lock().values().filter(|one| one.may_mount(name)).map(|one| one.info.id.clone()).collect()
+    }
+
+    fn holding_volume(&self, name: &str) -> Vec<String> {
+        let holders = self.all().into_iter().filter(|one| one.may_mount(name) && !one.is_spent());
+        holders.map(|one| one.info.name.clone()).collect()
     }
 }
 

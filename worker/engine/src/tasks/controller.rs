@@ -8,6 +8,7 @@ use skep_executor::{Controller, ControllerError};
 use skep_image::Image;
 use skep_keeper::FailureKind;
 use skep_keeper::config::Mount as KeeperMount;
+use skep_keeper::protocol::{LEASE_EXPIRED, LEASE_MISSING};
 use skep_model::{
     ContainerSpec, ContainerStatus, NamedNetwork, Neighbours, NetworkId, NetworkMode, TaskAssignment, limits,
 };
@@ -188,7 +189,16 @@ impl ContainerController {
             networks.extend(self.engine.networks.local.connect(&bridge).map_err(rejected)?);
         }
         let network_of = task.network_of.map(task_spec::container_id);
-        Ok(ContainerInfo { task: Some(task.id.to_string()), networks, network_of, egress, ports, ..info })
+        let leased = task_spec::is_leased(&task.spec);
+        Ok(ContainerInfo {
+            task: Some(task.id.to_string()),
+            leased,
+            networks,
+            network_of,
+            egress,
+            ports,
+            ..info
+        })
     }
 
     /// Creates the container's files, its secrets and configs, and its process.
@@ -339,7 +349,10 @@ impl Controller for ContainerController {
         });
         tokio::select! {
             biased;
-            _ = container.state.wait_for(|state| state.phase == Phase::Exited) => Ok(container.status()),
+            state = container.state.wait_for(|state| state.phase == Phase::Exited) => match state.error == LEASE_EXPIRED {
+                true => Err(ControllerError::Failed { exit_code: state.exit_code, reason: state.error }),
+                false => Ok(container.status()),
+            },
             _ = unhealthy => Err(self.stop_unhealthy(&container).await?),
         }
     }
@@ -409,6 +422,9 @@ fn rejected(error: EngineError) -> ControllerError {
 
 fn start_error(error: EngineError, container: &Container) -> ControllerError {
     match error {
+        EngineError::Keeper(skep_keeper::Error::Refused(failure)) if failure.message == LEASE_MISSING => {
+            ControllerError::Temporary(failure.message)
+        }
         EngineError::Keeper(skep_keeper::Error::Refused(failure)) => {
             ControllerError::Failed { exit_code: Some(failure.kind.exit_code()), reason: failure.message }
         }

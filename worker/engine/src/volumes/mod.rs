@@ -8,6 +8,8 @@
 //! store.rs       the volumes, on disk and in the database
 //! mounting.rs    file systems mounted as a volume (options `type`, `device`, `o`)
 //! locks.rs       one operation at a time on the same volume
+//! gates.rs       no container starts on a volume that must stand still
+//! replacing.rs   sets a volume aside, and puts other data in its place; origin.rs records that
 //! operations.rs  `Volumes`: the operations on volumes, for containers and for users
 //! ```
 //!
@@ -18,13 +20,20 @@
 //! A volume is deleted only on request. An anonymous one is also deleted with the container of its task, or
 //! with one that was created with `--rm`.
 
+mod gates;
 mod locks;
 mod mounting;
 mod operations;
+mod origin;
+mod replacing;
 mod store;
 mod volume;
 
+pub(crate) use gates::{Closed, Gates};
 pub(crate) use operations::VolumeUsers;
 pub use operations::Volumes;
+pub(crate) use origin::{rename_synced, was_installed, write_synced};
+pub use replacing::KEPT_FROM;
+pub(crate) use replacing::Replacement;
 pub use volume::Volume;
 pub(crate) use volume::{data_of, volume_name};

@@ -9,7 +9,10 @@ use skep_durable::Database;
 use skep_model::{ContainerSpec, Labels, MountKind, validate_volume_name, validate_volume_options};
 use skep_runtime::{Env, Latest};
 
-use super::store::VolumeStore;
+use super::gates::Gates;
+use super::origin::Origin;
+use super::replacing::{Replacement, STAGING};
+use super::store::{GOING, VolumeStore, delete};
 use super::volume::{Volume, volume_name};
 use crate::error::EngineError;
 use crate::event::{EngineEvent, EngineEvents};
@@ -20,6 +23,9 @@ use crate::stored_mount::StoredMount;
 pub(crate) trait VolumeUsers: fmt::Debug + Send + Sync {
     /// Their ids, whether they run or not.
     fn of_volume(&self, name: &str) -> Vec<String>;
+
+    /// The names of those that run or may run again.
+    fn holding_volume(&self, name: &str) -> Vec<String>;
 }
 
 /// The volumes of this node.
@@ -29,6 +35,8 @@ pub struct Volumes {
     events: EngineEvents,
     store: VolumeStore,
     users: Arc<dyn VolumeUsers>,
+    /// By the volume's name.
+    pub(crate) gates: Gates,
 }
 
 impl Volumes {
@@ -40,7 +48,7 @@ impl Volumes {
         users: Arc<dyn VolumeUsers>,
     ) -> Result<Self, EngineError> {
         let store = env.spawn_blocking("volumes", move || VolumeStore::open(root, &database)).await??;
-        Ok(Self { env: env.clone(), events: events.clone(), store, users })
+        Ok(Self { env: env.clone(), events: events.clone(), store, users, gates: Gates::default() })
     }
 
     /// The directory with all volumes.
@@ -194,6 +202,57 @@ impl Volumes {
         Ok(())
     }
 
+    pub(crate) fn get(&self, name: &str) -> Option<Volume> {
+        self.store.get(name)
+    }
+
+    /// Which restore or move a volume's data came from, if any.
+    pub(crate) fn origin(&self, name: &str) -> Option<Origin> {
+        self.store.origin(name)
+    }
+
+    /// Fails if [`Self::set_aside`] would.
+    pub(crate) fn check_aside(&self, name: &str, suffix: &str) -> Result<(), EngineError> {
+        self.store.aside_name(name, suffix, &*self.users).map(drop)
+    }
+
+    /// Renames a volume and returns its new name; none if there is no such volume. Blocks.
+    pub(crate) fn set_aside(&self, name: &str, suffix: &str) -> Result<Option<String>, EngineError> {
+        let aside = self.store.set_aside(name, suffix, &*self.users)?;
+        self.announce_aside(name, aside.as_deref());
+        Ok(aside)
+    }
+
+    /// Makes a directory a volume, and sets the existing one aside. Blocks.
+    pub(crate) fn install(&self, new: Replacement<'_>) -> Result<Origin, EngineError> {
+        let (origin, is_new) = self.store.install(new, self.env.now().as_nanos(), &*self.users)?;
+        if is_new {
+            self.announce_aside(new.name, origin.aside.as_deref());
+            self.announce("create", new.name);
+        }
+        Ok(origin)
+    }
+
+    /// An unused path beside the volumes. What is there is removed at the next start.
+    pub(crate) fn staging_path(&self) -> PathBuf {
+        self.root().join(format!("{STAGING}{:032x}", self.env.random().id()))
+    }
+
+    /// Removes a directory below that of the volumes, so that a crash leaves no part of it there. Blocks.
+    pub(crate) fn discard(&self, directory: &Path) -> Result<(), EngineError> {
+        let going = self.root().join(format!("{GOING}.{:032x}", self.env.random().id()));
+        // On a full disk there may be no space for another name.
+        let moved = std::fs::rename(directory, &going);
+        delete(if moved.is_ok() { &going } else { directory })
+    }
+
+    fn announce_aside(&self, name: &str, aside: Option<&str>) {
+        if let Some(aside) = aside {
+            self.announce("destroy", name);
+            self.announce("create", aside);
+        }
+    }
+
     fn ensure(&self, wanted: Volume, use_now: bool) -> Result<Volume, EngineError> {
         let invalid = |error: skep_model::Invalid| EngineError::Invalid(error.reason);
         validate_volume_name("name", &wanted.name).map_err(invalid)?;
@@ -235,6 +294,10 @@ mod tests {
     impl VolumeUsers for OneUser {
         fn of_volume(&self, name: &str) -> Vec<String> {
             (name == "used").then(|| "c1".to_owned()).into_iter().collect()
+        }
+
+        fn holding_volume(&self, name: &str) -> Vec<String> {
+            self.of_volume(name)
         }
     }
 

@@ -10,21 +10,23 @@ use skep_durable::{Database, Tree};
 use skep_runtime::Latest;
 
 use super::locks::VolumeLocks;
+use super::origin::Origin;
+use super::replacing::STAGING;
 use super::volume::Volume;
 use super::{data_of, mounting};
 use crate::error::EngineError;
 
 /// Prefix of directories that are being removed; no volume name starts with it.
-const GOING: &str = ".going-";
+pub(super) const GOING: &str = ".going-";
 
 /// The node's volumes. All calls except plain lookups block: on the disk, on a file server, or on another
 /// operation on the same volume.
 #[derive(Debug)]
 pub(crate) struct VolumeStore {
     root: PathBuf,
-    tree: Tree,
+    pub(super) tree: Tree,
     known: Mutex<BTreeMap<String, Volume>>,
-    locks: VolumeLocks,
+    pub(super) locks: VolumeLocks,
     /// The names of all volumes that are not anonymous, sorted.
     named: Latest<Vec<String>>,
 }
@@ -50,6 +52,7 @@ impl VolumeStore {
             locks: VolumeLocks::default(),
             named: Latest::new(Vec::new()),
         };
+        volumes.finish_renames();
         volumes.find_directories()?;
         Ok(volumes)
     }
@@ -150,15 +153,13 @@ impl VolumeStore {
     fn make(&self, volume: &Volume) -> Result<(), EngineError> {
         let data = data_of(&self.root, &volume.name);
         fs::create_dir_all(&data).map_err(EngineError::file(format!("create {}", data.display())))?;
-        let bytes = serde_json::to_vec(volume).map_err(io::Error::other);
-        let bytes = bytes.map_err(EngineError::file(format!("record volume {}", volume.name)))?;
-        Ok(self.tree.put(volume.name.as_bytes(), &bytes)?)
+        Ok(self.tree.put(volume.name.as_bytes(), &encoded(volume)?)?)
     }
 
-    /// Finishes removals that a crash interrupted, and adds directories that the database does not know.
+    /// Finishes removals and restores that a crash interrupted, and adds directories that the database does not know.
     fn find_directories(&self) -> Result<(), EngineError> {
         let failed = || EngineError::file(format!("read {}", self.root.display()));
-        let mut known = self.lock();
+        let (mut known, mut staged) = (self.lock(), Vec::new());
         for entry in fs::read_dir(&self.root).map_err(failed())? {
             let entry = entry.map_err(failed())?;
             let Ok(name) = entry.file_name().into_string() else { continue };
@@ -166,19 +167,33 @@ impl VolumeStore {
                 if let Err(error) = delete(&entry.path()) {
                     tracing::warn!(%error, "cannot remove the rest of a removed volume; the next start tries again");
                 }
-            } else if !known.contains_key(&name) && entry.path().join("_data").is_dir() {
+            } else if name.starts_with(STAGING) {
+                staged.push(entry.path());
+            } else if !name.starts_with('.')
+                && !known.contains_key(&name)
+                && entry.path().join("_data").is_dir()
+            {
                 tracing::warn!(volume = name, "found a volume without a record; its data is kept");
-                known.insert(name.clone(), Volume { name, ..Volume::default() });
+                let origin = Origin::read(&entry.path()).unwrap_or_default();
+                known.insert(name.clone(), Volume { name, ..origin.volume });
             }
         }
-        for name in known.keys() {
+        drop(known);
+        staged.iter().for_each(|directory| self.finish_staging(directory));
+        for name in self.lock().keys() {
             if let Err(error) = fs::create_dir_all(data_of(&self.root, name)) {
                 tracing::warn!(volume = name, %error, "cannot create the missing directory of a volume");
             }
         }
+        self.list_names();
+        Ok(())
+    }
+
+    /// Sets the sorted names from the known volumes.
+    pub(super) fn list_names(&self) {
+        let known = self.lock();
         let named = known.values().filter(|volume| !volume.is_anonymous());
         self.named.set(named.map(|volume| volume.name.clone()).collect());
-        Ok(())
     }
 
     /// Adds a volume to the sorted names, or removes it.
@@ -193,12 +208,17 @@ impl VolumeStore {
         });
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Volume>> {
+    pub(super) fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Volume>> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-fn delete(path: &Path) -> Result<(), EngineError> {
+pub(super) fn encoded(volume: &Volume) -> Result<Vec<u8>, EngineError> {
+    let bytes = serde_json::to_vec(volume).map_err(io::Error::other);
+    bytes.map_err(EngineError::file(format!("record volume {}", volume.name)))
+}
+
+pub(super) fn delete(path: &Path) -> Result<(), EngineError> {
     skep_trees::remove(path).map_err(EngineError::file(format!("remove {}", path.display())))
 }
 

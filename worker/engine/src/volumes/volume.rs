@@ -6,6 +6,8 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use skep_model::{Labels, VolumeMount};
 
+use crate::error::EngineError;
+
 /// Label of anonymous volumes, as in Docker.
 const ANONYMOUS: &str = "com.docker.volume.anonymous";
 
@@ -26,6 +28,17 @@ impl Volume {
     pub(crate) fn unnamed(mut self) -> Self {
         self.labels.insert(ANONYMOUS.into(), String::new());
         self
+    }
+
+    /// Fails for a volume whose data is on a file system of its own.
+    pub(crate) fn check_plain(&self) -> Result<(), EngineError> {
+        if self.options.is_empty() {
+            return Ok(());
+        }
+        Err(EngineError::Invalid(format!(
+            "volume {} has driver options: only volumes in the node's data directory can be copied, moved or restored",
+            self.name
+        )))
     }
 
     /// Whether the volume is anonymous: its name was generated.

@@ -13,6 +13,9 @@ use crate::containers::state::{ContainerState, Phase};
 
 /// How long a failed check waits for the keeper to report that the container has exited.
 const EXIT_REPORT_WAIT: Duration = Duration::from_secs(30);
+/// How often a check is repeated that failed while its container's volumes were copied. Without a limit, one that hangs
+/// for longer than the time between two copies would never count.
+const FROZEN_REPEATS_MAX: usize = 2;
 
 impl Containers {
     /// Starts the checks of a running container. With `before`, a previous daemon has checked it already, and
@@ -33,6 +36,19 @@ impl Containers {
             }
         };
         self.env.spawn("health", watching).detach();
+    }
+
+    /// Checks a container while it is not frozen for a copy of its volumes.
+    async fn check_thawed(&self, container: &Container, plan: &HealthPlan) -> HealthResult {
+        let mut repeats = 0;
+        loop {
+            let gates = self.volumes.gates.pass(&container.info.mounts).await.watch();
+            let result = self.check_once(container, plan).await;
+            if result.exit_code == 0 || !gates.were_closed() || repeats == FROZEN_REPEATS_MAX {
+                return result;
+            }
+            repeats += 1;
+        }
     }
 
     async fn check_once(&self, container: &Container, plan: &HealthPlan) -> HealthResult {
@@ -66,7 +82,7 @@ async fn check(
         container.state.wait_for(|state| !state.paused).await;
         let Some(containers) = containers.upgrade() else { return };
         let began = runs();
-        let result = containers.check_once(container, plan).await;
+        let result = containers.check_thawed(container, plan).await;
         if result.exit_code != 0 && container.state.get().pid.is_some_and(is_exiting) {
             // The exit made the check fail. Its report ends this loop, and is the real cause.
             env.sleep(EXIT_REPORT_WAIT).await;

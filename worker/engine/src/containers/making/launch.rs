@@ -15,6 +15,7 @@ use crate::containers::container::{Container, ContainerInfo};
 use crate::containers::state::Phase;
 use crate::containers::{Containers, network_connections};
 use crate::error::EngineError;
+use crate::volumes::was_installed;
 
 /// The namespace for a container's own network, which the kernel takes a millisecond to make.
 pub(crate) type EarlyNetwork = Option<Task<skep_network::Result<OwnedFd>>>;
@@ -69,7 +70,12 @@ impl Containers {
         network: Option<OwnedFd>,
     ) -> Result<i32, EngineError> {
         let (containers, made) = (Arc::clone(self), Arc::clone(container));
-        let make = move || containers.make_process_now(&made.info, launch, network.as_ref());
+        // Creating it may fill its volumes from the image.
+        let passing = self.volumes.gates.pass(&container.info.mounts).await;
+        let make = move || {
+            let _passing = passing;
+            containers.make_process_now(&made.info, launch, network.as_ref())
+        };
         let pid = self.env.spawn_blocking("container", make).await??;
         container.state.update(|state| {
             // The process may have been killed already.
@@ -107,13 +113,24 @@ impl Containers {
         // The keeper opens it by its number. The caller keeps it open until then, even if nobody waits any more.
         let path = |network: &OwnedFd| format!("/proc/{}/fd/{}", std::process::id(), network.as_raw_fd());
         config.later.network_at = network.map(|network| path(network).into());
+        config.later.leased = info.leased;
+        for mount in &mut config.mounts {
+            if let Mount::Bind(bind) = mount {
+                bind.fill = bind.fill && !was_installed(&bind.source);
+            }
+        }
         config.process.env.extend(info.hidden.0.iter().cloned());
         Ok(self.create_at_keeper(info, config, beside)?)
     }
 
     /// Creates what a container mounts, as far as that is the engine's job and it is missing. Blocks.
     pub(crate) fn reopen_sources(&self, info: &ContainerInfo) -> Result<(), EngineError> {
-        self.volumes.reopen(&info.mounts)?;
+        let mut mounts = info.mounts.clone();
+        if self.table.get(&info.id).is_some_and(|container| container.is_spent()) {
+            // A volume that has moved away must not come back empty.
+            mounts.retain(|mount| self.volumes.get(&mount.name).is_some());
+        }
+        self.volumes.reopen(&mounts)?;
         let sources: Vec<&str> = info.mounts.iter().map(|mount| mount.source.as_str()).collect();
         self.api_socket.reopen(&sources)?;
         let created = info.mounts.iter().filter(|mount| mount.created).map(|mount| Path::new(&mount.source));

@@ -1,0 +1,147 @@
+//! The handle on the data of a node's volumes, and the directories of their copies.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use skep_model::validate_volume_name;
+use skep_snapshot::{Roots, Stop};
+
+use super::writers::Writers;
+use crate::containers::container::Container;
+use crate::containers::table::ContainerTable;
+use crate::error::EngineError;
+use crate::volumes::{Closed, Gates, Volume, Volumes};
+
+pub(super) type Result<T> = std::result::Result<T, EngineError>;
+
+/// Copies, replaces and restores the data of this node's volumes.
+///
+/// Operations on the mirror of a key run one after the other, and so do those on its replica. Dropping a future cancels
+/// its work, except for renames that have begun.
+#[derive(Clone, Debug)]
+pub struct VolumeData {
+    pub(super) volumes: Arc<Volumes>,
+    pub(super) writers: Arc<dyn Writers>,
+    table: Arc<ContainerTable>,
+    turns: Arc<Gates>,
+}
+
+/// The two kinds of copies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Shelf {
+    Mirrors,
+    Replicas,
+}
+
+/// The directory of a mirror or a replica, which nobody else uses while this exists.
+#[derive(Debug)]
+pub(super) struct Turn {
+    pub(super) directory: PathBuf,
+    _closed: Closed,
+}
+
+struct CancelOnDrop(Stop);
+
+impl Drop for CancelOnDrop {
+    fn drop(&mut self) {
+        self.0.cancel();
+    }
+}
+
+impl VolumeData {
+    /// Finishes the promotions that a crash interrupted.
+    pub(crate) async fn open(
+        volumes: Arc<Volumes>,
+        table: Arc<ContainerTable>,
+        writers: Arc<dyn Writers>,
+    ) -> Result<Self> {
+        let data = Self { volumes, writers, table, turns: Arc::default() };
+        let finish = |data: &Self, _: &Stop| {
+            for key in data.keys(Shelf::Replicas) {
+                if let Err(error) = data.finish_promotion(&data.shelf(Shelf::Replicas).join(&key)) {
+                    tracing::warn!(key, %error, "cannot finish turning a copy into volumes");
+                }
+            }
+            Ok(())
+        };
+        data.blocking(finish).await?;
+        Ok(data)
+    }
+
+    /// Removes the mirrors and replicas with other keys. It waits for those that are in use.
+    pub async fn keep_only(&self, mirrors: &BTreeSet<String>, replicas: &BTreeSet<String>) {
+        for (shelf, kept) in [(Shelf::Mirrors, mirrors), (Shelf::Replicas, replicas)] {
+            let keys = self.blocking(move |data, _| Ok(data.keys(shelf))).await.unwrap_or_default();
+            for key in keys.iter().filter(|key| !kept.contains(*key)) {
+                if let Err(error) = self.remove(shelf, key).await {
+                    tracing::warn!(key, %error, "cannot remove a copy of volumes that is no longer needed");
+                }
+            }
+        }
+    }
+
+    async fn remove(&self, shelf: Shelf, key: &str) -> Result<()> {
+        let turn = self.turn(shelf, key).await?;
+        self.blocking(move |data, _| {
+            let turn = turn;
+            data.finish_promotion(&turn.directory)?;
+            data.volumes.discard(&turn.directory)
+        })
+        .await
+    }
+
+    pub(super) async fn turn(&self, shelf: Shelf, key: &str) -> Result<Turn> {
+        if !(1..=255).contains(&key.len()) || key.contains(['/', '\0']) || key == "." || key == ".." {
+            return Err(EngineError::Invalid(format!("{key:?} cannot be the name of a copy's directory")));
+        }
+        let closed = self.turns.close(&[format!("{shelf:?}/{key}")]).await;
+        Ok(Turn { directory: self.shelf(shelf).join(key), _closed: closed })
+    }
+
+    fn shelf(&self, shelf: Shelf) -> PathBuf {
+        self.volumes.root().join(match shelf {
+            Shelf::Mirrors => ".mirrors",
+            Shelf::Replicas => ".replicas",
+        })
+    }
+
+    fn keys(&self, shelf: Shelf) -> Vec<String> {
+        let entries = std::fs::read_dir(self.shelf(shelf)).into_iter().flatten().flatten();
+        entries.filter_map(|entry| entry.file_name().into_string().ok()).collect()
+    }
+
+    /// Runs work on a thread, and cancels it if the future is dropped.
+    pub(super) async fn blocking<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Self, &Stop) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let (data, stop) = (self.clone(), Stop::default());
+        let _cancel = CancelOnDrop(stop.clone());
+        tokio::task::spawn_blocking(move || work(&data, &stop)).await.map_err(|_| EngineError::Stopped)?
+    }
+
+    /// A volume that exists and can be copied.
+    pub(super) fn source(&self, name: &str) -> Result<Volume> {
+        let volume = self.volumes.get(name).ok_or_else(|| EngineError::NoVolume(name.to_owned()))?;
+        volume.check_plain().map(|()| volume)
+    }
+
+    pub(super) fn roots(&self, names: &[String]) -> Result<Roots> {
+        names.iter().map(|name| Ok((self.source(name)?.name, self.volumes.path(name)))).collect()
+    }
+
+    /// Checks that data can become the volume with this name.
+    pub(super) fn check_target(&self, name: &str) -> Result<()> {
+        validate_volume_name("name", name).map_err(|error| EngineError::Invalid(error.reason))?;
+        self.volumes.get(name).map_or(Ok(()), |volume| volume.check_plain())
+    }
+
+    /// The containers that mount one of the volumes, in any phase: those of tasks first, and then the oldest.
+    pub(super) fn users(&self, names: &[String]) -> Vec<Arc<Container>> {
+        let mut users = self.table.all();
+        users.retain(|container| names.iter().any(|name| container.may_mount(name)));
+        users.sort_by_key(|container| (container.info.task.is_none(), container.info.created_ns));
+        users
+    }
+}

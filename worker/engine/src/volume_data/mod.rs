@@ -1,0 +1,28 @@
+//! The data in volumes: points in time, replicas on other nodes, and restores.
+//!
+//! A *group* is the volumes that are copied together, and its *key* names their mirror and their replica. Both are in
+//! the directory of the volumes, as `.mirrors/<key>` and `.replicas/<key>`, so that reflinks and renames reach them.
+//!
+//! ```text
+//! data.rs       `VolumeData`: its directories, locks and threads
+//! point.rs      a point in time of running containers; writers.rs is what it needs of them
+//! transfer.rs   sends a group, and receives it
+//! promotion.rs  turns a replica into volumes
+//! staging.rs    restores into a volume, and sets one aside
+//! ```
+
+mod data;
+mod point;
+mod promotion;
+mod staging;
+mod transfer;
+mod writers;
+
+#[cfg(test)]
+mod data_test;
+
+pub use data::VolumeData;
+pub use point::{Point, PointOptions};
+pub use skep_snapshot::{Progress, Sent};
+pub use staging::Staging;
+pub use transfer::{Sending, Source};

@@ -1,0 +1,162 @@
+//! Takes a point in time of volumes while their containers run.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant, SystemTime};
+
+use skep_keeper::config::ProcessConfig;
+use skep_snapshot::{Mirror, Roots, Stop};
+
+use super::VolumeData;
+use super::data::{Result, Shelf, Turn};
+use crate::containers::state::Phase;
+use crate::error::EngineError;
+use crate::volumes::Closed;
+
+/// How a point in time is taken.
+#[derive(Clone, Debug)]
+pub struct PointOptions {
+    /// A command that runs first, in one running container that mounts one of the volumes. Empty for none.
+    pub before: Vec<String>,
+    pub before_timeout: Duration,
+    /// The longest time for which containers are frozen.
+    pub freeze_limit: Duration,
+}
+
+/// Copies of volumes as they were at one moment. They stay unchanged while this exists.
+#[derive(Debug)]
+pub struct Point {
+    pub(super) turn: Arc<Turn>,
+    pub(super) roots: Roots,
+    trees: PathBuf,
+    taken_at: SystemTime,
+    frozen_for: Duration,
+}
+
+impl Point {
+    /// The moment that the copies show.
+    pub fn taken_at(&self) -> SystemTime {
+        self.taken_at
+    }
+
+    /// Zero if no container ran.
+    pub fn frozen_for(&self) -> Duration {
+        self.frozen_for
+    }
+
+    /// The directory with the copy of a volume's data. It is only for reading.
+    pub fn path(&self, volume: &str) -> PathBuf {
+        self.trees.join(volume)
+    }
+}
+
+impl VolumeData {
+    /// Copies volumes while they are written, freezes all containers that mount them, and copies what has changed.
+    ///
+    /// # Errors
+    /// When a volume is missing or has driver options, the command fails, the disk has no room, or the freeze would
+    /// pass its limit. The containers run again in any case.
+    pub async fn point_in_time(
+        &self,
+        key: &str,
+        volumes: &[String],
+        options: &PointOptions,
+    ) -> Result<Point> {
+        let turn = self.turn(Shelf::Mirrors, key).await?;
+        let sources = self.roots(volumes)?;
+        self.run_before(volumes, options).await?;
+        let refresh = move |_: &Self, stop: &Stop| {
+            let mut mirror = Mirror::open(&turn.directory)?;
+            mirror.refresh(&sources, stop)?;
+            Ok((turn, mirror))
+        };
+        let (turn, mut mirror) = self.blocking(refresh).await?;
+        let closed = self.volumes.gates.close(volumes).await;
+        let (volumes, limit) = (volumes.to_vec(), options.freeze_limit);
+        self.blocking(move |data, stop| {
+            let (taken_at, frozen_for) = data.capture(&mut mirror, &volumes, closed, limit, stop)?;
+            let roots = volumes.iter().map(|name| (name.clone(), mirror.path(name))).collect();
+            Ok(Point { turn: Arc::new(turn), roots, trees: mirror.path(""), taken_at, frozen_for })
+        })
+        .await
+    }
+
+    async fn run_before(&self, volumes: &[String], options: &PointOptions) -> Result<()> {
+        let running = self.users(volumes).into_iter().find(|container| {
+            container.damage.is_none()
+                && container.state.read(|state| state.phase == Phase::Running && !state.paused)
+        });
+        let Some(container) = running.filter(|_| !options.before.is_empty()) else { return Ok(()) };
+        let process = ProcessConfig { args: options.before.clone(), ..container.info.programs.base.clone() };
+        let (writers, id, limit) =
+            (Arc::clone(&self.writers), container.info.id.clone(), options.before_timeout);
+        // In a task of its own, so that the command is killed at its limit even if this future is dropped.
+        let ran = tokio::spawn(async move { writers.run(&id, &process, limit).await });
+        let failure = match ran.await.map_err(|_| EngineError::Stopped)? {
+            Ok(ended) => match ended.exit_code {
+                Some(0) => return Ok(()),
+                Some(code) => format!("ended with exit code {code}: {}", ended.text()),
+                None => format!("did not finish within {limit:?}: {}", ended.text()),
+            },
+            Err(error) => format!("could not be run: {error}"),
+        };
+        let (name, failure) = (&container.info.name, failure.trim_end_matches([':', ' ']));
+        Err(EngineError::State(format!("the command before the copy, in {name}, {failure}")))
+    }
+
+    /// The last pass. Returns its moment, and for how long containers were frozen. Blocks.
+    fn capture(
+        &self,
+        mirror: &mut Mirror,
+        volumes: &[String],
+        closed: Closed,
+        limit: Duration,
+        stop: &Stop,
+    ) -> Result<(SystemTime, Duration)> {
+        let (sources, mut users) = (self.roots(volumes)?, self.users(volumes));
+        users.retain(|container| container.state.get().phase != Phase::Exited);
+        if users.is_empty() {
+            let taken_at = SystemTime::now();
+            mirror.capture(&sources, stop, || drop(closed))?;
+            return Ok((taken_at, Duration::ZERO));
+        }
+        // Also those that are not known to run: a start may have reached the keeper although its caller gave up.
+        let ids: Vec<String> = users.iter().map(|container| container.info.id.clone()).collect();
+        let (names, began) = (volumes.join(", "), Instant::now());
+        let freeze = self.writers.freeze(&ids, limit).map_err(|error| {
+            EngineError::State(format!(
+                "cannot freeze the containers that use {names} within {limit:?}: {error}"
+            ))
+        })?;
+        let (taken_at, mut held, mut frozen_for) = (SystemTime::now(), Ok(false), Duration::ZERO);
+        let stop = began.checked_add(limit).map_or_else(|| stop.clone(), |deadline| stop.at(deadline));
+        let captured = mirror.capture(&sources, &stop, || {
+            // The first connection may be one that the keeper has closed.
+            held = self.writers.thaw(freeze).or_else(|_| self.writers.thaw(freeze));
+            frozen_for = began.elapsed();
+            drop(closed);
+        });
+        match (captured, held?) {
+            (Ok(()), true) => Ok((taken_at, frozen_for)),
+            (Err(skep_snapshot::Error::Deadline), _) => Err(too_long(&names, limit, mirror)),
+            (Ok(()) | Err(skep_snapshot::Error::Changed(_)), false) if frozen_for >= limit => {
+                Err(too_long(&names, limit, mirror))
+            }
+            (Ok(()) | Err(skep_snapshot::Error::Changed(_)), false) => Err(EngineError::State(format!(
+                "a container that uses {names} was started or killed during the copy: try again"
+            ))),
+            (Err(error), _) => Err(error.into()),
+        }
+    }
+}
+
+fn too_long(names: &str, limit: Duration, mirror: &Mirror) -> EngineError {
+    let remedy = match mirror.has_reflinks() {
+        true => "allow a longer freeze",
+        false => "put the node's data directory on XFS or btrfs, where changed files need not be read",
+    };
+    EngineError::State(format!(
+        "copying {names} would freeze its containers for more than {limit:?}: {remedy}, or write a dump to another volume \
+         with a command and back that up"
+    ))
+}

@@ -1,0 +1,58 @@
+//! The file beside a volume's data that says which restore or move has put it there.
+
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+
+use super::Volume;
+use crate::error::EngineError;
+
+const NAME: &str = "origin.json";
+
+/// Where a volume's data came from. It is renamed together with the data, so it is there exactly if that is.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Origin {
+    pub(crate) volume: Volume,
+    /// The id of the order that installed it.
+    pub(crate) order: String,
+    /// The point in time of a promoted copy.
+    pub(crate) label: String,
+    /// The new name of the volume that it replaced.
+    pub(crate) aside: Option<String>,
+}
+
+impl Origin {
+    /// `directory` is the one that contains `_data`.
+    pub(crate) fn read(directory: &Path) -> Option<Self> {
+        serde_json::from_slice(&fs::read(directory.join(NAME)).ok()?).ok()
+    }
+
+    pub(super) fn write(&self, directory: &Path) -> Result<(), EngineError> {
+        write_synced(&directory.join(NAME), self)
+    }
+}
+
+/// Whether the volume with this data directory was restored or moved here. Then it is empty only if its original was.
+pub(crate) fn was_installed(data: &Path) -> bool {
+    data.with_file_name(NAME).exists()
+}
+
+/// Replaces a JSON file, and returns when it is on disk.
+pub(crate) fn write_synced(path: &Path, value: &impl Serialize) -> Result<(), EngineError> {
+    let new = path.with_extension("new");
+    let write = || -> io::Result<()> {
+        let mut file = File::create(&new)?;
+        file.write_all(&serde_json::to_vec(value)?)?;
+        file.sync_all()
+    };
+    write().map_err(EngineError::file(format!("write {}", path.display())))?;
+    rename_synced(&new, path)
+}
+
+/// Renames a file or directory, and returns when the new name is on disk.
+pub(crate) fn rename_synced(from: &Path, to: &Path) -> Result<(), EngineError> {
+    let renamed = fs::rename(from, to).and_then(|()| File::open(to.parent().unwrap_or(to))?.sync_all());
+    renamed.map_err(EngineError::file(format!("rename {} to {}", from.display(), to.display())))
+}
