@@ -17,6 +17,7 @@ const TABLE: &[(&str, &[&str])] = &[
     ("skep-api", &["skep-manager", "skep-model", "skep-rest", "skep-runtime", "skep-store", "skep-usage"]),
     ("skep-usage", &["skep-rest"]),
     ("skep-names", &[]),
+    ("skep-backup", &["skep-trees"]),
     (
         "skep-node",
         &[

@@ -1,0 +1,107 @@
+//! Cuts files into blobs at places that depend on their content, so that an insertion changes only one or two.
+
+use std::fs::File;
+use std::io;
+use std::ops::Range;
+use std::os::unix::fs::FileExt;
+
+use fastcdc::v2020::{FastCDC, Normalization};
+use rustix::fs::{SeekFrom, seek};
+use rustix::io::Errno;
+
+use crate::format::{HOLE_MIN, Hole};
+
+const BLOB_MIN: usize = 256 << 10;
+const BLOB_AVERAGE: usize = 1 << 20;
+const BLOB_MAX: usize = 3 << 20;
+
+pub(super) enum Chunk<'a> {
+    Data(&'a [u8]),
+    Hole(Hole),
+}
+
+pub(super) struct Chunker {
+    /// Secret, so that the sizes of blobs do not tell which known files a repository has.
+    seed: u64,
+    buffer: Vec<u8>,
+}
+
+impl Chunker {
+    pub(super) fn new(seed: u64) -> Self {
+        Self { seed, buffer: vec![0; 2 * BLOB_MAX] }
+    }
+
+    pub(super) fn cut<'a>(&'a mut self, file: &'a File, size: u64) -> Chunks<'a> {
+        Chunks { chunker: self, file, size, read: 0, buffered: 0..0, hole: 0..0 }
+    }
+}
+
+pub(super) struct Chunks<'a> {
+    chunker: &'a mut Chunker,
+    file: &'a File,
+    size: u64,
+    /// Where the file is read next.
+    read: u64,
+    /// What was read, but not given out yet.
+    buffered: Range<usize>,
+    /// The next long hole, or an empty range at the end of the file.
+    hole: Range<u64>,
+}
+
+impl Chunks<'_> {
+    pub(super) fn next(&mut self) -> io::Result<Option<Chunk<'_>>> {
+        while self.buffered.is_empty() && self.read == self.hole.start {
+            if let Some(hole) = Hole::within(self.hole.end - self.hole.start) {
+                self.read += hole.bytes();
+                self.hole.start = self.read;
+                return Ok(Some(Chunk::Hole(hole)));
+            }
+            if self.read == self.size {
+                return Ok(None);
+            }
+            self.hole = self.next_hole()?;
+        }
+        if self.buffered.len() < BLOB_MAX && self.read < self.hole.start {
+            self.fill()?;
+        }
+        let bytes = &self.chunker.buffer[self.buffered.clone()];
+        let length = if bytes.len() <= BLOB_MIN {
+            bytes.len()
+        } else {
+            let (level, seed) = (Normalization::Level2, self.chunker.seed);
+            FastCDC::with_level_and_seed(bytes, BLOB_MIN, BLOB_AVERAGE, BLOB_MAX, level, seed)
+                .cut(0, bytes.len())
+                .1
+        };
+        self.buffered.start += length;
+        Ok(Some(Chunk::Data(&bytes[..length])))
+    }
+
+    fn fill(&mut self) -> io::Result<()> {
+        let (buffer, kept) = (&mut self.chunker.buffer, self.buffered.len());
+        buffer.copy_within(self.buffered.clone(), 0);
+        let length = (self.hole.start - self.read).min((buffer.len() - kept) as u64);
+        self.buffered = 0..kept + length as usize;
+        self.file.read_exact_at(&mut buffer[kept..self.buffered.end], self.read)?;
+        self.read += length;
+        Ok(())
+    }
+
+    fn next_hole(&self) -> io::Result<Range<u64>> {
+        let find = |what| match seek(self.file, what) {
+            // Either there is no more data, or the file system does not know about holes.
+            Err(Errno::NXIO | Errno::INVAL) => Ok(self.size),
+            other => other.map(|at| at.min(self.size)),
+        };
+        let mut at = self.read;
+        while self.size - at >= HOLE_MIN {
+            let start = find(SeekFrom::Hole(at))?;
+            let end = find(SeekFrom::Data(start))?;
+            if end.saturating_sub(start) >= HOLE_MIN {
+                return Ok(start..end);
+            }
+            at = end.max(at + 1);
+        }
+        Ok(self.size..self.size)
+    }
+}

@@ -1,0 +1,12 @@
+//! Makes a backup. One thread walks the source, cuts files into blobs and hashes them; others compress, seal and store
+//! the new ones.
+
+mod chunker;
+mod describe;
+mod parent;
+mod run;
+mod saver;
+mod walk;
+
+pub(crate) use describe::path_by_descriptor;
+pub use run::{About, Saved};

@@ -1,0 +1,102 @@
+//! The steps of a backup, from the lock to the snapshot.
+
+use std::ffi::CString;
+use std::path::Path;
+
+use jiff::Timestamp;
+use rustix::fs::{AtFlags, CWD, FileType, statat};
+use skep_trees::{Cursor, Step, Walk};
+
+use super::saver::{Saver, store};
+use super::walk::Walker;
+use crate::format::{SnapshotRecord, Summary, Time};
+use crate::parallel::pipeline;
+use crate::repository::{Folder, Index, Lock, Packer, Snapshots, Stored};
+use crate::{Error, Progress, Repository, Result, Snapshot};
+
+/// What a snapshot says about itself.
+#[derive(Debug, Clone)]
+pub struct About {
+    pub time: Timestamp,
+    pub hostname: String,
+    /// The volume's name, which the top directory of the snapshot gets.
+    pub name: String,
+    pub tags: Vec<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Saved {
+    pub snapshot: Snapshot,
+    /// The size of the new packs.
+    pub added_bytes: u64,
+}
+
+impl Repository {
+    /// Saves a directory that does not change meanwhile. A file whose inode, size, mtime and ctime are those in the
+    /// newest snapshot is not read. Sockets are left out.
+    ///
+    /// # Errors
+    /// If anything cannot be read, stored or read back. Earlier backups stay as they were.
+    pub fn backup(&self, source: &Path, about: &About, progress: &Progress) -> Result<Saved> {
+        let is_name = !["", ".", ".."].contains(&about.name.as_str()) && !about.name.contains('/');
+        let name = CString::new(about.name.as_str()).ok().filter(|_| is_name);
+        let name =
+            name.ok_or_else(|| Error::Invalid(format!("{:?} is not the name of a volume", about.name)))?;
+        let open =
+            || Cursor::open(CWD, source).map_err(|error| Error::local("open", source.display(), error));
+        let (cursor, backup_start) = (open()?, Time(Timestamp::now()));
+        progress.start(measure(open()?, progress)?);
+
+        let (lock, files) = (Lock::shared(self, progress)?, self.files(progress));
+        let paths = vec![format!("/{}", about.name)];
+        let parent = Snapshots::load(files)?.whole.into_iter().rfind(|stored| stored.record.paths == paths);
+        let index = Index::load(files)?;
+        let packer = Packer::new(files);
+        let walked = pipeline(
+            |batch| store(files, &packer, batch),
+            |submit| {
+                let walker = Walker::new(files, &index, Saver::new(&index, submit), cursor);
+                walker.run(name, parent.as_ref().map(|parent| parent.record.tree))
+            },
+        )?;
+        let added_bytes = packer.finish()?;
+        index.note_damage(files)?;
+        // Without the lock, a prune may have removed blobs that this backup counts on.
+        lock.confirm(files)?;
+
+        let record = SnapshotRecord {
+            time: Time(about.time),
+            parent: parent.map(|parent| parent.id),
+            tree: walked.tree,
+            paths,
+            hostname: about.hostname.clone(),
+            tags: about.tags.clone(),
+            program_version: concat!("skep ", env!("CARGO_PKG_VERSION")).into(),
+            summary: Some(Summary {
+                backup_start,
+                backup_end: Time(Timestamp::now()),
+                data_added_packed: added_bytes,
+                total_files_processed: walked.files,
+                total_bytes_processed: walked.bytes,
+            }),
+        };
+        let id = files.write_json(Folder::Snapshots, &record)?;
+        Ok(Saved { snapshot: Stored { id, record }.describe(), added_bytes })
+    }
+}
+
+/// The sum of the lengths of all files. Errors are left to the backup itself, which knows their paths.
+fn measure(cursor: Cursor, progress: &Progress) -> Result<u64> {
+    let Ok(mut walk) = Walk::new(cursor) else { return Ok(0) };
+    let mut bytes = 0u64;
+    while let Ok(Some(step)) = walk.step() {
+        progress.check()?;
+        if let Step::File(name) = step
+            && let Ok(found) = statat(walk.here(), &name, AtFlags::SYMLINK_NOFOLLOW)
+            && FileType::from_raw_mode(found.st_mode) == FileType::RegularFile
+        {
+            bytes = bytes.saturating_add(found.st_size.cast_unsigned());
+        }
+    }
+    Ok(bytes)
+}

@@ -1,0 +1,215 @@
+//! Turns a directory into trees, without recursion and without following a link.
+
+use std::collections::BTreeMap;
+use std::ffi::{CStr, CString};
+use std::fs::File;
+use std::io;
+
+use rustix::fs::{AtFlags, Dir, Mode, OFlags, fstat, openat, readlinkat, statat};
+use skep_trees::Cursor;
+
+use super::chunker::{Chunk, Chunker};
+use super::describe;
+use super::parent::Parent;
+use super::saver::Saver;
+use crate::format::{Id, Kind, Node, NodeKind, TREES_MAX, TreeWriter};
+use crate::repository::{Files, Index, Trees};
+use crate::trail::Trail;
+use crate::{Error, Progress, Result};
+
+/// Without `NONBLOCK`, a fifo in the place of a file would stop the backup.
+const READ: OFlags = OFlags::RDONLY
+    .union(OFlags::NOFOLLOW)
+    .union(OFlags::NONBLOCK)
+    .union(OFlags::NOCTTY)
+    .union(OFlags::CLOEXEC);
+/// A shorter file is read again for each of its hard links, which costs no memory.
+const REMEMBERED_MIN: u64 = 1 << 20;
+
+pub(super) struct Walked {
+    pub(super) tree: Id,
+    pub(super) files: u64,
+    pub(super) bytes: u64,
+}
+
+pub(super) struct Walker<'a> {
+    index: &'a Index,
+    progress: &'a Progress,
+    saver: Saver<'a>,
+    trees: Trees<'a>,
+    chunker: Chunker,
+    cursor: Cursor,
+    trail: Trail,
+    /// The content of long files with hard links, by device and inode.
+    linked: BTreeMap<(u64, u64), Vec<Id>>,
+    files: u64,
+    bytes: u64,
+}
+
+/// A directory that is being read.
+struct Level {
+    node: Node,
+    /// The next one last.
+    waiting: Vec<CString>,
+    parent: Parent,
+    tree: TreeWriter,
+    /// The most that the trees on any path below it take.
+    below_bytes: usize,
+}
+
+impl<'a> Walker<'a> {
+    pub(super) fn new(files: Files<'a>, index: &'a Index, saver: Saver<'a>, cursor: Cursor) -> Self {
+        Self {
+            index,
+            progress: files.progress,
+            saver,
+            trees: Trees::new(files, index),
+            chunker: Chunker::new(u64::from_le_bytes(files.cipher.derive(b"chunker"))),
+            cursor,
+            trail: Trail::default(),
+            linked: BTreeMap::new(),
+            files: 0,
+            bytes: 0,
+        }
+    }
+
+    /// The result is a tree with one entry: the cursor's directory, under this name.
+    pub(super) fn run(mut self, name: CString, parent: Option<Id>) -> Result<Walked> {
+        let before = Parent::read(&mut self.trees, parent)?.take(&name);
+        let (mut level, mut above) = (self.begin(name, before)?, Vec::new());
+        let top = loop {
+            self.progress.check()?;
+            if let Some(name) = level.waiting.pop() {
+                if let Some(inner) = self.visit(name, &mut level)? {
+                    above.push(std::mem::replace(&mut level, inner));
+                }
+                continue;
+            }
+            let (node, path_bytes) = self.end(level)?;
+            let Some(outer) = above.pop() else { break node };
+            level = outer;
+            self.cursor.leave().map_err(|error| self.failure(&node.name, error))?;
+            level.below_bytes = level.below_bytes.max(path_bytes);
+            level.tree.add(&node)?;
+        };
+        let mut root = TreeWriter::new();
+        root.add(&top)?;
+        let tree = self.saver.save(Kind::Tree, root.finish().into())?;
+        self.saver.flush()?;
+        Ok(Walked { tree, files: self.files, bytes: self.bytes })
+    }
+
+    /// Starts with the directory that the cursor has just entered.
+    fn begin(&mut self, name: CString, before: Option<Node>) -> Result<Level> {
+        let read = || -> io::Result<_> {
+            let mut node = describe::node(name.clone(), &fstat(&self.cursor)?);
+            node.extended_attributes = describe::attributes_of_open(&self.cursor)?;
+            let names = Dir::read_from(&self.cursor)?.map(|entry| Ok(entry?.file_name().to_owned()));
+            Ok((node, names.collect::<io::Result<Vec<CString>>>()?))
+        };
+        let (node, mut waiting) = read().map_err(|error| self.failure(&name, error))?;
+        waiting.retain(|name| name.as_c_str() != c"." && name.as_c_str() != c"..");
+        waiting.sort_unstable_by(|one, other| other.cmp(one));
+        waiting.dedup();
+        self.trail.enter(&name);
+        let parent = Parent::read(&mut self.trees, before.and_then(|before| before.subtree))?;
+        Ok(Level { node, waiting, parent, tree: TreeWriter::new(), below_bytes: 0 })
+    }
+
+    /// Returns the directory's node, and the most that the trees on a path from it take.
+    fn end(&mut self, level: Level) -> Result<(Node, usize)> {
+        let (mut node, tree) = (level.node, level.tree.finish());
+        let path_bytes = tree.len() + level.below_bytes;
+        self.trail.leave();
+        if path_bytes > TREES_MAX {
+            let reason = io::Error::other("it has too many entries; about 900,000 fit into one directory");
+            return Err(self.failure(&node.name, reason));
+        }
+        node.subtree = Some(self.saver.save(Kind::Tree, tree.into())?);
+        Ok((node, path_bytes))
+    }
+
+    /// Adds an entry to the level, or enters it if it is a directory.
+    fn visit(&mut self, name: CString, level: &mut Level) -> Result<Option<Level>> {
+        let stat = statat(&self.cursor, &name, AtFlags::SYMLINK_NOFOLLOW)
+            .map_err(|error| self.failure(&name, error))?;
+        let before = level.parent.take(&name);
+        let mut node = describe::node(name, &stat);
+        match node.kind {
+            NodeKind::Irregular => return Ok(None),
+            NodeKind::Dir => {
+                self.cursor.enter(&node.name).map_err(|error| self.failure(&node.name, error))?;
+                return self.begin(node.name, before).map(Some);
+            }
+            NodeKind::File => match before.filter(|before| self.is_unchanged(before, &node)) {
+                Some(before) => {
+                    (node.content, node.extended_attributes) = (before.content, before.extended_attributes);
+                    self.progress.advance(node.size);
+                }
+                None => self.read_file(&mut node)?,
+            },
+            _ => self.read_special(&mut node).map_err(|error| self.failure(&node.name, error))?,
+        }
+        self.files += 1;
+        self.bytes = self.bytes.saturating_add(node.size);
+        level.tree.add(&node).map(|()| None)
+    }
+
+    fn is_unchanged(&self, before: &Node, now: &Node) -> bool {
+        let signs = |node: &Node| (node.kind, node.inode, node.size, node.mtime, node.ctime);
+        signs(before) == signs(now)
+            && before.content.is_some()
+            && before.blobs().iter().all(|id| self.index.has(Kind::Data, *id))
+    }
+
+    fn read_file(&mut self, node: &mut Node) -> Result<()> {
+        let trail = &self.trail;
+        let failure = |error| Error::local("back up", trail.to(&node.name), error);
+        let file = File::from(
+            openat(&self.cursor, &node.name, READ, Mode::empty()).map_err(|error| failure(error.into()))?,
+        );
+        node.extended_attributes = describe::attributes_of_open(&file).map_err(failure)?;
+        let link = (node.links > 1 && node.size >= REMEMBERED_MIN).then_some((node.device_id, node.inode));
+        if let Some(content) = link.and_then(|link| self.linked.get(&link)) {
+            node.content = Some(content.clone());
+            self.progress.advance(node.size);
+            return Ok(());
+        }
+        let (mut chunks, mut content) = (self.chunker.cut(&file, node.size), Vec::new());
+        while let Some(chunk) = chunks.next().map_err(failure)? {
+            self.progress.check()?;
+            let (id, bytes) = match chunk {
+                Chunk::Data(bytes) => (self.saver.save(Kind::Data, bytes.into())?, bytes.len() as u64),
+                Chunk::Hole(hole) => (self.saver.save_hole(hole)?, hole.bytes()),
+            };
+            content.push(id);
+            self.progress.advance(bytes);
+            // An id takes 67 bytes in a tree.
+            if content.len() > TREES_MAX / 67 {
+                return Err(failure(io::ErrorKind::FileTooLarge.into()));
+            }
+        }
+        let after = describe::node(CString::default(), &fstat(&file).map_err(|error| failure(error.into()))?);
+        if (after.kind, after.inode, after.size, after.mtime)
+            != (node.kind, node.inode, node.size, node.mtime)
+        {
+            return Err(failure(io::Error::other("it changed while it was read")));
+        }
+        self.linked.extend(link.map(|link| (link, content.clone())));
+        node.content = Some(content);
+        Ok(())
+    }
+
+    fn read_special(&self, node: &mut Node) -> io::Result<()> {
+        if node.kind == NodeKind::Symlink {
+            let target = readlinkat(&self.cursor, &node.name, Vec::new())?;
+            node.set_link_target(target.as_bytes());
+        }
+        node.extended_attributes = describe::attributes_at(&self.cursor, &node.name)?;
+        Ok(())
+    }
+
+    fn failure(&self, name: &CStr, error: impl Into<io::Error>) -> Error {
+        Error::local("back up", self.trail.to(name), error)
+    }
+}

@@ -1,0 +1,23 @@
+//! restic's formats, without any I/O.
+
+mod cipher;
+mod compression;
+mod holes;
+mod id;
+mod matcher;
+mod node;
+mod pack;
+mod quoting;
+mod records;
+mod text;
+mod tree;
+
+pub(crate) use cipher::{Cipher, SEAL_BYTES, random};
+pub(crate) use compression::{compress, decompress, is_promising};
+pub(crate) use holes::{HOLE_MIN, Hole};
+pub(crate) use id::{Hasher, Id};
+pub(crate) use node::{Attribute, Node, NodeKind};
+pub(crate) use pack::{Blob, HEADER_MAX, Kind, PackRecord, PackWriter, parse_header};
+pub(crate) use records::{Config, IndexRecord, SnapshotRecord, Summary};
+pub(crate) use text::{Time, base64};
+pub(crate) use tree::{TREES_MAX, TreeReader, TreeWriter};

@@ -1,0 +1,43 @@
+//! How far a long call is, and the way to end it early.
+
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::time::{Duration, Instant};
+
+use crate::{Error, Result};
+
+/// How often a call that waits looks whether it was cancelled.
+pub(crate) const GLANCE: Duration = Duration::from_millis(50);
+
+/// Shared between a call and whoever watches it. A call resets the two counters when it knows its total.
+#[derive(Debug, Default)]
+pub struct Progress {
+    pub done_bytes: AtomicU64,
+    pub total_bytes: AtomicU64,
+    /// Makes the call return [`Error::Cancelled`] soon.
+    pub cancelled: AtomicBool,
+}
+
+impl Progress {
+    pub(crate) fn start(&self, total_bytes: u64) {
+        self.done_bytes.store(0, Relaxed);
+        self.total_bytes.store(total_bytes, Relaxed);
+    }
+
+    pub(crate) fn advance(&self, bytes: u64) {
+        self.done_bytes.fetch_add(bytes, Relaxed);
+    }
+
+    pub(crate) fn check(&self) -> Result<()> {
+        if self.cancelled.load(Relaxed) { Err(Error::Cancelled) } else { Ok(()) }
+    }
+
+    pub(crate) fn sleep(&self, duration: Duration) -> Result<()> {
+        let start = Instant::now();
+        while let Some(left) = duration.checked_sub(start.elapsed()) {
+            self.check()?;
+            std::thread::sleep(left.min(GLANCE));
+        }
+        self.check()
+    }
+}

@@ -1,0 +1,134 @@
+//! Fills files with their blobs. Zeros are not written, so they become holes.
+
+use std::fs::File;
+use std::io;
+use std::mem::take;
+use std::os::unix::fs::FileExt;
+use std::sync::Arc;
+
+use super::attributes::set_on_open;
+use crate::format::{Hole, Kind, Node};
+use crate::parallel::Submit;
+use crate::repository::{Entry, Files, Index, Run, read_blob, runs};
+use crate::{Error, Progress, Result};
+
+const BATCH_BYTES: usize = 8 << 20;
+/// Each may keep a file open, and a few batches exist at once.
+const BATCH_PIECES: usize = 64;
+const PAGE: usize = 4096;
+
+/// A file that is being filled. Who lets go of it last gives it its attributes.
+pub(super) struct Output {
+    pub(super) file: File,
+    pub(super) node: Node,
+    /// For messages.
+    pub(super) path: String,
+}
+
+/// A blob and where it goes.
+pub(super) struct Piece {
+    entry: Entry,
+    output: Arc<Output>,
+    offset: u64,
+}
+
+pub(super) struct Filler<'a> {
+    index: &'a Index,
+    submit: Submit<'a, Vec<Piece>>,
+    pub(super) progress: &'a Progress,
+    batch: Vec<Piece>,
+    batch_bytes: usize,
+}
+
+impl<'a> Filler<'a> {
+    pub(super) fn new(index: &'a Index, submit: Submit<'a, Vec<Piece>>, progress: &'a Progress) -> Self {
+        Self { index, submit, progress, batch: Vec::new(), batch_bytes: 0 }
+    }
+
+    pub(super) fn add(&mut self, mut output: Output) -> Result<()> {
+        let content = output.node.content.take().unwrap_or_default();
+        let (output, mut offset) = (Arc::new(output), 0);
+        for id in content {
+            let entry = self.index.copies(Kind::Data, id).first();
+            let entry = *entry.ok_or_else(|| output.damaged("a part of it is in no pack"))?;
+            let bytes = entry.blob.plain_bytes();
+            if Hole::is(id, bytes as u64) {
+                self.progress.advance(bytes as u64);
+            } else {
+                self.batch.push(Piece { entry, output: output.clone(), offset });
+                self.batch_bytes += bytes;
+            }
+            offset += bytes as u64;
+            if self.batch_bytes >= BATCH_BYTES || self.batch.len() >= BATCH_PIECES {
+                self.flush()?;
+            }
+        }
+        if offset != output.node.size {
+            return Err(output.damaged("its parts do not add up to its length"));
+        }
+        release(output)
+    }
+
+    pub(super) fn flush(&mut self) -> Result<()> {
+        self.batch_bytes = 0;
+        (self.submit)(take(&mut self.batch))
+    }
+}
+
+/// The other threads' side.
+pub(super) fn fill(files: Files<'_>, index: &Index, mut batch: Vec<Piece>) -> Result<()> {
+    batch.sort_by_key(|piece| piece.entry.place());
+    let entries: Vec<Entry> = batch.iter().map(|piece| piece.entry).collect();
+    let mut pieces = batch.into_iter();
+    for part in runs(&entries) {
+        let run = Run::read(files, index, part)?;
+        for Piece { entry, output, offset } in pieces.by_ref().take(part.len()) {
+            files.progress.check()?;
+            let plain = match run.open(files.cipher, &entry.blob) {
+                Some(plain) => plain,
+                None => match read_blob(files, index, Kind::Data, entry.blob.id) {
+                    Err(Error::Damaged(reason)) => return Err(output.damaged(&reason)),
+                    other => other?,
+                },
+            };
+            if plain.len() != entry.blob.plain_bytes() {
+                return Err(output.damaged("the index has a wrong length for a part of it"));
+            }
+            write_sparse(&output.file, &plain, offset).map_err(|error| output.failure(error))?;
+            files.progress.advance(plain.len() as u64);
+            release(output)?;
+        }
+    }
+    Ok(())
+}
+
+impl Output {
+    fn damaged(&self, reason: &str) -> Error {
+        Error::Damaged(format!("{} cannot be restored: {reason}", self.path))
+    }
+
+    fn failure(&self, error: io::Error) -> Error {
+        Error::local("restore", &self.path, error)
+    }
+}
+
+fn release(output: Arc<Output>) -> Result<()> {
+    let Some(output) = Arc::into_inner(output) else { return Ok(()) };
+    let done = output.file.set_len(output.node.size).and_then(|()| set_on_open(&output.file, &output.node));
+    done.map_err(|error| output.failure(error))
+}
+
+/// Leaves out the pages of the file that would get only zeros.
+fn write_sparse(file: &File, bytes: &[u8], offset: u64) -> io::Result<()> {
+    let write = |start: usize, end: usize| file.write_all_at(&bytes[start..end], offset + start as u64);
+    let (mut unwritten, mut at) = (0, 0);
+    while at < bytes.len() {
+        let end = bytes.len().min(at + PAGE - ((offset + at as u64) % PAGE as u64) as usize);
+        if bytes[at..end] == [0; PAGE][..end - at] {
+            write(unwritten, at)?;
+            unwritten = end;
+        }
+        at = end;
+    }
+    write(unwritten, at)
+}

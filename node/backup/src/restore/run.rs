@@ -1,0 +1,83 @@
+//! The steps of a restore.
+
+use std::ffi::CString;
+use std::io;
+use std::path::Path;
+
+use rustix::fs::{CWD, Dir, syncfs};
+use skep_trees::Cursor;
+
+use super::attributes::set_on_open;
+use super::content::{Filler, fill};
+use super::links::Links;
+use super::walk::Walker;
+use crate::format::{Id, Node, NodeKind, SnapshotRecord};
+use crate::parallel::pipeline;
+use crate::repository::{Folder, Index, Lock, Snapshots, Trees, adopt_packs};
+use crate::{Error, Progress, Repository, Result};
+
+/// How many components of a snapshot's path are looked at.
+const PATH_DEPTH: usize = 64;
+
+impl Repository {
+    /// Puts the content and the attributes of a snapshot's top directory into an empty directory that nobody else
+    /// writes to, and syncs it. The start of an id is enough if it is unique.
+    ///
+    /// # Errors
+    /// If anything cannot be restored. What was restored until then is left for the caller to remove.
+    pub fn restore(&self, id: &str, into: &Path, progress: &Progress) -> Result<()> {
+        let failure = |error: io::Error| Error::local("restore into", into.display(), error);
+        let (top, cursor) = (open_empty(into).map_err(failure)?, Cursor::open(CWD, into).map_err(failure)?);
+        let (_lock, files) = (Lock::for_reading(self, progress)?, self.files(progress));
+        let record: SnapshotRecord = files.read_json(Folder::Snapshots, Snapshots::resolve(files, id)?)?;
+        progress.start(record.summary.as_ref().map_or(0, |summary| summary.total_bytes_processed));
+        let mut index = Index::load(files)?;
+        adopt_packs(files, &mut index)?;
+
+        let mut trees = Trees::new(files, &index);
+        let node = top_directory(&mut trees, &record)?;
+        let tree = node.as_ref().and_then(|node| node.subtree).unwrap_or(record.tree);
+        let mut links = Links::new(&top);
+        pipeline(
+            |batch| fill(files, &index, batch),
+            |submit| Walker::new(trees, Filler::new(&index, submit, progress), &mut links, cursor).run(tree),
+        )?;
+        links.finish().map_err(failure)?;
+        node.map_or(Ok(()), |node| set_on_open(&top, &node)).map_err(failure)?;
+        syncfs(&top).map_err(|error| failure(error.into()))
+    }
+}
+
+fn open_empty(path: &Path) -> io::Result<Cursor> {
+    let cursor = Cursor::open(CWD, path)?;
+    for entry in Dir::read_from(&cursor)? {
+        if ![c".", c".."].contains(&entry?.file_name()) {
+            return Err(io::ErrorKind::DirectoryNotEmpty.into());
+        }
+    }
+    Ok(cursor)
+}
+
+/// The directory that was backed up. restic puts as many directories above it as its argument had; none for `.`.
+fn top_directory(trees: &mut Trees<'_>, record: &SnapshotRecord) -> Result<Option<Node>> {
+    let [path] = record.paths.as_slice() else { return Ok(None) };
+    let names: Vec<CString> =
+        path.split('/').filter(|name| !name.is_empty()).take(PATH_DEPTH).flat_map(CString::new).collect();
+    let (mut chain, mut found, mut tree) = (Vec::new(), None, record.tree);
+    while chain.len() < names.len() {
+        let Some((node, subtree)) = only_directory(trees, tree)? else { break };
+        chain.push(node.name.clone());
+        tree = subtree;
+        if names.ends_with(&chain) {
+            found = Some(node);
+        }
+    }
+    Ok(found)
+}
+
+/// The one entry of a tree, if it has no other and that is a directory.
+fn only_directory(trees: &mut Trees<'_>, id: Id) -> Result<Option<(Node, Id)>> {
+    let mut tree = trees.read(id)?;
+    let Some(node) = tree.next()?.filter(|node| node.kind == NodeKind::Dir) else { return Ok(None) };
+    Ok(if tree.next()?.is_none() { node.subtree.map(|subtree| (node, subtree)) } else { None })
+}

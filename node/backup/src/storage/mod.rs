@@ -1,0 +1,22 @@
+//! Where the files of a repository are: in a bucket or in a directory.
+
+mod directory;
+mod http;
+mod interface;
+#[cfg(feature = "testing")]
+mod memory;
+mod paths;
+mod refusal;
+mod s3;
+mod signer;
+
+pub use directory::DirectoryStorage;
+pub(crate) use directory::{MARKER, TEMPORARY};
+pub use http::Patience;
+pub(crate) use interface::Children;
+pub use interface::{Listed, Part, Storage};
+#[cfg(feature = "testing")]
+pub use memory::{Fault, MemoryStorage};
+pub(crate) use paths::{check_path, is_plain, join};
+pub use s3::S3Storage;
+pub use signer::{BucketSigner, Credentials, Request, Signer};

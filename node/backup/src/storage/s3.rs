@@ -1,0 +1,112 @@
+//! Files in a bucket, reached only through signed URLs.
+
+use std::fmt;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use reqwest::{Client, Method};
+use rusty_s3::actions::ListObjectsV2;
+use tokio::runtime::Handle;
+
+use super::http::{Call, Http};
+use super::{BucketSigner, Children, Listed, Part, Patience, Request, Signer, Storage, join};
+use crate::{Error, Progress, Result};
+
+/// More than any answer but a file has.
+const ANSWER: Part = Part::Whole { max_bytes: 8 << 20 };
+
+#[derive(Clone)]
+pub struct S3Storage {
+    http: Http,
+    signer: Arc<dyn Signer>,
+}
+
+impl S3Storage {
+    /// Its calls block on the runtime, so they must not be made from async code.
+    pub fn new(handle: Handle, client: Client, signer: Arc<dyn Signer>) -> Self {
+        Self { http: Http { handle, client, patience: Patience::default() }, signer }
+    }
+
+    #[must_use]
+    pub fn with_patience(mut self, patience: Patience) -> Self {
+        self.http.patience = patience;
+        self
+    }
+
+    /// One level of a directory. Only who has the credentials can ask for that.
+    pub(crate) fn children(&self, signer: &BucketSigner, directory: &str) -> Result<Children> {
+        self.pages(directory, |token| signer.sign_children(directory, token), &Progress::default())
+    }
+
+    fn pages(
+        &self,
+        directory: &str,
+        sign: impl Fn(Option<&str>) -> Result<String>,
+        progress: &Progress,
+    ) -> Result<Children> {
+        let path = if directory.is_empty() { "its files" } else { directory };
+        let call = Call { action: "list", path, method: Method::GET, body: None, part: ANSWER };
+        let invalid = || Error::Refused(format!("list {path}: its answer is not that of an S3 server"));
+        let (mut found, mut token) = (Children::default(), None);
+        loop {
+            let answer = match self.http.send(&call, || sign(token.as_deref()), progress) {
+                Err(Error::Missing(_)) if token.is_none() => return Ok(found),
+                other => other?,
+            };
+            let page = ListObjectsV2::parse_response(&String::from_utf8_lossy(&answer.body))
+                .map_err(|_| invalid())?;
+            // The answer has whole keys. Only the URL tells which part of them is the root.
+            let prefix = answer.url.query_pairs().find(|pair| pair.0 == "prefix").unwrap_or_default().1;
+            let relative = |key: &str| {
+                let rest = key.strip_prefix(&*prefix).ok_or_else(invalid)?;
+                Ok(join(directory, rest.trim_end_matches('/')))
+            };
+            for file in page.contents.iter().filter(|file| !file.key.ends_with('/')) {
+                found
+                    .files
+                    .push(Listed { path: relative(&file.key)?, size_bytes: file.size.ok_or_else(invalid)? });
+            }
+            for common in &page.common_prefixes {
+                found.directories.push(relative(&common.prefix)?);
+            }
+            match page.next_continuation_token {
+                None => return Ok(found),
+                next if next == token => return Err(invalid()),
+                next => token = next,
+            }
+        }
+    }
+}
+
+impl Storage for S3Storage {
+    fn get(&self, path: &str, part: Part, progress: &Progress) -> Result<Vec<u8>> {
+        let call = Call { action: "read", path, method: Method::GET, body: None, part };
+        Ok(self.http.send(&call, || self.signer.sign(&Request::Get(path.into())), progress)?.body)
+    }
+
+    fn put(&self, path: &str, bytes: Bytes, progress: &Progress) -> Result<()> {
+        let call = Call { action: "write", path, method: Method::PUT, body: Some(bytes), part: ANSWER };
+        self.http.send(&call, || self.signer.sign(&Request::Put(path.into())), progress).map(drop)
+    }
+
+    fn delete(&self, path: &str, progress: &Progress) -> Result<()> {
+        let call = Call { action: "delete", path, method: Method::DELETE, body: None, part: ANSWER };
+        match self.http.send(&call, || self.signer.sign(&Request::Delete(path.into())), progress) {
+            Ok(_) | Err(Error::Missing(_)) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn list(&self, directory: &str, progress: &Progress) -> Result<Vec<Listed>> {
+        let sign = |token: Option<&str>| {
+            self.signer.sign(&Request::List { prefix: format!("{directory}/"), token: token.map(Into::into) })
+        };
+        Ok(self.pages(directory, sign, progress)?.files)
+    }
+}
+
+impl fmt::Debug for S3Storage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("S3Storage").finish_non_exhaustive()
+    }
+}
