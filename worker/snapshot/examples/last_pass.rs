@@ -1,4 +1,5 @@
 //! Measures the last passes of a move and of a point in time: two files of 1 GiB with 4,000 scattered changes of 8 KiB.
+//! Then the same for many small files, of which one changes.
 //!
 //!     cargo run --release -p skep-snapshot --example last_pass [DIRECTORY]
 //!
@@ -60,6 +61,30 @@ fn main() {
             })
             .unwrap();
     }
+    small_files(home.path(), 10_000);
+    small_files(home.path(), 100_000);
+}
+
+fn small_files(home: &Path, count: usize) {
+    let home = home.join(count.to_string());
+    for number in 0..count {
+        let directory = home.join(format!("data/{}", number / 100));
+        fs::create_dir_all(&directory)
+            .and_then(|()| fs::write(directory.join(number.to_string()), "1"))
+            .unwrap();
+    }
+    std::thread::sleep(std::time::Duration::from_secs(1));
+    let (sources, stop) = (Roots::from([("data".to_owned(), home.join("data"))]), Stop::default());
+    let (mut mirror, began) = (Mirror::open(&home.join("mirror")).unwrap(), Instant::now());
+    mirror.refresh(&sources, &stop).unwrap();
+    println!("{count} files, first mirror: {} ms", began.elapsed().as_millis());
+    transfer(&format!("{count} files, first pass"), &sources, &home.join("replica"), None);
+    fs::write(home.join("data/0/0"), "2").unwrap();
+    transfer(&format!("{count} files, last pass"), &sources, &home.join("replica"), Some("last"));
+    let began = Instant::now();
+    mirror
+        .capture(&sources, &stop, || println!("{count} files, frozen: {} ms", began.elapsed().as_millis()))
+        .unwrap();
 }
 
 fn transfer(name: &str, sources: &Roots, replica: &Path, label: Option<&str>) {

@@ -62,8 +62,10 @@ fn prove(kind: &str, points: usize) -> bool {
     println!("{kind}: {good} of {points} good; frozen for {median} ms (median), {longest} ms (longest)");
     println!("{kind}: {megabytes} MB, {transactions} transactions, reflinks: {}", mirror.has_reflinks());
 
-    let (tries, mut bad) = (points.div_ceil(3), 0);
-    for _ in 0..tries {
+    // Most copies without a freeze are good by luck.
+    let (mut tries, mut bad) = (0, 0);
+    while tries < points / 2 || (bad == 0 && tries < 200) {
+        tries += 1;
         // A last pass would notice the writers and fail, so this is another live one.
         (0..2).for_each(|_| mirror.refresh(&sources, &stop).unwrap());
         bad +=
