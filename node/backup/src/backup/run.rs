@@ -9,7 +9,7 @@ use skep_trees::{Cursor, Step, Walk};
 
 use super::saver::{Saver, store};
 use super::walk::Walker;
-use crate::format::{SnapshotRecord, Summary, Time};
+use crate::format::{SnapshotRecord, Summary, TEXT_BYTES, TEXTS, Time};
 use crate::parallel::pipeline;
 use crate::repository::{Folder, Index, Lock, Packer, Snapshots, Stored};
 use crate::{Error, Progress, Repository, Result, Snapshot};
@@ -22,6 +22,20 @@ pub struct About {
     /// The volume's name, which the top directory of the snapshot gets.
     pub name: String,
     pub tags: Vec<String>,
+}
+
+impl About {
+    fn checked_name(&self) -> Result<CString> {
+        let mut texts = self.tags.iter().chain([&self.hostname, &self.name]);
+        if self.tags.len() > TEXTS || texts.any(|text| text.len() >= TEXT_BYTES) {
+            return Err(Error::Invalid(format!(
+                "a backup has at most {TEXTS} tags, and its tags and names have less than {TEXT_BYTES} bytes"
+            )));
+        }
+        let is_name = !["", ".", ".."].contains(&self.name.as_str()) && !self.name.contains('/');
+        let name = CString::new(self.name.as_str()).ok().filter(|_| is_name);
+        name.ok_or_else(|| Error::Invalid(format!("{:?} is not the name of a volume", self.name)))
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -38,10 +52,7 @@ impl Repository {
     /// # Errors
     /// If anything cannot be read, stored or read back. Earlier backups stay as they were.
     pub fn backup(&self, source: &Path, about: &About, progress: &Progress) -> Result<Saved> {
-        let is_name = !["", ".", ".."].contains(&about.name.as_str()) && !about.name.contains('/');
-        let name = CString::new(about.name.as_str()).ok().filter(|_| is_name);
-        let name =
-            name.ok_or_else(|| Error::Invalid(format!("{:?} is not the name of a volume", about.name)))?;
+        let name = about.checked_name()?;
         let open =
             || Cursor::open(CWD, source).map_err(|error| Error::local("open", source.display(), error));
         let (cursor, backup_start) = (open()?, Time(Timestamp::now()));

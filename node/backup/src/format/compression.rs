@@ -37,8 +37,19 @@ pub(crate) fn compress(plain: &[u8]) -> Option<Vec<u8>> {
     if plain.len() < INPUT_MIN {
         return None;
     }
-    let packed = catch_unwind(|| encode(plain)).ok()?;
-    (packed.len() < plain.len() && decompress(&packed, plain.len())? == plain).then_some(packed)
+    let checked = || Some(encode(plain)).filter(|packed| packed.len() < plain.len() && holds(packed, plain));
+    catch_unwind(checked).ok()?
+}
+
+/// Compares piece by piece, since a tree may be too large for a second copy.
+fn holds(packed: &[u8], plain: &[u8]) -> bool {
+    let Ok(mut decoder) = StreamingDecoder::new(packed) else { return false };
+    let mut buffer = [0; 8 << 10];
+    let is_same = plain.chunks(buffer.len()).all(|piece| {
+        let found = &mut buffer[..piece.len()];
+        decoder.read_exact(found).is_ok() && found == piece
+    });
+    is_same && decoder.read(&mut buffer).is_ok_and(|length| length == 0)
 }
 
 fn encode(plain: &[u8]) -> Vec<u8> {
@@ -112,6 +123,7 @@ mod tests {
     fn more_than_the_limit_is_refused() {
         let packed = compress(&vec![0; 1 << 20]).unwrap();
         assert!(decompress(&packed, 1 << 20).is_some());
+        assert!(!holds(&packed, &[0; 100]) && !holds(&packed, &vec![1; 1 << 20]));
         assert!(decompress(&packed, (1 << 20) - 1).is_none());
         assert!(decompress(&packed[..packed.len() / 2], 1 << 20).is_none());
     }

@@ -83,6 +83,15 @@ impl Node {
         special.sum::<u32>() | self.mode & 0o777
     }
 
+    /// About how much memory its texts take.
+    pub(crate) fn text_bytes(&self) -> usize {
+        let attribute =
+            |one: &Attribute| size_of::<Attribute>() + one.name.len() + one.name().len() + one.value().len();
+        self.linktarget.len()
+            + self.link_target().len()
+            + self.extended_attributes.iter().map(attribute).sum::<usize>()
+    }
+
     pub(crate) fn blobs(&self) -> &[Id] {
         self.content.as_deref().unwrap_or_default()
     }

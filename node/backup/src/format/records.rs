@@ -5,6 +5,10 @@ use serde::{Deserialize, Serialize};
 use super::text::or_empty;
 use super::{Id, PackRecord, Time};
 
+/// How many tags or paths a snapshot has at most, and how long each is.
+pub(crate) const TEXTS: usize = 32;
+pub(crate) const TEXT_BYTES: usize = 512;
+
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Config {
     pub(crate) version: u32,
@@ -44,6 +48,17 @@ pub(crate) struct SnapshotRecord {
     /// restic writes it since version 0.17.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) summary: Option<Summary>,
+}
+
+impl SnapshotRecord {
+    /// Cuts its texts to what a real one has, so that a list of forged ones cannot fill the memory.
+    pub(crate) fn limited(mut self) -> Self {
+        let limit = |text: &String| text[..text.floor_char_boundary(TEXT_BYTES)].to_owned();
+        self.paths = self.paths.iter().take(TEXTS).map(limit).collect();
+        self.tags = self.tags.iter().take(TEXTS).map(limit).collect();
+        (self.hostname, self.program_version) = (limit(&self.hostname), limit(&self.program_version));
+        self
+    }
 }
 
 #[derive(Default, Serialize, Deserialize)]

@@ -75,7 +75,7 @@ impl Snapshots {
     pub(crate) fn load(files: Files<'_>) -> Result<Self> {
         let read = |id| match files.read_json(Folder::Snapshots, id) {
             Err(error) if !error.is_damage() => Err(error),
-            record => Ok((id, record)),
+            record => Ok((id, record.map(SnapshotRecord::limited))),
         };
         let mut all = Self::default();
         for (id, record) in map(files.ids(Folder::Snapshots)?, read)? {

@@ -47,6 +47,7 @@ impl<'a> Filler<'a> {
 
     pub(super) fn add(&mut self, mut output: Output) -> Result<()> {
         let content = output.node.content.take().unwrap_or_default();
+        self.batch_bytes += output.node.text_bytes();
         let (output, mut offset) = (Arc::new(output), 0);
         for id in content {
             let entry = self.index.copies(Kind::Data, id).first();

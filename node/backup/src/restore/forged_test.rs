@@ -115,3 +115,14 @@ fn wrong_lengths_and_references_are_damage() {
     let extremes = json!([{"name": "a", "type": "file", "uid": u32::MAX, "links": u64::MAX, "mtime": "9999-12-31T23:59:59Z"}]);
     assert_eq!(forgery.restore(&extremes), Ok(()));
 }
+
+#[test]
+fn the_texts_of_a_snapshot_are_limited() {
+    let repository = Forgery::new().repository;
+    let (hostname, tags) = ("€".repeat(10_000), vec![""; 10_000]);
+    let record =
+        json!({"time": "2025-01-01T00:00:00Z", "tree": Id::of(b""), "hostname": hostname, "tags": tags});
+    repository.files(&Progress::default()).write_json(Folder::Snapshots, &record).unwrap();
+    let snapshot = repository.snapshots().unwrap().remove(0);
+    assert_eq!((snapshot.hostname.len(), snapshot.tags.len()), (510, 32));
+}
