@@ -265,7 +265,7 @@ pub(super) fn names(directory: &OwnedFd) -> io::Result<Vec<CString>> {
 fn attributes(file: &OwnedFd) -> io::Result<Vec<(String, Vec<u8>)>> {
     let mut found = Vec::new();
     // Most files have none.
-    if matches!(flistxattr(file, &mut [0_u8; 0]), Ok(0) | Err(Errno::OPNOTSUPP)) {
+    if matches!(rustix::fs::flistxattr_query(file), Ok(0) | Err(Errno::OPNOTSUPP)) {
         return Ok(found);
     }
     let mut names = vec![0; XATTR_MAX_BYTES];
@@ -304,5 +304,18 @@ impl Read for Exactly {
         };
         self.left -= count as u64;
         Ok(count)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_attributes_of_a_file_are_found() {
+        let file = OwnedFd::from(tempfile::tempfile().unwrap());
+        assert_eq!(attributes(&file).unwrap(), []);
+        rustix::fs::fsetxattr(&file, "user.note", b"kept", rustix::fs::XattrFlags::empty()).unwrap();
+        assert_eq!(attributes(&file).unwrap(), [("SCHILY.xattr.user.note".to_owned(), b"kept".to_vec())]);
     }
 }
