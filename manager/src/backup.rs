@@ -8,8 +8,8 @@ use sha2::{Digest, Sha256};
 use skep_identity::{Authority, IdentityError, NodeIdentity, key_digest};
 use skep_log::{Keys, RealDisk};
 use skep_model::{
-    Cluster, ClusterId, ManagerStatus, Meta, Node, NodeDescription, NodeId, NodeRole, NodeSpec, NodeState,
-    NodeStatus, Object,
+    BackupTarget, Cluster, ClusterId, ManagerStatus, Meta, Node, NodeDescription, NodeId, NodeRole, NodeSpec,
+    NodeState, NodeStatus, Object,
 };
 use skep_raft::{OpenError, Options, begin_with};
 use skep_runtime::Env;
@@ -146,6 +146,10 @@ fn changed(view: &View, cluster: Cluster, own: Node) -> Vec<Object> {
         Object::Cluster(_) => None,
         Object::Node(node) if node.manager.is_some() => Some(lost(Node::clone(&node).into_worker())),
         Object::Node(node) => Some(lost(Node::clone(&node))),
+        // The original swarm may still be running, and this one would replace and prune its backups.
+        Object::BackupTarget(target) => {
+            Some(BackupTarget { paused: true, ..BackupTarget::clone(&target) }.into())
+        }
         other => Some(other),
     });
     objects.chain([cluster.into(), own.into()]).collect()

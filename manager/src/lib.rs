@@ -28,6 +28,7 @@
 
 mod authorize;
 mod backup;
+pub mod backups;
 pub mod ca;
 mod call_stream;
 mod compaction;
@@ -66,8 +67,8 @@ pub use backup::{BackupError, RestoredSwarm, RestoringNode, restore};
 pub use contacts::{ContactError, Contacts, NoLeader};
 pub use controlapi::{
     ContentKind, ContentRotated, ContentsDeployed, ControlApi, ControlError, GivenRoot, RevisionRequest,
-    Rotation, ServiceRequest, StackDeployed, StackRequest, StackRolledBack, Updates, find_revision,
-    is_leaving,
+    Rotation, ServiceRequest, StackDeployed, StackRequest, StackRolledBack, Updates, check_backup_target,
+    find_backup_target, find_revision, find_volume, is_leaving,
 };
 pub use core::{BootstrapError, Core};
 pub use dispatcher::{Arrival, DispatchError, Dispatcher, Needed, attachments, needed};
@@ -78,8 +79,8 @@ pub use quorum::Quorum;
 pub use recover::{RecoverError, Survivor, recover};
 pub use skep_log::{Key as LogKey, Keys as LogKeys};
 pub use skep_plan::{
-    Delays, Refusal, StackState, Staleness, Verdict, current_revision, current_run, explain, recorded_spec,
-    stack_state, unplaceable,
+    Delays, Refusal, StackState, Staleness, Verdict, current_revision, current_run, explain, groups,
+    recorded_spec, stack_state, unplaceable,
 };
 pub use skep_raft::{Metrics as RaftMetrics, ReadError, RekeyError};
 pub use skep_wire::Certified;

@@ -9,9 +9,10 @@ use skep_identity::{IdentityError, LiveIdentity};
 use skep_log::Keys as LogKeys;
 use skep_model::{ClusterId, Transaction, limits};
 use skep_raft::{Metrics, OpenError, Options};
-use skep_runtime::{Env, Shutdown, Task};
+use skep_runtime::{Env, Latest, Shutdown, Task};
 use thiserror::Error;
 
+use crate::backups::{AccessServer, Vault, keep_saving};
 use crate::ca::{Ca, CaServer};
 use crate::controlapi::ControlApi;
 use crate::core::{BootstrapError, Core};
@@ -90,6 +91,8 @@ pub struct Manager {
     shutdown: Shutdown,
     serving: Task<()>,
     routing: Option<Task<()>>,
+    vault: Latest<Option<Arc<dyn Vault>>>,
+    saving: Option<Task<()>>,
 }
 
 impl Manager {
@@ -115,7 +118,14 @@ impl Manager {
         let core = Core::open(env.clone(), options, transport(), transport()).await?;
 
         let authorizer = core.authorizer(cluster);
+        let vault = Latest::new(None);
         let services = Services {
+            access: AccessServer {
+                leader: core.slot().clone(),
+                authorizer: authorizer.clone(),
+                store: Arc::clone(core.store()),
+                vault: vault.clone(),
+            },
             dispatcher: DispatcherServer::new(core.slot().clone(), authorizer.clone(), core.quorum()),
             raft: RaftServer::new(core.raft().clone(), core.writer().clone(), authorizer.clone()),
             raft_runtime,
@@ -132,7 +142,7 @@ impl Manager {
             }
         };
         let serving = env.spawn("members", serving);
-        Ok(Self { env, core, shutdown, serving, routing: None })
+        Ok(Self { env, core, shutdown, serving, routing: None, vault, saving: None })
     }
 
     /// Gets the certificates of routes and judges canaries, whenever this manager leads.
@@ -153,6 +163,24 @@ impl Manager {
             }
         };
         self.routing = Some(self.env.spawn("routes", routing));
+    }
+
+    /// Gives nodes access to their backups and saves the swarm's state, whenever this manager leads.
+    pub fn look_after_backups(&mut self, vault: Arc<dyn Vault>) {
+        self.vault.set(Some(Arc::clone(&vault)));
+        let (env, writer, slot) = (self.env.clone(), self.core.writer().clone(), self.core.slot().clone());
+        let saving = async move {
+            loop {
+                slot.until_leading().await;
+                let Some(term) = slot.dispatcher().map(|dispatcher| dispatcher.proxies()) else { continue };
+                tokio::select! {
+                    biased;
+                    () = slot.until_without(&term) => {}
+                    () = keep_saving(&env, &writer, &*vault) => {}
+                }
+            }
+        };
+        self.saving = Some(self.env.spawn("backups", saving));
     }
 
     /// Makes this manager the first member of a new swarm, reachable at `address`, and writes these first
@@ -213,7 +241,7 @@ impl Manager {
     /// Stops everything. Acknowledged writes are on disk.
     pub async fn stop(self) {
         self.shutdown.cancel();
-        drop(self.routing);
+        drop((self.routing, self.saving));
         self.core.stop().await;
         // The task should end by itself now. If it does not, it is aborted when its handle is dropped.
         if self.env.timeout(STOP_TIMEOUT, self.serving.join()).await.is_err() {

@@ -12,6 +12,7 @@ use skep_wire::v1::image_directory_server::ImageDirectoryServer as ImageDirector
 use skep_wire::v1::proxies_server::ProxiesServer as ProxiesService;
 use skep_wire::v1::raft_server::{Raft, RaftServer as RaftService};
 use skep_wire::v1::relay_server::RelayServer as RelayService;
+use skep_wire::v1::volume_access_server::VolumeAccessServer as AccessService;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
@@ -24,6 +25,7 @@ use tonic::service::{Interceptor, Routes};
 use tonic::transport::Server;
 
 use crate::authorize::Authorizer;
+use crate::backups::AccessServer;
 use crate::ca::CaServer;
 use crate::connection::Connection;
 use crate::dispatcher::DispatcherServer;
@@ -57,6 +59,7 @@ pub(crate) struct Services {
     pub(crate) relay: RelayServer,
     pub(crate) images: ImageDirectoryServer,
     pub(crate) proxies: ProxiesServer,
+    pub(crate) access: AccessServer,
 }
 
 /// Where connections go after their handshake.
@@ -93,11 +96,13 @@ pub(crate) async fn serve(
     let images = InterceptedService::new(images, members.clone());
     let proxies = ProxiesService::new(services.proxies).max_decoding_message_size(MESSAGE_BYTES_MAX);
     let proxies = InterceptedService::new(proxies, members.clone());
+    let access = InterceptedService::new(AccessService::new(services.access), members.clone());
     let routes = routes(services.dispatcher, services.raft, members)
         .add_service(CaService::new(services.ca).max_decoding_message_size(JOINER_BYTES_MAX))
         .add_service(relay)
         .add_service(images)
-        .add_service(proxies);
+        .add_service(proxies)
+        .add_service(access);
     let raft = {
         let _there = services.raft_runtime.enter();
         let moved = ReceiverStream::new(raft_connections).map(TlsConnection::served_here);

@@ -223,6 +223,7 @@ async fn change_role(node: &Node, membership: &Membership) -> Result<(), FollowE
         node.change_member(|member| {
             member.manager = Some(manager);
             member.follow_lock(&node.setup.keys);
+            member.look_after_backups(&node.setup);
         });
         tracing::info!("this node is a manager now");
     }
@@ -237,6 +238,7 @@ async fn stop_manager(node: &Node, membership: &Membership) {
     let manager = node.change_member(|member| {
         let manager = member.manager.take();
         member.follow_lock(&node.setup.keys);
+        member.look_after_backups(&node.setup);
         manager
     });
     if let Some(manager) = manager.flatten() {

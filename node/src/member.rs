@@ -2,9 +2,10 @@
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
-use skep_engine::{Engine, EngineError, EngineOptions};
+use skep_data::{DataWorker, Links, SwarmVault};
+use skep_engine::{Engine, EngineError, EngineOptions, SwarmImages};
 use skep_identity::{IdentityError, LiveIdentity};
 use skep_manager::{Contacts, Manager, ManagerError, ManagerOptions, raft_directory};
 use skep_model::{ClusterId, NodeId, SwarmView, deadlines};
@@ -63,6 +64,8 @@ pub(crate) struct Member {
     locking: Option<Task<()>>,
     /// Tells managers which images this node has, and sends them to other nodes.
     sharing: Option<Task<()>>,
+    /// Gets images from other nodes, while this node shares its own.
+    pub(crate) swarm_images: Option<Weak<dyn SwarmImages>>,
     /// Keeps the node's proxy up to date.
     pub(crate) routing: Option<Task<()>>,
     /// None after managers have removed this node.
@@ -125,7 +128,16 @@ impl Member {
         let managers = Latest::new(reached(&membership));
         let swarm = Latest::new(None);
         let data_path = data_path(&membership);
+        let links = Links {
+            env: env.clone(),
+            cluster: ids.0,
+            identity: identity.clone(),
+            managers: managers.clone(),
+        };
+        let hostname = skep_engine::read_host_facts().hostname;
+        let volumes = DataWorker::new(links, engine.volume_data(), hostname);
         let worker = Worker::start(WorkerOptions {
+            volumes: Arc::clone(&volumes) as _,
             env: env.clone(),
             engine: Arc::clone(&engine),
             database: setup.database.clone(),
@@ -151,13 +163,15 @@ impl Member {
             restarting,
             locking,
             sharing,
+            swarm_images: None,
             routing: None,
             worker: Some(worker),
             removed: false,
             env,
         };
         member.follow_lock(&setup.keys);
-        member.sharing = member.share_images(setup);
+        member.sharing = member.share_images(setup, &volumes);
+        member.look_after_backups(setup);
         member.routing = Some(member.follow_routes(setup.proxy.clone()));
         let keeping = member.attachments().keep(member.env.clone());
         member.attaching = Some(member.env.spawn("attachments", keeping));
@@ -188,6 +202,18 @@ impl Member {
         let follow =
             |locking| self.env.spawn("locking", keys::follow(keys.clone(), locking, self.env.clone()));
         self.locking = locking.map(follow);
+    }
+
+    /// Gives the manager, if there is one, what it needs for backups.
+    pub(crate) fn look_after_backups(&mut self, setup: &MemberSetup) {
+        let Some(manager) = &mut self.manager else { return };
+        manager.look_after_backups(Arc::new(SwarmVault {
+            env: self.env.clone(),
+            hostname: skep_engine::read_host_facts().hostname,
+            images: setup.engine.transfers.images().clone(),
+            others: self.swarm_images.clone(),
+            scratch: setup.engine.data_root.join("images/saving"),
+        }));
     }
 
     /// Whether its manager has lost data that it had acknowledged.

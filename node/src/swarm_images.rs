@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use skep_data::DataWorker;
 use skep_engine::SwarmImages;
 use skep_exchange::{Exchange, ExchangeError, ExchangeOptions, FetchProgress, PORT};
 use skep_identity::LiveIdentity;
@@ -120,8 +121,12 @@ impl MemberImages {
 }
 
 impl Member {
-    /// Starts to exchange images with other nodes.
-    pub(crate) fn share_images(&self, setup: &MemberSetup) -> Option<Task<()>> {
+    /// Starts to exchange images with other nodes, and to receive their volumes on the same port.
+    pub(crate) fn share_images(
+        &mut self,
+        setup: &MemberSetup,
+        volumes: &Arc<DataWorker>,
+    ) -> Option<Task<()>> {
         let (env, transfers) = (self.env.clone(), &setup.engine.transfers);
         let images = transfers.images().clone();
         let exchange = Exchange::start(ExchangeOptions {
@@ -133,6 +138,7 @@ impl Member {
             dir: setup.engine.data_root.join("images/arriving"),
             downloads: Arc::clone(transfers.downloads()),
             uploads: Arc::clone(transfers.uploads()),
+            others: volumes.routes(),
         });
         let exchange = exchange.inspect_err(|error| {
             tracing::error!(%error, "this node has no port to exchange images with other nodes");
@@ -149,6 +155,7 @@ impl Member {
             failure: Mutex::default(),
         };
         let own = Arc::new(own);
+        self.swarm_images = Some(Arc::downgrade(&own) as _);
         self.engine.images.set_swarm_images(Some(Arc::clone(&own) as _));
         Some(self.env.spawn("images", own.keep(self.swarm.clone())))
     }

@@ -13,6 +13,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "relay",
         "images",
         "proxy",
+        "volume",
+        "volume_calls",
     ]
     .map(|name| format!("proto/skep/v1/{name}.proto"));
     let descriptors = protox::compile(&files, ["proto"])?;
@@ -44,6 +46,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "volume",
         "stack_record",
         "certificate",
+        "volume_group",
+        "backup_target",
     ] {
         builder = builder.boxed(format!(".skep.v1.Object.object.{kind}"));
     }

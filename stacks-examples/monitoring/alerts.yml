@@ -57,6 +57,26 @@ groups:
         annotations:
           summary: "The last run of {{ $labels.service }} failed or did not start. Run `skep job history {{ $labels.service }}`."
 
+      - alert: SkepBackupOverdue
+        expr: time() - max by (volume, slot) (skep_volume_backup_due_timestamp_seconds) > 3 * 3600
+        labels: {severity: critical}
+        annotations:
+          summary: "The backup of volume {{ $labels.volume }} is three hours overdue. Run `skep doctor`."
+
+      - alert: SkepSwarmBackupOld
+        expr: time() - max by (target) (skep_swarm_backup_timestamp_seconds) > 27 * 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The swarm's state was not saved to {{ $labels.target }} for over a day. Run `skep doctor`."
+
+      - alert: SkepVolumeUnprotected
+        expr: max by (volume, slot) (skep_volume_problems) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backups or copies of volume {{ $labels.volume }} fail or are late. Run `skep doctor`."
+
       - alert: SkepCertificateNotRenewed
         expr: max by (route) (skep_route_certificate_failures + skep_route_dns_wrong) > 0
         for: 30m

@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use skep_agent::{Agent, AgentOptions, StorageError};
+use skep_agent::{Agent, AgentOptions, StorageError, VolumeWorker};
 use skep_durable::Database;
 use skep_engine::{Engine, EngineExecutor};
 use skep_identity::LiveIdentity;
@@ -21,6 +21,8 @@ pub struct WorkerOptions {
     pub env: Env,
     /// The node's container engine.
     pub engine: Arc<Engine>,
+    /// Copies and saves its volumes.
+    pub volumes: Arc<dyn VolumeWorker>,
     /// The node's database.
     pub database: Database,
     /// The node's certificate, including later renewals.
@@ -56,11 +58,12 @@ impl Worker {
     /// # Errors
     /// If the node's stored records cannot be opened.
     pub fn start(options: WorkerOptions) -> Result<Self, WorkerError> {
-        let WorkerOptions { env, engine, database, identity, managers, swarm, data_path } = options;
+        let WorkerOptions { env, engine, volumes, database, identity, managers, swarm, data_path } = options;
         let storage = DurableStorage::open(env.clone(), &database)?;
         let agent = Agent::new(AgentOptions {
             env: env.clone(),
             executor: Arc::new(EngineExecutor::new(engine, data_path)),
+            volumes: Some(volumes),
             storage: Arc::new(storage.clone()),
             managers: Arc::new(KnownManagers::new(identity, managers)),
             swarm,

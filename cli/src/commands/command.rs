@@ -3,8 +3,8 @@
 use clap::Subcommand;
 
 use super::{
-    builder, container, content, daemon, dashboard, doctor, down, image, inspect, job, local, network, node,
-    route, service, shortcuts, stack, swarm, system, up, volume, why,
+    backup, builder, container, content, daemon, dashboard, doctor, down, image, inspect, job, local,
+    network, node, route, service, shortcuts, stack, swarm, system, up, volume, why,
 };
 use crate::client::Client;
 use crate::failure::Failure;
@@ -24,6 +24,9 @@ pub(crate) enum Command {
     /// Manage services.
     #[command(subcommand)]
     Service(service::Command),
+    /// Back up volumes and the swarm, and list and verify backups.
+    #[command(subcommand)]
+    Backup(backup::Command),
     /// Run jobs, and see their schedules and results.
     #[command(subcommand)]
     Job(job::Command),
@@ -99,6 +102,7 @@ impl Command {
             }
             Self::Stack(command) => command.run(client).await,
             Self::Service(command) => Box::pin(command.run(client)).await,
+            Self::Backup(command) => command.run(client).await,
             Self::Job(command) => command.run(client).await,
             Self::Route(command) => command.run(client).await,
             Self::Swarm(command) => command.run(client).await,

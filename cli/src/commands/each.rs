@@ -9,7 +9,7 @@ pub(crate) async fn each<T>(
 ) -> Result<(), Failure> {
     let mut last = Ok(());
     for name in names {
-        let done = work(name).await;
+        let done = Box::pin(work(name)).await;
         if let Err(earlier) = std::mem::replace(&mut last, Ok(())) {
             last = Err(earlier);
         }

@@ -1,5 +1,6 @@
 //! All commands of the command line, one file for each: `<noun>/<verb>.rs`.
 
+mod backup;
 mod builder;
 mod command;
 mod completion;

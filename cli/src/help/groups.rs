@@ -8,7 +8,7 @@ const GROUPS: &[(&str, &[&str])] = &[
         &["up", "down", "stack", "service", "job", "route", "secret", "config", "start", "stop", "restart"],
     ),
     ("Monitor and troubleshoot", &["why", "doctor", "dashboard", "top", "logs", "exec", "events", "inspect"]),
-    ("Manage the swarm", &["swarm", "node", "network", "volume", "context"]),
+    ("Manage the swarm", &["swarm", "node", "network", "volume", "backup", "context"]),
     (
         "Images",
         &[

@@ -15,12 +15,14 @@ mod run;
 mod stability;
 mod task_output;
 mod tasks;
+pub(crate) mod volume;
 mod wait;
 
 #[cfg(test)]
 mod assess_test;
 
 pub(crate) use display::ProgressDisplay;
+pub(crate) use retry::get as get_patiently;
 pub(crate) use root::root_rotated;
 pub(crate) use run::run_ended;
 pub(crate) use wait::{Goal, converge, gone};

@@ -13,7 +13,7 @@ const PERIOD: Duration = Duration::from_millis(200);
 
 /// Sends a GET for a command that waits. Retries, so that a leader election or an upgrade of the daemon does
 /// not end the wait.
-pub(super) async fn get<T: DeserializeOwned>(client: &Client, path: &str) -> Result<T, Failure> {
+pub(crate) async fn get<T: DeserializeOwned>(client: &Client, path: &str) -> Result<T, Failure> {
     let deadline = Instant::now() + deadlines::CLIENT_PATIENCE;
     loop {
         match client.get(path).await {

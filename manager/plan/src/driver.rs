@@ -29,6 +29,7 @@ use crate::shared_network::SharedNetworks;
 use crate::steps::Steps;
 use crate::update::Updater;
 use crate::volumes::VolumeRecords;
+use crate::volumes::groups::VolumeGroups;
 
 /// Delay before the first retry after a failed write. Conflicts are retried at once.
 const RETRY_FIRST: Duration = Duration::from_millis(50);
@@ -40,6 +41,7 @@ const RETRY_LONGEST: Duration = Duration::from_secs(5);
 pub fn planners(leading_since: Timestamp) -> Vec<Box<dyn Reconciler>> {
     vec![
         Box::new(RemovedServices),
+        Box::new(VolumeGroups),
         Box::new(Rebalance),
         Box::new(Enforcer),
         Box::new(Readdress),

@@ -26,7 +26,7 @@
 //! rebalance/       spreads services evenly again
 //! allocator/       subnets, addresses, ports
 //! scheduler/       which node gets a task, or why none does
-//! volumes/         where each slot has its data, and who still writes to it
+//! volumes/         where each slot has its data, and who still writes to it; backups, copies and moves
 //! take_back.rs     tasks that a returning node keeps
 //! obstacles.rs     what keeps a spec from running
 //! removed_services.rs, orphans.rs   tasks of removed services, and of lost nodes
@@ -95,4 +95,4 @@ pub use shared_network::SharedNetworks;
 pub use steps::Steps;
 pub use take_back::taken_back;
 pub use update::{Staleness, Updater, fallback, judge_canary};
-pub use volumes::VolumeRecords;
+pub use volumes::{VolumeRecords, groups};

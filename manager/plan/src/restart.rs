@@ -14,6 +14,7 @@ use crate::reconciler::{Plan, Reconciler, services_to_check};
 use crate::runs::runs_only_once;
 use crate::slots::{emptied_because, may_run};
 use crate::update::holds_spec;
+use crate::volumes::groups::stays_for_move;
 use crate::volumes::stopping_writer;
 
 /// Creates replacements (with desired state `Ready`) for tasks that ended or lost their node. Lets them start
@@ -39,6 +40,7 @@ impl Reconciler for Restart {
         let mut plan = Plan::default();
         for node in view.emptied_nodes() {
             let left = view.node_wanted(node).filter(|task| !task.status.state.is_ended());
+            let left = left.filter(|task| !stays_for_move(view, task, node));
             for task in left.take(plan.room()) {
                 // Tasks of global services cannot move. Their orchestrator shuts them down.
                 let moves = |service: &&Arc<Service>| {

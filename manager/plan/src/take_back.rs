@@ -9,6 +9,7 @@ use skep_store::View;
 use crate::new_task::{dismiss, goal};
 use crate::slots::emptied_because;
 use crate::update::{Staleness, holds_spec};
+use crate::volumes::groups::Holds;
 
 /// The changes that make these tasks wanted again and remove their successors. They must be written together with the
 /// node's return, before it hears that the tasks were to stop.
@@ -17,8 +18,12 @@ pub fn taken_back(view: &View, node: &Node, now: Timestamp) -> Vec<Change> {
         return Vec::new();
     }
     let why = emptied_because(view, node.id);
+    let holds = Holds::of(view, now);
     let ran_on = |task: &&Arc<Task>| {
-        let runs = matches!(task.status.state, TaskState::Starting | TaskState::Running);
+        let is_over = node.status.lease_expired && view.task_spec(task).is_some_and(|spec| spec.is_leased());
+        let runs = matches!(task.status.state, TaskState::Starting | TaskState::Running)
+            && !is_over
+            && holds.on(view, task, node.id).is_none();
         runs && task.desired == TaskState::Shutdown
             && task.dismissed.as_ref().is_some_and(|it| *it.why == why)
     };

@@ -2,6 +2,7 @@
 //! transaction.
 
 mod api;
+mod backup_target;
 mod cluster;
 #[cfg(test)]
 mod cluster_test;
@@ -31,8 +32,10 @@ mod stack_contents;
 mod stack_rollback;
 #[cfg(test)]
 mod stack_rollback_test;
+mod volume;
 
 pub use api::ControlApi;
+pub use backup_target::{check_backup_target, find_backup_target};
 pub use cluster::Rotation;
 pub use content::ContentRotated;
 pub use content_kind::ContentKind;
@@ -44,3 +47,4 @@ pub use service::ServiceRequest;
 pub use stack::{StackDeployed, StackRemoved, StackRequest};
 pub use stack_contents::ContentsDeployed;
 pub use stack_rollback::{RevisionRequest, StackRolledBack, find_revision};
+pub use volume::find_volume;

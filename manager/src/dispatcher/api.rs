@@ -269,6 +269,7 @@ impl Dispatcher {
                 }
                 next.status.clock_ahead_ms = clock_ahead_ms;
                 next.status.given_up &= arrival.leaving;
+                next.status.lease_expired = false;
                 // A node that said that it stops was told to stop its tasks.
                 let was_cut_off = known.status.message == liveness::SILENT && !arrival.leaving;
                 let mut changes =

@@ -240,7 +240,10 @@ impl SentState {
     }
 
     fn swarm_delta(&mut self, view: &View) -> Option<SwarmView> {
-        let changed_at = view.changed_at(Kind::Node).max(view.changed_at(Kind::Cluster));
+        let changed_at = view
+            .changed_at(Kind::Node)
+            .max(view.changed_at(Kind::Cluster))
+            .max(view.changed_at(Kind::VolumeGroup));
         if self.swarm.as_ref().is_some_and(|swarm| swarm.has_routes == view.has_routes())
             && changed_at <= self.looked
         {
@@ -324,6 +327,7 @@ fn swarm_view(view: &View, node: NodeId) -> Option<SwarmView> {
         issuer: asked.then(|| cluster.issuing_root().issuer.clone()),
         certificate: node.certificate.clone(),
         has_routes: view.has_routes(),
+        volumes: Some(skep_plan::groups::duties(view, node.id)),
     })
 }
 

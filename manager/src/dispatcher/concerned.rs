@@ -86,6 +86,7 @@ impl Concerned {
                 // Every node is told the addresses of all managers.
                 Object::Node(node) if node.manager.is_some() => self.tell_everybody(),
                 Object::Node(node) => self.tell(node.id),
+                Object::VolumeGroup(group) => group.nodes().for_each(|node| self.tell(node)),
                 Object::Cluster(_) => self.tell_everybody(),
                 _ => {}
             }

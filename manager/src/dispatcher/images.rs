@@ -16,7 +16,7 @@ impl Dispatcher {
         self.with_images(|images, now| images.find(image, now))
     }
 
-    fn with_images<T>(&self, read: impl FnOnce(&ImageCatalogue, Now<'_>) -> T) -> T {
+    pub(super) fn with_images<T>(&self, read: impl FnOnce(&ImageCatalogue, Now<'_>) -> T) -> T {
         let (view, connected) = (self.writer.view(), self.sessions.nodes());
         let (used, time) = (self.named_images(), self.env.uptime());
         read(&self.images, Now { view: &view, connected: &connected, used: &used, time })

@@ -47,6 +47,7 @@ mod pace_test;
 mod server;
 mod session;
 mod status;
+mod volume_orders;
 
 pub use api::Dispatcher;
 pub use arrival::Arrival;
@@ -54,5 +55,6 @@ pub(crate) use clock::ahead_ms;
 pub(crate) use endpoints::is_reached;
 pub use error::DispatchError;
 pub(crate) use host_notes::storable;
+pub(crate) use needed::images as needed_images;
 pub use needed::{Needed, needed};
 pub(crate) use server::DispatcherServer;

@@ -24,7 +24,7 @@ pub struct Needed {
 }
 
 /// The images of all specs that may run again.
-pub(super) fn images(view: &View) -> Vec<String> {
+pub(crate) fn images(view: &View) -> Vec<String> {
     let images = view.references().filter(Reference::is_needed).map(|it| &it.spec.task.container.image);
     images.collect::<BTreeSet<_>>().into_iter().cloned().collect()
 }

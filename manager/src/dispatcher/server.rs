@@ -172,6 +172,17 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
         Ok(Response::new(v1::KeepAttachmentsResponse { unknown }))
     }
 
+    async fn report_order(
+        &self,
+        request: Request<v1::OrderReportRequest>,
+    ) -> Result<Response<v1::OrderReportResponse>, Status> {
+        let peer = self.authorizer.member(&request)?;
+        let v1::OrderReportRequest { group, order, report } = request.into_inner();
+        let (group, report) = (Wire::from_wire(group)?, Wire::from_wire(report.unwrap_or_default())?);
+        self.dispatcher()?.order_reported(peer.node, group, order, report).await?;
+        Ok(Response::new(v1::OrderReportResponse {}))
+    }
+
     async fn named_images(
         &self,
         request: Request<v1::NamedImagesRequest>,

@@ -17,6 +17,7 @@ pub(crate) fn judge(evidence: &Evidence<'_>, took: Duration) -> Diagnosis {
     findings.extend(paths::judge(evidence));
     findings.extend(overlaps(evidence.view, evidence.now));
     findings.extend(releases::findings(evidence.view));
+    findings.extend(super::volumes::findings(evidence.view, evidence.now));
     findings.extend(crate::routes::findings(evidence.view, &evidence.proxies, evidence.now));
     let pairs = evidence.answers.values().map(|answer| answer.report.paths.len()).sum::<usize>();
     diagnosis(&Check::ALL, (evidence.answers.len(), pairs), took, findings)

@@ -27,6 +27,7 @@ mod nodes;
 mod paths;
 mod reach;
 mod releases;
+mod volumes;
 
 #[cfg(test)]
 mod judge_test;

@@ -83,6 +83,11 @@ impl ImageCatalogue {
         duties
     }
 
+    /// The address of a node's port for other nodes; none until it has reported.
+    pub(crate) fn address(&self, node: NodeId, now: Now<'_>) -> Option<String> {
+        Some(holder(now, node, self.lock().get(&node)?)?.address)
+    }
+
     /// The nodes with an image, which is given by its id or canonical name. If images on several nodes have the
     /// name, those on managers come first, and among them the newest.
     pub(crate) fn find(&self, wanted: &str, now: Now<'_>) -> FoundImage {

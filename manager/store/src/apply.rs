@@ -105,6 +105,8 @@ fn user_version(index: u64, before: Option<&Object>, after: &Object) -> u64 {
             | Object::ServiceRevision(_)
             | Object::StackRecord(_)
             | Object::Certificate(_)
+            | Object::VolumeGroup(_)
+            | Object::BackupTarget(_)
             | Object::Volume(_),
             _,
         ) => 0,

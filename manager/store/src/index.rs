@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 
 use imbl::{OrdMap, OrdSet};
 use skep_model::{
-    AttachmentId, Kind, NetworkId, NodeId, Object, ObjectKey, STACK_LABEL, ServiceId, VolumeId,
+    AttachmentId, Kind, NetworkId, NodeId, Object, ObjectKey, STACK_LABEL, ServiceId, VolumeGroupId, VolumeId,
 };
 
 use crate::name_key::NameKey;
@@ -30,6 +30,8 @@ pub(crate) struct Indexes {
     pub(crate) node_attachments: OrdSet<(NodeId, AttachmentId)>,
     /// Records of volumes by name and node.
     pub(crate) volumes: OrdSet<(String, NodeId, VolumeId)>,
+    /// Groups of volumes by the name of each volume, and node.
+    pub(crate) grouped: OrdSet<(String, NodeId, VolumeGroupId)>,
     /// Addresses in use, with the number of objects that use them. An old and a new object may share an
     /// address for a moment.
     pub(crate) addresses: OrdMap<(NetworkId, Ipv4Addr), u32>,
@@ -88,6 +90,8 @@ impl Indexes {
             _ => None,
         });
         rekey(&mut self.volumes, old_volume, new_volume);
+        grouped(before).for_each(|entry| drop(self.grouped.remove(&entry)));
+        self.grouped.extend(grouped(after));
         let [old_sharer, new_sharer] = [before, after].map(|object| match object {
             Some(Object::Service(own)) if !own.spec.task.network_of.is_empty() => {
                 Some((own.spec.task.network_of.clone(), own.id))
@@ -153,6 +157,8 @@ pub(crate) fn name_of(object: &Object) -> Option<&str> {
         | Object::Attachment(_)
         | Object::StackRecord(_)
         | Object::Certificate(_)
+        | Object::VolumeGroup(_)
+        | Object::BackupTarget(_)
         | Object::Volume(_) => None,
     }
 }
@@ -180,4 +186,14 @@ pub(crate) fn addresses_of(object: &Object) -> Vec<(NetworkId, Ipv4Addr)> {
         }
         _ => Vec::new(),
     }
+}
+
+fn grouped(object: Option<&Object>) -> impl Iterator<Item = (String, NodeId, VolumeGroupId)> {
+    let group = match object {
+        Some(Object::VolumeGroup(group)) => Some(group),
+        _ => None,
+    };
+    group
+        .into_iter()
+        .flat_map(|group| group.volumes.iter().map(|volume| (volume.name.clone(), group.node, group.id)))
 }

@@ -21,6 +21,8 @@ pub(crate) fn mark(object: &Object) -> u64 {
         Object::Config(own) => whole(own.id.value(), &own.meta),
         Object::TaskRecord(own) => whole(own.id.value(), &own.meta),
         Object::Volume(own) => whole(own.id.value(), &own.meta),
+        Object::VolumeGroup(own) => whole(own.id.value(), &own.meta),
+        Object::BackupTarget(own) => whole(own.id.value(), &own.meta),
         Object::Certificate(own) => whole(own.id.value(), &own.meta),
         Object::StackRecord(own) => whole(own.stack.value() ^ u128::from(own.revision), &own.meta),
         Object::Node(node) => of_node(node),

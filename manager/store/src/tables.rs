@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 use skep_model::{
-    Attachment, AttachmentId, Certificate, CertificateId, Cluster, ClusterId, Config, ConfigId, Kind,
-    Network, NetworkId, Node, NodeId, Object, ObjectKey, Secret, SecretId, Service, ServiceId,
-    ServiceRevision, Stack, StackId, StackRecord, Task, TaskId, TaskRecord, Volume, VolumeId,
+    Attachment, AttachmentId, BackupTarget, BackupTargetId, Certificate, CertificateId, Cluster, ClusterId,
+    Config, ConfigId, Kind, Network, NetworkId, Node, NodeId, Object, ObjectKey, Secret, SecretId, Service,
+    ServiceId, ServiceRevision, Stack, StackId, StackRecord, Task, TaskId, TaskRecord, Volume, VolumeGroup,
+    VolumeGroupId, VolumeId,
 };
 
 use crate::index::Indexes;
@@ -77,6 +78,8 @@ tables! {
     volumes: Volume by VolumeId,
     stack_records: StackRecord by (StackId, u64),
     certificates: Certificate by CertificateId,
+    volume_groups: VolumeGroup by VolumeGroupId,
+    backup_targets: BackupTarget by BackupTargetId,
 }
 
 impl Tables {

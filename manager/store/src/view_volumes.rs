@@ -1,12 +1,41 @@
-//! Queries for the records of volumes in a view.
+//! Queries for volumes and backup targets in a view.
 
 use std::sync::Arc;
 
-use skep_model::{Kind, NodeId, ObjectKey, Volume, VolumeId};
+use skep_model::{BackupTarget, Kind, NodeId, ObjectKey, Volume, VolumeGroup, VolumeGroupId, VolumeId};
 
 use crate::reads::View;
 
 impl View {
+    pub fn volume_group(&self, id: VolumeGroupId) -> Option<&Arc<VolumeGroup>> {
+        self.reading_one(ObjectKey::VolumeGroup(id)).volume_groups.get(&id)
+    }
+
+    pub fn volume_groups(&self) -> impl Iterator<Item = &Arc<VolumeGroup>> {
+        self.reading(&[Kind::VolumeGroup]).volume_groups.values()
+    }
+
+    /// The group of the volume with this name on this node.
+    pub fn group_of(&self, node: NodeId, volume: &str) -> Option<&Arc<VolumeGroup>> {
+        let tables = self.reading(&[Kind::VolumeGroup]);
+        let end = |value| (volume.to_owned(), node, VolumeGroupId::new(value));
+        tables
+            .indexes
+            .grouped
+            .range(end(0)..=end(u128::MAX))
+            .find_map(|entry| tables.volume_groups.get(&entry.2))
+    }
+
+    pub fn backup_targets(&self) -> impl Iterator<Item = &Arc<BackupTarget>> {
+        self.reading(&[Kind::BackupTarget]).backup_targets.values()
+    }
+
+    /// The target with this name. An empty name means the one that was added first.
+    pub fn backup_target(&self, name: &str) -> Option<&Arc<BackupTarget>> {
+        let named = self.backup_targets().filter(|target| name.is_empty() || target.name == name);
+        named.min_by_key(|target| target.meta.created_at)
+    }
+
     /// The record of a volume in one slot of the service with this name.
     pub fn slot_volume(&self, service: &str, slot: u32, name: &str) -> Option<&Arc<Volume>> {
         let id = Volume::id_of(service, slot, name);

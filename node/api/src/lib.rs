@@ -29,6 +29,7 @@ mod networks;
 mod overview;
 mod params;
 mod plan;
+mod protection;
 mod refusal;
 mod registries;
 mod reports;

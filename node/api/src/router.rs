@@ -12,10 +12,10 @@ use crate::incoming::Incoming;
 use crate::refusal::Refusal;
 use crate::resources::content::ContentJson;
 use crate::resources::{
-    build, container, container_calls, container_change, container_files, container_stats, content, daemon,
-    disk_usage, doctor, exec, image, image_archive, image_transfer, job, network, node, pause, route,
-    service, service_change, service_rebalance, stack, stack_history, swarm, swarm_volumes, system, task,
-    unsupported, usage, volume, why,
+    backup, backup_target, build, container, container_calls, container_change, container_files,
+    container_stats, content, daemon, disk_usage, doctor, exec, image, image_archive, image_transfer, job,
+    network, node, pause, route, service, service_change, service_rebalance, stack, stack_history, swarm,
+    swarm_volumes, system, task, unsupported, usage, volume, volume_work, why,
 };
 use crate::version::negotiate;
 use crate::{events, logs, overview};
@@ -27,6 +27,7 @@ pub(crate) fn router(api: Api) -> Router {
         .merge(report_calls())
         .merge(swarm_calls())
         .merge(release_calls())
+        .merge(data_calls())
         .nest("/secrets", content_calls::<SecretId>())
         .nest("/configs", content_calls::<ConfigId>())
         .merge(missing_objects())
@@ -171,6 +172,25 @@ fn release_calls() -> Router<Api> {
         .route("/routes/resume", post(route::pause::<false>))
         .route("/routes/renew", post(route::renew))
         .route("/services/{id}/promote", post(route::promote))
+}
+
+/// Calls about backups and about moving volumes, which Docker does not have.
+fn data_calls() -> Router<Api> {
+    Router::new()
+        .route("/swarm/volumes/{name}/move", post(volume_work::move_to))
+        .route("/swarm/volumes/{name}/failover", post(volume_work::fail_over))
+        .route("/swarm/volumes/{name}/restore", post(volume_work::restore))
+        .route("/swarm/volumes/{name}/backup", post(volume_work::back_up))
+        .route("/swarm/volumes/{name}/cancel", post(volume_work::cancel))
+        .route("/backups", get(backup::list))
+        .route("/backups/{id}", delete(backup::remove))
+        .route("/backups/verify", post(backup::verify))
+        .route("/backups/targets", get(backup_target::list).post(backup_target::add))
+        .route("/backups/targets/{name}", delete(backup_target::remove))
+        .route("/backups/targets/{name}/key", get(backup_target::key))
+        .route("/backups/targets/{name}/backup", post(backup_target::back_up))
+        .route("/backups/targets/{name}/pause", post(backup_target::pause::<true>))
+        .route("/backups/targets/{name}/resume", post(backup_target::pause::<false>))
 }
 
 /// The calls of secrets or of configs.

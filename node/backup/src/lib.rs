@@ -27,7 +27,7 @@ mod trail;
 pub use backup::{About, Saved};
 pub use error::{Error, Result};
 pub use keys::{RepositoryKey, TargetKey};
-pub use progress::Progress;
+pub use progress::{Progress, Watched};
 pub use prune::{Pruned, Retention};
 pub use repository::{Repository, Snapshot, Verified};
 pub use storage::{
@@ -35,4 +35,4 @@ pub use storage::{
 };
 #[cfg(feature = "testing")]
 pub use storage::{Fault, MemoryStorage};
-pub use target::{Location, Target};
+pub use target::{Address, Location, Target, http_client};

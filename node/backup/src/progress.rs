@@ -1,5 +1,6 @@
 //! How far a long call is, and the way to end it early.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::time::{Duration, Instant};
@@ -16,6 +17,22 @@ pub struct Progress {
     pub total_bytes: AtomicU64,
     /// Makes the call return [`Error::Cancelled`] soon.
     pub cancelled: AtomicBool,
+}
+
+/// The watcher's hold on a call that runs on another thread. Dropping it cancels the call.
+#[derive(Debug, Default)]
+pub struct Watched(Arc<Progress>);
+
+impl Watched {
+    pub fn progress(&self) -> Arc<Progress> {
+        Arc::clone(&self.0)
+    }
+}
+
+impl Drop for Watched {
+    fn drop(&mut self) {
+        self.0.cancelled.store(true, Relaxed);
+    }
 }
 
 impl Progress {

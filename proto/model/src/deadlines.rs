@@ -102,6 +102,26 @@ const _: () = assert!(RECONNECT_LONGEST.as_millis() < MANAGERS_CONNECTED.as_mill
 // The agent writes the table while it stops.
 const _: () = assert!(LAST_TABLE_WRITTEN.as_millis() < AGENT_STOPPED.as_millis());
 
+// Leases of tasks that fail over automatically.
+
+/// How long such a task runs on after its node last reached the leader.
+pub const TASK_LEASE: Duration = Duration::from_secs(20);
+/// Time between two renewals.
+pub const TASK_LEASE_RENEWED: Duration = Duration::from_secs(2);
+/// How long a leader must have seen a node down before the tasks with a lease there count as ended.
+pub const TASK_LEASE_OVER: Duration = Duration::from_secs(24);
+
+// A leader that is cut off may still renew leases for a moment after its successor was elected.
+const _: () = assert!(TASK_LEASE.as_millis() + AGENTS_LEASE.as_millis() < TASK_LEASE_OVER.as_millis());
+// A lease outlasts a change of leader, even if the call to the old one gets no answer.
+const _: () = assert!(
+    TASK_LEASE_RENEWED.as_millis()
+        + AGENT_CALL.as_millis()
+        + LEADER_WAIT.as_millis()
+        + RECONNECT_LONGEST.as_millis()
+        < TASK_LEASE.as_millis()
+);
+
 // Calls through the leader.
 
 /// How long a node may take to join a call that the leader announced to it.

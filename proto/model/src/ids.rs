@@ -110,6 +110,10 @@ id_types! {
     ConfigId,
     /// The record of a volume in one slot of a service.
     VolumeId,
+    /// The volumes that are copied, saved and moved together.
+    VolumeGroupId,
+    /// A place for backups.
+    BackupTargetId,
     /// The certificate for one name of routes.
     CertificateId,
     /// A call to one node that lasts as long as the user watches, such as following a log.

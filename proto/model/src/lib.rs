@@ -41,6 +41,7 @@ mod traffic;
 mod tunnel_key;
 mod users;
 mod validate;
+mod volume_order;
 mod wait_condition;
 
 pub use assigned_content::{AssignedContent, ContentKey};
@@ -62,20 +63,21 @@ pub use free_name::free_name;
 pub use host_facts::HostFacts;
 pub use host_ranges::HostRanges;
 pub use ids::{
-    AttachmentId, CallId, CertificateId, ClusterId, ConfigId, ID_DIGITS, NetworkId, NodeId, SecretId,
-    ServiceId, SessionId, StackId, TaskId, VolumeId, from_base36, to_base36,
+    AttachmentId, BackupTargetId, CallId, CertificateId, ClusterId, ConfigId, ID_DIGITS, NetworkId, NodeId,
+    SecretId, ServiceId, SessionId, StackId, TaskId, VolumeGroupId, VolumeId, from_base36, to_base36,
 };
 pub use image_name::ImageName;
 pub use local_image::{FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder};
 pub use node_call::{CallPiece, ExecSpec, LogQuery, NodeCall, RelayedCall};
 pub use object::{
-    AcmeOrder, AttachedNetwork, Attachment, CanaryState, CertIssuer, Certificate, CertificateRequest,
-    Cluster, Config, ContainerStatus, Content, ContentObject, ContentVersion, Dismissal, HttpKeys,
-    JobHistory, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus, Meta, Network, Node, NodeCertificate,
-    NodeDescription, NodeRole, NodeState, NodeStatus, Object, ObjectKey, Period, PreStart, RecordedNetwork,
-    RecordedService, RestartHistory, RevisionCause, RevisionOutcome, RootCa, RootRotation, RunRecord,
-    RunResult, Secret, Service, ServiceEndpoint, ServiceRevision, Stack, StackRecord, StackRevision, Task,
-    TaskNetwork, TaskRecord, TaskStatus, UnlockKey, UpdateFailure, UpdateState, UpdateStatus, Volume,
+    AcmeOrder, AttachedNetwork, Attachment, BackupState, BackupTarget, CanaryState, CertIssuer, Certificate,
+    CertificateRequest, Cluster, Config, ContainerStatus, Content, ContentObject, ContentVersion, Dismissal,
+    GroupVolume, HttpKeys, JobHistory, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus, Meta, Network,
+    Node, NodeCertificate, NodeDescription, NodeRole, NodeState, NodeStatus, Object, ObjectKey,
+    OperationKind, Period, PreStart, RecordedNetwork, RecordedService, RestartHistory, RevisionCause,
+    RevisionOutcome, RootCa, RootRotation, RunRecord, RunResult, Secret, Service, ServiceEndpoint,
+    ServiceRevision, Stack, StackRecord, StackRevision, Task, TaskNetwork, TaskRecord, TaskStatus, UnlockKey,
+    UpdateFailure, UpdateState, UpdateStatus, Volume, VolumeCopy, VolumeGroup, VolumeOperation,
 };
 pub use pattern::{Pattern, PatternError, clean_path};
 pub use proxy::{
@@ -84,18 +86,18 @@ pub use proxy::{
 };
 pub use slot_volume::SlotVolume;
 pub use spec::{
-    Availability, BALANCE_LABEL, Balance, Canary, ClusterSpec, ConfigReference, Constraint, ContainerSpec,
-    ContentReference, ContentSpec, Dependency, DependencyCondition, Device, DeviceKind, DeviceRule,
-    DiskLimit, DiskLimitKind, DnsConfig, EndpointMode, EndpointSpec, FailureAction, FileTarget, GenericCount,
-    GenericResource, GenericValue, HealthCheck, HealthTest, Hook, HostSettings, ImageCommand, ImageMount,
-    LOG_DRIVERS, Labels, Limits, LogDriver, LogFiles, Mount, MountKind, NamedNetwork, NamespaceMode,
-    Neighbours, NetworkMode, NetworkSpec, NetworkTarget, NodeSpec, PREFER_LOCAL_LABEL, Placement, Platform,
-    PortConfig, PortMode, Propagation, Protocol, PullPolicy, Recursion, ReleasePolicy, RequestedNetwork,
-    Reservations, Resources, RestartCondition, RestartMode, RestartPolicy, Route, RunOverlap, STACK_LABEL,
-    STOPPED_LABEL, Schedule, SeccompMode, SecretReference, ServiceMode, ServiceNetwork, ServiceSpec,
-    SharedMemory, Shares, StackContent, StackSpec, StandaloneNetwork, StandaloneSpec, Step, Subject,
-    TaskSpec, Ulimit, UpdateConfig, UpdateOrder, VendorDevice, VolumeMount, VolumesFrom, address_range,
-    host_matches, is_private_name, parse_size,
+    Availability, BALANCE_LABEL, BackupPolicy, Balance, Canary, ClusterSpec, ConfigReference, Constraint,
+    ContainerSpec, ContentReference, ContentSpec, Dependency, DependencyCondition, Device, DeviceKind,
+    DeviceRule, DiskLimit, DiskLimitKind, DnsConfig, EndpointMode, EndpointSpec, FailureAction, FileTarget,
+    GenericCount, GenericResource, GenericValue, HealthCheck, HealthTest, Hook, HostSettings, ImageCommand,
+    ImageMount, LOG_DRIVERS, Labels, Limits, LogDriver, LogFiles, Mount, MountKind, NamedNetwork,
+    NamespaceMode, Neighbours, NetworkMode, NetworkSpec, NetworkTarget, NodeSpec, PREFER_LOCAL_LABEL,
+    Placement, Platform, PortConfig, PortMode, Propagation, Protocol, PullPolicy, Recursion, ReleasePolicy,
+    RequestedNetwork, Reservations, Resources, RestartCondition, RestartMode, RestartPolicy, Retention,
+    Route, RunOverlap, STACK_LABEL, STOPPED_LABEL, Schedule, SeccompMode, SecretReference, ServiceMode,
+    ServiceNetwork, ServiceSpec, SharedMemory, Shares, StackContent, StackSpec, StandaloneNetwork,
+    StandaloneSpec, Step, Subject, TaskSpec, Ulimit, UpdateConfig, UpdateOrder, VendorDevice, VolumeMount,
+    VolumePolicy, VolumesFrom, address_range, host_matches, is_private_name, parse_size,
 };
 pub use subnet6::Subnet6;
 pub use swarm_view::SwarmView;
@@ -107,9 +109,10 @@ pub use traffic::Traffic;
 pub use tunnel_key::TunnelKey;
 pub use users::{RouteUser, route_users};
 pub use validate::{
-    check_route, validate_cluster, validate_container_name, validate_content_spec, validate_image,
-    validate_ipv6_in_swarm, validate_local_network, validate_mount_target, validate_name,
+    check_route, check_volume_policy, validate_cluster, validate_container_name, validate_content_spec,
+    validate_image, validate_ipv6_in_swarm, validate_local_network, validate_mount_target, validate_name,
     validate_named_network, validate_network, validate_no_overlap, validate_service, validate_stack,
     validate_stack_name, validate_standalone, validate_ulimit, validate_volume_name, validate_volume_options,
 };
+pub use volume_order::{BackupPlace, InboundVolumes, OrderReport, VolumeDuties, VolumeOrder, VolumeStep};
 pub use wait_condition::WaitCondition;

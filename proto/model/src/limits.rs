@@ -240,6 +240,20 @@ pub const REBALANCE_READY: Duration = Duration::from_secs(30);
 pub const REBALANCE_WINDOW: Duration = Duration::from_secs(300);
 /// How long after a task's last change its node may still report a volume that the task created.
 pub const VOLUME_REPORT_WAIT: Duration = Duration::from_secs(60);
+/// Other nodes that can keep a copy of a volume.
+pub const VOLUME_COPIES_MAX: u32 = 8;
+/// Time between two copies of a volume.
+pub const COPY_PERIOD_DEFAULT: Duration = Duration::from_secs(60);
+/// How long a node with a copy may be down before another one gets a copy in its place.
+pub const COPY_NODE_WAIT: Duration = Duration::from_secs(600);
+/// The writes that an automatic failover may lose, if copies are made at least twice as often.
+pub const MAX_LOSS_DEFAULT: Duration = Duration::from_secs(300);
+/// How long containers may be frozen for a snapshot of their volumes.
+pub const FREEZE_DEFAULT: Duration = Duration::from_secs(5);
+/// The highest `freeze_limit`.
+pub const FREEZE_MAX: Duration = Duration::from_secs(300);
+/// How long the command before a backup may take.
+pub const BEFORE_BACKUP_MAX: Duration = Duration::from_secs(3600);
 /// Size at which a log file is rotated, in bytes.
 pub const LOG_FILE_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// Number of log files kept per container, including the current one.

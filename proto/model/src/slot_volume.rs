@@ -24,14 +24,8 @@ impl ServiceSpec {
 
     /// The named volumes of a slot; 0 is that of a global service.
     pub fn slot_volumes(&self, service: ServiceId, slot: u32) -> Vec<SlotVolume> {
-        let value = |term: &Term<'_>| match term {
-            Term::Field(".Service.ID") => Some(service.to_string()),
-            Term::Field(".Service.Name") => Some(self.name.clone()),
-            Term::Field(".Task.Slot") if slot != 0 => Some(slot.to_string()),
-            term => label(&self.labels, term),
-        };
         let of_slot = |(mount, volume): (&Mount, &VolumeMount)| {
-            let name = template::expand(&volume.name, &value).ok();
+            let name = self.slot_name(service, slot, &volume.name);
             let binds = name.is_some() && volume.options.is_empty();
             SlotVolume { name: name.unwrap_or_else(|| volume.name.clone()), binds, writes: !mount.read_only }
         };
@@ -50,7 +44,19 @@ impl ServiceSpec {
         all.filter(|volume| volume.writes).map(|volume| volume.name).collect()
     }
 
-    fn named_volumes(&self) -> impl Iterator<Item = (&Mount, &VolumeMount)> {
+    /// A volume's name with its templates filled in; none if that takes the node or the task.
+    pub(crate) fn slot_name(&self, service: ServiceId, slot: u32, name: &str) -> Option<String> {
+        let value = |term: &Term<'_>| match term {
+            Term::Field(".Service.ID") => Some(service.to_string()),
+            Term::Field(".Service.Name") => Some(self.name.clone()),
+            Term::Field(".Task.Slot") if slot != 0 => Some(slot.to_string()),
+            term => label(&self.labels, term),
+        };
+        template::expand(name, &value).ok()
+    }
+
+    /// The mounts of volumes that have a name.
+    pub fn named_volumes(&self) -> impl Iterator<Item = (&Mount, &VolumeMount)> {
         self.task.container.mounts.iter().filter_map(|mount| match &mount.kind {
             MountKind::Volume(volume) if !volume.name.is_empty() => Some((mount, volume)),
             _ => None,

@@ -1,6 +1,6 @@
 //! What managers tell a node about itself and its swarm.
 
-use crate::{CertIssuer, NodeCertificate, NodeRole};
+use crate::{CertIssuer, NodeCertificate, NodeRole, VolumeDuties};
 
 /// The part of the swarm's state that concerns the node itself. Managers send it in the node's session.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -22,4 +22,6 @@ pub struct SwarmView {
     pub certificate: Option<NodeCertificate>,
     /// Whether the swarm has routes, so that the node must run a proxy.
     pub has_routes: bool,
+    /// None if the leader has an older version.
+    pub volumes: Option<VolumeDuties>,
 }

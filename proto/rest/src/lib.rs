@@ -5,6 +5,7 @@
 //! There is no HTTP and no other behaviour here. What Skep does not support is refused by name.
 
 mod architecture;
+mod backup;
 mod container;
 mod container_create;
 mod container_files;
@@ -55,6 +56,7 @@ mod transfer;
 mod update_status;
 mod usage;
 mod volume;
+mod volume_work;
 mod why;
 
 pub use architecture::image_architecture;
@@ -106,13 +108,13 @@ pub use request::{MISSING_FIELDS, MissingFields, RequestError, Whole, read_reque
 pub use route::{RouteAuthority, RouteStatus, RoutesChanged};
 pub use service::{Endpoint, Service, ServiceCreated, ServiceStatus, ServiceUpdated, VirtualIp};
 pub use spec::{
-    AppArmor, BindOptions, Canary, ConfigFile, ContainerSpec, Dependency, Device, DiscreteResource,
-    DnsConfig, EndpointSpec, FileTarget, GenericResource, HealthConfig, Hook, ImageOptions, LimitResources,
-    Mount, NamedResource, NetworkAttachmentConfig, Nothing, Placement, PlacementPreference, PortConfig,
-    Privileges, ReleasePolicy, Replicated, ReplicatedJob, ReservationResources, ResourceRequirements,
-    RestartPolicy, Route, RouteSecret, Schedule, Seccomp, SecretReference, ServiceMode, ServiceSpec,
-    SpecPlatform, SpreadOver, Step, TaskHostConfig, TaskLogDriver, TaskSpec, TmpfsOptions, Ulimit,
-    UpdateConfig, VolumeDriver, VolumeOptions,
+    AppArmor, BackupPolicy, BindOptions, Canary, ConfigFile, ContainerSpec, Dependency, Device,
+    DiscreteResource, DnsConfig, EndpointSpec, FileTarget, GenericResource, HealthConfig, Hook, ImageOptions,
+    LimitResources, Mount, NamedResource, NetworkAttachmentConfig, Nothing, Placement, PlacementPreference,
+    PortConfig, Privileges, ReleasePolicy, Replicated, ReplicatedJob, ReservationResources,
+    ResourceRequirements, RestartPolicy, Route, RouteSecret, Schedule, Seccomp, SecretReference, ServiceMode,
+    ServiceSpec, SpecPlatform, SpreadOver, Step, TaskHostConfig, TaskLogDriver, TaskSpec, TmpfsOptions,
+    Ulimit, UpdateConfig, VolumeDriver, VolumeOptions, VolumePolicy,
 };
 pub use stack::{
     ContentsDeployed, StackDeploy, StackDeployed, StackInspect, StackPlan, StackRemoved, StackRevision,
@@ -128,7 +130,7 @@ pub use system::{
     VersionPlatform,
 };
 pub use task::{ContainerStatus, Task, TaskNetwork, TaskNetworkId, TaskNetworkSpec, TaskStatus};
-pub use time::{from_rfc3339, rfc3339};
+pub use time::{from_rfc3339, known as known_time, rfc3339};
 pub use tls::TlsInfo;
 pub use transfer::{
     DistributionDescriptor, DistributionInspect, DistributionPlatform, ProgressDetail, TransferLine,
@@ -146,3 +148,5 @@ pub const API_VERSION_MIN: &str = "1.24";
 pub const RUNTIME: &str = "keeper";
 /// The address of the daemon's socket, unless a flag or `SKEP_HOST` sets another one.
 pub const DEFAULT_HOST: &str = "unix:///run/skep/skep.sock";
+pub use backup::{Backup, BackupKey, BackupRepository, BackupStatus, BackupTarget, BackupTargetCreate};
+pub use volume_work::{VolumeCopy, VolumeOperation, VolumeProtection, VolumeRequest};

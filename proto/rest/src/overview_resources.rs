@@ -64,4 +64,5 @@ pub struct VolumeOverview {
     pub slots: Vec<String>,
     /// One for each slot that has left newer data on another node.
     pub warnings: Vec<String>,
+    pub protection: Option<crate::VolumeProtection>,
 }

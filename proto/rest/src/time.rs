@@ -20,7 +20,7 @@ pub fn from_rfc3339(text: &str) -> Timestamp {
 }
 
 /// The same as [`rfc3339`], but empty for "never".
-pub(crate) fn known(time: skep_model::Timestamp) -> String {
+pub fn known(time: skep_model::Timestamp) -> String {
     if time == skep_model::Timestamp::NEVER { String::new() } else { rfc3339(time) }
 }
 

@@ -110,4 +110,7 @@ pub struct SwarmVolume {
     pub task_id: String,
     /// Set if the slot has left newer data on another node.
     pub warning: String,
+    /// None if it has no policy, and was not moved, saved or restored.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub protection: Option<crate::VolumeProtection>,
 }

@@ -12,11 +12,11 @@ use skep_model::{
 
 /// The newest format that this version reads and writes. Increase it when adding the first field or message
 /// that released versions do not know, and extend [`needed`] accordingly.
-pub const FORMAT: u32 = 6;
+pub const FORMAT: u32 = 7;
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS == 736,
+    STORED_FIELDS == 841,
     "a stored field was added: raise FORMAT if it is released, let `of_object` name the field, then correct this number"
 );
 /// The first format with the addresses and routes of hosts, unreachable nodes, and pools that can be changed.
@@ -58,6 +58,10 @@ fn of_object(object: &Object) -> (u32, &'static str) {
         Object::Service(service) => {
             let confined = !service.spec.task.container.apparmor.is_empty();
             let needs = [
+                (
+                    Cluster::FORMAT_DATA,
+                    (!service.spec.volume_policies.is_empty()).then_some("a volume's x-skep key"),
+                ),
                 (Cluster::FORMAT_RELEASES, sixth(service)),
                 (5, fifth(service)),
                 (3, confined.then_some("an option for AppArmor")),
@@ -65,6 +69,9 @@ fn of_object(object: &Object) -> (u32, &'static str) {
             ];
             needs.into_iter().find_map(|(format, what)| Some((format, what?))).unwrap_or((1, ""))
         }
+        Object::VolumeGroup(_) => (Cluster::FORMAT_DATA, "moving, saving or restoring a volume"),
+        Object::BackupTarget(_) => (Cluster::FORMAT_DATA, "a backup target"),
+        Object::Node(node) if node.status.lease_expired => (Cluster::FORMAT_DATA, "a node's lease"),
         Object::Node(node) if node.status.given_up => (Cluster::FORMAT_VOLUMES, "giving up a node's volumes"),
         Object::Node(node) if node.description.ranges.is_some() => (FORMAT_RANGES, "a node's routes"),
         Object::Node(node) if node.status.unreachable => (FORMAT_RANGES, "an unreachable node"),

@@ -150,6 +150,7 @@ async fn a_service_runs_and_outlives_a_restart_of_its_manager() {
         address: listen.to_string(),
     };
     let agent = Agent::new(AgentOptions {
+        volumes: None,
         env: env.clone(),
         executor: Arc::new(executor.clone()),
         storage: Arc::new(MemoryStorage::default()),

@@ -19,6 +19,8 @@ mod containment;
 mod course;
 mod current_clients;
 mod dashboard;
+mod data_safety;
+mod database;
 mod docker_client;
 mod docker_habits;
 mod doctor;

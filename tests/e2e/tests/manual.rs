@@ -64,6 +64,7 @@ mod tests {
         jobs: "jobs",
         routes: "routes",
         volumes: "volumes",
+        database: "database",
         backups: "backups",
         images: "images",
         command_line: "command-line",

@@ -44,8 +44,13 @@ mod tests {
         skep(worker, "volume prune -a -f").ok();
         skep(manager, "volume create records").ok();
         skep(manager, "start db").ok();
+        // Otherwise the volume would move.
+        skep(manager, "node update --availability pause host0").ok();
         let drained = skep(manager, "node update --availability drain host1");
-        assert!(drained.err.contains("volume records is on host1, so db.1 stops and waits"), "{drained:?}");
+        assert!(
+            drained.err.contains("if no other node can take it, the task stops and waits"),
+            "{drained:?}"
+        );
         let why = || skep(manager, "why db").out;
         until("the task waits", || {
             why().contains("volume records is on host1, which is drained").then_some(())

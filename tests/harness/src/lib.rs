@@ -37,6 +37,7 @@
 
 mod api;
 mod binary;
+mod bucket;
 mod busybox;
 mod cargo;
 mod census;
@@ -65,6 +66,7 @@ mod writer;
 
 pub use api::{Api, encoded};
 pub use binary::{example, skep_binary, workspace};
+pub use bucket::Bucket;
 pub use busybox::busybox_archive;
 pub use cargo::cargo;
 pub use census::Census;

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_executor::Executor;
+use skep_executor::{Executor, VolumeWorker};
 use skep_model::{SwarmView, deadlines};
 use skep_runtime::{Backoff, Env, Latest, Shutdown};
 
@@ -26,6 +26,8 @@ pub struct AgentOptions {
     pub env: Env,
     /// Runs the containers and the network of this machine.
     pub executor: Arc<dyn Executor>,
+    /// Copies and saves the machine's volumes; none if it has none.
+    pub volumes: Option<Arc<dyn VolumeWorker>>,
     /// Storage for assignments on the node's disk.
     pub storage: Arc<dyn TaskStorage>,
     /// The swarm's managers.
@@ -58,7 +60,7 @@ impl Agent {
     /// # Errors
     /// If the stored tasks cannot be read.
     pub async fn run(self, shutdown: Shutdown) -> Result<(), StorageError> {
-        let AgentOptions { env, executor, storage, managers, swarm } = self.options;
+        let AgentOptions { env, executor, volumes, storage, managers, swarm } = self.options;
         let checkup = Latest::new(None);
         let tables = TableWriter::new();
         let writing = tables.clone().write(env.clone(), Arc::clone(&storage));
@@ -72,6 +74,7 @@ impl Agent {
             tables,
             checkup,
             stopping: Stopping::new(),
+            orders: Latest::new(Default::default()),
         };
         let mut tasks = Tasks::new(shared.clone());
         resume(&shared, &mut tasks).await?;
@@ -79,6 +82,7 @@ impl Agent {
             biased;
             () = shutdown.cancelled() => {}
             () = keep_session(&shared, &*managers, &mut tasks) => {}
+            () = crate::volume_orders::follow(&shared, volumes) => {}
         }
         shared.tables.settle(&shared.env).await;
         Ok(())

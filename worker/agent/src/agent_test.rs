@@ -111,6 +111,7 @@ impl Bench {
     fn start(&self) -> Task<Result<(), StorageError>> {
         let env = Env::real();
         let agent = Agent::new(AgentOptions {
+            volumes: None,
             env: env.clone(),
             executor: Arc::new(self.executor.clone()),
             storage: Arc::clone(&self.storage) as _,

@@ -6,7 +6,10 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::StreamExt;
-use skep_model::{CallId, CallPiece, HostRanges, NodeReport, SessionId, TaskReport, Timestamp, deadlines};
+use skep_model::{
+    CallId, CallPiece, HostRanges, NodeReport, OrderReport, SessionId, TaskReport, Timestamp, VolumeGroupId,
+    deadlines,
+};
 use skep_runtime::Duplex;
 use skep_wire::v1::call_message::Of;
 use skep_wire::v1::dispatcher_client::DispatcherClient;
@@ -107,6 +110,21 @@ impl Manager for GrpcManager {
         request.set_timeout(deadlines::REPORT_STORED);
         self.client.clone().report(request).await.map_err(session_error)?;
         Ok(())
+    }
+
+    async fn report_order(
+        &self,
+        group: VolumeGroupId,
+        order: u64,
+        report: &OrderReport,
+    ) -> Result<(), SessionError> {
+        let mut request = tonic::Request::new(v1::OrderReportRequest {
+            group: group.to_wire(),
+            order,
+            report: Some(report.to_wire()),
+        });
+        request.set_timeout(deadlines::REPORT_STORED);
+        self.client.clone().report_order(request).await.map(drop).map_err(session_error)
     }
 
     async fn answer(&self, call: CallId, line: Duplex<CallPiece>) -> Result<(), SessionError> {

@@ -19,6 +19,7 @@ mod agent;
 mod calls;
 mod diagnosis;
 mod grpc;
+mod lease;
 mod manager;
 mod ranges;
 mod records;
@@ -28,6 +29,7 @@ mod storage;
 mod table_writer;
 mod task_manager;
 mod tasks;
+mod volume_orders;
 mod writers;
 
 #[cfg(test)]
@@ -36,6 +38,7 @@ mod agent_test;
 pub use agent::{Agent, AgentOptions};
 pub use grpc::GrpcManager;
 pub use manager::{Greeting, Manager, Managers, SessionError, Updates};
+pub use skep_executor::VolumeWorker;
 #[cfg(any(test, feature = "testing"))]
 pub use storage::MemoryStorage;
 pub use storage::{StorageError, StoredState, TaskStorage};

@@ -8,7 +8,8 @@ use async_trait::async_trait;
 use futures::Stream;
 use skep_executor::ControllerError;
 use skep_model::{
-    CallId, CallPiece, HostRanges, NodeDescription, NodeReport, SessionId, TaskReport, Timestamp,
+    CallId, CallPiece, HostRanges, NodeDescription, NodeReport, OrderReport, SessionId, TaskReport,
+    Timestamp, VolumeGroupId,
 };
 use skep_runtime::Duplex;
 use skep_wire::SessionUpdate;
@@ -87,6 +88,11 @@ pub trait Manager: Send + Sync {
         endpoints_version: u64,
         reports: &[TaskReport],
     ) -> Result<(), SessionError>;
+
+    /// Reports how far this node is with an order about volumes. Returns once the manager has stored it.
+    async fn report_order(&self, _: VolumeGroupId, order: u64, _: &OrderReport) -> Result<(), SessionError> {
+        Err(SessionError::Refused(format!("order {order}: this manager gives no orders about volumes")))
+    }
 
     /// Answers a call that the manager announced: messages on the line are forwarded to the user.
     async fn answer(&self, call: CallId, _line: Duplex<CallPiece>) -> Result<(), SessionError> {

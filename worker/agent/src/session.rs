@@ -14,12 +14,14 @@ use skep_wire::SessionUpdate;
 
 use crate::calls;
 use crate::diagnosis::diagnose;
+use crate::lease::Lease;
 use crate::manager::{Greeting, Manager, SessionError, Updates};
 use crate::ranges::report_ranges;
 use crate::reporter::Outbox;
 use crate::storage::StorageError;
 use crate::task_manager::Shared;
 use crate::tasks::Tasks;
+use crate::volume_orders;
 
 /// Time between attempts to write to a disk that refused a write.
 const DISK_RETRY: Duration = Duration::from_secs(3);
@@ -39,9 +41,12 @@ pub(crate) async fn run(shared: &Shared, manager: Arc<dyn Manager>, tasks: &mut 
             let heartbeats = beat(shared.env.clone(), Arc::clone(&manager), shared.outbox.clone(), &first);
             // Heartbeats get a thread of their own, so that no other work on the node can delay them.
             let heartbeats = shared.env.spawn_apart("heartbeat", heartbeats);
+            let lease = Lease::new(shared, &*manager, session.id);
             tokio::select! {
                 biased;
-                error = follow(shared, &manager, tasks, first, updates) => error,
+                error = follow(shared, &manager, &lease, tasks, first, updates) => error,
+                error = lease.keep() => error,
+                error = volume_orders::report(shared, &*manager) => error,
                 error = report(&shared.env, &*manager, session.id, &shared.outbox) => error,
                 error = tell_clock(&*manager, session.id, shared.env.now()) => error,
                 error = diagnose(shared, &*manager, session.id, asked) => error,
@@ -89,6 +94,7 @@ async fn tell_clock(manager: &dyn Manager, session: SessionId, clock: Timestamp)
 async fn follow(
     shared: &Shared,
     manager: &Arc<dyn Manager>,
+    lease: &Lease<'_>,
     tasks: &mut Tasks,
     first: SessionUpdate,
     mut updates: Updates,
@@ -101,6 +107,9 @@ async fn follow(
             return SessionError::Unreachable(format!("it sent changes to the unknown service {id}"));
         }
         update.calls.drain(..).for_each(|call| calls::serve(shared, manager, call));
+        if let Err(error) = lease.follow(&update).await {
+            return error;
+        }
         if let Err(error) = apply(shared, tasks, update).await {
             return error.into();
         }

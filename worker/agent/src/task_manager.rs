@@ -30,6 +30,7 @@ pub(crate) struct Shared {
     /// The latest checkup requested by managers.
     pub(crate) checkup: Latest<Option<Checkup>>,
     pub(crate) stopping: Stopping,
+    pub(crate) orders: crate::volume_orders::OrderReports,
 }
 
 /// Takes one task through all its states, step by step.

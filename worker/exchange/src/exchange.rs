@@ -12,6 +12,7 @@ use skep_runtime::{Env, Task};
 use skep_wire::v1::image_exchange_server::ImageExchangeServer;
 use tokio::sync::{Semaphore, mpsc};
 use tokio_stream::wrappers::ReceiverStream;
+use tonic::service::Routes;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Server;
 
@@ -24,6 +25,10 @@ use crate::{ExchangeError, port};
 
 /// Maximum number of connections that have completed their handshake and wait to be served.
 const CONNECTIONS_QUEUED: usize = 16;
+/// How often a silent connection is checked, so that the calls of a node that is gone end.
+const KEEP_ALIVE: std::time::Duration = std::time::Duration::from_secs(10);
+/// How many bytes may be under way in one stream to this node.
+const WINDOW_BYTES: u32 = 4 << 20;
 
 /// What a node needs to exchange images.
 #[derive(Debug)]
@@ -44,6 +49,8 @@ pub struct ExchangeOptions {
     pub downloads: Arc<Semaphore>,
     /// The same for sending.
     pub uploads: Arc<Semaphore>,
+    /// Other services on the same port. They check their callers themselves.
+    pub others: Routes,
 }
 
 /// Sends this node's images to others, and gets theirs. Dropping it closes the port.
@@ -60,7 +67,8 @@ impl Exchange {
     /// # Errors
     /// If there is no port on this address.
     pub fn start(options: ExchangeOptions) -> io::Result<Self> {
-        let ExchangeOptions { env, cluster, identity, images, listen, dir, downloads, uploads } = options;
+        let ExchangeOptions { env, cluster, identity, images, listen, dir, downloads, uploads, others } =
+            options;
         let (listener, port) = port::open(listen)?;
         let shelf = Arc::new(Shelf::new(images, dir));
         let fetcher = Arc::new(Fetcher {
@@ -76,8 +84,12 @@ impl Exchange {
         let members = move |request| authorize(request, cluster, clock.now());
         let service = InterceptedService::new(ImageExchangeServer::new(server), members);
         let (ready, connections) = mpsc::channel(CONNECTIONS_QUEUED);
-        let serving =
-            Server::builder().add_service(service).serve_with_incoming(ReceiverStream::new(connections));
+        let server = Server::builder().http2_keepalive_interval(Some(KEEP_ALIVE));
+        let serving = server
+            .initial_stream_window_size(WINDOW_BYTES)
+            .initial_connection_window_size(2 * WINDOW_BYTES)
+            .add_routes(others.add_service(service))
+            .serve_with_incoming(ReceiverStream::new(connections));
         let serving = async move {
             if let Err(error) = serving.await {
                 tracing::error!(%error, "this node does not send images to other nodes any more");

@@ -46,6 +46,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let images = ImageStore::open(&dir.path().join("images")).unwrap();
         let exchange = Exchange::start(ExchangeOptions {
+            others: Default::default(),
             env,
             cluster: who.cluster,
             identity: LiveIdentity::new(identity).unwrap(),

@@ -33,6 +33,10 @@ pub trait Executor: Send + Sync {
         false
     }
 
+    /// Lets tasks with a lease start and run until [`skep_model::deadlines::TASK_LEASE`] after the leader was asked, which
+    /// was `_age` ago. The machine ends them then, whatever becomes of the agent.
+    async fn renew_lease(&self, _age: std::time::Duration) {}
+
     /// The controller for a task. It finds the task's container if there is one already.
     async fn controller(&self, assignment: &TaskAssignment) -> Result<Arc<dyn Controller>, ControllerError>;
 

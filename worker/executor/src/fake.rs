@@ -1,12 +1,17 @@
 //! An executor for tests. It has no containers: tasks "run" until a test ends them.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use async_trait::async_trait;
-use skep_model::{ContainerStatus, EndpointTable, NodeDescription, TaskAssignment, TaskId, TunnelKey};
-use skep_runtime::Latest;
+use skep_model::{
+    ContainerStatus, EndpointTable, NodeDescription, TaskAssignment, TaskId, TunnelKey, deadlines,
+};
+use skep_runtime::{Env, Latest};
 
+use crate::fake_volumes::{Disk, FakeData};
 use crate::{Controller, ControllerError, Executor};
 
 /// The state of a fake container.
@@ -37,7 +42,11 @@ struct Machine {
     output: BTreeMap<TaskId, Vec<String>>,
     endpoints: EndpointTable,
     tunnel_key: Option<TunnelKey>,
-    volumes: BTreeSet<String>,
+    disk: Disk,
+    /// The tasks of the containers that have a named volume.
+    mounting: BTreeMap<TaskId, TaskAssignment>,
+    /// The clock for the lease and the time at which that ends, on a machine that protects volumes.
+    lease: Option<(Env, Duration)>,
     /// Only on a machine that is watched.
     events: Option<Vec<(FakeEvent, TaskAssignment)>>,
 }
@@ -62,6 +71,58 @@ impl FakeExecutor {
         let watched = Self::default();
         watched.lock().events = Some(Vec::new());
         watched
+    }
+
+    /// Makes it a machine that enforces leases by this clock, and says that it can move volumes. Otherwise it says that it
+    /// has the last version that could not.
+    pub fn protect_volumes(&self, env: Env) {
+        self.lock().lease = Some((env, Duration::ZERO));
+    }
+
+    /// Lets each running container write to its volumes, and kills those whose lease has expired.
+    pub fn tick(&self) {
+        let (running, is_expired) = (self.running(), !self.has_lease());
+        for task in running {
+            if task.spec.is_leased() && is_expired {
+                self.end(task.id, 137);
+                continue;
+            }
+            for name in task.spec.written_volumes(task.service, task.slot) {
+                *self.lock().disk.volumes.entry(name).or_default().entry(task.id).or_default() += 1;
+            }
+        }
+    }
+
+    /// All volumes with their data.
+    pub fn volumes(&self) -> BTreeMap<String, FakeData> {
+        self.lock().disk.volumes.clone()
+    }
+
+    /// Works on the disk. Managers hear of volumes that come or go.
+    pub(crate) fn with_disk<T>(&self, work: impl FnOnce(&mut Disk) -> T) -> T {
+        let mut machine = self.lock();
+        let before: Vec<String> = machine.disk.volumes.keys().cloned().collect();
+        let result = work(&mut machine.disk);
+        if !machine.disk.volumes.keys().eq(&before) {
+            self.descriptions.update(|descriptions| *descriptions += 1);
+        }
+        result
+    }
+
+    /// Whether a running container mounts one of these volumes.
+    pub(crate) fn uses(&self, volumes: &[String]) -> bool {
+        let names = |task: TaskAssignment| task.spec.binding_volumes(task.service, task.slot);
+        self.running().into_iter().flat_map(names).any(|name| volumes.contains(&name))
+    }
+
+    fn running(&self) -> Vec<TaskAssignment> {
+        let machine = self.lock();
+        let runs = |id| machine.containers.get(id).is_some_and(|state| state.get() == FakeContainer::Running);
+        machine.mounting.iter().filter(|(id, _)| runs(id)).map(|(_, task)| task.clone()).collect()
+    }
+
+    fn has_lease(&self) -> bool {
+        self.lock().lease.as_ref().is_none_or(|(env, end)| env.uptime() < *end)
     }
 
     /// The events since the last call.
@@ -131,13 +192,13 @@ impl Executor for FakeExecutor {
             os: "linux".into(),
             nano_cpus: 4_000_000_000,
             memory_bytes: 8 << 30,
-            engine_version: "0".into(),
+            engine_version: if machine.lease.is_some() { "0" } else { "0.3.0" }.into(),
             engine_labels: BTreeMap::new(),
             tunnel_key: machine.tunnel_key,
             data_path_address: String::new(),
             ipv6: false,
             generic: Vec::new(),
-            volumes: machine.volumes.iter().cloned().collect(),
+            volumes: machine.disk.volumes.keys().cloned().collect(),
             disk_full: false,
             ranges: None,
         })
@@ -145,6 +206,17 @@ impl Executor for FakeExecutor {
 
     async fn description_changed(&self) {
         self.descriptions.wait_for(|descriptions| *descriptions > 0).await;
+    }
+
+    async fn renew_lease(&self, age: Duration) {
+        // As the keeper does: a renewal that is late saves nobody.
+        self.running()
+            .iter()
+            .filter(|task| task.spec.is_leased() && !self.has_lease())
+            .for_each(|it| self.end(it.id, 137));
+        if let Some((env, end)) = &mut self.lock().lease {
+            *end = env.uptime().saturating_sub(age) + deadlines::TASK_LEASE;
+        }
     }
 
     async fn controller(&self, assignment: &TaskAssignment) -> Result<Arc<dyn Controller>, ControllerError> {
@@ -188,7 +260,9 @@ impl Controller for FakeController {
             return Err(ControllerError::Rejected(format!("No such image: {image}")));
         }
         for volume in self.task.spec.slot_volumes(self.task.service, self.task.slot) {
-            if machine.volumes.insert(volume.name) {
+            machine.mounting.insert(self.task.id, self.task.clone());
+            if let Entry::Vacant(new) = machine.disk.volumes.entry(volume.name) {
+                new.insert(FakeData::new());
                 self.executor.descriptions.update(|descriptions| *descriptions += 1);
             }
         }
@@ -199,6 +273,10 @@ impl Controller for FakeController {
     async fn start(&self) -> Result<(), ControllerError> {
         let container = self.container().ok_or_else(|| ControllerError::Rejected("not prepared".into()))?;
         if container.get() == FakeContainer::Prepared {
+            if self.task.spec.is_leased() && !self.executor.has_lease() {
+                container.set(FakeContainer::Ended(128));
+                return Err(ControllerError::Rejected("this node has no lease".into()));
+            }
             container.set(FakeContainer::Running);
             self.record(FakeEvent::Started);
         }
@@ -236,7 +314,9 @@ impl Controller for FakeController {
     }
 
     async fn remove(&self) -> Result<(), ControllerError> {
-        self.executor.lock().containers.remove(&self.task.id);
+        let mut machine = self.executor.lock();
+        machine.containers.remove(&self.task.id);
+        machine.mounting.remove(&self.task.id);
         Ok(())
     }
 

@@ -10,9 +10,13 @@ mod error;
 mod executor;
 #[cfg(feature = "testing")]
 pub mod fake;
+#[cfg(feature = "testing")]
+pub mod fake_volumes;
 mod step;
+mod volume_worker;
 
 pub use controller::Controller;
 pub use error::ControllerError;
 pub use executor::Executor;
 pub use step::{Step, next_step};
+pub use volume_worker::{ShowProgress, VolumeWorker};

@@ -31,6 +31,7 @@ mod tmpfs;
 mod validate;
 mod volume;
 mod volume_names;
+mod volume_policy;
 
 pub use build::StackBuild;
 pub(crate) use stack::{builds, convert};

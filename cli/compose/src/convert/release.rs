@@ -116,7 +116,7 @@ fn schedule(field: &Field<'_>, out: &mut Findings) -> Option<Schedule> {
 }
 
 /// Takes the zone off the end of a line.
-fn short_form(line: &str) -> Schedule {
+pub(super) fn short_form(line: &str) -> Schedule {
     let mut words: Vec<&str> = line.split_whitespace().collect();
     let fields = match words.first() {
         Some(&"@every") => 2,

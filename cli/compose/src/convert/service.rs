@@ -56,6 +56,7 @@ pub(super) fn service(
     }
     release(&entries, &mut spec, caller, out);
     routes(&entries, &mut spec, declared, out);
+    spec.volume_policies = declared.volumes.policies_of(&spec);
     if spec.task.container.image.is_empty() && find("build").is_some_and(|entry| !entry.node.is_null()) {
         spec.task.container.image = image_name(caller, field.key);
     }

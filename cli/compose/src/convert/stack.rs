@@ -56,6 +56,9 @@ pub(crate) fn convert(root: &Node, profiles: &Profiles, caller: Caller<'_>, out:
     run_awaited_once(&mut wanted, out);
     spec.services = wanted.into_iter().map(|(_, service)| service).collect();
     spec.services.sort_by(|one, other| one.name.cmp(&other.name));
+    if let Some(field) = section("volumes") {
+        declared.volumes.warn_of_unused(field, &spec.services, out);
+    }
     spec.networks = declared.networks.into_specs();
     spec.secrets = declared.secrets.into_specs();
     spec.configs = declared.configs.into_specs();

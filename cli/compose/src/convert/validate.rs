@@ -87,7 +87,8 @@ fn short<'a>(name: &'a str, caller: Caller<'_>) -> &'a str {
 /// Translates the path of a field in the model to the path of its key in the file.
 fn service_path<'a>(service: &'a ServiceSpec, caller: Caller<'_>, error: &Invalid) -> Vec<&'a str> {
     let mut path = vec!["services", short(&service.name, caller)];
-    let known: [(&str, &[&str]); 33] = [
+    let known: [(&str, &[&str]); 34] = [
+        ("volume_policies", &["volumes"]),
         ("routes", &["x-skep", "http"]),
         ("canary", &["x-skep", "canary"]),
         ("schedule", &["x-skep", "schedule"]),

@@ -1,12 +1,14 @@
 //! Converts the top-level `volumes`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use skep_model::{STACK_LABEL, VolumeMount};
+use skep_model::{STACK_LABEL, ServiceSpec, VolumeMount, VolumePolicy};
 
 use super::environment::labels;
 use super::name::Name;
+use super::volume_policy::volume_policy;
 use crate::caller::Caller;
+use crate::keys::EXTENSION;
 use crate::reader::{Field, Findings};
 
 /// The volumes that a file declares, by their keys.
@@ -14,6 +16,8 @@ use crate::reader::{Field, Findings};
 pub(super) struct VolumeNames {
     declared: BTreeMap<String, VolumeMount>,
     sizes: BTreeMap<String, (usize, usize)>,
+    /// By the name of the volume.
+    policies: BTreeMap<String, VolumePolicy>,
 }
 
 impl VolumeNames {
@@ -21,8 +25,40 @@ impl VolumeNames {
         let entries = field.map(|field| field.entries(out)).unwrap_or_default();
         let declared: BTreeMap<String, VolumeMount> =
             entries.iter().map(|entry| (entry.key.to_owned(), declared(entry, caller, out))).collect();
-        let sizes = declared.iter().map(|(key, volume)| (key.clone(), size(volume))).collect();
-        Self { declared, sizes }
+        let mut policies = BTreeMap::new();
+        for entry in entries.iter().filter(|entry| entry.node.entry(EXTENSION).is_some()) {
+            let name = declared.get(entry.key).map_or("", |volume| &volume.name);
+            let own = entry.entries(out).into_iter().find(|inner| inner.key == EXTENSION);
+            if let Some(policy) = own.and_then(|own| volume_policy(&own, name, out))
+                && policies.insert(name.to_owned(), policy).is_some()
+            {
+                entry.refuse_key(
+                    out,
+                    format!("another key declares volume {name} with x-skep too: keep one of them"),
+                );
+            }
+        }
+        let sized = |volume: &VolumeMount| size(volume, policies.get(&volume.name));
+        let sizes = declared.iter().map(|(key, volume)| (key.clone(), sized(volume))).collect();
+        Self { declared, sizes, policies }
+    }
+
+    /// The policies of the volumes that a service mounts.
+    pub(super) fn policies_of(&self, spec: &ServiceSpec) -> Vec<VolumePolicy> {
+        let names: BTreeSet<&String> = spec.named_volumes().map(|(_, volume)| &volume.name).collect();
+        names.into_iter().filter_map(|name| self.policies.get(name).cloned()).collect()
+    }
+
+    /// Warns of policies that no service takes with it.
+    pub(super) fn warn_of_unused(&self, field: &Field<'_>, services: &[ServiceSpec], out: &mut Findings) {
+        let used: BTreeSet<&String> =
+            services.iter().flat_map(|it| &it.volume_policies).map(|it| &it.volume).collect();
+        let is_unused = |name: &String| self.policies.contains_key(name) && !used.contains(name);
+        for entry in field.entries(&mut Findings::default()) {
+            if self.declared.get(entry.key).is_some_and(|volume| is_unused(&volume.name)) {
+                entry.warn(out, "no service mounts it, so it gets no backups or copies");
+            }
+        }
     }
 
     /// The values and bytes that each mount of the volume with this key copies.
@@ -42,9 +78,13 @@ impl VolumeNames {
     }
 }
 
-fn size(volume: &VolumeMount) -> (usize, usize) {
+fn size(volume: &VolumeMount, policy: Option<&VolumePolicy>) -> (usize, usize) {
+    let before = policy.and_then(|policy| policy.backup.as_ref()).map_or(&[][..], |backup| &backup.before);
     let pairs = volume.labels.iter().chain(&volume.options);
-    let own = (1, volume.name.len() + volume.driver.len());
+    let own = (
+        1 + before.len(),
+        volume.name.len() + volume.driver.len() + before.iter().map(String::len).sum::<usize>(),
+    );
     pairs.fold(own, |(values, bytes), (key, value)| (values + 1, bytes + key.len() + value.len()))
 }
 
@@ -52,7 +92,7 @@ fn declared(field: &Field<'_>, caller: Caller<'_>, out: &mut Findings) -> Volume
     let Name { text: name, external } = Name::read(field, caller, out);
     let entries = field.entries(out);
     if external {
-        let conflicts = entries.iter().filter(|entry| !matches!(entry.key, "external" | "name"));
+        let conflicts = entries.iter().filter(|entry| !matches!(entry.key, "external" | "name" | EXTENSION));
         // The text is Docker's, so that people can search for it.
         for other in conflicts.filter(|entry| !entry.node.is_empty()) {
             let (key, volume) = (other.key, field.key);

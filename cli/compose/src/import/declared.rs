@@ -9,6 +9,7 @@ use super::fields::Fields;
 use super::network;
 use super::section::Section;
 use super::swarm::SwarmObjects;
+use crate::keys::EXTENSION;
 
 /// Directory beside the stack files with the contents of configs.
 const CONFIGS: &str = "configs";
@@ -108,6 +109,15 @@ impl<'s> Declared<'s> {
         let flags = network::flags(&mut fields, &self.swarm.cluster);
         self.commands.insert(format!("skep network create{flags} {name}"));
         self.networks.key(self.stack, name, None)
+    }
+
+    /// Adds the policy of a volume that is declared, unless another service has done so.
+    pub(super) fn protect(&mut self, name: &str, policy: Section) {
+        let found =
+            self.volumes.0.values_mut().find(|(known, settings)| known == name && !settings.has(EXTENSION));
+        if let Some((_, settings)) = found {
+            settings.put(EXTENSION, policy);
+        }
     }
 
     /// Declares a volume and returns its key. The settings are those of a volume that belongs to the stack.

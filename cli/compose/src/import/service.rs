@@ -28,8 +28,30 @@ pub(super) fn service(spec: &mut Fields, declared: &mut Declared<'_>) -> (String
     section.put("depends_on", dependencies(spec, declared));
     section.put("deploy", deploy(spec));
     section.put(EXTENSION, extension(spec, declared));
+    spec.each("VolumePolicies", |policy| volume_policy(policy, declared));
     declared.lost.extend(spec.left().iter().map(|left| format!("service {name}: {left}")));
     (key, section)
+}
+
+/// Writes a policy where its volume is declared.
+fn volume_policy(policy: &mut Fields, declared: &mut Declared<'_>) {
+    let mut section = Section::default();
+    let backup = policy.within("Backup", |backup| {
+        let mut section = Section::default();
+        let zone = backup.text("Zone").map(|zone| format!(" {zone}")).unwrap_or_default();
+        section.put("schedule", backup.text("Cron").map(|cron| cron + &zone));
+        section.put("to", backup.text("Target"));
+        section.put("keep", backup.text("Keep"));
+        section.put("before", backup.words("Before"));
+        section
+    });
+    section.put("backup", backup);
+    section.put("copies", policy.some_number("Copies"));
+    section.put("failover", policy.text("Failover"));
+    for (key, field) in [("every", "Every"), ("max_loss", "MaxLoss"), ("freeze_limit", "FreezeLimit")] {
+        section.put(key, policy.number(field).map(duration));
+    }
+    declared.protect(&policy.text("Volume").unwrap_or_default(), section);
 }
 
 fn logging(driver: &mut Fields) -> Section {

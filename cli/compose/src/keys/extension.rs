@@ -23,6 +23,23 @@ pub(super) const OF_SERVICE: &[Key] = &[
         .of(Shape::Keys(STEP)),
 ];
 
+pub(super) const OF_VOLUME: &[Key] = &[
+    honoured("backup", "`hourly`, `daily`, `weekly`, a schedule like that of a job, or the long form")
+        .of(Shape::Keys(BACKUP)),
+    honoured("copies", "The number of other nodes that keep a copy").of(Shape::Number),
+    honoured("every", "The time between two copies; `1m` by default"),
+    honoured("failover", "`auto` starts the task from a copy when its node is lost; `manual` is the default"),
+    honoured("max_loss", "A failover that would lose more is refused; with `auto`, `5m` by default"),
+    honoured("freeze_limit", "How long containers may be frozen for a snapshot; `5s` by default"),
+];
+
+const BACKUP: &[Key] = &[
+    honoured("schedule", "When; `daily` by default"),
+    honoured("to", "The name of the target; by default the first one that was added"),
+    honoured("keep", "Which backups are kept; `10 24h 7d 4w 6m` by default"),
+    honoured("before", "A command that runs in the task before each backup"),
+];
+
 const ROUTE: &[Key] = &[
     honoured("url", "Host name and path prefix; with `http://` it has no TLS"),
     honoured("port", "The port of the tasks; by default the one that they listen on").of(Shape::Number),

@@ -1,6 +1,6 @@
 //! The keys of a stack file, and of its networks, volumes, secrets and configs.
 
-use super::extension::{EXTENSION, OF_FILE};
+use super::extension::{EXTENSION, OF_FILE, OF_VOLUME};
 use super::service::SERVICE;
 use super::{Key, Shape, accepted, honoured, ignored, refused};
 
@@ -56,10 +56,12 @@ const IPAM: &[Key] = &[
 
 const VOLUME: &[Key] = &[
     honoured("name", "Its name on the nodes, instead of `STACK_KEY`"),
-    honoured("external", "True if it already exists; only `name` is allowed with it").of(EXTERNAL),
+    honoured("external", "True if it already exists; only `name` and `x-skep` are allowed with it")
+        .of(EXTERNAL),
     honoured("driver", "Tasks wait for a node that has the driver; Skep's own is `local`"),
     honoured("driver_opts", "For `local`: `type`, `device` and `o`; `size` has no effect"),
     honoured("labels", "Its labels"),
+    honoured(EXTENSION, "Its backups, copies and failover").of(Shape::Keys(OF_VOLUME)),
     ignored("x-cluster-spec", "Skep has no cluster volumes"),
 ];
 

@@ -2,7 +2,7 @@
 
 use clap::Subcommand;
 
-use super::{inspect, ls, ps, rm, role, update};
+use super::{drain, inspect, ls, ps, rm, role, update};
 use crate::client::Client;
 use crate::failure::Failure;
 
@@ -11,6 +11,8 @@ use crate::failure::Failure;
 pub(crate) enum Command {
     /// Demote one or more nodes from manager in the swarm.
     Demote(role::Nodes),
+    /// Move all tasks and volumes off a node, and wait until that is done.
+    Drain(drain::Drain),
     /// Display detailed information on one or more nodes.
     Inspect(inspect::Inspect),
     /// List nodes in the swarm.
@@ -31,6 +33,7 @@ impl Command {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         match self {
             Self::Demote(nodes) => nodes.demote(client).await,
+            Self::Drain(drain) => drain.run(client).await,
             Self::Inspect(inspect) => inspect.run(client).await,
             Self::Ls(ls) => ls.run(client).await,
             Self::Promote(nodes) => nodes.promote(client).await,

@@ -12,7 +12,7 @@ use crate::output;
 /// Update a node.
 #[derive(Debug, Args)]
 pub(crate) struct Update {
-    /// Availability: active, pause (no new tasks) or drain (tasks move away; those with a local volume stop and wait).
+    /// Availability: active, pause (no new tasks) or drain (tasks move away, with their volumes).
     #[arg(long, value_name = "WORD")]
     availability: Option<String>,
     /// Add or update a node label, KEY=VALUE.

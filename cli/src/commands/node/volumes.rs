@@ -14,12 +14,25 @@ pub(super) async fn on(client: &Client, node: &str) -> Vec<SwarmVolume> {
 
 /// Warns of each volume of a node that was drained or, with `removed`, removed.
 pub(super) fn warn(volumes: &[SwarmVolume], removed: bool) {
-    for SwarmVolume { name, hostname, node_state, service, slot, .. } in volumes {
+    for SwarmVolume { name, hostname, node_state, service, slot, protection, .. } in volumes {
+        let protection = protection.clone().unwrap_or_default();
+        let has_copy =
+            protection.copies_wanted > 0 && protection.copies.iter().any(|copy| !copy.time.is_empty());
+        let has_backup = !protection.schedule.is_empty() && !protection.backup.last_success.is_empty();
         let outcome = match (removed || node_state == "down", slot) {
             (true, 0) => format!("the global service {service} loses this data"),
             (false, 0) => continue,
+            (true, _) if has_copy => {
+                format!("{service}.{slot} starts from its newest copy, WITHOUT the writes since")
+            }
+            (true, _) if has_backup => {
+                format!("{service}.{slot} starts from its last backup, WITHOUT the writes since")
+            }
             (true, _) => format!("{service}.{slot} starts on another node WITHOUT this data"),
-            (false, _) => format!("{service}.{slot} stops and waits until {hostname} is active again"),
+            (false, _) => format!(
+                "it moves with {service}.{slot}; if no other node can take it, the task stops and waits until {hostname} is \
+                 active again. Keep the node running until \"skep node drain {hostname}\" returns"
+            ),
         };
         output::warning(&format!("WARNING: volume {name} is on {hostname}, so {outcome}"));
     }

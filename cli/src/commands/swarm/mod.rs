@@ -8,6 +8,7 @@ mod join;
 mod join_token;
 mod leave;
 mod node_flags;
+mod recovery;
 mod restore;
 pub(super) mod secret_input;
 mod service_images;

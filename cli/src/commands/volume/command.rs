@@ -2,22 +2,30 @@
 
 use clap::Subcommand;
 
-use super::{create, inspect, ls, prune, rm};
+use super::{cancel, create, failover, inspect, ls, move_to, prune, restore, rm};
 use crate::client::Client;
 use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub(crate) enum Command {
+    /// Cancel a move, failover or restore.
+    Cancel(cancel::Cancel),
     /// Create a volume.
     Create(create::Create),
+    /// Start the tasks of a volume from a copy, because its node is down.
+    Failover(failover::Failover),
     /// Display detailed information on one or more volumes.
     Inspect(inspect::Inspect),
     /// List volumes.
     #[command(alias = "list")]
     Ls(ls::Ls),
+    /// Move a volume and its tasks to another node.
+    Move(move_to::Move),
     /// Remove unused anonymous volumes.
     Prune(prune::Prune),
+    /// Restore a volume from a backup.
+    Restore(restore::Restore),
     /// Remove one or more volumes.
     #[command(alias = "remove")]
     Rm(rm::Rm),
@@ -26,6 +34,10 @@ pub(crate) enum Command {
 impl Command {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         match self {
+            Self::Cancel(cancel) => cancel.run(client).await,
+            Self::Failover(failover) => failover.run(client).await,
+            Self::Move(move_to) => move_to.run(client).await,
+            Self::Restore(restore) => restore.run(client).await,
             Self::Create(create) => create.run(client).await,
             Self::Inspect(inspect) => inspect.run(client).await,
             Self::Ls(ls) => ls.run(client).await,

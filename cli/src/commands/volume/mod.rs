@@ -1,10 +1,15 @@
 //! `skep volume`.
 
+mod cancel;
 mod command;
 mod create;
+mod failover;
 mod inspect;
 mod ls;
+mod move_to;
+pub(super) mod operation;
 mod prune;
+mod restore;
 mod rm;
 
 pub(crate) use command::Command;

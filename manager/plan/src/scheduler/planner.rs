@@ -22,7 +22,7 @@ impl Reconciler for Scheduler {
     }
 
     fn watches(&self) -> &'static [Kind] {
-        &[Kind::Task, Kind::Node, Kind::Service, Kind::Network, Kind::Attachment]
+        &[Kind::Task, Kind::Node, Kind::Service, Kind::Network, Kind::Attachment, Kind::VolumeGroup]
     }
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {

@@ -1,6 +1,7 @@
 //! Collects the decisions of one run of the scheduler.
 
 use std::borrow::Cow;
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -17,6 +18,7 @@ use super::shared_network::{owner_of, with_sharers};
 use crate::allocator::Addresses;
 use crate::reconciler::Plan;
 use crate::reconciler::ROUND_OBJECTS_MAX;
+use crate::volumes::groups::Holds;
 use crate::volumes::stopping_writer;
 
 /// One version of a service's spec for which tasks are waiting.
@@ -35,6 +37,8 @@ pub(super) struct Round<'v> {
     refused: Vec<Change>,
     /// The volumes of the tasks in `placed`.
     volumes: BTreeSet<String>,
+    /// Computed when the first task with a volume is placed.
+    holds: OnceCell<Holds>,
     /// Holds the time of the next plan.
     plan: Plan,
 }
@@ -48,6 +52,7 @@ impl<'v> Round<'v> {
             placed: Vec::new(),
             refused: Vec::new(),
             volumes: BTreeSet::new(),
+            holds: OnceCell::new(),
             plan: Plan::default(),
         }
     }
@@ -113,11 +118,21 @@ impl<'v> Round<'v> {
         if let Some(text) = group.blocked() {
             return Err(text.clone());
         }
+        let view = self.nodes.view;
+        if let Some(reason) = self.holds(task).and_then(|holds| holds.of_slot(view, task)) {
+            return Err(reason.clone().into());
+        }
         let owner = owner_of(self.nodes.view, task)?;
         let position = match owner {
             Some(owner) if task.node.is_none() => group.follow(&mut self.nodes, task, owner, self.now)?,
             _ => self.position(group, task)?,
         };
+        let chosen = self.nodes.all.get(position).map(|counted| counted.id);
+        if let Some(reason) =
+            self.holds(task).zip(chosen).and_then(|(holds, node)| holds.on(view, task, node))
+        {
+            return Err(reason.clone().into());
+        }
         // A task that is only to get ready is held back by the restart supervisor.
         let node = self.nodes.all.get(position).filter(|_| task.desired > TaskState::Ready);
         if let Some(reason) = node.and_then(|node| stopping_writer(self.nodes.view, task, node.id)) {
@@ -133,6 +148,14 @@ impl<'v> Round<'v> {
         let network_of = owner.map(|owner| Box::new(owner.id));
         let placed = Task { network_of, ..assigned(task, node, generic, places, self.now) };
         Ok(Change::Update(placed.into()))
+    }
+
+    /// The volumes that no task may get; none if the task has no volume.
+    fn holds(&self, task: &Task) -> Option<&Holds> {
+        let view = self.nodes.view;
+        view.task_spec(task)?
+            .has_named_volumes()
+            .then(|| self.holds.get_or_init(|| Holds::of(view, self.now)))
     }
 
     /// Whether the task goes without an address on the ingress network, whose last addresses are kept for

@@ -104,6 +104,8 @@ fn compare(old: &ServiceSpec, new: &ServiceSpec) -> Difference {
         // A task gets its address on the ingress network only when it is created, and its port is found when it starts.
         && old.uses_ingress() == new.uses_ingress()
         && old.needs_http_port() == new.needs_http_port()
+        // A container has a lease from its start, or never.
+        && old.is_leased() == new.is_leased()
         && old.endpoint.host_ports().eq(new.endpoint.host_ports());
     match (same, *placement == new.task.placement) {
         (false, _) => Difference::Task,

@@ -6,6 +6,7 @@ mod canary_test;
 mod deploy_test;
 mod fixture;
 mod global_test;
+mod groups_test;
 mod history_test;
 mod jobs_test;
 mod property_test;

@@ -10,7 +10,7 @@ use skep_model::{
 use super::fixture::{World, is_to_run, spec};
 use crate::taken_back;
 
-fn db(volume: &str, replicas: u64) -> ServiceSpec {
+pub(super) fn db(volume: &str, replicas: u64) -> ServiceSpec {
     let mut spec = spec(replicas);
     let kind = MountKind::Volume(VolumeMount { name: volume.into(), ..VolumeMount::default() });
     spec.task.container.mounts = vec![Mount { target: "/data".into(), kind, read_only: false }];
@@ -19,7 +19,7 @@ fn db(volume: &str, replicas: u64) -> ServiceSpec {
 
 impl World {
     /// Three nodes. The service runs on the last one, which has reported its volume `data`.
-    fn with_data() -> Self {
+    pub(super) fn with_data() -> Self {
         let mut world = Self::new(3);
         (1..=2).for_each(|id| world.change_node(id, |node| node.spec.availability = Availability::Pause));
         world.deploy(db("data", 1));
@@ -34,17 +34,17 @@ impl World {
     }
 
     /// The node of each wanted task in the order of slots; 0 while it has none.
-    fn homes(&self) -> Vec<u128> {
+    pub(super) fn homes(&self) -> Vec<u128> {
         let view = self.view();
         let tasks = view.services().flat_map(|service| view.wanted_tasks(service.id));
         tasks.map(|task| task.node.filter(|_| task.is_given()).map_or(0, NodeId::value)).collect()
     }
 
-    fn waits_for(&self, text: &str) -> bool {
+    pub(super) fn waits_for(&self, text: &str) -> bool {
         self.count(|task| task.is_wanted() && task.status.error.contains(text)) == 1
     }
 
-    fn remove_service(&mut self) {
+    pub(super) fn remove_service(&mut self) {
         let service = self.service();
         self.write(vec![Change::Remove {
             key: ObjectKey::Service(service.id),
@@ -53,7 +53,7 @@ impl World {
         self.settle();
     }
 
-    fn warnings(&self) -> Vec<String> {
+    pub(super) fn warnings(&self) -> Vec<String> {
         self.view().volumes().filter_map(|record| record.warning()).collect()
     }
 }

@@ -10,7 +10,7 @@ use super::judge::{Evidence, Heard, Memory, Verdict, judge};
 const DOWN: Verdict = Verdict::Is(NodeState::Down);
 
 /// Five nodes in this state. The first is the leader's.
-fn swarm(state: NodeState) -> View {
+pub(super) fn swarm(state: NodeState) -> View {
     let node = |id| Node {
         id: NodeId::new(id),
         meta: Meta::default(),

@@ -5,6 +5,7 @@
 mod judge;
 #[cfg(test)]
 mod judge_test;
+mod leases;
 mod watch;
 
 pub(super) use judge::{Heard, heartbeat_period};

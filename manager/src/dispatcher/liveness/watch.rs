@@ -8,6 +8,7 @@ use skep_runtime::Env;
 use skep_store::{StoreWriter, View, WriteError};
 
 use super::judge::{Evidence, Memory, Verdict, heartbeat_period, judge};
+use super::leases::{Leases, waits_for_lease};
 use crate::dispatcher::Dispatcher;
 use crate::dispatcher::admission::Admission;
 use crate::dispatcher::session::Sessions;
@@ -50,6 +51,7 @@ pub(in crate::dispatcher) async fn watch(
 ) {
     let (mut memory, mut slept, mut just_started) =
         (Memory::default(), Duration::ZERO, env.uptime() < JUST_STARTED);
+    let mut leases = Leases::default();
     loop {
         let (view, now) = (writer.view(), env.uptime());
         let evidence = Evidence {
@@ -64,7 +66,11 @@ pub(in crate::dispatcher) async fn watch(
         };
         let (period, verdicts);
         (period, (memory, verdicts)) = (heartbeat_period(&view), judge(&view, &evidence, &memory));
+        let expired = leases.look(&view, &evidence);
         drop((view, evidence));
+        if let Err(error) = expire(&writer, &sessions, &expired, now).await {
+            tracing::warn!(%error, "the end of leases could not be written");
+        }
         let mut has_unknown = false;
         for part in verdicts.chunks(MARKED_AT_ONCE) {
             match carry_out(&env, &writer, &sessions, part, now).await {
@@ -79,6 +85,26 @@ pub(in crate::dispatcher) async fn watch(
         env.sleep(if has_unknown { RETURN_LOOK } else { period / 2 }).await;
         slept = env.uptime() - before;
     }
+}
+
+/// Writes that the leases of these nodes are over, as far as they have not been heard since the look at `looked`.
+async fn expire(
+    writer: &StoreWriter,
+    sessions: &Sessions,
+    nodes: &[NodeId],
+    looked: Duration,
+) -> Result<(), WriteError> {
+    if nodes.is_empty() {
+        return Ok(());
+    }
+    let marked = |view: &View, id: &NodeId| {
+        let is_silent = sessions.last_seen(*id).is_none_or(|seen| seen < looked);
+        let known = view.node(*id).filter(|node| is_silent && waits_for_lease(view, node))?;
+        let status = NodeStatus { lease_expired: true, ..known.status.clone() };
+        Some(Change::Update(Node { status, ..Node::clone(known) }.into()))
+    };
+    let changes = |view: &View| nodes.iter().take(MARKED_AT_ONCE).filter_map(|id| marked(view, id)).collect();
+    writer.change(|view| Ok((Transaction { changes: changes(view) }, ()))).await
 }
 
 /// Carries out the verdicts of the look at `looked`, as far as the nodes have not been heard since.

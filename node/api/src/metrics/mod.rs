@@ -8,5 +8,6 @@ mod routes;
 mod server;
 mod sheet;
 mod swarm;
+mod volumes;
 
 pub use server::serve_metrics;

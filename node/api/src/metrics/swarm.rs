@@ -20,6 +20,7 @@ pub(super) fn all(sheet: &mut Sheet, host: &dyn Host, led: bool, now: skep_model
     objects(sheet, &view);
     services(sheet, &view);
     super::releases::all(sheet, &view);
+    super::volumes::all(sheet, &view, now);
     super::routes::states(sheet, &view, now);
     let Some((state, delays)) = host.manager_figures() else { return };
     raft(sheet, &view, &state);

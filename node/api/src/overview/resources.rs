@@ -20,7 +20,7 @@ pub(crate) async fn resources(State(api): State<Api>) -> Result<Json<ResourcesOv
         secrets: contents::<SecretId>(&view),
         configs: contents::<ConfigId>(&view),
         networks: networks(&view),
-        volumes: volumes(&view),
+        volumes: volumes(&view, api.env.now()),
     }))
 }
 
@@ -90,13 +90,14 @@ fn network(view: &View, network: &Network, users: ResourceUsers) -> NetworkOverv
     }
 }
 
-fn volumes(view: &View) -> Vec<VolumeOverview> {
+fn volumes(view: &View, now: skep_model::Timestamp) -> Vec<VolumeOverview> {
     let users = users(view, |service, spec| volume_names(view, service, spec));
     let copy = |name: &str, node: NodeId, hostname: &str| VolumeOverview {
         name: name.to_owned(),
         node: node.to_string(),
         hostname: hostname.to_owned(),
         users: users.get(name).cloned().unwrap_or_default(),
+        protection: crate::protection::shown(view, now, node, name),
         ..VolumeOverview::default()
     };
     let mut all = BTreeMap::new();

@@ -61,6 +61,11 @@ fn danger(
             (new.as_ref() != Some(&old))
                 .then(|| format!("Tasks no longer see the data in {old}.{}", empty.unwrap_or_default()))
         }
+        "x-skep.backup" if is_gone => Some(format!("Volume {item} gets no more backups.")),
+        "x-skep.copies" if is_gone => {
+            Some(format!("The copies of volume {item} on other nodes are deleted."))
+        }
+        "x-skep.failover" if !is_gone => Some("Tasks stop when their node cannot reach the managers.".into()),
         "ports" if is_gone => Some(format!("Port {item} closes.")),
         "networks" if is_gone => Some(format!("Tasks are no longer reachable on {item}.")),
         "deploy.replicas" if before.is_some() && change.after.as_deref() == Some("0") => {

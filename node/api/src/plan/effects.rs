@@ -59,6 +59,7 @@ pub(super) fn describe(
     } else if old.is_some_and(|old| old.job != new.job) {
         step.dangers.push("The job runs again.".into());
     }
+    super::volumes::describe(view, new, step);
     let opened = step.changes.iter().filter(|change| change.field == "ports" && change.before.is_none());
     let opened: Vec<String> = opened.map(|change| format!("Port {} opens.", change.item)).collect();
     step.notes.extend(opened);

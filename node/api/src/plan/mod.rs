@@ -15,6 +15,7 @@ mod steps;
 #[cfg(test)]
 mod tests;
 mod units;
+mod volumes;
 
 pub(crate) use changes::changes;
 pub(crate) use settings::settings;

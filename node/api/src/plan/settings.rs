@@ -47,6 +47,7 @@ const KEYS: &[(&str, &str)] = &[
     ("update_config", "deploy.update_config"),
     ("rollback_config", "deploy.rollback_config"),
     ("schedule", "x-skep.schedule"),
+    ("volume_policies", "x-skep.volumes"),
     ("routes", "x-skep.http"),
     ("canary.period", "x-skep.canary.for"),
     ("canary", "x-skep.canary"),
@@ -116,6 +117,7 @@ fn by_rule(field: &str, value: &Value) -> Option<Vec<Setting>> {
         }),
         "ports" => each(&port),
         "x-skep.http" => items.iter().flat_map(route).collect(),
+        "x-skep.volumes" => items.iter().flat_map(super::volumes::policy).collect(),
         "x-skep.canary.share" => vec![setting(field, "", format!("{}%", value.as_f64()?))],
         "x-skep.canary.for" => vec![setting(field, "", units::number("timeout", value))],
         "depends_on" => each(&|it| {

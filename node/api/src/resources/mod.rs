@@ -1,5 +1,7 @@
 //! The API calls, one file for each kind of object.
 
+pub(crate) mod backup;
+pub(crate) mod backup_target;
 pub(crate) mod build;
 mod build_keys;
 mod build_lines;
@@ -37,4 +39,5 @@ pub(crate) mod task;
 pub(crate) mod unsupported;
 pub(crate) mod usage;
 pub(crate) mod volume;
+pub(crate) mod volume_work;
 pub(crate) mod why;

@@ -9,11 +9,16 @@ use skep_rest::SwarmVolume;
 use skep_store::View;
 
 use crate::api::Api;
+use crate::params::Params;
+use crate::protection;
 use crate::refusal::Refusal;
 
-/// `GET /swarm/volumes`: the named volumes that nodes have reported, and who has written them.
-pub(crate) async fn list(State(api): State<Api>) -> Result<Json<Vec<SwarmVolume>>, Refusal> {
-    let view = api.reading().await?.view();
+/// `GET /swarm/volumes`: the named volumes that nodes have reported, and who has written them. With `node=self`, only
+/// those of this node, without waiting for a leader.
+pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<Vec<SwarmVolume>>, Refusal> {
+    let is_own = params.get("node") == Some("self");
+    let managing = if is_own { api.managing()? } else { api.reading().await? };
+    let (view, now) = (managing.view(), api.env.now());
     let reported =
         view.nodes().flat_map(|node| node.description.volumes.iter().map(move |name| (node, name)));
     let unrecorded = reported.filter(|(node, name)| view.volumes_named(name, Some(node.id)).next().is_none());
@@ -23,11 +28,35 @@ pub(crate) async fn list(State(api): State<Api>) -> Result<Json<Vec<SwarmVolume>
             own.spec.binding_volumes(own.id, 0).into_iter().map(|name| (name, &own.spec.name[..]))
         })
         .collect();
-    let all = view
-        .volumes()
-        .map(|record| recorded(&view, record))
-        .chain(unrecorded.map(|(node, name)| on(node, name, global.get(name).copied())));
-    Ok(Json(all.collect()))
+    let protected = |node, name: &str, volume| SwarmVolume {
+        protection: protection::shown(&view, now, node, name),
+        ..volume
+    };
+    let mut all: Vec<_> =
+        view.volumes().map(|record| protected(record.node, &record.name, recorded(&view, record))).collect();
+    all.extend(
+        unrecorded.map(|(node, name)| protected(node.id, name, on(node, name, global.get(name).copied()))),
+    );
+    // Those that are being restored, and those of which only copies are left.
+    for (group, volume) in
+        view.volume_groups().flat_map(|group| group.volumes.iter().map(move |it| (group, &it.name)))
+    {
+        let home = view.node(group.node);
+        let is_reported = home.is_some_and(|node| node.description.volumes.contains(volume));
+        if !is_reported && view.volumes_named(volume, Some(group.node)).next().is_none() {
+            let lost = SwarmVolume {
+                name: volume.clone(),
+                node_id: group.node.to_string(),
+                hostname: group.hostname.clone(),
+                node_state: "removed".into(),
+                ..SwarmVolume::default()
+            };
+            all.push(protected(group.node, volume, home.map_or(lost, |node| on(node, volume, None))));
+        }
+    }
+    let own = managing.node.to_string();
+    all.retain(|volume| !is_own || volume.node_id == own);
+    Ok(Json(all))
 }
 
 /// A volume without a record. Global services need none, because their tasks never change nodes.
@@ -56,5 +85,6 @@ fn recorded(view: &View, record: &Volume) -> SwarmVolume {
         slot: record.slot,
         task_id: record.task.to_string(),
         warning: record.warning().unwrap_or_default(),
+        protection: None,
     }
 }

@@ -40,7 +40,17 @@ pub(crate) fn left_behind(view: &View, service: &Service, now: Timestamp) -> Opt
 pub(super) fn way_out(view: &View, service: &Service) -> Option<String> {
     records(view, service).filter(|(task, _)| !task.is_given()).find_map(|(_, record)| {
         let (node, Volume { name, hostname: host, .. }) = (view.node(record.node)?, &**record);
+        let group = view.group_of(record.node, name);
+        let has_copy = group.is_some_and(|group| group.whole_copies().next().is_some());
+        let is_saved = group.and_then(|group| group.volume(name)).is_some_and(|own| !own.backup.target.is_empty());
         match (node.status.state, node.spec.availability) {
+            _ if group.is_some_and(|group| group.active().is_some()) => None,
+            (NodeState::Down, _) if has_copy => Some(format!(
+                "the task starts when {host} is back and active. To start it from the newest copy: skep volume failover {name}"
+            )),
+            (NodeState::Down, _) if is_saved => Some(format!(
+                "the task starts when {host} is back and active. To start it from the last backup: skep volume restore {name}"
+            )),
             (NodeState::Down, Availability::Drain) => Some(format!(
                 "the task starts when {host} is back and active. To start it elsewhere with an empty volume {name}: skep \
                  node rm {host}"

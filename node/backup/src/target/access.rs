@@ -31,6 +31,10 @@ impl Target {
         Self { location, credentials, handle, client }
     }
 
+    pub fn location(&self) -> &Location {
+        &self.location
+    }
+
     /// Tries the target, marks it if it is new, and returns its key: the given one, or else a new one.
     ///
     /// # Errors

@@ -51,6 +51,15 @@ impl Cluster {
     /// The first format with the history of stacks, schedules, `pre_start` steps and routes.
     pub const FORMAT_RELEASES: u32 = 6;
 
+    /// The first format with backups, copies and moves of volumes, and with leases.
+    pub const FORMAT_DATA: u32 = 7;
+
+    /// Whether all managers know [`crate::VolumeGroup`] and [`crate::NodeStatus::lease_expired`].
+    #[must_use]
+    pub fn protects_volumes(&self) -> bool {
+        self.format >= Self::FORMAT_DATA
+    }
+
     /// Whether all managers know [`crate::Volume`] and [`crate::NodeStatus::given_up`].
     #[must_use]
     pub fn records_volumes(&self) -> bool {

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use crate::{
-    Attachment, AttachmentId, Certificate, CertificateId, Cluster, ClusterId, Config, ConfigId, Meta,
-    Network, NetworkId, Node, NodeId, Secret, SecretId, Service, ServiceId, ServiceRevision, Stack, StackId,
-    StackRecord, Task, TaskId, TaskRecord, Volume, VolumeId,
+    Attachment, AttachmentId, BackupTarget, BackupTargetId, Certificate, CertificateId, Cluster, ClusterId,
+    Config, ConfigId, Meta, Network, NetworkId, Node, NodeId, Secret, SecretId, Service, ServiceId,
+    ServiceRevision, Stack, StackId, StackRecord, Task, TaskId, TaskRecord, Volume, VolumeGroup,
+    VolumeGroupId, VolumeId,
 };
 
 macro_rules! objects {
@@ -100,4 +101,6 @@ objects! {
     Volume(Volume, VolumeId, |object: &Volume| object.id, "volume"),
     StackRecord(StackRecord, (StackId, u64), |object: &StackRecord| (object.stack, object.revision), "stack revision"),
     Certificate(Certificate, CertificateId, |object: &Certificate| object.id, "certificate"),
+    VolumeGroup(VolumeGroup, VolumeGroupId, |object: &VolumeGroup| object.id, "volume group"),
+    BackupTarget(BackupTarget, BackupTargetId, |object: &BackupTarget| object.id, "backup target"),
 }

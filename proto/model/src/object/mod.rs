@@ -2,6 +2,7 @@
 //! version.
 
 mod attachment;
+mod backup_target;
 mod certificate;
 mod cluster;
 mod content;
@@ -21,8 +22,10 @@ mod task;
 mod task_record;
 mod update_status;
 mod volume;
+mod volume_group;
 
 pub use attachment::{AttachedNetwork, Attachment};
+pub use backup_target::{BackupState, BackupTarget};
 pub use certificate::{CertIssuer, NodeCertificate};
 pub use cluster::{Cluster, JoinTokens, RootCa, RootRotation, UnlockKey};
 pub use content::Content;
@@ -42,3 +45,4 @@ pub use task::{ContainerStatus, RestartHistory, Task, TaskNetwork, TaskStatus};
 pub use task_record::TaskRecord;
 pub use update_status::{CanaryState, UpdateFailure, UpdateState, UpdateStatus};
 pub use volume::{LeftCopy, Volume};
+pub use volume_group::{GroupVolume, OperationKind, VolumeCopy, VolumeGroup, VolumeOperation};

@@ -80,6 +80,12 @@ impl Node {
         matches!(self.status.state, NodeState::Ready | NodeState::Unknown)
     }
 
+    /// Whether its version of Skep can copy, save and move volumes, and enforces leases.
+    #[must_use]
+    pub fn protects_volumes(&self) -> bool {
+        !["0.1.", "0.2.", "0.3."].iter().any(|old| self.description.engine_version.starts_with(old))
+    }
+
     /// Whether it is the manager with this Raft id.
     #[must_use]
     pub fn is_member(&self, raft_id: u64) -> bool {
@@ -158,6 +164,8 @@ pub struct NodeStatus {
     pub unreachable: bool,
     /// Whether the operator drained it while it was down, and so gave up its volumes. Ends when it is back.
     pub given_up: bool,
+    /// Whether it has been silent for so long that its tasks with a lease have surely ended. Ends when it is back.
+    pub lease_expired: bool,
 }
 
 impl NodeStatus {

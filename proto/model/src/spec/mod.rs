@@ -30,6 +30,7 @@ mod stack;
 mod standalone;
 mod step;
 mod update;
+mod volume_policy;
 
 pub use balance::{BALANCE_LABEL, Balance, PREFER_LOCAL_LABEL};
 pub use cluster::ClusterSpec;
@@ -68,3 +69,4 @@ pub use update::{FailureAction, UpdateConfig, UpdateOrder};
 
 /// Names and values that users attach to objects.
 pub type Labels = std::collections::BTreeMap<String, String>;
+pub use volume_policy::{BackupPolicy, Retention, VolumePolicy};

@@ -4,7 +4,7 @@ use crate::image_name::familiar_image;
 use crate::{
     Canary, ContainerSpec, ContentKey, Dependency, EndpointSpec, Labels, LogDriver, NetworkMode, Placement,
     Resources, RestartCondition, RestartPolicy, Route, STACK_LABEL, Schedule, SecretReference, ServiceMode,
-    ServiceNetwork, Step, UpdateConfig,
+    ServiceNetwork, Step, UpdateConfig, VolumePolicy,
 };
 
 /// The label of a stopped service, with the number of replicas that it had.
@@ -35,6 +35,8 @@ pub struct ServiceSpec {
     /// The URLs under which the nodes' proxies offer it.
     pub routes: Vec<Route>,
     pub canary: Option<Canary>,
+    /// The backups, copies and failover of its volumes.
+    pub volume_policies: Vec<VolumePolicy>,
 }
 
 impl ServiceSpec {

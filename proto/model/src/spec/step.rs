@@ -65,6 +65,8 @@ impl ServiceSpec {
             mode: ServiceMode::ReplicatedJob { max_concurrent: 1, total_completions: 1 },
             endpoint: EndpointSpec::default(),
             depends_on: self.depends_on.clone(),
+            // It writes the same volumes, so it needs the same lease.
+            volume_policies: self.volume_policies.clone(),
             ..Self::default()
         }
     }

@@ -18,6 +18,7 @@ mod route;
 mod service;
 mod stack;
 mod standalone;
+mod volume_policy;
 
 pub use cluster::validate_cluster;
 pub use container::validate_image;
@@ -31,3 +32,4 @@ pub use route::check_route;
 pub use service::validate_service;
 pub use stack::validate_stack;
 pub use standalone::{validate_container_name, validate_named_network, validate_standalone};
+pub use volume_policy::check_volume_policy;

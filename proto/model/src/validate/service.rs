@@ -28,6 +28,7 @@ pub fn validate_service(spec: &ServiceSpec) -> Result<(), Invalid> {
     validate_schedule(spec)?;
     validate_steps(spec)?;
     super::route::validate_routes(spec)?;
+    super::volume_policy::validate_volume_policies(spec)?;
     validate_network_mode(spec)?;
     validate_placement(&spec.task.placement).map_err(|error| error.within("task.placement"))?;
     Balance::of(&spec.labels)?;

@@ -11,7 +11,7 @@ use super::ServiceSpec;
 
 /// Objects, as JSON pointers, and their fields that Docker does not have.
 const FIELDS: [(&str, &[&str]); 4] = [
-    ("", &["DependsOn", "PreStart", "Schedule", "Routes", "Canary"]),
+    ("", &["DependsOn", "PreStart", "Schedule", "Routes", "Canary", "VolumePolicies"]),
     ("/TaskTemplate/Resources", &["SwapBytes"]),
     (
         "/TaskTemplate/ContainerSpec",

@@ -23,6 +23,7 @@ mod task;
 #[cfg(test)]
 mod tests;
 mod update;
+mod volume_policy;
 
 pub use container::ContainerSpec;
 pub use dependency::Dependency;
@@ -47,5 +48,6 @@ pub use service::ServiceSpec;
 pub use service_mode::{Nothing, Replicated, ReplicatedJob, ServiceMode};
 pub use task::{NetworkAttachmentConfig, TaskSpec};
 pub use update::UpdateConfig;
+pub use volume_policy::{BackupPolicy, VolumePolicy};
 
 use convert::{filled, is_zero, nanos};

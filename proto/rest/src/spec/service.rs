@@ -6,7 +6,8 @@ use serde::{Deserialize, Serialize};
 use skep_model as model;
 
 use super::{
-    Canary, Dependency, EndpointSpec, Route, Schedule, ServiceMode, Step, TaskSpec, UpdateConfig, filled,
+    Canary, Dependency, EndpointSpec, Route, Schedule, ServiceMode, Step, TaskSpec, UpdateConfig,
+    VolumePolicy, filled,
 };
 use crate::error::Unsupported;
 
@@ -42,6 +43,9 @@ pub struct ServiceSpec {
     pub routes: Option<Vec<Route>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub canary: Option<Canary>,
+    /// The backups, copies and failover of its volumes. Docker does not have this field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub volume_policies: Option<Vec<VolumePolicy>>,
 }
 
 impl From<&model::ServiceSpec> for ServiceSpec {
@@ -59,6 +63,7 @@ impl From<&model::ServiceSpec> for ServiceSpec {
             schedule: spec.schedule.as_deref().map(Schedule::from),
             routes: filled(spec.routes.iter().map(Route::from).collect()),
             canary: spec.canary.map(Canary::from),
+            volume_policies: filled(spec.volume_policies.iter().map(VolumePolicy::from).collect()),
         }
     }
 }
@@ -85,6 +90,12 @@ impl TryFrom<ServiceSpec> for model::ServiceSpec {
             schedule: spec.schedule.map(TryInto::try_into).transpose()?.map(Box::new),
             routes: spec.routes.into_iter().flatten().map(TryInto::try_into).collect::<Result<_, _>>()?,
             canary: spec.canary.map(Into::into),
+            volume_policies: spec
+                .volume_policies
+                .into_iter()
+                .flatten()
+                .map(TryInto::try_into)
+                .collect::<Result<_, _>>()?,
         })
     }
 }

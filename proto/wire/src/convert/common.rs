@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    AttachmentId, CallId, CertificateId, ClusterId, ConfigId, Content, NetworkId, NodeId, SecretId,
-    ServiceId, SessionId, StackId, Subnet, Subnet6, TaskId, TaskNetwork, TaskState, Timestamp, TunnelKey,
-    VolumeId,
+    AttachmentId, BackupTargetId, CallId, CertificateId, ClusterId, ConfigId, Content, NetworkId, NodeId,
+    SecretId, ServiceId, SessionId, StackId, Subnet, Subnet6, TaskId, TaskNetwork, TaskState, Timestamp,
+    TunnelKey, VolumeGroupId, VolumeId,
 };
 
 use super::{Wire, required, words};
@@ -68,6 +68,8 @@ ids!(
     AttachmentId,
     VolumeId,
     CertificateId,
+    VolumeGroupId,
+    BackupTargetId,
     CallId,
     ClusterId,
     ConfigId,

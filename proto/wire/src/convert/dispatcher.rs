@@ -25,7 +25,7 @@ message!(TaskAssignment {
 } nested {
     spec
 });
-message!(SwarmView { role, raft_id, managers, root_pem, issuer, certificate, has_routes });
+message!(SwarmView { role, raft_id, managers, root_pem, issuer, certificate, has_routes, volumes });
 message!(TaskReport { task } nested { status });
 message!(EndpointTable {
     version,

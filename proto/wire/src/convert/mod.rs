@@ -18,6 +18,7 @@ mod round_trip_test;
 mod route;
 mod spec;
 mod store;
+mod volume;
 mod wire;
 
 pub use ca::Certified;

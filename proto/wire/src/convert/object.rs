@@ -30,7 +30,7 @@ message!(NodeDescription {
     ranges,
 });
 message!(HostRanges { addresses, routes });
-message!(NodeStatus { state, message, address, since, clock_ahead_ms, unreachable, given_up });
+message!(NodeStatus { state, message, address, since, clock_ahead_ms, unreachable, given_up, lease_expired });
 message!(ManagerStatus { raft_id, address });
 message!(Stack { id, revision, previous } nested { meta, spec });
 message!(StackRevision { revision, deployed_at } nested { spec });
@@ -121,6 +121,8 @@ impl Wire for Object {
             Self::Volume(object) => Form::Volume(object.to_wire().into()),
             Self::StackRecord(object) => Form::StackRecord(object.to_wire().into()),
             Self::Certificate(object) => Form::Certificate(object.to_wire().into()),
+            Self::VolumeGroup(object) => Form::VolumeGroup(object.to_wire().into()),
+            Self::BackupTarget(object) => Form::BackupTarget(object.to_wire().into()),
         };
         v1::Object { object: Some(object) }
     }
@@ -141,6 +143,8 @@ impl Wire for Object {
             Form::Volume(object) => Self::Volume(Wire::from_wire(*object)?),
             Form::StackRecord(object) => Self::StackRecord(Wire::from_wire(*object)?),
             Form::Certificate(object) => Self::Certificate(Wire::from_wire(*object)?),
+            Form::VolumeGroup(object) => Self::VolumeGroup(Wire::from_wire(*object)?),
+            Form::BackupTarget(object) => Self::BackupTarget(Wire::from_wire(*object)?),
         })
     }
 }
@@ -164,6 +168,8 @@ impl Wire for ObjectKey {
             Self::Secret(id) => Key::Secret(id.to_wire()),
             Self::Config(id) => Key::Config(id.to_wire()),
             Self::Certificate(id) => Key::Certificate(id.to_wire()),
+            Self::VolumeGroup(id) => Key::VolumeGroup(id.to_wire()),
+            Self::BackupTarget(id) => Key::BackupTarget(id.to_wire()),
             Self::TaskRecord(id) => Key::TaskRecord(id.to_wire()),
             Self::Volume(id) => Key::Volume(id.to_wire()),
             Self::StackRecord((stack, revision)) => {
@@ -190,6 +196,8 @@ impl Wire for ObjectKey {
             Key::TaskRecord(id) => Self::TaskRecord(Wire::from_wire(id)?),
             Key::Volume(id) => Self::Volume(Wire::from_wire(id)?),
             Key::Certificate(id) => Self::Certificate(Wire::from_wire(id)?),
+            Key::VolumeGroup(id) => Self::VolumeGroup(Wire::from_wire(id)?),
+            Key::BackupTarget(id) => Self::BackupTarget(Wire::from_wire(id)?),
             Key::StackRecord(key) => Self::StackRecord((Wire::from_wire(key.stack)?, key.revision)),
         })
     }

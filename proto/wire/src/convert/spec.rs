@@ -21,7 +21,7 @@ defaulted_words!(NamespaceMode { Own, Host });
 defaulted_words!(SeccompMode { Default, Unconfined });
 defaulted_words!(PullPolicy { Missing, Always, Never });
 
-message!(ServiceSpec { name, labels, update, rollback, depends_on, pre_start, schedule, routes, canary } nested { task, mode, endpoint });
+message!(ServiceSpec { name, labels, update, rollback, depends_on, pre_start, schedule, routes, canary, volume_policies } nested { task, mode, endpoint });
 message!(Dependency { service, condition, required });
 message!(TaskSpec { networks, force_update, log_driver, network_mode, network_of } nested { container, resources, restart, placement });
 message!(ContainerSpec {

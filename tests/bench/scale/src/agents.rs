@@ -96,6 +96,7 @@ impl Swarm {
                 let identity = join(addresses.first().context("no manager")?, token).await?;
                 let fake = FakeExecutor::default();
                 let agent = Agent::new(AgentOptions {
+                    volumes: None,
                     env: env.clone(),
                     executor: Arc::new(Host { fake: fake.clone(), number, started }),
                     storage: Arc::new(NoDisk),

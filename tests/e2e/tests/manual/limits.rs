@@ -59,6 +59,13 @@ fn services() -> Rows {
         ("time limit of a `pre_start` step", time(own::STEP_TIMEOUT_DEFAULT)),
         ("runs of a job whose results are kept", number(own::RUNS_KEPT)),
         ("time by which a scheduled run may be late", time(own::CATCH_UP_DEFAULT)),
+        ("copies of a volume on other nodes", format!("at most {}", own::VOLUME_COPIES_MAX)),
+        ("time after which a copy on a node that is down is made elsewhere", time(own::COPY_NODE_WAIT)),
+        (
+            "freeze for a snapshot",
+            format!("{}, at most {}", time(own::FREEZE_DEFAULT), time(own::FREEZE_MAX)),
+        ),
+        ("lease of a task with `failover: auto`", time(deadlines::TASK_LEASE)),
         ("services of a stack that has a history", format!("at most {}", number(own::RECORDED_SERVICES_MAX))),
         ("CPU limit or reservation", format!("at least {} CPU", own::NANO_CPUS_MIN as f64 / 1e9)),
         ("memory limit or reservation", format!("at least {}", bytes(own::MEMORY_BYTES_MIN))),

@@ -189,7 +189,7 @@ impl ContainerController {
             networks.extend(self.engine.networks.local.connect(&bridge).map_err(rejected)?);
         }
         let network_of = task.network_of.map(task_spec::container_id);
-        let leased = task_spec::is_leased(&task.spec);
+        let leased = task.spec.is_leased();
         Ok(ContainerInfo {
             task: Some(task.id.to_string()),
             leased,

@@ -90,6 +90,12 @@ impl Executor for EngineExecutor {
         })
     }
 
+    async fn renew_lease(&self, age: Duration) {
+        if let Some(asked_at) = std::time::Instant::now().checked_sub(age) {
+            self.engine.renew_lease(asked_at, skep_model::deadlines::TASK_LEASE).await;
+        }
+    }
+
     async fn description_changed(&self) {
         let mut key = self.engine.host_network().tunnel_key();
         let described = self.described().clone();

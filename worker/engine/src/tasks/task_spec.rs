@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use sha2::{Digest, Sha256};
 use skep_model::template::TemplateError;
 use skep_model::{
-    ContainerSpec, GenericResource, GenericValue, HostFacts, Mount, MountKind, ServiceSpec, TaskAssignment,
-    TaskId, TaskTemplate,
+    ContainerSpec, GenericResource, GenericValue, HostFacts, Mount, MountKind, TaskAssignment, TaskId,
+    TaskTemplate,
 };
 
 /// Prefix of the environment variables that name the generic resources given to a task.
@@ -18,11 +18,6 @@ const RESOURCE_PREFIX: &str = "DOCKER_RESOURCE_";
 pub(crate) fn container_id(task: TaskId) -> String {
     let digest = Sha256::digest(format!("task {task}"));
     digest.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-/// Whether a service's tasks may run only while their node has a lease.
-pub(crate) fn is_leased(_spec: &ServiceSpec) -> bool {
-    false
 }
 
 /// The container's spec, as used on this node.
@@ -97,7 +92,7 @@ fn resources(given: &[GenericResource]) -> Vec<String> {
 mod tests {
     use std::sync::Arc;
 
-    use skep_model::{Content, NodeId, ServiceId, TaskId, TaskState, VolumeMount};
+    use skep_model::{Content, NodeId, ServiceId, ServiceSpec, TaskId, TaskState, VolumeMount};
 
     use super::*;
 

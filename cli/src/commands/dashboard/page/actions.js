@@ -104,14 +104,16 @@ export function stackActions(name) {
   return button('Remove stack', { title: `Remove the stack ${name}?`, consequences, run, done: `Removed ${name}.`, next: '#/services' });
 }
 
-// What becomes of the slots whose data is on a node: they wait for it, unless the swarm gives it up.
+// What becomes of the slots whose data is on a node: they move with it, unless the swarm gives the node up.
 function withData(volumes, givenUp) {
   if (!volumes) return ['The volumes on this node are not known yet.'];
-  return volumes.filter(({ Slots }) => Slots.length).map(({ Name, Slots, Hostname }) => {
+  return volumes.filter(({ Slots }) => Slots.length).map(({ Name, Slots, Hostname, Protection }) => {
     const [who, s] = [Slots.join(', '), Slots.length > 1 ? '' : 's'];
+    const isSaved = Protection?.Copies.some(({ Time }) => Time) || (Protection?.Schedule && Protection.Backup.LastSuccess);
+    const without = isSaved ? `what was written to volume ${Name} since its last copy or backup` : `the data in volume ${Name}`;
     return warning(givenUp
-      ? `${who} start${s} on another node without the data in volume ${Name}.`
-      : `${who} stop${s} and stay${s} down until ${Hostname} is active again, because volume ${Name} is here.`);
+      ? `${who} start${s} on another node without ${without}.`
+      : `${who} move${s} with volume ${Name}, and restart${s}. If no other node fits, ${who} stop${s} and stay${s} down until ${Hostname} is active again.`);
   });
 }
 

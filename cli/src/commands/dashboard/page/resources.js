@@ -36,6 +36,19 @@ function volumeUse({ Node, Users, Slots }) {
   return [users(Users), note && h('p.muted.small', note)];
 }
 
+function protection(state) {
+  if (!state) return null;
+  const { Schedule, Backup, CopiesWanted, Copies, Operation } = state;
+  const since = (time) => age(Date.parse(time) / 1000);
+  const made = Copies.filter(({ Time }) => Time);
+  return [
+    (Schedule || Backup.LastSuccess) && h('p.muted.small', 'Last backup: ', Backup.LastSuccess ? since(Backup.LastSuccess) : 'none yet'),
+    CopiesWanted > 0 && made.length === 0 && h('p.muted.small', 'No copy yet'),
+    made.map(({ Hostname, Time }) => h('p.muted.small', `Copy on ${Hostname}: `, since(Time))),
+    Operation && !Operation.EndedAt && h('p.small', Operation.Message),
+  ];
+}
+
 function volumeNode({ Node, Hostname }) {
   const node = nodes.get(Node);
   return node ? [link('nodes', node), ' ', nodeState(node) !== 'ready' && nodeBadge(nodeState(node))] : [Hostname, ' ', nodeBadge('removed')];
@@ -43,7 +56,7 @@ function volumeNode({ Node, Hostname }) {
 
 export const COLUMNS = {
   Volumes: [
-    ['Volume', '', ({ Name, Copies, Warnings }) => [h('b', Name), Copies > 1 && h('span.tag', `${Copies} copies`), Warnings.map((text) => h('p.signed.warn.small', text))]],
+    ['Volume', '', ({ Name, Copies, Warnings, Protection }) => [h('b', Name), Copies > 1 && h('span.tag', `on ${Copies} nodes`), protection(Protection), [...Warnings, ...(Protection?.Problems ?? [])].map((text) => h('p.signed.warn.small', text))]],
     ['Used by', '', volumeUse],
     ['Node', '.place', volumeNode],
   ],

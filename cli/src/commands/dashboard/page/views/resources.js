@@ -6,7 +6,7 @@ import { empty, filter, heading, paging, problem, table, tabs } from '../parts.j
 import { COLUMNS, rowsOf, sizeColumn, swarmResources } from '../resources.js';
 import { nodes } from '../swarm.js';
 
-const NOTES = { Secrets: 'The values of secrets are never shown.', Volumes: 'A volume is on one node. Copies on other nodes have the same name, but their own data.' };
+const NOTES = { Secrets: 'The values of secrets are never shown.', Volumes: 'A volume is on one node. Volumes of the same name on other nodes have their own data.' };
 
 export const resourceTabs = () => tabs('Resources', ['Volumes', 'Secrets', 'Configs', 'Networks', 'Disks'].map((name) => [name, `#/${name.toLowerCase()}`]));
 

@@ -1,0 +1,64 @@
+//! Converts the `x-skep` of a volume.
+
+use skep_model::{BackupPolicy, Schedule, VolumePolicy, check_volume_policy};
+
+use super::release::short_form;
+use super::service::command;
+use crate::reader::{Field, Findings};
+use crate::words::parse_duration;
+
+const WORDS: [&str; 5] = ["hourly", "daily", "weekly", "monthly", "yearly"];
+
+/// The policy for the volume with this name; none if it asks for nothing, or is wrong.
+pub(super) fn volume_policy(field: &Field<'_>, name: &str, out: &mut Findings) -> Option<VolumePolicy> {
+    let (mut policy, before) = (VolumePolicy::default(), out.all.len());
+    for entry in field.entries(out).iter().filter(|entry| !entry.node.is_null()) {
+        match entry.key {
+            "backup" => policy.backup = Some(Box::new(backup(entry, out))),
+            "copies" => {
+                policy.copies = entry.number(out).map_or(0, |count| count.try_into().unwrap_or(u32::MAX))
+            }
+            "every" => policy.every = entry.parsed(out, parse_duration),
+            "failover" => policy.auto_failover = entry.parsed(out, is_automatic).unwrap_or_default(),
+            "max_loss" => policy.max_loss = entry.parsed(out, parse_duration),
+            "freeze_limit" => policy.freeze_limit = entry.parsed(out, parse_duration),
+            _ => {}
+        }
+    }
+    if out.all.len() > before || policy == VolumePolicy::default() {
+        return None;
+    }
+    check_volume_policy(&policy).map_err(|reason| field.refuse(out, reason)).ok()?;
+    Some(VolumePolicy { volume: name.to_owned(), ..policy })
+}
+
+fn is_automatic(word: &str) -> Result<bool, String> {
+    match word {
+        "auto" | "manual" => Ok(word == "auto"),
+        _ => Err(format!("'{word}' is not known: use auto or manual")),
+    }
+}
+
+fn backup(field: &Field<'_>, out: &mut Findings) -> BackupPolicy {
+    let (mut backup, mut line) = (BackupPolicy::default(), None);
+    if !field.is_mapping() {
+        line = field.word(out);
+    }
+    for entry in if field.is_mapping() { field.entries(out) } else { Vec::new() } {
+        match entry.key {
+            "schedule" => line = entry.word(out),
+            "to" => backup.target = entry.text(out).unwrap_or_default(),
+            "keep" => {
+                let keep = entry.word(out).map_or(Ok(backup.keep), |text| text.parse());
+                backup.keep = keep.map_err(|reason: String| entry.refuse(out, reason)).unwrap_or_default();
+            }
+            "before" => backup.before = command(&entry, out),
+            _ => {}
+        }
+    }
+    let line = line.unwrap_or_else(|| "daily".into());
+    let is_word = line.split_whitespace().next().is_some_and(|first| WORDS.contains(&first));
+    let Schedule { cron, zone, .. } =
+        short_form(&if is_word { format!("@{}", line.trim_start()) } else { line });
+    BackupPolicy { cron, zone, ..backup }
+}

@@ -1,0 +1,66 @@
+//! The flags and variables with which a backup target is reached.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use skep_backup::{Address, Location};
+
+use crate::commands::swarm::secret_input;
+use crate::failure::Failure;
+
+/// Secrets are no flags, because every user of a host can read those.
+#[derive(Debug, Args)]
+pub(crate) struct TargetAccess {
+    /// File with the key of a target that has been used before; - for standard input. SKEP_BACKUP_KEY may hold it instead.
+    #[arg(long, value_name = "FILE")]
+    key_file: Option<PathBuf>,
+    /// Region of the bucket; by default AWS_REGION, or AWS_DEFAULT_REGION.
+    #[arg(long, value_name = "REGION")]
+    region: Option<String>,
+}
+
+fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|value| !value.is_empty())
+}
+
+impl TargetAccess {
+    /// The target with the credentials from the variables that restic and AWS's tools read.
+    pub(in crate::commands) fn address(&self, url: &str) -> Result<Address, Failure> {
+        let region =
+            self.region.clone().or_else(|| variable("AWS_REGION")).or_else(|| variable("AWS_DEFAULT_REGION"));
+        let address =
+            Address { url: url.to_owned(), region: region.unwrap_or_default(), ..Address::default() };
+        if let Location::Directory(_) =
+            address.location().map_err(|error| Failure::Invalid(error.to_string()))?
+        {
+            return Ok(Address { region: String::new(), ..address });
+        }
+        if variable("AWS_SESSION_TOKEN").is_some() {
+            return Err(Failure::Invalid(
+                "AWS_SESSION_TOKEN is set, but backups need credentials that do not expire".into(),
+            ));
+        }
+        let missing = || {
+            let text = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to the bucket's credentials (sudo keeps them with -E)";
+            Failure::Invalid(text.into())
+        };
+        let (access_key, secret_key) =
+            variable("AWS_ACCESS_KEY_ID").zip(variable("AWS_SECRET_ACCESS_KEY")).ok_or_else(missing)?;
+        Ok(Address { access_key, secret_key, ..address })
+    }
+
+    /// The key, if one is given. With `is_needed`, it is asked for otherwise.
+    pub(in crate::commands) async fn key(&self, is_needed: bool) -> Result<String, Failure> {
+        let key = match (&self.key_file, variable("SKEP_BACKUP_KEY")) {
+            (Some(path), _) if path.as_os_str() != "-" => {
+                tokio::fs::read_to_string(path).await.map_err(|error| Failure::file(path, error))?
+            }
+            (None, Some(key)) => key,
+            (None, None) if !is_needed => return Ok(String::new()),
+            _ => secret_input::read("Enter the backup key: ").await?,
+        };
+        Some(key.trim().to_owned())
+            .filter(|key| !key.is_empty())
+            .ok_or(Failure::Invalid("the backup key is empty".into()))
+    }
+}

@@ -1,0 +1,37 @@
+//! The commands of `skep backup`.
+
+use clap::Subcommand;
+
+use super::{ls, now, rm, target, verify};
+use crate::client::Client;
+use crate::failure::Failure;
+
+#[derive(Debug, Subcommand)]
+#[command(defer = true)]
+pub(crate) enum Command {
+    /// List backups.
+    #[command(alias = "list")]
+    Ls(ls::Ls),
+    /// Back up volumes and the swarm's state now.
+    Now(now::Now),
+    /// Remove backups.
+    #[command(alias = "remove")]
+    Rm(rm::Rm),
+    /// Manage the buckets and directories that backups go to.
+    #[command(subcommand)]
+    Target(target::Command),
+    /// Read all backups and check that they are whole.
+    Verify(verify::Verify),
+}
+
+impl Command {
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        match self {
+            Self::Ls(ls) => ls.run(client).await,
+            Self::Now(now) => now.run(client).await,
+            Self::Rm(rm) => rm.run(client).await,
+            Self::Target(command) => command.run(client).await,
+            Self::Verify(verify) => verify.run(client).await,
+        }
+    }
+}

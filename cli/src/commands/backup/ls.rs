@@ -1,0 +1,89 @@
+//! `skep backup ls`.
+
+use clap::Args;
+use skep_rest::{Backup, BackupRepository};
+
+use crate::client::{Client, Query};
+use crate::failure::Failure;
+use crate::output::{Listing, ListingFlags, Row, ago, decimal_size, natural};
+
+/// List the backups that the targets hold, oldest first.
+#[derive(Debug, Args)]
+pub(crate) struct Ls {
+    #[command(flatten)]
+    choice: Choice,
+    #[command(flatten)]
+    listing: ListingFlags,
+}
+
+/// Which backups a command is about.
+#[derive(Debug, Args)]
+pub(crate) struct Choice {
+    /// Only those in this target.
+    #[arg(long, value_name = "NAME")]
+    target: Option<String>,
+    /// Only those of this volume.
+    pub(super) volume: Option<String>,
+}
+
+impl Choice {
+    pub(super) fn query(&self, path: &str) -> Query {
+        Query::new(path)
+            .with_some("target", self.target.as_deref())
+            .with_some("volume", self.volume.as_deref())
+    }
+}
+
+impl Ls {
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let mut all: Vec<BackupRepository> = client.get(self.choice.query("/backups").as_str()).await?;
+        all.sort_by(|one, other| natural(&one.path, &other.path));
+        let rows =
+            all.iter().flat_map(|repository| repository.backups.iter().map(move |it| row(repository, it)));
+        let columns = &[
+            ("ID", "ID"),
+            ("VOLUME", "Volume"),
+            ("TIME", "Time"),
+            ("AGE", "Age"),
+            ("SIZE", "Size"),
+            ("TARGET", "Target"),
+        ];
+        Listing { columns, rows: rows.collect(), identity: "ID" }.print(&self.listing)?;
+        faults(&all)
+    }
+}
+
+/// What a repository holds, for users.
+pub(super) fn title(repository: &BackupRepository) -> String {
+    match (repository.volume.as_str(), repository.slot) {
+        ("", _) => format!("({})", repository.path),
+        (volume, 1) => volume.to_owned(),
+        (volume, slot) => format!("{volume} (slot {slot})"),
+    }
+}
+
+/// Fails with the error of each repository that has one.
+pub(super) fn faults(all: &[BackupRepository]) -> Result<(), Failure> {
+    let said = all.iter().filter(|own| !own.error.is_empty()).map(|own| match own.path.is_empty() {
+        true => format!("target {}: {}", own.target, own.error),
+        false => format!("{} in target {}: {}", title(own), own.target, own.error),
+    });
+    let said: Vec<String> = said.collect();
+    if said.is_empty() { Ok(()) } else { Err(Failure::Invalid(said.join("\n"))) }
+}
+
+fn row(repository: &BackupRepository, backup: &Backup) -> Row {
+    let whole_seconds =
+        backup.time.split_once('.').map_or(backup.time.clone(), |(seconds, _)| format!("{seconds}Z"));
+    vec![
+        ("ID", backup.id.chars().take(8).collect()),
+        ("Volume", title(repository)),
+        ("Time", whole_seconds),
+        ("Age", ago(&backup.time)),
+        ("Size", decimal_size(backup.size)),
+        ("Files", backup.files.to_string()),
+        ("Node", backup.hostname.clone()),
+        ("Target", repository.target.clone()),
+        ("Repository", repository.url.clone()),
+    ]
+}

@@ -1,0 +1,12 @@
+//! `skep backup`: the backups of volumes and of the swarm's state.
+
+pub(super) mod access;
+mod command;
+mod ls;
+mod now;
+mod rm;
+mod target;
+pub(super) mod target_add;
+mod verify;
+
+pub(crate) use command::Command;

@@ -1,0 +1,140 @@
+//! `skep backup now`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use clap::Args;
+use skep_rest::{BackupStatus, BackupTarget, SwarmVolume, VolumeOperation, VolumeRequest};
+
+use super::target;
+use crate::client::{Client, Nothing};
+use crate::commands::volume::operation::path;
+use crate::failure::Failure;
+use crate::progress::volume::{VOLUME_POLL, amount, swarm_volumes};
+use crate::progress::{ProgressDisplay, get_patiently};
+
+/// Back up volumes now, then the swarm's state, and wait until all is stored and read back.
+#[derive(Debug, Args)]
+pub(crate) struct Now {
+    /// The target; by default each volume's own.
+    #[arg(long, value_name = "NAME")]
+    target: Option<String>,
+    /// The replica whose volume is meant; by default all.
+    #[arg(long, value_name = "NUMBER", requires = "volumes")]
+    slot: Option<u32>,
+    /// Suppress progress output.
+    #[arg(short, long)]
+    quiet: bool,
+    /// Names of volumes; by default all that have a backup schedule.
+    volumes: Vec<String>,
+}
+
+/// A volume by its name and slot; the slot is 0 if no service has used it.
+type Chosen = (String, u32);
+
+impl Now {
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let (mut errors, mut asked) = (Vec::new(), BTreeSet::new());
+        for (name, slot) in self.chosen(&swarm_volumes(client).await?) {
+            let (target, own) =
+                (self.target.clone().unwrap_or_default(), Some(slot).filter(|slot| *slot > 0));
+            let request = VolumeRequest { slot: own, target, ..VolumeRequest::default() };
+            match client.post::<VolumeOperation>(&path(&name, "backup"), &request).await {
+                Ok(_) => drop(asked.insert((name, slot))),
+                Err(Failure::Daemon { message, .. }) => errors.push(message),
+                Err(other) => return Err(other),
+            }
+        }
+        let saved =
+            self.wait(&mut errors, async || Ok(statuses(swarm_volumes(client).await?, &asked))).await?;
+        let all: Vec<BackupTarget> = client.get("/backups/targets").await?;
+        let targets: BTreeSet<String> = match (&self.target, self.volumes.is_empty()) {
+            (_, false) => saved,
+            (Some(name), true) => [name.clone()].into(),
+            (None, true) if all.iter().all(|own| own.paused) && errors.is_empty() => {
+                let text = "the swarm has no active backup target: see \"skep backup target ls\" and \"skep backup target add\"";
+                return Err(Failure::Invalid(text.into()));
+            }
+            (None, true) => all.into_iter().filter(|own| !own.paused).map(|own| own.name).collect(),
+        };
+        for name in &targets {
+            let _: Nothing = client.post(&format!("{}/backup", target::path(name)), &()).await?;
+        }
+        let of_swarm = async || {
+            let all: Vec<BackupTarget> = get_patiently(client, "/backups/targets").await?;
+            let asked = all.into_iter().filter(|own| targets.contains(&own.name));
+            Ok(asked.map(|own| (format!("the swarm's state for {}", own.name), own.swarm)).collect())
+        };
+        self.wait(&mut errors, of_swarm).await?;
+        if errors.is_empty() { Ok(()) } else { Err(Failure::Invalid(errors.join("\n"))) }
+    }
+
+    /// Replicas that share a volume on one node count once.
+    fn chosen(&self, all: &[SwarmVolume]) -> BTreeSet<Chosen> {
+        let is_wanted = |own: &&SwarmVolume| match self.volumes.is_empty() {
+            true => own.protection.as_ref().is_some_and(|it| !it.schedule.is_empty()),
+            false => self.volumes.contains(&own.name) && self.slot.is_none_or(|slot| slot == own.slot),
+        };
+        let mut lowest = BTreeMap::new();
+        for own in all.iter().filter(is_wanted).filter(|own| own.in_use && own.slot > 0) {
+            lowest
+                .entry((&own.name, &own.node_id))
+                .and_modify(|slot: &mut u32| *slot = own.slot.min(*slot))
+                .or_insert(own.slot);
+        }
+        let mut chosen: BTreeSet<Chosen> =
+            lowest.into_iter().map(|(key, slot)| (key.0.clone(), slot)).collect();
+        let others: Vec<_> =
+            self.volumes.iter().filter(|name| !chosen.iter().any(|own| own.0 == **name)).collect();
+        chosen.extend(others.into_iter().map(|name| (name.clone(), self.slot.unwrap_or(0))));
+        chosen
+    }
+
+    /// Waits until none of the backups is in progress. Returns the targets of those that succeeded.
+    async fn wait(
+        &self,
+        errors: &mut Vec<String>,
+        look: impl AsyncFn() -> Result<BTreeMap<String, BackupStatus>, Failure>,
+    ) -> Result<BTreeSet<String>, Failure> {
+        let mut display = ProgressDisplay::new(self.quiet);
+        loop {
+            let all = look().await?;
+            let line = |(name, status): (&String, &BackupStatus)| match (status.in_progress, status.failed) {
+                (true, _) => format!("{name}: saving{}", amount(status.done_bytes, status.total_bytes)),
+                (false, true) => format!("{name}: failed"),
+                (false, false) => format!("{name}: saved"),
+            };
+            display.show_lines(all.iter().map(line).collect())?;
+            if all.values().all(|status| !status.in_progress) {
+                let (failed, good): (Vec<_>, Vec<_>) = all.into_iter().partition(|own| own.1.failed);
+                errors.extend(
+                    failed.iter().map(|(name, own)| format!("the backup of {name} failed: {}", own.error)),
+                );
+                for (name, own) in good.iter().filter(|own| !own.1.error.is_empty()) {
+                    crate::output::warning(&format!(
+                        "WARNING: old backups of {name} were not removed: {}",
+                        own.error
+                    ));
+                }
+                return Ok(good.into_iter().map(|own| own.1.target).collect());
+            }
+            tokio::time::sleep(VOLUME_POLL).await;
+        }
+    }
+}
+
+/// The state of each volume that was asked for. One that is gone has failed.
+fn statuses(all: Vec<SwarmVolume>, asked: &BTreeSet<Chosen>) -> BTreeMap<String, BackupStatus> {
+    let status = |(name, slot): &Chosen| {
+        let found = all.iter().filter(|own| own.name == *name && (*slot == 0 || own.slot == *slot));
+        let gone = || BackupStatus {
+            failed: true,
+            error: "the volume was removed".into(),
+            ..BackupStatus::default()
+        };
+        let statuses = found.filter_map(|own| Some(&own.protection.as_ref()?.backup));
+        let status =
+            statuses.max_by_key(|own| (own.in_progress, &own.last_attempt)).cloned().unwrap_or_else(gone);
+        (if *slot > 1 { format!("{name} (slot {slot})") } else { name.clone() }, status)
+    };
+    asked.iter().map(status).collect()
+}

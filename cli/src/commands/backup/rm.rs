@@ -1,0 +1,26 @@
+//! `skep backup rm`.
+
+use clap::Args;
+
+use crate::client::{Client, Nothing, Query};
+use crate::commands::each;
+use crate::failure::Failure;
+use crate::output;
+
+/// Remove backups, for example damaged ones. Their space is freed after the volume's next scheduled backup.
+#[derive(Debug, Args)]
+pub(crate) struct Rm {
+    /// Ids from "skep backup ls".
+    #[arg(required = true)]
+    ids: Vec<String>,
+}
+
+impl Rm {
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        each(&self.ids, async |id| {
+            let _: Nothing = client.delete(&format!("/backups/{}", Query::segment(id))).await?;
+            output::line(id)
+        })
+        .await
+    }
+}

@@ -1,0 +1,49 @@
+//! `skep backup target add`.
+
+use clap::Args;
+use skep_backup::Address;
+use skep_rest::{BackupKey, BackupTargetCreate};
+
+use super::access::TargetAccess;
+use crate::client::Client;
+use crate::failure::Failure;
+use crate::output;
+
+/// Add a backup target, after trying it, and print its key. To change the credentials of a target, add it again.
+#[derive(Debug, Args)]
+#[command(after_help = "A bucket's credentials are read from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")]
+pub(crate) struct Add {
+    /// The name by which stack files choose it.
+    #[arg(long, value_name = "NAME", default_value = "default")]
+    name: String,
+    #[command(flatten)]
+    access: TargetAccess,
+    /// s3://HOST/BUCKET[/PREFIX], the same with s3+http://, or the path of a directory that all nodes have mounted.
+    url: String,
+}
+
+impl Add {
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let (address, key) = (self.access.address(&self.url)?, self.access.key(false).await?);
+        let BackupKey { name, key } = add(client, self.name, address, key).await?;
+        if key.is_empty() {
+            return output::line(format!("The backup target {name} is ready."));
+        }
+        output::warning(&format!(
+            "Added the backup target {name}. Keep its key outside this swarm: without it, nobody can restore the backups."
+        ));
+        output::line(key)
+    }
+}
+
+pub(in crate::commands) async fn add(
+    client: &Client,
+    name: String,
+    address: Address,
+    key: String,
+) -> Result<BackupKey, Failure> {
+    let Address { url, region, access_key, secret_key } = address;
+    client
+        .post("/backups/targets", &BackupTargetCreate { name, url, region, access_key, secret_key, key })
+        .await
+}

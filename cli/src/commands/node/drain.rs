@@ -1,0 +1,116 @@
+//! `skep node drain`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use clap::Args;
+use skep_rest::{Node, SwarmVolume, Task};
+
+use super::change::{change, resolve};
+use super::volumes;
+use crate::client::{Client, Filters, Query};
+use crate::failure::Failure;
+use crate::output;
+use crate::progress::volume::{VOLUME_POLL, active, operation_line, swarm_volumes};
+use crate::progress::{ProgressDisplay, get_patiently};
+
+/// The states of tasks that may be running.
+const LIVE: [&str; 6] = ["assigned", "accepted", "preparing", "ready", "starting", "running"];
+/// How many looks in a row may find a volume that is not leaving, before that counts. The leader needs a moment.
+const LOOKS_PATIENT: u32 = 25;
+
+/// Drain a node, and wait until its tasks have stopped and its services' volumes have moved to other nodes.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Exit code: 0 if the node is empty, 1 if a volume cannot leave it. The node then stays drained, and \
+the managers keep trying."
+)]
+pub(crate) struct Drain {
+    /// Suppress progress output.
+    #[arg(short, long)]
+    quiet: bool,
+    /// Id or host name, or self for this node.
+    node: String,
+}
+
+impl Drain {
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let id = resolve(client, &self.node).await?;
+        let held = volumes::on(client, &id).await;
+        if let Some(volume) = held.iter().find(|volume| volume.node_state == "down" && volume.slot > 0) {
+            let SwarmVolume { name, hostname, .. } = volume;
+            return Err(Failure::Invalid(format!(
+                "{hostname} is down, so volume {name} cannot be moved: bring the node back, or run \"skep volume failover {name}\". \
+                 To give up the node's data, run \"skep node update --availability drain {hostname}\""
+            )));
+        }
+        // The results of earlier operations say nothing about this drain.
+        let earlier: BTreeSet<String> =
+            held.into_iter().filter_map(|it| Some(it.protection?.operation?.id)).collect();
+        change(client, &self.node, |spec| spec.availability = "drain".into()).await?;
+        let (mut display, mut lines, mut stuck) = (ProgressDisplay::new(self.quiet), BTreeMap::new(), 0);
+        loop {
+            let all = swarm_volumes(client).await?;
+            let is_here = |volume: &&SwarmVolume| volume.node_id == id && volume.in_use && volume.slot > 0;
+            for volume in &all {
+                let operation = volume.protection.as_ref().and_then(|own| own.operation.as_ref());
+                let key = (volume.name.clone(), volume.slot);
+                if let Some(operation) =
+                    operation.filter(|it| !earlier.contains(&it.id) || it.ended_at.is_empty())
+                    && (is_here(&volume) || lines.contains_key(&key))
+                {
+                    lines.insert(key, operation_line(&volume.name, operation));
+                    if !operation.error.is_empty() {
+                        return Err(Failure::Operation {
+                            doing: format!("volume {}", volume.name),
+                            reason: operation.message.clone(),
+                        });
+                    }
+                } else if is_here(&volume) {
+                    lines.insert(key, format!("{}: waiting", volume.name));
+                }
+            }
+            let (left, tasks): (Vec<_>, _) =
+                (all.iter().filter(is_here).collect(), live_tasks(client, &id).await?);
+            display.show_lines(
+                [format!("{}: {tasks} tasks left", self.node)]
+                    .into_iter()
+                    .chain(lines.values().cloned())
+                    .collect(),
+            )?;
+            if left.is_empty() && tasks == 0 {
+                return output::line(format!("Node {} is drained", self.node));
+            }
+            stuck =
+                if !left.is_empty() && !left.iter().any(|volume| is_leaving(volume)) { stuck + 1 } else { 0 };
+            if let Some(volume) = left.first().filter(|_| stuck > LOOKS_PATIENT) {
+                return Err(cannot_leave(volume));
+            }
+            tokio::time::sleep(VOLUME_POLL).await;
+        }
+    }
+}
+
+fn is_leaving(volume: &SwarmVolume) -> bool {
+    volume.protection.as_ref().is_some_and(|own| own.leaving || active(own).is_some())
+}
+
+fn cannot_leave(volume: &SwarmVolume) -> Failure {
+    let SwarmVolume { name, hostname, service, slot, .. } = volume;
+    let problem = volume.protection.as_ref().and_then(|own| own.problems.first().cloned());
+    let usual = || format!("volume {name} cannot leave {hostname}: see \"skep why {service}\"");
+    Failure::Invalid(format!(
+        "{}\n{service}.{slot} waits until {hostname} is active again, or the volume has moved",
+        problem.unwrap_or_else(usual)
+    ))
+}
+
+/// Those of a node that is down cannot say that they have stopped.
+async fn live_tasks(client: &Client, node: &str) -> Result<usize, Failure> {
+    if get_patiently::<Node>(client, &format!("/nodes/{node}")).await?.status.state == "down" {
+        return Ok(0);
+    }
+    let query =
+        Query::new("/tasks").with_some("filters", Filters::default().with("node", node).json().as_deref());
+    let tasks: Option<Vec<Task>> = get_patiently(client, query.as_str()).await?;
+    Ok(tasks.iter().flatten().filter(|task| LIVE.contains(&task.status.state.as_str())).count())
+}

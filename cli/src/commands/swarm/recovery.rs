@@ -1,0 +1,124 @@
+//! `skep swarm restore --from`: brings a swarm back from a backup target and its key.
+//!
+//! It loads the images, restores the state, and removes the old nodes. The managers then restore each volume by themselves,
+//! as they do whenever a node with backups is given up.
+
+use std::collections::BTreeMap;
+
+use http_body_util::BodyExt;
+use skep_backup::{Address, TargetKey};
+use skep_data::{SavedSwarm, read_swarm};
+use skep_rest::{Info, Node, SwarmVolume};
+
+use super::restore::{restore_state, tell_of_paused_targets};
+use crate::client::{Client, Nothing, body_from};
+use crate::commands::backup::target_add::add;
+use crate::failure::Failure;
+use crate::output::{self, ago};
+use crate::progress::ProgressDisplay;
+use crate::progress::volume::{VOLUME_POLL, active, operation_line, swarm_volumes};
+
+/// Files that may be large go here, not into memory, unless TMPDIR says otherwise.
+const SCRATCH: &str = "/var/tmp";
+/// How many looks in a row may find nothing in progress, before that counts.
+const LOOKS_PATIENT: u32 = 25;
+
+/// What the user has given.
+pub(super) struct Recovery {
+    pub(super) address: Address,
+    pub(super) key: String,
+    pub(super) advertise: String,
+    pub(super) keep_nodes: bool,
+}
+
+impl Recovery {
+    pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
+        if client.get::<Info>("/info").await?.swarm.local_node_state != "inactive" {
+            return Err(Failure::Invalid(
+                "This node is already part of a swarm. Restore on a host that is in none.".into(),
+            ));
+        }
+        let saved = self.download().await?;
+        output::line(format!(
+            "Found the swarm's state from {}.",
+            ago(&saved.time.to_string()).to_lowercase()
+        ))?;
+        if let Some(path) = &saved.images {
+            let file = tokio::fs::File::open(path).await.map_err(|error| Failure::file(path, error))?;
+            let answer = client.upload("/images/load", body_from(file)).await?.collect().await;
+            answer.map_err(|error| Failure::operation("loading the images", error))?;
+        }
+        let own = restore_state(client, &saved.state, &self.advertise).await?;
+        // The URL and the credentials may have changed since.
+        add(client, saved.target.clone(), self.address, self.key).await?;
+        drop(saved);
+        tell_of_paused_targets(client).await?;
+        if self.keep_nodes {
+            return output::line(
+                "The volumes of a node that is lost are recovered when you remove it: skep node rm --force HOST",
+            );
+        }
+        for node in client.get::<Vec<Node>>("/nodes").await?.into_iter().filter(|node| node.id != own) {
+            let _: Nothing = client.delete(&format!("/nodes/{}?force=1", node.id)).await?;
+        }
+        volumes_restored(client).await
+    }
+
+    async fn download(&self) -> Result<SavedSwarm, Failure> {
+        let (address, key, runtime) =
+            (self.address.clone(), self.key.clone(), tokio::runtime::Handle::current());
+        let usual = Some(std::path::PathBuf::from(SCRATCH))
+            .filter(|it| it.is_dir() && std::env::var_os("TMPDIR").is_none());
+        let scratch = usual.unwrap_or_else(std::env::temp_dir);
+        let read = tokio::task::spawn_blocking(move || {
+            read_swarm(&address.connect(runtime)?, &key.parse::<TargetKey>()?, &scratch)
+        });
+        let doing = "reading the swarm's backup";
+        read.await
+            .map_err(|error| Failure::operation(doing, error))?
+            .map_err(|error| Failure::operation(doing, error))
+    }
+}
+
+/// Waits until each volume that has a backup is back, or cannot be.
+async fn volumes_restored(client: &Client) -> Result<(), Failure> {
+    let is_saved = |volume: &SwarmVolume| {
+        volume
+            .protection
+            .as_ref()
+            .is_some_and(|own| !own.schedule.is_empty() && !own.backup.last_success.is_empty())
+    };
+    let (mut display, mut idle) = (ProgressDisplay::new(false), 0);
+    loop {
+        let mut all = swarm_volumes(client).await?;
+        all.retain(|volume| volume.in_use);
+        let protections = || {
+            all.iter().filter(|volume| is_saved(volume)).filter_map(|it| Some((it, it.protection.as_ref()?)))
+        };
+        let line = |(volume, own): (&SwarmVolume, &skep_rest::VolumeProtection)| {
+            let operation = own.operation.as_ref().filter(|operation| operation.kind == "restore")?;
+            Some(((volume.name.clone(), volume.slot), operation_line(&volume.name, operation)))
+        };
+        display
+            .show_lines(protections().filter_map(line).collect::<BTreeMap<_, _>>().into_values().collect())?;
+        let left: Vec<_> = protections().filter(|(volume, _)| volume.node_state == "removed").collect();
+        idle = if left.iter().any(|(_, own)| active(own).is_some()) { 0 } else { idle + 1 };
+        if left.is_empty() || idle > LOOKS_PATIENT {
+            for SwarmVolume { name, service, slot, .. } in
+                all.iter().filter(|volume| !is_saved(volume) && volume.slot > 0)
+            {
+                output::warning(&format!(
+                    "WARNING: volume {name} has no backup, so {service}.{slot} starts with an empty one"
+                ));
+            }
+            let reasons: Vec<String> =
+                left.iter().filter_map(|(_, own)| own.problems.first().cloned()).collect();
+            let text = format!(
+                "{}\nThe managers keep trying: remove the cause, and see \"skep volume ls --swarm\".",
+                reasons.join("\n")
+            );
+            return if left.is_empty() { Ok(()) } else { Err(Failure::Invalid(text)) };
+        }
+        tokio::time::sleep(VOLUME_POLL).await;
+    }
+}

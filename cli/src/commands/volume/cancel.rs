@@ -1,0 +1,27 @@
+//! `skep volume cancel`.
+
+use clap::Args;
+use skep_rest::{VolumeOperation, VolumeRequest};
+
+use super::operation::path;
+use crate::client::Client;
+use crate::failure::Failure;
+use crate::output;
+
+/// Cancel the move, failover or restore of a volume. Its data stays as it was.
+#[derive(Debug, Args)]
+pub(crate) struct Cancel {
+    /// The replica whose volume is meant, if several have one of this name.
+    #[arg(long, value_name = "NUMBER")]
+    slot: Option<u32>,
+    /// Name of the volume.
+    volume: String,
+}
+
+impl Cancel {
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let request = VolumeRequest { slot: self.slot, ..VolumeRequest::default() };
+        let _: VolumeOperation = client.post(&path(&self.volume, "cancel"), &request).await?;
+        output::line(self.volume)
+    }
+}

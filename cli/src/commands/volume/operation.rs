@@ -1,0 +1,57 @@
+//! What `skep volume move`, `failover` and `restore` have in common.
+
+use clap::Args;
+use skep_rest::{VolumeOperation, VolumeRequest};
+
+use crate::client::{Client, Query};
+use crate::failure::Failure;
+use crate::output;
+use crate::progress::volume::operation_ended;
+
+/// The flags of commands that begin an operation on a volume.
+#[derive(Debug, Args)]
+pub(crate) struct OperationFlags {
+    /// The replica whose volume is meant, if several have one of this name.
+    #[arg(long, value_name = "NUMBER")]
+    slot: Option<u32>,
+    /// Return at once. The operation goes on without this command in any case.
+    #[arg(short, long)]
+    detach: bool,
+    /// Suppress progress output.
+    #[arg(short, long)]
+    quiet: bool,
+}
+
+/// The path of a call on a volume of the swarm.
+pub(in crate::commands) fn path(volume: &str, verb: &str) -> String {
+    format!("/swarm/volumes/{}/{verb}", Query::segment(volume))
+}
+
+impl OperationFlags {
+    /// Begins the operation, waits for it, and says where the data from before is.
+    pub(super) async fn carry_out(
+        &self,
+        client: &Client,
+        volume: &str,
+        verb: &str,
+        request: VolumeRequest,
+    ) -> Result<(), Failure> {
+        let request = VolumeRequest { slot: self.slot, ..request };
+        let name = if request.new_name.is_empty() { volume } else { &request.new_name };
+        let before = crate::progress::volume::swarm_volumes(client).await?;
+        let begun: VolumeOperation = client.post(&path(volume, verb), &request).await?;
+        if self.detach {
+            return output::line(name);
+        }
+        let VolumeOperation { from, kept_suffix, .. } =
+            operation_ended(client, name, &begun.id, self.quiet).await?;
+        let had_data =
+            before.iter().any(|own| own.name == name && own.hostname == from && own.node_state != "removed");
+        if self.quiet || !had_data {
+            return Ok(());
+        }
+        output::line(format!(
+            "The previous data stays on {from} as the volume {name}{kept_suffix}, until you remove it there."
+        ))
+    }
+}

@@ -1,0 +1,107 @@
+//! The operations that managers start by themselves: for a drained node, a lost one, and one that was given up.
+
+use std::time::Duration;
+
+use skep_model::{Availability, Node, NodeState, OperationKind, Timestamp, VolumeOperation};
+
+use super::health::rounded;
+use super::members::tasks_using;
+use super::tending::Tending;
+
+/// The pause after such an operation has failed.
+const RETRY: Duration = Duration::from_secs(20);
+
+/// Whether the node's volumes are to be moved away.
+pub(super) fn is_being_drained(node: &Node) -> bool {
+    node.spec.availability == Availability::Drain && node.may_be_there() && node.protects_volumes()
+}
+
+impl Tending<'_> {
+    /// The operation that the group needs now, if any.
+    pub(super) fn needed_operation(&mut self) -> Option<VolumeOperation> {
+        let failed = self
+            .group
+            .operation
+            .as_ref()
+            .filter(|last| !last.error.is_empty())
+            .map(|it| (it.ended_at, it.to));
+        let is_drained = self.is_drained();
+        let destination = is_drained.then(|| self.best_destination(failed.map(|it| it.1))).flatten();
+        // A node that only connects to a new leader is no reason to stop the tasks.
+        let is_unsettled =
+            is_drained && self.view.nodes().any(|node| node.status.state == NodeState::Unknown);
+        self.group.draining = destination.is_some() || (self.group.draining && is_unsettled);
+        let operation = match destination {
+            // One at a time: each is down for less, and the next one sees what the last one has reserved.
+            Some(_)
+                if self
+                    .view
+                    .volume_groups()
+                    .any(|it| it.node == self.group.node && it.active().is_some()) =>
+            {
+                None
+            }
+            Some(to) => Some(self.operation(OperationKind::Move, to)),
+            None if self.needs_recovery() => self.recovery(),
+            None => self.failover().ok().flatten(),
+        }?;
+        let is_too_soon = failed.is_some_and(|(at, _)| self.waits(at, RETRY));
+        (!is_too_soon).then_some(VolumeOperation { automatic: true, ..operation })
+    }
+
+    /// Whether the node with the data was given up, and the tasks can have something better than empty volumes.
+    pub(super) fn needs_recovery(&self) -> bool {
+        self.is_given_up() && (self.has_copy_left() || !self.wanted_backups().is_empty())
+    }
+
+    fn has_copy_left(&self) -> bool {
+        let is_left = |node| self.view.node(node).is_some_and(|node| crate::volumes::binds(self.view, node));
+        self.members.policy().copies > 0 && self.group.whole_copies().any(|copy| is_left(copy.node))
+    }
+
+    fn wanted_backups(&self) -> Vec<skep_model::BackupPlace> {
+        let mut backups = self.last_backups();
+        backups.retain(|it| {
+            self.members.backup(&it.volume).is_some() && self.view.backup_target(&it.target).is_some()
+        });
+        backups
+    }
+
+    /// Waits for a node with a copy as long as there is one: a backup is usually much older.
+    fn recovery(&self) -> Option<VolumeOperation> {
+        if self.has_copy_left() {
+            let (data_at, to) = self.newest_copy()?;
+            return Some(VolumeOperation { data_at, ..self.operation(OperationKind::Failover, to) });
+        }
+        let (backups, to) = (self.wanted_backups(), self.best_destination(None)?);
+        Some(VolumeOperation {
+            backups,
+            data_at: Timestamp::NEVER,
+            ..self.operation(OperationKind::Restore, to)
+        })
+    }
+
+    /// The automatic failover; none if it is not wanted, or not yet.
+    ///
+    /// # Errors
+    /// Why it is wanted but does not take place, for users.
+    pub(super) fn failover(&self) -> Result<Option<VolumeOperation>, String> {
+        let policy = self.members.policy();
+        let Some(home) = self.home().filter(|home| policy.auto_failover && home.status.lease_expired) else {
+            return Ok(None);
+        };
+        let users = tasks_using(self.view, home.id, &self.group.names());
+        let mut specs = users.iter().filter_map(|task| self.view.task_spec(task));
+        if let Some(spec) = specs.find(|spec| !spec.is_leased() || !home.protects_volumes()) {
+            return Err(format!("a task of {} has no lease, so it may still be running", spec.name));
+        }
+        let (data_at, to) = self.newest_copy().ok_or("no node with a copy can run the task")?;
+        if let Some(limit) = policy.max_loss.filter(|limit| self.loss(data_at) > *limit) {
+            let (loss, limit) = (rounded(self.loss(data_at)), rounded(limit));
+            return Err(format!(
+                "the newest copy lacks up to {loss} of writes, which is more than max_loss ({limit})"
+            ));
+        }
+        Ok(Some(VolumeOperation { data_at, ..self.operation(OperationKind::Failover, to) }))
+    }
+}

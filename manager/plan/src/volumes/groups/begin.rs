@@ -1,0 +1,241 @@
+//! Starts operations, and checks what users ask for.
+
+use skep_model::{
+    BackupPlace, BackupTarget, Change, NodeId, OperationKind, Timestamp, VolumeOperation, VolumeOrder,
+    VolumeStep,
+};
+use skep_store::View;
+
+use super::health::rounded;
+use super::members::tasks_using;
+use super::planner::new_group;
+use super::tending::Tending;
+use crate::volumes::has;
+
+/// What a user wants done with a volume.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Request {
+    /// To this node, or to the best one.
+    Move(Option<NodeId>),
+    Failover {
+        /// The node whose copy is used; that of the newest one if none.
+        to: Option<NodeId>,
+        /// Whether it may lose more than `max_loss`.
+        force: bool,
+    },
+    /// Replaces the data with the backup of this time.
+    Restore(BackupPlace, Timestamp),
+    /// To the target with this name; the volume's own if empty.
+    Backup(String),
+    /// Gives up the operation in progress.
+    Cancel,
+}
+
+/// The changes that begin the work on this volume of this node, and the id of the operation; 0 for a backup.
+///
+/// # Errors
+/// Why it cannot be done, for users.
+pub fn requested(
+    view: &View,
+    now: Timestamp,
+    node: NodeId,
+    volume: &str,
+    request: &Request,
+) -> Result<(Vec<Change>, u64), String> {
+    let group =
+        view.group_of(node, volume).map_or_else(|| new_group(view, now, node, volume), |it| (**it).clone());
+    let mut own = Tending::new(view, now, group);
+    if let Some(operation) = own.group.active().filter(|_| *request != Request::Cancel) {
+        return Err(format!(
+            "a {} of volume {volume} is in progress: wait for it, or run \"skep volume cancel {volume}\"",
+            operation.kind
+        ));
+    }
+    if let Some(old) = own.home().filter(|home| home.may_be_there() && !home.protects_volumes()) {
+        let (host, version) = (&old.description.hostname, &old.description.engine_version);
+        return Err(format!("volume {volume} is on {host}, whose Skep {version} cannot do this: upgrade it"));
+    }
+    match request {
+        Request::Move(to) => own.asked_to_move(volume, *to)?,
+        Request::Failover { to, force } => own.asked_to_fail_over(volume, *to, *force)?,
+        Request::Restore(place, at) => own.asked_to_restore(place, *at)?,
+        Request::Backup(target) => own.asked_to_back_up(volume, target)?,
+        Request::Cancel => own.asked_to_cancel(volume)?,
+    }
+    let id = own.group.active().map_or(0, |operation| operation.id);
+    Ok((own.into_changes(), id))
+}
+
+impl Tending<'_> {
+    /// An operation that begins now.
+    pub(super) fn operation(&self, kind: OperationKind, to: NodeId) -> VolumeOperation {
+        VolumeOperation {
+            id: self.new_id(u128::MAX),
+            kind,
+            from: self.group.hostname.clone(),
+            to,
+            started_at: self.now,
+            data_at: Timestamp::NEVER,
+            backups: Vec::new(),
+            automatic: false,
+            ended_at: Timestamp::NEVER,
+            error: String::new(),
+        }
+    }
+
+    /// Gives the operation's first order, in place of any copy or backup.
+    pub(super) fn begin(&mut self, operation: VolumeOperation) {
+        let is_copy =
+            self.group.order.as_ref().is_some_and(|it| it.step == VolumeStep::Copy && !it.report.done);
+        if is_copy {
+            self.group.order = None;
+        }
+        self.end_routine(&format!("it was interrupted by a {}", operation.kind));
+        let (step, node) = match operation.kind {
+            OperationKind::Move => (VolumeStep::Presend, self.group.node),
+            OperationKind::Failover => (VolumeStep::Stop, self.group.node),
+            OperationKind::Restore => (VolumeStep::Download, operation.to),
+        };
+        let copy =
+            self.group.whole_copies().find(|copy| step == VolumeStep::Presend && copy.node == operation.to);
+        let data_at = copy.map_or(operation.data_at, |copy| copy.taken_at);
+        self.group.operation = Some(operation);
+        self.group.order = Some(VolumeOrder { data_at, ..self.order(step, node) });
+    }
+
+    /// How much a failover to a copy of this time loses, counted until the node went down.
+    pub(super) fn loss(&self, taken_at: Timestamp) -> std::time::Duration {
+        self.home().map_or(self.now, |home| home.status.since).since(taken_at)
+    }
+
+    /// The repositories with the last good backups of the volumes.
+    pub(super) fn last_backups(&self) -> Vec<BackupPlace> {
+        let saved = self.group.volumes.iter().filter(|volume| volume.backup.succeeded_at != Timestamp::NEVER);
+        let place = |volume: &skep_model::GroupVolume| BackupPlace {
+            volume: volume.name.clone(),
+            target: volume.backup.target.clone(),
+            repository: BackupTarget::repository(&volume.name, volume.slot),
+            keep: None,
+        };
+        saved.map(place).collect()
+    }
+
+    fn asked_to_move(&mut self, volume: &str, to: Option<NodeId>) -> Result<(), String> {
+        let host = self.group.hostname.clone();
+        self.check_present(volume)?;
+        if to == Some(self.group.node) {
+            return Err(format!("volume {volume} is on {host} already"));
+        }
+        let users = tasks_using(self.view, self.group.node, &self.group.names());
+        if let Some(spec) =
+            users.iter().filter(|task| task.slot == 0).find_map(|task| self.view.task_spec(task))
+        {
+            return Err(format!(
+                "the global service {} uses volume {volume} on {host}, and cannot follow it",
+                spec.name
+            ));
+        }
+        let to = match to {
+            Some(to) => self.checked(to)?,
+            None => self.best_destination(None).ok_or_else(|| self.nowhere(volume))?,
+        };
+        self.begin(self.operation(OperationKind::Move, to));
+        Ok(())
+    }
+
+    fn asked_to_fail_over(&mut self, volume: &str, to: Option<NodeId>, force: bool) -> Result<(), String> {
+        if self.is_there(self.group.node) {
+            let host = &self.group.hostname;
+            return Err(format!(
+                "volume {volume} is on {host}, which is not down: \"skep volume move {volume}\" moves it without losing anything"
+            ));
+        }
+        let Some(any) = self.group.whole_copies().max_by_key(|copy| copy.taken_at) else {
+            return Err(format!(
+                "volume {volume} has no copy on another node; if it has a backup, run \"skep volume restore {volume}\""
+            ));
+        };
+        let to = self.checked(to.or_else(|| Some(self.newest_copy()?.1)).unwrap_or(any.node))?;
+        let copy = self.group.whole_copies().find(|copy| copy.node == to);
+        let data_at =
+            copy.ok_or_else(|| format!("{} has no copy of volume {volume}", self.hostname(to)))?.taken_at;
+        if let Some(limit) =
+            self.members.policy().max_loss.filter(|limit| !force && self.loss(data_at) > *limit)
+        {
+            return Err(format!(
+                "the copy on {} lacks up to {} of writes, which is more than max_loss ({}): add --force to use it anyway",
+                self.hostname(to),
+                rounded(self.loss(data_at)),
+                rounded(limit)
+            ));
+        }
+        self.begin(VolumeOperation { data_at, ..self.operation(OperationKind::Failover, to) });
+        Ok(())
+    }
+
+    fn asked_to_restore(&mut self, place: &BackupPlace, data_at: Timestamp) -> Result<(), String> {
+        let (mut to, mut backups) = (self.group.node, vec![place.clone()]);
+        // The tasks start on another node, so they need their other volumes too.
+        if !self.is_there(to) {
+            to = self.best_destination(None).ok_or_else(|| self.nowhere(&place.volume))?;
+            backups.extend(self.last_backups().into_iter().filter(|other| other.volume != place.volume));
+        }
+        self.begin(VolumeOperation { data_at, backups, ..self.operation(OperationKind::Restore, to) });
+        Ok(())
+    }
+
+    fn asked_to_back_up(&mut self, volume: &str, target: &str) -> Result<(), String> {
+        self.check_present(volume)?;
+        let own = self.members.backup(volume).map_or("", |policy| &policy.target);
+        let target = super::health::usable_target(self.view, if target.is_empty() { own } else { target })?;
+        for own in self.group.volumes.iter_mut().filter(|own| own.name == volume) {
+            own.backup.requested.clone_from(&target.name);
+        }
+        Ok(())
+    }
+
+    fn asked_to_cancel(&mut self, volume: &str) -> Result<(), String> {
+        let kind = self
+            .group
+            .active()
+            .ok_or_else(|| format!("volume {volume} is not being moved or restored"))?
+            .kind;
+        if matches!(self.group.step(), Some(VolumeStep::Promote | VolumeStep::Install)) {
+            return Err(format!(
+                "the {kind} of volume {volume} is at its last step, and cannot be cancelled any more"
+            ));
+        }
+        self.end_operation("it was cancelled".into());
+        Ok(())
+    }
+
+    fn check_present(&self, volume: &str) -> Result<(), String> {
+        let host = &self.group.hostname;
+        match self.home().filter(|home| home.may_be_there()) {
+            Some(home) if has(home, volume) => Ok(()),
+            Some(_) => Err(format!("volume {volume} does not exist on {host} yet")),
+            None => Err(format!(
+                "volume {volume} is on {host}, which is down: \"skep volume failover\" uses a copy, and \"skep volume restore\" a backup"
+            )),
+        }
+    }
+
+    fn checked(&self, to: NodeId) -> Result<NodeId, String> {
+        match self.verdicts().remove(&to) {
+            Some(Ok(_)) => Ok(to),
+            Some(Err(reason)) => Err(format!("node {} {reason}", self.hostname(to))),
+            None => Err(format!("node {} is not another node of the swarm", self.hostname(to))),
+        }
+    }
+
+    /// Says why no other node can take the volume.
+    pub(super) fn nowhere(&self, volume: &str) -> String {
+        let refused = self.verdicts().into_iter().filter_map(|(node, verdict)| Some((node, verdict.err()?)));
+        let reasons: Vec<_> =
+            refused.take(3).map(|(node, reason)| format!("{} {reason}", self.hostname(node))).collect();
+        match reasons.is_empty() {
+            true => format!("the swarm has no other node for volume {volume}"),
+            false => format!("no other node can take volume {volume}: {}", reasons.join("; ")),
+        }
+    }
+}

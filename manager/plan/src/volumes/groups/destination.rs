@@ -1,0 +1,103 @@
+//! Chooses the nodes that get a group's data.
+
+use std::collections::BTreeMap;
+
+use skep_model::{Availability, Node, NodeId, NodeState, OperationKind, Timestamp, VolumeCopy, VolumeGroup};
+
+use super::members::user_of;
+use super::tending::Tending;
+use crate::node_matcher::NodeMatcher;
+use crate::scheduler::explain;
+
+impl Tending<'_> {
+    /// For each other node: its rank, the lower the better, or why the tasks could not start there with this data. The
+    /// reason follows the node's name in a sentence.
+    pub(super) fn verdicts(&self) -> BTreeMap<NodeId, Result<usize, String>> {
+        let others = self.view.nodes().filter(|node| node.id != self.group.node);
+        let busy: Vec<&VolumeGroup> =
+            self.view.volume_groups().map(|it| &**it).filter(|it| it.id != self.group.id).collect();
+        let mut verdicts: BTreeMap<_, _> = others.map(|node| (node.id, self.judge(node, &busy))).collect();
+        for service in &self.members.services {
+            for verdict in explain(self.view, service.id, self.now) {
+                let Some(own) = verdicts.get_mut(&verdict.node).filter(|own| own.is_ok()) else { continue };
+                *own = match verdict.rank {
+                    Ok(rank) => own.clone().map(|before| before + rank),
+                    Err(refusal) => Err(format!("cannot run {}: it {refusal}", service.spec.name)),
+                };
+            }
+        }
+        verdicts
+    }
+
+    /// The nodes that can take the group, the best one first.
+    pub(super) fn destinations(&self) -> Vec<NodeId> {
+        let mut fit: Vec<_> =
+            self.verdicts().into_iter().filter_map(|(node, rank)| Some((rank.ok()?, node))).collect();
+        fit.sort_unstable();
+        fit.into_iter().map(|(_, node)| node).collect()
+    }
+
+    /// The destination of a move. One with a copy needs only what has changed since.
+    pub(super) fn best_destination(&self, avoided: Option<NodeId>) -> Option<NodeId> {
+        let lacks_copy = |node: NodeId| !self.group.whole_copies().any(|copy| copy.node == node);
+        self.destinations().into_iter().min_by_key(|node| (Some(*node) == avoided, lacks_copy(*node)))
+    }
+
+    /// The newest copy from which the tasks can start, with its time. One that has just failed comes last.
+    pub(super) fn newest_copy(&self) -> Option<(Timestamp, NodeId)> {
+        self.group.whole_copies().next()?;
+        let fit = self.destinations();
+        let copies =
+            fit.iter().rev().filter_map(|node| self.group.whole_copies().find(|copy| copy.node == *node));
+        let last = self.group.operation.as_ref().filter(|last| last.kind == OperationKind::Failover);
+        let failed = last.filter(|last| !last.error.is_empty() && last.data_at != Timestamp::NEVER);
+        let has_failed =
+            |copy: &VolumeCopy| failed.is_some_and(|it| (it.to, it.data_at) == (copy.node, copy.taken_at));
+        copies.max_by_key(|copy| (!has_failed(copy), copy.taken_at)).map(|copy| (copy.taken_at, copy.node))
+    }
+
+    /// Whether a node that has a copy is still a good place for one, however full it is at the moment.
+    pub(super) fn keeps_copy(&self, node: &Node) -> bool {
+        let is_lost = !node.may_be_there()
+            && node.status.since.wait_end(skep_model::limits::COPY_NODE_WAIT, self.now).is_none();
+        let fits =
+            self.members.services.iter().all(|it| NodeMatcher::new(&it.spec.task.placement).node(node));
+        fits && !is_lost
+            && node.spec.availability != Availability::Drain
+            && self.taken_name(node.id).is_none()
+    }
+
+    fn judge(&self, node: &Node, others: &[&VolumeGroup]) -> Result<usize, String> {
+        let shares_name = |names: &[String]| names.iter().any(|name| self.group.volume(name).is_some());
+        let all = || others.iter().copied().chain([&self.group]);
+        let arriving = || others.iter().filter(|other| other.active().is_some_and(|it| it.to == node.id));
+        let reason = if node.status.state != NodeState::Ready {
+            format!("is {}", node.status.state)
+        } else if node.spec.availability != Availability::Active {
+            "is drained or paused".into()
+        } else if node.description.disk_full {
+            "has a full disk".into()
+        } else if !node.protects_volumes() {
+            format!("runs Skep {}, which cannot receive volumes: upgrade it", node.description.engine_version)
+        } else if let Some(reason) = self.taken_name(node.id) {
+            reason
+        } else if all().flat_map(|it| &it.leftovers).any(|it| it.node == node.id && shares_name(&it.volumes))
+        {
+            "has not set aside its old volume of this name yet".into()
+        } else if arriving().any(|other| shares_name(&other.names())) {
+            "is receiving another volume of this name".into()
+        } else {
+            // The scheduler does not know of tasks that are still to come, so spread them here.
+            return Ok(arriving().count());
+        };
+        Err(reason)
+    }
+
+    /// Says so if another slot uses a volume of the same name on this node.
+    fn taken_name(&self, node: NodeId) -> Option<String> {
+        let mut records =
+            self.group.volumes.iter().flat_map(|it| self.view.volumes_named(&it.name, Some(node)));
+        let taken = records.find(|record| user_of(self.view, record).is_some())?;
+        Some(format!("has another volume {}, that of {}.{}", taken.name, taken.service, taken.slot))
+    }
+}

@@ -1,0 +1,221 @@
+//! Says how well a volume is protected, and what is wrong.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use skep_model::{
+    BackupTarget, Check, Finding, GroupVolume, OperationKind, Timestamp, VolumeGroup, VolumeOperation,
+    VolumeStep,
+};
+use skep_store::View;
+
+use super::tending::Tending;
+
+/// How late a backup may be before it is reported.
+const BACKUP_GRACE: Duration = Duration::from_secs(3600);
+/// The same for a copy, in addition to two periods.
+const COPY_GRACE: Duration = Duration::from_secs(60);
+
+/// The policy of one volume, and how it is kept.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Protection {
+    /// The schedule of its backups; empty if it has none.
+    pub schedule: String,
+    /// When its next backup is or was due.
+    pub backup_due_at: Timestamp,
+    pub copies_wanted: u32,
+    pub copy_period: Duration,
+    pub auto_failover: bool,
+    pub problems: Vec<Finding>,
+}
+
+/// The state of one volume of a group.
+pub fn protection(view: &View, now: Timestamp, group: &VolumeGroup, volume: &GroupVolume) -> Protection {
+    let own = Tending::new(view, now, group.clone());
+    let (policy, backup) = (own.members.policy(), own.members.backup(&volume.name));
+    let backup_due_at = backup.and_then(|backup| own.scheduled(volume, backup)).unwrap_or_default();
+    let problems =
+        [own.stuck(&volume.name), own.backup_problem(volume, backup_due_at), own.copy_problem(&volume.name)];
+    let problems = problems.into_iter().flatten().chain(own.leftover_problems(&volume.name));
+    Protection {
+        schedule: backup.map(|backup| backup.schedule().to_string()).unwrap_or_default(),
+        backup_due_at,
+        copies_wanted: policy.copies,
+        copy_period: policy.copy_period(),
+        auto_failover: policy.auto_failover,
+        problems: problems.map(|finding| finding.at(&volume.name)).collect(),
+    }
+}
+
+/// What an operation is doing, or how it has ended.
+pub fn describe_operation(view: &View, group: &VolumeGroup, operation: &VolumeOperation) -> String {
+    let to = view.node(operation.to).map_or("a removed node", |node| &node.description.hostname);
+    let (from, age) = (&operation.from, rounded(operation.started_at.since(operation.data_at)));
+    if !operation.error.is_empty() {
+        return format!("the {} failed: {}", operation.kind, operation.error);
+    }
+    match (group.active().and(group.step()), operation.kind) {
+        (Some(VolumeStep::Presend), _) => format!("copying from {from} to {to}"),
+        (Some(VolumeStep::Download), _) => format!("downloading the backup to {to}"),
+        (Some(VolumeStep::Stop), OperationKind::Failover) => {
+            format!("waiting for the lease of {from} to expire")
+        }
+        (Some(VolumeStep::Stop), _) => "stopping its tasks".into(),
+        (Some(VolumeStep::Send), _) => format!("copying the last changes to {to}"),
+        (Some(_), _) => format!("putting it in place on {to}"),
+        (None, OperationKind::Move) => format!("moved from {from} to {to}"),
+        (None, OperationKind::Failover) => {
+            format!("failed over from {from} to {to}, with a copy that was {age} old")
+        }
+        (None, OperationKind::Restore) => format!("restored on {to}, from a backup that was {age} old"),
+    }
+}
+
+/// The target with this name, or the default one, if backups can be written to it.
+pub(super) fn usable_target<'v>(view: &'v View, name: &str) -> Result<&'v Arc<BackupTarget>, String> {
+    match view.backup_target(name) {
+        Some(target) if target.paused => Err(format!(
+            "the backup target {0} is paused: run \"skep backup target resume {0}\"",
+            target.name
+        )),
+        Some(target) => Ok(target),
+        None if name.is_empty() => {
+            Err("the swarm has no backup target: add one with \"skep backup target add\"".into())
+        }
+        None => Err(format!(
+            "there is no backup target {name}: add it with \"skep backup target add --name {name}\""
+        )),
+    }
+}
+
+/// A duration in its two largest units: `45s`, `2m10s`, `3h5m`.
+pub(super) fn rounded(time: Duration) -> String {
+    let seconds = time.as_secs();
+    let units =
+        [(seconds / 86_400, "d"), (seconds / 3600 % 24, "h"), (seconds / 60 % 60, "m"), (seconds % 60, "s")];
+    let shown = units.into_iter().skip_while(|unit| unit.0 == 0).take(2).filter(|unit| unit.0 > 0);
+    let text: String = shown.map(|(count, unit)| format!("{count}{unit}")).collect();
+    if text.is_empty() { "0s".into() } else { text }
+}
+
+impl Tending<'_> {
+    /// An operation that managers should have started by themselves, and could not.
+    fn stuck(&self, name: &str) -> Option<Finding> {
+        let last = self.group.operation.as_ref().filter(|last| last.automatic && !last.error.is_empty());
+        let (error, host) = (last.map(|last| last.error.clone()), &self.group.hostname);
+        let (title, cause, fix) = if self.group.active().is_some() || self.members.services.is_empty() {
+            return None;
+        } else if self.is_drained() {
+            let cause = if self.group.draining { error? } else { self.nowhere(name) };
+            let fix = format!("remove the cause, or run \"skep node update --availability active {host}\"");
+            (format!("volume {name} cannot leave the drained node {host}"), cause, fix)
+        } else if self.needs_recovery() {
+            let copies: Vec<_> =
+                self.group.whole_copies().filter(|it| self.view.node(it.node).is_some()).collect();
+            let cause = match copies.first().filter(|_| self.newest_copy().is_none()) {
+                Some(copy) => {
+                    format!("its copy is on {}, which cannot run the task", self.hostname(copy.node))
+                }
+                None => error.or_else(|| self.destinations().is_empty().then(|| self.nowhere(name)))?,
+            };
+            let fix = format!(
+                "remove the cause, run \"skep volume restore {name}\", or deploy without its x-skep key to start with an empty volume"
+            );
+            (format!("volume {name} was lost with {host}, and is not recovered yet"), cause, fix)
+        } else {
+            let fix = format!("bring {host} back, or run \"skep volume failover {name}\"");
+            (format!("volume {name} does not fail over from {host}"), self.failover().err()?, fix)
+        };
+        Some(Finding::fault(Check::Services, title).cause(cause).fix(fix))
+    }
+
+    fn backup_problem(&self, volume: &GroupVolume, due_at: Timestamp) -> Option<Finding> {
+        let (name, state, policy) = (&volume.name, &volume.backup, self.members.backup(&volume.name)?);
+        let last = match state.succeeded_at {
+            Timestamp::NEVER => "it has none yet".to_owned(),
+            at => format!("the last good one is {} old", rounded(self.now.since(at))),
+        };
+        let again = format!("remove the cause, then run \"skep backup now {name}\"");
+        let finding = if let Err(reason) = usable_target(self.view, &policy.target) {
+            Finding::fault(Check::Services, format!("volume {name} gets no backups; {last}")).cause(reason)
+        } else if state.failures > 0 {
+            Finding::fault(Check::Services, format!("the backup of volume {name} failed; {last}"))
+                .cause(&state.error)
+        } else if self.now.since(due_at) > BACKUP_GRACE {
+            Finding::warning(Check::Services, format!("the backup of volume {name} is overdue; {last}"))
+                .cause(self.delay())
+        } else if !state.error.is_empty() {
+            Finding::warning(Check::Services, format!("old backups of volume {name} are not removed"))
+                .cause(&state.error)
+        } else {
+            return None;
+        };
+        Some(finding.fix(again))
+    }
+
+    fn copy_problem(&self, name: &str) -> Option<Finding> {
+        let policy = self.members.policy();
+        let (wanted, limit) = (policy.copies as usize, policy.copy_period().saturating_mul(2) + COPY_GRACE);
+        let is_fresh = |copy: &&skep_model::VolumeCopy| {
+            self.now.since(copy.taken_at) <= limit && self.is_there(copy.node)
+        };
+        let fresh = self.group.whole_copies().filter(is_fresh).count();
+        let failed =
+            self.group.copies.iter().find(|copy| !copy.error.is_empty() || !self.is_there(copy.node));
+        let is_first = self.group.copied_at == Timestamp::NEVER
+            || (self.group.copies.len() >= wanted
+                && self.now.since(self.group.copied_at) <= limit
+                && self.group.order.is_some());
+        let cause = match failed {
+            _ if fresh >= wanted || self.group.active().is_some() => return None,
+            Some(copy) if !self.is_there(copy.node) => format!("node {} is down", self.hostname(copy.node)),
+            Some(copy) => format!("copying to {} failed: {}", self.hostname(copy.node), copy.error),
+            None if is_first && self.is_there(self.group.node) => return None,
+            None if self.group.copies.len() < wanted && self.is_there(self.group.node) => {
+                "too few other nodes can run its task; each copy needs one".into()
+            }
+            None => self.delay(),
+        };
+        let newest = self.group.whole_copies().map(|copy| self.now.since(copy.taken_at)).min();
+        let age = newest.map(|age| format!("; the newest is {} old", rounded(age))).unwrap_or_default();
+        let title = format!("volume {name} has {fresh} of {wanted} up-to-date copies{age}");
+        Some(
+            Finding::warning(Check::Services, title)
+                .cause(cause)
+                .fix("remove the cause; copies are made again by themselves"),
+        )
+    }
+
+    fn leftover_problems<'a>(&'a self, name: &'a str) -> impl Iterator<Item = Finding> + 'a {
+        let failed = self.group.leftovers.iter().filter(|order| !order.report.error.is_empty());
+        failed.filter(move |order| order.volumes.iter().any(|own| own == name)).map(move |order| {
+            let title = format!("{} still has an outdated volume {name}", self.hostname(order.node));
+            let fix = "remove the cause; the node then renames the volume";
+            Finding::warning(Check::Services, title).cause(&order.report.error).fix(fix)
+        })
+    }
+
+    /// Why copies and backups are late.
+    fn delay(&self) -> String {
+        let host = &self.group.hostname;
+        match (self.home(), self.group.step()) {
+            (Some(home), _) if !home.protects_volumes() => {
+                format!("its node {host} has an older version of Skep")
+            }
+            _ if !self.is_there(self.group.node) => format!("its node {host} is down"),
+            (_, Some(VolumeStep::Backup)) => "a backup is still in progress".into(),
+            _ => "a copy is still in progress".into(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn durations_are_shown_in_two_units() {
+        let shown = [0, 45, 130, 3600, 11_130, 90_061].map(|seconds| rounded(Duration::from_secs(seconds)));
+        assert_eq!(shown, ["0s", "45s", "2m10s", "1h", "3h5m", "1d1h"]);
+    }
+}

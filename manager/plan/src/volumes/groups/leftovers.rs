@@ -1,0 +1,47 @@
+//! Has nodes rename volumes whose data no longer counts. Nothing is deleted.
+
+use std::time::Duration;
+
+use skep_model::{NodeId, VolumeOrder, VolumeStep};
+
+use super::members::{tasks_using, user_of};
+use super::tending::Tending;
+
+/// The pause after a node could not do it, for example because a standalone container uses the volume.
+const RETRY: Duration = Duration::from_secs(30);
+
+impl Tending<'_> {
+    /// Notes that these volumes of the node are outdated by the current operation.
+    pub(super) fn leave_behind(&mut self, node: NodeId, volumes: Vec<String>) {
+        // No node gets the step `Stop`: the order waits for the node's tasks.
+        let order = VolumeOrder {
+            volumes,
+            backups: Vec::new(),
+            to: Vec::new(),
+            ..self.order(VolumeStep::Stop, node)
+        };
+        self.group.leftovers.push(order);
+    }
+
+    pub(super) fn tend_leftovers(&mut self) {
+        let view = self.view;
+        for mut order in std::mem::take(&mut self.group.leftovers) {
+            let is_used = |name: &String| {
+                view.volumes_named(name, Some(order.node)).any(|it| user_of(view, it).is_some())
+            };
+            let is_done = order.report.done && order.report.error.is_empty();
+            let Some(node) = view.node(order.node).filter(|_| !is_done && !order.volumes.iter().any(is_used))
+            else {
+                continue;
+            };
+            let is_due =
+                order.step == VolumeStep::Stop || (order.report.done && !self.waits(order.since, RETRY));
+            if is_due && node.may_be_there() && tasks_using(view, order.node, &order.volumes).is_empty() {
+                (order.id, order.step, order.since) =
+                    (self.new_id(order.id.into()), VolumeStep::SetAside, self.now);
+                order.report.done = false;
+            }
+            self.group.leftovers.push(order);
+        }
+    }
+}

@@ -1,0 +1,44 @@
+//! Plans what happens to the data of volumes.
+//!
+//! Volumes that are mounted together form a group, which has at most one order at a time. A node carries out the order and
+//! reports; the planner then gives the next one. Operations are chains of orders:
+//!
+//! ```text
+//! move       Presend, Stop, Send, Promote
+//! failover            Stop,       Promote
+//! restore    Download, Stop,      Install
+//! ```
+//!
+//! The data that counts changes in one write, after the last step. Until then the old data is untouched, so an operation
+//! can be given up at any step. Afterwards the old node gets an order to set its data aside, whenever it is there.
+//!
+//! ```text
+//! planner.rs       creates groups, and looks at each
+//! members.rs       which volumes, services and tasks belong to a group
+//! destination.rs   which nodes can take it
+//! routine.rs       scheduled copies and backups
+//! begin.rs         starts operations; automatic.rs: those that nobody has to ask for
+//! operation.rs     takes them from step to step; leftovers.rs: what remains on other nodes
+//! holds.rs         keeps tasks off data that is being moved or replaced
+//! duties.rs        what each node is told
+//! health.rs        what users are told
+//! ```
+
+mod automatic;
+mod begin;
+mod destination;
+mod duties;
+mod health;
+mod holds;
+mod leftovers;
+mod members;
+mod operation;
+mod planner;
+mod routine;
+mod tending;
+
+pub use begin::{Request, requested};
+pub use duties::duties;
+pub use health::{Protection, describe_operation, protection};
+pub(crate) use holds::{Holds, stays_for_move};
+pub use planner::VolumeGroups;

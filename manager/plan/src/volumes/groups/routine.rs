@@ -1,0 +1,142 @@
+//! Orders copies and backups when they are due, and notes how they went.
+
+use skep_model::{
+    BackupPlace, BackupPolicy, BackupTarget, GroupVolume, NodeState, OrderReport, Ticks, Timestamp,
+    VolumeCopy, VolumeOrder, VolumeStep, limits,
+};
+
+use super::tending::Tending;
+
+impl Tending<'_> {
+    /// Looks after a group without an operation.
+    pub(super) fn routine(&mut self) {
+        if self.group.order.as_ref().is_some_and(|order| order.report.done) {
+            self.end_routine("");
+        } else if !self.is_there(self.group.node) {
+            self.end_routine(&format!("its node {} is down", self.group.hostname));
+        }
+        let is_able =
+            self.home().is_some_and(|it| it.status.state == NodeState::Ready && it.protects_volumes());
+        if self.group.order.is_some() || !is_able {
+            return;
+        }
+        let policy = self.members.policy();
+        if policy.copies == 0 {
+            self.group.copies.clear();
+        }
+        // Whichever has been due for longer comes first, so that neither keeps the other waiting forever.
+        let copy = (policy.copies > 0)
+            .then(|| self.due(self.group.copied_at, |at| Some(at.plus(policy.copy_period()))));
+        let backups = self.group.volumes.iter().filter_map(|volume| Some(self.next_backup(volume)?.0));
+        let due = copy.flatten().map(|at| (at, false)).into_iter().chain(backups.map(|at| (at, true))).min();
+        match due {
+            Some((at, _)) if at > self.now => self.wake(at),
+            Some((_, true)) => self.order_backup(),
+            Some((_, false)) => self.order_copy(policy.copies as usize),
+            None => {}
+        }
+    }
+
+    /// Ends the current copy or backup: with its report, or else with this error.
+    pub(super) fn end_routine(&mut self, error: &str) {
+        let Some(order) = self.group.order.take() else { return };
+        let report = if order.report.done { order.report.clone() } else { OrderReport::ended(error) };
+        for copy in self.group.copies.iter_mut().filter(|copy| order.to.contains(&copy.node)) {
+            copy.error = report.error_of(&copy.node.to_string()).to_owned();
+            if copy.error.is_empty() {
+                copy.taken_at = order.since;
+            }
+        }
+        for place in &order.backups {
+            let Some(volume) = self.group.volumes.iter_mut().find(|it| it.name == place.volume) else {
+                continue;
+            };
+            volume.backup.ended(&place.target, order.since, report.error_of(&place.volume), self.now);
+            // The backup counts even if older ones could not be removed.
+            if let Some(error) = report.failures.get(&place.repository) {
+                volume.backup.error.clone_from(error);
+            }
+        }
+    }
+
+    /// When the schedule wants the volume's next backup.
+    pub(super) fn scheduled(&self, volume: &GroupVolume, policy: &BackupPolicy) -> Option<Timestamp> {
+        let last = volume.backup.succeeded_at;
+        let last = if last == Timestamp::NEVER { self.group.meta.created_at } else { last };
+        self.due(last, |at| Ticks::of(&policy.schedule()).ok()?.after(at))
+    }
+
+    /// The time after `last`. A leader whose clock was ahead must not put things off for long.
+    fn due(&self, last: Timestamp, next: impl Fn(Timestamp) -> Option<Timestamp>) -> Option<Timestamp> {
+        if last.since(self.now) > limits::CLOCK_SKEW_SHOWN { Some(self.now) } else { next(last) }
+    }
+
+    /// When the volume is to be saved next, and where.
+    fn next_backup(&self, volume: &GroupVolume) -> Option<(Timestamp, BackupPlace)> {
+        let (state, policy) = (&volume.backup, self.members.backup(&volume.name));
+        let (at, target) = if state.requested.is_empty() {
+            let scheduled = self.scheduled(volume, policy?)?;
+            // After a failure, the next tick does not wait for the retry.
+            let after_failure = state.retry_at().and_then(|retry| {
+                self.due(state.tried_at, |at| {
+                    Some(Ticks::of(&policy?.schedule()).ok()?.after(at)?.min(retry))
+                })
+            });
+            (scheduled.max(after_failure.unwrap_or_default()), &policy?.target)
+        } else {
+            (self.now, &state.requested)
+        };
+        let place = BackupPlace {
+            volume: volume.name.clone(),
+            target: self.view.backup_target(target).filter(|target| !target.paused)?.name.clone(),
+            repository: BackupTarget::repository(&volume.name, volume.slot),
+            keep: policy.map(|policy| policy.keep),
+        };
+        Some((at, place))
+    }
+
+    /// Orders the backups that are due, from one snapshot. Those that need another command before it get the next order.
+    fn order_backup(&mut self) {
+        let next = self.group.volumes.iter().filter_map(|volume| self.next_backup(volume));
+        let mut backups: Vec<BackupPlace> =
+            next.filter(|(at, _)| *at <= self.now).map(|(_, place)| place).collect();
+        let command =
+            |place: &BackupPlace| self.members.backup(&place.volume).map_or(&[][..], |it| &it.before);
+        let before = backups.iter().map(command).find(|words| !words.is_empty()).unwrap_or_default().to_vec();
+        backups.retain(|place| command(place).is_empty() || command(place) == before);
+        for volume in
+            self.group.volumes.iter_mut().filter(|it| backups.iter().any(|place| place.volume == it.name))
+        {
+            volume.backup.requested.clear();
+        }
+        self.group.order =
+            Some(VolumeOrder { backups, before, ..self.order(VolumeStep::Backup, self.group.node) });
+    }
+
+    fn order_copy(&mut self, wanted: usize) {
+        let mut copies = std::mem::take(&mut self.group.copies);
+        copies.retain(|copy| self.view.node(copy.node).is_some());
+        let is_good = |copy: &VolumeCopy| self.view.node(copy.node).is_some_and(|node| self.keeps_copy(node));
+        let (mut good, others): (Vec<_>, Vec<_>) = copies.into_iter().partition(is_good);
+        good.sort_by_key(|copy| std::cmp::Reverse(copy.taken_at));
+        good.truncate(wanted);
+        if good.len() < wanted {
+            let is_new = |node: &_| !good.iter().chain(&others).any(|copy| copy.node == *node);
+            let new: Vec<_> =
+                self.destinations().into_iter().filter(is_new).take(wanted - good.len()).collect();
+            good.extend(new.into_iter().map(|node| VolumeCopy {
+                node,
+                taken_at: Timestamp::NEVER,
+                error: String::new(),
+            }));
+        }
+        let to: Vec<_> = good.iter().map(|copy| copy.node).filter(|node| self.is_there(*node)).collect();
+        // A copy in a bad place is better than none, until there are enough others.
+        let missing = wanted - good.iter().filter(|copy| copy.taken_at != Timestamp::NEVER).count();
+        good.extend(others.into_iter().filter(|copy| copy.taken_at != Timestamp::NEVER).take(missing));
+        (self.group.copies, self.group.copied_at) = (good, self.now);
+        if !to.is_empty() {
+            self.group.order = Some(VolumeOrder { to, ..self.order(VolumeStep::Copy, self.group.node) });
+        }
+    }
+}

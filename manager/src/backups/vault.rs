@@ -1,0 +1,31 @@
+//! What managers need of the format of backups.
+
+use async_trait::async_trait;
+use skep_model::BackupTarget;
+
+/// Derives keys, signs requests and writes to targets. Errors are written for users.
+#[async_trait]
+pub trait Vault: std::fmt::Debug + Send + Sync {
+    /// The key that opens this repository and no other.
+    ///
+    /// # Errors
+    /// If the target's key is malformed.
+    fn key(&self, target: &BackupTarget, repository: &str) -> Result<Vec<u8>, String>;
+
+    /// The URL for a node's request to this repository.
+    ///
+    /// # Errors
+    /// If the request is malformed or reaches outside the repository.
+    fn sign(&self, target: &BackupTarget, repository: &str, request: &[u8]) -> Result<String, String>;
+
+    /// Saves the swarm's state, and those of these images that no registry has.
+    ///
+    /// # Errors
+    /// If it is not stored and read back.
+    async fn save_swarm(
+        &self,
+        target: &BackupTarget,
+        state: Vec<u8>,
+        images: Vec<String>,
+    ) -> Result<(), String>;
+}

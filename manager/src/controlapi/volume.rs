@@ -1,0 +1,76 @@
+//! Moves, fails over, restores and saves volumes.
+
+use std::collections::BTreeSet;
+
+use skep_model::{NodeId, Transaction};
+use skep_plan::groups::{Request, requested};
+use skep_store::View;
+
+use super::{ControlApi, ControlError};
+
+impl ControlApi {
+    /// Begins the work on the volume with this name on this node. Returns the id of the operation; 0 for a backup.
+    ///
+    /// # Errors
+    /// If it is not possible now.
+    pub async fn work_on_volume(
+        &self,
+        node: NodeId,
+        name: &str,
+        request: Request,
+    ) -> Result<u64, ControlError> {
+        let now = self.env.now();
+        self.writer
+            .change(|view| {
+                // The volume may have moved since the caller looked.
+                if view.volumes_named(name, None).next().is_some()
+                    && !places(view, name, None).contains(&node)
+                {
+                    return Err(ControlError::Precondition(format!(
+                        "volume {name} has just moved: try again"
+                    )));
+                }
+                let (changes, id) =
+                    requested(view, now, node, name, &request).map_err(ControlError::Precondition)?;
+                Ok((Transaction { changes }, id))
+            })
+            .await
+    }
+}
+
+/// The node of the volume that a user means; none if the swarm has no such volume.
+///
+/// # Errors
+/// If several nodes have one.
+pub fn find_volume(view: &View, name: &str, slot: Option<u32>) -> Result<Option<NodeId>, ControlError> {
+    let found = places(view, name, slot);
+    if found.len() <= 1 {
+        return Ok(found.first().copied());
+    }
+    let hosts: Vec<&str> =
+        found.iter().filter_map(|id| Some(&view.node(*id)?.description.hostname[..])).collect();
+    let slots: BTreeSet<u32> = view.volumes_named(name, None).map(|record| record.slot).collect();
+    let advice = match slots.len() > 1 && slot.is_none() {
+        true => "choose the replica with --slot",
+        false => "remove those that are not needed, or give them names of their own",
+    };
+    Err(ControlError::Ambiguous(format!(
+        "several nodes have a volume {name} ({}): {advice}",
+        hosts.join(", ")
+    )))
+}
+
+/// Volumes that services use come before those that they have used, and those before all others.
+fn places(view: &View, name: &str, slot: Option<u32>) -> BTreeSet<NodeId> {
+    let records =
+        || view.volumes_named(name, None).filter(|record| slot.is_none_or(|slot| record.slot == slot));
+    let used = records().filter(|record| view.service_named(&record.service).is_some());
+    let reported =
+        view.nodes().filter(|node| slot.is_none() && node.description.volumes.iter().any(|own| own == name));
+    let all: [BTreeSet<NodeId>; 3] = [
+        used.map(|record| record.node).collect(),
+        records().map(|record| record.node).collect(),
+        reported.map(|node| node.id).collect(),
+    ];
+    all.into_iter().find(|nodes| !nodes.is_empty()).unwrap_or_default()
+}

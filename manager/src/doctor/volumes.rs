@@ -1,0 +1,38 @@
+//! Finds backups and copies that fail or are late.
+
+use skep_model::{BackupTarget, Check, Finding, Timestamp};
+use skep_plan::groups::protection;
+use skep_store::View;
+
+pub(super) fn findings(view: &View, now: Timestamp) -> Vec<Finding> {
+    let volumes = view.volume_groups().flat_map(|group| {
+        group.volumes.iter().flat_map(move |volume| protection(view, now, group, volume).problems)
+    });
+    volumes.chain(view.backup_targets().filter_map(|own| target(own))).chain(leases(view)).collect()
+}
+
+fn target(target: &BackupTarget) -> Option<Finding> {
+    let name = &target.name;
+    let finding = if target.paused {
+        Finding::warning(Check::Managers, format!("nothing is saved to the backup target {name}"))
+            .cause("it is paused, by hand or because this swarm was restored from a backup")
+            .fix(format!("if no other swarm writes to it, run \"skep backup target resume {name}\""))
+    } else if target.swarm.failures > 0 {
+        Finding::fault(Check::Managers, format!("the swarm's state could not be saved to {name}"))
+            .cause(&target.swarm.error)
+            .fix("remove the cause, then run \"skep backup now\"")
+    } else {
+        return None;
+    };
+    Some(finding.at(name))
+}
+
+/// Leases make the managers a single point of failure, unless one of them can be spared.
+fn leases(view: &View) -> Option<Finding> {
+    let name = &view.services().find(|service| service.spec.is_leased())?.spec.name;
+    let count = Some(view.managers().count()).filter(|count| *count < 3)?;
+    let finding = Finding::warning(Check::Managers, format!("service {name} stops if one manager is lost"))
+        .cause(format!("with 'failover: auto' it runs only while its node reaches a leader, and the swarm has {count} of 3 managers"))
+        .fix("promote nodes until there are three managers, or remove 'failover: auto'");
+    Some(finding.at(name))
+}

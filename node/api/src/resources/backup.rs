@@ -1,0 +1,151 @@
+//! Lists and verifies backups, by reading the targets. Docker's API has no such calls.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use skep_backup::{Address, Error, Progress, Repository, Target, TargetKey, Watched};
+use skep_manager::find_backup_target;
+use skep_model::BackupTarget;
+use skep_rest::{Backup, BackupRepository};
+
+use crate::api::Api;
+use crate::params::Params;
+use crate::refusal::Refusal;
+
+/// The shortest beginning of a backup's id that is accepted, as restic shows it.
+pub(super) const SHORT_ID: usize = 8;
+
+/// `GET /backups`.
+pub(crate) async fn list(
+    State(api): State<Api>,
+    params: Params,
+) -> Result<Json<Vec<BackupRepository>>, Refusal> {
+    repositories(&api, &params, false).await.map(Json)
+}
+
+/// `POST /backups/verify`: reads all data.
+pub(crate) async fn verify(
+    State(api): State<Api>,
+    params: Params,
+) -> Result<Json<Vec<BackupRepository>>, Refusal> {
+    repositories(&api, &params, true).await.map(Json)
+}
+
+/// `DELETE /backups/{id}`: removes one backup of a volume. Its data goes with the next pruning.
+pub(crate) async fn remove(
+    State(api): State<Api>,
+    Path(id): Path<String>,
+    params: Params,
+) -> Result<StatusCode, Refusal> {
+    let all = repositories(&api, &params, false).await?;
+    let is_it = |backup: &Backup| id.len() >= SHORT_ID && backup.id.starts_with(&id);
+    let found = all.into_iter().find(|repository| repository.backups.iter().any(is_it));
+    let BackupRepository { target, path, .. } =
+        found.ok_or_else(|| Refusal::not_found(format!("backup {id} not found")))?;
+    let view = api.managing()?.view();
+    let target = find_backup_target(&view, &target)?;
+    let key = key_of(target)?;
+    in_target(&api, target, move |place, progress| open(place, &key, &path)?.forget(&id, progress))
+        .await?
+        .map_err(refused)?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// The backups in one repository, oldest first.
+pub(super) async fn read_backups(
+    api: &Api,
+    target: &BackupTarget,
+    path: &str,
+) -> Result<Vec<Backup>, Refusal> {
+    let (key, path) = (key_of(target)?, path.to_owned());
+    match in_target(api, target, move |place, _| backups(&open(place, &key, &path)?)).await? {
+        Err(Error::NoRepository) => Ok(Vec::new()),
+        read => read.map_err(refused),
+    }
+}
+
+/// Works with a target on a thread of its own. The work is cancelled when the client goes away.
+pub(super) async fn in_target<T: Send + 'static>(
+    api: &Api,
+    target: &BackupTarget,
+    work: impl FnOnce(&Target, &Progress) -> Result<T, Error> + Send + 'static,
+) -> Result<Result<T, Error>, Refusal> {
+    let address = Address {
+        url: target.url.clone(),
+        region: target.region.clone(),
+        access_key: target.access_key.clone(),
+        secret_key: String::from_utf8_lossy(&target.secret_key.0).into_owned(),
+    };
+    let (watched, runtime) = (Watched::default(), tokio::runtime::Handle::current());
+    let progress = watched.progress();
+    let done = api.env.spawn_waiting("backup target", move || work(&address.connect(runtime)?, &progress));
+    done.await.map_err(|lost| Refusal::new(StatusCode::INTERNAL_SERVER_ERROR, lost))
+}
+
+pub(super) fn refused(error: Error) -> Refusal {
+    match error {
+        Error::KeyNeeded => Refusal::malformed(format!("{error}: give it with --key-file")),
+        Error::Invalid(_) | Error::WrongKey => Refusal::malformed(error),
+        error => Refusal::new(StatusCode::BAD_GATEWAY, error),
+    }
+}
+
+async fn repositories(api: &Api, params: &Params, verifies: bool) -> Result<Vec<BackupRepository>, Refusal> {
+    let view = api.reading().await?.view();
+    let (named, volume) =
+        (params.get("target").unwrap_or_default(), params.get("volume").unwrap_or_default());
+    find_backup_target(&view, named)?;
+    let mut all = Vec::new();
+    for target in view.backup_targets().filter(|target| named.is_empty() || target.name == named) {
+        let (key, volume) = (key_of(target)?, volume.to_owned());
+        let found = in_target(api, target, move |place, progress| {
+            let is_wanted = |path: &String| {
+                volume.is_empty() || BackupTarget::volume_of(path).is_some_and(|it| it.0 == volume)
+            };
+            let paths = place.repositories()?.into_iter().filter(is_wanted);
+            Ok(paths.map(|path| read(place, &key, path, verifies.then_some(progress))).collect::<Vec<_>>())
+        });
+        let unreadable =
+            |error: Error| vec![BackupRepository { error: error.to_string(), ..BackupRepository::default() }];
+        let found = found.await?.unwrap_or_else(unreadable).into_iter();
+        all.extend(found.map(|own| BackupRepository { target: target.name.clone(), ..own }));
+    }
+    Ok(all)
+}
+
+fn read(place: &Target, key: &TargetKey, path: String, verifying: Option<&Progress>) -> BackupRepository {
+    let (volume, slot) =
+        BackupTarget::volume_of(&path).map(|(name, slot)| (name.to_owned(), slot)).unwrap_or_default();
+    let mut shown = BackupRepository {
+        volume,
+        slot,
+        url: place.location().restic_url(&path),
+        ..BackupRepository::default()
+    };
+    let done = open(place, key, &path).and_then(|repository| {
+        shown.backups = backups(&repository)?;
+        shown.verified_bytes =
+            verifying.map(|progress| repository.verify(progress)).transpose()?.map_or(0, |it| it.bytes);
+        Ok(())
+    });
+    BackupRepository { path, error: done.err().map(|error| error.to_string()).unwrap_or_default(), ..shown }
+}
+
+fn open(place: &Target, key: &TargetKey, path: &str) -> Result<Repository, Error> {
+    Repository::open(place.storage(path), &key.repository(path))
+}
+
+fn backups(repository: &Repository) -> Result<Vec<Backup>, Error> {
+    let shown = repository.snapshots()?.into_iter().map(|snapshot| Backup {
+        id: snapshot.id,
+        time: snapshot.time.to_string(),
+        hostname: snapshot.hostname,
+        size: snapshot.size_bytes,
+        files: snapshot.files,
+    });
+    Ok(shown.collect())
+}
+
+fn key_of(target: &BackupTarget) -> Result<TargetKey, Refusal> {
+    String::from_utf8_lossy(&target.key.0).parse().map_err(refused)
+}

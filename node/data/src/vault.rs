@@ -1,0 +1,105 @@
+//! What a manager does with the keys of backup targets.
+
+use std::path::PathBuf;
+use std::sync::Weak;
+
+use async_trait::async_trait;
+use skep_backup::{Address, BucketSigner, Error, Signer, TargetKey, Watched};
+use skep_engine::SwarmImages;
+use skep_image::{ImageStore, builtin};
+use skep_manager::backups::Vault;
+use skep_model::BackupTarget;
+use skep_runtime::{Env, Latest};
+use tokio::runtime::Handle;
+
+use crate::saving::instant;
+use crate::swarm::SwarmBackup;
+
+/// The vault of a manager's node.
+#[derive(Debug)]
+pub struct SwarmVault {
+    pub env: Env,
+    pub hostname: String,
+    pub images: ImageStore,
+    /// Gets images from other nodes.
+    pub others: Option<Weak<dyn SwarmImages>>,
+    /// The directory for files on their way to a target, used by nobody else.
+    pub scratch: PathBuf,
+}
+
+#[async_trait]
+impl Vault for SwarmVault {
+    fn key(&self, target: &BackupTarget, repository: &str) -> Result<Vec<u8>, String> {
+        Ok(key_of(target).map_err(|error| error.to_string())?.repository(repository).to_bytes())
+    }
+
+    fn sign(&self, target: &BackupTarget, repository: &str, request: &[u8]) -> Result<String, String> {
+        let signed = || {
+            let address = address_of(target);
+            let credentials =
+                address.credentials()?.ok_or_else(|| Error::other("the target is not a bucket"))?;
+            let request = serde_json::from_slice(request).map_err(Error::other)?;
+            BucketSigner::new(&address.location()?, credentials, repository).sign(&request)
+        };
+        signed().map_err(|error| error.to_string())
+    }
+
+    async fn save_swarm(
+        &self,
+        target: &BackupTarget,
+        state: Vec<u8>,
+        images: Vec<String>,
+    ) -> Result<(), String> {
+        let (images, missed) = self.gather(images).await;
+        let backup = SwarmBackup {
+            target: target.name.clone(),
+            hostname: self.hostname.clone(),
+            time: instant(self.env.now()),
+            state,
+            store: self.images.clone(),
+            images,
+            scratch: self.scratch.clone(),
+        };
+        let (address, key, runtime, hold) =
+            (address_of(target), key_of(target), Handle::current(), Watched::default());
+        let progress = hold.progress();
+        let saved = self
+            .env
+            .spawn_waiting("backup", move || backup.write(&address.connect(runtime)?, &key?, &progress));
+        saved.await.map_err(|lost| lost.to_string())?.map_err(|error| error.to_string())?;
+        missed.map_or(Ok(()), Err)
+    }
+}
+
+impl SwarmVault {
+    /// Those of the images that no registry has, each with its id, after getting them from other nodes. Also says if one
+    /// did not arrive.
+    async fn gather(&self, names: Vec<String>) -> (Vec<(String, String)>, Option<String>) {
+        let (mut found, mut missed) = (Vec::new(), None);
+        for name in names.into_iter().filter(|name| !builtin::is_reference(name)) {
+            let others =
+                self.others.as_ref().and_then(Weak::upgrade).filter(|_| self.images.find(&name).is_err());
+            if let Some(others) = others
+                && let Err(error) = others.fetch(&name, false, &Latest::new(String::new())).await
+            {
+                missed = Some(format!("the state was saved without the image {name}: {error}"));
+            }
+            let image = self.images.find(&name).ok().filter(|image| image.is_local());
+            found.extend(image.map(|image| (name, image.id.to_string())));
+        }
+        (found, missed)
+    }
+}
+
+fn key_of(target: &BackupTarget) -> Result<TargetKey, Error> {
+    String::from_utf8_lossy(&target.key.0).parse()
+}
+
+fn address_of(target: &BackupTarget) -> Address {
+    Address {
+        url: target.url.clone(),
+        region: target.region.clone(),
+        access_key: target.access_key.clone(),
+        secret_key: String::from_utf8_lossy(&target.secret_key.0).into_owned(),
+    }
+}

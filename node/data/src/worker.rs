@@ -1,0 +1,224 @@
+//! Carries out each step of an order.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use skep_engine::{Point, PointOptions, Progress, Sent, Source, Staging, VolumeData};
+use skep_executor::{ShowProgress, VolumeWorker};
+use skep_identity::LiveIdentity;
+use skep_manager::Contacts;
+use skep_model::{
+    BackupPlace, ClusterId, InboundVolumes, NodeId, OrderReport, Timestamp, VolumeDuties, VolumeGroupId,
+    VolumeOrder, VolumeStep, limits,
+};
+use skep_runtime::{Env, Latest};
+use skep_wire::v1::volume_transfer_server::VolumeTransferServer;
+use tonic::service::Routes;
+
+use crate::receiver::Receiver;
+
+/// How often progress is reported. Managers write each report to the store.
+const PROGRESS_PAUSE: Duration = Duration::from_secs(2);
+/// The most passes over running volumes before a move stops their tasks.
+const PASSES_MAX: usize = 5;
+/// After a pass that sent less than this, another would gain nothing.
+const LITTLE_BYTES: u64 = 8 << 20;
+
+/// How a member reaches the others.
+#[derive(Clone, Debug)]
+pub struct Links {
+    pub env: Env,
+    pub cluster: ClusterId,
+    pub identity: LiveIdentity,
+    /// The managers' addresses.
+    pub managers: Latest<Vec<String>>,
+}
+
+/// A member's worker for volumes.
+#[derive(Debug)]
+pub struct DataWorker {
+    pub(crate) links: Links,
+    pub(crate) data: VolumeData,
+    pub(crate) hostname: String,
+    pub(crate) inbound: Latest<Vec<InboundVolumes>>,
+    /// What was downloaded for each operation and volume, with the time of the backup.
+    downloads: Mutex<Downloads>,
+}
+
+type Downloads = BTreeMap<(u64, String), (Staging, Timestamp)>;
+
+impl Links {
+    pub(crate) fn contacts(&self) -> Contacts {
+        Contacts::new(self.identity.clone(), self.managers.get())
+    }
+}
+
+#[async_trait]
+impl VolumeWorker for DataWorker {
+    async fn carry_out(&self, order: &VolumeOrder, show: ShowProgress<'_>) -> OrderReport {
+        let mut report = OrderReport::ended("");
+        let done = match order.step {
+            VolumeStep::Copy => self.copy(order, &mut report).await,
+            VolumeStep::Backup => self.back_up(order, show, &mut report).await,
+            VolumeStep::Presend => self.presend(order, show).await,
+            VolumeStep::Send => self.pass(order, Source::Stopped, show).await.map(drop),
+            VolumeStep::Promote => self.promote(order).await,
+            VolumeStep::Download | VolumeStep::Install => self.restore(order, show, &mut report).await,
+            VolumeStep::SetAside => self.set_aside(order).await,
+            VolumeStep::Stop => Ok(()),
+        };
+        OrderReport { error: done.err().unwrap_or_default(), ..report }
+    }
+
+    async fn keep(&self, duties: &VolumeDuties) {
+        self.inbound.set(duties.inbound.clone());
+        self.downloads().retain(|(operation, _), _| duties.operations.contains(operation));
+        let keys = |groups: &[VolumeGroupId]| groups.iter().map(ToString::to_string).collect::<BTreeSet<_>>();
+        self.data.keep_only(&keys(&duties.snapshots), &keys(&duties.copies)).await;
+    }
+}
+
+impl DataWorker {
+    pub fn new(links: Links, data: VolumeData, hostname: String) -> Arc<Self> {
+        Arc::new(Self {
+            links,
+            data,
+            hostname,
+            inbound: Latest::new(Vec::new()),
+            downloads: Mutex::default(),
+        })
+    }
+
+    /// What it serves on the port between nodes.
+    pub fn routes(self: &Arc<Self>) -> Routes {
+        Routes::new(VolumeTransferServer::new(Receiver(Arc::clone(self))))
+    }
+
+    async fn snapshot(&self, order: &VolumeOrder) -> Result<Point, String> {
+        let options = PointOptions {
+            before: order.before.clone(),
+            before_timeout: limits::BEFORE_BACKUP_MAX,
+            freeze_limit: order.freeze_limit.unwrap_or(limits::FREEZE_DEFAULT),
+        };
+        let point = self.data.point_in_time(&order.group.to_string(), &order.volumes, &options).await;
+        let point = point.map_err(|error| error.to_string())?;
+        tracing::debug!(volumes = order.volumes.join(","), frozen_for = ?point.frozen_for(), "snapshot taken");
+        Ok(point)
+    }
+
+    async fn copy(&self, order: &VolumeOrder, report: &mut OrderReport) -> Result<(), String> {
+        let point = self.snapshot(order).await?;
+        let send = |to: &NodeId| self.send(order, *to, Source::Point(&point), Arc::default());
+        let sent = futures::future::join_all(order.to.iter().map(send)).await;
+        report.failures =
+            order.to.iter().zip(sent).filter_map(|(to, sent)| Some((to.to_string(), sent.err()?))).collect();
+        Ok(())
+    }
+
+    async fn back_up(
+        &self,
+        order: &VolumeOrder,
+        show: ShowProgress<'_>,
+        report: &mut OrderReport,
+    ) -> Result<(), String> {
+        let point = self.snapshot(order).await?;
+        for place in &order.backups {
+            report.failures.extend(match self.save(order, place, point.path(&place.volume), show).await {
+                Ok(unpruned) => unpruned.map(|error| (place.repository.clone(), error)),
+                Err(error) => Some((place.volume.clone(), error)),
+            });
+        }
+        Ok(())
+    }
+
+    /// Sends running volumes until the passes stop getting shorter.
+    async fn presend(&self, order: &VolumeOrder, show: ShowProgress<'_>) -> Result<(), String> {
+        // A whole copy takes only snapshots, so that it stays whole. Without one, the last pass just has more to do.
+        if order.data_at != Timestamp::NEVER
+            && let Ok(point) = self.snapshot(order).await
+        {
+            self.pass(order, Source::Point(&point), show).await?;
+        }
+        let mut before = u64::MAX;
+        for _ in 0..PASSES_MAX {
+            let sent = self.pass(order, Source::Live, show).await?.sent_bytes;
+            if sent < LITTLE_BYTES || sent > before / 4 * 3 {
+                break;
+            }
+            before = sent;
+        }
+        Ok(())
+    }
+
+    /// Sends the volumes to the destination of a move, once.
+    async fn pass(
+        &self,
+        order: &VolumeOrder,
+        source: Source<'_>,
+        show: ShowProgress<'_>,
+    ) -> Result<Sent, String> {
+        let (to, progress) =
+            (*order.to.first().ok_or("the order names no node")?, Arc::<Progress>::default());
+        let counts = || show(progress.done_bytes.load(Relaxed), progress.total_bytes.load(Relaxed));
+        watched(&self.links.env, counts, self.send(order, to, source, Arc::clone(&progress))).await
+    }
+
+    async fn promote(&self, order: &VolumeOrder) -> Result<(), String> {
+        let (key, operation) = (order.group.to_string(), order.operation.to_string());
+        let label = order.needs_final_copy().then_some(operation.as_str());
+        let promoted = self.data.promote(&key, &order.volumes, label, &operation, &order.suffix).await;
+        promoted.map(drop).map_err(|error| error.to_string())
+    }
+
+    async fn set_aside(&self, order: &VolumeOrder) -> Result<(), String> {
+        for volume in &order.volumes {
+            self.data.set_aside(volume, &order.suffix).await.map_err(|error| error.to_string())?;
+        }
+        Ok(())
+    }
+
+    /// Downloads what is not there, which for `Install` is only what a restart has lost.
+    async fn restore(
+        &self,
+        order: &VolumeOrder,
+        show: ShowProgress<'_>,
+        report: &mut OrderReport,
+    ) -> Result<(), String> {
+        let operation = order.operation.to_string();
+        let open = || order.backups.iter().filter(|place| !self.data.installed(&place.volume, &operation));
+        let key = |place: &BackupPlace| (order.operation, place.volume.clone());
+        for place in open() {
+            if !self.downloads().contains_key(&key(place)) {
+                let staging = self.data.staging(&place.volume).await.map_err(|error| error.to_string())?;
+                let time = self.download(order, place, staging.path().to_owned(), show).await?;
+                self.downloads().insert(key(place), (staging, time));
+            }
+        }
+        let times = order.backups.iter().filter_map(|place| Some(self.downloads().get(&key(place))?.1));
+        report.data_at = times.max().unwrap_or_default();
+        for place in open().filter(|_| order.step == VolumeStep::Install) {
+            let (staging, _) = self.downloads().remove(&key(place)).ok_or("the restore was cancelled")?;
+            let installed = self.data.install(staging, &place.volume, &operation, &order.suffix).await;
+            installed.map_err(|error| error.to_string())?;
+        }
+        Ok(())
+    }
+
+    fn downloads(&self) -> MutexGuard<'_, Downloads> {
+        self.downloads.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Awaits the work, and calls `show` now and then meanwhile.
+pub(crate) async fn watched<T>(env: &Env, show: impl Fn(), work: impl Future<Output = T>) -> T {
+    let mut work = std::pin::pin!(work);
+    loop {
+        match env.timeout(PROGRESS_PAUSE, &mut work).await {
+            Ok(done) => return done,
+            Err(_) => show(),
+        }
+    }
+}

@@ -1,0 +1,139 @@
+//! The volumes that are copied, saved and moved together, and the state of that work.
+
+use std::fmt;
+
+use crate::{BackupPlace, BackupState, Meta, NodeId, Timestamp, VolumeGroupId, VolumeOrder, VolumeStep};
+
+/// The volumes on one node that tasks mount together. Only those have a group that have a policy, or that were moved,
+/// saved or restored.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct VolumeGroup {
+    /// Nodes keep snapshots and copies under this id. It stays when the group moves.
+    pub id: VolumeGroupId,
+    pub meta: Meta,
+    /// The node with the data that counts. It may have been removed.
+    pub node: NodeId,
+    pub hostname: String,
+    /// Sorted by name.
+    pub volumes: Vec<GroupVolume>,
+    pub copies: Vec<VolumeCopy>,
+    /// When the last round of copies began.
+    pub copied_at: Timestamp,
+    /// The one thing that is being done.
+    pub order: Option<VolumeOrder>,
+    /// The current operation, or the last one.
+    pub operation: Option<VolumeOperation>,
+    /// Orders to set aside outdated data, on nodes that may be down for long.
+    pub leftovers: Vec<VolumeOrder>,
+    /// Whether its tasks run on although their node is drained, because the volumes can be moved.
+    pub draining: bool,
+}
+
+/// One volume of a group.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct GroupVolume {
+    pub name: String,
+    /// The lowest slot that uses it, or 1. Each replica has backups of its own.
+    pub slot: u32,
+    pub backup: BackupState,
+}
+
+/// A copy of a group on another node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct VolumeCopy {
+    pub node: NodeId,
+    /// It has everything that was written before this time; never if it is not complete yet.
+    pub taken_at: Timestamp,
+    /// Why it could not be renewed the last time.
+    pub error: String,
+}
+
+/// A change of the data that counts, or of its node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct VolumeOperation {
+    pub id: u64,
+    pub kind: OperationKind,
+    /// The hostname of the node that had the data before.
+    pub from: String,
+    /// The node that has it afterwards.
+    pub to: NodeId,
+    pub started_at: Timestamp,
+    /// The time of the copy or backup that is used; never for a move, and for the newest backup.
+    pub data_at: Timestamp,
+    /// What a restore reads.
+    pub backups: Vec<BackupPlace>,
+    /// Whether the managers started it by themselves.
+    pub automatic: bool,
+    /// Never while it is in progress.
+    pub ended_at: Timestamp,
+    /// Why it was given up.
+    pub error: String,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub enum OperationKind {
+    #[default]
+    Move,
+    Failover,
+    Restore,
+}
+
+impl VolumeGroup {
+    /// A group with nothing to do.
+    pub fn new(id: VolumeGroupId, node: NodeId, hostname: String) -> Self {
+        let (meta, volumes, copies, copied_at, order, operation, leftovers, draining) = Default::default();
+        Self { id, meta, node, hostname, volumes, copies, copied_at, order, operation, leftovers, draining }
+    }
+
+    pub fn names(&self) -> Vec<String> {
+        self.volumes.iter().map(|volume| volume.name.clone()).collect()
+    }
+
+    pub fn volume(&self, name: &str) -> Option<&GroupVolume> {
+        self.volumes.iter().find(|volume| volume.name == name)
+    }
+
+    /// The operation in progress.
+    pub fn active(&self) -> Option<&VolumeOperation> {
+        self.operation.as_ref().filter(|operation| operation.ended_at == Timestamp::NEVER)
+    }
+
+    pub fn step(&self) -> Option<VolumeStep> {
+        self.order.as_ref().map(|order| order.step)
+    }
+
+    /// The copies from which a task could start.
+    pub fn whole_copies(&self) -> impl Iterator<Item = &VolumeCopy> {
+        self.copies.iter().filter(|copy| copy.taken_at != Timestamp::NEVER)
+    }
+
+    /// All nodes that have something to do with it. Some may be listed twice.
+    pub fn nodes(&self) -> impl Iterator<Item = NodeId> + '_ {
+        let others =
+            self.copies.iter().map(|copy| copy.node).chain(self.leftovers.iter().map(|order| order.node));
+        others.chain([self.node]).chain(self.active().map(|operation| operation.to))
+    }
+}
+
+impl VolumeOperation {
+    /// What is appended to the names of the volumes that it sets aside: `-before-move-20260329-031500`, in UTC.
+    pub fn suffix(&self) -> String {
+        let time = jiff::Timestamp::from_nanosecond(self.started_at.as_nanos().into()).unwrap_or_default();
+        format!("-before-{}-{}", self.kind, time.strftime("%Y%m%d-%H%M%S"))
+    }
+}
+
+impl fmt::Display for OperationKind {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.pad(match self {
+            Self::Move => "move",
+            Self::Failover => "failover",
+            Self::Restore => "restore",
+        })
+    }
+}

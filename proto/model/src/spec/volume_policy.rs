@@ -1,0 +1,152 @@
+//! How the data of a volume is protected: backups, copies on other nodes, failover.
+
+use std::fmt;
+use std::str::FromStr;
+use std::time::Duration;
+
+use crate::{Schedule, ServiceId, ServiceSpec, limits};
+
+/// The protection of one volume of a service. It is no part of the task, so a change restarts nothing, unless it turns
+/// the lease on or off.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct VolumePolicy {
+    /// The volume's name as in the mount, templates included.
+    pub volume: String,
+    pub backup: Option<Box<BackupPolicy>>,
+    /// The number of other nodes that keep a copy.
+    pub copies: u32,
+    /// The time between two copies; the default if none.
+    pub every: Option<Duration>,
+    /// Whether the task starts elsewhere by itself when its node is lost. It then runs only under a lease.
+    pub auto_failover: bool,
+    /// A failover from an older copy is refused.
+    pub max_loss: Option<Duration>,
+    /// How long containers may be frozen for a snapshot; the default if none.
+    pub freeze_limit: Option<Duration>,
+}
+
+/// When and where a volume is backed up.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct BackupPolicy {
+    /// As in [`Schedule::cron`].
+    pub cron: String,
+    /// As in [`Schedule::zone`].
+    pub zone: String,
+    /// The name of the target; empty for the first one that was added.
+    pub target: String,
+    pub keep: Retention,
+    /// A command that runs in the task before the snapshot, such as a dump.
+    pub before: Vec<String>,
+}
+
+/// Which backups are kept: the last few, and the newest one of each of the last hours, days and so on that have one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct Retention {
+    pub last: u32,
+    pub hourly: u32,
+    pub daily: u32,
+    pub weekly: u32,
+    pub monthly: u32,
+    pub yearly: u32,
+}
+
+impl BackupPolicy {
+    pub fn schedule(&self) -> Schedule {
+        Schedule { cron: self.cron.clone(), zone: self.zone.clone(), ..Schedule::default() }
+    }
+}
+
+impl VolumePolicy {
+    /// The time between two copies.
+    pub fn copy_period(&self) -> Duration {
+        self.every.unwrap_or(limits::COPY_PERIOD_DEFAULT)
+    }
+
+    /// How much a failover may lose; none if there is no limit.
+    pub fn loss_limit(&self) -> Option<Duration> {
+        let default = limits::MAX_LOSS_DEFAULT.max(self.copy_period().saturating_mul(2));
+        self.max_loss.or(self.auto_failover.then_some(default))
+    }
+}
+
+impl ServiceSpec {
+    /// Whether its tasks run only while their node has a lease from the managers.
+    pub fn is_leased(&self) -> bool {
+        self.volume_policies.iter().any(|policy| policy.auto_failover)
+    }
+
+    /// The policy for the volume that has this name in this slot.
+    pub fn volume_policy(&self, service: ServiceId, slot: u32, name: &str) -> Option<&VolumePolicy> {
+        let is_it =
+            |policy: &&VolumePolicy| self.slot_name(service, slot, &policy.volume).as_deref() == Some(name);
+        self.volume_policies.iter().find(is_it)
+    }
+}
+
+impl Retention {
+    const NOTHING: Self = Self { last: 0, hourly: 0, daily: 0, weekly: 0, monthly: 0, yearly: 0 };
+
+    fn counts(&mut self) -> [(&'static str, &mut u32); 6] {
+        let Self { last, hourly, daily, weekly, monthly, yearly } = self;
+        [("", last), ("h", hourly), ("d", daily), ("w", weekly), ("m", monthly), ("y", yearly)]
+    }
+
+    /// Whether it keeps no backup at all.
+    pub fn is_empty(&self) -> bool {
+        *self == Self::NOTHING
+    }
+}
+
+impl Default for Retention {
+    /// The last ones are kept too, so that a backup after a mistake does not replace the one from just before it.
+    fn default() -> Self {
+        Self { last: 10, hourly: 24, daily: 7, weekly: 4, monthly: 6, yearly: 0 }
+    }
+}
+
+impl fmt::Display for Retention {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut own = *self;
+        let counts = own.counts().into_iter().filter(|(_, count)| **count > 0);
+        out.pad(&counts.map(|(unit, count)| format!("{count}{unit}")).collect::<Vec<_>>().join(" "))
+    }
+}
+
+impl FromStr for Retention {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let wrong = || {
+            format!(
+                "'{text}' is not a retention: write counts like '7d 4w 6m', each unit once (h, d, w, m for months, y); \
+                 a plain number keeps that many of the last backups"
+            )
+        };
+        let mut keep = Self::NOTHING;
+        for word in text.split([' ', ',']).filter(|word| !word.is_empty()) {
+            let (number, unit) =
+                word.split_at(word.find(|it: char| !it.is_ascii_digit()).unwrap_or(word.len()));
+            let free = keep.counts().into_iter().find(|(own, count)| *own == unit && **count == 0);
+            *free.ok_or_else(wrong)?.1 = number.parse().map_err(|_| wrong())?;
+        }
+        if keep.is_empty() { Err(wrong()) } else { Ok(keep) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_retention_is_read_as_it_is_written() {
+        for text in ["7d 4w 6m", "3", "10 24h 1y"] {
+            assert_eq!(text.parse::<Retention>().unwrap().to_string(), text);
+        }
+        for text in ["", "0d", "7d 8d", "d", "7days", "-1", "99999999999d"] {
+            assert!(text.parse::<Retention>().is_err(), "{text}");
+        }
+    }
+}

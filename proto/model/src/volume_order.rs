@@ -1,0 +1,158 @@
+//! What managers ask nodes to do with the data of volumes, and what nodes answer.
+
+use std::time::Duration;
+
+use crate::{Labels, NodeId, Retention, Timestamp, VolumeGroupId};
+
+/// One step of work on a group of volumes. A node may carry it out any number of times.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct VolumeOrder {
+    pub id: u64,
+    pub group: VolumeGroupId,
+    pub step: VolumeStep,
+    /// The node that does it.
+    pub node: NodeId,
+    /// When it was given.
+    pub since: Timestamp,
+    pub volumes: Vec<String>,
+    /// The nodes to send to.
+    pub to: Vec<NodeId>,
+    /// The repositories to write or read.
+    pub backups: Vec<BackupPlace>,
+    /// The command that runs before a snapshot.
+    pub before: Vec<String>,
+    pub freeze_limit: Option<Duration>,
+    /// The id of the operation that it is a step of; 0 for none.
+    pub operation: u64,
+    /// A restore reads the last backup up to this time; never means the newest. For `Presend` and `Promote`, the time of the
+    /// copy that the destination had before, if that counts.
+    pub data_at: Timestamp,
+    /// What is appended to the names of volumes that are set aside.
+    pub suffix: String,
+    pub report: OrderReport,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub enum VolumeStep {
+    /// Takes a snapshot and sends it to other nodes.
+    #[default]
+    Copy,
+    /// Takes a snapshot and saves it.
+    Backup,
+    /// Sends the volumes while their tasks run, so that little is left to send afterwards.
+    Presend,
+    /// Reads backups into a place beside the volumes.
+    Download,
+    /// Waits until no task uses the volumes. No node gets this order.
+    Stop,
+    /// Sends the volumes after their tasks have stopped.
+    Send,
+    /// Turns the node's copy into volumes.
+    Promote,
+    /// Turns what was downloaded into volumes.
+    Install,
+    /// Renames volumes that no longer count.
+    SetAside,
+}
+
+/// The repository of one volume.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct BackupPlace {
+    pub volume: String,
+    /// The name of the target.
+    pub target: String,
+    /// The repository's path in it.
+    pub repository: String,
+    /// What to keep after a backup; everything if none.
+    pub keep: Option<Retention>,
+}
+
+/// How far a node is with an order.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct OrderReport {
+    pub done: bool,
+    pub done_bytes: u64,
+    pub total_bytes: u64,
+    /// Why all of it failed.
+    pub error: String,
+    /// Why parts of it failed: for a copy by the id of the node, for a backup by the name of the volume.
+    pub failures: Labels,
+    /// The time of the backup that was read.
+    pub data_at: Timestamp,
+}
+
+/// Everything that one node has to do and keep.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct VolumeDuties {
+    pub orders: Vec<VolumeOrder>,
+    /// What other nodes may send to it.
+    pub inbound: Vec<InboundVolumes>,
+    /// The groups whose snapshot it keeps for the next time.
+    pub snapshots: Vec<VolumeGroupId>,
+    /// The groups of which it keeps a copy.
+    pub copies: Vec<VolumeGroupId>,
+    /// The operations whose downloads it keeps.
+    pub operations: Vec<u64>,
+}
+
+/// The permission for one node to renew a copy.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct InboundVolumes {
+    pub group: VolumeGroupId,
+    pub from: NodeId,
+    pub volumes: Vec<String>,
+}
+
+impl VolumeOrder {
+    /// An order about nothing yet.
+    pub fn new(id: u64, group: VolumeGroupId, step: VolumeStep, node: NodeId) -> Self {
+        let (since, volumes, to, backups, before, freeze_limit, operation, data_at, suffix, report) =
+            Default::default();
+        Self {
+            id,
+            group,
+            step,
+            node,
+            since,
+            volumes,
+            to,
+            backups,
+            before,
+            freeze_limit,
+            operation,
+            data_at,
+            suffix,
+            report,
+        }
+    }
+
+    /// Whether `Promote` may take only the copy that `Send` has made in this operation. A failover takes any.
+    pub fn needs_final_copy(&self) -> bool {
+        self.data_at == Timestamp::NEVER
+    }
+}
+
+impl VolumeStep {
+    /// Whether no task may use the volumes during this step.
+    pub fn excludes_tasks(self) -> bool {
+        matches!(self, Self::Stop | Self::Send | Self::Promote | Self::Install | Self::SetAside)
+    }
+}
+
+impl OrderReport {
+    /// The report of an order that has ended, with an error unless that is empty.
+    pub fn ended(error: impl Into<String>) -> Self {
+        Self { done: true, error: error.into(), ..Self::default() }
+    }
+
+    /// Why this part failed; empty if it did not.
+    pub fn error_of(&self, part: &str) -> &str {
+        self.failures.get(part).unwrap_or(&self.error)
+    }
+}

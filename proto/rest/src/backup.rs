@@ -1,0 +1,124 @@
+//! Backup targets and backups. Docker's API does not have this. Times are RFC 3339, and empty for never.
+
+use serde::{Deserialize, Serialize};
+
+use crate::time::known;
+
+/// An entry of `GET /backups/targets`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct BackupTarget {
+    pub name: String,
+    #[serde(rename = "URL")]
+    pub url: String,
+    /// Whether it is the target of volumes that name none.
+    pub default: bool,
+    pub paused: bool,
+    /// The backups of the swarm's own state.
+    pub swarm: BackupStatus,
+}
+
+/// The body of `POST /backups/targets`.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct BackupTargetCreate {
+    /// `default` if empty.
+    pub name: String,
+    /// `s3://HOST/BUCKET[/PREFIX]`, the same with `s3+http://`, or an absolute path.
+    #[serde(rename = "URL")]
+    pub url: String,
+    pub region: String,
+    pub access_key: String,
+    pub secret_key: String,
+    /// The key of a target that has been used before.
+    pub key: String,
+}
+
+/// The answer to `POST /backups/targets` and `GET /backups/targets/{name}/key`.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct BackupKey {
+    pub name: String,
+    /// Empty if the target had a key already, and it was not asked for.
+    pub key: String,
+}
+
+/// How the backups of a volume, or of the swarm's state, have gone.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct BackupStatus {
+    /// The target of the last good one.
+    pub target: String,
+    /// The point in time that it shows.
+    pub last_success: String,
+    /// When the last attempt ended.
+    pub last_attempt: String,
+    /// Whether it failed.
+    pub failed: bool,
+    /// Why, or what else went wrong.
+    pub error: String,
+    /// Whether one was requested or is running.
+    pub in_progress: bool,
+    pub done_bytes: u64,
+    pub total_bytes: u64,
+}
+
+/// An entry of `GET /backups` and `POST /backups/verify`: the backups of one volume in one target.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct BackupRepository {
+    pub target: String,
+    /// Empty for the swarm's state and images.
+    pub volume: String,
+    pub slot: u32,
+    /// Its path in the target.
+    pub path: String,
+    /// What to give `restic -r`.
+    #[serde(rename = "URL")]
+    pub url: String,
+    /// Oldest first.
+    pub backups: Vec<Backup>,
+    /// The bytes that a verification has read.
+    pub verified_bytes: u64,
+    /// Why it cannot be read, or what is damaged.
+    pub error: String,
+}
+
+/// One backup: a snapshot, in restic's words.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct Backup {
+    #[serde(rename = "ID")]
+    pub id: String,
+    pub time: String,
+    pub hostname: String,
+    /// Of its files.
+    pub size: u64,
+    pub files: u64,
+}
+
+impl From<&skep_model::BackupState> for BackupStatus {
+    fn from(state: &skep_model::BackupState) -> Self {
+        Self {
+            target: state.target.clone(),
+            last_success: known(state.succeeded_at),
+            last_attempt: known(state.tried_at),
+            failed: state.failures > 0,
+            error: state.error.clone(),
+            in_progress: !state.requested.is_empty(),
+            ..Self::default()
+        }
+    }
+}
+
+impl std::fmt::Debug for BackupTargetCreate {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("BackupTargetCreate").field("name", &self.name).finish_non_exhaustive()
+    }
+}
+
+impl std::fmt::Debug for BackupKey {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("BackupKey").field("name", &self.name).finish_non_exhaustive()
+    }
+}

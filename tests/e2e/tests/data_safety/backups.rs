@@ -1,0 +1,90 @@
+//! Tests backups of volumes, to a real S3 server and to a directory.
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use skep_harness::{Bucket, Cluster, until};
+
+    use crate::data_safety::journal::Journal;
+
+    #[test]
+    fn a_worker_saves_to_s3_and_both_skep_and_restic_restore_it() {
+        let policy = "backup: {schedule: daily, before: sh -c 'echo dumped > /data/dump'}";
+        let journal = Journal::start(Cluster::new(1, 1), 1, policy);
+        let (mut bucket, manager) = (Bucket::start(journal.cluster.switch()), journal.cluster.host(0));
+        assert!(journal.skep("doctor").out.contains("volume shop_data gets no backups"));
+        let key = Bucket::skep(manager, "", &["backup", "target", "add", Bucket::URL]).ok();
+        assert!(journal.skep("backup now").ok().contains("shop_data: saved"));
+        let listed = journal.skep("backup ls --format {{.ID}} shop_data").ok();
+        assert!(journal.skep("volume ls --swarm --format {{.LastBackup}}").ok().contains("ago"));
+
+        let outside = tempfile::tempdir().unwrap();
+        let restic =
+            |words: &[&str]| bucket.restic(key.trim(), "volumes/shop_data/1", outside.path(), words).ok();
+        restic(&["check", "--read-data"]);
+        restic(&["restore", "latest", "--target", "."]);
+        assert_eq!(fs::read_to_string(outside.path().join("shop_data/dump")).unwrap(), "dumped\n");
+        let saved = fs::read_to_string(outside.path().join("shop_data/rows")).unwrap().lines().count();
+
+        journal.until_writing();
+        journal.skep("backup now shop_data").ok();
+        journal.skep(&format!("volume restore --at {} --as earlier shop_data", listed.trim())).ok();
+        assert_eq!((journal.rows(1, "earlier").len(), journal.tasks()), (saved, 1));
+        let said = journal.skep(&format!("volume restore --at {} shop_data", listed.trim())).ok();
+        journal.until_writing();
+        let confirmed = journal.confirmed();
+        let first = confirmed.iter().find(|row| row.task != confirmed[0].task).unwrap();
+        assert_eq!(first.number, saved as u64 + 1);
+        let kept = journal.kept(1);
+        assert!(said.contains(&kept) && journal.rows(1, &kept).len() > saved, "{said}");
+
+        bucket.stop();
+        assert!(journal.skep("backup now shop_data").failed().contains("cannot be reached"));
+        assert!(
+            journal
+                .skep("doctor")
+                .out
+                .contains("the backup of volume shop_data failed; the last good one is")
+        );
+        journal.until_writing();
+        assert_eq!(journal.tasks(), 2);
+        bucket.resume();
+        assert!(journal.skep("backup verify shop_data").ok().contains("2 backups are whole"));
+    }
+
+    #[test]
+    fn scheduled_backups_go_to_a_directory_and_damage_is_found() {
+        let journal = Journal::start(Cluster::new(1, 0), 0, "backup: {schedule: '@every 1s', keep: 2}");
+        let target = tempfile::tempdir().unwrap();
+        let [place, other] = ["one", "other"].map(|name| target.path().join(name).display().to_string());
+        journal.skep(&format!("backup target add {place}")).ok();
+        let ids = || journal.skep("backup ls -q shop_data").out;
+        let first = until("a backup is made", || ids().lines().next().map(str::to_owned));
+        until("it is pruned", || Some(ids()).filter(|ids| ids.lines().count() == 2 && !ids.contains(&first)));
+        journal.deploy("backup: yearly");
+        journal.skep("backup now shop_data").ok();
+        assert_eq!(journal.tasks(), 1, "another policy restarts nothing");
+
+        let wrong = journal.skep(&format!("backup target add --name other {other}")).ok();
+        assert!(
+            journal.skep("backup target rm default").failed().contains("shop_data is backed up to default")
+        );
+        let key = journal.skep("backup target key default").ok();
+        journal.skep("backup target rm --force default").ok();
+        let add = ["backup", "target", "add", &place];
+        assert!(Bucket::skep(journal.cluster.host(0), "", &add).failed().contains("its key is needed"));
+        assert!(Bucket::skep(journal.cluster.host(0), wrong.trim(), &add).failed().contains("not the key"));
+        Bucket::skep(journal.cluster.host(0), key.trim(), &add).ok();
+
+        for directory in fs::read_dir(format!("{place}/volumes/shop_data/1/data")).unwrap() {
+            for pack in fs::read_dir(directory.unwrap().path()).unwrap().map(|entry| entry.unwrap().path()) {
+                fs::write(&pack, vec![0; fs::read(&pack).unwrap().len()]).unwrap();
+            }
+        }
+        assert!(journal.skep("backup verify shop_data").failed().contains("damaged"));
+        assert!(journal.skep("volume restore shop_data").failed().contains("damaged"));
+        journal.assert_nothing_lost();
+        assert_eq!(journal.tasks(), 1);
+    }
+}

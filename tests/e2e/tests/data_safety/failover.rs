@@ -1,0 +1,66 @@
+//! Tests copies on other nodes, and failover to them.
+
+#[cfg(test)]
+mod tests {
+    use skep_harness::{Cluster, until};
+
+    use crate::data_safety::journal::Journal;
+
+    /// Waits for copies that have rows.
+    fn until_copied(journal: &Journal, count: usize) {
+        let times = || {
+            let copies = journal.volume(0)?["Protection"]["Copies"].as_array()?.clone();
+            let times: Vec<_> =
+                copies.iter().map(|copy| copy["Time"].clone()).filter(|time| time != "").collect();
+            (times.len() == count).then_some(times)
+        };
+        let first = until("there are copies", times);
+        until("they are renewed", || times().filter(|now| *now != first));
+    }
+
+    #[test]
+    fn under_a_partition_the_lease_ends_the_old_task_before_the_new_one_starts() {
+        let journal = Journal::start(Cluster::new(1, 2), 1, "copies: 2, every: 2s, failover: auto");
+        until_copied(&journal, 2);
+        journal.cluster.set_cut(1, true);
+        let cut = journal.confirmed().pop().unwrap();
+        until("another task writes", || (journal.tasks() == 2).then_some(()));
+        journal.until_writing();
+        let (old, new): (Vec<_>, Vec<_>) =
+            journal.confirmed().into_iter().partition(|row| row.task == cut.task);
+        let (last, first) = (old.last().unwrap(), &new[0]);
+        assert!(last.seconds < first.seconds && first.number > 1, "{last:?} {first:?}");
+        let copied = old.iter().find(|row| row.number + 1 == first.number).unwrap();
+        println!(
+            "the old task ended {:.1} s after the cut, the new one wrote after {:.1} s; the copy was from {:.1} s before the cut",
+            last.seconds - cut.seconds,
+            first.seconds - cut.seconds,
+            cut.seconds - copied.seconds
+        );
+
+        journal.cluster.set_cut(1, false);
+        assert!(journal.rows(1, &journal.kept(1)).contains(&last.number), "what the old task wrote is kept");
+        until_copied(&journal, 2);
+        assert_eq!(journal.tasks(), 2);
+    }
+
+    #[test]
+    fn without_a_lease_the_operator_decides_and_is_told_the_age_of_the_copy() {
+        let mut journal = Journal::start(Cluster::new(1, 1), 1, "copies: 1, every: 1s, max_loss: 2s");
+        until_copied(&journal, 1);
+        assert!(journal.skep("volume failover shop_data").failed().contains("which is not down"));
+        journal.cluster.host_mut(1).kill_everything();
+        let why = until("the task waits", || {
+            Some(journal.skep("why shop_db").out).filter(|it| it.contains("which is down"))
+        });
+        assert!(why.contains("skep volume failover shop_data"), "{why}");
+        assert!(journal.skep("volume failover shop_data").failed().contains("more than max_loss"));
+        let said = journal.skep("volume failover --force shop_data").ok();
+        assert!(said.contains("failed over from host1 to host0, with a copy that was"), "{said}");
+        journal.until_writing();
+        assert_eq!(journal.rows(0, "shop_data").first(), Some(&1));
+        assert!(journal.confirmed().iter().skip(1).all(|row| row.number > 1));
+        journal.cluster.host_mut(1).start();
+        assert!(!journal.rows(1, &journal.kept(1)).is_empty());
+    }
+}

@@ -1,0 +1,60 @@
+//! Renews the lease of tasks that fail over automatically. A node without such tasks does nothing here.
+
+use std::collections::BTreeSet;
+
+use skep_model::{SessionId, TaskId, deadlines};
+use skep_runtime::Latest;
+use skep_wire::SessionUpdate;
+
+use crate::manager::{Manager, SessionError};
+use crate::task_manager::Shared;
+
+/// The lease during one session.
+pub(crate) struct Lease<'a> {
+    shared: &'a Shared,
+    manager: &'a dyn Manager,
+    session: SessionId,
+    /// The tasks that need it, as far as this session has named them.
+    tasks: Latest<BTreeSet<TaskId>>,
+}
+
+impl<'a> Lease<'a> {
+    pub(crate) fn new(shared: &'a Shared, manager: &'a dyn Manager, session: SessionId) -> Self {
+        Self { shared, manager, session, tasks: Latest::new(BTreeSet::new()) }
+    }
+
+    /// Notes the tasks of an update. The first one with a lease gets it before it starts.
+    pub(crate) async fn follow(&self, update: &SessionUpdate) -> Result<(), SessionError> {
+        let new: Vec<TaskId> =
+            update.assign.iter().filter(|task| task.spec.is_leased()).map(|task| task.id).collect();
+        let was_needed = self.tasks.read(|tasks| !tasks.is_empty());
+        if !was_needed && new.is_empty() {
+            return Ok(());
+        }
+        self.tasks.update(|tasks| {
+            tasks.retain(|id| !update.forget.contains(id));
+            tasks.extend(new);
+        });
+        if was_needed { Ok(()) } else { self.renew().await }
+    }
+
+    /// Renews it until the session fails.
+    pub(crate) async fn keep(&self) -> SessionError {
+        loop {
+            self.tasks.until(|tasks| !tasks.is_empty()).await;
+            self.shared.env.sleep(deadlines::TASK_LEASE_RENEWED).await;
+            if let Err(error) = self.renew().await {
+                return error;
+            }
+        }
+    }
+
+    /// The lease counts from the question, because the answer may have been under way for long.
+    async fn renew(&self) -> Result<(), SessionError> {
+        let Shared { env, executor, outbox, .. } = self.shared;
+        let asked = env.uptime();
+        self.manager.heartbeat(self.session, outbox.endpoints_version()).await?;
+        executor.renew_lease(env.uptime().saturating_sub(asked)).await;
+        Ok(())
+    }
+}

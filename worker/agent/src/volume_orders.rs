@@ -1,0 +1,82 @@
+//! Carries out the managers' orders about volumes, and reports on them.
+//!
+//! Work goes on while there is no session, so that a change of leader does not start a long copy again. Nothing is stored:
+//! after a restart, the managers give the open orders again.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use skep_executor::VolumeWorker;
+use skep_model::{OrderReport, VolumeDuties, VolumeGroupId, VolumeOrder};
+use skep_runtime::{Latest, Task};
+
+use crate::manager::{Manager, SessionError};
+use crate::task_manager::Shared;
+
+/// The latest report on each open order.
+pub(crate) type OrderReports = Latest<BTreeMap<u64, (VolumeGroupId, OrderReport)>>;
+
+/// Follows the node's duties. Never ends.
+pub(crate) async fn follow(shared: &Shared, worker: Option<Arc<dyn VolumeWorker>>) {
+    let Some(worker) = worker else { return std::future::pending().await };
+    let working = async {
+        let (mut known, mut running) = ((0, None), BTreeMap::<u64, Task<()>>::new());
+        loop {
+            let orders = next_duties(shared, &mut known).await.orders;
+            let is_open = |id: &u64| orders.iter().any(|order| order.id == *id);
+            running.retain(|id, _| is_open(id));
+            shared.orders.update(|reports| reports.retain(|id, _| is_open(id)));
+            for order in orders {
+                running.entry(order.id).or_insert_with(|| {
+                    shared
+                        .env
+                        .spawn("volume order", carry_out(Arc::clone(&worker), order, shared.orders.clone()))
+                });
+            }
+        }
+    };
+    // Apart from the orders, because it can take long to remove a copy.
+    let keeping = async {
+        let mut known = (0, None);
+        loop {
+            worker.keep(&next_duties(shared, &mut known).await).await;
+        }
+    };
+    futures::future::join::<_, _>(working, keeping).await.0
+}
+
+/// Waits for other duties than the `known` ones, which have the version of the view that they are from.
+async fn next_duties(shared: &Shared, known: &mut (u64, Option<VolumeDuties>)) -> VolumeDuties {
+    loop {
+        let (seen, view) = shared.swarm.changed(known.0).await;
+        known.0 = seen;
+        if let Some(duties) = view.and_then(|view| view.volumes).filter(|new| known.1.as_ref() != Some(new)) {
+            return known.1.insert(duties).clone();
+        }
+    }
+}
+
+async fn carry_out(worker: Arc<dyn VolumeWorker>, order: VolumeOrder, reports: OrderReports) {
+    let note = |report| reports.update(|reports| drop(reports.insert(order.id, (order.group, report))));
+    let progress =
+        |done_bytes, total_bytes| note(OrderReport { done_bytes, total_bytes, ..OrderReport::default() });
+    let report = worker.carry_out(&order, &progress).await;
+    for error in report.failures.values().chain([&report.error]).filter(|error| !error.is_empty()) {
+        tracing::warn!(volumes = order.volumes.join(","), step = ?order.step, error, "work on volumes failed");
+    }
+    note(OrderReport { done: true, ..report });
+}
+
+/// Sends each report once in a session. Returns when that fails.
+pub(crate) async fn report(shared: &Shared, manager: &dyn Manager) -> SessionError {
+    let ((mut seen, mut reports), mut sent) = (shared.orders.get_versioned(), BTreeMap::new());
+    loop {
+        for (id, own) in reports.iter().filter(|(id, own)| sent.get(*id) != Some(*own)) {
+            if let Err(error) = manager.report_order(own.0, *id, &own.1).await {
+                return error;
+            }
+        }
+        sent = reports;
+        (seen, reports) = shared.orders.changed(seen).await;
+    }
+}
