@@ -9,7 +9,7 @@ use ruzstd::encoding::{CompressionLevel, Matcher, Sequence};
 const BLOCK_BYTES: usize = 128 << 10;
 const TABLE_BITS: u32 = 14;
 /// Shorter matches cost more time than they save space.
-const MATCH_MIN: usize = 6;
+const MATCH_MIN: usize = 7;
 /// ruzstd encodes longer ones wrongly.
 const MATCH_MAX: usize = 65_536;
 const WORD: usize = 8;
