@@ -54,6 +54,11 @@ pub(crate) fn failure(failure: &Failure) {
     if !matches!(failure, Failure::OutputClosed | Failure::FaultsFound | Failure::Ended(_)) {
         reported(&failure.to_string(), Some(colour::RED));
     }
+    if matches!(failure, Failure::Daemon { status: 404, message } if message == "page not found") {
+        warning(
+            "The daemon does not know this call. It may be older than this program: see \"skep version\".",
+        );
+    }
 }
 
 pub(crate) fn stdout_is_terminal() -> bool {

@@ -42,11 +42,15 @@ async fn changed(writer: &StoreWriter, seen: u64) {
     }
 }
 
-/// When the next backup is due. The state must know of a volume's backups to bring them back, so it follows each at once.
+/// When the next backup is due. The state must know where each volume and its backups are, so it follows those changes at
+/// once.
 fn due(view: &View, target: &BackupTarget, now: Timestamp) -> Timestamp {
     let (state, last) = (&target.swarm, target.swarm.succeeded_at);
     let volumes = view.volume_groups().flat_map(|group| &group.volumes).map(|volume| &volume.backup);
-    let mut saved = volumes.filter(|own| own.target == target.name && own.failures == 0);
+    let saved = volumes.filter(|own| own.target == target.name && own.failures == 0).map(|own| own.tried_at);
+    let moved =
+        view.volume_groups().filter_map(|group| group.operation.as_ref()).filter(|own| own.error.is_empty());
+    let mut changes = saved.chain(moved.map(|own| own.ended_at));
     let services = view.services().map(|it| it.meta.updated_at);
     let contents =
         view.secrets().map(|it| it.meta.updated_at).chain(view.configs().map(|it| it.meta.updated_at));
@@ -54,7 +58,7 @@ fn due(view: &View, target: &BackupTarget, now: Timestamp) -> Timestamp {
         now
     } else if let Some(retry) = state.retry_at() {
         retry
-    } else if saved.any(|own| (last..=now).contains(&own.tried_at)) {
+    } else if changes.any(|at| (last..=now).contains(&at)) {
         now
     } else if services.chain(contents).any(|at| at > last) {
         last.plus(PAUSE)

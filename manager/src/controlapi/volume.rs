@@ -1,8 +1,9 @@
 //! Moves, fails over, restores and saves volumes.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use skep_model::{NodeId, Transaction};
+use skep_model::{BackupState, BackupTarget, Change, GroupVolume, NodeId, Transaction, VolumeGroup};
 use skep_plan::groups::{Request, requested};
 use skep_store::View;
 
@@ -33,6 +34,31 @@ impl ControlApi {
                 let (changes, id) =
                     requested(view, now, node, name, &request).map_err(ControlError::Precondition)?;
                 Ok((Transaction { changes }, id))
+            })
+            .await
+    }
+
+    /// Corrects what the swarm knows of the backups in a repository, after somebody has looked or changed something there.
+    ///
+    /// # Errors
+    /// If the store cannot be written.
+    pub async fn correct_backups(
+        &self,
+        target: &str,
+        repository: &str,
+        correct: impl Fn(&mut BackupState) + Send + Sync,
+    ) -> Result<(), ControlError> {
+        let corrected = |known: &Arc<VolumeGroup>| {
+            let mut group = VolumeGroup::clone(known);
+            let is_it = |own: &&mut GroupVolume| {
+                own.backup.target == target && BackupTarget::repository(&own.name, own.slot) == repository
+            };
+            correct(&mut group.volumes.iter_mut().find(is_it)?.backup);
+            Some(Change::Update(group.into()))
+        };
+        self.writer
+            .change(|view| {
+                Ok((Transaction { changes: view.volume_groups().filter_map(corrected).collect() }, ()))
             })
             .await
     }

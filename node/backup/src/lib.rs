@@ -21,7 +21,7 @@ mod prune;
 mod repository;
 mod restore;
 mod storage;
-mod target;
+mod targets;
 mod trail;
 
 pub use backup::{About, Saved};
@@ -35,4 +35,4 @@ pub use storage::{
 };
 #[cfg(feature = "testing")]
 pub use storage::{Fault, MemoryStorage};
-pub use target::{Address, Location, Target, http_client};
+pub use targets::{Address, Location, Target, http_client};

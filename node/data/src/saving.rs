@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::atomic::Ordering::Relaxed;
 
-use skep_backup::{About, Error, Progress, Repository, Retention, Watched};
+use skep_backup::{About, Error, Progress, Repository, Retention, Snapshot, Watched};
 use skep_executor::ShowProgress;
 use skep_model::{BackupPlace, Timestamp, VolumeOrder};
 
@@ -38,24 +38,39 @@ impl DataWorker {
         .await
     }
 
-    /// Reads the order's backup of a volume into an empty directory. Returns the time of that backup.
+    /// The backup to read for each volume of the order.
+    pub(crate) async fn choose(&self, order: &VolumeOrder) -> Result<Vec<Snapshot>, String> {
+        let limit =
+            if order.data_at == Timestamp::NEVER { jiff::Timestamp::MAX } else { instant(order.data_at) };
+        let mut all = Vec::new();
+        for place in &order.backups {
+            let access = Access::new(&self.links, order, place);
+            let listed = self.blocking(&|_, _| {}, move |_| {
+                let (storage, key) = access.open()?;
+                let mut snapshots = Repository::open(storage, &key)?.snapshots()?;
+                snapshots.retain(|snapshot| snapshot.time <= limit);
+                Some(snapshots)
+                    .filter(|found| !found.is_empty())
+                    .ok_or_else(|| Error::NoSnapshot("that old".into()))
+            });
+            all.push(listed.await.map_err(|error| format!("volume {}: {error}", place.volume))?);
+        }
+        Ok(fitting(all))
+    }
+
+    /// Reads a backup of a volume into an empty directory.
     pub(crate) async fn download(
         &self,
         order: &VolumeOrder,
         place: &BackupPlace,
+        snapshot: String,
         into: PathBuf,
         show: ShowProgress<'_>,
-    ) -> Result<Timestamp, String> {
+    ) -> Result<(), String> {
         let access = Access::new(&self.links, order, place);
-        let limit =
-            if order.data_at == Timestamp::NEVER { jiff::Timestamp::MAX } else { instant(order.data_at) };
         let read = self.blocking(show, move |progress| {
             let (storage, key) = access.open()?;
-            let repository = Repository::open(storage, &key)?;
-            let found = repository.snapshots()?.into_iter().rfind(|snapshot| snapshot.time <= limit);
-            let snapshot = found.ok_or_else(|| Error::NoSnapshot("that old".into()))?;
-            repository.restore(&snapshot.id, &into, progress)?;
-            Ok(Timestamp::from_nanos(snapshot.time.as_nanosecond().try_into().unwrap_or_default()))
+            Repository::open(storage, &key)?.restore(&snapshot, &into, progress)
         });
         read.await.map_err(|error| format!("volume {}: {error}", place.volume))
     }
@@ -88,4 +103,41 @@ pub(crate) fn retention(keep: skep_model::Retention) -> Retention {
 
 pub(crate) fn instant(time: Timestamp) -> jiff::Timestamp {
     jiff::Timestamp::from_nanosecond(time.as_nanos().into()).unwrap_or_default()
+}
+
+/// The last backup of each volume. If that of one has failed, the others go back to the snapshot that they share with it.
+fn fitting(all: Vec<Vec<Snapshot>>) -> Vec<Snapshot> {
+    let oldest = all.iter().filter_map(|own| Some(own.last()?.time)).min();
+    let shared =
+        oldest.filter(|time| all.iter().all(|own| own.iter().any(|snapshot| snapshot.time == *time)));
+    let is_it = |snapshot: &Snapshot| shared.is_none_or(|time| snapshot.time == time);
+    all.into_iter().filter_map(|own| own.into_iter().rfind(is_it)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn volumes_go_back_to_one_snapshot_if_they_have_one() {
+        let chosen = |all: [&[i64]; 2]| {
+            let snapshot = |second: &i64| {
+                let (id, hostname, tags, size_bytes, files) = Default::default();
+                Snapshot {
+                    id,
+                    time: jiff::Timestamp::from_second(*second).unwrap(),
+                    hostname,
+                    tags,
+                    size_bytes,
+                    files,
+                }
+            };
+            let all = all.map(|seconds| seconds.iter().map(snapshot).collect());
+            fitting(all.into()).iter().map(|snapshot| snapshot.time.as_second()).collect::<Vec<_>>()
+        };
+        assert_eq!(
+            [chosen([&[1, 2], &[1, 2]]), chosen([&[1, 2], &[1]]), chosen([&[1, 3], &[2]])],
+            [[2, 2], [1, 1], [3, 2]]
+        );
+    }
 }

@@ -22,6 +22,8 @@ use crate::receiver::Receiver;
 
 /// How often progress is reported. Managers write each report to the store.
 const PROGRESS_PAUSE: Duration = Duration::from_secs(2);
+/// Time between two looks at the disk during a download.
+const ROOM_LOOK: Duration = Duration::from_millis(20);
 /// The most passes over running volumes before a move stops their tasks.
 const PASSES_MAX: usize = 5;
 /// After a pass that sent less than this, another would gain nothing.
@@ -100,6 +102,7 @@ impl DataWorker {
     async fn snapshot(&self, order: &VolumeOrder) -> Result<Point, String> {
         let options = PointOptions {
             before: order.before.clone(),
+            before_in: order.backups.first().map(|place| place.volume.clone()),
             before_timeout: limits::BEFORE_BACKUP_MAX,
             freeze_limit: order.freeze_limit.unwrap_or(limits::FREEZE_DEFAULT),
         };
@@ -136,6 +139,7 @@ impl DataWorker {
 
     /// Sends running volumes until the passes stop getting shorter.
     async fn presend(&self, order: &VolumeOrder, show: ShowProgress<'_>) -> Result<(), String> {
+        self.data.check_only_tasks(&order.volumes, false).map_err(|error| error.to_string())?;
         // A whole copy takes only snapshots, so that it stays whole. Without one, the last pass just has more to do.
         if order.data_at != Timestamp::NEVER
             && let Ok(point) = self.snapshot(order).await
@@ -190,12 +194,22 @@ impl DataWorker {
         let operation = order.operation.to_string();
         let open = || order.backups.iter().filter(|place| !self.data.installed(&place.volume, &operation));
         let key = |place: &BackupPlace| (order.operation, place.volume.clone());
-        for place in open() {
-            if !self.downloads().contains_key(&key(place)) {
-                let staging = self.data.staging(&place.volume).await.map_err(|error| error.to_string())?;
-                let time = self.download(order, place, staging.path().to_owned(), show).await?;
-                self.downloads().insert(key(place), (staging, time));
+        let names: Vec<String> = open().map(|place| place.volume.clone()).collect();
+        self.data.check_only_tasks(&names, true).map_err(|error| error.to_string())?;
+        let is_missing = |place: &BackupPlace| {
+            names.contains(&place.volume) && !self.downloads().contains_key(&key(place))
+        };
+        let chosen =
+            if order.backups.iter().any(is_missing) { self.choose(order).await? } else { Vec::new() };
+        for (place, snapshot) in order.backups.iter().zip(chosen).filter(|(place, _)| is_missing(place)) {
+            let staging = self.data.staging(&place.volume).await.map_err(|error| error.to_string())?;
+            tokio::select! {
+                biased;
+                read = self.download(order, place, snapshot.id, staging.path().to_owned(), show) => read?,
+                () = self.until_full(&staging) => return Err(format!("the disk of {} has no room for the backup", self.hostname)),
             }
+            let time = Timestamp::from_nanos(snapshot.time.as_nanosecond().try_into().unwrap_or_default());
+            self.downloads().insert(key(place), (staging, time));
         }
         let times = order.backups.iter().filter_map(|place| Some(self.downloads().get(&key(place))?.1));
         report.data_at = times.max().unwrap_or_default();
@@ -205,6 +219,13 @@ impl DataWorker {
             installed.map_err(|error| error.to_string())?;
         }
         Ok(())
+    }
+
+    /// The size of a backup says little about the room that it needs, because its files may be sparse.
+    async fn until_full(&self, staging: &Staging) {
+        while staging.check_room().is_ok() {
+            self.links.env.sleep(ROOM_LOOK).await;
+        }
     }
 
     fn downloads(&self) -> MutexGuard<'_, Downloads> {

@@ -75,6 +75,8 @@ pub struct VolumeRequest {
     pub target: String,
     /// A restore takes the last backup up to this time, or the one with this id.
     pub at: String,
+    /// Other volumes of the same tasks that a restore takes back to the same time.
+    pub others: Vec<String>,
     /// The name of a new volume to restore into.
     #[serde(rename = "As")]
     pub new_name: String,

@@ -151,11 +151,20 @@ done
                 && said.contains("skep backup target resume default"),
             "{said}"
         );
+        eventually(|| {
+            Some(host.skep(&["why", "ledger"]).out)
+                .filter(|why| !why.contains("is ok: 2 of 2"))
+                .map_or(Ok(()), Err)
+        });
+        // For the client only: the services run without it.
+        host.import_packaged(&POSTGRES, "postgres:15");
         assert_eq!(sql(host, "select min(at) from entries"), first);
         let restored = rows(host);
         assert!(restored >= count, "{restored} of {count} rows");
         eventually(|| if rows(host) > restored { Ok(()) } else { Err("the clerk does not write".into()) });
         assert!(host.skep(&["backup", "now", "ledger_db"]).failed().contains("paused"));
+        let saved = skep(host, "backup ls -q ledger_db");
+        assert!(host.skep(&["backup", "rm", saved.trim()]).failed().contains("paused"));
         let listed = bucket.restic(key.trim(), "swarm", &host.path(""), &["ls", "latest"]).ok();
         assert!(listed.contains("/swarm/state"), "{listed}");
     }

@@ -2,14 +2,16 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use skep_agent::{Agent, AgentOptions, Managers, MemoryStorage};
+use skep_agent::{Agent, AgentOptions, Managers, MemoryStorage, VolumeWorker};
 use skep_executor::fake::{FakeContainer, FakeExecutor};
+use skep_executor::fake_volumes::FakeVolumes;
 use skep_model::NodeId;
 use skep_runtime::sim::{Life, spawn_outside};
 use skep_runtime::{Env, Latest, Random, Shutdown};
 
 use crate::chance::Chance;
 use crate::clock::SkewedClock;
+use crate::mover::FIRST_SEED;
 use crate::site::Site;
 use crate::storage::FaultyStorage;
 use crate::tier::Tier;
@@ -38,13 +40,17 @@ struct Node {
 
 impl Agents {
     /// Creates agents that are not started yet.
-    pub(crate) fn new(count: usize, chance: Chance) -> Self {
+    pub(crate) fn new(count: usize, chance: Chance, protects_volumes: bool) -> Self {
         let node = |index: usize| {
             let life = Life::new(0);
             life.kill();
+            let machine = FakeExecutor::watched();
+            if protects_volumes {
+                machine.protect_volumes(Env::new(Arc::new(SkewedClock::new()), Random::seeded(0)));
+            }
             Node {
                 id: NodeId::new(0xA000 + index as u128),
-                machine: FakeExecutor::watched(),
+                machine,
                 storage: Arc::default(),
                 clock: SkewedClock::new(),
                 life,
@@ -121,8 +127,10 @@ pub(crate) fn start(world: &Arc<World>, index: usize) {
         Tier::Messages => Arc::new(Upstreams::new(world, index)),
         Tier::Wire => Arc::new(GrpcUpstreams::new(world, &life, index)),
     };
+    let env = Env::new(Arc::new(clock), Random::seeded(world.agents.chance.number()));
     let agent = Agent::new(AgentOptions {
-        env: Env::new(Arc::new(clock), Random::seeded(world.agents.chance.number())),
+        volumes: (world.seed >= FIRST_SEED).then(|| volumes(world, &env, &machine)),
+        env,
         executor: Arc::new(machine),
         storage: Arc::new(FaultyStorage::new(kept, life.clone(), Arc::clone(&world.faults))),
         managers,
@@ -145,4 +153,15 @@ pub(crate) fn start(world: &Arc<World>, index: usize) {
         tokio::time::sleep(world.down_time()).await;
         start(&world, index);
     });
+}
+
+/// A machine reaches another while that one's agent runs.
+fn volumes(world: &Arc<World>, env: &Env, machine: &FakeExecutor) -> Arc<dyn VolumeWorker> {
+    let (skips_last_pass, world) = (world.plant == Some(crate::plant::Plant::NoLastPass), Arc::downgrade(world));
+    let links = move |id| {
+        let world = world.upgrade()?;
+        let all = world.agents.lock();
+        all.iter().find(|node| node.id == id && !node.life.is_over()).map(|node| node.machine.clone())
+    };
+    Arc::new(FakeVolumes { env: env.clone(), machine: machine.clone(), links: Arc::new(links), skips_last_pass })
 }

@@ -20,6 +20,7 @@ mod invariants;
 mod ledger;
 mod managers;
 mod membership;
+mod mover;
 mod nemesis;
 mod network;
 mod options;

@@ -89,14 +89,14 @@ async fn carry_out(control: ControlApi, command: Command) -> Result<(), ControlE
     }
 }
 
-fn service(name: &str, mode: ServiceMode) -> ServiceSpec {
+pub(crate) fn service(name: &str, mode: ServiceMode) -> ServiceSpec {
     let mut spec = ServiceSpec { name: name.to_owned(), mode, ..ServiceSpec::default() };
     spec.task.container.image = GOOD_IMAGE.into();
     spec.task.restart.delay = Duration::from_secs(1);
     spec
 }
 
-fn volume(name: &str, plant: Option<Plant>) -> Mount {
+pub(crate) fn volume(name: &str, plant: Option<Plant>) -> Mount {
     let mut volume = VolumeMount { name: name.into(), ..VolumeMount::default() };
     if plant == Some(Plant::UnboundVolume) {
         volume.options.extend(

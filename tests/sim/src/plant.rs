@@ -21,4 +21,8 @@ pub enum Plant {
     UnboundVolume,
     /// With `start-first`, the old task stops as soon as the new one runs.
     NoProof,
+    /// A move leaves out what was written while the volume was being copied.
+    NoLastPass,
+    /// A node lets a task run on after its lease has expired.
+    NoLease,
 }

@@ -10,6 +10,7 @@ use crate::client::Client;
 use crate::contender::contend;
 use crate::healing;
 use crate::invariants::Always;
+use crate::mover::{CALM_SEEDS, move_around};
 use crate::nemesis::Nemesis;
 use crate::options::{Options, STEP};
 use crate::outcome::Outcome;
@@ -59,14 +60,16 @@ async fn live(options: &Options) -> Outcome {
 async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
     birth::begin(world).await?;
     let faults_end = world.events.elapsed() + STEP * u32::try_from(steps).unwrap_or(u32::MAX);
-    world.faults.switch(true);
+    let is_calm = CALM_SEEDS.contains(&world.seed);
+    world.faults.switch(!is_calm);
     let clients = (0..CLIENTS).map(|number| spawn_outside(Client::new(world, number).run(faults_end)));
     let mut busy: Vec<_> = clients.collect();
     busy.extend((0..RIVALS).map(|number| spawn_outside(Rival::new(world, number).run(faults_end))));
     busy.push(spawn_outside(contend(Arc::clone(world), faults_end)));
     busy.push(spawn_outside(own(Arc::clone(world), faults_end)));
     busy.push(spawn_outside(release(Arc::clone(world), faults_end)));
-    busy.push(spawn_outside(Nemesis::new(world).run(faults_end)));
+    busy.extend((!is_calm).then(|| spawn_outside(Nemesis::new(world).run(faults_end))));
+    busy.push(spawn_outside(move_around(Arc::clone(world), faults_end)));
     let (mut always, mut programs) = (Always::default(), Programs::new(world));
     let mut healing = None;
     loop {

@@ -9,7 +9,7 @@ use futures::StreamExt;
 use futures::stream::BoxStream;
 use skep_agent::{Greeting, Manager, Managers, SessionError, Updates};
 use skep_manager::{Arrival, DispatchError, Dispatcher};
-use skep_model::{NodeReport, SessionId, TaskReport, Timestamp};
+use skep_model::{NodeReport, OrderReport, SessionId, TaskReport, Timestamp, VolumeGroupId};
 use skep_wire::SessionUpdate;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
@@ -127,6 +127,22 @@ impl Manager for Upstream {
         self.ask(move |world, _, dispatcher| async move {
             let node = world.agents.node(agent);
             dispatcher.heartbeat(node, session, endpoints_version).map_err(session_error)
+        })
+        .await
+    }
+
+    async fn report_order(
+        &self,
+        group: VolumeGroupId,
+        order: u64,
+        report: &OrderReport,
+    ) -> Result<(), SessionError> {
+        let (report, agent) = (report.clone(), self.agent);
+        self.ask(move |world, _, dispatcher| async move {
+            dispatcher
+                .order_reported(world.agents.node(agent), group, order, report)
+                .await
+                .map_err(session_error)
         })
         .await
     }

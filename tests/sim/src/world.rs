@@ -31,6 +31,7 @@ pub(crate) enum Stream {
     Programs,
     Owner,
     Releaser,
+    Mover,
     Clients = 100,
     Rivals = 200,
 }
@@ -72,7 +73,11 @@ impl World {
             network: Network::new(stream(Stream::Network)),
             faults: Arc::new(Faults::new(stream(Stream::Faults))),
             managers: Managers::new(options.managers, stream(Stream::ManagerLives)),
-            agents: Agents::new(options.agents, stream(Stream::AgentLives)),
+            agents: Agents::new(
+                options.agents,
+                stream(Stream::AgentLives),
+                options.seed >= crate::mover::FIRST_SEED,
+            ),
             sessions: Sessions::default(),
             ledger: Ledger::default(),
             histories: Histories::default(),

@@ -103,6 +103,8 @@ mod tests {
         is_found(Tier::Messages, Plant::TwoWriters, 1..=20);
         is_found(Tier::Messages, Plant::UnboundVolume, 1..=20);
         is_found(Tier::Messages, Plant::NoProof, 1..=20);
+        is_found(Tier::Messages, Plant::NoLastPass, 2_000_000..=2_000_012);
+        is_found(Tier::Messages, Plant::NoLease, 2_000_012..=2_000_025);
         is_found(Tier::Wire, Plant::AckBeforeSync, 1..=10);
         is_found(Tier::Wire, Plant::StaleRead, 1..=5);
     }
@@ -115,6 +117,28 @@ mod tests {
     #[test]
     fn fixed_seeds_hold_with_releases_and_schedules() {
         (1_000_000..=1_000_010).for_each(|seed| holds(Tier::Messages, seed, STEPS));
+    }
+
+    #[test]
+    fn no_write_is_lost_when_a_node_or_the_leader_dies_at_any_step_of_a_move() {
+        let mut lines = Vec::new();
+        for seed in (2_000_000..2_000_013).step_by(2) {
+            let outcome = run(&Options { steps: 2_500, keep_all: true, ..Options::new(seed) }).unwrap();
+            assert_eq!(outcome.violation, None, "seed {seed}");
+            lines.extend(outcome.lines.into_iter().filter(|line| line.contains("mover: ")));
+        }
+        let faults = ["Presend", "Stop", "Send", "Promote"].map(|step| {
+            ["source", "destination", "leader"].map(|victim| format!("the {victim} is killed at {step}"))
+        });
+        for wanted in faults.as_flattened().iter().map(String::as_str).chain(["failed over: true"]) {
+            assert!(lines.iter().any(|line| line.contains(wanted)), "not seen: {wanted}\n{lines:#?}");
+        }
+        assert!(!lines.iter().any(|line| line.contains("failed over: false")), "{lines:#?}");
+    }
+
+    #[test]
+    fn fixed_seeds_hold_with_moves_and_failovers() {
+        (3_000_000..=3_000_012).for_each(|seed| holds(Tier::Messages, seed, STEPS));
     }
 
     #[test]

@@ -196,6 +196,19 @@ async fn a_busy_leader_is_asked_again_over_the_same_connection() {
 }
 
 #[tokio::test]
+async fn managers_that_were_restored_hear_again_that_a_task_has_ended() {
+    let (bench, task) = (Bench::new(), TaskId::new(7));
+    let _agent = bench.start();
+    for state in [TaskState::Running, TaskState::Shutdown] {
+        bench.send(true, vec![assignment(7, state)], vec![]);
+        bench.reported(task, state).await;
+    }
+    bench.script.reports.set(Vec::new());
+    bench.send(true, vec![assignment(7, TaskState::Running)], vec![]);
+    bench.reported(task, TaskState::Shutdown).await;
+}
+
+#[tokio::test]
 async fn managers_hear_of_a_new_key_in_another_session() {
     let bench = Bench::new();
     let agent = bench.start();

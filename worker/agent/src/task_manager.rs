@@ -79,7 +79,13 @@ impl TaskManager {
                     self.set(status).await;
                 }
                 // Nothing to do until the assignment changes.
-                Some(Ok(None)) => drop(self.assignment.changed(seen).await),
+                Some(Ok(None)) => {
+                    let desired = self.assignment.changed(seen).await.1.desired;
+                    // Only managers that were restored from an older state want such a task to run again.
+                    if self.status.state.is_ended() && desired < assignment.desired {
+                        self.shared.outbox.put(assignment.id, self.status.clone());
+                    }
+                }
                 Some(Err(error)) => {
                     self.note_temporary(&error);
                     let wait = backoff.next_wait(self.shared.env.random());

@@ -79,9 +79,9 @@ impl FakeExecutor {
         self.lock().lease = Some((env, Duration::ZERO));
     }
 
-    /// Lets each running container write to its volumes, and kills those whose lease has expired.
-    pub fn tick(&self) {
-        let (running, is_expired) = (self.running(), !self.has_lease());
+    /// Lets each running container write to its volumes, and with `enforces`, kills those whose lease has expired.
+    pub fn tick(&self, enforces: bool) {
+        let (running, is_expired) = (self.running(), enforces && !self.has_lease());
         for task in running {
             if task.spec.is_leased() && is_expired {
                 self.end(task.id, 137);

@@ -38,6 +38,8 @@ pub struct FakeVolumes {
     pub env: Env,
     pub machine: FakeExecutor,
     pub links: FakeLinks,
+    /// A bug that tests plant: `Send` declares the earlier copy final.
+    pub skips_last_pass: bool,
 }
 
 impl std::fmt::Debug for FakeVolumes {
@@ -94,8 +96,10 @@ impl FakeVolumes {
             let is_allowed =
                 disk.inbound.iter().any(|own| own.group == order.group && own.from == order.node);
             let operation = if order.step == VolumeStep::Send { order.operation } else { 0 };
+            let earlier = disk.copies.get(&order.group).filter(|_| self.skips_last_pass && operation != 0);
+            let data = earlier.map_or(data, |copy| &copy.1).clone();
             is_allowed
-                .then(|| drop(disk.copies.insert(order.group, (operation, data.clone()))))
+                .then(|| drop(disk.copies.insert(order.group, (operation, data))))
                 .ok_or("it refuses".into())
         })
     }

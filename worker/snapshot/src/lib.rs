@@ -29,6 +29,7 @@ mod tree;
 pub use error::{Error, Result};
 pub use mirror::Mirror;
 pub use replica::{Replica, Whole};
+pub use room::check_reserve;
 pub use stop::Stop;
 pub use sync::{Offer, Progress, Sent, refuse, send};
 pub use tree::Roots;

@@ -17,6 +17,14 @@ pub(crate) struct Need {
     pub(crate) inodes: u64,
 }
 
+/// Checks that the disk with this directory has the room that must stay free.
+///
+/// # Errors
+/// [`Error::NoRoom`] if not.
+pub fn check_reserve(directory: &Path) -> Result<()> {
+    Need { bytes: 0, inodes: 0 }.check(directory)
+}
+
 impl Need {
     pub(crate) fn check(self, directory: &Path) -> Result<()> {
         let place = directory.display();

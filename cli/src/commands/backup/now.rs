@@ -34,7 +34,19 @@ type Chosen = (String, u32);
 impl Now {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let (mut errors, mut asked) = (Vec::new(), BTreeSet::new());
-        for (name, slot) in self.chosen(&swarm_volumes(client).await?) {
+        let (volumes, mut groups) = (swarm_volumes(client).await?, BTreeSet::new());
+        for (name, slot) in self.chosen(&volumes) {
+            // One request saves all volumes of a group that have a schedule.
+            let found = volumes
+                .iter()
+                .find(|it| it.name == name && it.slot == slot)
+                .and_then(|it| it.protection.as_ref());
+            let group = found.filter(|own| !own.schedule.is_empty()).map(|own| &own.group_id);
+            if group.is_some_and(|group| groups.contains(group)) && is_asked(client, &name, slot).await? {
+                asked.insert((name, slot));
+                continue;
+            }
+            groups.extend(group);
             let (target, own) =
                 (self.target.clone().unwrap_or_default(), Some(slot).filter(|slot| *slot > 0));
             let request = VolumeRequest { slot: own, target, ..VolumeRequest::default() };
@@ -137,4 +149,10 @@ fn statuses(all: Vec<SwarmVolume>, asked: &BTreeSet<Chosen>) -> BTreeMap<String,
         (if *slot > 1 { format!("{name} (slot {slot})") } else { name.clone() }, status)
     };
     asked.iter().map(status).collect()
+}
+
+/// Whether a backup of the volume is requested or running.
+async fn is_asked(client: &Client, name: &str, slot: u32) -> Result<bool, Failure> {
+    let statuses = statuses(swarm_volumes(client).await?, &[(name.to_owned(), slot)].into());
+    Ok(statuses.values().all(|status| status.in_progress))
 }

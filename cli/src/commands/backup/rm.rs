@@ -11,7 +11,7 @@ use crate::output;
 #[derive(Debug, Args)]
 pub(crate) struct Rm {
     /// Ids from "skep backup ls".
-    #[arg(required = true)]
+    #[arg(required = true, value_parser = clap::builder::NonEmptyStringValueParser::new())]
     ids: Vec<String>,
 }
 

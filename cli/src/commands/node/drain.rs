@@ -36,11 +36,14 @@ impl Drain {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let id = resolve(client, &self.node).await?;
         let held = volumes::on(client, &id).await;
-        if let Some(volume) = held.iter().find(|volume| volume.node_state == "down" && volume.slot > 0) {
-            let SwarmVolume { name, hostname, .. } = volume;
+        let lost: Vec<String> =
+            held.iter().filter(|it| it.node_state == "down" && it.slot > 0).map(way_out).collect();
+        if !lost.is_empty() {
             return Err(Failure::Invalid(format!(
-                "{hostname} is down, so volume {name} cannot be moved: bring the node back, or run \"skep volume failover {name}\". \
-                 To give up the node's data, run \"skep node update --availability drain {hostname}\""
+                "{0} is down, so its volumes cannot be moved. Bring it back, or:\n{1}\nTo give up the node and all its data at \
+                 once: skep node update --availability drain {0}",
+                self.node,
+                lost.join("\n")
             )));
         }
         // The results of earlier operations say nothing about this drain.
@@ -90,6 +93,18 @@ impl Drain {
     }
 }
 
+/// What is left of a volume whose node is down.
+fn way_out(volume: &SwarmVolume) -> String {
+    let (name, own) = (&volume.name, volume.protection.clone().unwrap_or_default());
+    if own.copies.iter().any(|copy| !copy.time.is_empty()) {
+        format!("  skep volume failover {name}")
+    } else if own.backup.last_success.is_empty() {
+        format!("  {name} has neither a copy nor a backup")
+    } else {
+        format!("  skep volume restore {name}")
+    }
+}
+
 fn is_leaving(volume: &SwarmVolume) -> bool {
     volume.protection.as_ref().is_some_and(|own| own.leaving || active(own).is_some())
 }
@@ -97,7 +112,9 @@ fn is_leaving(volume: &SwarmVolume) -> bool {
 fn cannot_leave(volume: &SwarmVolume) -> Failure {
     let SwarmVolume { name, hostname, service, slot, .. } = volume;
     let problem = volume.protection.as_ref().and_then(|own| own.problems.first().cloned());
-    let usual = || format!("volume {name} cannot leave {hostname}: see \"skep why {service}\"");
+    let usual = || {
+        format!("volume {name} cannot leave {hostname}: that node and all managers need Skep 0.4 or later")
+    };
     Failure::Invalid(format!(
         "{}\n{service}.{slot} waits until {hostname} is active again, or the volume has moved",
         problem.unwrap_or_else(usual)

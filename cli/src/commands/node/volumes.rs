@@ -23,7 +23,7 @@ pub(super) fn warn(volumes: &[SwarmVolume], removed: bool) {
             (true, 0) => format!("the global service {service} loses this data"),
             (false, 0) => continue,
             (true, _) if has_copy => {
-                format!("{service}.{slot} starts from its newest copy, WITHOUT the writes since")
+                format!("{service}.{slot} starts from its newest copy or backup, WITHOUT the writes since")
             }
             (true, _) if has_backup => {
                 format!("{service}.{slot} starts from its last backup, WITHOUT the writes since")

@@ -116,11 +116,24 @@ impl Deploy {
     }
 }
 
+/// An older daemon would drop the policies without a word.
+async fn check_daemon_protects_volumes(client: &Client) -> Result<(), Failure> {
+    match client.get::<serde_json::Value>("/backups/targets").await {
+        Err(Failure::Daemon { status: 404, .. }) => Err(Failure::Invalid(
+            "the x-skep key of volumes needs a daemon with Skep 0.4 or later: upgrade and restart it".into(),
+        )),
+        _ => Ok(()),
+    }
+}
+
 /// Deploys the stack, prints what changed, and waits until it runs. A dry run builds the images too, because only that
 /// shows whether they change.
 pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<(), Failure> {
     let Deployment { mut spec, builds, prune, detach, quiet, timeout, announce, release, .. } = deployment;
     let (resolve_image, with_registry_auth) = (deployment.resolve_image, deployment.with_registry_auth);
+    if spec.services.iter().any(|service| !service.volume_policies.is_empty()) {
+        check_daemon_protects_volumes(client).await?;
+    }
     for build in &builds {
         image::build_for_stack(client, build, quiet || release.dry_run).await?;
     }

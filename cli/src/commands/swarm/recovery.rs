@@ -3,7 +3,7 @@
 //! It loads the images, restores the state, and removes the old nodes. The managers then restore each volume by themselves,
 //! as they do whenever a node with backups is given up.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use http_body_util::BodyExt;
 use skep_backup::{Address, TargetKey};
@@ -58,10 +58,15 @@ impl Recovery {
                 "The volumes of a node that is lost are recovered when you remove it: skep node rm --force HOST",
             );
         }
+        let earlier = swarm_volumes(client)
+            .await?
+            .into_iter()
+            .filter_map(|it| Some(it.protection?.operation?.id))
+            .collect();
         for node in client.get::<Vec<Node>>("/nodes").await?.into_iter().filter(|node| node.id != own) {
             let _: Nothing = client.delete(&format!("/nodes/{}?force=1", node.id)).await?;
         }
-        volumes_restored(client).await
+        volumes_restored(client, &earlier).await
     }
 
     async fn download(&self) -> Result<SavedSwarm, Failure> {
@@ -80,23 +85,23 @@ impl Recovery {
     }
 }
 
-/// Waits until each volume that has a backup is back, or cannot be.
-async fn volumes_restored(client: &Client) -> Result<(), Failure> {
+/// Waits until each volume that has a backup is back, or cannot be. `earlier` are the operations of the old swarm.
+async fn volumes_restored(client: &Client, earlier: &BTreeSet<String>) -> Result<(), Failure> {
     let is_saved = |volume: &SwarmVolume| {
-        volume
-            .protection
-            .as_ref()
-            .is_some_and(|own| !own.schedule.is_empty() && !own.backup.last_success.is_empty())
+        volume.in_use
+            && volume
+                .protection
+                .as_ref()
+                .is_some_and(|own| !own.schedule.is_empty() && !own.backup.last_success.is_empty())
     };
     let (mut display, mut idle) = (ProgressDisplay::new(false), 0);
     loop {
-        let mut all = swarm_volumes(client).await?;
-        all.retain(|volume| volume.in_use);
+        let all = swarm_volumes(client).await?;
         let protections = || {
             all.iter().filter(|volume| is_saved(volume)).filter_map(|it| Some((it, it.protection.as_ref()?)))
         };
         let line = |(volume, own): (&SwarmVolume, &skep_rest::VolumeProtection)| {
-            let operation = own.operation.as_ref().filter(|operation| operation.kind == "restore")?;
+            let operation = own.operation.as_ref().filter(|operation| !earlier.contains(&operation.id))?;
             Some(((volume.name.clone(), volume.slot), operation_line(&volume.name, operation)))
         };
         display
@@ -104,13 +109,7 @@ async fn volumes_restored(client: &Client) -> Result<(), Failure> {
         let left: Vec<_> = protections().filter(|(volume, _)| volume.node_state == "removed").collect();
         idle = if left.iter().any(|(_, own)| active(own).is_some()) { 0 } else { idle + 1 };
         if left.is_empty() || idle > LOOKS_PATIENT {
-            for SwarmVolume { name, service, slot, .. } in
-                all.iter().filter(|volume| !is_saved(volume) && volume.slot > 0)
-            {
-                output::warning(&format!(
-                    "WARNING: volume {name} has no backup, so {service}.{slot} starts with an empty one"
-                ));
-            }
+            all.iter().filter(|volume| !is_saved(volume) && volume.slot > 0).for_each(warn_of_missing);
             let reasons: Vec<String> =
                 left.iter().filter_map(|(_, own)| own.problems.first().cloned()).collect();
             let text = format!(
@@ -121,4 +120,14 @@ async fn volumes_restored(client: &Client) -> Result<(), Failure> {
         }
         tokio::time::sleep(VOLUME_POLL).await;
     }
+}
+
+fn warn_of_missing(SwarmVolume { name, service, slot, in_use, .. }: &SwarmVolume) {
+    let outcome = match in_use {
+        true => format!("it has no scheduled backup, so {service}.{slot} starts with an empty one"),
+        false => "no service uses it".to_owned(),
+    };
+    output::warning(&format!(
+        "WARNING: volume {name} is not restored: {outcome}. See \"skep backup ls {name}\""
+    ));
 }

@@ -8,7 +8,7 @@ use crate::client::Client;
 use crate::failure::Failure;
 use crate::output;
 
-/// Cancel the move, failover or restore of a volume. Its data stays as it was.
+/// Cancel the move, failover, backup or restore of a volume. Its data stays as it was.
 #[derive(Debug, Args)]
 pub(crate) struct Cancel {
     /// The replica whose volume is meant, if several have one of this name.

@@ -9,7 +9,7 @@ use crate::failure::Failure;
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub(crate) enum Command {
-    /// Cancel a move, failover or restore.
+    /// Cancel a move, failover, backup or restore.
     Cancel(cancel::Cancel),
     /// Create a volume.
     Create(create::Create),

@@ -1,5 +1,7 @@
 //! `skep volume restore`.
 
+use std::collections::BTreeSet;
+
 use clap::Args;
 use skep_rest::VolumeRequest;
 
@@ -7,6 +9,8 @@ use super::operation::OperationFlags;
 use crate::client::Client;
 use crate::commands::moment_flag::moment;
 use crate::failure::Failure;
+use crate::output;
+use crate::progress::volume::swarm_volumes;
 
 /// Restore a volume from a backup. Its tasks run on during the download, and are then restarted. The data that is replaced
 /// is kept under another name.
@@ -28,13 +32,42 @@ pub(crate) struct Restore {
     target: Option<String>,
     /// Name of the volume.
     volume: String,
+    /// Other volumes of its tasks, which go back to the same time.
+    #[arg(conflicts_with = "new_name")]
+    others: Vec<String>,
 }
 
 impl Restore {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let [at, new_name, node, target] =
             [self.at, self.new_name, self.node, self.target].map(Option::unwrap_or_default);
-        let request = VolumeRequest { at, new_name, node, target, ..VolumeRequest::default() };
+        if new_name.is_empty() {
+            warn_of_others(client, &self.volume, &self.others).await?;
+        }
+        let request =
+            VolumeRequest { at, new_name, node, target, others: self.others, ..VolumeRequest::default() };
         self.flags.carry_out(client, &self.volume, "restore", request).await
     }
+}
+
+/// Data that is spread over several volumes is consistent only if all go back together.
+async fn warn_of_others(client: &Client, volume: &str, chosen: &[String]) -> Result<(), Failure> {
+    let all = swarm_volumes(client).await?;
+    let groups = || all.iter().filter_map(|it| Some((it, it.protection.as_ref()?)));
+    let own: BTreeSet<_> =
+        groups().filter(|(it, _)| it.name == volume).map(|(_, own)| &own.group_id).collect();
+    let others = groups()
+        .filter(|(it, of)| own.contains(&of.group_id) && it.name != volume && !chosen.contains(&it.name));
+    let warnings = others.filter_map(|(other, of)| {
+        let is_lost = matches!(other.node_state.as_str(), "down" | "removed");
+        let outcome = match (is_lost, of.backup.last_success.is_empty()) {
+            (false, true) => return None,
+            (false, false) => "is not restored; name it too if they belong together",
+            (true, false) => "is restored too, because its node is down",
+            (true, true) => "has no backup and its node is down, so the task starts with an EMPTY one",
+        };
+        Some(format!("WARNING: volume {} of the same task {outcome}", other.name))
+    });
+    warnings.collect::<BTreeSet<_>>().iter().for_each(|warning| output::warning(warning));
+    Ok(())
 }

@@ -1,7 +1,8 @@
 //! Finds the node that has the data of a slot.
 
 use skep_model::{
-    Availability, Node, NodeId, NodeState, Task, TaskState, TaskStatus, Timestamp, Volume, limits,
+    Availability, Node, NodeId, NodeState, Task, TaskState, TaskStatus, Timestamp, Volume, VolumeOperation,
+    limits,
 };
 use skep_store::View;
 
@@ -48,13 +49,18 @@ fn from_history<'v>(
     let last = begun.max_by_key(|other| (other.meta.created_at, other.id))?;
     let (node, mounted) =
         (view.node(last.node?)?, view.task_spec(last)?.binding_volumes(last.service, last.slot));
-    let is_there = |name: &String| has(node, name) || report_due(&last.status, now).is_some();
+    let is_there = |name: &String| {
+        has(node, name) || (report_due(&last.status, now).is_some() && !has_left(view, node, name))
+    };
     mounted.iter().any(|name| volumes.contains(name) && is_there(name)).then_some((node, Some(&last.status)))
 }
 
 /// Whether the record's node has the volume, or may have it without having said so.
 pub(crate) fn holds_data(view: &View, record: &Volume, now: Timestamp) -> bool {
     let Some(node) = view.node(record.node).filter(|node| !has(node, &record.name)) else { return true };
+    if has_left(view, node, &record.name) {
+        return false;
+    }
     last_status(view, record).is_some_and(|status| {
         let is_live = match node.status.state {
             NodeState::Ready => !status.state.is_ended(),
@@ -62,6 +68,16 @@ pub(crate) fn holds_data(view: &View, record: &Volume, now: Timestamp) -> bool {
         };
         is_live || report_due(status, now).is_some()
     })
+}
+
+/// Whether the node has set the volume aside, and another one has it without a record. That is so after a move that a
+/// restored swarm does not know of.
+fn has_left(view: &View, node: &Node, name: &str) -> bool {
+    let kept = format!("{name}{}", VolumeOperation::KEPT);
+    let is_unclaimed =
+        |other: &Node| has(other, name) && view.volumes_named(name, Some(other.id)).next().is_none();
+    node.description.volumes.iter().any(|own| own.starts_with(&kept))
+        && view.nodes().any(|other| is_unclaimed(other))
 }
 
 fn last_status<'v>(view: &'v View, record: &Volume) -> Option<&'v TaskStatus> {

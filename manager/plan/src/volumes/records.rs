@@ -131,7 +131,11 @@ fn newer_copy(view: &View, task: &Task, node: &Node, name: &str, now: Timestamp)
 /// Whether the volume was removed, or its slot is gone and the data is lost or has a new owner.
 fn is_spent(view: &View, record: &Volume, now: Timestamp) -> bool {
     let owner = view.service_named(&record.service);
-    let Some(node) = view.node(record.node) else { return owner.is_none() };
+    let Some(node) = view.node(record.node) else {
+        // A service that is deployed again must find the way to the copies and backups.
+        let group = view.group_of(record.node, &record.name);
+        return owner.is_none() && !group.is_some_and(|group| super::groups::is_recoverable(view, group));
+    };
     let is_live = view.task(record.task).is_some_and(|task| task.is_wanted());
     if !is_live && node.status.state == NodeState::Ready && !holds_data(view, record, now) {
         return true;

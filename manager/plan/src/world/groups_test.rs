@@ -208,6 +208,8 @@ fn nothing_is_asked_of_a_node_with_an_older_version() {
     world.change_node(2, |node| node.description.engine_version = "0.3.0".into());
     assert!(world.request(Request::Move(Some(NodeId::new(2)))).unwrap_err().contains("upgrade it"));
     world.change_node(3, |node| node.description.engine_version = "0.3.0".into());
+    world.deploy(ServiceSpec { volume_policies: vec![copies(1, false)], ..db("data", 1) });
+    assert!(world.step().is_none() && world.problems().contains("runs Skep 0.3.0"));
     world.change_node(3, |node| node.spec.availability = Availability::Drain);
     assert!(world.waits_for("volume data is on host3, which is drained"));
 }
@@ -277,6 +279,9 @@ fn copies_stay_while_they_may_be_all_that_is_left() {
     world.wait(600 * MINUTE);
     assert_eq!(world.holders().len(), 2);
     world.set_state(3, NodeState::Ready);
+    world.work();
+    assert_eq!(world.holders().len(), 2, "the stack may be deployed again");
+    world.change_node(3, |node| node.description.volumes.clear());
     assert_eq!(world.view().volume_groups().count(), 0);
 }
 
@@ -337,4 +342,83 @@ fn the_task_of_a_node_that_is_given_up_starts_from_a_copy_or_else_a_backup_but_n
         world.go_to(None);
         assert!(world.homes() != [0] && world.warnings().is_empty());
     }
+}
+
+#[test]
+fn a_missing_copy_is_made_as_soon_as_a_node_can_take_it() {
+    let mut world = World::protected(Some(VolumePolicy { every: Some(60 * MINUTE), ..copies(1, false) }));
+    world.order_ends("");
+    let first = world.holders()[0];
+    world.change_node(3 - first, |node| node.spec.availability = Availability::Pause);
+    world.remove_node(first);
+    world.wait(MINUTE);
+    assert_eq!(world.step(), None);
+    world.change_node(3 - first, |node| node.spec.availability = Availability::Active);
+    world.order_ends("the disk is full");
+    assert!(world.problems().contains("the snapshot on host3 failed"), "{}", world.problems());
+    world.wait(MINUTE);
+    world.order_ends("");
+    assert_eq!(world.holders(), [3 - first]);
+}
+
+#[test]
+fn the_volumes_of_a_task_are_saved_from_one_snapshot_and_can_be_restored_together() {
+    let mut world = World::protected(None);
+    let mut spec = ServiceSpec {
+        volume_policies: vec![hourly(), VolumePolicy { volume: "log".into(), ..hourly() }],
+        ..db("data", 1)
+    };
+    spec.task
+        .container
+        .mounts
+        .push(Mount { target: "/log".into(), ..db("log", 1).task.container.mounts[0].clone() });
+    world.deploy(spec.clone());
+    world.work();
+    world.change_node(3, |node| node.description.volumes = vec!["data".into(), "log".into()]);
+    world.request(Request::Backup(String::new())).unwrap();
+    let places = world.group().order.clone().unwrap().backups;
+    assert_eq!(places.len(), 2);
+    world.order_ends("");
+    world.remove_service();
+    world.work();
+    world.deploy_as(78, spec);
+    world.work();
+    assert!(world.group().volumes.iter().all(|volume| volume.backup.succeeded_at == world.now));
+    let restore = |other: &str| Request::Restore {
+        place: places[0].clone(),
+        at: Timestamp::NEVER,
+        others: vec![other.into()],
+    };
+    assert!(world.request(restore("other")).unwrap_err().contains("one by one"));
+    world.request(restore("log")).unwrap();
+    assert_eq!(world.group().order.as_ref().unwrap().backups.len(), 2);
+}
+
+#[test]
+fn a_service_that_is_deployed_again_after_its_node_was_removed_starts_from_what_is_newest() {
+    let mut world = World::protected(Some(VolumePolicy { copies: 1, every: Some(60 * MINUTE), ..hourly() }));
+    let spec = ServiceSpec::clone(&world.service().spec);
+    world.go_to(None);
+    world.wait(MINUTE);
+    world.request(Request::Backup(String::new())).unwrap();
+    world.go_to(None);
+    world.remove_service();
+    world.work();
+    world.remove_node(3);
+    world.wait(600 * MINUTE);
+    world.deploy_as(78, spec);
+    assert_eq!((world.step().map(|own| own.0), world.homes()), (Some(VolumeStep::Download), vec![0]));
+}
+
+#[test]
+fn a_failover_from_a_node_that_is_up_must_be_forced_and_stops_the_task_first() {
+    let mut world = World::protected(Some(copies(1, false)));
+    world.go_to(None);
+    world.wait(MINUTE / 2);
+    assert!(world.request(Request::Failover { to: None, force: false }).unwrap_err().contains("--force"));
+    world.request(Request::Failover { to: None, force: true }).unwrap();
+    assert_eq!(world.step(), Some((VolumeStep::Stop, 3)));
+    world.work();
+    world.order_ends("");
+    assert!(world.homes() != [3] && world.homes() != [0]);
 }

@@ -239,3 +239,13 @@ fn a_stray_copy_does_not_hold_back_new_slots() {
     world.deploy(pinned);
     assert_eq!(world.homes(), [3, 3, 3]);
 }
+
+#[test]
+fn a_state_from_before_a_move_follows_the_data() {
+    let mut world = World::with_data();
+    world.has(2, "data");
+    world.has(3, "data-before-move-20260329-031500");
+    world.report(TaskState::Shutdown, |task| task.status.state == TaskState::Running);
+    world.finish();
+    assert_eq!(world.homes(), [2]);
+}

@@ -5,8 +5,9 @@ use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use skep_backup::{Address, Error, Progress, Repository, Target, TargetKey, Watched};
 use skep_manager::find_backup_target;
-use skep_model::BackupTarget;
-use skep_rest::{Backup, BackupRepository};
+use skep_model::{BackupState, BackupTarget, Timestamp};
+use skep_rest::{Backup, BackupRepository, from_rfc3339, rfc3339};
+use skep_store::View;
 
 use crate::api::Api;
 use crate::params::Params;
@@ -28,7 +29,13 @@ pub(crate) async fn verify(
     State(api): State<Api>,
     params: Params,
 ) -> Result<Json<Vec<BackupRepository>>, Refusal> {
-    repositories(&api, &params, true).await.map(Json)
+    let (all, control) = (repositories(&api, &params, true).await?, api.managing()?.control);
+    // So that `skep doctor` and alerts tell of it until the next good backup.
+    for BackupRepository { target, path, error, .. } in all.iter().filter(|own| !own.error.is_empty()) {
+        let failed = |state: &mut BackupState| state.ended(target, Timestamp::NEVER, error, api.env.now());
+        control.correct_backups(target, path, failed).await?;
+    }
+    Ok(Json(all))
 }
 
 /// `DELETE /backups/{id}`: removes one backup of a volume. Its data goes with the next pruning.
@@ -40,14 +47,24 @@ pub(crate) async fn remove(
     let all = repositories(&api, &params, false).await?;
     let is_it = |backup: &Backup| id.len() >= SHORT_ID && backup.id.starts_with(&id);
     let found = all.into_iter().find(|repository| repository.backups.iter().any(is_it));
-    let BackupRepository { target, path, .. } =
+    let BackupRepository { target, path, backups, .. } =
         found.ok_or_else(|| Refusal::not_found(format!("backup {id} not found")))?;
-    let view = api.managing()?.view();
+    let managing = api.managing()?;
+    let view = managing.view();
     let target = find_backup_target(&view, &target)?;
-    let key = key_of(target)?;
+    if target.paused {
+        let text = format!("the backup target {} is paused, so nothing in it is changed", target.name);
+        return Err(Refusal::new(StatusCode::CONFLICT, text));
+    }
+    let newest_left = backups.iter().rfind(|backup| !is_it(backup)).map(|backup| from_rfc3339(&backup.time));
+    let (key, repository) = (key_of(target)?, path.clone());
     in_target(&api, target, move |place, progress| open(place, &key, &path)?.forget(&id, progress))
         .await?
         .map_err(refused)?;
+    if backups.last().is_some_and(|last| Some(from_rfc3339(&last.time)) != newest_left) {
+        let at = newest_left.unwrap_or_default();
+        managing.control.correct_backups(&target.name, &repository, |state| state.succeeded_at = at).await?;
+    }
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -97,20 +114,55 @@ async fn repositories(api: &Api, params: &Params, verifies: bool) -> Result<Vec<
     find_backup_target(&view, named)?;
     let mut all = Vec::new();
     for target in view.backup_targets().filter(|target| named.is_empty() || target.name == named) {
-        let (key, volume) = (key_of(target)?, volume.to_owned());
+        let (key, name) = (key_of(target)?, volume.to_owned());
         let found = in_target(api, target, move |place, progress| {
             let is_wanted = |path: &String| {
-                volume.is_empty() || BackupTarget::volume_of(path).is_some_and(|it| it.0 == volume)
+                name.is_empty() || BackupTarget::volume_of(path).is_some_and(|it| it.0 == name)
             };
             let paths = place.repositories()?.into_iter().filter(is_wanted);
             Ok(paths.map(|path| read(place, &key, path, verifies.then_some(progress))).collect::<Vec<_>>())
         });
         let unreadable =
             |error: Error| vec![BackupRepository { error: error.to_string(), ..BackupRepository::default() }];
-        let found = found.await?.unwrap_or_else(unreadable).into_iter();
+        let found = found
+            .await?
+            .map(|found| with_missing(&view, target, volume, found))
+            .unwrap_or_else(unreadable)
+            .into_iter();
         all.extend(found.map(|own| BackupRepository { target: target.name.clone(), ..own }));
     }
     Ok(all)
+}
+
+/// Adds an error for each backup that the swarm has made and that is not there, for example because of a bucket's lifecycle
+/// rule.
+fn with_missing(
+    view: &View,
+    target: &BackupTarget,
+    wanted: &str,
+    mut found: Vec<BackupRepository>,
+) -> Vec<BackupRepository> {
+    let volumes = view
+        .volume_groups()
+        .flat_map(|group| &group.volumes)
+        .filter(|it| wanted.is_empty() || it.name == wanted);
+    for volume in
+        volumes.filter(|it| it.backup.target == target.name && it.backup.succeeded_at != Timestamp::NEVER)
+    {
+        let (path, at) = (BackupTarget::repository(&volume.name, volume.slot), volume.backup.succeeded_at);
+        if !found.iter().any(|own| own.path == path) {
+            let (volume, slot, path) = (volume.name.clone(), volume.slot, path.clone());
+            found.push(BackupRepository { volume, slot, path, ..BackupRepository::default() });
+        }
+        let lacks_it =
+            |own: &&mut BackupRepository| own.backups.last().is_none_or(|last| from_rfc3339(&last.time) < at);
+        if let Some(own) =
+            found.iter_mut().find(|own| own.path == path && own.error.is_empty()).filter(lacks_it)
+        {
+            own.error = format!("the backup of {} is missing: something else has deleted it", rfc3339(at));
+        }
+    }
+    found
 }
 
 fn read(place: &Target, key: &TargetKey, path: String, verifying: Option<&Progress>) -> BackupRepository {

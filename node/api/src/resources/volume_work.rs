@@ -111,7 +111,7 @@ pub(crate) async fn restore(
         Refusal::not_found(format!("volume {name} has {reason} in the target {}", target.name))
     })?;
     let place = BackupPlace { volume: into.clone(), target: target.name.clone(), repository, keep: None };
-    begin(&managing, node, into, Request::Restore(place, at)).await
+    begin(&managing, node, into, Request::Restore { place, at, others: body.others }).await
 }
 
 async fn begin(managing: &Managing, node: NodeId, name: &str, request: Request) -> Begun {

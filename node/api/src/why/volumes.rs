@@ -42,9 +42,15 @@ pub(super) fn way_out(view: &View, service: &Service) -> Option<String> {
         let (node, Volume { name, hostname: host, .. }) = (view.node(record.node)?, &**record);
         let group = view.group_of(record.node, name);
         let has_copy = group.is_some_and(|group| group.whole_copies().next().is_some());
+        let failed = group.filter(|it| it.draining).and_then(|it| it.operation.as_ref()).filter(|it| !it.error.is_empty());
         let is_saved = group.and_then(|group| group.volume(name)).is_some_and(|own| !own.backup.target.is_empty());
         match (node.status.state, node.spec.availability) {
             _ if group.is_some_and(|group| group.active().is_some()) => None,
+            (NodeState::Ready, Availability::Drain) if let Some(last) = failed => Some(format!(
+                "volume {name} could not be moved ({}), and the move is tried again. To start the task where it was: skep node \
+                 update --availability active {host}",
+                last.error
+            )),
             (NodeState::Down, _) if has_copy => Some(format!(
                 "the task starts when {host} is back and active. To start it from the newest copy: skep volume failover {name}"
             )),

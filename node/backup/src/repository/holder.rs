@@ -48,11 +48,12 @@ impl LockRecord {
     }
 
     pub(super) fn describe(&self) -> String {
-        let doing = if self.exclusive { "is removing old ones" } else { "is using them" };
+        let doing = if self.exclusive { "is pruning or checking them" } else { "is using them" };
         let host: String = self.hostname.chars().take(64).collect();
         let (pid, time, minutes) = (self.pid, self.time.0, STALE.as_mins());
         format!(
-            "process {pid} on {host:?} {doing}; if it has died, its lock ends {minutes} minutes after {time:.0}"
+            "process {pid} on {host:?} {doing}; if it has died, its lock ends {minutes} minutes after {time:.0}, or with \
+             \"restic unlock --remove-all\""
         )
     }
 }

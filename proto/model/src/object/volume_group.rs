@@ -121,10 +121,13 @@ impl VolumeGroup {
 }
 
 impl VolumeOperation {
+    /// How every [`Self::suffix`] begins.
+    pub const KEPT: &str = "-before-";
+
     /// What is appended to the names of the volumes that it sets aside: `-before-move-20260329-031500`, in UTC.
     pub fn suffix(&self) -> String {
         let time = jiff::Timestamp::from_nanosecond(self.started_at.as_nanos().into()).unwrap_or_default();
-        format!("-before-{}-{}", self.kind, time.strftime("%Y%m%d-%H%M%S"))
+        format!("{}{}-{}", Self::KEPT, self.kind, time.strftime("%Y%m%d-%H%M%S"))
     }
 }
 

@@ -50,7 +50,20 @@ impl ServiceSpec {
         {
             keep_addresses(to, from);
         }
-        serde_json::from_value(new).unwrap_or(self)
+        let is_kept = self.volume_policies.is_none();
+        let mut spec: Self = serde_json::from_value(new).unwrap_or(self);
+        if is_kept {
+            spec.drop_unused_volume_policies();
+        }
+        spec
+    }
+
+    /// Removes the policies of volumes that it does not mount any more.
+    fn drop_unused_volume_policies(&mut self) {
+        let mounts = self.task_template.container_spec.mounts.iter().flatten();
+        if let Some(policies) = &mut self.volume_policies {
+            policies.retain(|policy| mounts.clone().any(|mount| mount.source == policy.volume));
+        }
     }
 }
 
@@ -102,5 +115,19 @@ mod tests {
             json!([added, local]),
         );
         assert_eq!(sent.with_extensions_of(&current), wanted);
+    }
+
+    #[test]
+    fn the_policy_of_a_volume_stays_as_long_as_its_mount() {
+        let spec = |source: &str, policies: Value| -> ServiceSpec {
+            let container = json!({ "Mounts": [{ "Type": "volume", "Source": source, "Target": "/d" }] });
+            serde_json::from_value(
+                json!({ "TaskTemplate": { "ContainerSpec": container }, "VolumePolicies": policies }),
+            )
+            .unwrap()
+        };
+        let current = spec("db", json!([{ "Volume": "db", "Copies": 1 }]));
+        assert_eq!(spec("db", Value::Null).with_extensions_of(&current), current);
+        assert_eq!(spec("other", Value::Null).with_extensions_of(&current), spec("other", json!([])));
     }
 }

@@ -38,6 +38,13 @@ fn normal(mut spec: model::ServiceSpec) -> model::ServiceSpec {
         schedule.timeout.iter_mut().for_each(cut);
     }
     spec.pre_start.iter_mut().filter_map(|step| step.timeout.as_mut()).for_each(cut);
+    for policy in &mut spec.volume_policies {
+        [&mut policy.every, &mut policy.max_loss, &mut policy.freeze_limit]
+            .into_iter()
+            .flatten()
+            .for_each(cut);
+        policy.backup.iter_mut().filter(|it| it.keep.is_empty()).for_each(|it| it.keep = Default::default());
+    }
     spec.canary.iter_mut().for_each(|canary| cut(&mut canary.period));
     for route in &mut spec.routes {
         (route.host, route.path) = ("example.com".into(), "/a".into());

@@ -51,6 +51,10 @@ mod tests {
         assert_eq!(journal.tasks(), 2);
         bucket.resume();
         assert!(journal.skep("backup verify shop_data").ok().contains("2 backups are whole"));
+        let last = || journal.skep("volume ls --swarm --format {{.LastBackupAt}}").ok().trim().to_owned();
+        let (before, ids) = (last(), journal.skep("backup ls -q shop_data").ok());
+        journal.skep(&format!("backup rm {}", ids.lines().last().unwrap())).ok();
+        assert!(last() < before, "a backup that was removed is not the last one");
     }
 
     #[test]
@@ -84,6 +88,10 @@ mod tests {
         }
         assert!(journal.skep("backup verify shop_data").failed().contains("damaged"));
         assert!(journal.skep("volume restore shop_data").failed().contains("damaged"));
+        assert!(journal.skep("volume restore --as other shop_data").failed().contains("damaged"));
+        assert!(journal.skep("doctor").out.contains("damaged"));
+        fs::rename(format!("{place}/volumes"), target.path().join("elsewhere")).unwrap();
+        assert!(journal.skep("backup verify").failed().contains("is missing"));
         journal.assert_nothing_lost();
         assert_eq!(journal.tasks(), 1);
     }

@@ -45,6 +45,25 @@ mod tests {
     }
 
     #[test]
+    fn a_node_that_has_lost_its_data_neither_starts_empty_nor_replaces_the_copy() {
+        let mut journal = Journal::start(Cluster::new(1, 1), 1, "copies: 1, every: 1s");
+        until_copied(&journal, 1);
+        let host = journal.cluster.host_mut(1);
+        host.kill_everything();
+        std::fs::rename(host.path("data/volumes"), host.path("data/unmounted")).unwrap();
+        host.start();
+        until("it says why", || {
+            journal.skep("why shop_db").out.contains("is its disk mounted?").then_some(())
+        });
+        until("copying has failed", || {
+            journal.skep("volume ls --swarm").ok().contains("the snapshot on host1 failed").then_some(())
+        });
+        journal.skep("volume failover --force shop_data").ok();
+        journal.until_writing();
+        assert!(journal.home() == 0 && journal.confirmed().iter().skip(1).all(|row| row.number > 1));
+    }
+
+    #[test]
     fn without_a_lease_the_operator_decides_and_is_told_the_age_of_the_copy() {
         let mut journal = Journal::start(Cluster::new(1, 1), 1, "copies: 1, every: 1s, max_loss: 2s");
         until_copied(&journal, 1);

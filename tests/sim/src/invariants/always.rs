@@ -10,7 +10,7 @@ use skep_store::{Commit, View, Watch};
 use super::{
     committed_is_on_a_majority, data_stays, forward_only, good_version_stays, log_matching, no_conflicts,
     no_needless_restart, nobody_stops_by_itself, one_leader_a_term, one_writer, releases_hold,
-    replicas_agree,
+    replicas_agree, writes_survive_moves,
 };
 use crate::managers::Running;
 use crate::programs::Programs;
@@ -27,6 +27,7 @@ pub(crate) struct Always {
     /// The newest state that any manager has shown.
     newest: Option<View>,
     data: data_stays::Data,
+    writes: writes_survive_moves::Writes,
     releases: releases_hold::Releases,
     restarts: no_needless_restart::Restarts,
 }
@@ -63,10 +64,12 @@ impl Always {
         programs: &Programs,
     ) -> Result<(), String> {
         self.restarts.note(programs);
+        self.writes.check(world, programs)?;
         let views = running.iter().map(|manager| manager.core.control().view());
         let is_newer =
             |view: &View| self.newest.as_ref().is_none_or(|known| known.version() < view.version());
         let Some(view) = views.max_by_key(View::version).filter(is_newer) else { return Ok(()) };
+        self.writes.is_excused |= view.nodes().any(|node| node.status.given_up);
         self.data.check(&view)?;
         self.releases.check(&view)?;
         self.restarts.check(&view)?;

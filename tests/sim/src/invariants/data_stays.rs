@@ -13,6 +13,10 @@ impl Data {
     /// Checks the next state.
     pub(super) fn check(&mut self, view: &View) -> Result<(), String> {
         self.0.retain(|_, node| view.node(*node).is_some_and(|node| !node.status.given_up));
+        // Whether a move has brought all data is checked on the disks.
+        for group in view.volume_groups().filter(|group| group.operation.is_some()) {
+            self.0.extend(group.names().into_iter().map(|name| (name, group.node)));
+        }
         for task in view.tasks().filter(|task| task.is_wanted() && task.status.state == TaskState::Running) {
             let (Some(spec), Some(node)) = (view.task_spec(task), task.node) else { continue };
             for volume in spec.written_volumes(task.service, task.slot) {

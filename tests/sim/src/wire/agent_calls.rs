@@ -125,6 +125,14 @@ impl<D: Dispatcher> Dispatcher for AgentCalls<D> {
         self.reception.perform(0, async move { product.named_images(request).await }).await
     }
 
+    async fn report_order(
+        &self,
+        request: Request<skep_wire::v1::OrderReportRequest>,
+    ) -> Result<Response<skep_wire::v1::OrderReportResponse>, Status> {
+        let product = Arc::clone(&self.product);
+        self.reception.perform(0, async move { product.report_order(request).await }).await
+    }
+
     async fn report(&self, mut request: Request<ReportRequest>) -> Result<Response<ReportResponse>, Status> {
         let (product, world, manager) =
             (Arc::clone(&self.product), self.reception.world()?, self.reception.site);

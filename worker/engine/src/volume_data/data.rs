@@ -9,6 +9,7 @@ use skep_snapshot::{Roots, Stop};
 
 use super::writers::Writers;
 use crate::containers::container::Container;
+use crate::containers::state::Phase;
 use crate::containers::table::ContainerTable;
 use crate::error::EngineError;
 use crate::volumes::{Closed, Gates, Volume, Volumes};
@@ -81,6 +82,22 @@ impl VolumeData {
         }
     }
 
+    /// Checks that stopping tasks would be enough to move the volumes, or with `replaces`, to replace their data.
+    ///
+    /// # Errors
+    /// When a standalone container is in the way.
+    pub fn check_only_tasks(&self, volumes: &[String], replaces: bool) -> Result<()> {
+        let mut others = self.users(volumes).into_iter().filter(|container| container.info.task.is_none());
+        match others.find(|container| replaces || container.state.get().phase != Phase::Exited) {
+            Some(other) => Err(EngineError::State(format!(
+                "the container {} uses {}, and is not a task: remove it first",
+                other.info.name,
+                volumes.iter().find(|name| other.may_mount(name)).map_or("", String::as_str)
+            ))),
+            None => Ok(()),
+        }
+    }
+
     async fn remove(&self, shelf: Shelf, key: &str) -> Result<()> {
         let turn = self.turn(shelf, key).await?;
         self.blocking(move |data, _| {
@@ -124,6 +141,11 @@ impl VolumeData {
     /// A volume that exists and can be copied.
     pub(super) fn source(&self, name: &str) -> Result<Volume> {
         let volume = self.volumes.get(name).ok_or_else(|| EngineError::NoVolume(name.to_owned()))?;
+        if !self.volumes.path(name).exists() {
+            return Err(EngineError::State(format!(
+                "the data of volume {name} is missing: is its disk mounted?"
+            )));
+        }
         volume.check_plain().map(|()| volume)
     }
 

@@ -114,6 +114,7 @@ fn group() -> Vec<String> {
 
 fn options(before: &[&str], freeze_limit: Duration) -> PointOptions {
     PointOptions {
+        before_in: None,
         before: before.iter().map(ToString::to_string).collect(),
         before_timeout: LONG,
         freeze_limit,

@@ -16,8 +16,10 @@ use crate::volumes::Closed;
 /// How a point in time is taken.
 #[derive(Clone, Debug)]
 pub struct PointOptions {
-    /// A command that runs first, in one running container that mounts one of the volumes. Empty for none.
+    /// A command that runs first, in one running container. Empty for none.
     pub before: Vec<String>,
+    /// The volume that this container mounts; any of them if none.
+    pub before_in: Option<String>,
     pub before_timeout: Duration,
     /// The longest time for which containers are frozen.
     pub freeze_limit: Duration,
@@ -82,6 +84,7 @@ impl VolumeData {
     }
 
     async fn run_before(&self, volumes: &[String], options: &PointOptions) -> Result<()> {
+        let volumes = options.before_in.as_ref().map_or(volumes, std::slice::from_ref);
         let running = self.users(volumes).into_iter().find(|container| {
             container.damage.is_none()
                 && container.state.read(|state| state.phase == Phase::Running && !state.paused)

@@ -21,6 +21,14 @@ impl Staging {
     pub fn path(&self) -> &Path {
         &self.data
     }
+
+    /// Checks that the disk still has room for the tasks that run meanwhile.
+    ///
+    /// # Errors
+    /// When it is nearly full.
+    pub fn check_room(&self) -> Result<()> {
+        Ok(skep_snapshot::check_reserve(&self.data)?)
+    }
 }
 
 impl Drop for Staging {

@@ -99,6 +99,12 @@ impl VolumeStore {
     /// Changes the records first. [`Self::finish_renames`] lets the directory follow after a crash.
     fn rename(&self, name: &str, aside: &str) -> Result<(), EngineError> {
         let Some(old) = self.get(name) else { return Ok(()) };
+        if !self.root().join(name).exists() {
+            // Its directory was lost, so there is nothing to keep.
+            self.tree.remove(name.as_bytes())?;
+            self.lock().remove(name);
+            return Ok(());
+        }
         let labels = Labels::from([(KEPT_FROM.to_owned(), name.to_owned())]);
         let new = Volume { name: aside.to_owned(), labels, ..old.clone() };
         self.exchange_record(name, &new)?;

@@ -80,8 +80,17 @@ impl VolumeStore {
         let name = wanted.name.clone();
         self.locks.with(&name, || {
             let (volume, made) = self.find_or_make(wanted)?;
+            let data = data_of(&self.root, &volume.name);
+            if use_now && holds_data(&volume) && !data.exists() {
+                return Err(EngineError::State(format!(
+                    "the data of volume {name} is missing from {}: is its disk mounted? To start with an empty one: skep \
+                     volume create {name}",
+                    data.display()
+                )));
+            }
+            fs::create_dir_all(&data).map_err(EngineError::file(format!("create {}", data.display())))?;
             if use_now {
-                mounting::mount(&volume, &data_of(&self.root, &volume.name))?;
+                mounting::mount(&volume, &data)?;
             }
             Ok((volume, made))
         })
@@ -130,7 +139,7 @@ impl VolumeStore {
         }
         // The entry is removed last: on a full disk, only the deletion makes space for the change.
         if let Err(error) = self.tree.remove(name.as_bytes()) {
-            tracing::warn!(volume = name, %error, "a removed volume may come back empty at the next start");
+            tracing::warn!(volume = name, %error, "a removed volume may be listed again after the next start");
         }
         Ok(true)
     }
@@ -180,7 +189,7 @@ impl VolumeStore {
         }
         drop(known);
         staged.iter().for_each(|directory| self.finish_staging(directory));
-        for name in self.lock().keys() {
+        for Volume { name, .. } in self.lock().values().filter(|volume| !holds_data(volume)) {
             if let Err(error) = fs::create_dir_all(data_of(&self.root, name)) {
                 tracing::warn!(volume = name, %error, "cannot create the missing directory of a volume");
             }
@@ -216,6 +225,11 @@ impl VolumeStore {
 pub(super) fn encoded(volume: &Volume) -> Result<Vec<u8>, EngineError> {
     let bytes = serde_json::to_vec(volume).map_err(io::Error::other);
     bytes.map_err(EngineError::file(format!("record volume {}", volume.name)))
+}
+
+/// Whether an empty directory in place of a missing one would hide a loss, and replace the volume's copies.
+fn holds_data(volume: &Volume) -> bool {
+    volume.options.is_empty() && !volume.is_anonymous()
 }
 
 pub(super) fn delete(path: &Path) -> Result<(), EngineError> {

@@ -71,5 +71,7 @@ impl DataChanges {
             is(gone, &own.name, own.id.map(|id| id.to_string()))
         });
         put_items(&mut container.configs, &self.config_add, |own| (own.name.clone(), own.file.path.clone()));
+        let mounted: Vec<String> = spec.named_volumes().map(|(_, volume)| volume.name.clone()).collect();
+        spec.volume_policies.retain(|policy| mounted.contains(&policy.volume));
     }
 }

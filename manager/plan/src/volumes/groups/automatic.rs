@@ -19,14 +19,10 @@ pub(super) fn is_being_drained(node: &Node) -> bool {
 impl Tending<'_> {
     /// The operation that the group needs now, if any.
     pub(super) fn needed_operation(&mut self) -> Option<VolumeOperation> {
-        let failed = self
-            .group
-            .operation
-            .as_ref()
-            .filter(|last| !last.error.is_empty())
-            .map(|it| (it.ended_at, it.to));
+        let failed = self.group.operation.clone().filter(|last| !last.error.is_empty());
         let is_drained = self.is_drained();
-        let destination = is_drained.then(|| self.best_destination(failed.map(|it| it.1))).flatten();
+        let destination =
+            is_drained.then(|| self.best_destination(failed.as_ref().map(|it| it.to))).flatten();
         // A node that only connects to a new leader is no reason to stop the tasks.
         let is_unsettled =
             is_drained && self.view.nodes().any(|node| node.status.state == NodeState::Unknown);
@@ -45,7 +41,8 @@ impl Tending<'_> {
             None if self.needs_recovery() => self.recovery(),
             None => self.failover().ok().flatten(),
         }?;
-        let is_too_soon = failed.is_some_and(|(at, _)| self.waits(at, RETRY));
+        let is_too_soon =
+            failed.is_some_and(|last| last.kind == operation.kind && self.waits(last.ended_at, RETRY));
         (!is_too_soon).then_some(VolumeOperation { automatic: true, ..operation })
     }
 
@@ -67,9 +64,11 @@ impl Tending<'_> {
         backups
     }
 
-    /// Waits for a node with a copy as long as there is one: a backup is usually much older.
+    /// Takes whichever is newer. It waits for a node with a newer copy, even if that is down.
     fn recovery(&self) -> Option<VolumeOperation> {
-        if self.has_copy_left() {
+        let is_whole = self.wanted_backups().len() == self.group.volumes.len();
+        let saved_at = self.group.volumes.iter().map(|it| it.backup.succeeded_at).min().filter(|_| is_whole);
+        if self.has_copy_left() && self.group.whole_copies().map(|copy| copy.taken_at).max() >= saved_at {
             let (data_at, to) = self.newest_copy()?;
             return Some(VolumeOperation { data_at, ..self.operation(OperationKind::Failover, to) });
         }

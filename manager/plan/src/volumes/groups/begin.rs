@@ -1,8 +1,10 @@
 //! Starts operations, and checks what users ask for.
 
+use std::collections::BTreeSet;
+
 use skep_model::{
-    BackupPlace, BackupTarget, Change, NodeId, OperationKind, Timestamp, VolumeOperation, VolumeOrder,
-    VolumeStep,
+    BackupPlace, BackupTarget, Change, GroupVolume, NodeId, OperationKind, Timestamp, VolumeOperation,
+    VolumeOrder, VolumeStep,
 };
 use skep_store::View;
 
@@ -20,11 +22,16 @@ pub enum Request {
     Failover {
         /// The node whose copy is used; that of the newest one if none.
         to: Option<NodeId>,
-        /// Whether it may lose more than `max_loss`.
+        /// Whether it may lose more than `max_loss`, and take place although the node is up.
         force: bool,
     },
     /// Replaces the data with the backup of this time.
-    Restore(BackupPlace, Timestamp),
+    Restore {
+        place: BackupPlace,
+        at: Timestamp,
+        /// Other volumes of the group that go back to the same time.
+        others: Vec<String>,
+    },
     /// To the target with this name; the volume's own if empty.
     Backup(String),
     /// Gives up the operation in progress.
@@ -58,7 +65,7 @@ pub fn requested(
     match request {
         Request::Move(to) => own.asked_to_move(volume, *to)?,
         Request::Failover { to, force } => own.asked_to_fail_over(volume, *to, *force)?,
-        Request::Restore(place, at) => own.asked_to_restore(place, *at)?,
+        Request::Restore { place, at, others } => own.asked_to_restore(place, *at, others)?,
         Request::Backup(target) => own.asked_to_back_up(volume, target)?,
         Request::Cancel => own.asked_to_cancel(volume)?,
     }
@@ -105,13 +112,16 @@ impl Tending<'_> {
 
     /// How much a failover to a copy of this time loses, counted until the node went down.
     pub(super) fn loss(&self, taken_at: Timestamp) -> std::time::Duration {
-        self.home().map_or(self.now, |home| home.status.since).since(taken_at)
+        self.home()
+            .filter(|home| !home.may_be_there())
+            .map_or(self.now, |home| home.status.since)
+            .since(taken_at)
     }
 
     /// The repositories with the last good backups of the volumes.
     pub(super) fn last_backups(&self) -> Vec<BackupPlace> {
         let saved = self.group.volumes.iter().filter(|volume| volume.backup.succeeded_at != Timestamp::NEVER);
-        let place = |volume: &skep_model::GroupVolume| BackupPlace {
+        let place = |volume: &GroupVolume| BackupPlace {
             volume: volume.name.clone(),
             target: volume.backup.target.clone(),
             repository: BackupTarget::repository(&volume.name, volume.slot),
@@ -144,10 +154,11 @@ impl Tending<'_> {
     }
 
     fn asked_to_fail_over(&mut self, volume: &str, to: Option<NodeId>, force: bool) -> Result<(), String> {
-        if self.is_there(self.group.node) {
+        if self.is_there(self.group.node) && !force {
             let host = &self.group.hostname;
             return Err(format!(
-                "volume {volume} is on {host}, which is not down: \"skep volume move {volume}\" moves it without losing anything"
+                "volume {volume} is on {host}, which is not down: \"skep volume move {volume}\" moves it without losing anything. \
+                 If its data there is lost, add --force"
             ));
         }
         let Some(any) = self.group.whole_copies().max_by_key(|copy| copy.taken_at) else {
@@ -173,12 +184,33 @@ impl Tending<'_> {
         Ok(())
     }
 
-    fn asked_to_restore(&mut self, place: &BackupPlace, data_at: Timestamp) -> Result<(), String> {
+    fn asked_to_restore(
+        &mut self,
+        place: &BackupPlace,
+        data_at: Timestamp,
+        others: &[String],
+    ) -> Result<(), String> {
         let (mut to, mut backups) = (self.group.node, vec![place.clone()]);
-        // The tasks start on another node, so they need their other volumes too.
-        if !self.is_there(to) {
+        let mut others: BTreeSet<&String> = others.iter().filter(|name| **name != place.volume).collect();
+        // If the tasks start on another node, they need their other volumes too.
+        let is_lost = !self.is_there(to);
+        if is_lost {
             to = self.best_destination(None).ok_or_else(|| self.nowhere(&place.volume))?;
-            backups.extend(self.last_backups().into_iter().filter(|other| other.volume != place.volume));
+        }
+        for GroupVolume { name, slot, backup } in
+            self.group.volumes.iter().filter(|it| it.name != place.volume)
+        {
+            if others.remove(name) || (is_lost && backup.succeeded_at != Timestamp::NEVER) {
+                let target = if backup.target.is_empty() { &place.target } else { &backup.target }.clone();
+                let repository = BackupTarget::repository(name, *slot);
+                backups.push(BackupPlace { volume: name.clone(), target, repository, keep: None });
+            }
+        }
+        if let Some(other) = others.first() {
+            return Err(format!(
+                "no task mounts {other} together with {}: restore them one by one",
+                place.volume
+            ));
         }
         self.begin(VolumeOperation { data_at, backups, ..self.operation(OperationKind::Restore, to) });
         Ok(())
@@ -186,19 +218,39 @@ impl Tending<'_> {
 
     fn asked_to_back_up(&mut self, volume: &str, target: &str) -> Result<(), String> {
         self.check_present(volume)?;
-        let own = self.members.backup(volume).map_or("", |policy| &policy.target);
-        let target = super::health::usable_target(self.view, if target.is_empty() { own } else { target })?;
-        for own in self.group.volumes.iter_mut().filter(|own| own.name == volume) {
-            own.backup.requested.clone_from(&target.name);
+        let is_running =
+            |name: &str| self.group.order.iter().flat_map(|it| &it.backups).any(|it| it.volume == name);
+        let mut volumes = self.group.volumes.clone();
+        // Those that have backups too are saved from the same snapshot.
+        for own in &mut volumes {
+            let policy = self.members.backup(&own.name);
+            if own.name == volume
+                || policy.is_some()
+                || own.backup != Default::default()
+                || is_running(&own.name)
+            {
+                let wanted =
+                    if target.is_empty() { policy.map_or("", |policy| &policy.target) } else { target };
+                match super::health::usable_target(self.view, wanted) {
+                    Ok(target) => own.backup.requested.clone_from(&target.name),
+                    Err(reason) if own.name == volume => return Err(reason),
+                    Err(_) => {}
+                }
+            }
         }
+        self.group.volumes = volumes;
         Ok(())
     }
 
     fn asked_to_cancel(&mut self, volume: &str) -> Result<(), String> {
+        if self.group.step() == Some(VolumeStep::Backup) {
+            self.end_routine("it was cancelled");
+            return Ok(());
+        }
         let kind = self
             .group
             .active()
-            .ok_or_else(|| format!("volume {volume} is not being moved or restored"))?
+            .ok_or_else(|| format!("volume {volume} is not being moved, saved or restored"))?
             .kind;
         if matches!(self.group.step(), Some(VolumeStep::Promote | VolumeStep::Install)) {
             return Err(format!(

@@ -51,13 +51,19 @@ pub fn protection(view: &View, now: Timestamp, group: &VolumeGroup, volume: &Gro
 pub fn describe_operation(view: &View, group: &VolumeGroup, operation: &VolumeOperation) -> String {
     let to = view.node(operation.to).map_or("a removed node", |node| &node.description.hostname);
     let (from, age) = (&operation.from, rounded(operation.started_at.since(operation.data_at)));
+    let awaits_lease = || {
+        let is_leased =
+            |task: &&Arc<skep_model::Task>| view.task_spec(task).is_some_and(|spec| spec.is_leased());
+        view.node(group.node).is_some_and(|home| !home.may_be_there())
+            && super::members::tasks_using(view, group.node, &group.names()).iter().any(is_leased)
+    };
     if !operation.error.is_empty() {
         return format!("the {} failed: {}", operation.kind, operation.error);
     }
     match (group.active().and(group.step()), operation.kind) {
         (Some(VolumeStep::Presend), _) => format!("copying from {from} to {to}"),
         (Some(VolumeStep::Download), _) => format!("downloading the backup to {to}"),
-        (Some(VolumeStep::Stop), OperationKind::Failover) => {
+        (Some(VolumeStep::Stop), OperationKind::Failover) if awaits_lease() => {
             format!("waiting for the lease of {from} to expire")
         }
         (Some(VolumeStep::Stop), _) => "stopping its tasks".into(),
@@ -99,12 +105,21 @@ pub(super) fn rounded(time: Duration) -> String {
 }
 
 impl Tending<'_> {
-    /// An operation that managers should have started by themselves, and could not.
+    /// What managers should do by themselves, and cannot.
     fn stuck(&self, name: &str) -> Option<Finding> {
         let last = self.group.operation.as_ref().filter(|last| last.automatic && !last.error.is_empty());
         let (error, host) = (last.map(|last| last.error.clone()), &self.group.hostname);
         let (title, cause, fix) = if self.group.active().is_some() || self.members.services.is_empty() {
             return None;
+        } else if let Some(old) =
+            self.home().filter(|home| !home.protects_volumes() && self.members.has_policy())
+        {
+            let cause = format!("its node {host} runs Skep {}", old.description.engine_version);
+            (
+                format!("volume {name} gets no backups, copies or lease"),
+                cause,
+                format!("upgrade Skep on {host}"),
+            )
         } else if self.is_drained() {
             let cause = if self.group.draining { error? } else { self.nowhere(name) };
             let fix = format!("remove the cause, or run \"skep node update --availability active {host}\"");
@@ -169,7 +184,7 @@ impl Tending<'_> {
         let cause = match failed {
             _ if fresh >= wanted || self.group.active().is_some() => return None,
             Some(copy) if !self.is_there(copy.node) => format!("node {} is down", self.hostname(copy.node)),
-            Some(copy) => format!("copying to {} failed: {}", self.hostname(copy.node), copy.error),
+            Some(copy) => copy.error.clone(),
             None if is_first && self.is_there(self.group.node) => return None,
             None if self.group.copies.len() < wanted && self.is_there(self.group.node) => {
                 "too few other nodes can run its task; each copy needs one".into()
@@ -198,12 +213,9 @@ impl Tending<'_> {
     /// Why copies and backups are late.
     fn delay(&self) -> String {
         let host = &self.group.hostname;
-        match (self.home(), self.group.step()) {
-            (Some(home), _) if !home.protects_volumes() => {
-                format!("its node {host} has an older version of Skep")
-            }
+        match self.group.step() {
             _ if !self.is_there(self.group.node) => format!("its node {host} is down"),
-            (_, Some(VolumeStep::Backup)) => "a backup is still in progress".into(),
+            Some(VolumeStep::Backup) => "a backup is still in progress".into(),
             _ => "a copy is still in progress".into(),
         }
     }

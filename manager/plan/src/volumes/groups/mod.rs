@@ -42,3 +42,4 @@ pub use duties::duties;
 pub use health::{Protection, describe_operation, protection};
 pub(crate) use holds::{Holds, stays_for_move};
 pub use planner::VolumeGroups;
+pub(crate) use planner::is_recoverable;

@@ -54,6 +54,8 @@ impl Tending<'_> {
             let is_left = self.view.node(to).is_some_and(|node| crate::volumes::binds(self.view, node));
             return if is_placing && has_no_other && is_left { None } else { down(to) };
         }
+        let has_returned =
+            self.home().is_some_and(|it| it.may_be_there() && it.status.since >= operation.started_at);
         match operation.kind {
             OperationKind::Move if !self.is_there(home) && !is_placing && !self.has_sent(order) => down(home),
             OperationKind::Move
@@ -61,7 +63,7 @@ impl Tending<'_> {
             {
                 Some(format!("node {} is no longer drained", self.group.hostname))
             }
-            OperationKind::Failover if self.is_there(home) && !is_placing => {
+            OperationKind::Failover if has_returned && !is_placing => {
                 Some(format!("node {} came back, with all its data", self.group.hostname))
             }
             _ => None,

@@ -19,6 +19,8 @@ use crate::volumes::home::node_of;
 
 /// How long the result of an operation is kept for a group that is not needed otherwise.
 const RESULT_KEPT: Duration = Duration::from_secs(3600);
+/// How long a volume is listed that a restore has failed to make.
+const FAILURE_SHOWN: Duration = Duration::from_secs(30);
 
 /// See the module.
 #[derive(Clone, Copy, Debug, Default)]
@@ -87,6 +89,14 @@ fn needs_group(view: &View, record: &Volume) -> bool {
         && user_of(view, record).is_some()
 }
 
+/// Whether the group has a copy or a backup, which would outlast its node.
+pub(crate) fn is_recoverable(view: &View, group: &VolumeGroup) -> bool {
+    let is_saved = |volume: &GroupVolume| {
+        volume.backup.succeeded_at != Timestamp::NEVER && view.backup_target(&volume.backup.target).is_some()
+    };
+    group.whole_copies().any(|copy| view.node(copy.node).is_some()) || group.volumes.iter().any(is_saved)
+}
+
 /// A group with this volume and those that are mounted together with it.
 pub(super) fn new_group(view: &View, now: Timestamp, node: NodeId, volume: &str) -> VolumeGroup {
     let id = VolumeGroupId::new(derived(view, now, &[node.value(), Volume::id_of("", 0, volume).value()]));
@@ -108,6 +118,13 @@ impl Tending<'_> {
         self.tend_leftovers();
         if self.group.active().is_some() {
             self.advance();
+            return true;
+        }
+        // A restore that has failed may leave no volume, and its user must still be told why.
+        let failed_at = self.group.operation.as_ref().filter(|it| !it.error.is_empty()).map(|it| it.ended_at);
+        let is_unmade =
+            self.home().is_some_and(|home| !self.group.volumes.iter().any(|it| has(home, &it.name)));
+        if is_unmade && failed_at.is_some_and(|at| self.waits(at, FAILURE_SHOWN)) {
             return true;
         }
         self.regroup();
@@ -135,8 +152,9 @@ impl Tending<'_> {
         names.retain(|name| has(home, name));
         let is_used =
             |name: &&String| view.volumes_named(name, Some(node)).any(|it| user_of(view, it).is_some());
-        let first = names.iter().find(is_used).or(names.first()).cloned();
-        self.members = Members::of(view, node, first.into_iter().collect());
+        // While no service uses them, they stay together: a stack may be deployed again.
+        let first = names.iter().find(is_used).cloned();
+        self.members = Members::of(view, node, first.map_or(names, |first| vec![first]));
         // If two groups have come to share volumes, the one with the lower id takes them.
         let is_ours = |name: &String| {
             let rival = view.volume_groups().find(|it| it.node == node && it.volume(name).is_some());
@@ -176,6 +194,7 @@ impl Tending<'_> {
         }
         if volumes.is_empty() {
             self.members = Members::default();
+            self.group.copies.clear();
         }
         self.group.volumes = volumes;
     }
@@ -184,12 +203,12 @@ impl Tending<'_> {
         let group = &self.group;
         let is_saved = group.volumes.iter().any(|volume| volume.backup != Default::default());
         let is_drained = self.is_drained();
-        let has_copy = group.whole_copies().any(|copy| self.view.node(copy.node).is_some());
+        let is_recoverable = is_recoverable(self.view, group);
         let is_busy = group.order.is_some() || !group.leftovers.is_empty();
         let ended_at = group.operation.as_ref().map(|operation| operation.ended_at);
         is_busy
             || is_drained
-            || has_copy
+            || is_recoverable
             || self.members.has_policy()
             || (is_saved && self.home().is_some())
             || ended_at.is_some_and(|at| self.waits(at, RESULT_KEPT))

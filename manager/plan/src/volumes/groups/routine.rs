@@ -1,11 +1,14 @@
 //! Orders copies and backups when they are due, and notes how they went.
 
 use skep_model::{
-    BackupPlace, BackupPolicy, BackupTarget, GroupVolume, NodeState, OrderReport, Ticks, Timestamp,
-    VolumeCopy, VolumeOrder, VolumeStep, limits,
+    BackupPlace, BackupPolicy, BackupTarget, GroupVolume, NodeId, NodeState, OrderReport, Ticks, Timestamp,
+    VolumeCopy, VolumeOrder, VolumePolicy, VolumeStep, limits,
 };
 
 use super::tending::Tending;
+
+/// The least time between two rounds of copies, when there is a new node for one.
+const COPY_SOON: std::time::Duration = std::time::Duration::from_secs(1);
 
 impl Tending<'_> {
     /// Looks after a group without an operation.
@@ -21,12 +24,12 @@ impl Tending<'_> {
             return;
         }
         let policy = self.members.policy();
-        if policy.copies == 0 {
+        // Like its volumes, the copies of a removed service stay.
+        if policy.copies == 0 && !self.members.services.is_empty() {
             self.group.copies.clear();
         }
         // Whichever has been due for longer comes first, so that neither keeps the other waiting forever.
-        let copy = (policy.copies > 0)
-            .then(|| self.due(self.group.copied_at, |at| Some(at.plus(policy.copy_period()))));
+        let copy = (policy.copies > 0).then(|| self.next_copy(&policy));
         let backups = self.group.volumes.iter().filter_map(|volume| Some(self.next_backup(volume)?.0));
         let due = copy.flatten().map(|at| (at, false)).into_iter().chain(backups.map(|at| (at, true))).min();
         match due {
@@ -42,7 +45,12 @@ impl Tending<'_> {
         let Some(order) = self.group.order.take() else { return };
         let report = if order.report.done { order.report.clone() } else { OrderReport::ended(error) };
         for copy in self.group.copies.iter_mut().filter(|copy| order.to.contains(&copy.node)) {
-            copy.error = report.error_of(&copy.node.to_string()).to_owned();
+            let host = self.view.node(copy.node).map_or("", |node| &node.description.hostname);
+            copy.error = match report.failures.get(&copy.node.to_string()) {
+                Some(error) => format!("copying to {host} failed: {error}"),
+                None if report.error.is_empty() => String::new(),
+                None => format!("the snapshot on {} failed: {}", self.group.hostname, report.error),
+            };
             if copy.error.is_empty() {
                 copy.taken_at = order.since;
             }
@@ -57,6 +65,24 @@ impl Tending<'_> {
                 volume.backup.error.clone_from(error);
             }
         }
+    }
+
+    /// When copies are to be made next. One that is missing does not wait for the period.
+    fn next_copy(&self, policy: &VolumePolicy) -> Option<Timestamp> {
+        let is_good =
+            |copy: &&VolumeCopy| self.view.node(copy.node).is_some_and(|node| self.keeps_copy(node));
+        let good: Vec<&VolumeCopy> = self.group.copies.iter().filter(is_good).collect();
+        let is_new = |node: &NodeId| !self.group.copies.iter().any(|copy| copy.node == *node);
+        let is_behind =
+            |copy: &&VolumeCopy| self.is_there(copy.node) && (copy.taken_at < self.group.copied_at);
+        let period = if good.len() < policy.copies as usize && self.destinations().iter().any(is_new) {
+            COPY_SOON
+        } else if good.iter().any(is_behind) {
+            limits::COPY_PERIOD_DEFAULT
+        } else {
+            policy.copy_period()
+        };
+        self.due(self.group.copied_at, |at| Some(at.plus(period.min(policy.copy_period()))))
     }
 
     /// When the schedule wants the volume's next backup.
@@ -95,15 +121,19 @@ impl Tending<'_> {
         Some((at, place))
     }
 
-    /// Orders the backups that are due, from one snapshot. Those that need another command before it get the next order.
+    /// Orders backups of all volumes from one snapshot, also of those that are not due, so that they fit together. Only one
+    /// that needs another command before it waits for an order of its own.
     fn order_backup(&mut self) {
-        let next = self.group.volumes.iter().filter_map(|volume| self.next_backup(volume));
-        let mut backups: Vec<BackupPlace> =
-            next.filter(|(at, _)| *at <= self.now).map(|(_, place)| place).collect();
+        let mut next: Vec<_> =
+            self.group.volumes.iter().filter_map(|volume| self.next_backup(volume)).collect();
+        next.sort_by_key(|(at, _)| *at);
+        let mut backups: Vec<BackupPlace> = next.into_iter().map(|(_, place)| place).collect();
         let command =
             |place: &BackupPlace| self.members.backup(&place.volume).map_or(&[][..], |it| &it.before);
         let before = backups.iter().map(command).find(|words| !words.is_empty()).unwrap_or_default().to_vec();
         backups.retain(|place| command(place).is_empty() || command(place) == before);
+        // The command runs where the first volume is mounted.
+        backups.sort_by_key(|place| command(place).is_empty());
         for volume in
             self.group.volumes.iter_mut().filter(|it| backups.iter().any(|place| place.volume == it.name))
         {
