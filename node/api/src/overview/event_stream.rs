@@ -91,10 +91,11 @@ impl Watcher {
             events.into_iter().partition(|event| event.severity == INFO);
         self.took = self.api.env.uptime().saturating_sub(began);
         Some(EventBatch {
-            events: routine
+            // Of two events with the same time, a failure is the later one.
+            events: problems
                 .into_iter()
                 .take(EVENTS_MAX)
-                .chain(problems.into_iter().take(EVENTS_MAX))
+                .chain(routine.into_iter().take(EVENTS_MAX))
                 .collect(),
             missing: self.readers.values().filter_map(|(problem, _)| problem.get()).collect(),
         })

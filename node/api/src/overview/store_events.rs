@@ -42,7 +42,7 @@ impl StoreEvents {
         let mut events = Vec::new();
         let tasks = view.tasks().map(|task| TaskFacts::of(view, task));
         for task in tasks.chain(view.task_records().map(|record| TaskFacts::recorded(record))) {
-            for (state, at) in task.start_and_end() {
+            for (state, at) in task.end_and_start() {
                 self.tasks.insert((task.id, state));
                 events.extend((!sent.tasks.contains(&(task.id, state))).then(|| task.event(state, at)));
             }
@@ -82,9 +82,10 @@ impl<'a> TaskFacts<'a> {
         }
     }
 
-    fn start_and_end(&self) -> impl Iterator<Item = (TaskState, Timestamp)> + use<> {
+    /// Newest first, like the list that they go into: a short task has the same time for both.
+    fn end_and_start(&self) -> impl Iterator<Item = (TaskState, Timestamp)> + use<> {
         let start = self.timeline.iter().find(|step| step.0 == TaskState::Running).copied();
-        start.into_iter().chain(self.status.state.is_ended().then_some((self.status.state, self.status.at)))
+        self.status.state.is_ended().then_some((self.status.state, self.status.at)).into_iter().chain(start)
     }
 
     fn event(&self, state: TaskState, at: Timestamp) -> EventOverview {

@@ -285,3 +285,17 @@ async fn events_come_once_from_the_store_and_from_other_nodes() {
     );
     assert_eq!(missing, ["two: the node has stopped answering"]);
 }
+
+#[tokio::test]
+async fn the_end_of_a_task_is_newer_than_its_start_at_the_same_time() {
+    for end in [TaskState::Complete, TaskState::Failed] {
+        let bench = Bench::manager().await;
+        bench.service("web").await;
+        let id = started_task(&bench, 1).await;
+        change_task(&bench, id, |task| task.status.state = end).await;
+        let mut lines = open(&bench, "/overview/events").await;
+        let batch: EventBatch = serde_json::from_slice(&lines.next().await.unwrap().unwrap()).unwrap();
+        let [newer, older] = &batch.events[..] else { panic!("{:?}", batch.events) };
+        assert_eq!((newer.at, older.message.as_str()), (older.at, "started"));
+    }
+}
