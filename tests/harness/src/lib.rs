@@ -66,7 +66,7 @@ mod writer;
 
 pub use api::{Api, encoded};
 pub use binary::{example, skep_binary, workspace};
-pub use bucket::Bucket;
+pub use bucket::{Bucket, has_backup_tools};
 pub use busybox::busybox_archive;
 pub use cargo::cargo;
 pub use census::Census;
