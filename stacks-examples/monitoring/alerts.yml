@@ -58,13 +58,13 @@ groups:
           summary: "The last run of {{ $labels.service }} failed or did not start. Run `skep job history {{ $labels.service }}`."
 
       - alert: SkepBackupOverdue
-        expr: time() - max by (volume, slot) (skep_volume_backup_due_timestamp_seconds) > 3 * 3600
+        expr: (time() - max by (volume, slot) (skep_volume_backup_due_timestamp_seconds)) / 3600 > 3
         labels: {severity: critical}
         annotations:
           summary: "The backup of volume {{ $labels.volume }} is three hours overdue. Run `skep doctor`."
 
       - alert: SkepSwarmBackupOld
-        expr: time() - max by (target) (skep_swarm_backup_timestamp_seconds) > 27 * 3600
+        expr: (time() - max by (target) (skep_swarm_backup_timestamp_seconds)) / 3600 > 27
         for: 15m
         labels: {severity: warning}
         annotations:

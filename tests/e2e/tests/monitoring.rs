@@ -101,9 +101,12 @@ mod tests {
         }
         let job = "job: {image: skep/whoami, deploy: {mode: replicated-job}, x-skep: {schedule: '@yearly'}}";
         let www = "www: {image: skep/whoami, deploy: {replicas: 0}, x-skep: {http: {url: a.internal, redirect: b.internal}}}";
-        manager
-            .skep_with_input(&["stack", "deploy", "-c", "-", "more"], &format!("services: {{{job}, {www}}}"))
-            .ok();
+        let db = "db: {image: skep/whoami, volumes: ['db:/db'], deploy: {placement: {constraints: [node.role==manager]}}}";
+        let stack =
+            format!("services: {{{job}, {www}, {db}}}\nvolumes: {{db: {{x-skep: {{backup: daily}}}}}}");
+        let target = tempfile::tempdir().unwrap();
+        manager.skep(&["backup", "target", "add", target.path().to_str().unwrap()]).ok();
+        manager.skep_with_input(&["stack", "deploy", "-c", "-", "more"], &stack).ok();
         assert_eq!(manager.get(9323, "/info").unwrap().status, 404);
         for query in [
             r#"swarm_manager_nodes{state="ready"} == 2"#,

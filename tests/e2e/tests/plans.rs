@@ -92,6 +92,8 @@ mod tests {
         let host = Host::started();
         // Plans need no containers.
         host.skep(&["swarm", "init", "--availability", "drain"]).ok();
+        // One example builds on it.
+        host.import_busybox("postgres:15");
         let (mut seed, over) = (34, host.path("random.json").display().to_string());
         let mut examples: Vec<_> =
             fs::read_dir(workspace().join("stacks-examples")).unwrap().map(|it| it.unwrap().path()).collect();

@@ -157,11 +157,17 @@ pub(crate) fn start(world: &Arc<World>, index: usize) {
 
 /// A machine reaches another while that one's agent runs.
 fn volumes(world: &Arc<World>, env: &Env, machine: &FakeExecutor) -> Arc<dyn VolumeWorker> {
-    let (skips_last_pass, world) = (world.plant == Some(crate::plant::Plant::NoLastPass), Arc::downgrade(world));
+    let (skips_last_pass, world) =
+        (world.plant == Some(crate::plant::Plant::NoLastPass), Arc::downgrade(world));
     let links = move |id| {
         let world = world.upgrade()?;
         let all = world.agents.lock();
         all.iter().find(|node| node.id == id && !node.life.is_over()).map(|node| node.machine.clone())
     };
-    Arc::new(FakeVolumes { env: env.clone(), machine: machine.clone(), links: Arc::new(links), skips_last_pass })
+    Arc::new(FakeVolumes {
+        env: env.clone(),
+        machine: machine.clone(),
+        links: Arc::new(links),
+        skips_last_pass,
+    })
 }

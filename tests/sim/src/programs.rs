@@ -40,7 +40,9 @@ impl Programs {
         self.events.clear();
         let machines = world.agents.machines();
         if world.seed >= crate::mover::FIRST_SEED {
-            machines.iter().for_each(|(_, machine)| machine.tick(world.plant != Some(crate::plant::Plant::NoLease)));
+            machines
+                .iter()
+                .for_each(|(_, machine)| machine.tick(world.plant != Some(crate::plant::Plant::NoLease)));
         }
         for (event, task) in machines.iter().flat_map(|(_, machine)| machine.take_events()) {
             self.note(world, event, &task);

@@ -56,7 +56,9 @@ mod tests {
             journal.skep("why shop_db").out.contains("is its disk mounted?").then_some(())
         });
         until("copying has failed", || {
-            journal.skep("volume ls --swarm").ok().contains("the snapshot on host1 failed").then_some(())
+            let volume = journal.volume(0)?;
+            let error = volume["Protection"]["Copies"][0]["Error"].as_str()?;
+            error.contains("the snapshot on host1 failed").then_some(())
         });
         journal.skep("volume failover --force shop_data").ok();
         journal.until_writing();
