@@ -46,7 +46,7 @@ pub(crate) async fn move_around(world: Arc<World>, limit: Duration) {
         let turn = usize::try_from(turn % 13).unwrap_or_default();
         match STEPS.get(turn / VICTIMS.len()) {
             Some(step) => move_with_fault(&world, &chance, *step, VICTIMS[turn % VICTIMS.len()]).await,
-            None => partition(&world).await,
+            None => partition(&world, limit).await,
         }
         tokio::time::sleep(chance.millis(100, 1_000)).await;
     }
@@ -92,8 +92,8 @@ async fn move_with_fault(world: &Arc<World>, chance: &Chance, step: VolumeStep, 
     }
 }
 
-/// Cuts off the node of the database that fails over, until it runs elsewhere.
-async fn partition(world: &Arc<World>) {
+/// Cuts off the node of the database that fails over, until it runs elsewhere. At `limit`, the simulator heals all cuts.
+async fn partition(world: &Arc<World>, limit: Duration) {
     let has_copy =
         |view: &View| group(view, STANDBY).is_some_and(|group| group.whole_copies().next().is_some());
     until(world, Duration::from_secs(15), has_copy).await;
@@ -103,7 +103,9 @@ async fn partition(world: &Arc<World>) {
     let has_left =
         |view: &View| runs(view, STANDBY) && group(view, STANDBY).is_some_and(|group| group.node != home);
     let has_left = until(world, Duration::from_secs(45), has_left).await;
-    world.events.note(format_args!("mover: failed over: {has_left}"));
+    if has_left || world.events.elapsed() < limit {
+        world.events.note(format_args!("mover: failed over: {has_left}"));
+    }
     cut_off(world, agent, false);
 }
 
