@@ -62,9 +62,10 @@ pub(crate) fn holds_data(view: &View, record: &Volume, now: Timestamp) -> bool {
         return false;
     }
     last_status(view, record).is_some_and(|status| {
-        let is_live = match node.status.state {
-            NodeState::Ready => !status.state.is_ended(),
-            _ => matches!(status.state, TaskState::Starting | TaskState::Running | TaskState::Orphaned),
+        // A node that has yet to connect to a new leader may have started the task long ago.
+        let is_live = match node.may_be_there() {
+            true => !status.state.is_ended(),
+            false => matches!(status.state, TaskState::Starting | TaskState::Running | TaskState::Orphaned),
         };
         is_live || report_due(status, now).is_some()
     })

@@ -118,6 +118,20 @@ fn a_successor_that_never_started_does_not_hide_an_unreported_volume() {
 }
 
 #[test]
+fn a_node_that_has_not_reported_to_a_new_leader_may_have_the_data() {
+    let mut world = World::new(3);
+    (1..=2).for_each(|id| world.change_node(id, |node| node.spec.availability = Availability::Pause));
+    world.deploy(db("data", 1));
+    world.change_node(3, |node| node.status.state = NodeState::Unknown);
+    (1..=2).for_each(|id| world.change_node(id, |node| node.spec.availability = Availability::Active));
+    world.change_node(3, |node| node.spec.availability = Availability::Drain);
+    assert_eq!(world.homes(), [0]);
+    // The task never began, as far as anyone can know.
+    world.change_node(3, |node| node.status.state = NodeState::Down);
+    assert!(matches!(world.homes()[..], [1 | 2]), "{:?}", world.homes());
+}
+
+#[test]
 fn volumes_with_a_template_in_their_name_hold_their_slots() {
     let mut world = World::new(3);
     world.deploy(db("t-{{.Task.Slot}}", 3));
