@@ -8,7 +8,7 @@ use skep_backup::{Address, Location};
 use crate::commands::swarm::secret_input;
 use crate::failure::Failure;
 
-/// Secrets are no flags, because every user of a host can read those.
+/// Secrets are not passed as flags, which every user of a host can read.
 #[derive(Debug, Args)]
 pub(crate) struct TargetAccess {
     /// File with the key of a target that has been used before; - for standard input. SKEP_BACKUP_KEY may hold it instead.

@@ -20,7 +20,7 @@ pub(crate) enum Command {
     /// Manage the buckets and directories that backups go to.
     #[command(subcommand)]
     Target(target::Command),
-    /// Read all backups and check that they are whole.
+    /// Read all backups and check that they are intact.
     Verify(verify::Verify),
 }
 

@@ -9,7 +9,7 @@ use crate::client::Client;
 use crate::failure::Failure;
 use crate::output;
 
-/// Add a backup target, after trying it, and print its key. To change the credentials of a target, add it again.
+/// Test and add a backup target, and print its key. To change the credentials of a target, add it again.
 #[derive(Debug, Args)]
 #[command(after_help = "A bucket's credentials are read from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")]
 pub(crate) struct Add {

@@ -11,7 +11,7 @@ use crate::output::{self, decimal_size};
 /// Download all backups, and check that each can be restored. The manager does the reading.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Exit code: 0 if all are whole, 1 if one is damaged or cannot be read, or if there is none."
+    after_help = "Exit code: 0 if all are intact, 1 if one is damaged or cannot be read, or if there is none."
 )]
 pub(crate) struct Verify {
     #[command(flatten)]
@@ -26,7 +26,7 @@ impl Verify {
             let (count, size) = (own.backups.len(), decimal_size(own.verified_bytes));
             let backups = if count == 1 { "backup is" } else { "backups are" };
             output::line(format!(
-                "{} in target {}: {count} {backups} whole ({size} read)",
+                "{} in target {}: {count} {backups} intact ({size} read)",
                 title(own),
                 own.target
             ))?;

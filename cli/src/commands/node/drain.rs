@@ -75,7 +75,7 @@ impl Drain {
             let (left, tasks): (Vec<_>, _) =
                 (all.iter().filter(is_here).collect(), live_tasks(client, &id).await?);
             display.show_lines(
-                [format!("{}: {tasks} tasks left", self.node)]
+                [format!("{}: tasks left: {tasks}", self.node)]
                     .into_iter()
                     .chain(lines.values().cloned())
                     .collect(),

@@ -53,7 +53,7 @@ mod tests {
         journal.until_writing();
         assert_eq!(journal.tasks(), 2);
         bucket.resume();
-        assert!(journal.skep("backup verify shop_data").ok().contains("2 backups are whole"));
+        assert!(journal.skep("backup verify shop_data").ok().contains("2 backups are intact"));
         let last = || journal.skep("volume ls --swarm --format {{.LastBackupAt}}").ok().trim().to_owned();
         let (before, ids) = (last(), journal.skep("backup ls -q shop_data").ok());
         journal.skep(&format!("backup rm {}", ids.lines().last().unwrap())).ok();
