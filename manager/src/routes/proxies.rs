@@ -100,7 +100,7 @@ impl Proxies {
     }
 
     pub(super) fn reported(&self, (node, stream): (NodeId, u64), mut report: ProxyReport, now: Duration) {
-        self.traffic().count(&self.table.get(), std::mem::take(&mut report.traffic), now);
+        self.traffic().count(&self.table.get(), node, std::mem::take(&mut report.traffic), now);
         if let Some(known) =
             lock(&self.reports).get_mut(&node).filter(|known| known.0 == stream && known.1 != report)
         {

@@ -1,9 +1,9 @@
 //! The requests that all proxies have counted: the latest of each route, and all of each canary's trial.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use skep_model::{RouteTraffic, ServiceId, Traffic};
+use skep_model::{NodeId, RouteTraffic, ServiceId, Traffic};
 
 use super::table::Table;
 
@@ -26,15 +26,20 @@ pub(super) struct Trial {
     pub(super) began: Duration,
     pub(super) old: Traffic,
     pub(super) new: Traffic,
+    /// The nodes that have reported since it began. A node's first report does not count: it reaches back to when only
+    /// the old version served, so a fault that has just begun would look like the canary's.
+    pub(super) nodes: BTreeSet<NodeId>,
 }
 
 impl TrafficLog {
-    pub(super) fn count(&mut self, table: &Table, counted: Vec<RouteTraffic>, now: Duration) {
+    pub(super) fn count(&mut self, table: &Table, node: NodeId, counted: Vec<RouteTraffic>, now: Duration) {
         self.steps.retain(|(began, _)| now.saturating_sub(*began) < KEPT);
+        let has_figures = !counted.is_empty();
         for RouteTraffic { route, version, traffic } in counted {
             let Some(served) = table.routes.get(&route) else { continue };
             if let (Some(trial), Some(version)) =
                 (self.trials.get_mut(&(served.service, served.canary)), version)
+                && trial.nodes.contains(&node)
             {
                 (if version == served.canary { &mut trial.new } else { &mut trial.old }).add(&traffic);
             }
@@ -43,6 +48,12 @@ impl TrafficLog {
             }
             if let Some((_, step)) = self.steps.back_mut() {
                 step.entry(route).or_default().add(&traffic);
+            }
+        }
+        // A report that only confirms a table is sent without reading the counters.
+        if has_figures {
+            for trial in self.trials.values_mut() {
+                trial.nodes.insert(node);
             }
         }
     }
@@ -60,5 +71,48 @@ impl TrafficLog {
             traffic,
         });
         (each.collect(), period)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use skep_model::{CanaryState, ServedRoute};
+    use skep_plan::judge_canary;
+
+    use super::*;
+
+    #[test]
+    fn an_outage_that_begins_just_before_a_trial_is_not_held_against_the_canary() {
+        let (service, mut table, mut log) = (ServiceId::new(1), Table::default(), TrafficLog::default());
+        let served = ServedRoute {
+            route: Default::default(),
+            service,
+            paused: false,
+            users: Default::default(),
+            certificate: Default::default(),
+            backends: Vec::new(),
+            canary: 2,
+            canary_share_ppm: 400_000,
+        };
+        table.routes.insert("shop".into(), Arc::new(served));
+        log.trials.insert((service, 2), Trial::default());
+        let of = |version, requests, errors| RouteTraffic {
+            route: "shop".into(),
+            version: Some(version),
+            traffic: Traffic { requests, errors, ..Traffic::default() },
+        };
+        for node in [1, 2].map(NodeId::new) {
+            let (before, during) =
+                (vec![of(1, 260, 160), of(2, 40, 40)], vec![of(1, 180, 180), of(2, 120, 120)]);
+            for report in [Vec::new(), before, during] {
+                log.count(&table, node, report, Duration::ZERO);
+            }
+        }
+        let Trial { old, new, .. } = &log.trials[&(service, 2)];
+        assert_eq!(judge_canary(old, new, Duration::ZERO).0, CanaryState::Promoted);
+        assert_eq!((old.requests, new.requests), (360, 240));
+        assert_eq!(log.recent(Duration::ZERO).0[0].traffic.requests, 1_200, "the route's figures have all");
     }
 }

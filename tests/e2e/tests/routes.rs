@@ -244,9 +244,11 @@ secrets: {users: {external: true}}";
     fn a_failing_canary_is_rolled_back_and_a_good_one_promoted() {
         let cluster = Cluster::new(1, 0);
         let (host, outside) = (cluster.host(0), outsider(&cluster));
+        // With the delay, a response is slow only from 250 ms on. A busy machine alone can reach the usual 25 ms.
         let release = |version: u32, failing: u32, period: &str| {
             let file = format!(
-                "services: {{web: {{image: skep/whoami, environment: {{V: {version}, WHOAMI_FAIL_PERCENT: {failing}}}, \
+                "services: {{web: {{image: skep/whoami, \
+                 environment: {{V: {version}, WHOAMI_FAIL_PERCENT: {failing}, WHOAMI_DELAY_MS: 50}}, \
                  stop_grace_period: 1s, deploy: {{replicas: 2, {QUICK}}}, \
                  x-skep: {{http: shop.internal, canary: {{share: 40%, for: {period}}}}}}}, \
                  db: {{image: skep/whoami, deploy: {{replicas: 0}}}}}}"
@@ -261,7 +263,8 @@ secrets: {users: {external: true}}";
         let mut loads = [(); 2].map(|()| visitor.load("shop.internal", &[host; 4]));
         let update =
             || host.skep(&["service", "inspect", "--format", "{{.UpdateStatus.Message}}", "shop_web"]).ok();
-        // The database is down. At first no request needs it.
+        // The database is down, for all clients alike. These percentages of the requests need it during the bad release
+        // and during the good one.
         for (bad, needing_it) in [(3, [0, 0]), (5, [5, 100])] {
             let mut use_database = |percent| loads.iter_mut().for_each(|load| load.use_database(percent));
             use_database(needing_it[0]);
