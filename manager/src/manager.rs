@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use skep_identity::{IdentityError, LiveIdentity};
 use skep_log::Keys as LogKeys;
-use skep_model::{ClusterId, Transaction, limits};
+use skep_model::{ClusterId, NodeCall, NodeId, Transaction, limits};
 use skep_raft::{Metrics, OpenError, Options};
 use skep_runtime::{Env, Latest, Shutdown, Task};
 use thiserror::Error;
@@ -22,7 +22,7 @@ use crate::locking::Locking;
 use crate::quorum::Quorum;
 use crate::raft_server::RaftServer;
 use crate::raft_thread::RaftThread;
-use crate::relay::RelayServer;
+use crate::relay::{OwnCall, RelayServer};
 use crate::routes::{Acme, ProxiesServer, judge_canaries, keep_certificates};
 use crate::server::{self, Services};
 use crate::transport::GrpcTransport;
@@ -222,6 +222,11 @@ impl Manager {
     /// How long the planners' rounds have taken since this manager leads; none if it does not.
     pub fn delays(&self) -> Option<skep_plan::Delays> {
         self.core.slot().delays()
+    }
+
+    /// Announces a user's call to a node; none if this manager does not lead.
+    pub fn call_node(&self, node: NodeId, call: &NodeCall) -> Option<OwnCall> {
+        Some(OwnCall(self.core.slot().dispatcher()?.call(node, call.clone())))
     }
 
     /// Whether this manager is known to have lost acknowledged data from its disk.

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use skep_durable::Database;
 use skep_engine::{ApiListeners, Engine, EngineEvents, EngineOptions, read_host_facts};
 use skep_image::ImageStore;
-use skep_model::{CallPiece, HostFacts, NodeId};
+use skep_model::{CallPiece, HostFacts, NodeCall, NodeId};
 use skep_registry::Registries;
 use skep_runtime::{Duplex, Env, Latest};
 use skep_transfer::Transfers;
@@ -26,8 +26,8 @@ use crate::options::DaemonOptions;
 use crate::reload::Settings;
 use crate::restart::Successor;
 
-/// Calls for reports that may wait for the API. Further callers wait for room.
-const REPORTS_QUEUED: usize = 64;
+/// Calls of managers that may wait for the API. Further callers wait for room.
+const CALLS_QUEUED: usize = 64;
 
 /// This node: outside a swarm, or a member of one.
 #[derive(Debug)]
@@ -46,8 +46,8 @@ pub(crate) struct Node {
     pub(crate) alone: Mutex<Option<Alone>>,
     /// The program that replaces the daemon on request.
     pub(crate) successor: Successor,
-    /// The calls of managers for reports, until the API takes them.
-    pub(crate) report_calls: tokio::sync::Mutex<mpsc::Receiver<(String, Duplex<CallPiece>)>>,
+    /// The calls of managers for reports, ports and files, until the API takes them.
+    pub(crate) relayed_calls: tokio::sync::Mutex<mpsc::Receiver<(NodeCall, Duplex<CallPiece>)>>,
     /// A reference to this node for background tasks.
     own: Weak<Self>,
     /// Held while the node enters or leaves a swarm, so that only one such change runs at a time.
@@ -91,7 +91,7 @@ impl Node {
         images.on_change(move || changes.update(|count| *count += 1));
         let registries = Registries::new(options.registries.clone())?;
         let transfers = Transfers::new(images.clone(), registries, options.transfers);
-        let (reports, report_calls) = mpsc::channel(REPORTS_QUEUED);
+        let (api_calls, relayed_calls) = mpsc::channel(CALLS_QUEUED);
         let engine = EngineOptions {
             env: env.clone(),
             transfers: transfers.clone(),
@@ -107,7 +107,7 @@ impl Node {
             default_ulimits: options.default_ulimits.clone(),
             events: EngineEvents::new(),
             api_listeners,
-            reports,
+            api_calls,
         };
         let id = records.daemon_id(&format!("{:032x}", env.random().id()))?;
         Ok(Arc::new_cyclic(|own| Self {
@@ -123,7 +123,7 @@ impl Node {
             local_state: Mutex::default(),
             alone: Mutex::default(),
             successor,
-            report_calls: report_calls.into(),
+            relayed_calls: relayed_calls.into(),
             own: Weak::clone(own),
             changing: tokio::sync::Mutex::default(),
         }))

@@ -4,7 +4,7 @@ use clap::Subcommand;
 
 use super::{
     backup, builder, container, content, daemon, dashboard, doctor, down, image, inspect, job, local,
-    network, node, route, service, shortcuts, stack, swarm, system, up, volume, why,
+    network, node, port_forward, route, service, shortcuts, stack, swarm, system, up, volume, why,
 };
 use crate::client::Client;
 use crate::failure::Failure;
@@ -70,6 +70,8 @@ pub(crate) enum Command {
     OfImages(image::Shortcut),
     /// Open a web dashboard of the swarm.
     Dashboard(dashboard::Dashboard),
+    /// Forward local ports to a task on any node.
+    PortForward(port_forward::PortForward),
     /// Check the swarm for problems, and show how to fix them.
     Doctor(doctor::Doctor),
     /// Explain the state of a task, service or stack.
@@ -119,6 +121,7 @@ impl Command {
             Self::Inspect(inspect) => inspect.run(client).await,
             Self::OfImages(shortcut) => shortcut.run(client).await,
             Self::Dashboard(dashboard) => dashboard.run(client).await,
+            Self::PortForward(forward) => forward.run(client).await,
             Self::Doctor(doctor) => doctor.run(client).await,
             Self::Why(why) => why.run(client).await,
             Self::System(command) => command.run(client).await,

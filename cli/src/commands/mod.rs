@@ -32,6 +32,7 @@ mod network;
 mod node;
 mod pause;
 mod pin;
+mod port_forward;
 mod program;
 mod route;
 mod saved;

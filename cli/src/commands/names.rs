@@ -2,6 +2,7 @@
 
 use skep_rest::{ContainerInspect, Service, Task};
 
+use super::service::exec::running_task;
 use crate::client::{Client, Filters, Query};
 use crate::failure::Failure;
 
@@ -77,6 +78,23 @@ pub(crate) async fn on_this_node(client: &Client, name: &str) -> Result<String, 
         }
     };
     Err(Failure::Invalid(format!("{name} {missing}")))
+}
+
+/// The task that a name means: a running one of a service, the one in `SERVICE.SLOT`, or the one with this id.
+///
+/// # Errors
+/// If there is none, or the daemon is not a manager.
+pub(crate) async fn task_named(client: &Client, name: &str) -> Result<Task, Failure> {
+    let task = async |name: &str| client.get::<Task>(&format!("/tasks/{}", Query::segment(name))).await;
+    let service = super::service::one(client, name).await;
+    // A service's own name wins over a task whose id starts the same way.
+    if !service.as_ref().is_ok_and(|service| service.spec.name == name) {
+        match task(name).await {
+            Err(failure) if failure.is_not_found() => {}
+            found => return found,
+        }
+    }
+    task(&running_task(client, &service?, None).await?).await
 }
 
 /// The services of a stack; empty if there is no such stack.

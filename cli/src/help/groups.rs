@@ -7,7 +7,10 @@ const GROUPS: &[(&str, &[&str])] = &[
         "Deploy",
         &["up", "down", "stack", "service", "job", "route", "secret", "config", "start", "stop", "restart"],
     ),
-    ("Monitor and troubleshoot", &["why", "doctor", "dashboard", "top", "logs", "exec", "events", "inspect"]),
+    (
+        "Monitor and troubleshoot",
+        &["why", "doctor", "dashboard", "top", "logs", "exec", "port-forward", "events", "inspect"],
+    ),
     ("Manage the swarm", &["swarm", "node", "network", "volume", "backup", "context"]),
     (
         "Images",
@@ -50,7 +53,7 @@ pub(super) fn template(root: &Command) -> String {
         text.push_str(&format!("\n{style}{title}:{style:#}\n"));
         for name in *names {
             let about = root.find_subcommand(name).and_then(Command::get_about).map(ToString::to_string);
-            text.push_str(&format!("  {name:<12}{}\n", about.unwrap_or_default()));
+            text.push_str(&format!("  {name:<14}{}\n", about.unwrap_or_default()));
         }
     }
     text + &format!(

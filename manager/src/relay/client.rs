@@ -51,6 +51,20 @@ pub async fn call(
     begun(env, line).await
 }
 
+/// A call of the leader itself, which needs no connection to reach the relay.
+#[derive(Debug)]
+pub struct OwnCall(pub(crate) Duplex<CallPiece>);
+
+impl OwnCall {
+    /// Returns the connection to the node once it has started to answer.
+    ///
+    /// # Errors
+    /// If the node does not start to answer.
+    pub async fn begun(self, env: &Env) -> Result<Duplex<CallPiece>, RelayCallError> {
+        begun(env, self.0).await
+    }
+}
+
 async fn open(
     env: &Env,
     channel: Channel,

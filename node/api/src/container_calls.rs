@@ -2,6 +2,7 @@
 
 use async_trait::async_trait;
 use skep_rest::{ContainerStats, HostConfig};
+use tokio::net::TcpStream;
 
 use crate::error::HostError;
 
@@ -50,6 +51,12 @@ pub trait ContainerCalls {
     /// # Errors
     /// If there is no such container, or it does not run.
     async fn container_processes(&self, reference: &str) -> Result<Processes, HostError>;
+
+    /// Connects to a TCP port in a container's network namespace.
+    ///
+    /// # Errors
+    /// If there is no such container, it does not run, or nothing accepts the connection.
+    async fn container_connect(&self, reference: &str, port: u16) -> Result<TcpStream, HostError>;
 
     /// Changes the limits and the restart policy of a standalone container. What `update` leaves out stays.
     ///

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use skep_manager::{Delays, RaftMetrics};
-use skep_model::{CallPiece, ProxyStatus, Traffic};
+use skep_model::{CallPiece, NodeCall, ProxyStatus, Traffic};
 use skep_rest::UsageHistory;
 use skep_runtime::Duplex;
 use skep_usage::{Reading, Subject, Window};
@@ -32,7 +32,7 @@ pub trait Monitoring {
     /// What the leader knows of all proxies; none if it does not answer.
     async fn proxy_status(&self) -> Option<ProxyStatus>;
 
-    /// Waits until a manager asks for a report. Returns the report's path and the line to the manager, or none if no
-    /// more calls will come.
-    async fn next_report_call(&self) -> Option<(String, Duplex<CallPiece>)>;
+    /// Waits until a manager asks for a report, or reaches into a task. Returns the call and the line to the manager, or
+    /// none if no more calls will come.
+    async fn next_relayed_call(&self) -> Option<(NodeCall, Duplex<CallPiece>)>;
 }

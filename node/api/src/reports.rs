@@ -82,12 +82,6 @@ async fn own(api: &Api, path: &str) -> Result<Download, Refusal> {
     ))
 }
 
-/// Answers the calls of managers until it is dropped.
-pub(crate) async fn serve(api: Api) {
-    let calls = stream::unfold((), |()| async { Some((api.host.next_report_call().await?, ())) });
-    calls.for_each_concurrent(None, |(path, line)| answer(&api, path, line)).await;
-}
-
 /// Answers one call, until the report ends or the caller has gone.
 pub(crate) async fn answer(api: &Api, path: String, line: Duplex<CallPiece>) {
     let send = |piece| line.outgoing.send(piece);

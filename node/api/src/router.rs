@@ -15,7 +15,7 @@ use crate::resources::{
     backup, backup_target, build, container, container_calls, container_change, container_files,
     container_stats, content, daemon, disk_usage, doctor, exec, image, image_archive, image_transfer, job,
     network, node, pause, route, service, service_change, service_rebalance, stack, stack_history, swarm,
-    swarm_volumes, system, task, unsupported, usage, volume, volume_work, why,
+    swarm_volumes, system, task, task_files, task_forward, unsupported, usage, volume, volume_work, why,
 };
 use crate::version::negotiate;
 use crate::{events, logs, overview};
@@ -134,6 +134,8 @@ fn swarm_calls() -> Router<Api> {
         .route("/tasks/{id}", get(task::inspect))
         .route("/tasks/{id}/logs", get(logs::task))
         .route("/tasks/{id}/exec", post(exec::create_in_task))
+        .route("/tasks/{id}/forward", post(task_forward::forward))
+        .route("/tasks/{id}/archive", get(task_files::archive).head(task_files::stat).put(task_files::unpack))
         .route("/networks", get(network::list))
         .route("/networks/create", post(network::create))
         .route("/networks/prune", post(network::prune))

@@ -44,7 +44,7 @@ pub async fn serve(
         execs: Default::default(),
         sessions: Default::default(),
     };
-    let _reporting = env.spawn("reports", crate::reports::serve(api.clone()));
+    let _answering = env.spawn("relayed calls", crate::relayed::serve(api.clone()));
     let router = router(api);
     let mut serving: Vec<Task<()>> = Vec::new();
     let mut listeners = std::pin::pin!(listeners);

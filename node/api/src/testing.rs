@@ -407,6 +407,9 @@ impl Host for FakeHost {
     async fn node_call(&self, node: NodeId, _call: NodeCall) -> Result<Duplex<CallPiece>, HostError> {
         let says = self.node().others.get(&node).cloned();
         let says = says.ok_or_else(|| HostError::new(HostErrorKind::Unavailable, "it does not answer"))?;
+        if let Some(CallPiece::Failed { missing: true, reason, .. }) = says.first() {
+            return Err(missing(reason.clone()));
+        }
         let (own, there) = Duplex::new(says.len() + 1);
         for piece in says {
             let sent = there.outgoing.try_send(piece);

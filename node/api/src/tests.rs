@@ -13,6 +13,7 @@ mod log_test;
 mod network_test;
 mod node_test;
 mod overview_test;
+mod reach_test;
 mod registry_test;
 mod serve_test;
 mod swarm_test;

@@ -1,4 +1,4 @@
-//! Calls to other nodes, for logs and commands in their containers.
+//! Calls to other nodes, for example for logs and commands in their containers.
 
 use skep_api::{HostError, HostErrorKind};
 use skep_manager::relay::{RelayCallError, call};
@@ -10,6 +10,9 @@ use crate::node::Node;
 
 /// Calls another node through the leader.
 pub(super) async fn ask(own: &Node, node: NodeId, what: NodeCall) -> Result<Duplex<CallPiece>, HostError> {
+    if let Some(call) = own.member(|member| member.manager.as_ref()?.call_node(node, &what)).flatten() {
+        return call.begun(&own.env).await.map_err(refused);
+    }
     let Some(contacts) = own.member(Member::contacts) else {
         return Err(HostError::new(HostErrorKind::NotInSwarm, "this node is not part of a swarm"));
     };

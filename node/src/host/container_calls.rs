@@ -5,6 +5,7 @@ use skep_api::{ContainerCalls, ContainerCommit, HostError, HostErrorKind, Proces
 use skep_engine::{LimitsUpdate, PROCESS_TITLES};
 use skep_image::{Commit, Reference};
 use skep_rest::{ContainerStats, HostConfig};
+use tokio::net::TcpStream;
 
 use super::container::refused;
 use super::container_settings::requested;
@@ -28,6 +29,10 @@ impl ContainerCalls for Node {
     async fn container_processes(&self, reference: &str) -> Result<Processes, HostError> {
         let rows = known(self, reference)?.processes(reference).await.map_err(refused)?;
         Ok(Processes { titles: PROCESS_TITLES.map(str::to_owned).to_vec(), rows })
+    }
+
+    async fn container_connect(&self, reference: &str, port: u16) -> Result<TcpStream, HostError> {
+        known(self, reference)?.connect_inside(reference, port).await.map_err(refused)
     }
 
     async fn container_update(&self, reference: &str, update: HostConfig) -> Result<(), HostError> {

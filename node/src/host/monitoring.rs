@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use async_trait::async_trait;
 use skep_api::{HostError, HostErrorKind, Monitoring};
 use skep_manager::{Delays, RaftMetrics};
-use skep_model::{CallPiece, ProxyStatus, Traffic};
+use skep_model::{CallPiece, NodeCall, ProxyStatus, Traffic};
 use skep_rest::UsageHistory;
 use skep_runtime::Duplex;
 use skep_usage::{History, Reading, Subject, Window};
@@ -40,7 +40,7 @@ impl Monitoring for Node {
         skep_manager::routes::status(&self.member(Member::contacts)?).await.ok()
     }
 
-    async fn next_report_call(&self) -> Option<(String, Duplex<CallPiece>)> {
-        self.report_calls.lock().await.recv().await
+    async fn next_relayed_call(&self) -> Option<(NodeCall, Duplex<CallPiece>)> {
+        self.relayed_calls.lock().await.recv().await
     }
 }

@@ -68,7 +68,7 @@ pub use ids::{
 };
 pub use image_name::ImageName;
 pub use local_image::{FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder};
-pub use node_call::{CallPiece, ExecSpec, LogQuery, NodeCall, RelayedCall};
+pub use node_call::{CallPiece, ExecSpec, LogQuery, NodeCall, Reach, RelayedCall};
 pub use object::{
     AcmeOrder, AttachedNetwork, Attachment, BackupState, BackupTarget, CanaryState, CertIssuer, Certificate,
     CertificateRequest, Cluster, Config, ContainerStatus, Content, ContentObject, ContentVersion, Dismissal,

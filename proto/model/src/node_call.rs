@@ -1,4 +1,5 @@
-//! Calls to a single node that last as long as the user watches: logs, commands in containers, and reports.
+//! Calls to a single node that last as long as the user watches: logs, commands in containers, their ports and files, and
+//! reports.
 
 use crate::{CallId, Hook, TaskId};
 
@@ -12,6 +13,29 @@ pub enum NodeCall {
     Exec(TaskId, ExecSpec),
     /// Reads a report, named by its path in the node's API. The answer is sent like the output of a command.
     Report(String),
+    /// Reaches a port or the files of a task's container.
+    Reach(TaskId, Reach),
+}
+
+/// What is reached in a task's container. After `Begun`, the node sends one `Answer`. Bytes travel as `Data`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub enum Reach {
+    /// Connects to a TCP port. After the answer, bytes travel in both directions.
+    Port(u16),
+    /// Describes what is at a path.
+    Stat(String),
+    /// The same, followed by an archive of it.
+    Pack(String),
+    /// Unpacks the archive that the caller sends. The answer comes at the end.
+    Unpack {
+        /// The directory for the files.
+        path: String,
+        /// Whether it is an error if a directory would replace something else, or something else a directory.
+        keeps_kinds: bool,
+        /// Whether the files belong to the container's user instead of whom the archive names.
+        to_user: bool,
+    },
 }
 
 /// A call as it is sent to the node.
@@ -50,8 +74,8 @@ pub struct ExecSpec {
     pub stdin: bool,
 }
 
-/// One message of a call, in either direction. The node ends the stream with `Exit` or `Failed`; a log simply
-/// ends.
+/// One message of a call, in either direction. The node ends a command with `Exit` or `Failed`; other
+/// streams simply end.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub enum CallPiece {
@@ -84,6 +108,17 @@ pub enum CallPiece {
     },
     /// The command ended with this exit code.
     Exit(i32),
+    /// The outcome of a [`Reach`].
+    Answer {
+        /// A status of the API.
+        status: u16,
+        /// The reason for a failure, or the description of a path.
+        text: String,
+    },
+    /// Bytes of a connection or an archive.
+    Data(Vec<u8>),
+    /// The sender has no more bytes. A stream that ends without this was interrupted.
+    DataEnd,
     /// The call failed.
     Failed {
         /// True if the node has no such container.

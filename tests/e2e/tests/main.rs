@@ -56,6 +56,7 @@ mod ports;
 mod postgres;
 mod process_options;
 mod random_kills;
+mod reach;
 mod registry;
 mod released;
 mod releases;

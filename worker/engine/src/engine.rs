@@ -22,7 +22,7 @@ use crate::error::EngineError;
 use crate::event::EngineEvents;
 use crate::images::Images;
 use crate::networks::Networks;
-use crate::tasks::ReportCalls;
+use crate::tasks::ApiCalls;
 use crate::volume_data::VolumeData;
 use crate::volumes::Volumes;
 
@@ -57,8 +57,8 @@ pub struct EngineOptions {
     pub events: EngineEvents,
     /// Receives the sockets on which containers reach the API.
     pub api_listeners: ApiListeners,
-    /// Receives the calls of managers for reports.
-    pub reports: ReportCalls,
+    /// Receives the calls of managers that the node's API answers.
+    pub api_calls: ApiCalls,
 }
 
 /// The containers, images, volumes and networks of this node.
@@ -77,7 +77,7 @@ pub struct Engine {
     pub(crate) exec_root: PathBuf,
     pub(crate) labels: Latest<Labels>,
     pub(crate) generic: Vec<GenericResource>,
-    pub(crate) reports: ReportCalls,
+    pub(crate) api_calls: ApiCalls,
     /// Held for reading by each build, and for writing while the directories of cache mounts are removed.
     pub(crate) builds: Arc<RwLock<()>>,
 }
@@ -100,7 +100,7 @@ impl Engine {
         let containers = Containers::open(&options, parts).await?;
         let volume_data =
             VolumeData::open(volumes.clone(), containers.table.clone(), containers.clone()).await?;
-        let EngineOptions { env, data_root, exec_root, labels, generic, reports, .. } = options;
+        let EngineOptions { env, data_root, exec_root, labels, generic, api_calls, .. } = options;
         let engine = Arc::new(Self {
             containers,
             images,
@@ -112,7 +112,7 @@ impl Engine {
             exec_root,
             labels,
             generic,
-            reports,
+            api_calls,
             builds: Arc::default(),
         });
         build_host::remove_left(&engine).await;

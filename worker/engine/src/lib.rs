@@ -73,6 +73,6 @@ pub use skep_keeper::{raise_open_files, restore_open_files};
 pub use skep_network::{FirewallMode, check_basics, check_node_ports, check_port, check_published_ports};
 pub use skep_network::{host_ranges, is_container_link};
 pub use stored_mount::StoredMount;
-pub use tasks::{EngineExecutor, ReportCalls};
+pub use tasks::{ApiCalls, EngineExecutor};
 pub use volume_data::{Point, PointOptions, Progress, Sending, Sent, Source, Staging, VolumeData};
 pub use volumes::{KEPT_FROM, Volume, Volumes};

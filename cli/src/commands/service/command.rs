@@ -2,7 +2,9 @@
 
 use clap::Subcommand;
 
-use super::{create, exec, inspect, logs, ls, promote, ps, rebalance, restart, rm, rollback, scale, update};
+use super::{
+    cp, create, exec, inspect, logs, ls, promote, ps, rebalance, restart, rm, rollback, scale, update,
+};
 use crate::client::Client;
 use crate::commands::pause::{Of, Pause, Resume};
 use crate::failure::Failure;
@@ -10,6 +12,8 @@ use crate::failure::Failure;
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub(crate) enum Command {
+    /// Copy files between a task on any node and this machine.
+    Cp(cp::Cp),
     /// Create a new service.
     Create(Box<create::Create>),
     /// Run a command in a running task of a service, on any node.
@@ -47,6 +51,7 @@ pub(crate) enum Command {
 impl Command {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         match self {
+            Self::Cp(cp) => cp.run(client).await,
             Self::Create(create) => create.run(client).await,
             Self::Exec(exec) => exec.run(client).await,
             Self::Inspect(inspect) => inspect.run(client).await,

@@ -35,9 +35,7 @@ pub(crate) async fn running_task(
     service: &Service,
     slot: Option<u32>,
 ) -> Result<String, Failure> {
-    let filters = Filters::default().with("service", &service.id).with("desired-state", "running");
-    let query = Query::new("/tasks").with_some("filters", filters.json().as_deref());
-    let tasks = client.get::<Option<Vec<Task>>>(query.as_str()).await?.unwrap_or_default();
+    let tasks = wanted_tasks(client, &service.id).await?;
     let fits =
         |task: &Task| task.status.known_state() == "running" && slot.is_none_or(|slot| slot == task.slot);
     let first = tasks
@@ -49,4 +47,11 @@ pub(crate) async fn running_task(
         let which = slot.map(|slot| format!(" in slot {slot}")).unwrap_or_default();
         Failure::Invalid(format!("service {name} has no running task{which}; see: skep service ps {name}"))
     })
+}
+
+/// The tasks of a service that should run.
+pub(crate) async fn wanted_tasks(client: &Client, service_id: &str) -> Result<Vec<Task>, Failure> {
+    let filters = Filters::default().with("service", service_id).with("desired-state", "running");
+    let query = Query::new("/tasks").with_some("filters", filters.json().as_deref());
+    Ok(client.get::<Option<Vec<Task>>>(query.as_str()).await?.unwrap_or_default())
 }

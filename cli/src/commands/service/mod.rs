@@ -1,6 +1,7 @@
 //! `skep service`.
 
 mod command;
+mod cp;
 mod create;
 pub(super) mod exec;
 pub(super) mod flags;

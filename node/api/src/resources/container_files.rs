@@ -75,11 +75,11 @@ pub(crate) async fn export(
     Ok(([(header::CONTENT_TYPE, kind)], Body::from_stream(archive)).into_response())
 }
 
-fn path(params: &Params) -> Result<&str, Refusal> {
+pub(super) fn path(params: &Params) -> Result<&str, Refusal> {
     params.get("path").ok_or_else(|| Refusal::malformed("the path is missing: send it as ?path=PATH"))
 }
 
-fn described(stat: &PathStat, body: Body) -> Response {
+pub(super) fn described(stat: &PathStat, body: Body) -> Response {
     let mut response =
         ([(header::CONTENT_TYPE, HeaderValue::from_static("application/x-tar"))], body).into_response();
     if let Ok(value) = HeaderValue::try_from(stat.to_header()) {

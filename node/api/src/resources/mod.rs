@@ -36,6 +36,8 @@ pub(crate) mod swarm;
 pub(crate) mod swarm_volumes;
 pub(crate) mod system;
 pub(crate) mod task;
+pub(crate) mod task_files;
+pub(crate) mod task_forward;
 pub(crate) mod unsupported;
 pub(crate) mod usage;
 pub(crate) mod volume;

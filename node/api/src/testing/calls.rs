@@ -7,6 +7,7 @@ use skep_rest::{
     AuthConfig, ContainerStats, CpuStats, DistributionInspect, FileChange, HostConfig, LoginAnswer, Network,
     PathStat, TransferLine,
 };
+use tokio::net::TcpStream;
 
 use super::{FakeHost, missing, read};
 use crate::HostCheck;
@@ -133,6 +134,12 @@ impl ContainerCalls for FakeHost {
     async fn container_processes(&self, reference: &str) -> Result<Processes, HostError> {
         self.container(reference)?;
         Ok(Processes { titles: vec!["PID".into()], rows: vec![vec!["7".into()]] })
+    }
+
+    async fn container_connect(&self, reference: &str, port: u16) -> Result<TcpStream, HostError> {
+        self.container(reference)?;
+        let connected = TcpStream::connect((std::net::Ipv4Addr::LOCALHOST, port)).await;
+        connected.map_err(|error| HostError::new(HostErrorKind::Conflict, error))
     }
 
     async fn container_update(&self, reference: &str, update: HostConfig) -> Result<(), HostError> {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use skep_manager::{Delays, RaftMetrics};
-use skep_model::{CallPiece, ProxyStatus, Traffic};
+use skep_model::{CallPiece, NodeCall, ProxyStatus, Traffic};
 use skep_rest::{Load, UsageHistory};
 use skep_runtime::Duplex;
 use skep_usage::{Counters, Reading, Subject, Window};
@@ -36,7 +36,7 @@ impl Monitoring for FakeHost {
         None
     }
 
-    async fn next_report_call(&self) -> Option<(String, Duplex<CallPiece>)> {
+    async fn next_relayed_call(&self) -> Option<(NodeCall, Duplex<CallPiece>)> {
         None
     }
 }

@@ -14,6 +14,7 @@
 //! contents/       the files of secrets and configs
 //! health/         health checks
 //! files/          copies a container's files, and compares them with its image; commit.rs makes an image of them
+//! inner_port.rs   connects to a port from inside a container's network namespace
 //! logs.rs         reads and follows logs; forwarding/ sends them to a log server
 //! processes.rs    lists a container's processes; usage.rs measures what it uses
 //! ```
@@ -34,6 +35,7 @@ mod exits;
 pub(crate) mod files;
 pub(crate) mod forwarding;
 pub(crate) mod health;
+mod inner_port;
 mod last_lines;
 pub(crate) mod leaving;
 pub(crate) mod logs;

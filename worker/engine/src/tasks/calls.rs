@@ -1,4 +1,4 @@
-//! Long-running calls from users to this node: logs, commands in containers, and reports.
+//! Long-running calls from users to this node: logs and commands in containers. The others go to the node's API.
 
 use std::sync::Arc;
 
@@ -10,8 +10,8 @@ use crate::containers::logs::LogRequest;
 use crate::engine::Engine;
 use crate::error::EngineError;
 
-/// Takes the calls for reports, which the node's API answers: the path, and the line to the caller.
-pub type ReportCalls = tokio::sync::mpsc::Sender<(String, Duplex<CallPiece>)>;
+/// Takes the calls that the node's API answers, each with the line to the caller.
+pub type ApiCalls = tokio::sync::mpsc::Sender<(NodeCall, Duplex<CallPiece>)>;
 
 impl Engine {
     /// Serves a call until it is done or the caller has gone.
@@ -20,7 +20,9 @@ impl Engine {
             NodeCall::Logs(task, query) => self.serve_logs(task, query, &line).await,
             NodeCall::Exec(task, spec) => self.serve_exec(task, &spec, &mut line).await,
             // If the API has stopped, the line closes.
-            NodeCall::Report(path) => return drop(self.reports.send((path, line)).await),
+            NodeCall::Report(_) | NodeCall::Reach(..) => {
+                return drop(self.api_calls.send((call, line)).await);
+            }
         };
         if let Err(error) = done {
             let missing = matches!(error, EngineError::NoContainer(_));

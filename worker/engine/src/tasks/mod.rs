@@ -12,5 +12,5 @@ mod executor;
 mod listening;
 mod task_spec;
 
-pub use calls::ReportCalls;
+pub use calls::ApiCalls;
 pub use executor::EngineExecutor;

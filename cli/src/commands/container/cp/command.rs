@@ -3,6 +3,7 @@
 use clap::Args;
 
 use super::copy::Copy;
+use super::holder::Holder;
 use super::side::Side;
 use crate::client::Client;
 use crate::failure::Failure;
@@ -11,6 +12,17 @@ use crate::output::{self, decimal_size};
 /// Copy files between a container and this machine.
 #[derive(Debug, Args)]
 pub(crate) struct Cp {
+    #[command(flatten)]
+    flags: CopyFlags,
+    /// What to copy: CONTAINER:PATH, a local path, or '-' for a tar archive on standard input.
+    source: String,
+    /// Where to: CONTAINER:PATH, a local path, or '-' for a tar archive on standard output.
+    destination: String,
+}
+
+// The options of `skep cp` and `skep service cp`.
+#[derive(Debug, Args)]
+pub(crate) struct CopyFlags {
     /// Archive mode (copy all uid/gid information).
     #[arg(short, long)]
     archive: bool,
@@ -20,16 +32,26 @@ pub(crate) struct Cp {
     /// Suppress progress output.
     #[arg(short, long)]
     quiet: bool,
-    /// What to copy: CONTAINER:PATH, a local path, or '-' for a tar archive on standard input.
-    source: String,
-    /// Where to: CONTAINER:PATH, a local path, or '-' for a tar archive on standard output.
-    destination: String,
 }
 
 impl Cp {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let copy = Copy { client, owners: self.archive, follows: self.follow_link };
-        let bytes = match (Side::of(&self.source), Side::of(&self.destination)) {
+        self.flags.run(client, Holder::Container, &self.source, &self.destination).await
+    }
+}
+
+impl CopyFlags {
+    /// Copies between this machine and the container or task that one of the arguments names.
+    pub(crate) async fn run(
+        &self,
+        client: &Client,
+        holder: Holder,
+        source: &str,
+        destination: &str,
+    ) -> Result<(), Failure> {
+        let (noun, command, placeholder) = holder.words();
+        let copy = Copy { client, holder, owners: self.archive, follows: self.follow_link };
+        let bytes = match (Side::of(source), Side::of(destination)) {
             (Side::Container { name, path }, Side::Stream) => {
                 return copy.stream_out(&name, &path).await;
             }
@@ -43,17 +65,19 @@ impl Cp {
                 copy.local_in(&local, &name, &path).await?
             }
             (Side::Container { .. }, Side::Container { .. }) => {
-                let text = "copying between containers is not supported: copy to this machine first, or use a pipe: \
-                            skep cp A:PATH - | skep cp - B:PATH";
-                return Err(Failure::Invalid(text.into()));
+                let text = format!(
+                    "copying between {noun}s is not supported: copy to this machine first, or use a pipe: \
+                     {command} A:PATH - | {command} - B:PATH"
+                );
+                return Err(Failure::Invalid(text));
             }
             _ => {
-                let text = "must specify at least one container source: write CONTAINER:PATH";
-                return Err(Failure::Invalid(text.into()));
+                let text = format!("must specify at least one {noun} source: write {placeholder}:PATH");
+                return Err(Failure::Invalid(text));
             }
         };
         if !self.quiet {
-            output::warning(&format!("Successfully copied {} to {}", decimal_size(bytes), self.destination));
+            output::warning(&format!("Successfully copied {} to {destination}", decimal_size(bytes)));
         }
         Ok(())
     }

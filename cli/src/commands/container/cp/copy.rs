@@ -13,15 +13,16 @@ use skep_image::{Owners, Rules};
 use skep_rest::{PATH_STAT_HEADER, PathStat};
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
+use super::holder::Holder;
 use super::target::{Source, Target, There};
 use crate::client::{Client, Query, body_from_stdin, body_written};
-use crate::commands::names::on_this_node;
 use crate::failure::Failure;
 use crate::output;
 
 /// The settings of one copy.
 pub(super) struct Copy<'a> {
     pub(super) client: &'a Client,
+    pub(super) holder: Holder,
     /// Whether files keep their owners.
     pub(super) owners: bool,
     /// Whether a link as the source stands for what it leads to.
@@ -36,7 +37,7 @@ impl Copy<'_> {
                 "cowardly refusing to copy to a terminal. Redirect the output".into(),
             ));
         }
-        let (_, response) = self.read(name, path).await?;
+        let (_, response) = self.read(&self.holder.endpoint(self.client, name).await?, path).await?;
         let mut body = response.into_body();
         while let Some(frame) = body.frame().await {
             if let Some(piece) = frame.map_err(interrupted)?.data_ref() {
@@ -48,13 +49,13 @@ impl Copy<'_> {
 
     /// Unpacks an archive from standard input in a directory of a container.
     pub(super) async fn stream_in(&self, name: &str, path: &str) -> Result<(), Failure> {
-        let archive = self.unpack_path(name, path).await?;
+        let archive = self.unpack_path(&self.holder.endpoint(self.client, name).await?, path);
         self.client.put_archive(&archive, body_from_stdin()?).await
     }
 
     /// Copies a path of a container to this machine.
     pub(super) async fn local_out(&self, name: &str, path: &str, local: &OsStr) -> Result<u64, Failure> {
-        let (stat, response) = self.read(name, path).await?;
+        let (stat, response) = self.read(&self.holder.endpoint(self.client, name).await?, path).await?;
         let text = local.to_string_lossy();
         let there = local_place(local)?;
         let target = Target::of(Source { is_directory: stat.is_directory() }, &text, there)?;
@@ -79,9 +80,10 @@ impl Copy<'_> {
     /// Copies a local path to a container.
     pub(super) async fn local_in(&self, local: &OsStr, name: &str, path: &str) -> Result<u64, Failure> {
         let found = self.local_file(local)?;
-        let (there, path) = self.container_place(name, path).await?;
+        let endpoint = self.holder.endpoint(self.client, name).await?;
+        let (there, path) = self.container_place(&endpoint, path).await?;
         let target = Target::of(Source { is_directory: found.is_directory() }, &path, there)?;
-        let archive = self.unpack_path(name, &target.dir).await?;
+        let archive = self.unpack_path(&endpoint, &target.dir);
         let own = if found.name == "/" { OsString::from(".") } else { found.name.clone() };
         let top = target.renamed.map_or(own, OsString::from);
         let (body, written) = body_written(move |out| tree::pack(found, &top, out));
@@ -110,11 +112,8 @@ impl Copy<'_> {
     }
 
     /// Opens an archive of a path in a container. A link that is followed keeps its name.
-    async fn read(&self, name: &str, path: &str) -> Result<(PathStat, Response<Incoming>), Failure> {
-        let name = on_this_node(self.client, name).await?;
-        let archive = |path: &str| {
-            Query::new(format!("/containers/{}/archive", Query::segment(&name))).with("path", path)
-        };
+    async fn read(&self, endpoint: &str, path: &str) -> Result<(PathStat, Response<Incoming>), Failure> {
+        let archive = |path: &str| Query::new(endpoint).with("path", path);
         let response = self.client.describe(archive(path).as_str()).await?;
         let stat = stat_of(&response)?;
         if self.follows && stat.is_link() {
@@ -125,13 +124,11 @@ impl Copy<'_> {
     }
 
     /// What is at a path of a container, and the path itself or the one that it leads to.
-    async fn container_place(&self, name: &str, path: &str) -> Result<(There, String), Failure> {
-        let name = on_this_node(self.client, name).await?;
+    async fn container_place(&self, endpoint: &str, path: &str) -> Result<(There, String), Failure> {
         let mut path = if path.is_empty() { "/".to_owned() } else { path.to_owned() };
         // A link leads to something that is no link itself.
         for _ in 0..2 {
-            let query =
-                Query::new(format!("/containers/{}/archive", Query::segment(&name))).with("path", &path);
+            let query = Query::new(endpoint).with("path", &path);
             let stat = match self.client.head(query.as_str()).await {
                 Err(failure) if failure.is_not_found() => return Ok((There::Nothing, path)),
                 // The answer to HEAD has no body, and so no reason.
@@ -146,12 +143,11 @@ impl Copy<'_> {
         Ok((There::Nothing, path))
     }
 
-    async fn unpack_path(&self, name: &str, dir: &str) -> Result<String, Failure> {
-        let name = on_this_node(self.client, name).await?;
-        let query = Query::new(format!("/containers/{}/archive", Query::segment(&name)));
+    fn unpack_path(&self, endpoint: &str, dir: &str) -> String {
+        let query = Query::new(endpoint);
         let dir = if dir.is_empty() { "/" } else { dir };
         let query = query.with("path", dir).with("noOverwriteDirNonDir", "true");
-        Ok(query.with_flag("copyUIDGID", self.owners).as_str().to_owned())
+        query.with_flag("copyUIDGID", self.owners).as_str().to_owned()
     }
 }
 

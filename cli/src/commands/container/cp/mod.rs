@@ -1,8 +1,11 @@
 //! `skep cp`: reads its arguments (`side.rs`), decides where the files go (`target.rs`), and copies them (`copy.rs`).
+//! `skep service cp` differs only in what a name means (`holder.rs`).
 
 mod command;
 mod copy;
+mod holder;
 mod side;
 mod target;
 
-pub(crate) use command::Cp;
+pub(crate) use command::{CopyFlags, Cp};
+pub(crate) use holder::Holder;

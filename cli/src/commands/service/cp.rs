@@ -1,0 +1,24 @@
+//! `skep service cp`.
+
+use clap::Args;
+
+use crate::client::Client;
+use crate::commands::container::cp::{CopyFlags, Holder};
+use crate::failure::Failure;
+
+/// Copy files between a task on any node and this machine.
+#[derive(Debug, Args)]
+pub(crate) struct Cp {
+    #[command(flatten)]
+    flags: CopyFlags,
+    /// What to copy: SERVICE[.SLOT]:PATH, TASK:PATH, a local path, or '-' for a tar archive on standard input.
+    source: String,
+    /// Where to: SERVICE[.SLOT]:PATH, TASK:PATH, a local path, or '-' for a tar archive on standard output.
+    destination: String,
+}
+
+impl Cp {
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        self.flags.run(client, Holder::Task, &self.source, &self.destination).await
+    }
+}
