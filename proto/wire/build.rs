@@ -3,6 +3,7 @@
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let files = [
         "common",
+        "access",
         "spec",
         "release",
         "object",
@@ -48,6 +49,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "certificate",
         "volume_group",
         "backup_target",
+        "credential",
+        "audit_entry",
     ] {
         builder = builder.boxed(format!(".skep.v1.Object.object.{kind}"));
     }

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use skep_model::{Change, Meta, NodeId, Object, ObjectKey, Timestamp, Transaction};
+use skep_model::{AuditClass, Change, Meta, NodeId, Object, ObjectKey, Timestamp, Transaction};
 
 use crate::index::name_of;
 use crate::name_key::NameKey;
@@ -77,6 +77,9 @@ fn apply_change(tables: &mut Tables, index: u64, at: Timestamp, change: Change) 
         }
         None => tables.remove(key),
     }
+    if let ObjectKey::AuditEntry(id) = key {
+        tables.trim_audit(AuditClass::of(id));
+    }
     released_addresses::note(tables, before.as_ref(), after.as_ref(), at);
     tables.changed[key.kind() as usize] = index;
     for object in [&before, &after].into_iter().flatten() {
@@ -107,6 +110,9 @@ fn user_version(index: u64, before: Option<&Object>, after: &Object) -> u64 {
             | Object::Certificate(_)
             | Object::VolumeGroup(_)
             | Object::BackupTarget(_)
+            | Object::Credential(_)
+            | Object::StackAccess(_)
+            | Object::AuditEntry(_)
             | Object::Volume(_),
             _,
         ) => 0,

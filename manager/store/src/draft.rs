@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_model::{Transaction, limits};
+use skep_model::{Kind, Transaction, limits};
 use tokio::sync::{OwnedRwLockReadGuard, OwnedRwLockWriteGuard};
 
 use crate::proposer::Command;
@@ -67,8 +67,10 @@ impl Draft<'_> {
     /// If something that was read from the view has changed, or the transaction is too large or could not be replicated.
     pub async fn commit(self, transaction: Transaction) -> Result<u64, WriteError> {
         let Self { writer, view, turn: _turn } = self;
-        let count = transaction.changes.len();
-        if count == 0 {
+        // An audit entry must not make a change too large that fits without it.
+        let count =
+            transaction.changes.iter().filter(|change| change.key().kind() != Kind::AuditEntry).count();
+        if transaction.changes.is_empty() {
             return Ok(view.version());
         }
         if count > limits::TRANSACTION_CHANGES_MAX {

@@ -149,6 +149,7 @@ pub(crate) fn name_of(object: &Object) -> Option<&str> {
         Object::Stack(stack) => Some(&stack.spec.name),
         Object::Secret(secret) => Some(&secret.spec.name),
         Object::Config(config) => Some(&config.spec.name),
+        Object::Credential(credential) => Some(&credential.name),
         Object::Cluster(_)
         | Object::Node(_)
         | Object::ServiceRevision(_)
@@ -159,6 +160,8 @@ pub(crate) fn name_of(object: &Object) -> Option<&str> {
         | Object::Certificate(_)
         | Object::VolumeGroup(_)
         | Object::BackupTarget(_)
+        | Object::StackAccess(_)
+        | Object::AuditEntry(_)
         | Object::Volume(_) => None,
     }
 }

@@ -39,6 +39,7 @@ mod task_counts;
 mod task_index;
 mod user_change;
 mod view;
+mod view_access;
 mod view_contents;
 mod view_nodes;
 mod view_tasks;

@@ -93,11 +93,7 @@ impl Store {
         resting: impl IntoIterator<Item = (Subnet, Timestamp)>,
     ) {
         let _writing = self.writer.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut tables = Tables { version, restored: version, ..Tables::default() };
-        tables.changed.fill(version);
-        for object in objects {
-            tables.put(object);
-        }
+        let mut tables = Tables::of(version, objects);
         for (range, at) in resting {
             tables.resting.rest(range, at);
         }

@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 use skep_model::{
-    Attachment, AttachmentId, BackupTarget, BackupTargetId, Certificate, CertificateId, Cluster, ClusterId,
-    Config, ConfigId, Kind, Network, NetworkId, Node, NodeId, Object, ObjectKey, Secret, SecretId, Service,
-    ServiceId, ServiceRevision, Stack, StackId, StackRecord, Task, TaskId, TaskRecord, Volume, VolumeGroup,
-    VolumeGroupId, VolumeId,
+    Attachment, AttachmentId, AuditClass, AuditEntry, AuditId, BackupTarget, BackupTargetId, Certificate,
+    CertificateId, Cluster, ClusterId, Config, ConfigId, Credential, CredentialId, Kind, Network, NetworkId,
+    Node, NodeId, Object, ObjectKey, Secret, SecretId, Service, ServiceId, ServiceRevision, Stack,
+    StackAccess, StackId, StackRecord, Task, TaskId, TaskRecord, Volume, VolumeGroup, VolumeGroupId,
+    VolumeId,
 };
 
 use crate::index::Indexes;
@@ -36,6 +37,8 @@ macro_rules! tables {
             /// changes before `restored`.
             pub(crate) node_changed: OrdMap<NodeId, u64>,
             pub(crate) recent: Recent,
+            /// The number of audit entries of each class.
+            audited: [usize; AuditClass::ALL.len()],
             $(pub(crate) $table: OrdMap<$key, Arc<$kind>>,)+
             pub(crate) indexes: Indexes,
             pub(crate) resting: ReleasedAddresses,
@@ -80,6 +83,9 @@ tables! {
     certificates: Certificate by CertificateId,
     volume_groups: VolumeGroup by VolumeGroupId,
     backup_targets: BackupTarget by BackupTargetId,
+    credentials: Credential by CredentialId,
+    stack_access: StackAccess by StackId,
+    audit: AuditEntry by AuditId,
 }
 
 impl Tables {
@@ -98,6 +104,26 @@ impl Tables {
         self.indexes.change(before.as_ref(), after.as_ref());
         let sum = &mut self.marks[key.kind() as usize];
         *sum = sum.wrapping_sub(before.as_ref().map_or(0, mark)).wrapping_add(after.as_ref().map_or(0, mark));
+        if let ObjectKey::AuditEntry(id) = key {
+            let count = &mut self.audited[AuditClass::of(id) as usize];
+            *count = *count + usize::from(after.is_some()) - usize::from(before.is_some());
+        }
         self.set(key, after);
+    }
+
+    /// Drops the oldest audit entry of a class that has too many.
+    pub(crate) fn trim_audit(&mut self, class: AuditClass) {
+        let oldest = self.audit.range(class.ids()).next().map(|(id, _)| *id);
+        if let Some(id) = oldest.filter(|_| self.audited[class as usize] > class.kept()) {
+            self.remove(ObjectKey::AuditEntry(id));
+        }
+    }
+
+    /// Tables with these objects, as they were at this version.
+    pub(crate) fn of(version: u64, objects: impl IntoIterator<Item = Object>) -> Self {
+        let mut tables = Self { version, restored: version, ..Self::default() };
+        tables.changed.fill(version);
+        objects.into_iter().for_each(|object| tables.put(object));
+        tables
     }
 }

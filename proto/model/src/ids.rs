@@ -114,6 +114,10 @@ id_types! {
     VolumeGroupId,
     /// A place for backups.
     BackupTargetId,
+    /// A user or a token.
+    CredentialId,
+    /// An entry of the audit log.
+    AuditId,
     /// The certificate for one name of routes.
     CertificateId,
     /// A call to one node that lasts as long as the user watches, such as following a log.

@@ -63,20 +63,22 @@ pub use free_name::free_name;
 pub use host_facts::HostFacts;
 pub use host_ranges::HostRanges;
 pub use ids::{
-    AttachmentId, BackupTargetId, CallId, CertificateId, ClusterId, ConfigId, ID_DIGITS, NetworkId, NodeId,
-    SecretId, ServiceId, SessionId, StackId, TaskId, VolumeGroupId, VolumeId, from_base36, to_base36,
+    AttachmentId, AuditId, BackupTargetId, CallId, CertificateId, ClusterId, ConfigId, CredentialId,
+    ID_DIGITS, NetworkId, NodeId, SecretId, ServiceId, SessionId, StackId, TaskId, VolumeGroupId, VolumeId,
+    from_base36, to_base36,
 };
 pub use image_name::ImageName;
 pub use local_image::{FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder};
 pub use node_call::{CallPiece, ExecSpec, LogQuery, NodeCall, Reach, RelayedCall};
 pub use object::{
-    AcmeOrder, AttachedNetwork, Attachment, BackupState, BackupTarget, CanaryState, CertIssuer, Certificate,
-    CertificateRequest, Cluster, Config, ContainerStatus, Content, ContentObject, ContentVersion, Dismissal,
-    GroupVolume, HttpKeys, JobHistory, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus, Meta, Network,
-    Node, NodeCertificate, NodeDescription, NodeRole, NodeState, NodeStatus, Object, ObjectKey,
-    OperationKind, Period, PreStart, RecordedNetwork, RecordedService, RestartHistory, RevisionCause,
-    RevisionOutcome, RootCa, RootRotation, RunRecord, RunResult, Secret, Service, ServiceEndpoint,
-    ServiceRevision, Stack, StackRecord, StackRevision, Task, TaskNetwork, TaskRecord, TaskStatus, UnlockKey,
+    AcmeOrder, AttachedNetwork, Attachment, AuditClass, AuditEntry, AuditResult, BackupState, BackupTarget,
+    CanaryState, CertIssuer, Certificate, CertificateRequest, Cluster, Config, ContainerStatus, Content,
+    ContentObject, ContentVersion, Credential, CredentialKind, Dismissal, Grant, GrantKind, GroupVolume,
+    HttpKeys, JobHistory, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus, Meta, Network, Node,
+    NodeCertificate, NodeDescription, NodeRole, NodeState, NodeStatus, Object, ObjectKey, OperationKind,
+    Period, PreStart, RecordedNetwork, RecordedService, RestartHistory, RevisionCause, RevisionOutcome,
+    RootCa, RootRotation, RunRecord, RunResult, Secret, Service, ServiceEndpoint, ServiceRevision, Stack,
+    StackAccess, StackRecord, StackRevision, Task, TaskNetwork, TaskRecord, TaskStatus, UnlockKey,
     UpdateFailure, UpdateState, UpdateStatus, Volume, VolumeCopy, VolumeGroup, VolumeOperation,
 };
 pub use pattern::{Pattern, PatternError, clean_path};
@@ -94,10 +96,11 @@ pub use spec::{
     NamespaceMode, Neighbours, NetworkMode, NetworkSpec, NetworkTarget, NodeSpec, PREFER_LOCAL_LABEL,
     Placement, Platform, PortConfig, PortMode, Propagation, Protocol, PullPolicy, Recursion, ReleasePolicy,
     RequestedNetwork, Reservations, Resources, RestartCondition, RestartMode, RestartPolicy, Retention,
-    Route, RunOverlap, STACK_LABEL, STOPPED_LABEL, Schedule, SeccompMode, SecretReference, ServiceMode,
-    ServiceNetwork, ServiceSpec, SharedMemory, Shares, StackContent, StackSpec, StandaloneNetwork,
-    StandaloneSpec, Step, Subject, TaskSpec, Ulimit, UpdateConfig, UpdateOrder, VendorDevice, VolumeMount,
-    VolumePolicy, VolumesFrom, address_range, host_matches, is_private_name, parse_size,
+    Rights, Role, Route, RunOverlap, STACK_LABEL, STOPPED_LABEL, Schedule, SeccompMode, SecretReference,
+    ServiceMode, ServiceNetwork, ServiceSpec, SharedMemory, Shares, StackContent, StackSpec,
+    StandaloneNetwork, StandaloneSpec, Step, Subject, TaskSpec, Ulimit, UpdateConfig, UpdateOrder,
+    VendorDevice, VolumeMount, VolumePolicy, VolumesFrom, address_range, host_matches, is_private_name,
+    name_matches, parse_size,
 };
 pub use subnet6::Subnet6;
 pub use swarm_view::SwarmView;

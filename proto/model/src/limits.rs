@@ -305,3 +305,22 @@ pub const REQUEST_DRAIN_DEFAULT: Duration = Duration::from_secs(30);
 pub const CANARY_REQUESTS_MIN: u64 = 100;
 /// Highest cost of a bcrypt hash in a route's users. Checking one takes about a second.
 pub const BCRYPT_COST_MAX: u32 = 14;
+
+/// Maximum number of users and tokens.
+pub const CREDENTIALS_MAX: usize = 1_000;
+/// Maximum number of stack names and patterns of one user or token.
+pub const RIGHTS_STACKS_MAX: usize = 64;
+/// How long an invitation can be accepted.
+pub const INVITATION_VALIDITY: Duration = Duration::from_hours(7 * 24);
+/// Maximum number of grants of one stack.
+pub const GRANTS_MAX: usize = 256;
+/// Maximum length of a grant's value.
+pub const GRANT_BYTES_MAX: usize = 1_024;
+/// Maximum number of volume names that one stack owns.
+pub const OWNED_VOLUMES_MAX: usize = 1_000;
+/// Number of changes that the audit log keeps.
+pub const AUDIT_CHANGES_KEPT: usize = 10_000;
+/// Number of accesses that it keeps, and of refusals.
+pub const AUDIT_OTHERS_KEPT: usize = 2_000;
+/// Longer texts in an audit entry are cut.
+pub const AUDIT_TEXT_BYTES_MAX: usize = 400;

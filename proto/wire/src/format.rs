@@ -12,11 +12,11 @@ use skep_model::{
 
 /// The newest format that this version reads and writes. Increase it when adding the first field or message
 /// that released versions do not know, and extend [`needed`] accordingly.
-pub const FORMAT: u32 = 7;
+pub const FORMAT: u32 = 8;
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS == 841,
+    STORED_FIELDS == 906,
     "a stored field was added: raise FORMAT if it is released, let `of_object` name the field, then correct this number"
 );
 /// The first format with the addresses and routes of hosts, unreachable nodes, and pools that can be changed.
@@ -68,6 +68,12 @@ fn of_object(object: &Object) -> (u32, &'static str) {
                 (2, second(service)),
             ];
             needs.into_iter().find_map(|(format, what)| Some((format, what?))).unwrap_or((1, ""))
+        }
+        Object::Credential(_) => (Cluster::FORMAT_ACCESS, "a user or token"),
+        Object::StackAccess(_) => (Cluster::FORMAT_ACCESS, "a grant for a stack"),
+        Object::AuditEntry(_) => (Cluster::FORMAT_ACCESS, "the audit log"),
+        Object::StackRecord(record) if !record.user.is_empty() => {
+            (Cluster::FORMAT_ACCESS, "the user of a revision")
         }
         Object::VolumeGroup(_) => (Cluster::FORMAT_DATA, "moving, saving or restoring a volume"),
         Object::BackupTarget(_) => (Cluster::FORMAT_DATA, "a backup target"),

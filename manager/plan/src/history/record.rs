@@ -4,12 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use skep_model::{
-    Change, Cluster, Meta, ObjectKey, RecordedNetwork, RecordedService, ReleasePolicy, RevisionCause,
-    RevisionOutcome, Service, ServiceMode, ServiceSpec, StackRecord, Timestamp, limits,
+    AuditClass, Change, Cluster, Meta, ObjectKey, RecordedNetwork, RecordedService, ReleasePolicy,
+    RevisionCause, RevisionOutcome, Service, ServiceMode, ServiceSpec, StackRecord, Timestamp, limits,
 };
 use skep_store::{Scratch, View};
 
 use super::outcome::{Progress, ended, progress};
+
+/// How far back in the audit log the user of a change is looked for. It is recorded at once.
+const ENTRIES_SEARCHED: usize = 256;
 
 /// What is said about a new revision.
 #[derive(Clone, Debug, Default)]
@@ -114,7 +117,27 @@ pub(super) fn service_changes(view: &View, name: &str, now: Timestamp) -> Vec<Ch
             own.replicas.and(last.service(&own.name).and_then(|before| before.replicas)).or(own.replicas);
         own.watched = names.contains(own.name.as_str()) || (joined.is_some() && was_changed(&own.name));
     }
+    if cause == RevisionCause::ServiceChange {
+        record.user = changed_by(view, name, &names, last.at);
+    }
     with_oldest_dropped(view, record, joined)
+}
+
+/// Who has changed these services. A spec has the version of the audit entry that was written with it; for a service
+/// that was removed, the stack's latest entry counts.
+fn changed_by(view: &View, stack: &str, services: &BTreeSet<&str>, since: Timestamp) -> String {
+    let written = |name: &&str| {
+        let service = view.service_named(name)?;
+        Some(view.revision(service.id, service.spec_version)?.meta.version)
+    };
+    let versions: Option<BTreeSet<u64>> = services.iter().map(written).collect();
+    let recent = view.audit(AuditClass::Change).rev().take(ENTRIES_SEARCHED);
+    let mut own = recent.filter(|entry| entry.stack == stack);
+    let found = own.find(|entry| match &versions {
+        Some(versions) => versions.contains(&entry.meta.version),
+        None => entry.meta.created_at >= since,
+    });
+    found.map(|entry| entry.user.clone()).unwrap_or_default()
 }
 
 /// Whether the service differs from the last revision of its stack.
@@ -134,6 +157,7 @@ fn first_record(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
     };
     let mut record = snapshot(view, name, current_revision(view, name), new);
     record.services.iter_mut().for_each(|own| own.watched = true);
+    record.user = changed_by(view, name, &record.services.iter().map(|own| own.name.as_str()).collect(), now);
     vec![Change::Create(record.into())]
 }
 
@@ -186,6 +210,7 @@ fn snapshot(view: &View, name: &str, revision: u64, new: NewRevision) -> StackRe
         cause,
         restores,
         message,
+        user: String::new(),
         policy,
         services: services.iter().map(recorded).collect(),
         networks: networks.map(|it| RecordedNetwork { id: it.id, spec: it.spec.clone() }).collect(),

@@ -54,6 +54,9 @@ impl Cluster {
     /// The first format with backups, copies and moves of volumes, and with leases.
     pub const FORMAT_DATA: u32 = 7;
 
+    /// The first format with users, tokens, grants and the audit log.
+    pub const FORMAT_ACCESS: u32 = 8;
+
     /// Whether all managers know [`crate::VolumeGroup`] and [`crate::NodeStatus::lease_expired`].
     #[must_use]
     pub fn protects_volumes(&self) -> bool {

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use crate::{
-    Attachment, AttachmentId, BackupTarget, BackupTargetId, Certificate, CertificateId, Cluster, ClusterId,
-    Config, ConfigId, Meta, Network, NetworkId, Node, NodeId, Secret, SecretId, Service, ServiceId,
-    ServiceRevision, Stack, StackId, StackRecord, Task, TaskId, TaskRecord, Volume, VolumeGroup,
-    VolumeGroupId, VolumeId,
+    Attachment, AttachmentId, AuditEntry, AuditId, BackupTarget, BackupTargetId, Certificate, CertificateId,
+    Cluster, ClusterId, Config, ConfigId, Credential, CredentialId, Meta, Network, NetworkId, Node, NodeId,
+    Secret, SecretId, Service, ServiceId, ServiceRevision, Stack, StackAccess, StackId, StackRecord, Task,
+    TaskId, TaskRecord, Volume, VolumeGroup, VolumeGroupId, VolumeId,
 };
 
 macro_rules! objects {
@@ -103,4 +103,7 @@ objects! {
     Certificate(Certificate, CertificateId, |object: &Certificate| object.id, "certificate"),
     VolumeGroup(VolumeGroup, VolumeGroupId, |object: &VolumeGroup| object.id, "volume group"),
     BackupTarget(BackupTarget, BackupTargetId, |object: &BackupTarget| object.id, "backup target"),
+    Credential(Credential, CredentialId, |object: &Credential| object.id, "user or token"),
+    StackAccess(StackAccess, StackId, |object: &StackAccess| object.id, "stack's grants"),
+    AuditEntry(AuditEntry, AuditId, |object: &AuditEntry| object.id, "audit entry"),
 }

@@ -2,11 +2,13 @@
 //! version.
 
 mod attachment;
+mod audit_entry;
 mod backup_target;
 mod certificate;
 mod cluster;
 mod content;
 mod content_object;
+mod credential;
 mod dismissal;
 mod job_history;
 mod key;
@@ -17,6 +19,7 @@ mod pre_start;
 mod route_certificate;
 mod service;
 mod stack;
+mod stack_access;
 mod stack_record;
 mod task;
 mod task_record;
@@ -25,11 +28,13 @@ mod volume;
 mod volume_group;
 
 pub use attachment::{AttachedNetwork, Attachment};
+pub use audit_entry::{AuditClass, AuditEntry, AuditResult};
 pub use backup_target::{BackupState, BackupTarget};
 pub use certificate::{CertIssuer, NodeCertificate};
 pub use cluster::{Cluster, JoinTokens, RootCa, RootRotation, UnlockKey};
 pub use content::Content;
 pub use content_object::{Config, ContentObject, ContentVersion, Secret};
+pub use credential::{Credential, CredentialKind};
 pub use dismissal::Dismissal;
 pub use job_history::{JobHistory, Period, RunRecord, RunResult};
 pub use key::{Kind, Object, ObjectKey};
@@ -40,6 +45,7 @@ pub use pre_start::PreStart;
 pub use route_certificate::{AcmeOrder, Certificate, CertificateRequest, HttpKeys};
 pub use service::{JobRun, Service, ServiceEndpoint, ServiceRevision};
 pub use stack::{Stack, StackRevision};
+pub use stack_access::{Grant, GrantKind, StackAccess};
 pub use stack_record::{RecordedNetwork, RecordedService, RevisionCause, RevisionOutcome, StackRecord};
 pub use task::{ContainerStatus, RestartHistory, Task, TaskNetwork, TaskStatus};
 pub use task_record::TaskRecord;

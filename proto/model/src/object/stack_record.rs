@@ -22,6 +22,8 @@ pub struct StackRecord {
     pub restores: u64,
     /// What the user said about it.
     pub message: String,
+    /// Who made it; empty if the swarm did, or if that is not known.
+    pub user: String,
     pub policy: ReleasePolicy,
     /// Sorted by name.
     pub services: Vec<RecordedService>,

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    AttachmentId, BackupTargetId, CallId, CertificateId, ClusterId, ConfigId, Content, NetworkId, NodeId,
-    SecretId, ServiceId, SessionId, StackId, Subnet, Subnet6, TaskId, TaskNetwork, TaskState, Timestamp,
-    TunnelKey, VolumeGroupId, VolumeId,
+    AttachmentId, AuditId, BackupTargetId, CallId, CertificateId, ClusterId, ConfigId, Content, CredentialId,
+    NetworkId, NodeId, SecretId, ServiceId, SessionId, StackId, Subnet, Subnet6, TaskId, TaskNetwork,
+    TaskState, Timestamp, TunnelKey, VolumeGroupId, VolumeId,
 };
 
 use super::{Wire, required, words};
@@ -70,6 +70,8 @@ ids!(
     CertificateId,
     VolumeGroupId,
     BackupTargetId,
+    CredentialId,
+    AuditId,
     CallId,
     ClusterId,
     ConfigId,

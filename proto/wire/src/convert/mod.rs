@@ -1,6 +1,7 @@
 //! Conversions between messages and model types. The macros name every field on both sides, so a missing
 //! field is a compile error.
 
+mod access;
 mod ca;
 mod choice;
 mod common;

@@ -123,6 +123,9 @@ impl Wire for Object {
             Self::Certificate(object) => Form::Certificate(object.to_wire().into()),
             Self::VolumeGroup(object) => Form::VolumeGroup(object.to_wire().into()),
             Self::BackupTarget(object) => Form::BackupTarget(object.to_wire().into()),
+            Self::Credential(object) => Form::Credential(object.to_wire().into()),
+            Self::StackAccess(object) => Form::StackAccess(object.to_wire()),
+            Self::AuditEntry(object) => Form::AuditEntry(object.to_wire().into()),
         };
         v1::Object { object: Some(object) }
     }
@@ -145,6 +148,9 @@ impl Wire for Object {
             Form::Certificate(object) => Self::Certificate(Wire::from_wire(*object)?),
             Form::VolumeGroup(object) => Self::VolumeGroup(Wire::from_wire(*object)?),
             Form::BackupTarget(object) => Self::BackupTarget(Wire::from_wire(*object)?),
+            Form::Credential(object) => Self::Credential(Wire::from_wire(*object)?),
+            Form::StackAccess(object) => Self::StackAccess(Wire::from_wire(object)?),
+            Form::AuditEntry(object) => Self::AuditEntry(Wire::from_wire(*object)?),
         })
     }
 }
@@ -170,6 +176,9 @@ impl Wire for ObjectKey {
             Self::Certificate(id) => Key::Certificate(id.to_wire()),
             Self::VolumeGroup(id) => Key::VolumeGroup(id.to_wire()),
             Self::BackupTarget(id) => Key::BackupTarget(id.to_wire()),
+            Self::Credential(id) => Key::Credential(id.to_wire()),
+            Self::StackAccess(id) => Key::StackAccess(id.to_wire()),
+            Self::AuditEntry(id) => Key::AuditEntry(id.to_wire()),
             Self::TaskRecord(id) => Key::TaskRecord(id.to_wire()),
             Self::Volume(id) => Key::Volume(id.to_wire()),
             Self::StackRecord((stack, revision)) => {
@@ -198,6 +207,9 @@ impl Wire for ObjectKey {
             Key::Certificate(id) => Self::Certificate(Wire::from_wire(id)?),
             Key::VolumeGroup(id) => Self::VolumeGroup(Wire::from_wire(id)?),
             Key::BackupTarget(id) => Self::BackupTarget(Wire::from_wire(id)?),
+            Key::Credential(id) => Self::Credential(Wire::from_wire(id)?),
+            Key::StackAccess(id) => Self::StackAccess(Wire::from_wire(id)?),
+            Key::AuditEntry(id) => Self::AuditEntry(Wire::from_wire(id)?),
             Key::StackRecord(key) => Self::StackRecord((Wire::from_wire(key.stack)?, key.revision)),
         })
     }

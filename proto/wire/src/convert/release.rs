@@ -15,7 +15,7 @@ message!(Period { first, last });
 message!(RunRecord { run, since_spec_version, due_at, ticks, started_at, ended_at, result, message });
 message!(ReleasePolicy { rolls_back, timeout });
 message!(StackRecord {
-    stack, revision, name, at, cause, restores, message, services, networks, outcome, error, ended_at,
+    stack, revision, name, at, cause, restores, message, user, services, networks, outcome, error, ended_at,
 } nested { meta, policy });
 message!(RecordedService { name, id, spec_version, replicas, registry_login, watched });
 message!(RecordedNetwork { id } nested { spec });

@@ -1,0 +1,40 @@
+//! Queries for users, tokens, grants and the audit log in a view.
+
+use std::sync::Arc;
+
+use skep_model::{
+    AuditClass, AuditEntry, Credential, CredentialId, Kind, Object, ObjectKey, StackAccess, StackRecord,
+};
+
+use crate::reads::View;
+use crate::tables::Tables;
+
+impl View {
+    pub fn credential(&self, id: CredentialId) -> Option<&Arc<Credential>> {
+        self.reading_one(ObjectKey::Credential(id)).credentials.get(&id)
+    }
+
+    pub fn credentials(&self) -> impl Iterator<Item = &Arc<Credential>> {
+        self.reading(&[Kind::Credential]).credentials.values()
+    }
+
+    pub fn stack_access(&self, stack: &str) -> Option<&Arc<StackAccess>> {
+        let id = StackRecord::id_of(stack);
+        self.reading_one(ObjectKey::StackAccess(id)).stack_access.get(&id).filter(|own| own.stack == stack)
+    }
+
+    pub fn all_stack_access(&self) -> impl Iterator<Item = &Arc<StackAccess>> {
+        self.reading(&[Kind::StackAccess]).stack_access.values()
+    }
+
+    /// The audit entries of a class, oldest first. They never change, so no write depends on them.
+    pub fn audit(&self, class: AuditClass) -> impl DoubleEndedIterator<Item = &Arc<AuditEntry>> {
+        self.reading(&[]).audit.range(class.ids()).map(|(_, entry)| entry)
+    }
+
+    /// A view of the same moment in which only these objects exist.
+    #[must_use]
+    pub fn with_only(&self, objects: impl IntoIterator<Item = Object>) -> Self {
+        Self::new(Arc::new(Tables::of(self.version(), objects)))
+    }
+}
