@@ -26,11 +26,13 @@
 //!   └─ raft_link.rs, call_stream.rs, forwarding.rs, raft_thread.rs   their connections, and who serves them
 //! ```
 
+pub mod access;
 mod authorize;
 mod backup;
 pub mod backups;
 pub mod ca;
 mod call_stream;
+mod clients;
 mod compaction;
 mod connection;
 mod contacts;
@@ -64,6 +66,7 @@ mod transport;
 pub mod wire;
 
 pub use backup::{BackupError, RestoredSwarm, RestoringNode, restore};
+pub use clients::{ApiClient, ApiClients, Throttle};
 pub use contacts::{ContactError, Contacts, NoLeader};
 pub use controlapi::{
     ContentKind, ContentRotated, ContentsDeployed, ControlApi, ControlError, GivenRoot, RevisionRequest,
@@ -77,10 +80,12 @@ pub use locking::{LockSetting, Locking};
 pub use manager::{Manager, ManagerError, ManagerOptions, raft_directory};
 pub use quorum::Quorum;
 pub use recover::{RecoverError, Survivor, recover};
+pub use skep_identity::{Binding, Proof};
 pub use skep_log::{Key as LogKey, Keys as LogKeys};
 pub use skep_plan::{
     Delays, Refusal, StackState, Staleness, Verdict, current_revision, current_run, explain, groups,
     recorded_spec, stack_state, unplaceable,
 };
 pub use skep_raft::{Metrics as RaftMetrics, ReadError, RekeyError};
+pub use skep_store::View;
 pub use skep_wire::Certified;

@@ -14,6 +14,7 @@ use thiserror::Error;
 
 use crate::backups::{AccessServer, Vault, keep_saving};
 use crate::ca::{Ca, CaServer};
+use crate::clients::ApiClients;
 use crate::controlapi::ControlApi;
 use crate::core::{BootstrapError, Core};
 use crate::dispatcher::DispatcherServer;
@@ -93,6 +94,7 @@ pub struct Manager {
     routing: Option<Task<()>>,
     vault: Latest<Option<Arc<dyn Vault>>>,
     saving: Option<Task<()>>,
+    clients: Latest<Option<ApiClients>>,
 }
 
 impl Manager {
@@ -118,8 +120,9 @@ impl Manager {
         let core = Core::open(env.clone(), options, transport(), transport()).await?;
 
         let authorizer = core.authorizer(cluster);
-        let vault = Latest::new(None);
+        let (vault, clients) = (Latest::new(None), Latest::new(None));
         let services = Services {
+            clients: clients.clone(),
             access: AccessServer {
                 leader: core.slot().clone(),
                 authorizer: authorizer.clone(),
@@ -142,7 +145,12 @@ impl Manager {
             }
         };
         let serving = env.spawn("members", serving);
-        Ok(Self { env, core, shutdown, serving, routing: None, vault, saving: None })
+        Ok(Self { env, core, shutdown, serving, routing: None, vault, saving: None, clients })
+    }
+
+    /// Passes on the connections of the API's clients from now on.
+    pub fn pass_on_clients(&self, clients: ApiClients) {
+        self.clients.set(Some(clients));
     }
 
     /// Gets the certificates of routes and judges canaries, whenever this manager leads.

@@ -1,11 +1,11 @@
-//! Serves the manager's port for members: gRPC over TLS.
+//! Serves the manager's port: gRPC over TLS for members. Connections of the API's clients are passed on.
 
 use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use skep_identity::{LiveIdentity, TlsConnection};
-use skep_runtime::{Env, Shutdown};
+use skep_identity::{Binding, LiveIdentity, TlsConnection, is_for_api};
+use skep_runtime::{Env, Latest, Shutdown};
 use skep_wire::v1::ca_server::CaServer as CaService;
 use skep_wire::v1::dispatcher_server::{Dispatcher, DispatcherServer as DispatcherService};
 use skep_wire::v1::image_directory_server::ImageDirectoryServer as ImageDirectoryService;
@@ -27,6 +27,7 @@ use tonic::transport::Server;
 use crate::authorize::Authorizer;
 use crate::backups::AccessServer;
 use crate::ca::CaServer;
+use crate::clients::{ApiClient, ApiClients, Throttle};
 use crate::connection::Connection;
 use crate::dispatcher::DispatcherServer;
 use crate::images::ImageDirectoryServer;
@@ -60,6 +61,7 @@ pub(crate) struct Services {
     pub(crate) images: ImageDirectoryServer,
     pub(crate) proxies: ProxiesServer,
     pub(crate) access: AccessServer,
+    pub(crate) clients: Latest<Option<ApiClients>>,
 }
 
 /// Where connections go after their handshake.
@@ -67,6 +69,8 @@ pub(crate) struct Services {
 struct Ready {
     usual: mpsc::Sender<TlsConnection>,
     raft: mpsc::Sender<TlsConnection>,
+    clients: Latest<Option<ApiClients>>,
+    throttle: Throttle,
 }
 
 /// Opens the port.
@@ -88,7 +92,8 @@ pub(crate) async fn serve(
 ) -> Result<(), tonic::transport::Error> {
     let (usual, connections) = mpsc::channel(CONNECTIONS_QUEUED);
     let (raft, raft_connections) = mpsc::channel(CONNECTIONS_QUEUED);
-    let _accepting = env.spawn("accept", accept(env.clone(), listener, identity, Ready { usual, raft }));
+    let ready = Ready { usual, raft, clients: services.clients, throttle: Throttle::default() };
+    let _accepting = env.spawn("accept", accept(env.clone(), listener, identity, ready));
     // Check the caller before reading a message, because messages on these services may be large.
     let members = move |request: Request<()>| authorizer.certified(&request).map(|_| request);
     let relay = InterceptedService::new(RelayService::new(services.relay), members.clone());
@@ -145,6 +150,7 @@ pub(crate) fn routes(
 async fn accept(env: Env, listener: TcpListener, identity: LiveIdentity, ready: Ready) {
     loop {
         match listener.accept().await {
+            Ok((_, address)) if !ready.throttle.admits(address.ip().to_canonical(), env.uptime()) => {}
             Ok((stream, address)) => {
                 // Use the node's current certificate, which may have been renewed.
                 let acceptor = TlsAcceptor::from(identity.server());
@@ -165,6 +171,12 @@ async fn greet(env: &Env, stream: TcpStream, address: SocketAddr, acceptor: TlsA
         tracing::debug!(%address, %error, "nodelay");
     }
     match env.timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await {
+        Ok(Ok(stream)) if is_for_api(&stream) => {
+            if let Some((clients, binding)) = ready.clients.get().zip(Binding::of(stream.get_ref().1)) {
+                let address = address.ip().to_canonical();
+                drop(clients.try_send(ApiClient { stream, address, binding, throttle: ready.throttle }));
+            }
+        }
         Ok(Ok(stream)) => {
             let connection = TlsConnection::new(stream);
             let queue = if connection.is_for_raft() { ready.raft } else { ready.usual };

@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use futures::{StreamExt, stream};
 use nix::unistd::Uid;
-use skep_api::Host;
+use skep_api::{Host, RemoteClient};
 use skep_model::deadlines;
 use skep_runtime::{Latest, Shutdown, Task, telemetry};
 use skep_usage::History;
 use tokio::net::TcpListener;
 
+use crate::audit_syslog;
 use crate::directories::Directories;
 use crate::error::DaemonError;
 use crate::image_budget;
@@ -27,6 +28,8 @@ const WORKER_THREADS: usize = 2;
 const BLOCKING_THREADS_MAX: usize = 16;
 /// Sockets for containers that may wait for the API to start. An engine opens one.
 const LISTENERS_QUEUED: usize = 16;
+/// Connections from other hosts that may wait for it.
+const CLIENTS_QUEUED: usize = 1024;
 
 /// Runs a daemon until SIGTERM or SIGINT. Containers keep running afterwards. On SIGHUP, `reread` returns the options
 /// as they are now, and the daemon applies what can change while it runs.
@@ -62,12 +65,18 @@ async fn serve(
     let _pidfile = PidFile::take(&options.pidfile)?;
     let directories = Directories::open(&options.data_root, &options.exec_root)?;
     let (api_listeners, of_containers) = tokio::sync::mpsc::channel(LISTENERS_QUEUED);
-    let node = Node::open(options, directories, api_listeners)?;
+    let (clients, mut of_managers) = tokio::sync::mpsc::channel(CLIENTS_QUEUED);
+    let node = Node::open(options, directories, api_listeners, clients)?;
     let (sockets, listeners) = Sockets::listen(&options.hosts)?;
     let listeners = stream::iter(listeners).chain(sockets::of_containers(of_containers));
 
     let env = node.env.clone();
-    let _ports = tls_ports::serve(options, &env)?;
+    let (certified, mut of_ports) = tokio::sync::mpsc::channel(CLIENTS_QUEUED);
+    let _ports = tls_ports::serve(options, &env, &certified)?;
+    let of_managers =
+        stream::poll_fn(move |context| of_managers.poll_recv(context)).map(RemoteClient::Unknown);
+    let remote = stream::select(of_managers, stream::poll_fn(move |context| of_ports.poll_recv(context)));
+    let _audit = audit_syslog::start(options, &node)?;
     let _metrics = serve_metrics(options, &node).await?;
     let _memory = env.spawn("memory", process::give_back(env.clone()));
     let _budget = env.spawn("image budget", image_budget::keep(Arc::downgrade(&node)));
@@ -80,7 +89,7 @@ async fn serve(
     let _usage = env.spawn("usage", usage::record(Arc::downgrade(&node), env.clone(), history));
     let shutdown = Shutdown::new();
     let host: Arc<dyn Host> = Arc::clone(&node) as _;
-    let serving = env.spawn("api", skep_api::serve(host, env.clone(), listeners, shutdown.clone()));
+    let serving = env.spawn("api", skep_api::serve(host, env.clone(), listeners, remote, shutdown.clone()));
     tracing::info!(
         hosts = options.hosts.join(" "),
         version = env!("CARGO_PKG_VERSION"),

@@ -25,6 +25,7 @@ mod acme;
 mod address;
 mod alone;
 mod attachments;
+mod audit_syslog;
 mod certificate;
 mod daemon;
 mod directories;

@@ -85,6 +85,8 @@ pub(crate) struct MemberSetup {
     /// Changes with each change to the node's images.
     pub(crate) images_changed: Latest<u64>,
     pub(crate) proxy: ProxySetup,
+    /// Takes the clients of the API that come to the managers' port.
+    pub(crate) clients: skep_manager::ApiClients,
 }
 
 impl Member {
@@ -320,6 +322,7 @@ pub(crate) async fn start_manager(
         listen: membership.listen,
     });
     let mut manager = started.await?;
+    manager.pass_on_clients(setup.clients.clone());
     manager.look_after_routes(Arc::new(AcmeClient(env.clone())));
     Ok(manager)
 }

@@ -73,6 +73,7 @@ impl Node {
         options: &DaemonOptions,
         directories: Directories,
         api_listeners: ApiListeners,
+        clients: skep_manager::ApiClients,
     ) -> Result<Arc<Self>, DaemonError> {
         let env = Env::real();
         let labels = labels(&options.labels)?;
@@ -114,7 +115,15 @@ impl Node {
             id,
             facts: read_host_facts(),
             settings: Latest::new(options.into()),
-            setup: MemberSetup { engine, database, raft: directories.raft(), keys, images_changed, proxy },
+            setup: MemberSetup {
+                engine,
+                database,
+                raft: directories.raft(),
+                keys,
+                images_changed,
+                proxy,
+                clients,
+            },
             env,
             directories,
             records,

@@ -20,6 +20,8 @@ pub struct DaemonOptions {
     pub tls: Option<TlsFiles>,
     /// Where metrics are served, `host:port`.
     pub metrics_address: Option<String>,
+    /// The syslog server to which a manager sends the audit log.
+    pub audit_syslog: Option<String>,
     /// File for the daemon's process id.
     pub pidfile: PathBuf,
     /// The daemon's labels, `key=value`.

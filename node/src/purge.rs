@@ -75,7 +75,7 @@ async fn end_daemon(options: &DaemonOptions) -> Result<PidFile, DaemonError> {
 
 async fn end_containers(options: &DaemonOptions, directories: Directories) -> Result<(), DaemonError> {
     let (api_listeners, _none) = tokio::sync::mpsc::channel(1);
-    let node = Node::open(options, directories, api_listeners)?;
+    let node = Node::open(options, directories, api_listeners, tokio::sync::mpsc::channel(1).0)?;
     let engine = Engine::open(node.setup.engine.clone()).await?;
     Ok(engine.end_all().await?)
 }

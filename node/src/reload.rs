@@ -49,6 +49,7 @@ fn needing_a_restart(started: &DaemonOptions, new: &DaemonOptions) -> Vec<&'stat
         ("data-root", started.data_root != new.data_root),
         ("exec-root", started.exec_root != new.exec_root),
         ("hosts", started.hosts != new.hosts),
+        ("audit-syslog", started.audit_syslog != new.audit_syslog),
         ("metrics-addr", started.metrics_address != new.metrics_address),
         ("pidfile", started.pidfile != new.pidfile),
         ("node-generic-resources", started.generic != new.generic),

@@ -1,7 +1,6 @@
 //! TCP ports on which the daemon serves its API to clients on other hosts.
 //!
-//! Whoever can use the API is as powerful as root. So there is no port without TLS, and a client must show a
-//! certificate of the operator's CA. What it sends is then passed on to the daemon's own socket.
+//! A client must show a certificate of the operator's CA. It then has all rights, under the certificate's common name.
 
 use std::fs;
 use std::net::{SocketAddr, TcpListener as StdListener, ToSocketAddrs};
@@ -14,8 +13,10 @@ use rustls::server::WebPkiClientVerifier;
 use rustls::{RootCertStore, ServerConfig};
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
+use skep_api::RemoteClient;
 use skep_runtime::{Env, Task};
-use tokio::net::{TcpListener, TcpStream, UnixStream};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::mpsc::Sender;
 use tokio_rustls::TlsAcceptor;
 
 use crate::error::DaemonError;
@@ -46,16 +47,20 @@ pub(crate) fn is_port(host: &str) -> bool {
 ///
 /// # Errors
 /// If a port cannot be listened on, or the certificates cannot be used.
-pub(crate) fn serve(options: &DaemonOptions, env: &Env) -> Result<Vec<Task<()>>, DaemonError> {
+pub(crate) fn serve(
+    options: &DaemonOptions,
+    env: &Env,
+    clients: &Sender<RemoteClient>,
+) -> Result<Vec<Task<()>>, DaemonError> {
     let ports: Vec<&String> = options.hosts.iter().filter(|host| is_port(host)).collect();
     let Some(first) = ports.first() else { return Ok(Vec::new()) };
     let refused = |reason: String| DaemonError::Option(format!("cannot listen on {first}: {reason}"));
     let files = options.tls.as_ref().ok_or_else(|| {
         refused("without TLS, everybody who reaches the port would have root's rights: set --tlscacert, --tlscert and --tlskey".into())
     })?;
-    let socket = options.hosts.iter().find_map(|host| host.strip_prefix("unix://"));
-    let socket =
-        socket.ok_or_else(|| refused("the daemon also needs a socket: add --host unix://PATH".into()))?;
+    if options.hosts.iter().all(|host| is_port(host)) {
+        return Err(refused("the daemon also needs a socket: add --host unix://PATH".into()));
+    }
     let acceptor = TlsAcceptor::from(Arc::new(config(files)?));
     ports
         .into_iter()
@@ -63,7 +68,7 @@ pub(crate) fn serve(options: &DaemonOptions, env: &Env) -> Result<Vec<Task<()>>,
             let port = Port {
                 listener: listen(host)?,
                 acceptor: acceptor.clone(),
-                socket: socket.into(),
+                clients: clients.clone(),
                 env: env.clone(),
             };
             Ok(env.spawn("api port", port.run()))
@@ -124,8 +129,7 @@ fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, DaemonError
 struct Port {
     listener: TcpListener,
     acceptor: TlsAcceptor,
-    /// The daemon's own socket.
-    socket: PathBuf,
+    clients: Sender<RemoteClient>,
     env: Env,
 }
 
@@ -134,11 +138,11 @@ impl Port {
         loop {
             match self.listener.accept().await {
                 Ok((stream, peer)) => {
-                    let (acceptor, socket, env) =
-                        (self.acceptor.clone(), self.socket.clone(), self.env.clone());
+                    let (acceptor, clients, env) =
+                        (self.acceptor.clone(), self.clients.clone(), self.env.clone());
                     let passing = async move {
-                        if let Err(error) = pass_on(stream, &acceptor, &socket, &env).await {
-                            tracing::debug!(%peer, %error, "a connection to the API's port has ended");
+                        if let Err(error) = pass_on(stream, &acceptor, &clients, &env).await {
+                            tracing::debug!(%peer, %error, "a connection to the API's port has failed");
                         }
                     };
                     self.env.spawn("api port connection", passing).detach();
@@ -152,11 +156,19 @@ impl Port {
     }
 }
 
-/// Connects a client with the daemon's socket, in both directions, until both have ended.
-async fn pass_on(stream: TcpStream, acceptor: &TlsAcceptor, socket: &Path, env: &Env) -> std::io::Result<()> {
+/// Gives the API a client that has shown a valid certificate.
+async fn pass_on(
+    stream: TcpStream,
+    acceptor: &TlsAcceptor,
+    clients: &Sender<RemoteClient>,
+    env: &Env,
+) -> std::io::Result<()> {
     stream.set_nodelay(true)?;
+    let address = stream.peer_addr()?.ip().to_canonical();
     let accepted = env.timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await;
-    let mut client = accepted.map_err(|_| std::io::Error::from(std::io::ErrorKind::TimedOut))??;
-    let mut daemon = UnixStream::connect(socket).await?;
-    tokio::io::copy_bidirectional(&mut client, &mut daemon).await.map(drop)
+    let stream = accepted.map_err(|_| std::io::Error::from(std::io::ErrorKind::TimedOut))??;
+    let leaf = stream.get_ref().1.peer_certificates().and_then(<[_]>::first);
+    let name = leaf.and_then(|leaf| skep_identity::common_name(leaf)).unwrap_or_default();
+    let sent = clients.send(RemoteClient::Certified { stream, name, address }).await;
+    sent.map_err(|_| std::io::Error::other("the daemon is stopping"))
 }

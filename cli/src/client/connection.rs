@@ -36,7 +36,7 @@ const PIECE_BYTES: usize = 256 * 1024;
 #[derive(Clone, Debug)]
 pub(crate) struct Client {
     host: String,
-    connections: Connections,
+    pub(super) connections: Connections,
     debug: bool,
     /// The registry login sent with every call, as an `X-Registry-Auth` header value.
     login: Option<String>,
@@ -57,8 +57,18 @@ impl Client {
     /// certificates.
     pub(crate) fn with_tls(host: Option<&str>, tls: &TlsMaterial, debug: bool) -> Result<Self, Failure> {
         let host = host.filter(|host| !host.is_empty()).unwrap_or(DEFAULT_HOST);
-        let connections = Connections::new(Endpoint::parse(host, tls)?);
-        Ok(Self { host: host.to_owned(), connections, debug, login: None, secrets: None, logins: None })
+        Ok(Self::of(host.to_owned(), Endpoint::parse(host, tls)?, debug))
+    }
+
+    pub(super) fn of(host: String, endpoint: Endpoint, debug: bool) -> Self {
+        Self {
+            host,
+            connections: Connections::new(endpoint),
+            debug,
+            login: None,
+            secrets: None,
+            logins: None,
+        }
     }
 
     /// The same client without questions for passwords: it fails where one would be needed.
@@ -95,7 +105,7 @@ impl Client {
     }
 
     pub(crate) async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Failure> {
-        self.json(Method::GET, path, None).await
+        self.again(|| self.json(Method::GET, path, None)).await
     }
 
     pub(crate) async fn post<T: DeserializeOwned>(
@@ -125,7 +135,8 @@ impl Client {
 
     /// Opens a log. The response's content type says whether the log is framed.
     pub(crate) async fn log(&self, path: &str) -> Result<LogReader, Failure> {
-        Ok(LogReader::of(self.call(Method::GET, &versioned(path), Body::default(), None).await?))
+        let path = versioned(path);
+        Ok(LogReader::of(self.again(|| self.call(Method::GET, &path, Body::default(), None)).await?))
     }
 
     /// Sends a POST and returns the response body as a stream.
@@ -194,9 +205,12 @@ impl Client {
         let kind = body.as_ref().map(|_| "application/json");
         let body =
             body.map(|bytes| Full::new(bytes).map_err(|never| match never {}).boxed()).unwrap_or_default();
-        let response = self.call(method, &versioned(path), body, kind).await?;
-        let bytes =
-            response.into_body().collect().await.map_err(|error| self.broken(path, error))?.to_bytes();
+        let response = self.call(method.clone(), &versioned(path), body, kind).await?;
+        let cut_off = |error: hyper::Error| match self.is_swarm() {
+            true => self.unanswered(Unanswered::Broken(error.to_string()), &format!("{method} {path}")),
+            false => self.broken(path, error),
+        };
+        let bytes = response.into_body().collect().await.map_err(cut_off)?.to_bytes();
         let text: &[u8] = if bytes.is_empty() { b"null" } else { &bytes };
         serde_json::from_slice(text).map_err(|error| self.broken(path, error))
     }
@@ -212,6 +226,9 @@ impl Client {
         body: Body,
         kind: Option<&str>,
     ) -> Result<Response<Incoming>, Failure> {
+        if let Some(hidden) = self.hides(&method, path).await {
+            return Err(hidden);
+        }
         let doing = || format!("{method} {path}");
         let mut request = Request::builder().method(method.clone()).uri(path).header(header::HOST, "skep");
         if let Some(kind) = kind {
@@ -248,6 +265,16 @@ impl Client {
                 ErrorKind::PermissionDenied => Failure::Denied { host },
                 _ => Failure::operation(format!("cannot connect to the Skep daemon at {host}"), error),
             },
+            Unanswered::Unreachable(error) if self.is_swarm() => match error.kind() {
+                ErrorKind::PermissionDenied => Failure::Daemon { status: 401, message: error.to_string() },
+                _ => Failure::operation("cannot reach the swarm", error),
+            },
+            Unanswered::Broken(reason) if self.is_swarm() && !doing.starts_with("GET ") => {
+                Failure::Unreachable {
+                    host: self.manager(),
+                    reason: format!("{reason}. The request may or may not have been carried out"),
+                }
+            }
             Unanswered::Broken(reason) if is_local => Failure::operation(doing, reason),
             // TLS checks the client's certificate only after the client has sent its request.
             Unanswered::Broken(reason) if reason.contains("fatal alert") => Failure::operation(

@@ -11,6 +11,7 @@ use hyper_util::rt::TokioIo;
 
 use super::connection::Body;
 use super::endpoint::Endpoint;
+use super::managers::Managers;
 
 /// How often other work may run before a connection counts as busy. Its own task must notice that the last answer
 /// has been read.
@@ -31,12 +32,19 @@ enum Found {
     Free(SendRequest<Body>),
 }
 
+#[derive(Debug)]
+struct Used {
+    sender: SendRequest<Body>,
+    /// The client's [`Connections::moves`] when it was used. Earlier ones lead to another manager.
+    moves: u64,
+}
+
 /// Connections to one daemon.
 #[derive(Clone, Debug)]
 pub(super) struct Connections {
     pub(super) endpoint: Endpoint,
     /// Connections that have been used, except to a socket of this host.
-    used: Arc<Mutex<Vec<SendRequest<Body>>>>,
+    used: Arc<Mutex<Vec<Used>>>,
 }
 
 impl Connections {
@@ -47,8 +55,9 @@ impl Connections {
     /// Sends a request and returns the beginning of the answer.
     pub(super) async fn send(&self, mut request: Request<Body>) -> Result<Response<Incoming>, Unanswered> {
         while let Some(mut sender) = self.free().await {
-            match sender.try_send_request(request).await {
-                Ok(answer) => return Ok(self.keep(sender, answer)),
+            let moves = self.moves();
+            match self.watched(sender.try_send_request(request)).await? {
+                Ok(answer) => return Ok(self.keep(Used { sender, moves }, answer)),
                 // The daemon has closed this connection in the meantime.
                 Err(mut error) => match error.take_message() {
                     Some(unsent) => request = unsent,
@@ -57,8 +66,26 @@ impl Connections {
             }
         }
         let mut sender = self.open().await?;
-        let answer = sender.send_request(request).await.map_err(|error| Unanswered::Broken(cause(&error)))?;
-        Ok(self.keep(sender, answer))
+        let moves = self.moves();
+        let answer = self
+            .watched(sender.send_request(request))
+            .await?
+            .map_err(|error| Unanswered::Broken(cause(&error)))?;
+        Ok(self.keep(Used { sender, moves }, answer))
+    }
+
+    /// How often the client has left a manager for another.
+    pub(super) fn moves(&self) -> u64 {
+        self.endpoint.managers().map_or(0, Managers::moves)
+    }
+
+    /// Waits for an answer, unless the manager is gone.
+    async fn watched<T>(&self, answer: impl Future<Output = T>) -> Result<T, Unanswered> {
+        let Some(managers) = self.endpoint.managers() else { return Ok(answer.await) };
+        tokio::select! {
+            answer = answer => Ok(answer),
+            () = Box::pin(managers.gone()) => Err(Unanswered::Broken("the manager has stopped answering".into())),
+        }
     }
 
     /// Opens a new connection.
@@ -84,15 +111,15 @@ impl Connections {
 
     fn look(&self) -> Found {
         let mut used = self.used.lock().unwrap_or_else(PoisonError::into_inner);
-        used.retain(|sender| !sender.is_closed());
-        match used.iter().position(SendRequest::is_ready) {
-            Some(at) => Found::Free(used.swap_remove(at)),
+        used.retain(|it| !it.sender.is_closed() && it.moves == self.moves());
+        match used.iter().position(|it| it.sender.is_ready()) {
+            Some(at) => Found::Free(used.swap_remove(at).sender),
             None if used.is_empty() => Found::None,
             None => Found::Busy,
         }
     }
 
-    fn keep(&self, sender: SendRequest<Body>, answer: Response<Incoming>) -> Response<Incoming> {
+    fn keep(&self, sender: Used, answer: Response<Incoming>) -> Response<Incoming> {
         if !self.endpoint.is_local() {
             self.used.lock().unwrap_or_else(PoisonError::into_inner).push(sender);
         }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::UnixStream;
 
+use super::managers::{Managers, SCHEME};
 use super::ssh::Ssh;
 use super::tls::Tls;
 use super::tls_material::TlsMaterial;
@@ -26,6 +27,8 @@ pub(super) enum Endpoint {
     Ssh(Arc<Ssh>),
     /// A port where the daemon and its clients show certificates.
     Tls(Arc<Tls>),
+    /// Any manager of a swarm.
+    Swarm(Arc<Managers>),
 }
 
 impl Endpoint {
@@ -43,7 +46,14 @@ impl Endpoint {
             let (name, port) = host_and_port(place).ok_or_else(|| invalid(host, "tcp://host:port"))?;
             return Ok(Self::Tls(Arc::new(Tls::new(name, port, material)?)));
         }
+        if host.starts_with(SCHEME) {
+            return Err(Failure::Invalid(format!("a {SCHEME} address needs an access token in SKEP_TOKEN")));
+        }
         Err(invalid(host, "unix:///path/to/skep.sock, ssh://user@host or tcp://host:port"))
+    }
+
+    pub(super) fn managers(&self) -> Option<&Managers> {
+        if let Self::Swarm(managers) = self { Some(managers) } else { None }
     }
 
     /// Whether it is the socket of a daemon on this host.
@@ -64,6 +74,7 @@ impl Endpoint {
         Ok(match self {
             Self::Unix(path) => Box::new(UnixStream::connect(path).await?),
             Self::Ssh(ssh) => Box::new(ssh.connect().await?),
+            Self::Swarm(managers) => Box::new(managers.connect().await?),
             Self::Tls(tls) => Box::new(tls.connect().await?),
         })
     }

@@ -4,7 +4,7 @@ use clap::Subcommand;
 
 use super::{
     backup, builder, container, content, daemon, dashboard, doctor, down, image, inspect, job, local,
-    network, node, port_forward, route, service, shortcuts, stack, swarm, system, up, volume, why,
+    network, node, port_forward, route, service, shortcuts, stack, swarm, system, team, up, volume, why,
 };
 use crate::client::Client;
 use crate::failure::Failure;
@@ -39,6 +39,8 @@ pub(crate) enum Command {
     /// Manage nodes.
     #[command(subcommand)]
     Node(node::Command),
+    #[command(flatten)]
+    Team(team::Command),
     /// Manage secrets.
     #[command(subcommand)]
     Secret(content::Command),
@@ -79,14 +81,32 @@ pub(crate) enum Command {
     /// Show disk usage, prune data, and drain or restart this node.
     #[command(subcommand)]
     System(system::Command),
+    #[command(flatten)]
+    About(About),
+    #[command(flatten)]
+    Local(local::Local),
+}
+
+/// The commands about the daemon itself.
+#[derive(Debug, Subcommand)]
+#[command(defer = true)]
+pub(crate) enum About {
     /// Show the versions of client and daemon.
     Version(system::version::Version),
     /// Show information on the daemon and its host.
     Info(system::info::Info),
     /// Show events as they happen.
     Events(system::events::Events),
-    #[command(flatten)]
-    Local(local::Local),
+}
+
+impl About {
+    async fn run(self, client: &Client) -> Result<(), Failure> {
+        match self {
+            Self::Version(version) => version.run(client).await,
+            Self::Info(info) => info.run(client).await,
+            Self::Events(events) => events.run(client).await,
+        }
+    }
 }
 
 impl Command {
@@ -108,6 +128,7 @@ impl Command {
             Self::Job(command) => command.run(client).await,
             Self::Route(command) => command.run(client).await,
             Self::Swarm(command) => command.run(client).await,
+            Self::Team(command) => Box::pin(command.run(client)).await,
             Self::Node(command) => command.run(client).await,
             Self::Secret(command) => command.run(content::Noun::Secret, client).await,
             Self::Config(command) => command.run(content::Noun::Config, client).await,
@@ -125,9 +146,7 @@ impl Command {
             Self::Doctor(doctor) => doctor.run(client).await,
             Self::Why(why) => why.run(client).await,
             Self::System(command) => command.run(client).await,
-            Self::Version(version) => version.run(client).await,
-            Self::Info(info) => info.run(client).await,
-            Self::Events(events) => events.run(client).await,
+            Self::About(about) => about.run(client).await,
         }
     }
 }

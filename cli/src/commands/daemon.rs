@@ -51,6 +51,9 @@ pub(crate) struct Daemon {
     /// Serve metrics for Prometheus on this address, e.g. 127.0.0.1:9323.
     #[arg(long, value_name = "ADDRESS")]
     metrics_addr: Option<String>,
+    /// On a manager, send the audit log to this syslog server: udp://HOST, tcp://HOST or unix:///dev/log.
+    #[arg(long, value_name = "ADDRESS")]
+    audit_syslog: Option<String>,
     /// File for the daemon's process id [default: EXEC_ROOT/skep.pid].
     #[arg(short, long, value_name = "FILE")]
     pidfile: Option<PathBuf>,
@@ -116,6 +119,7 @@ struct ConfigFile {
     tlscert: Option<PathBuf>,
     tlskey: Option<PathBuf>,
     metrics_addr: Option<String>,
+    audit_syslog: Option<String>,
     pidfile: Option<PathBuf>,
     labels: Option<Vec<String>>,
     node_generic_resources: Option<Vec<String>>,
@@ -214,6 +218,7 @@ impl Daemon {
             exec_root,
             hosts,
             tls,
+            audit_syslog: self.audit_syslog.or(file.audit_syslog).filter(|address| !address.is_empty()),
             metrics_address: self.metrics_addr.or(file.metrics_addr).filter(|address| !address.is_empty()),
             labels,
             generic,
@@ -244,6 +249,7 @@ impl Daemon {
             ("tlscacert", self.tls.ca.is_some() && file.tlscacert.is_some()),
             ("tlscert", self.tls.cert.is_some() && file.tlscert.is_some()),
             ("tlskey", self.tls.key.is_some() && file.tlskey.is_some()),
+            ("audit-syslog", self.audit_syslog.is_some() && file.audit_syslog.is_some()),
             ("metrics-addr", self.metrics_addr.is_some() && file.metrics_addr.is_some()),
             ("pidfile", self.pidfile.is_some() && file.pidfile.is_some()),
             ("labels", !self.labels.is_empty() && file.labels.is_some()),

@@ -30,6 +30,12 @@ pub(crate) struct Login {
 
 impl Login {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        // Otherwise it would be looked up as the name of a registry.
+        if let Some(secret) =
+            self.server.as_deref().filter(|text| text.starts_with("SKEPINV-") || text.starts_with("SKEPTKN-"))
+        {
+            return super::team::accept_invitation(secret, None).await;
+        }
         let failed = |error: skep_credentials::Error| Failure::Invalid(error.to_string());
         let store = CredentialStore::open(None).map_err(failed)?;
         // Without a server name this is Docker Hub.

@@ -44,6 +44,7 @@ mod swarm;
 mod swarm_warnings;
 mod system;
 mod tasks;
+mod team;
 mod this_host;
 mod top;
 mod up;

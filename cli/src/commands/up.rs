@@ -60,7 +60,7 @@ impl Up {
             .try_for_each(|notice| tell(self.quiet || self.release.plan.format.is_some(), notice))?;
         let (spec, outline) = (file.spec(name)?, file.outline(name));
         let builds = if self.no_build { Vec::new() } else { file.builds(name)? };
-        if !dry_run {
+        if !dry_run && !client.is_swarm() {
             start(client, self.quiet, &self.generic).await?;
             host_check::after(client, manage(client, self.quiet)).await?;
         }

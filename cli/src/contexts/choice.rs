@@ -1,11 +1,16 @@
 //! Which daemon a command line is for.
 
 use super::{CONTEXT_VARIABLE, Context, Contexts, DEFAULT, HOST_VARIABLE};
-use crate::client::{Client, TlsFlags};
+use skep_identity::{Access, AccessKind};
+
+use super::UserKey;
+use crate::client::{Client, SWARM_SCHEME, TlsFlags};
 use crate::failure::Failure;
 
+const TOKEN_VARIABLE: &str = "SKEP_TOKEN";
+
 /// What a user says about the daemon to connect to. What is typed wins over the environment, and a host wins over a
-/// context, as in Docker.
+/// context, as in Docker. A token wins over the rest of the environment.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Choice {
     /// `--host`.
@@ -16,6 +21,8 @@ pub(crate) struct Choice {
     pub(crate) host: Option<String>,
     /// `SKEP_CONTEXT`.
     pub(crate) context: Option<String>,
+    /// `SKEP_TOKEN`, even if it is empty.
+    pub(crate) token: Option<UserKey>,
 }
 
 impl Choice {
@@ -28,6 +35,8 @@ impl Choice {
             typed_context: filled(typed_context),
             host: filled(variable(HOST_VARIABLE)),
             context: filled(variable(CONTEXT_VARIABLE)),
+            token: std::env::var_os(TOKEN_VARIABLE)
+                .map(|token| UserKey(token.to_string_lossy().into_owned())),
         }
     }
 
@@ -47,7 +56,10 @@ impl Choice {
     /// # Errors
     /// If the contexts cannot be read.
     pub(crate) fn names_a_daemon(&self) -> Result<bool, Failure> {
-        Ok(self.typed_host.is_some() || self.host.is_some() || self.name(&Contexts::read()?) != DEFAULT)
+        Ok(self.typed_host.is_some()
+            || self.host.is_some()
+            || self.token.is_some()
+            || self.name(&Contexts::read()?) != DEFAULT)
     }
 
     /// A client for the chosen daemon.
@@ -61,13 +73,19 @@ impl Choice {
             ));
         }
         let host = self.typed_host.as_ref().or(self.host.as_ref().filter(|_| self.typed_context.is_none()));
-        let context = match host {
+        let managers = host.filter(|host| host.starts_with(SWARM_SCHEME));
+        let is_overruled = self.typed_context.is_some() || (self.typed_host.is_some() && managers.is_none());
+        if let Some(UserKey(token)) = self.token.as_ref().filter(|_| !is_overruled) {
+            return Client::for_swarm(read_token(token)?, None, managers.map(String::as_str), debug);
+        }
+        let mut context = match host {
             Some(host) => Context::of_environment(Some(host.clone())),
             None => self.named()?,
         };
-        let has_own = context.tls != Default::default();
-        let tls = if has_own || !context.host.starts_with("tcp://") { context.tls } else { tls.read()? };
-        Client::with_tls(Some(&context.host), &tls, debug)
+        if context.tls == Default::default() && context.host.starts_with("tcp://") {
+            context.tls = tls.read()?;
+        }
+        context.client(debug)
     }
 
     fn named(&self) -> Result<Context, Failure> {
@@ -79,6 +97,20 @@ impl Choice {
     }
 }
 
+/// A pipeline whose secret is missing must not go on with another daemon, or start one.
+fn read_token(text: &str) -> Result<Access, Failure> {
+    let unusable = |reason: &dyn std::fmt::Display| {
+        Failure::Invalid(format!("{TOKEN_VARIABLE} cannot be used: {reason}"))
+    };
+    match text.parse::<Access>() {
+        _ if text.trim().is_empty() => Err(unusable(&"it is empty; set it to an access token, or unset it")),
+        Ok(access) if access.kind == AccessKind::Invitation => {
+            Err(unusable(&"it is an invitation; accept it with \"skep user login\""))
+        }
+        read => read.map_err(|error| unusable(&error)),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -86,7 +118,7 @@ mod tests {
     fn choice(words: [&str; 4]) -> Choice {
         let [typed_host, typed_context, host, context] =
             words.map(|word| Some(word.to_owned()).filter(|word| !word.is_empty()));
-        Choice { typed_host, typed_context, host, context }
+        Choice { typed_host, typed_context, host, context, token: None }
     }
 
     #[test]

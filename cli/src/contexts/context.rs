@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use skep_rest::DEFAULT_HOST;
 
-use crate::client::{Client, TlsMaterial};
+use crate::client::{Client, SWARM_SCHEME, TlsMaterial};
 use crate::failure::Failure;
 
 /// A daemon with a name.
@@ -16,6 +16,9 @@ pub(crate) struct Context {
     /// What a `tcp://` address needs.
     #[serde(flatten)]
     pub(crate) tls: TlsMaterial,
+    /// The user's key for a `swarm://` address. Secret.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) user_key: Option<UserKey>,
 }
 
 impl Context {
@@ -23,11 +26,29 @@ impl Context {
     pub(crate) fn of_environment(host: Option<String>) -> Self {
         let description = "Current SKEP_HOST based configuration".to_owned();
         let host = host.unwrap_or_else(|| DEFAULT_HOST.to_owned());
-        Self { description, host, tls: TlsMaterial::default() }
+        Self { description, host, tls: TlsMaterial::default(), user_key: None }
     }
 
     /// Makes sure that the address can be used.
     pub(crate) fn check(&self) -> Result<(), Failure> {
-        Client::with_tls(Some(&self.host), &self.tls, false).map(drop)
+        self.client(false).map(drop)
+    }
+
+    pub(crate) fn client(&self, debug: bool) -> Result<Client, Failure> {
+        let Some(UserKey(key)) = self.user_key.as_ref().filter(|_| self.host.starts_with(SWARM_SCHEME))
+        else {
+            return Client::with_tls(Some(&self.host), &self.tls, debug);
+        };
+        let damaged = |error| Failure::Invalid(format!("the key of this context cannot be used: {error}"));
+        Client::for_swarm(key.parse().map_err(damaged)?, None, Some(&self.host), debug)
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct UserKey(pub(crate) String);
+
+impl std::fmt::Debug for UserKey {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.write_str("UserKey(..)")
     }
 }

@@ -11,7 +11,7 @@ mod context;
 mod store;
 
 pub(crate) use choice::Choice;
-pub(crate) use context::Context;
+pub(crate) use context::{Context, UserKey};
 pub(crate) use store::Contexts;
 
 /// The name of the context that always exists: the daemon of `SKEP_HOST`, or of this host.

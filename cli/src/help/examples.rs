@@ -24,6 +24,13 @@ pub(super) const EXAMPLES: &[(&str, &[&str])] = &[
     ("login", &["login -u ann registry.example.com"]),
     ("cp", &["cp web:/etc/nginx/nginx.conf ."]),
     ("daemon", &["daemon --label rack=7 --metrics-addr 127.0.0.1:9323"]),
+    ("token create", &["token create ci --role deploy --stack shop --expires 90d"]),
+    ("user add", &["user add ann --role view", "user add bob --role operate --stack 'shop*'"]),
+    ("audit", &["audit --stack shop --since 24h", "audit --result denied --format json"]),
+    (
+        "stack allow",
+        &["stack allow shop --bind /srv/media:ro --port 80", "stack allow shop --remove --port 80"],
+    ),
     ("completion", &["completion bash"]),
     (
         "stack deploy",

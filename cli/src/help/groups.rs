@@ -12,6 +12,7 @@ const GROUPS: &[(&str, &[&str])] = &[
         &["why", "doctor", "dashboard", "top", "logs", "exec", "port-forward", "events", "inspect"],
     ),
     ("Manage the swarm", &["swarm", "node", "network", "volume", "backup", "context"]),
+    ("Control access", &["token", "user", "audit"]),
     (
         "Images",
         &[

@@ -8,7 +8,6 @@ use super::Surface;
 
 /// How the API's code reads the parameters of a call: `params.flag("force")`.
 const READERS: [&str; 3] = ["params.get(", "params.all(", "params.flag("];
-const METHODS: [&str; 4] = ["get", "post", "put", "delete"];
 
 /// API calls with their parameters and filters, tables, and exit codes.
 pub(super) fn read() -> Surface {
@@ -36,20 +35,11 @@ pub(super) fn read() -> Surface {
     all
 }
 
+/// A route is a line like `GET "/info" => ...`.
 fn calls(text: &str, all: &mut Surface) {
-    let (others, contents) = text.split_once("fn content_calls").unwrap_or((text, ""));
-    for (part, prefixes) in [(others, &[""][..]), (contents, &["/secrets", "/configs"])] {
-        for route in part.split(".route(\"").skip(1) {
-            let Some((path, route)) = route.split_once('"') else { continue };
-            let route = route.lines().next().unwrap_or_default();
-            let methods = METHODS.iter().filter(|method| route.contains(&format!("{method}(")));
-            let methods: BTreeSet<String> = methods.map(|method| method.to_uppercase()).collect();
-            for prefix in prefixes.iter().filter(|prefix| prefix.is_empty() || !path.starts_with("/plugins"))
-            {
-                let path = if prefix.is_empty() { path } else { path.trim_end_matches('/') };
-                all.insert(format!("call {prefix}{path}"), methods.clone());
-            }
-        }
+    let routes = text.lines().filter_map(|line| line.trim().split_once("\" => ")?.0.split_once(" \""));
+    for (method, path) in routes {
+        all.entry(format!("call {path}")).or_default().insert(method.to_owned());
     }
 }
 

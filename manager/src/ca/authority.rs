@@ -2,8 +2,8 @@
 
 use skep_identity::{Authority, NodeIdentity, key_digest};
 use skep_model::{
-    CertIssuer, Change, Cluster, ClusterId, ManagerStatus, Meta, Node, NodeCertificate, NodeId, NodeRole,
-    NodeSpec, NodeState, NodeStatus, Transaction, deadlines,
+    CertIssuer, Change, Cluster, ClusterId, Credential, ManagerStatus, Meta, Node, NodeCertificate, NodeId,
+    NodeRole, NodeSpec, NodeState, NodeStatus, Timestamp, Transaction, deadlines,
 };
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View};
@@ -13,6 +13,8 @@ use subtle::ConstantTimeEq;
 use super::error::CaError;
 use super::joiner::Joiner;
 use super::renewal::Renewal;
+use crate::access::joined;
+use crate::controlapi::limited_join_token;
 use crate::dispatcher::attachments::removals;
 use crate::quorum::Quorum;
 
@@ -53,7 +55,7 @@ impl Ca {
     /// one.
     pub(super) fn advertised(&self, token: &str) -> Vec<String> {
         let view = self.writer.view();
-        if view.cluster().and_then(|cluster| role_of_token(cluster, token)).is_none() {
+        if role_of_token(&view, token, self.env.now()).is_none() {
             return Vec::new();
         }
         let is_down = |node: &Node| node.status.state == NodeState::Down;
@@ -72,8 +74,8 @@ impl Ca {
     pub async fn join(&self, joiner: Joiner, format: u32) -> Result<(ClusterId, NodeId, Certified), CaError> {
         let digest = key_digest(&joiner.request)?;
         self.up_to_date().await?;
-        let bearer = self.writer.view().cluster().map(|cluster| role_of_token(cluster, &joiner.token));
-        if bearer == Some(Some(NodeRole::Manager)) {
+        let now = self.env.now();
+        if role_of_token(&self.writer.view(), &joiner.token, now) == Some(NodeRole::Manager) {
             joiner.reached(&self.env).await?;
         }
         let random = self.env.random();
@@ -82,7 +84,7 @@ impl Ca {
             .writer
             .change(|view| {
                 let cluster = view.cluster().ok_or(CaError::NotReady)?;
-                let role = role_of_token(cluster, &joiner.token).ok_or(CaError::Token)?;
+                let role = role_of_token(view, &joiner.token, now).ok_or(CaError::Token)?;
                 reads(cluster, role, format)?;
                 if let Some(known) = view.node_with_key(&digest) {
                     return Ok((Transaction::default(), Node::clone(known)));
@@ -90,7 +92,13 @@ impl Ca {
                 let mut node = new_node(id, role, raft_id, digest.clone(), &joiner);
                 node.description.ranges =
                     crate::dispatcher::storable(view, joiner.description.ranges.as_ref());
-                Ok((Transaction { changes: vec![Change::Create(node.clone().into())] }, node))
+                let limited = limited_join_token(view, &joiner.token, now);
+                let token =
+                    limited.map_or_else(|| format!("({role} join token)"), |token| token.name.clone());
+                let mut changes = vec![Change::Create(node.clone().into())];
+                changes.extend(limited.map(|token| used(token)).transpose()?.flatten());
+                changes.extend(joined(view, &node, &token, &joiner.address, now));
+                Ok((Transaction { changes }, node))
             })
             .await
             .map_err(|error: CaError| error)?;
@@ -198,14 +206,21 @@ pub(crate) fn manager_addresses(view: &View) -> Vec<String> {
 
 /// The role that a join token grants. The comparison takes constant time, so that it does not reveal how much
 /// of a guess was right.
-fn role_of_token(cluster: &Cluster, token: &str) -> Option<NodeRole> {
-    let tokens = &cluster.join_tokens;
+fn role_of_token(view: &View, token: &str, now: Timestamp) -> Option<NodeRole> {
+    let tokens = &view.cluster()?.join_tokens;
     let fits = |own: &str| bool::from(own.as_bytes().ct_eq(token.as_bytes()));
     match (fits(&tokens.manager), fits(&tokens.worker)) {
         (true, _) => Some(NodeRole::Manager),
         (false, true) => Some(NodeRole::Worker),
-        (false, false) => None,
+        (false, false) => limited_join_token(view, token, now)?.kind.joins_as(),
     }
+}
+
+/// Counts a use of a join token, if it has a number of them.
+fn used(token: &Credential) -> Result<Option<Change>, CaError> {
+    let Some(left) = token.uses_left else { return Ok(None) };
+    let uses_left = Some(left.checked_sub(1).ok_or(CaError::Token)?);
+    Ok(Some(Change::Update(Credential { uses_left, ..token.clone() }.into())))
 }
 
 /// Checks that a manager can read the swarm's data format.

@@ -13,7 +13,7 @@ pub enum CaError {
     NotReady,
     /// The join token does not belong to this swarm, or is no longer valid.
     #[error(
-        "invalid join token: it may have been rotated; ask a manager for the current one with \"skep swarm join-token\""
+        "invalid join token: it may have been rotated, expired or used up; ask a manager for the current one with \"skep swarm join-token\""
     )]
     Token,
     /// The new manager cannot be reached at its advertised address.

@@ -1,24 +1,53 @@
 //! Gives users' requests access to the store.
 
+use std::sync::Arc;
+
+use skep_model::AuditResult;
 use skep_runtime::Env;
 use skep_store::{Store, StoreWriter, View};
+
+use super::ControlError;
+use crate::access::{Call, UserWriter, visible};
 
 /// Reads and changes the cluster's state.
 #[derive(Clone, Debug)]
 pub struct ControlApi {
     pub(super) env: Env,
-    pub(super) writer: StoreWriter,
+    pub(super) writer: UserWriter,
 }
 
 impl ControlApi {
     /// Creates an API that reads and writes through this writer.
     pub fn new(env: Env, writer: StoreWriter) -> Self {
-        Self { env, writer }
+        Self { writer: UserWriter::new(env.clone(), writer), env }
     }
 
-    /// The state as known to this manager.
+    /// The same API with the rights of this call, whose writes are recorded under its caller's name.
+    #[must_use]
+    pub fn on_behalf_of(mut self, call: Option<Arc<Call>>) -> Self {
+        self.writer.call = call;
+        self
+    }
+
+    /// The whole state as known to this manager.
     pub fn view(&self) -> View {
-        self.writer.view()
+        self.writer.unchecked.view()
+    }
+
+    /// What the caller may see of it.
+    pub fn visible(&self) -> View {
+        match self.writer.call.as_ref().filter(|call| !call.caller.rights.is_root()) {
+            Some(call) => visible(&self.view(), &call.caller.rights),
+            None => self.view(),
+        }
+    }
+
+    /// Adds a call that changes nothing in the store to the audit log.
+    ///
+    /// # Errors
+    /// If the store cannot be written.
+    pub async fn note(&self, result: AuditResult, detail: &str) -> Result<(), ControlError> {
+        self.writer.note(result, detail).await
     }
 
     /// The time by this manager's clock.
@@ -27,7 +56,7 @@ impl ControlApi {
     }
 
     /// The store, for watching changes.
-    pub fn store(&self) -> &std::sync::Arc<Store> {
-        self.writer.store()
+    pub fn store(&self) -> &Arc<Store> {
+        self.writer.unchecked.store()
     }
 }

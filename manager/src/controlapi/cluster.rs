@@ -1,7 +1,9 @@
 //! Changes the swarm's settings, join tokens, unlock key and root certificate.
 
 use skep_identity::{KeyEncryptionKey, join_tokens};
-use skep_model::{Change, Cluster, ClusterSpec, JoinTokens, Transaction, UnlockKey, validate_cluster};
+use skep_model::{
+    Change, Cluster, ClusterSpec, JoinTokens, NodeRole, Transaction, UnlockKey, validate_cluster,
+};
 
 use super::pools::moved_networks;
 use super::root::{GivenRoot, wanted_root, with_root};
@@ -60,6 +62,11 @@ impl ControlApi {
                 let mut changes =
                     if rotation.subnets { moved_networks(view, now, &spec)? } else { Vec::new() };
                 changes.push(Change::Update(next.into()));
+                let is_rotated = |role| {
+                    if role == NodeRole::Worker { rotation.worker_token } else { rotation.manager_token }
+                };
+                let limited = view.credentials().filter(|it| it.kind.joins_as().is_some_and(is_rotated));
+                changes.extend(limited.map(|it| super::credential::removal(it)));
                 Ok((Transaction { changes }, ()))
             })
             .await

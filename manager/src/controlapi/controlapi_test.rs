@@ -154,7 +154,7 @@ async fn what_managers_write_does_not_make_a_users_copy_old() {
     let allocated = async || {
         let mut web = skep_model::Service::clone(api.view().service_named("web").unwrap());
         web.endpoint.spec_version = web.spec_version;
-        api.writer.write(Transaction { changes: vec![Change::Update(web.into())] }).await.unwrap();
+        api.writer.unchecked.write(Transaction { changes: vec![Change::Update(web.into())] }).await.unwrap();
     };
     allocated().await;
     let changed = ServiceSpec { labels: [("a".to_owned(), "b".to_owned())].into(), ..service("web", 0) };
@@ -179,11 +179,11 @@ async fn what_managers_write_does_not_make_a_users_copy_old() {
         certificate: None,
         number: 0,
     };
-    api.writer.write(Transaction { changes: vec![Change::Create(node.into())] }).await.unwrap();
+    api.writer.unchecked.write(Transaction { changes: vec![Change::Create(node.into())] }).await.unwrap();
     let known = || skep_model::Node::clone(api.view().nodes().next().unwrap());
     let (read, id) = (known().meta.version, known().id.to_string());
     let numbered = skep_model::Node { number: 7, ..known() };
-    api.writer.write(Transaction { changes: vec![Change::Update(numbered.into())] }).await.unwrap();
+    api.writer.unchecked.write(Transaction { changes: vec![Change::Update(numbered.into())] }).await.unwrap();
     let labelled = skep_model::NodeSpec { labels: [("a".to_owned(), "b".to_owned())].into(), ..known().spec };
     api.update_node(&id, read, labelled.clone()).await.unwrap();
     assert_eq!(api.update_node(&id, read, labelled).await, Err(ControlError::OutOfSequence));
@@ -241,7 +241,7 @@ async fn only_services_with_a_number_are_rebalanced_and_one_time_after_the_other
     assert_eq!(refused, "service all cannot be rebalanced: its mode is global, not replicated");
     let busy = skep_model::Service::clone(api.view().service_named("web").unwrap());
     let busy = skep_model::Service { rebalance: vec![TaskId::new(1)], ..busy };
-    api.writer.write(Transaction { changes: vec![Change::Update(busy.into())] }).await.unwrap();
+    api.writer.unchecked.write(Transaction { changes: vec![Change::Update(busy.into())] }).await.unwrap();
     let refused = api.rebalance_service("web", false).await.unwrap_err().to_string();
     assert!(refused.contains("1 task has still to move"), "{refused}");
     assert!(api.rebalance_service("web", true).await.is_ok(), "to look is allowed");
@@ -309,7 +309,7 @@ async fn only_unused_networks_go() {
         ..Task::new(TaskId::new(1), removed, 1, 1)
     };
     let created = Transaction { changes: vec![Change::Create(task.into())] };
-    api.writer.write(created).await.unwrap();
+    api.writer.unchecked.write(created).await.unwrap();
     api.remove_network("used").await.unwrap();
     let is_gone = || is_leaving(&api.view(), api.view().network(used).unwrap());
     assert!(is_gone(), "to users it is gone");

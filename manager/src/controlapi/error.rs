@@ -20,6 +20,9 @@ pub enum ControlError {
     /// The request would harm the swarm.
     #[error("{0}")]
     Harmful(String),
+    /// The caller lacks a right.
+    #[error("{0}")]
+    Denied(String),
     /// The object does not exist.
     #[error("{0}")]
     NotFound(String),

@@ -10,7 +10,9 @@ mod content;
 mod content_kind;
 #[cfg(test)]
 mod controlapi_test;
+mod credential;
 mod error;
+mod grant;
 #[cfg(test)]
 mod history_test;
 mod job;
@@ -39,6 +41,8 @@ pub use backup_target::{check_backup_target, find_backup_target};
 pub use cluster::Rotation;
 pub use content::ContentRotated;
 pub use content_kind::ContentKind;
+pub(crate) use credential::limited_join_token;
+pub use credential::{CredentialRequest, proven};
 pub use error::ControlError;
 pub use network::is_leaving;
 pub use pause::Updates;

@@ -59,7 +59,8 @@ impl ControlApi {
     /// # Errors
     /// If there is none yet, and it cannot be stored.
     pub async fn route_authority(&self) -> Result<String, ControlError> {
-        let (_, bundle) = web_root(&self.env, &self.writer).await.map_err(ControlError::Precondition)?;
+        let (_, bundle) =
+            web_root(&self.env, &self.writer.unchecked).await.map_err(ControlError::Precondition)?;
         Ok(web::chain(&bundle).to_owned())
     }
 

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use skep_model::{
-    Change, Content, Kind, NetworkTarget, ObjectKey, Service, ServiceId, ServiceMode, ServiceSpec, Timestamp,
-    Transaction, UpdateFailure, free_name, validate_service,
+    Change, Content, Kind, NetworkTarget, ObjectKey, Role, Service, ServiceId, ServiceMode, ServiceSpec,
+    Timestamp, Transaction, UpdateFailure, free_name, validate_service,
 };
 use skep_store::View;
 
@@ -13,6 +13,7 @@ use super::content::resolve_contents;
 use super::network::known_network;
 use super::port::check_ports;
 use super::{ControlApi, ControlError};
+use crate::access::unhidden;
 
 /// A user's request for a service.
 #[derive(Clone, Debug, Default)]
@@ -90,8 +91,22 @@ impl ControlApi {
                     // Otherwise another spelling would replace all tasks.
                     spec.task.container.image.clone_from(&service.spec.task.container.image);
                 }
+                let (spec, login) =
+                    match self.writer.call.as_ref().filter(|call| call.caller.rights.role < Role::Deploy) {
+                        Some(call) => {
+                            let denied = || {
+                                ControlError::Denied(call.caller.lacks(
+                                    &format!("changing service {}", spec.name),
+                                    Role::Deploy,
+                                    service.spec.stack(),
+                                ))
+                            };
+                            (unhidden(&spec, &service.spec).ok_or_else(denied)?, None)
+                        }
+                        None => (spec, registry_login.as_ref()),
+                    };
                 check_ports(view, Some(service.id), &spec)?;
-                let changes = updated_with_login(service, spec, registry_login.as_ref(), now);
+                let changes = updated_with_login(service, spec, login, now);
                 Ok((Transaction { changes }, ()))
             })
             .await
@@ -108,6 +123,15 @@ impl ControlApi {
         self.writer
             .change(|view| {
                 let service = read(view, reference, version)?;
+                if let Some(call) =
+                    self.writer.call.as_ref().filter(|call| call.caller.rights.role < Role::Deploy)
+                {
+                    return Err(ControlError::Denied(call.caller.lacks(
+                        "a rollback",
+                        Role::Deploy,
+                        service.spec.stack(),
+                    )));
+                }
                 let scale_before = || service.previous_spec.as_deref().cloned();
                 let Some(before) = skep_plan::fallback(view, service)
                     .filter(|_| has_other_version(service))

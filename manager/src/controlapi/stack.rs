@@ -97,6 +97,7 @@ impl ControlApi {
     ) -> Result<(StackDeployed, View), ControlError> {
         let (request, ids) = self.prepare_stack(request.into())?;
         let (transaction, done) = Deploy::new(view, &request, self.env.now()).run(&ids, prune)?;
+        self.writer.check(view, &transaction)?;
         let mut after = Scratch::new(view.clone());
         after.apply(transaction.changes);
         Ok((done, after.view()))

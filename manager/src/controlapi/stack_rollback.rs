@@ -68,7 +68,8 @@ impl ControlApi {
         name: &str,
         revision: Option<u64>,
     ) -> Result<StackRolledBack, ControlError> {
-        Ok(decide(view, name, revision, &RevisionRequest::default(), self.env.now())?.1)
+        let (transaction, done) = decide(view, name, revision, &RevisionRequest::default(), self.env.now())?;
+        self.writer.check(view, &transaction).map(|_| done)
     }
 }
 

@@ -3,12 +3,16 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use axum::extract::FromRequestParts;
 use axum::http::StatusCode;
+use axum::http::request::Parts;
 use skep_manager::ControlApi;
+use skep_manager::access::{Call, Caller};
 use skep_model::NodeId;
 use skep_runtime::{Env, Shutdown};
 use skep_store::View;
 
+use crate::access::{CatchUp, Recorder};
 use crate::buildkit::Sessions;
 use crate::events::EventHistory;
 use crate::exec::ExecBook;
@@ -32,6 +36,24 @@ pub(crate) struct Api {
     pub(crate) execs: ExecBook,
     /// The sessions in which clients offer what their builds need.
     pub(crate) sessions: Sessions,
+    pub(crate) hostname: Arc<str>,
+    pub(crate) recorder: Recorder,
+    pub(crate) catch_up: CatchUp,
+    /// The request that is being answered; none for local reads and the daemon's own calls.
+    pub(crate) call: Option<Arc<Call>>,
+    /// Whether it has come over the network.
+    pub(crate) is_remote: bool,
+    /// Whether this manager has caught up with the leader since it came.
+    pub(crate) is_fresh: bool,
+}
+
+/// Only the gate of a route provides it.
+impl<S: Sync> FromRequestParts<S> for Api {
+    type Rejection = Refusal;
+
+    async fn from_request_parts(parts: &mut Parts, _state: &S) -> Result<Self, Refusal> {
+        parts.extensions.remove().ok_or_else(|| Refusal::denied("this call has no rule that allows it"))
+    }
 }
 
 /// What API calls need of this node as a manager.
@@ -48,13 +70,46 @@ pub(crate) struct Managing {
 }
 
 impl Managing {
-    /// The current state of the swarm.
+    /// The current state of the swarm, as far as the caller may see it.
     pub(crate) fn view(&self) -> View {
-        self.control.view()
+        self.control.visible()
     }
 }
 
 impl Api {
+    pub(crate) fn new(host: Arc<dyn Host>, env: Env, shutdown: Shutdown, events: EventHistory) -> Self {
+        let (execs, sessions, recorder, catch_up, call, is_remote, is_fresh) = Default::default();
+        let hostname = host.facts().host.hostname.into();
+        Self {
+            host,
+            env,
+            shutdown,
+            events,
+            execs,
+            sessions,
+            hostname,
+            recorder,
+            catch_up,
+            call,
+            is_remote,
+            is_fresh,
+        }
+    }
+
+    pub(crate) fn call_of(&self, caller: Caller, action: &'static str) -> Call {
+        Call::new(caller, self.hostname.to_string(), action)
+    }
+
+    /// The request, if its caller has less than all rights.
+    pub(crate) fn confined(&self) -> Option<&Call> {
+        self.call.as_deref().filter(|call| !call.caller.rights.is_root())
+    }
+
+    /// Whether the caller may see what belongs to this stack.
+    pub(crate) fn sees(&self, stack: Option<&str>) -> bool {
+        self.confined().is_none_or(|call| call.caller.rights.covers(stack))
+    }
+
     /// This node as a manager, for calls that change something. Fails if it is not one.
     pub(crate) fn managing(&self) -> Result<Managing, Refusal> {
         let unavailable = |text: &str| Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, text));
@@ -73,7 +128,7 @@ impl Api {
             SwarmState::Member(member) => match member.control {
                 Some(control) => {
                     let (node, leader, voters) = (member.node, member.leader, member.voters);
-                    Ok(Managing { control, node, leader, voters })
+                    Ok(Managing { control: control.on_behalf_of(self.call.clone()), node, leader, voters })
                 }
                 None => unavailable(
                     "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state. \
@@ -86,7 +141,9 @@ impl Api {
     /// This node as a manager whose state includes everything that was acknowledged before this call.
     pub(crate) async fn reading(&self) -> Result<Managing, Refusal> {
         self.managing()?;
-        self.host.read_barrier().await?;
+        if !self.is_fresh {
+            self.host.read_barrier().await?;
+        }
         // The leader may have changed during the wait.
         self.managing()
     }

@@ -88,6 +88,8 @@ pub struct ImageBuild {
     pub platform: Option<String>,
     /// Where secrets and logins come from.
     pub keys: Option<Arc<dyn BuildKeys>>,
+    /// The stack within whose grants the build must stay; none if the caller has all rights.
+    pub confined: Option<skep_model::StackAccess>,
 }
 
 /// Leaves out values that may be secret.

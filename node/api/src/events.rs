@@ -4,10 +4,9 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use axum::extract::State;
 use axum::response::Response;
 use futures::{Stream, StreamExt, stream};
-use skep_model::{ImageName, Timestamp};
+use skep_model::{ImageName, STACK_LABEL, TASK_ID_LABEL, Timestamp};
 use skep_rest::Event;
 use skep_runtime::{Env, Latest};
 
@@ -101,17 +100,19 @@ impl EventHistory {
 }
 
 /// Streams events from `since` to `until` (default: shutdown). Without both, only new events.
-pub(crate) async fn events(State(api): State<Api>, params: Params) -> Result<Response, Refusal> {
+pub(crate) async fn events(api: Api, params: Params) -> Result<Response, Refusal> {
     let filters = params.filters(&[FILTERS, OBJECTS].concat())?;
     let now = api.env.now();
     let moment = |key: &str| params.get(key).map(|text| parse_time(key, text, now)).transpose();
     let (since, until) = (moment("since")?, moment("until")?);
     let (newest, mut past) = api.events.past();
+    let own = api.clone();
     let wanted = move |event: &Event| {
         let at = Timestamp::from_nanos(event.time_nano);
         since.is_none_or(|since| at >= since)
             && until.is_none_or(|until| at <= until)
             && fits(&filters, event)
+            && is_visible(&own, event)
     };
     past.retain(|event| (since.is_some() || until.is_some()) && wanted(event));
     let ended = api.shutdown.clone().cancelled_owned();
@@ -125,6 +126,19 @@ pub(crate) async fn events(State(api): State<Api>, params: Params) -> Result<Res
     let live = api.events.after(newest).filter(move |event| std::future::ready(wanted(event)));
     let all = stream::iter(past).chain(live.take_until(Box::pin(end))).take_until(Box::pin(ended));
     Ok(streamed("application/json", all.map(|event| json_line(&event))))
+}
+
+/// Without all rights, a caller sees the events of nodes, and those of its stacks' objects and tasks.
+pub(crate) fn is_visible(api: &Api, event: &Event) -> bool {
+    let attributes = &event.actor.attributes;
+    // The action of an exec has its arguments.
+    let is_of_task = event.kind == "container"
+        && attributes.contains_key(TASK_ID_LABEL)
+        && !event.action.starts_with("exec_");
+    api.confined().is_none()
+        || event.kind == "node"
+        || ((event.scope == "swarm" || is_of_task)
+            && api.sees(attributes.get(STACK_LABEL).map(String::as_str)))
 }
 
 fn fits(filters: &Filters, event: &Event) -> bool {

@@ -1,10 +1,12 @@
-//! The Engine API on a Unix socket, which is Skep's only public API.
+//! The Engine API on a Unix socket and the managers' port, which is Skep's only public API.
 //!
-//! `router.rs` lists the calls. `resources/`, `logs/` and `events.rs` answer them, from the swarm's state
+//! `router.rs` lists the calls with the role that each needs, and `access/` checks it.
+//! `resources/`, `logs/` and `events.rs` answer them, from the swarm's state
 //! (through the control API) and from the [`Host`]. The parts of the host's interface are in `host.rs`, `builds.rs`,
 //! `container_calls.rs`, `container_files.rs`, `daemon_calls.rs` and `registries.rs`. `version.rs` removes the API version from paths, and `status.rs` maps
 //! errors to HTTP statuses.
 
+mod access;
 mod api;
 mod body;
 mod buildkit;
@@ -34,6 +36,7 @@ mod reach;
 mod refusal;
 mod registries;
 mod relayed;
+mod remote;
 mod reports;
 mod resources;
 mod router;
@@ -64,5 +67,6 @@ pub use log_line::{LogLine, LogOptions, LogOrigin};
 pub use metrics::serve_metrics;
 pub use monitoring::Monitoring;
 pub use networks::NetworkHost;
-pub use registries::{ImagePull, ImagePush, RegistryHost, TransferLines};
+pub use registries::{ImageOrigin, ImagePull, ImagePush, RegistryHost, TransferLines};
+pub use remote::RemoteClient;
 pub use serve::serve;

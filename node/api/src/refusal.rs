@@ -1,8 +1,8 @@
 //! Error responses.
 
-use axum::Json;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
 use skep_rest::ErrorMessage;
 
 /// An error response: an HTTP status and a message for the user.
@@ -23,6 +23,15 @@ impl Refusal {
         Self::new(StatusCode::BAD_REQUEST, message)
     }
 
+    /// The caller lacks a right (403).
+    pub(crate) fn denied(message: impl std::fmt::Display) -> Self {
+        Self::new(StatusCode::FORBIDDEN, message)
+    }
+
+    pub(crate) fn is_denial(&self) -> bool {
+        self.status == StatusCode::FORBIDDEN
+    }
+
     /// There is no such object (404).
     pub(crate) fn not_found(message: impl std::fmt::Display) -> Self {
         Self::new(StatusCode::NOT_FOUND, message)
@@ -37,6 +46,6 @@ impl Refusal {
 
 impl IntoResponse for Refusal {
     fn into_response(self) -> Response {
-        (self.status, Json(ErrorMessage { message: self.message })).into_response()
+        (self.status, Extension(self.clone()), Json(ErrorMessage { message: self.message })).into_response()
     }
 }

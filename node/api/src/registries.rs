@@ -63,4 +63,24 @@ pub trait RegistryHost {
     /// # Errors
     /// If the registry refuses the login or does not answer.
     async fn registry_login(&self, login: AuthConfig) -> Result<LoginAnswer, HostError>;
+
+    /// Where an image of this name comes from, for somebody with this login.
+    async fn image_origin(&self, image: &str, login: Option<AuthConfig>) -> ImageOrigin;
+}
+
+/// Where an image comes from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ImageOrigin {
+    /// Its registry gives it out, or it is built into Skep.
+    Public,
+    /// This node has built it for this stack.
+    Stack(String),
+    /// It is somebody else's, or there is none.
+    Other,
+}
+
+impl ImageOrigin {
+    pub fn is_open_to(&self, stack: &str) -> bool {
+        matches!(self, Self::Stack(own) if own == stack) || *self == Self::Public
+    }
 }

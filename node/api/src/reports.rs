@@ -22,7 +22,7 @@ use crate::api::Api;
 use crate::error::HostErrorKind;
 use crate::host::Download;
 use crate::refusal::Refusal;
-use crate::router::report_calls;
+use crate::router::report_router;
 
 /// Largest part of an answer in one message of the relay.
 const PIECE_BYTES_MAX: usize = 64 << 10;
@@ -69,7 +69,7 @@ async fn remote(api: &Api, node: NodeId, path: &str) -> Result<Download, Refusal
 
 async fn own(api: &Api, path: &str) -> Result<Download, Refusal> {
     let request = Request::get(path).body(Body::empty()).map_err(Refusal::malformed)?;
-    let Ok(answer) = report_calls().with_state(api.clone()).oneshot(request).await;
+    let Ok(answer) = report_router(&Api { call: None, ..api.clone() }).oneshot(request).await;
     let status = answer.status();
     if status.is_success() {
         return Ok(answer.into_body().into_data_stream().map_err(io::Error::other).boxed());

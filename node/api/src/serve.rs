@@ -15,38 +15,36 @@ use skep_runtime::{Env, Shutdown, Task};
 use tokio::net::{UnixListener, UnixStream};
 use tower::ServiceExt as _;
 
+use crate::access::Peer;
 use crate::api::Api;
 use crate::events::EventHistory;
 use crate::host::Host;
+use crate::remote::{self, RemoteClient};
 use crate::router::router;
 use crate::swarm_events;
+use crate::taken_over::Connection;
 
 /// Pause after a connection cannot be accepted, for example because too many files are open.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
-/// Serves the API on all given listeners until shutdown. Then streams end, calls in progress get
+/// Serves the API on all given listeners, and to remote clients, until shutdown.
+/// Then streams end, calls in progress get
 /// [`deadlines::API_CALLS_ENDED`] to finish, and all connections are closed.
 pub async fn serve(
     host: Arc<dyn Host>,
     env: Env,
     listeners: impl Stream<Item = UnixListener>,
+    remote: impl Stream<Item = RemoteClient> + Send + 'static,
     shutdown: Shutdown,
 ) {
     let events = EventHistory::new();
     let recording = env.spawn("api events", events.clone().record(Arc::clone(&host)));
     let swarm = swarm_events::record(events.clone(), Arc::clone(&host), env.clone());
     let recording = (recording, env.spawn("swarm events", swarm));
-    let api = Api {
-        host,
-        env: env.clone(),
-        shutdown: shutdown.clone(),
-        events,
-        execs: Default::default(),
-        sessions: Default::default(),
-    };
+    let api = Api::new(host, env.clone(), shutdown.clone(), events);
     let _answering = env.spawn("relayed calls", crate::relayed::serve(api.clone()));
-    let router = router(api);
-    let mut serving: Vec<Task<()>> = Vec::new();
+    let router = router(&api);
+    let mut serving = vec![env.spawn("api clients", remote::serve(api, router.clone(), remote.boxed()))];
     let mut listeners = std::pin::pin!(listeners);
     loop {
         let listener = tokio::select! {
@@ -102,13 +100,23 @@ impl Acceptor {
 
     fn admit(&mut self, stream: UnixStream) {
         self.open.retain(|connection| !connection.is_finished());
-        let serving = connection(stream, self.router.clone(), self.shutdown.clone());
+        // The kernel always knows the other end of a connected socket.
+        let Ok(credentials) = stream.peer_cred() else { return };
+        let peer = Peer::Socket { uid: credentials.uid(), pid: credentials.pid(), name: Default::default() };
+        let serving = connection(stream, peer, self.router.clone(), self.shutdown.clone());
         self.open.push(self.env.spawn("api connection", serving));
     }
 }
 
-async fn connection(stream: UnixStream, router: Router, shutdown: Shutdown) {
-    let service = hyper::service::service_fn(move |request: Request<Incoming>| {
+pub(crate) async fn connection(
+    stream: impl Connection + 'static,
+    peer: Peer,
+    router: Router,
+    shutdown: Shutdown,
+) {
+    let peer = Arc::new(peer);
+    let service = hyper::service::service_fn(move |mut request: Request<Incoming>| {
+        request.extensions_mut().insert(Arc::clone(&peer));
         router.clone().oneshot(request.map(Body::new))
     });
     let mut http = http1::Builder::new();

@@ -16,6 +16,7 @@ impl From<ControlError> for Refusal {
             | ControlError::Precondition(_)
             | ControlError::Ambiguous(_) => StatusCode::BAD_REQUEST,
             ControlError::Unsupported(_) => StatusCode::NOT_IMPLEMENTED,
+            ControlError::Denied(_) => StatusCode::FORBIDDEN,
             ControlError::NotFound(_) => StatusCode::NOT_FOUND,
             ControlError::NameTaken { .. } => StatusCode::CONFLICT,
             // The status is Docker's. Clients look for "update out of sequence" in the text.

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_model::{Network, Node, Object, Service, Timestamp};
+use skep_manager::access::stack_of;
+use skep_model::{Network, Node, Object, STACK_LABEL, Service, Timestamp};
 use skep_rest::{Event, EventActor};
 use skep_runtime::Env;
 use skep_store::{Event as Change, Store};
@@ -78,7 +79,8 @@ fn event(change: &Change, now: Timestamp) -> Option<Event> {
             now,
         ));
     }
-    let (kind, id, attributes) = match change.after.as_ref().or(change.before.as_ref())? {
+    let object = change.after.as_ref().or(change.before.as_ref())?;
+    let (kind, id, mut attributes) = match object {
         Object::Node(node) => ("node", node.id.to_string(), node_attributes(node, before(change))),
         Object::Service(service) => {
             ("service", service.id.to_string(), service_attributes(service, before(change)))
@@ -96,6 +98,7 @@ fn event(change: &Change, now: Timestamp) -> Option<Event> {
         (Some(old), Some(new)) if attributes.len() < 2 && !asked_for(old, new) => return None,
         (Some(_), Some(_)) => "update",
     };
+    attributes.extend(stack_of(object).map(|stack| (STACK_LABEL.to_owned(), stack.to_owned())));
     Some(of_swarm((kind, action), EventActor { id, attributes }, now))
 }
 

@@ -1,5 +1,6 @@
 //! Tests the API through its router, with a fake node and a store without Raft.
 
+mod access_test;
 mod bench;
 mod build_test;
 mod change_test;

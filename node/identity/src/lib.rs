@@ -8,6 +8,7 @@
 //! root.rs, authority.rs   root certificates, and signing node certificates
 //! cross.rs                links a new root to the old one
 //! token.rs, joiner.rs     join tokens, and TLS before a node has a certificate
+//! access.rs, proof.rs     access tokens and keys of users, and how a client shows them
 //! identity.rs, live.rs    a node's certificate; a renewed one is used for the next connection
 //! tls.rs, peer.rs         TLS between nodes, and who the other end is
 //! gathered.rs             small writes are sent together
@@ -16,6 +17,7 @@
 //! key_encryption_key.rs   the key behind an unlock key
 //! ```
 
+mod access;
 mod authority;
 mod bulk;
 mod certificate;
@@ -27,6 +29,7 @@ mod joiner;
 mod key_encryption_key;
 mod live;
 mod peer;
+mod proof;
 mod root;
 #[cfg(test)]
 mod rotation_test;
@@ -35,6 +38,7 @@ mod token;
 mod verify;
 pub mod web;
 
+pub use access::{Access, AccessKind, MalformedAccess};
 pub use authority::{Authority, Subject, key_digest};
 pub use bulk::node_channel;
 pub use certificate::SERVER_NAME;
@@ -44,7 +48,8 @@ pub use identity::NodeIdentity;
 pub use joiner::joiner_channel;
 pub use key_encryption_key::{KeyEncryptionKey, MalformedUnlockKey};
 pub use live::LiveIdentity;
-pub use peer::Peer;
+pub use peer::{Peer, common_name};
+pub use proof::{Binding, Proof};
 pub use root::{given_root, issuer_of, new_root, valid_until};
-pub use tls::{TlsConnection, TlsPeer, client_channel, endpoint, raft_channel};
+pub use tls::{TlsConnection, TlsPeer, client_channel, endpoint, is_for_api, raft_channel};
 pub use token::{join_tokens, root_fits_token};

@@ -47,3 +47,10 @@ fn role_of(subject: &X509Name<'_>) -> Option<NodeRole> {
 fn text<'a>(attribute: Option<&'a x509_parser::x509::AttributeTypeAndValue<'a>>) -> Option<&'a str> {
     attribute.and_then(|attribute| attribute.as_str().ok())
 }
+
+/// The common name (CN) of any certificate.
+pub fn common_name(certificate: &[u8]) -> Option<String> {
+    let (_, parsed) = X509Certificate::from_der(certificate).ok()?;
+    let name = parsed.subject().iter_common_name().next()?;
+    name.as_str().ok().map(str::to_owned)
+}

@@ -35,6 +35,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The protocol name (ALPN) by which a manager says that a connection is for Raft. It carries HTTP/2 like all
 /// others. Older managers choose `h2` instead.
 const RAFT_PROTOCOL: &[u8] = b"skep-raft";
+/// That of clients of the API. Nodes never offer it.
+pub(crate) const API_PROTOCOL: &[u8] = b"http/1.1";
 
 /// The server's TLS settings. Clients may come without a certificate, as joining nodes do, but a certificate
 /// of another root is refused.
@@ -57,7 +59,7 @@ pub(crate) fn server_config(identity: &NodeIdentity) -> Result<Arc<ServerConfig>
         .map_err(|error| unusable(&error))?;
     // With session resumption, a client could continue with an old certificate after its renewal.
     config.send_tls13_tickets = 0;
-    config.alpn_protocols = vec![RAFT_PROTOCOL.to_vec(), b"h2".to_vec()];
+    config.alpn_protocols = vec![RAFT_PROTOCOL.to_vec(), API_PROTOCOL.to_vec(), b"h2".to_vec()];
     Ok(Arc::new(config))
 }
 
@@ -141,6 +143,12 @@ fn roots(identity: &NodeIdentity) -> Result<RootCertStore, IdentityError> {
         roots.add(root).map_err(|error| IdentityError::unusable("root certificate")(&error))?;
     }
     Ok(roots)
+}
+
+/// Whether a client of the API has opened the connection, and not a node.
+pub fn is_for_api(stream: &TlsStream<TcpStream>) -> bool {
+    // Docker's client names no protocol.
+    stream.get_ref().1.alpn_protocol().is_none_or(|protocol| protocol == API_PROTOCOL)
 }
 
 /// Who is at the other end of a connection.

@@ -13,6 +13,7 @@ use skep_image::UnpackedDirectory;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
+use super::confined_build::Confined;
 use super::container::refused;
 use super::image::{announce, receiving};
 use super::standalone::engine;
@@ -35,6 +36,7 @@ impl BuildHost for Node {
 /// Starts a build. It ends when nobody reads its progress any more.
 async fn start(node: &Node, build: ImageBuild, context: Upload) -> Result<BuildEvents, HostError> {
     let engine = engine(node).await?;
+    let (access, keys) = (build.confined.clone(), build.keys.clone());
     let archive = Box::pin(StreamReader::new(context.into_stream()));
     let unpacked = receiving(node, move |images| {
         let dir = images.unpack_directory(SyncIoBridge::new(archive))?;
@@ -47,11 +49,14 @@ async fn start(node: &Node, build: ImageBuild, context: Upload) -> Result<BuildE
     let own = node.own();
     let building = async move {
         let names = request.names.clone();
+        let confined = access.map(|access| Confined { machine: &machine, access, node: own.clone(), keys });
+        let host = confined.as_ref().map_or(&machine as &dyn skep_build::BuildHost, |confined| confined);
         let outcome = tokio::select! {
-            outcome = skep_build::build(request, &machine, &lines) => outcome,
-            () = sender.closed() => return machine.close().await,
+            outcome = skep_build::build(request, host, &lines) => Some(outcome),
+            () = sender.closed() => None,
         };
         machine.close().await;
+        let Some(outcome) = outcome else { return };
         if let (Ok(built), Some(node)) = (&outcome, own.upgrade()) {
             names.iter().for_each(|name| announce(&node, "tag", &built.id, Some(name)));
         }

@@ -2,6 +2,7 @@
 
 mod build;
 mod call;
+mod confined_build;
 mod container;
 mod container_calls;
 mod container_files;

@@ -4,6 +4,7 @@
 //!
 //! There is no HTTP and no other behaviour here. What Skep does not support is refused by name.
 
+mod access;
 mod architecture;
 mod backup;
 mod container;
@@ -59,6 +60,7 @@ mod volume;
 mod volume_work;
 mod why;
 
+pub use access::{AuditEntry, Credential, CredentialCreate, Grant, GrantsChange, StackGrants, WhoAmI};
 pub use architecture::image_architecture;
 pub use container::{ContainerInspect, ContainerState, ContainerSummary, ExitResult, PortSummary};
 pub use container_create::{ContainerCreate, ContainerCreated, ContainersPruned, Words};

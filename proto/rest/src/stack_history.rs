@@ -15,6 +15,8 @@ pub struct HistoryEntry {
     /// The revision that a rollback returned to; otherwise 0.
     pub restores: u64,
     pub message: String,
+    /// Who made it; empty if the swarm did, or if that is not known.
+    pub user: String,
     /// `in progress`, `succeeded`, `failed`, `rolled back` or `superseded`.
     pub outcome: String,
     /// Why it failed.
@@ -82,6 +84,7 @@ impl From<&skep_model::StackRecord> for HistoryEntry {
             cause: record.cause.to_string(),
             restores: record.restores,
             message: record.message.clone(),
+            user: record.user.clone(),
             outcome: record.outcome.to_string(),
             error: record.error.clone(),
             ended_at: crate::time::known(record.ended_at),

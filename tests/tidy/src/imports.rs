@@ -141,6 +141,7 @@ const TABLE: &[(&str, &[&str])] = &[
             "skep-credentials",
             "skep-data",
             "skep-dockerfile",
+            "skep-identity",
             "skep-image",
             "skep-keeper",
             "skep-model",

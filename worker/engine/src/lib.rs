@@ -49,7 +49,7 @@ pub use containers::apparmor::shown_profile;
 pub use containers::container::{Container, ContainerInfo};
 pub use containers::damage::Damage;
 pub use containers::files::{ContainerFile, RootFiles, Unpacking};
-pub use containers::forwarding::{ForwardTarget, GelfTarget, JournaldTarget, SyslogTarget};
+pub use containers::forwarding::{ForwardTarget, GelfTarget, JournaldTarget, SyslogServer, SyslogTarget};
 pub use containers::health::{Health, HealthPlan, HealthResult, HealthStatus};
 pub use containers::logs::{LogLines, LogRequest};
 pub use containers::making::StoredHostSettings;

@@ -39,7 +39,8 @@ pub(crate) struct Dashboard {
 }
 
 impl Dashboard {
-    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+    pub(crate) async fn run(mut self, client: &Client) -> Result<(), Failure> {
+        self.read_only |= client.role().await? == skep_model::Role::View;
         let failed = |error| Failure::operation("cannot serve the dashboard", error);
         drop(overview(client, false).await?);
         let mut ended = signal(SignalKind::terminate()).map_err(failed)?;

@@ -45,6 +45,9 @@ impl Ls {
 
 /// Warns about connections between nodes that lose packets, as last recorded by the nodes.
 async fn warn_of_ways(client: &Client) -> Result<(), Failure> {
+    if client.is_confined().await {
+        return Ok(());
+    }
     let noted = client.get::<Diagnosis>("/doctor?recall=1").await?;
     noted.findings.iter().for_each(|finding| warning(&finding.line));
     Ok(())

@@ -40,6 +40,11 @@ impl PortForward {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let handled = |kind| signal(kind).map_err(|error| Failure::operation("cannot handle signals", error));
         let target = Arc::new(Target::named(client, &self.service).await?);
+        if client.role().await? < skep_model::Role::Deploy {
+            return Err(Failure::Invalid(
+                "permission denied: port-forward needs role deploy. An admin can give it".into(),
+            ));
+        }
         let mut listeners = Vec::new();
         for Ports { mut local, remote } in self.ports {
             for address in &self.address {
@@ -59,6 +64,7 @@ impl PortForward {
             biased;
             _ = interrupted.recv() => Ok(()),
             _ = ended.recv() => Ok(()),
+            failure = client.refused() => Err(failure),
         }
     }
 }

@@ -26,13 +26,15 @@ pub(crate) async fn print_addresses(client: &Client, stack: &str) -> Result<(), 
         .flat_map(|service| service.endpoint.ports.iter().map(move |port| (service, port)))
         .collect();
     let faults = join_all(ports.iter().map(|(service, port)| fault(client, service, port))).await;
+    let manager = client.manager();
+    let host = manager.rsplit_once(':').map_or("127.0.0.1", |(host, _)| host);
     for ((service, port), fault) in ports.into_iter().zip(faults) {
         let (name, replicas) =
             (&service.spec.name, service.spec.mode.as_ref().map(replicas).unwrap_or_default());
         let number = port.published_port;
         output::line(match (port.protocol.as_str(), &fault) {
-            ("udp", _) => format!("127.0.0.1:{number}/udp  {name} ({replicas})"),
-            (_, None) => format!("http://127.0.0.1:{number}  {name} ({replicas})"),
+            ("udp", _) => format!("{host}:{number}/udp  {name} ({replicas})"),
+            (_, None) => format!("http://{host}:{number}  {name} ({replicas})"),
             (_, Some(_)) => format!("port {number}  {name} ({replicas}): not answering yet"),
         })?;
         fault.iter().for_each(|fault| output::warning(&output::finding(fault)));
@@ -75,7 +77,10 @@ async fn print_routes(client: &Client, services: &[Service]) -> Result<(), Failu
 
 /// Why a port does not answer; none if it does, or if it cannot be tried.
 async fn fault(client: &Client, service: &Service, port: &PortConfig) -> Option<Finding> {
-    if port.protocol == "udp" || service.spec.mode.as_ref().and_then(count) == Some(0) {
+    if port.protocol == "udp"
+        || service.spec.mode.as_ref().and_then(count) == Some(0)
+        || client.is_confined().await
+    {
         return None;
     }
     let end = Instant::now() + PATIENCE;

@@ -10,6 +10,8 @@ use crate::failure::Failure;
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub(crate) enum Command {
+    /// Allow a stack more than the role deploy does, or list what it is allowed.
+    Allow(Box<super::allow::Allow>),
     /// Print stack files as one file, after merging them and filling in variables.
     Config(config::Config),
     /// Deploy a new stack or update an existing one.
@@ -44,6 +46,7 @@ pub(crate) enum Command {
 impl Command {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         match self {
+            Self::Allow(allow) => allow.run(client).await,
             Self::Config(config) => config.run(),
             Self::Deploy(deploy) => deploy.run(client).await,
             Self::Diff(diff) => diff.run(client).await,

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 use skep_compose::{HostPath, StackBuild};
-use skep_model::StackSpec;
+use skep_model::{StackAccess, StackSpec};
 use skep_rest::{StackDeploy, StackDeployed};
 
 use super::{ComposeFile, ReleaseFlags, deployed, exposed, host_paths, images, plan};
@@ -129,19 +129,30 @@ async fn check_daemon_protects_volumes(client: &Client) -> Result<(), Failure> {
 /// Deploys the stack, prints what changed, and waits until it runs. A dry run builds the images too, because only that
 /// shows whether they change.
 pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<(), Failure> {
-    let Deployment { mut spec, builds, prune, detach, quiet, timeout, announce, release, .. } = deployment;
+    super::failover::until_done(client, || attempt(client, &deployment)).await
+}
+
+async fn attempt(client: &Client, deployment: &Deployment) -> Result<(), Failure> {
+    let Deployment { ref builds, ref release, prune, detach, quiet, timeout, announce, .. } = *deployment;
+    let (mut spec, moves) = (deployment.spec.clone(), client.moves());
     let (resolve_image, with_registry_auth) = (deployment.resolve_image, deployment.with_registry_auth);
-    if spec.services.iter().any(|service| !service.volume_policies.is_empty()) {
+    if !client.is_swarm() && spec.services.iter().any(|service| !service.volume_policies.is_empty()) {
         check_daemon_protects_volumes(client).await?;
     }
-    for build in &builds {
-        image::build_for_stack(client, build, quiet || release.dry_run).await?;
+    for build in builds {
+        let mut build = build.clone();
+        if client.is_confined().await {
+            build.labels.insert(StackAccess::IMAGE_LABEL.into(), spec.name.clone());
+        }
+        client
+            .unless_gone(Box::pin(image::build_for_stack(client, &build, quiet || release.dry_run)))
+            .await?;
     }
     images::pin(client, &mut spec, resolve_image).await?;
     deployed::keep_order(client, &mut spec).await?;
     let request = StackDeploy {
         registry_logins: if with_registry_auth { images::logins(&spec)? } else { BTreeMap::new() },
-        message: release.message.unwrap_or_default(),
+        message: release.message.clone().unwrap_or_default(),
         if_revision: release.if_revision,
         ..StackDeploy::new(&spec, prune)
     };
@@ -159,7 +170,7 @@ pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<()
     if !quiet {
         report(&done)?;
     }
-    if !done.networks.is_empty() {
+    if !done.networks.is_empty() && !client.is_confined().await {
         crate::commands::swarm_warnings::warn_of_overlaps(client).await?;
     }
     if spec.release.is_some() && [&done.created, &done.updated].iter().any(|names| !names.is_empty()) {
@@ -172,7 +183,8 @@ pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<()
     if detach {
         return Ok(());
     }
-    converge(client, &goal).await?;
+    let built: Vec<&String> = builds.iter().flat_map(|build| &build.names).collect();
+    super::failover::unless_image_lost(client, &spec, &built, moves, converge(client, &goal)).await?;
     let routed: Vec<&String> =
         spec.services.iter().filter(|it| announce && !it.routes.is_empty()).map(|it| &it.name).collect();
     super::addresses::warn_of_routes(client, &routed).await

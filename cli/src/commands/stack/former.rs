@@ -108,7 +108,10 @@ fn own_volumes(spec: &StackSpec) -> impl Iterator<Item = &str> {
 
 /// The volumes of all nodes. Those of this node are asked for as well, because nodes report theirs with a delay.
 async fn volume_names(client: &Client) -> Result<BTreeSet<String>, Failure> {
-    let own = client.get::<Volumes>("/volumes").await?.volumes.unwrap_or_default();
+    let own = match client.is_confined().await {
+        true => Vec::new(),
+        false => client.get::<Volumes>("/volumes").await?.volumes.unwrap_or_default(),
+    };
     let reported = match client.get::<Vec<SwarmVolume>>("/swarm/volumes").await {
         // An older daemon does not have this call.
         Err(failure) if failure.is_not_found() => Vec::new(),

@@ -35,6 +35,7 @@ impl History {
             ("CAUSE", "Cause"),
             ("CHANGES", "_Changes"),
             ("RESULT", "_Result"),
+            ("USER", "User"),
             ("MESSAGE", "Message"),
         ];
         let rows = entries.into_iter().map(|entry| self.row(entry)).collect();
@@ -71,6 +72,7 @@ impl History {
             ("_Result", cut(&result)),
             ("Result", entry.outcome),
             ("Error", entry.error),
+            ("User", entry.user),
             ("Message", entry.message),
         ]
     }

@@ -1,12 +1,14 @@
 //! `skep stack`.
 
 mod addresses;
+mod allow;
 mod command;
 mod config;
 mod deploy;
 mod deployed;
 mod diff;
 mod exposed;
+mod failover;
 mod file;
 mod file_names;
 mod former;

@@ -33,9 +33,17 @@ impl Rollback {
         release.check()?;
         let goal = Goal::stack(client, &stack, waiting.timeout, waiting.quiet).await?;
         let ReleaseFlags { dry_run, plan, if_revision, message } = release;
-        let request = StackRollback { revision, message: message.unwrap_or_default(), if_revision, dry_run };
-        let mut done: StackRolledBack =
-            client.post(&format!("{}/rollback", stack_path(&stack)), &request).await?;
+        let mut request =
+            StackRollback { revision, message: message.unwrap_or_default(), if_revision, dry_run };
+        let path = format!("{}/rollback", stack_path(&stack));
+        // With its target named, a rollback can be sent again when a manager is lost, and does not go back twice.
+        if client.is_swarm() && !dry_run && revision.is_none() {
+            let planning = StackRollback { dry_run: true, ..request.clone() };
+            request.revision =
+                Some(client.again(|| client.post::<StackRolledBack>(&path, &planning)).await?.restores);
+        }
+        let moves = client.moves();
+        let mut done: StackRolledBack = client.again(|| client.post(&path, &request)).await?;
         done.warnings.iter().for_each(|warning| output::warning(&format!("WARNING: {warning}")));
         let (restores, counts) = (done.restores, plan_counts(&done.steps));
         let same = format!("No changes: stack {stack} runs what revision {restores} has.");
@@ -46,7 +54,7 @@ impl Rollback {
             });
             return plan.print(&done, &done.steps, &last);
         }
-        if counts.is_none() {
+        if counts.is_none() && client.moves() == moves {
             return output::line(same);
         }
         if !waiting.quiet {

@@ -1,7 +1,7 @@
 //! `skep swarm join-token`.
 
 use clap::{Args, ValueEnum};
-use skep_rest::{Info, Swarm};
+use skep_rest::{Credential, CredentialCreate, Info, Swarm};
 
 use crate::client::{Client, Nothing, Query};
 use crate::failure::Failure;
@@ -13,9 +13,15 @@ pub(crate) struct JoinToken {
     /// Only display the token.
     #[arg(short, long)]
     quiet: bool,
-    /// Replace the token. The old token no longer works.
+    /// Replace the token. The old one no longer works, nor do the additional ones of this role.
     #[arg(long)]
     rotate: bool,
+    /// Create an additional token that stops working after this time, such as 1h or 7d.
+    #[arg(long, value_name = "DURATION", value_parser = crate::commands::team::lifetime, conflicts_with = "rotate")]
+    expires: Option<std::time::Duration>,
+    /// Create an additional token with which only this many nodes can join.
+    #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u64).range(1..), conflicts_with = "rotate")]
+    uses: Option<u64>,
     /// Role of the node that joins with the token.
     role: Role,
 }
@@ -47,17 +53,32 @@ impl JoinToken {
                 output::line(format!("Successfully rotated {word} join token.\n"))?;
             }
         }
+        let token = if self.expires.is_some() || self.uses.is_some() {
+            let expires_in = self.expires.map(|time| time.as_secs());
+            let request = CredentialCreate {
+                role: word.into(),
+                expires_in,
+                uses: self.uses,
+                ..CredentialCreate::default()
+            };
+            client.post::<Credential>("/swarm/jointokens", &request).await?.secret
+        } else {
+            token(client, self.role).await?
+        };
         if self.quiet {
-            return output::line(token(client, self.role).await?);
+            return output::line(token);
         }
         output::line(format!("To add a {word} to this swarm, run the following command:\n"))?;
-        output::line(format!("    {}\n", join_command(client, self.role).await?))
+        output::line(format!("    {}\n", command_with(client, &token).await?))
     }
 }
 
 /// The command to run on another host so that it joins the swarm.
 pub(crate) async fn join_command(client: &Client, role: Role) -> Result<String, Failure> {
-    let token = token(client, role).await?;
+    command_with(client, &token(client, role).await?).await
+}
+
+async fn command_with(client: &Client, token: &str) -> Result<String, Failure> {
     let swarm = client.get::<Info>("/info").await?.swarm;
     let managers = swarm.remote_managers.unwrap_or_default();
     let own = managers.iter().find(|manager| manager.node_id == swarm.node_id).or(managers.first());
@@ -66,6 +87,9 @@ pub(crate) async fn join_command(client: &Client, role: Role) -> Result<String, 
 }
 
 async fn token(client: &Client, role: Role) -> Result<String, Failure> {
+    if client.is_confined().await {
+        return Err(Failure::Invalid("permission denied: join tokens need role admin for all stacks".into()));
+    }
     let tokens = client.get::<Swarm>("/swarm").await?.join_tokens;
     Ok(match role {
         Role::Worker => tokens.worker,

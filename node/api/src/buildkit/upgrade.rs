@@ -3,7 +3,7 @@
 use std::convert::Infallible;
 use std::error::Error;
 
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
 use futures::FutureExt;
@@ -19,7 +19,7 @@ use crate::taken_over::{Connection, switching, taken_over};
 type Ended = Result<(), Box<dyn Error + Send + Sync>>;
 
 /// `POST /grpc`: the client calls the daemon.
-pub(crate) async fn grpc(State(api): State<Api>, request: Request) -> Result<Response, Refusal> {
+pub(crate) async fn grpc(api: Api, request: Request) -> Result<Response, Refusal> {
     let control = Control::new(api.clone());
     upgrade(&api, request, async move |connection| {
         let calls = service_fn(move |call| control.clone().answer(call).map(Ok::<_, Infallible>));
@@ -29,7 +29,7 @@ pub(crate) async fn grpc(State(api): State<Api>, request: Request) -> Result<Res
 }
 
 /// `POST /session`: the daemon calls the client.
-pub(crate) async fn session(State(api): State<Api>, request: Request) -> Result<Response, Refusal> {
+pub(crate) async fn session(api: Api, request: Request) -> Result<Response, Refusal> {
     let id = Sessions::id_in(request.headers()).map_err(|status| Refusal::malformed(status.message()))?;
     let sessions = api.sessions.clone();
     upgrade(&api, request, async move |connection| Ok(sessions.serve(id, connection.into_inner()).await?))

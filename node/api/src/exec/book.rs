@@ -35,6 +35,8 @@ pub(crate) struct Exec {
     /// The outputs that the client asked for: standard output and standard error.
     pub(crate) outputs: (bool, bool),
     pub(crate) detach: DetachKeys,
+    /// The user or token that has created it.
+    pub(crate) owner: Option<skep_model::CredentialId>,
     state: Mutex<State>,
 }
 
@@ -84,7 +86,15 @@ impl Exec {
     pub(crate) fn new(id: String, target: Target, create: ExecCreate) -> Result<Self, Refusal> {
         let (outputs, detach) =
             ((create.attach_stdout, create.attach_stderr), detach_keys(&create.detach_keys)?);
-        Ok(Self { id, target, spec: create.try_into()?, outputs, detach, state: Mutex::default() })
+        Ok(Self {
+            id,
+            target,
+            spec: create.try_into()?,
+            outputs,
+            detach,
+            owner: None,
+            state: Mutex::default(),
+        })
     }
 
     /// Whether the client gets this output. One that has asked for neither, and attaches all the same, gets both.

@@ -1,7 +1,7 @@
 //! Attaches clients to a container's output and input. They can attach before the container is started.
 
 use axum::Extension;
-use axum::extract::{Path, Request, State};
+use axum::extract::{Path, Request};
 use axum::http::header;
 use axum::response::Response;
 use bytes::Bytes;
@@ -31,7 +31,7 @@ type Input = Sender<Vec<u8>>;
 /// `POST /containers/{id}/attach`. Docker's clients upgrade the connection (status 101) and send input over
 /// it. Other clients read the output as a streamed body.
 pub(crate) async fn attach(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     Extension(version): Extension<ApiVersion>,
     params: Params,

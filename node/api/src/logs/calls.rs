@@ -1,7 +1,7 @@
 //! The calls that read logs of containers, tasks and services.
 
 use axum::Extension;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::response::Response;
 use serde_json::Value;
 use skep_model::{NODE_ID_LABEL, SERVICE_ID_LABEL, TASK_ID_LABEL, Task};
@@ -18,7 +18,7 @@ use crate::version::ApiVersion;
 
 /// `GET /containers/{id}/logs`.
 pub(crate) async fn container(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     Extension(version): Extension<ApiVersion>,
     params: Params,
@@ -33,7 +33,7 @@ pub(crate) async fn container(
 
 /// `GET /tasks/{id}/logs`.
 pub(crate) async fn task(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     Extension(version): Extension<ApiVersion>,
     params: Params,
@@ -52,7 +52,7 @@ pub(crate) async fn task(
 
 /// `GET /services/{id}/logs`: the logs of the service's tasks on all nodes.
 pub(crate) async fn service(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     Extension(version): Extension<ApiVersion>,
     params: Params,

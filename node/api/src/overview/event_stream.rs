@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::time::Duration;
 
-use axum::extract::State;
 use axum::response::Response;
 use futures::{StreamExt, stream};
 use skep_model::{Node, NodeId};
@@ -51,7 +50,7 @@ struct NodeReader {
 }
 
 /// `GET /overview/events`. It ends when this node is no longer a manager.
-pub(crate) async fn events(State(api): State<Api>) -> Result<Response, Refusal> {
+pub(crate) async fn events(api: Api) -> Result<Response, Refusal> {
     let (own, stop) = (api.managing()?.node, api.shutdown.clone().cancelled_owned());
     let (sender, received) = mpsc::channel(EVENTS_MAX);
     let mut watcher = Watcher {
@@ -144,7 +143,9 @@ impl NodeReader {
             let event = line?;
             let is_new = event.time_nano >= since && (self.is_own || event.scope != "swarm");
             self.since = self.since.max(event.time_nano.saturating_add(1));
-            if let Some(event) = describe(&event, &self.hostname).filter(|_| is_new) {
+            if let Some(event) = describe(&event, &self.hostname)
+                .filter(|_| is_new && crate::events::is_visible(&self.api, &event))
+            {
                 self.sender.send(event).await.map_err(unavailable)?;
             }
         }

@@ -34,7 +34,10 @@ impl LiveUsage {
         self.0.retain(|id, (usage, _)| {
             let stays = view.node(*id).is_some_and(is_ready);
             if !stays || usage.has_changed().unwrap_or_default() {
-                changes.insert(id.to_string(), stays.then(|| usage.borrow_and_update().clone()));
+                changes.insert(
+                    id.to_string(),
+                    stays.then(|| visible(api, view, usage.borrow_and_update().clone())),
+                );
             }
             stays
         });
@@ -48,6 +51,14 @@ impl LiveUsage {
         }
         changes
     }
+}
+
+fn visible(api: &Api, view: &View, mut usage: NodeUsage) -> NodeUsage {
+    if api.confined().is_some() {
+        usage.tasks.retain(|id, _| id.parse().is_ok_and(|id| view.task(id).is_some()));
+        usage.containers.clear();
+    }
+    usage
 }
 
 async fn keep(api: Api, node: NodeId, usage: watch::Sender<NodeUsage>) {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use skep_model::{ServiceId, ServiceSpec, Timestamp};
 use skep_rest::{Release, ServiceDetails, SpecChange};
 use skep_store::View;
@@ -15,7 +15,7 @@ use crate::refusal::Refusal;
 
 /// `GET /overview/services/{id}`.
 pub(crate) async fn details(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
 ) -> Result<Json<ServiceDetails>, Refusal> {
     let view = api.managing()?.view();
@@ -43,7 +43,7 @@ pub(crate) async fn details(
 }
 
 /// `GET /overview/releases`: those of all services.
-pub(crate) async fn releases(State(api): State<Api>) -> Result<Json<Vec<Release>>, Refusal> {
+pub(crate) async fn releases(api: Api) -> Result<Json<Vec<Release>>, Refusal> {
     let view = api.managing()?.view();
     Ok(Json(known(&view, |id| view.service(id).is_some())))
 }

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use axum::Json;
-use axum::extract::State;
 use skep_manager::{ContentKind, is_leaving};
 use skep_model::{ConfigId, Network, NodeId, STACK_LABEL, SecretId, ServiceId, ServiceSpec, Volume};
 use skep_rest::{ContentOverview, NetworkOverview, ResourceUsers, ResourcesOverview, VolumeOverview};
@@ -14,7 +13,7 @@ use crate::api::Api;
 use crate::refusal::Refusal;
 
 /// `GET /overview/resources`.
-pub(crate) async fn resources(State(api): State<Api>) -> Result<Json<ResourcesOverview>, Refusal> {
+pub(crate) async fn resources(api: Api) -> Result<Json<ResourcesOverview>, Refusal> {
     let view = api.managing()?.view();
     Ok(Json(ResourcesOverview {
         secrets: contents::<SecretId>(&view),

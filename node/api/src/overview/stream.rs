@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use axum::extract::State;
 use axum::response::Response;
 use futures::{StreamExt, stream};
 use skep_model::NodeId;
@@ -38,7 +37,7 @@ struct Watcher {
 
 /// `GET /overview?usage=`. It shows this manager's copy of the state, so it also works while there is no leader. It ends
 /// when this node is no longer a manager.
-pub(crate) async fn follow(State(api): State<Api>, params: Params) -> Result<Response, Refusal> {
+pub(crate) async fn follow(api: Api, params: Params) -> Result<Response, Refusal> {
     let (own, stop) = (api.managing()?.node, api.shutdown.clone().cancelled_owned());
     let usage = params.flag("usage").then(LiveUsage::default);
     let routes = usage.as_ref().map(|_| LiveRoutes::start(&api));

@@ -1,7 +1,7 @@
 //! Lists and verifies backups, by reading the targets. Docker's API has no such calls.
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::StatusCode;
 use skep_backup::{Address, Error, Progress, Repository, Target, TargetKey, Watched};
 use skep_manager::find_backup_target;
@@ -17,18 +17,12 @@ use crate::refusal::Refusal;
 pub(super) const SHORT_ID: usize = 8;
 
 /// `GET /backups`.
-pub(crate) async fn list(
-    State(api): State<Api>,
-    params: Params,
-) -> Result<Json<Vec<BackupRepository>>, Refusal> {
+pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<BackupRepository>>, Refusal> {
     repositories(&api, &params, false).await.map(Json)
 }
 
 /// `POST /backups/verify`: reads all data.
-pub(crate) async fn verify(
-    State(api): State<Api>,
-    params: Params,
-) -> Result<Json<Vec<BackupRepository>>, Refusal> {
+pub(crate) async fn verify(api: Api, params: Params) -> Result<Json<Vec<BackupRepository>>, Refusal> {
     let (all, control) = (repositories(&api, &params, true).await?, api.managing()?.control);
     // So that `skep doctor` and alerts tell of it until the next good backup.
     for BackupRepository { target, path, error, .. } in all.iter().filter(|own| !own.error.is_empty()) {
@@ -39,11 +33,7 @@ pub(crate) async fn verify(
 }
 
 /// `DELETE /backups/{id}`: removes one backup of a volume. Its data goes with the next pruning.
-pub(crate) async fn remove(
-    State(api): State<Api>,
-    Path(id): Path<String>,
-    params: Params,
-) -> Result<StatusCode, Refusal> {
+pub(crate) async fn remove(api: Api, Path(id): Path<String>, params: Params) -> Result<StatusCode, Refusal> {
     let all = repositories(&api, &params, false).await?;
     let is_it = |backup: &Backup| id.len() >= SHORT_ID && backup.id.starts_with(&id);
     let found = all.into_iter().find(|repository| repository.backups.iter().any(is_it));

@@ -1,7 +1,7 @@
 //! Adds, lists and removes backup targets. Docker's API has no such calls.
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::StatusCode;
 use skep_backup::{Address, TargetKey};
 use skep_manager::{check_backup_target, find_backup_target};
@@ -15,7 +15,7 @@ use crate::params::Params;
 use crate::refusal::Refusal;
 
 /// `GET /backups/targets`.
-pub(crate) async fn list(State(api): State<Api>) -> Result<Json<Vec<skep_rest::BackupTarget>>, Refusal> {
+pub(crate) async fn list(api: Api) -> Result<Json<Vec<skep_rest::BackupTarget>>, Refusal> {
     let view = api.reading().await?.view();
     let shown = view.backup_targets().map(|target| skep_rest::BackupTarget {
         name: target.name.clone(),
@@ -29,7 +29,7 @@ pub(crate) async fn list(State(api): State<Api>) -> Result<Json<Vec<skep_rest::B
 
 /// `POST /backups/targets`: tries the target, and stores it. One that the swarm has gets the new credentials.
 pub(crate) async fn add(
-    State(api): State<Api>,
+    api: Api,
     JsonBody(body): JsonBody<BackupTargetCreate>,
 ) -> Result<Json<BackupKey>, Refusal> {
     let managing = api.reading().await?;
@@ -82,10 +82,7 @@ fn new_target(body: &BackupTargetCreate) -> Result<BackupTarget, Refusal> {
 }
 
 /// `GET /backups/targets/{name}/key`.
-pub(crate) async fn key(
-    State(api): State<Api>,
-    Path(name): Path<String>,
-) -> Result<Json<BackupKey>, Refusal> {
+pub(crate) async fn key(api: Api, Path(name): Path<String>) -> Result<Json<BackupKey>, Refusal> {
     let view = api.reading().await?.view();
     let key = String::from_utf8_lossy(&find_backup_target(&view, &name)?.key.0).into_owned();
     Ok(Json(BackupKey { name, key }))
@@ -93,7 +90,7 @@ pub(crate) async fn key(
 
 /// `DELETE /backups/targets/{name}`.
 pub(crate) async fn remove(
-    State(api): State<Api>,
+    api: Api,
     Path(name): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
@@ -103,7 +100,7 @@ pub(crate) async fn remove(
 
 /// `POST /backups/targets/{name}/pause` and `resume`.
 pub(crate) async fn pause<const PAUSED: bool>(
-    State(api): State<Api>,
+    api: Api,
     Path(name): Path<String>,
 ) -> Result<StatusCode, Refusal> {
     api.reading().await?.control.pause_backup_target(&name, PAUSED).await?;
@@ -111,7 +108,7 @@ pub(crate) async fn pause<const PAUSED: bool>(
 }
 
 /// `POST /backups/targets/{name}/backup`: has the swarm's state saved now.
-pub(crate) async fn back_up(State(api): State<Api>, Path(name): Path<String>) -> Result<StatusCode, Refusal> {
+pub(crate) async fn back_up(api: Api, Path(name): Path<String>) -> Result<StatusCode, Refusal> {
     api.reading().await?.control.back_up_swarm(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::body::Body;
-use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Response;
 use futures::{StreamExt, stream};
@@ -13,6 +12,7 @@ use skep_rest::BuildPruned;
 
 use super::build_keys::SentKeys;
 use super::build_lines::Lines;
+use crate::access::confine_build;
 use crate::api::Api;
 use crate::body::streamed;
 use crate::buildkit::{self, Source, Vertices};
@@ -27,7 +27,7 @@ const IN_SESSION: &str = "client-session";
 
 /// `POST /build`. With `version=2` the client speaks BuildKit's protocol, as Docker's did before buildx.
 pub(crate) async fn build(
-    State(api): State<Api>,
+    api: Api,
     params: Params,
     headers: HeaderMap,
     body: Body,
@@ -40,7 +40,7 @@ pub(crate) async fn build(
 }
 
 /// `POST /build/prune`. All of it goes, so `all` and the sizes to keep make no difference.
-pub(crate) async fn prune(State(api): State<Api>, params: Params) -> Result<Json<BuildPruned>, Refusal> {
+pub(crate) async fn prune(api: Api, params: Params) -> Result<Json<BuildPruned>, Refusal> {
     if params.get("filters").is_some_and(|filters| !matches!(filters, "" | "{}")) {
         return Err(Refusal::unsupported("choosing what to remove of the build cache (filters=)"));
     }
@@ -54,7 +54,14 @@ async fn start(
     headers: &HeaderMap,
     body: Upload,
 ) -> Result<(Lines, BuildEvents), Refusal> {
-    let (build, is_buildkit) = (request(params, headers)?, params.get("version") == Some("2"));
+    let (mut build, is_buildkit) = (request(params, headers)?, params.get("version") == Some("2"));
+    confine_build(api, &mut build).await?;
+    // A session belongs to whoever opened it.
+    if build.confined.is_some() && params.get("session").is_some() && is_buildkit {
+        return Err(Refusal::denied(
+            "permission denied: BuildKit needs role admin for all stacks: use skep build",
+        ));
+    }
     let lines = match (is_buildkit, params.flag("q")) {
         (true, _) => Lines::Traces(Vertices::new(&api.env, &build.names)),
         (false, true) => Lines::Quiet,
@@ -98,6 +105,7 @@ fn request(params: &Params, headers: &HeaderMap) -> Result<ImageBuild, Refusal> 
             .map(str::to_owned)
             .collect(),
         file: None,
+        confined: None,
         platform: params.get("platform").map(str::to_owned),
         keys: Some(Arc::new(SentKeys::read(headers)?)),
     })

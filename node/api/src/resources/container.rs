@@ -1,7 +1,7 @@
 //! Lists and inspects containers of this node.
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use skep_rest::{ContainerInspect, ContainerSummary};
 
 use super::container_filters::ContainerFilters;
@@ -11,10 +11,7 @@ use crate::params::Params;
 use crate::refusal::Refusal;
 
 /// `GET /containers/json`.
-pub(crate) async fn list(
-    State(api): State<Api>,
-    params: Params,
-) -> Result<Json<Vec<ContainerSummary>>, Refusal> {
+pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<ContainerSummary>>, Refusal> {
     let filters = ContainerFilters::of(&params)?;
     let limit = limit(&params)?;
     let all = params.flag("all") || limit.is_some() || filters.ask_for_states();
@@ -32,7 +29,7 @@ pub(crate) async fn list(
 
 /// `GET /containers/{id}/json`.
 pub(crate) async fn inspect(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Json<ContainerInspect>, Refusal> {

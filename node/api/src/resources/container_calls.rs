@@ -1,7 +1,7 @@
 //! Renames, pauses and looks into containers, and makes images of them.
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::StatusCode;
 use serde_json::{Value, json};
 use skep_rest::{ContainerCreate, ContainerUpdated, HostConfig};
@@ -15,7 +15,7 @@ use crate::refusal::Refusal;
 
 /// `POST /containers/{id}/rename?name=`.
 pub(crate) async fn rename(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
@@ -27,26 +27,20 @@ pub(crate) async fn rename(
 }
 
 /// `POST /containers/{id}/pause`.
-pub(crate) async fn pause(
-    State(api): State<Api>,
-    Path(reference): Path<String>,
-) -> Result<StatusCode, Refusal> {
+pub(crate) async fn pause(api: Api, Path(reference): Path<String>) -> Result<StatusCode, Refusal> {
     api.host.container_pause(&reference, true).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// `POST /containers/{id}/unpause`.
-pub(crate) async fn unpause(
-    State(api): State<Api>,
-    Path(reference): Path<String>,
-) -> Result<StatusCode, Refusal> {
+pub(crate) async fn unpause(api: Api, Path(reference): Path<String>) -> Result<StatusCode, Refusal> {
     api.host.container_pause(&reference, false).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// `GET /containers/{id}/top`.
 pub(crate) async fn top(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Json<Value>, Refusal> {
@@ -59,7 +53,7 @@ pub(crate) async fn top(
 
 /// `POST /containers/{id}/update`.
 pub(crate) async fn update(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     JsonBody(update): JsonBody<HostConfig>,
 ) -> Result<Json<ContainerUpdated>, Refusal> {
@@ -70,7 +64,7 @@ pub(crate) async fn update(
 
 /// `POST /commit?container=&repo=&tag=`. The body may have settings for the image, which `changes` override.
 pub(crate) async fn commit(
-    State(api): State<Api>,
+    api: Api,
     params: Params,
     JsonBody(config): JsonBody<ContainerCreate>,
 ) -> Result<(StatusCode, Json<Value>), Refusal> {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use futures::stream;
@@ -22,7 +22,7 @@ const PRUNE_FILTERS: &[&str] = &["label", "label!", "until"];
 
 /// `POST /containers/create`.
 pub(crate) async fn create(
-    State(api): State<Api>,
+    api: Api,
     params: Params,
     JsonBody(body): JsonBody<ContainerCreate>,
 ) -> Result<(StatusCode, Json<ContainerCreated>), Refusal> {
@@ -38,7 +38,7 @@ pub(crate) async fn create(
 
 /// `POST /containers/{id}/start`.
 pub(crate) async fn start(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
@@ -50,7 +50,7 @@ pub(crate) async fn start(
 
 /// `POST /containers/{id}/stop`.
 pub(crate) async fn stop(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
@@ -60,7 +60,7 @@ pub(crate) async fn stop(
 
 /// `POST /containers/{id}/restart`.
 pub(crate) async fn restart(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
@@ -71,7 +71,7 @@ pub(crate) async fn restart(
 
 /// `POST /containers/{id}/kill`.
 pub(crate) async fn kill(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
@@ -82,7 +82,7 @@ pub(crate) async fn kill(
 /// `POST /containers/{id}/wait`. The response starts at once, so that the client knows that the wait has
 /// begun.
 pub(crate) async fn wait(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Response, Refusal> {
@@ -103,7 +103,7 @@ pub(crate) async fn wait(
 
 /// `POST /containers/{id}/resize`.
 pub(crate) async fn resize(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
@@ -118,7 +118,7 @@ pub(crate) async fn resize(
 
 /// `DELETE /containers/{id}?force=&v=`. With `v`, the container's anonymous volumes are removed too.
 pub(crate) async fn remove(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
@@ -128,7 +128,7 @@ pub(crate) async fn remove(
 }
 
 /// `POST /containers/prune`.
-pub(crate) async fn prune(State(api): State<Api>, params: Params) -> Result<Json<ContainersPruned>, Refusal> {
+pub(crate) async fn prune(api: Api, params: Params) -> Result<Json<ContainersPruned>, Refusal> {
     let filters = params.filters(PRUNE_FILTERS)?;
     let until = filters.values("until").and_then(|all| all.first().cloned());
     let until = until.map(|text| parse_time("until", &text, api.env.now())).transpose()?;

@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::body::Body;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use skep_rest::{FileChange, PATH_STAT_HEADER, PathStat};
@@ -15,7 +15,7 @@ use crate::refusal::Refusal;
 
 /// `HEAD /containers/{id}/archive?path=`.
 pub(crate) async fn stat(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Response, Refusal> {
@@ -25,7 +25,7 @@ pub(crate) async fn stat(
 
 /// `GET /containers/{id}/archive?path=`.
 pub(crate) async fn archive(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Response, Refusal> {
@@ -35,7 +35,7 @@ pub(crate) async fn archive(
 
 /// `PUT /containers/{id}/archive?path=&noOverwriteDirNonDir=&copyUIDGID=`.
 pub(crate) async fn unpack(
-    State(api): State<Api>,
+    api: Api,
     Path(container): Path<String>,
     params: Params,
     body: Body,
@@ -59,17 +59,14 @@ pub(crate) async fn unpack(
 
 /// `GET /containers/{id}/changes`.
 pub(crate) async fn changes(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
 ) -> Result<Json<Vec<FileChange>>, Refusal> {
     Ok(Json(api.host.container_changes(&reference).await?))
 }
 
 /// `GET /containers/{id}/export`.
-pub(crate) async fn export(
-    State(api): State<Api>,
-    Path(reference): Path<String>,
-) -> Result<Response, Refusal> {
+pub(crate) async fn export(api: Api, Path(reference): Path<String>) -> Result<Response, Refusal> {
     let archive = api.host.container_export(&reference).await?;
     let kind = HeaderValue::from_static("application/octet-stream");
     Ok(([(header::CONTENT_TYPE, kind)], Body::from_stream(archive)).into_response())

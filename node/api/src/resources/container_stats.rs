@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::response::{IntoResponse, Response};
 use futures::{StreamExt, stream};
 use skep_rest::ContainerStats;
@@ -19,7 +19,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// `GET /containers/{id}/stats?stream=&one-shot=`. Without `stream`, a single answer follows after a second, because the
 /// use of CPUs is a difference; with `one-shot`, it comes at once and lacks that.
 pub(crate) async fn stats(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Response, Refusal> {

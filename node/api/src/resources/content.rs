@@ -1,7 +1,7 @@
 //! Secrets and configs. Their calls are the same, except that the content of a secret is never shown.
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::StatusCode;
 use skep_manager::ContentKind;
 use skep_model::{self as model, ConfigId, SecretId};
@@ -34,7 +34,7 @@ impl ContentJson for ConfigId {
 
 /// `GET /secrets` and `GET /configs`.
 pub(crate) async fn list<I: ContentJson>(
-    State(api): State<Api>,
+    api: Api,
     params: Params,
 ) -> Result<Json<Vec<ContentObject>>, Refusal> {
     let filters = params.filters(FILTERS)?;
@@ -50,7 +50,7 @@ pub(crate) async fn list<I: ContentJson>(
 
 /// `GET /secrets/{id}` and `GET /configs/{id}`.
 pub(crate) async fn inspect<I: ContentJson>(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
 ) -> Result<Json<ContentObject>, Refusal> {
     let view = api.reading().await?.view();
@@ -59,7 +59,7 @@ pub(crate) async fn inspect<I: ContentJson>(
 
 /// `POST /secrets/create` and `POST /configs/create`.
 pub(crate) async fn create<I: ContentJson>(
-    State(api): State<Api>,
+    api: Api,
     JsonBody(spec): JsonBody<ContentSpec>,
 ) -> Result<(StatusCode, Json<ContentCreated>), Refusal> {
     let managing = api.managing()?;
@@ -71,7 +71,7 @@ pub(crate) async fn create<I: ContentJson>(
 /// `POST /secrets/{id}/update?version=` and `POST /configs/{id}/update?version=`: changes labels and content.
 /// Docker refuses new content, but its client sends it for changed files of a stack.
 pub(crate) async fn update<I: ContentJson>(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
     JsonBody(spec): JsonBody<ContentSpec>,
@@ -91,7 +91,7 @@ pub(crate) async fn update<I: ContentJson>(
 /// `POST /secrets/{id}/rotate?version=` and `POST /configs/{id}/rotate?version=`: replaces the content and
 /// updates the services that use it. Docker has no such call.
 pub(crate) async fn rotate<I: ContentJson>(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
     JsonBody(request): JsonBody<ContentRotate>,
@@ -100,7 +100,7 @@ pub(crate) async fn rotate<I: ContentJson>(
         Some(_) => Some(version(&params, I::KIND.word())?),
         None => None,
     };
-    let control = api.reading().await?.control;
+    let control = control_of::<I>(&api, &reference).await?;
     let done = control.rotate_content::<I>(&reference, version, request.content()?).await?;
     Ok(Json(ContentRotated { content_version: done.version, services: done.services }))
 }
@@ -108,17 +108,28 @@ pub(crate) async fn rotate<I: ContentJson>(
 /// `POST /secrets/{id}/purge` and `POST /configs/{id}/purge`: deletes all contents but the current one. Docker has no such
 /// call.
 pub(crate) async fn purge<I: ContentJson>(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
 ) -> Result<Json<ContentPurged>, Refusal> {
-    Ok(Json(ContentPurged { versions: api.reading().await?.control.purge_content::<I>(&reference).await? }))
+    Ok(Json(ContentPurged {
+        versions: control_of::<I>(&api, &reference).await?.purge_content::<I>(&reference).await?,
+    }))
 }
 
 /// `DELETE /secrets/{id}` and `DELETE /configs/{id}`.
 pub(crate) async fn remove<I: ContentJson>(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
 ) -> Result<StatusCode, Refusal> {
-    api.reading().await?.control.remove_content::<I>(&reference).await?;
+    control_of::<I>(&api, &reference).await?.remove_content::<I>(&reference).await?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// The way to change this one, if the caller sees it. Otherwise "nothing has changed" would confirm a guessed content.
+async fn control_of<I: ContentJson>(api: &Api, reference: &str) -> Result<skep_manager::ControlApi, Refusal> {
+    let reading = api.reading().await?;
+    if api.confined().is_some() {
+        I::find(&reading.view(), reference)?;
+    }
+    Ok(reading.control)
 }

@@ -1,7 +1,6 @@
 //! Reports how much disk space is used.
 
 use axum::Json;
-use axum::extract::State;
 use skep_model::Timestamp;
 use skep_rest::{BuildCacheEntry, ContainerSummary, DiskUsage, ImageSummary, Volume, VolumeUsage, rfc3339};
 
@@ -15,7 +14,7 @@ use crate::refusal::Refusal;
 const KINDS: [&str; 4] = ["container", "image", "volume", "build-cache"];
 
 /// `GET /system/df?type=`.
-pub(crate) async fn df(State(api): State<Api>, params: Params) -> Result<Json<DiskUsage>, Refusal> {
+pub(crate) async fn df(api: Api, params: Params) -> Result<Json<DiskUsage>, Refusal> {
     if let Some(other) = params.all("type").find(|kind| !KINDS.contains(kind)) {
         return Err(Refusal::malformed(format!("unknown object type '{other}': use {}", KINDS.join(", "))));
     }

@@ -3,7 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::StatusCode;
 use skep_model::{Inquiry, PortConfig, Protocol};
 use skep_rest::{Diagnosis, Finding};
@@ -17,7 +17,7 @@ use crate::refusal::Refusal;
 /// worker or outside a swarm it checks this host only. With `recall=1` it runs no checks, and returns at once
 /// what the nodes have recorded about their connections; with `overlaps=1` as well, only the networks that overlap
 /// addresses or routes of nodes.
-pub(crate) async fn check(State(api): State<Api>, params: Params) -> Result<Json<Diagnosis>, Refusal> {
+pub(crate) async fn check(api: Api, params: Params) -> Result<Json<Diagnosis>, Refusal> {
     let inquiry = match (params.flag("recall"), params.flag("overlaps")) {
         (true, true) => Inquiry::Overlaps,
         (true, false) => Inquiry::Recall,
@@ -27,14 +27,14 @@ pub(crate) async fn check(State(api): State<Api>, params: Params) -> Result<Json
 }
 
 /// `POST /doctor`: like `GET`, but every node also repairs its own network where it can. Only on managers.
-pub(crate) async fn repair(State(api): State<Api>) -> Result<Json<Diagnosis>, Refusal> {
+pub(crate) async fn repair(api: Api) -> Result<Json<Diagnosis>, Refusal> {
     Ok(Json(api.host.doctor(Inquiry::Repair).await?.into()))
 }
 
 /// `GET /doctor/host`: the checks of this host that take less than a second. With `tcp=` or `udp=`, which can be
 /// repeated, it only checks whether the firewall lets other nodes reach these ports. `udp=data-path` stands for the
 /// swarm's data path port, which a worker's clients cannot ask for.
-pub(crate) async fn host(State(api): State<Api>, params: Params) -> Result<Json<Vec<Finding>>, Refusal> {
+pub(crate) async fn host(api: Api, params: Params) -> Result<Json<Vec<Finding>>, Refusal> {
     let mut ports = Vec::new();
     for (key, protocol) in [("tcp", Protocol::Tcp), ("udp", Protocol::Udp)] {
         for port in params.all(key) {
@@ -46,10 +46,7 @@ pub(crate) async fn host(State(api): State<Api>, params: Params) -> Result<Json<
 }
 
 /// `GET /doctor/ports/{port}`: connects to a published TCP port of this manager. No finding means that it answers.
-pub(crate) async fn port(
-    State(api): State<Api>,
-    Path(port): Path<String>,
-) -> Result<Json<Vec<Finding>>, Refusal> {
+pub(crate) async fn port(api: Api, Path(port): Path<String>) -> Result<Json<Vec<Finding>>, Refusal> {
     let (published, view) = (number(&port)?, api.managing()?.view());
     let is_it = |port: &&PortConfig| port.protocol == Protocol::Tcp && port.published == published;
     let found =

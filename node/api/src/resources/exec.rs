@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::Json;
-use axum::extract::{Path, Request, State};
+use axum::extract::{Path, Request};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use skep_model::{CallPiece, TaskState};
@@ -23,7 +23,7 @@ const MULTIPLEXED: &str = "application/vnd.docker.multiplexed-stream";
 
 /// `POST /containers/{id}/exec`.
 pub(crate) async fn create(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     JsonBody(body): JsonBody<ExecCreate>,
 ) -> Result<(StatusCode, Json<ExecCreated>), Refusal> {
@@ -37,12 +37,12 @@ pub(crate) async fn create(
         let message = format!("Container {reference} is paused, unpause the container before exec");
         return Err(Refusal::new(StatusCode::CONFLICT, message));
     }
-    Ok(made(&api, exec))
+    made(&api, exec).await
 }
 
 /// `POST /tasks/{id}/exec`: runs a command in a task's container on any node. Docker has no such call.
 pub(crate) async fn create_in_task(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     JsonBody(body): JsonBody<ExecCreate>,
 ) -> Result<(StatusCode, Json<ExecCreated>), Refusal> {
@@ -60,7 +60,7 @@ pub(crate) async fn create_in_task(
         None if here => return Err(Refusal::not_found(format!("task {} has no container", task.id))),
         None => Target::There(node, task.id),
     };
-    Ok(made(&api, Exec::new(new_id(&api), target, body)?))
+    made(&api, Exec::new(new_id(&api), target, body)?).await
 }
 
 fn new_id(api: &Api) -> String {
@@ -68,20 +68,28 @@ fn new_id(api: &Api) -> String {
     format!("{:032x}{:032x}", random.id(), random.id())
 }
 
-fn made(api: &Api, exec: Exec) -> (StatusCode, Json<ExecCreated>) {
+/// The arguments are not recorded, because they may hold a password.
+async fn made(api: &Api, mut exec: Exec) -> Result<(StatusCode, Json<ExecCreated>), Refusal> {
+    api.recorder.access(api, exec.spec.command.command.first().map_or("", String::as_str)).await?;
     let id = exec.id.clone();
+    exec.owner = api.call.as_ref().and_then(|call| call.caller.credential);
     api.execs.add(exec);
-    (StatusCode::CREATED, Json(ExecCreated { id }))
+    Ok((StatusCode::CREATED, Json(ExecCreated { id })))
+}
+
+/// Events show the ids of commands, so knowing one is not enough.
+fn find(api: &Api, id: &str) -> Result<Arc<Exec>, Refusal> {
+    let exec = api.execs.find(id)?;
+    match api.confined().is_none_or(|call| call.caller.credential == exec.owner) {
+        true => Ok(exec),
+        false => Err(Refusal::denied("permission denied: somebody else has created this exec instance")),
+    }
 }
 
 /// `POST /exec/{id}/start`: runs the command, detached or with its output in the answer. If the client upgrades
 /// its connection (status 101), that carries input and output.
-pub(crate) async fn start(
-    State(api): State<Api>,
-    Path(id): Path<String>,
-    request: Request,
-) -> Result<Response, Refusal> {
-    let exec = api.execs.find(&id)?;
+pub(crate) async fn start(api: Api, Path(id): Path<String>, request: Request) -> Result<Response, Refusal> {
+    let exec = find(&api, &id)?;
     let (mut parts, body) = request.into_parts();
     let taken = parts.extensions.remove::<hyper::upgrade::OnUpgrade>();
     let wants = parts.headers.contains_key(header::UPGRADE);
@@ -124,11 +132,8 @@ pub(crate) async fn start(
 }
 
 /// `GET /exec/{id}/json`.
-pub(crate) async fn inspect(
-    State(api): State<Api>,
-    Path(id): Path<String>,
-) -> Result<Json<ExecInspect>, Refusal> {
-    let mut shown = shown(&api.execs.find(&id)?);
+pub(crate) async fn inspect(api: Api, Path(id): Path<String>) -> Result<Json<ExecInspect>, Refusal> {
+    let mut shown = shown(&find(&api, &id)?);
     if shown.process_config.user.is_empty()
         && let Ok(container) = api.host.container(&shown.container_id)
     {
@@ -138,12 +143,8 @@ pub(crate) async fn inspect(
 }
 
 /// `POST /exec/{id}/resize?h=&w=`.
-pub(crate) async fn resize(
-    State(api): State<Api>,
-    Path(id): Path<String>,
-    params: Params,
-) -> Result<StatusCode, Refusal> {
-    let exec = api.execs.find(&id)?;
+pub(crate) async fn resize(api: Api, Path(id): Path<String>, params: Params) -> Result<StatusCode, Refusal> {
+    let exec = find(&api, &id)?;
     let number = |key: &str| {
         let text = params.get(key).unwrap_or_default();
         text.parse()

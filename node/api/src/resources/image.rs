@@ -1,7 +1,7 @@
 //! Lists, inspects, names and removes images of this node.
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use skep_rest::{DeletedImage, ImageSummary, ImagesPruned};
@@ -20,7 +20,7 @@ const FILTERS: &[&str] = &["before", "dangling", "label", "reference", "since", 
 const PRUNE_FILTERS: &[&str] = &["dangling", "label", "label!", "until"];
 
 /// `GET /images/json`.
-pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<Vec<ImageSummary>>, Refusal> {
+pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<ImageSummary>>, Refusal> {
     let filters = params.filters(FILTERS)?;
     let mut images = api.host.images().await?;
     if !params.flag("all") {
@@ -36,7 +36,7 @@ pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<
 
 /// `POST /images/prune`: removes images without a tag that no container uses. With the filter
 /// `dangling=false`, also those with tags.
-pub(crate) async fn prune(State(api): State<Api>, params: Params) -> Result<Json<ImagesPruned>, Refusal> {
+pub(crate) async fn prune(api: Api, params: Params) -> Result<Json<ImagesPruned>, Refusal> {
     let filters = params.filters(PRUNE_FILTERS)?;
     let with_tags = filters.switch("dangling")? == Some(false);
     let images = api.host.images().await?;
@@ -50,11 +50,7 @@ pub(crate) async fn prune(State(api): State<Api>, params: Params) -> Result<Json
 
 /// `GET /images/{name}/json`, `/history` and `/get`. Image names contain slashes, so the last part of the
 /// path selects the call.
-pub(crate) async fn get(
-    State(api): State<Api>,
-    Path(path): Path<String>,
-    params: Params,
-) -> Result<Response, Refusal> {
+pub(crate) async fn get(api: Api, Path(path): Path<String>, params: Params) -> Result<Response, Refusal> {
     match path.rsplit_once('/') {
         Some((name, "json")) => Ok(Json(api.host.image(name).await?).into_response()),
         Some((name, "history")) => Ok(Json(api.host.image_history(name).await?).into_response()),
@@ -65,7 +61,7 @@ pub(crate) async fn get(
 
 /// `POST /images/{name}/tag` and `/push`.
 pub(crate) async fn post(
-    State(api): State<Api>,
+    api: Api,
     Path(path): Path<String>,
     params: Params,
     login: RegistryLogin,
@@ -85,7 +81,7 @@ pub(crate) async fn post(
 
 /// `DELETE /images/{name}`. `noprune` is ignored, because images have no parents here.
 pub(crate) async fn remove(
-    State(api): State<Api>,
+    api: Api,
     Path(name): Path<String>,
     params: Params,
 ) -> Result<Json<Vec<DeletedImage>>, Refusal> {

@@ -1,7 +1,6 @@
 //! Saves, loads and imports images as archives.
 
 use axum::body::Body;
-use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
@@ -17,7 +16,7 @@ use crate::params::Params;
 use crate::refusal::Refusal;
 
 /// `GET /images/get?names=`.
-pub(crate) async fn save(State(api): State<Api>, params: Params) -> Result<Response, Refusal> {
+pub(crate) async fn save(api: Api, params: Params) -> Result<Response, Refusal> {
     let names: Vec<String> = params.all("names").filter(|name| !name.is_empty()).map(str::to_owned).collect();
     if names.is_empty() {
         return Err(Refusal::malformed("no image is given: send ?names=NAME for each image to save"));
@@ -38,7 +37,7 @@ pub(crate) async fn saved(api: &Api, names: Vec<String>, params: &Params) -> Res
 }
 
 /// `POST /images/load`.
-pub(crate) async fn load(State(api): State<Api>, params: Params, body: Body) -> Result<Response, Refusal> {
+pub(crate) async fn load(api: Api, params: Params, body: Body) -> Result<Response, Refusal> {
     let body = Incoming::new(body);
     let loaded = match check_platform(&params, &own_architecture(&api)) {
         Ok(()) => api.host.image_load(body.upload()).await.map_err(Refusal::from),
@@ -53,7 +52,7 @@ pub(crate) async fn load(State(api): State<Api>, params: Params, body: Body) -> 
 
 /// `POST /images/create`: pulls an image (`fromImage=`) or imports a root file system (`fromSrc=-`).
 pub(crate) async fn create(
-    State(api): State<Api>,
+    api: Api,
     params: Params,
     login: RegistryLogin,
     body: Body,

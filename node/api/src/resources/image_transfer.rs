@@ -1,7 +1,7 @@
 //! Pulls and pushes images, and checks registry logins.
 
 use axum::Json;
-use axum::extract::{FromRequestParts, Path, State};
+use axum::extract::{FromRequestParts, Path};
 use axum::http::Method;
 use axum::http::request::Parts;
 use axum::response::Response;
@@ -70,7 +70,7 @@ pub(crate) async fn push(
 
 /// `GET /distribution/{name}/json`.
 pub(crate) async fn distribution(
-    State(api): State<Api>,
+    api: Api,
     Path(path): Path<String>,
     login: RegistryLogin,
 ) -> Result<Json<DistributionInspect>, Refusal> {
@@ -82,7 +82,7 @@ pub(crate) async fn distribution(
 
 /// `POST /auth`.
 pub(crate) async fn log_in(
-    State(api): State<Api>,
+    api: Api,
     JsonBody(login): JsonBody<AuthConfig>,
 ) -> Result<Json<LoginAnswer>, Refusal> {
     Ok(Json(api.host.registry_login(login).await?))

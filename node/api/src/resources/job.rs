@@ -1,7 +1,7 @@
 //! Lists jobs with their runs, and starts and stops runs. Docker's API has no such calls.
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use skep_manager::current_run;
 use skep_model::{RunRecord, Service};
 use skep_rest::{Job, Run, RunNumber, next_run};
@@ -11,7 +11,7 @@ use crate::api::Api;
 use crate::refusal::Refusal;
 
 /// `GET /jobs`.
-pub(crate) async fn list(State(api): State<Api>) -> Result<Json<Vec<Job>>, Refusal> {
+pub(crate) async fn list(api: Api) -> Result<Json<Vec<Job>>, Refusal> {
     let view = api.reading().await?.view();
     Ok(Json(
         view.services()
@@ -22,10 +22,7 @@ pub(crate) async fn list(State(api): State<Api>) -> Result<Json<Vec<Job>>, Refus
 }
 
 /// `GET /jobs/{id}`.
-pub(crate) async fn inspect(
-    State(api): State<Api>,
-    Path(reference): Path<String>,
-) -> Result<Json<Job>, Refusal> {
+pub(crate) async fn inspect(api: Api, Path(reference): Path<String>) -> Result<Json<Job>, Refusal> {
     let view = api.reading().await?.view();
     let service = view.find_service(&reference)?;
     if !service.spec.mode.is_job() {
@@ -35,18 +32,12 @@ pub(crate) async fn inspect(
 }
 
 /// `POST /jobs/{id}/run`.
-pub(crate) async fn run(
-    State(api): State<Api>,
-    Path(reference): Path<String>,
-) -> Result<Json<RunNumber>, Refusal> {
+pub(crate) async fn run(api: Api, Path(reference): Path<String>) -> Result<Json<RunNumber>, Refusal> {
     Ok(Json(RunNumber { run: api.reading().await?.control.run_job(&reference).await? }))
 }
 
 /// `POST /jobs/{id}/stop`.
-pub(crate) async fn stop(
-    State(api): State<Api>,
-    Path(reference): Path<String>,
-) -> Result<Json<RunNumber>, Refusal> {
+pub(crate) async fn stop(api: Api, Path(reference): Path<String>) -> Result<Json<RunNumber>, Refusal> {
     Ok(Json(RunNumber { run: api.reading().await?.control.stop_job(&reference).await? }))
 }
 

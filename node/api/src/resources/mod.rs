@@ -1,5 +1,6 @@
 //! The API calls, one file for each kind of object.
 
+pub(crate) mod audit;
 pub(crate) mod backup;
 pub(crate) mod backup_target;
 pub(crate) mod build;
@@ -12,10 +13,12 @@ pub(crate) mod container_files;
 mod container_filters;
 pub(crate) mod container_stats;
 pub(crate) mod content;
+pub(crate) mod credential;
 pub(crate) mod daemon;
 pub(crate) mod disk_usage;
 pub(crate) mod doctor;
 pub(crate) mod exec;
+pub(crate) mod grant;
 pub(crate) mod image;
 pub(crate) mod image_archive;
 mod image_filters;

@@ -1,7 +1,7 @@
 //! Lists, creates and removes networks.
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::StatusCode;
 use skep_manager::is_leaving;
 use skep_rest::{Network, NetworkConnect, NetworkCreate, NetworkCreated, NetworkDisconnect, NetworksPruned};
@@ -20,7 +20,7 @@ const PREDEFINED: [&str; 3] = ["bridge", "host", "none"];
 const PRUNE_FILTERS: &[&str] = &["label", "label!"];
 
 /// `GET /networks`: those of this node, and on managers those of the swarm.
-pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<Vec<Network>>, Refusal> {
+pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<Network>>, Refusal> {
     let filters = params.filters(FILTERS)?;
     let filters = filters.with_words("scope", &["swarm", "global", "local"])?;
     let filters = filters.with_words("type", &["builtin", "custom"])?;
@@ -55,7 +55,7 @@ fn sees_swarm(api: &Api) -> bool {
 
 /// The networks of this node alone, with the two that are no networks but have names.
 fn local_networks(api: &Api) -> Vec<Network> {
-    let mut all = api.host.local_networks();
+    let mut all = if api.confined().is_some() { Vec::new() } else { api.host.local_networks() };
     let created = all.first().map(|network| network.created.clone()).unwrap_or_default();
     let plain = |name: &str, driver: &str| Network {
         created: created.clone(),
@@ -82,7 +82,7 @@ fn local_network(api: &Api, reference: &str) -> Option<Network> {
 
 /// `GET /networks/{id}?verbose=&scope=`.
 pub(crate) async fn inspect(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Json<Network>, Refusal> {
@@ -115,7 +115,7 @@ fn missing(reference: &str) -> Refusal {
 
 /// `POST /networks/create`. Without a driver it is a network of this node, on managers too.
 pub(crate) async fn create(
-    State(api): State<Api>,
+    api: Api,
     JsonBody(request): JsonBody<NetworkCreate>,
 ) -> Result<(StatusCode, Json<NetworkCreated>), Refusal> {
     if PREDEFINED.contains(&request.name.as_str()) {
@@ -123,6 +123,13 @@ pub(crate) async fn create(
         return Err(Refusal::new(StatusCode::FORBIDDEN, message));
     }
     let is_local = request.is_local()?;
+    if let Some(call) = api.confined().filter(|_| is_local) {
+        return Err(Refusal::denied(call.caller.lacks(
+            "a network without --driver overlay",
+            skep_model::Role::Admin,
+            None,
+        )));
+    }
     let taken = || {
         let message = format!("network with name {} already exists", request.name);
         Refusal::new(StatusCode::CONFLICT, message)
@@ -149,17 +156,20 @@ pub(crate) async fn create(
 }
 
 /// `DELETE /networks/{id}`.
-pub(crate) async fn remove(
-    State(api): State<Api>,
-    Path(reference): Path<String>,
-) -> Result<StatusCode, Refusal> {
+pub(crate) async fn remove(api: Api, Path(reference): Path<String>) -> Result<StatusCode, Refusal> {
     match local_network(&api, &reference) {
         Some(network) if PREDEFINED.contains(&network.name.as_str()) => {
             let message = format!("{} is a pre-defined network and cannot be removed", network.name);
             return Err(Refusal::new(StatusCode::FORBIDDEN, message));
         }
         Some(network) => api.host.network_remove(&network.id).await?,
-        None if sees_swarm(&api) => api.reading().await?.control.remove_network(&reference).await?,
+        None if sees_swarm(&api) => {
+            let reading = api.reading().await?;
+            if api.confined().is_some() {
+                reading.view().find_network(&reference)?;
+            }
+            reading.control.remove_network(&reference).await?;
+        }
         None => return Err(missing(&reference)),
     }
     Ok(StatusCode::NO_CONTENT)
@@ -167,7 +177,7 @@ pub(crate) async fn remove(
 
 /// `POST /networks/prune`: removes unused networks, except those of stacks, which are removed with their
 /// stack.
-pub(crate) async fn prune(State(api): State<Api>, params: Params) -> Result<Json<NetworksPruned>, Refusal> {
+pub(crate) async fn prune(api: Api, params: Params) -> Result<Json<NetworksPruned>, Refusal> {
     let filters = params.filters(PRUNE_FILTERS)?;
     let local = api.host.local_networks().into_iter();
     let local = local.filter(|network| filters.labels("label", &network.labels)).map(|network| network.id);
@@ -181,7 +191,7 @@ pub(crate) async fn prune(State(api): State<Api>, params: Params) -> Result<Json
 
 /// `POST /networks/{id}/connect`.
 pub(crate) async fn connect(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     JsonBody(request): JsonBody<NetworkConnect>,
 ) -> Result<StatusCode, Refusal> {
@@ -199,7 +209,7 @@ pub(crate) async fn connect(
 
 /// `POST /networks/{id}/disconnect`.
 pub(crate) async fn disconnect(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     JsonBody(request): JsonBody<NetworkDisconnect>,
 ) -> Result<StatusCode, Refusal> {

@@ -1,7 +1,7 @@
 //! Lists, changes and removes nodes.
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::StatusCode;
 use skep_model::NodeState;
 use skep_rest::{ManagerStatus, Node, NodeSpec};
@@ -15,7 +15,7 @@ use crate::refusal::Refusal;
 const FILTERS: &[&str] = &["id", "name", "label", "node.label", "role", "membership"];
 
 /// `GET /nodes`.
-pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<Vec<Node>>, Refusal> {
+pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<Node>>, Refusal> {
     let filters = params.filters(FILTERS)?.with_words("role", &["manager", "worker"])?;
     let filters = filters.with_words("membership", &["accepted", "pending"])?;
     let managing = api.reading().await?;
@@ -32,10 +32,7 @@ pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<
 }
 
 /// `GET /nodes/{id}`.
-pub(crate) async fn inspect(
-    State(api): State<Api>,
-    Path(reference): Path<String>,
-) -> Result<Json<Node>, Refusal> {
+pub(crate) async fn inspect(api: Api, Path(reference): Path<String>) -> Result<Json<Node>, Refusal> {
     let managing = api.reading().await?;
     let view = managing.view();
     Ok(Json(shown(&managing, view.find_node(&reference)?)))
@@ -43,7 +40,7 @@ pub(crate) async fn inspect(
 
 /// `POST /nodes/{id}/update?version=`.
 pub(crate) async fn update(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
     JsonBody(spec): JsonBody<NodeSpec>,
@@ -56,7 +53,7 @@ pub(crate) async fn update(
 
 /// `DELETE /nodes/{id}?force=`.
 pub(crate) async fn remove(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {

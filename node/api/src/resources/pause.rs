@@ -1,7 +1,7 @@
 //! Pauses and resumes updates. Docker's API has no such calls.
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use skep_manager::Updates;
 use skep_rest::UpdatesChanged;
 
@@ -10,7 +10,7 @@ use crate::refusal::Refusal;
 
 /// `POST /services/{id}/pause` and `POST /services/{id}/resume`.
 pub(crate) async fn service<const PAUSE: bool>(
-    State(api): State<Api>,
+    api: Api,
     Path(name): Path<String>,
 ) -> Result<Json<UpdatesChanged>, Refusal> {
     change(&api, Updates::OfService(&name), PAUSE).await
@@ -18,7 +18,7 @@ pub(crate) async fn service<const PAUSE: bool>(
 
 /// `POST /stacks/{name}/pause` and `POST /stacks/{name}/resume`.
 pub(crate) async fn stack<const PAUSE: bool>(
-    State(api): State<Api>,
+    api: Api,
     Path(name): Path<String>,
 ) -> Result<Json<UpdatesChanged>, Refusal> {
     change(&api, Updates::OfStack(&name), PAUSE).await

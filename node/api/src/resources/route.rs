@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use skep_manager::routes::{RouteState, route_state};
 use skep_model::{ProxyStatus, Route, Service, Severity, Timestamp, Traffic};
 use skep_rest::{RouteAuthority, RouteStatus, RoutesChanged, UpdatesChanged, rfc3339};
@@ -14,19 +14,19 @@ use crate::params::Params;
 use crate::refusal::Refusal;
 
 /// `GET /routes`.
-pub(crate) async fn list(State(api): State<Api>) -> Result<Json<Vec<RouteStatus>>, Refusal> {
+pub(crate) async fn list(api: Api) -> Result<Json<Vec<RouteStatus>>, Refusal> {
     let view = api.reading().await?.view();
     Ok(Json(all(&api, &view).await))
 }
 
 /// `GET /routes/ca`.
-pub(crate) async fn authority(State(api): State<Api>) -> Result<Json<RouteAuthority>, Refusal> {
+pub(crate) async fn authority(api: Api) -> Result<Json<RouteAuthority>, Refusal> {
     Ok(Json(RouteAuthority { certificate: api.reading().await?.control.route_authority().await? }))
 }
 
 /// `POST /routes/pause?route=` and `POST /routes/resume?route=`.
 pub(crate) async fn pause<const PAUSE: bool>(
-    State(api): State<Api>,
+    api: Api,
     params: Params,
 ) -> Result<Json<RoutesChanged>, Refusal> {
     let control = api.reading().await?.control;
@@ -36,7 +36,7 @@ pub(crate) async fn pause<const PAUSE: bool>(
 }
 
 /// `POST /routes/renew?route=`.
-pub(crate) async fn renew(State(api): State<Api>, params: Params) -> Result<Json<RoutesChanged>, Refusal> {
+pub(crate) async fn renew(api: Api, params: Params) -> Result<Json<RoutesChanged>, Refusal> {
     let control = api.reading().await?.control;
     Ok(Json(RoutesChanged {
         routes: vec![control.renew_certificate(params.get("route").unwrap_or_default()).await?],
@@ -44,10 +44,7 @@ pub(crate) async fn renew(State(api): State<Api>, params: Params) -> Result<Json
 }
 
 /// `POST /services/{id}/promote`.
-pub(crate) async fn promote(
-    State(api): State<Api>,
-    Path(name): Path<String>,
-) -> Result<Json<UpdatesChanged>, Refusal> {
+pub(crate) async fn promote(api: Api, Path(name): Path<String>) -> Result<Json<UpdatesChanged>, Refusal> {
     Ok(Json(UpdatesChanged { services: vec![api.reading().await?.control.promote_canary(&name).await?] }))
 }
 

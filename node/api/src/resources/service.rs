@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use skep_model::{PreStart, ServiceMode, TaskState, UpdateConfig, limits};
 use skep_rest::{PreStartStatus, Service, ServiceSpec, ServiceStatus};
 use skep_store::View;
@@ -17,7 +17,7 @@ const FILTERS: &[&str] = &["id", "name", "label", "mode", "runtime"];
 const MODES: &[&str] = &["replicated", "global", "replicated-job", "global-job"];
 
 /// `GET /services`.
-pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<Vec<Service>>, Refusal> {
+pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<Service>>, Refusal> {
     let filters = params.filters(FILTERS)?.with_words("mode", MODES)?;
     let view = api.reading().await?.view();
     let fits = |service: &&Arc<skep_model::Service>| {
@@ -37,7 +37,7 @@ pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<
 
 /// `GET /services/{id}?insertDefaults=`.
 pub(crate) async fn inspect(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Json<Service>, Refusal> {

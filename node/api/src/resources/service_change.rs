@@ -3,7 +3,7 @@
 use std::slice;
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::{HeaderMap, StatusCode, header};
 use skep_manager::ServiceRequest;
 use skep_model::Content;
@@ -11,6 +11,7 @@ use skep_rest::{AuthConfig, ServiceCreated, ServiceSpec, ServiceUpdated};
 
 use super::image_transfer::RegistryLogin;
 use super::port::check_ports;
+use crate::access::prove_images;
 use crate::api::Api;
 use crate::body::JsonBody;
 use crate::params::Params;
@@ -18,13 +19,14 @@ use crate::refusal::Refusal;
 
 /// `POST /services/create`.
 pub(crate) async fn create(
-    State(api): State<Api>,
+    api: Api,
     RegistryLogin(login): RegistryLogin,
     JsonBody(spec): JsonBody<ServiceSpec>,
 ) -> Result<(StatusCode, Json<ServiceCreated>), Refusal> {
     let managing = api.managing()?;
     let spec = skep_model::ServiceSpec::try_from(spec)?;
-    let warnings = check_ports(&*api.host, &managing.view(), slice::from_ref(&spec)).await?;
+    prove_images(&api, slice::from_ref(&spec), |_| login.as_ref()).await?;
+    let warnings = check_ports(&*api.host, &managing.control.view(), slice::from_ref(&spec)).await?;
     let request = ServiceRequest { spec, registry_login: login.as_ref().map(content) };
     let id = managing.control.create_service(request).await?;
     Ok((StatusCode::CREATED, Json(ServiceCreated { id: id.to_string(), warnings })))
@@ -33,7 +35,7 @@ pub(crate) async fn create(
 /// `POST /services/{id}/update?version=`. `rollback=previous` uses the previous spec instead of the one in
 /// the body.
 pub(crate) async fn update(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
     headers: HeaderMap,
@@ -42,7 +44,8 @@ pub(crate) async fn update(
 ) -> Result<Json<ServiceUpdated>, Refusal> {
     let managing = api.reading().await?;
     let version = version(&params, "service")?;
-    let view = managing.view();
+    // The gate has checked whose the service is, and nothing of it is shown.
+    let view = managing.control.view();
     let service = view.find_service(&reference)?;
     let id = service.id.to_string();
     let warnings = match params.get("rollback") {
@@ -52,6 +55,7 @@ pub(crate) async fn update(
                 false => spec,
             };
             let spec = skep_model::ServiceSpec::try_from(spec)?;
+            prove_images(&api, slice::from_ref(&spec), |_| login.as_ref()).await?;
             let warnings = check_ports(&*api.host, &view, slice::from_ref(&spec)).await?;
             let request = ServiceRequest { spec, registry_login: login.as_ref().map(content) };
             managing.control.update_service(&id, Some(version), request).await?;
@@ -84,10 +88,7 @@ pub(crate) fn content(login: &AuthConfig) -> Content {
 }
 
 /// `DELETE /services/{id}`.
-pub(crate) async fn remove(
-    State(api): State<Api>,
-    Path(reference): Path<String>,
-) -> Result<StatusCode, Refusal> {
+pub(crate) async fn remove(api: Api, Path(reference): Path<String>) -> Result<StatusCode, Refusal> {
     api.reading().await?.control.remove_service(&reference).await?;
     Ok(StatusCode::OK)
 }

@@ -1,7 +1,7 @@
 //! `POST /services/{id}/rebalance?dryRun=`. Docker has no such call.
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use skep_model::NodeId;
 use skep_rest::{Rebalanced, TaskMove};
 
@@ -11,7 +11,7 @@ use crate::refusal::Refusal;
 
 /// Moves tasks to spread the service evenly, and returns the moves. With `dryRun`, nothing moves.
 pub(crate) async fn rebalance(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Json<Rebalanced>, Refusal> {

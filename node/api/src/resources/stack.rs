@@ -1,7 +1,7 @@
 //! Lists, plans, deploys and removes stacks. Docker's API has no such calls.
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use skep_manager::{RevisionRequest, StackRequest, current_revision, stack_state};
 use skep_rest::{
     ContentsDeployed, PlanStep, SettingChange, StackDeploy, StackDeployed, StackInspect, StackPlan,
@@ -11,6 +11,7 @@ use skep_store::View;
 
 use super::port::check_ports;
 use super::service_change::content;
+use crate::access::prove_images;
 use crate::api::Api;
 use crate::body::JsonBody;
 use crate::overview::spec_change;
@@ -20,7 +21,7 @@ use crate::refusal::Refusal;
 use crate::why::differences;
 
 /// `GET /stacks`.
-pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<Vec<StackSummary>>, Refusal> {
+pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<StackSummary>>, Refusal> {
     let filters = params.filters(&["name"])?;
     let view = api.reading().await?.view();
     let names = view.stack_names().into_iter().filter(|name| filters.prefix("name", name));
@@ -28,10 +29,7 @@ pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<
 }
 
 /// `GET /stacks/{name}`.
-pub(crate) async fn inspect(
-    State(api): State<Api>,
-    Path(name): Path<String>,
-) -> Result<Json<StackInspect>, Refusal> {
+pub(crate) async fn inspect(api: Api, Path(name): Path<String>) -> Result<Json<StackInspect>, Refusal> {
     let view = api.reading().await?.view();
     let stack = view.stack_named(&name);
     if stack.is_none() && !view.stack_names().contains(&name) {
@@ -43,26 +41,27 @@ pub(crate) async fn inspect(
 
 /// `PUT /stacks/{name}`.
 pub(crate) async fn deploy(
-    State(api): State<Api>,
+    api: Api,
     Path(name): Path<String>,
     JsonBody(request): JsonBody<StackDeploy>,
 ) -> Result<Json<StackDeployed>, Refusal> {
     let managing = api.managing()?;
-    let (prune, request) = (request.prune, model(request, &name)?);
-    let warnings = check_ports(&*api.host, &managing.view(), &request.spec.services).await?;
+    let (prune, request) = (request.prune, model(&api, request, &name).await?);
+    let warnings = check_ports(&*api.host, &managing.control.view(), &request.spec.services).await?;
     Ok(Json(deployed(managing.control.deploy_stack(request, prune).await?, warnings)))
 }
 
 /// `POST /stacks/{name}/plan`, with the body of a deployment. It has a path of its own, because an older daemon would
 /// ignore a parameter and deploy.
 pub(crate) async fn plan(
-    State(api): State<Api>,
+    api: Api,
     Path(name): Path<String>,
     JsonBody(request): JsonBody<StackDeploy>,
 ) -> Result<Json<StackPlan>, Refusal> {
     let managing = api.reading().await?;
-    let (before, prune) = (managing.view(), request.prune);
-    let request = model(request, &name)?;
+    // Ports, names and the room on nodes depend on all stacks. Only this one's steps are shown.
+    let (before, prune) = (managing.control.view(), request.prune);
+    let request = model(&api, request, &name).await?;
     let warnings = check_ports(&*api.host, &before, &request.spec.services).await?;
     let (done, after) = managing.control.plan_stack(&before, request, prune)?;
     let mut steps = between_views(&before, &after, &name, managing.control.now());
@@ -115,10 +114,13 @@ fn policy_step(before: &View, after: &View, name: &str) -> Option<PlanStep> {
     })
 }
 
-fn model(request: StackDeploy, name: &str) -> Result<StackRequest, Refusal> {
-    let logins = request.registry_logins.iter().map(|(service, login)| (service.clone(), content(login)));
+async fn model(api: &Api, request: StackDeploy, name: &str) -> Result<StackRequest, Refusal> {
+    let logins = request.registry_logins.clone();
     let revision = RevisionRequest { message: request.message.clone(), if_revision: request.if_revision };
-    Ok(StackRequest { registry_logins: logins.collect(), revision, spec: request.into_spec(name)? })
+    let spec = request.into_spec(name)?;
+    prove_images(api, &spec.services, |service| logins.get(&service.name)).await?;
+    let registry_logins = logins.iter().map(|(service, login)| (service.clone(), content(login))).collect();
+    Ok(StackRequest { registry_logins, revision, spec })
 }
 
 fn deployed(done: skep_manager::StackDeployed, warnings: Vec<String>) -> StackDeployed {
@@ -141,10 +143,7 @@ fn contents(done: skep_manager::ContentsDeployed) -> ContentsDeployed {
 }
 
 /// `DELETE /stacks/{name}`.
-pub(crate) async fn remove(
-    State(api): State<Api>,
-    Path(name): Path<String>,
-) -> Result<Json<StackRemoved>, Refusal> {
+pub(crate) async fn remove(api: Api, Path(name): Path<String>) -> Result<Json<StackRemoved>, Refusal> {
     let gone = api.reading().await?.control.remove_stack(&name).await?;
     Ok(Json(StackRemoved {
         services: gone.services,

@@ -1,7 +1,7 @@
 //! Shows the history of a stack, compares its revisions and returns to one. Docker's API has no such calls.
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use skep_manager::{RevisionRequest, current_revision, find_revision};
 use skep_rest::{HistoryEntry, StackDiff, StackRollback, StackRolledBack};
 
@@ -13,7 +13,7 @@ use crate::refusal::Refusal;
 
 /// `GET /stacks/{name}/history?changes=`: newest first.
 pub(crate) async fn history(
-    State(api): State<Api>,
+    api: Api,
     Path(name): Path<String>,
     params: Params,
 ) -> Result<Json<Vec<HistoryEntry>>, Refusal> {
@@ -38,7 +38,7 @@ pub(crate) async fn history(
 
 /// `GET /stacks/{name}/diff?from=&to=`. Without `to`, it is what runs now; without `from`, the revision before that.
 pub(crate) async fn diff(
-    State(api): State<Api>,
+    api: Api,
     Path(name): Path<String>,
     params: Params,
 ) -> Result<Json<StackDiff>, Refusal> {
@@ -59,14 +59,14 @@ pub(crate) async fn diff(
 
 /// `POST /stacks/{name}/rollback`.
 pub(crate) async fn rollback(
-    State(api): State<Api>,
+    api: Api,
     Path(name): Path<String>,
     JsonBody(request): JsonBody<StackRollback>,
 ) -> Result<Json<StackRolledBack>, Refusal> {
     let managing = api.reading().await?;
     let StackRollback { revision, message, if_revision, dry_run } = request;
     let done = match dry_run {
-        true => managing.control.plan_rollback(&managing.view(), &name, revision)?,
+        true => managing.control.plan_rollback(&managing.control.view(), &name, revision)?,
         false => {
             managing
                 .control

@@ -2,7 +2,6 @@
 
 use axum::Json;
 use axum::body::Body;
-use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use skep_manager::{GivenRoot, Rotation};
@@ -17,27 +16,21 @@ use crate::params::Params;
 use crate::refusal::Refusal;
 
 /// `GET /swarm`.
-pub(crate) async fn inspect(State(api): State<Api>) -> Result<Json<Swarm>, Refusal> {
+pub(crate) async fn inspect(api: Api) -> Result<Json<Swarm>, Refusal> {
     let view = api.reading().await?.view();
     let cluster = view.cluster().ok_or_else(not_there)?;
     Ok(Json(Swarm::from(&**cluster)))
 }
 
 /// `POST /swarm/init`.
-pub(crate) async fn init(
-    State(api): State<Api>,
-    JsonBody(request): JsonBody<SwarmInit>,
-) -> Result<Json<String>, Refusal> {
+pub(crate) async fn init(api: Api, JsonBody(request): JsonBody<SwarmInit>) -> Result<Json<String>, Refusal> {
     let node = api.host.swarm_init(request).await?;
     api.events.enter_swarm(&api.env).await;
     Ok(Json(node))
 }
 
 /// `POST /swarm/join`.
-pub(crate) async fn join(
-    State(api): State<Api>,
-    JsonBody(request): JsonBody<SwarmJoin>,
-) -> Result<StatusCode, Refusal> {
+pub(crate) async fn join(api: Api, JsonBody(request): JsonBody<SwarmJoin>) -> Result<StatusCode, Refusal> {
     api.host.swarm_join(request).await?;
     api.events.enter_swarm(&api.env).await;
     Ok(StatusCode::OK)
@@ -46,7 +39,7 @@ pub(crate) async fn join(
 /// `POST /swarm/update?version=&rotateWorkerToken=&rotateManagerToken=&rotateManagerUnlockKey=`. With
 /// `defaultAddrPool=CIDR,...`, which Docker does not have, it sets the address pools and moves networks into them.
 pub(crate) async fn update(
-    State(api): State<Api>,
+    api: Api,
     params: Params,
     JsonBody(spec): JsonBody<SwarmSpec>,
 ) -> Result<StatusCode, Refusal> {
@@ -74,14 +67,14 @@ pub(crate) async fn update(
 }
 
 /// `GET /swarm/unlockkey`.
-pub(crate) async fn unlock_key(State(api): State<Api>) -> Result<Json<SwarmUnlockKey>, Refusal> {
+pub(crate) async fn unlock_key(api: Api) -> Result<Json<SwarmUnlockKey>, Refusal> {
     let key = api.reading().await?.control.unlock_key();
     Ok(Json(SwarmUnlockKey { unlock_key: key.0 }))
 }
 
 /// `POST /swarm/unlock`.
 pub(crate) async fn unlock(
-    State(api): State<Api>,
+    api: Api,
     JsonBody(request): JsonBody<SwarmUnlockKey>,
 ) -> Result<StatusCode, Refusal> {
     if !matches!(api.host.swarm(), SwarmState::Locked) {
@@ -102,18 +95,14 @@ fn not_there() -> Refusal {
 
 /// `GET /swarm/backup`: the swarm's complete state, including its secrets, for `POST /swarm/restore`. Docker
 /// has no such call.
-pub(crate) async fn backup(State(api): State<Api>) -> Result<Response, Refusal> {
+pub(crate) async fn backup(api: Api) -> Result<Response, Refusal> {
     let backup = api.reading().await?.control.backup();
     let backup = backup.map_err(|error| Refusal::new(StatusCode::INTERNAL_SERVER_ERROR, error))?;
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], backup).into_response())
 }
 
 /// `POST /swarm/restore?advertiseAddr=`. Docker has no such call.
-pub(crate) async fn restore(
-    State(api): State<Api>,
-    params: Params,
-    body: Body,
-) -> Result<Json<String>, Refusal> {
+pub(crate) async fn restore(api: Api, params: Params, body: Body) -> Result<Json<String>, Refusal> {
     let body = Incoming::new(body);
     let advertise = params.get("advertiseAddr").unwrap_or_default();
     let restored = api.host.swarm_restore(body.upload(), advertise).await.map_err(Refusal::from);
@@ -121,7 +110,7 @@ pub(crate) async fn restore(
 }
 
 /// `POST /swarm/leave`.
-pub(crate) async fn leave(State(api): State<Api>, params: Params) -> Result<StatusCode, Refusal> {
+pub(crate) async fn leave(api: Api, params: Params) -> Result<StatusCode, Refusal> {
     api.host.swarm_leave(params.flag("force")).await?;
     Ok(StatusCode::OK)
 }

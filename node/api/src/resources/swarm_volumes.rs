@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use axum::Json;
-use axum::extract::State;
 use skep_model::{Node, Volume};
 use skep_rest::SwarmVolume;
 use skep_store::View;
@@ -15,7 +14,7 @@ use crate::refusal::Refusal;
 
 /// `GET /swarm/volumes`: the named volumes that nodes have reported, and who has written them. With `node=self`, only
 /// those of this node, without waiting for a leader.
-pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<Vec<SwarmVolume>>, Refusal> {
+pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<SwarmVolume>>, Refusal> {
     let is_own = params.get("node") == Some("self");
     let managing = if is_own { api.managing()? } else { api.reading().await? };
     let (view, now) = (managing.view(), api.env.now());

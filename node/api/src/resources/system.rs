@@ -1,7 +1,6 @@
 //! Information on the daemon and its host.
 
 use axum::Json;
-use axum::extract::State;
 use axum::http::{HeaderName, header};
 use axum::response::IntoResponse;
 use skep_rest::{
@@ -20,7 +19,7 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// `GET` and `HEAD /_ping`. Clients call it first to learn the API version and whether this node is a
 /// manager.
-pub(crate) async fn ping(State(api): State<Api>) -> impl IntoResponse {
+pub(crate) async fn ping(api: Api) -> impl IntoResponse {
     let swarm = match api.host.swarm() {
         SwarmState::Inactive => "inactive",
         SwarmState::Starting(_) => "pending",
@@ -39,7 +38,7 @@ pub(crate) async fn ping(State(api): State<Api>) -> impl IntoResponse {
 }
 
 /// `GET /version`.
-pub(crate) async fn version(State(api): State<Api>) -> Json<EngineVersion> {
+pub(crate) async fn version(api: Api) -> Json<EngineVersion> {
     let facts = api.host.facts();
     let mut version = EngineVersion {
         version: VERSION.into(),
@@ -59,7 +58,7 @@ pub(crate) async fn version(State(api): State<Api>) -> Json<EngineVersion> {
 }
 
 /// `GET /info`.
-pub(crate) async fn info(State(api): State<Api>) -> Result<Json<Info>, Refusal> {
+pub(crate) async fn info(api: Api) -> Result<Json<Info>, Refusal> {
     let facts = api.host.facts();
     let containers = api.host.containers();
     let in_state =
@@ -68,7 +67,7 @@ pub(crate) async fn info(State(api): State<Api>) -> Result<Json<Info>, Refusal> 
     let total = containers.len() as u64;
     let swarm = api.host.swarm();
     let mut warnings = warnings::of_limits(&facts.host, |_| true);
-    if let SwarmState::Member(member) = &swarm {
+    if let (SwarmState::Member(member), None) = (&swarm, api.confined()) {
         warnings.extend(warnings_of(member));
     }
     let has = |controller: &str| !facts.host.missing_controllers.iter().any(|name| name == controller);

@@ -5,7 +5,7 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use skep_manager::Staleness;
 use skep_model::{NodeId, NodeState, Service, ServiceId, ServiceSpec, TaskState};
 use skep_rest::{Task, TaskNetwork, TaskNetworkId, TaskNetworkSpec, Version, rfc3339};
@@ -22,7 +22,7 @@ const FILTERS: &[&str] =
 const DESIRED: &[&str] = &["running", "shutdown", "accepted", "ready", "complete", "remove"];
 
 /// `GET /tasks`.
-pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<Vec<Task>>, Refusal> {
+pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<Task>>, Refusal> {
     let filters = params.filters(FILTERS)?.with_words("desired-state", DESIRED)?;
     let view = api.reading().await?.view();
     let wanted = TaskConditions::new(&view, &filters)?;
@@ -31,10 +31,7 @@ pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<
 }
 
 /// `GET /tasks/{id}`. Docker finds a task only by its id.
-pub(crate) async fn inspect(
-    State(api): State<Api>,
-    Path(reference): Path<String>,
-) -> Result<Json<Task>, Refusal> {
+pub(crate) async fn inspect(api: Api, Path(reference): Path<String>) -> Result<Json<Task>, Refusal> {
     let view = api.reading().await?.view();
     Ok(Json(shown(&view, find_task(&view, &reference)?)))
 }

@@ -1,7 +1,7 @@
 //! Copies files out of and into tasks on any node. Docker has no such calls.
 
 use axum::body::Body;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use skep_model::Reach;
@@ -15,21 +15,13 @@ use crate::reach::{Call, received, send_all};
 use crate::refusal::Refusal;
 
 /// `HEAD /tasks/{id}/archive?path=`.
-pub(crate) async fn stat(
-    State(api): State<Api>,
-    Path(task): Path<String>,
-    params: Params,
-) -> Result<Response, Refusal> {
+pub(crate) async fn stat(api: Api, Path(task): Path<String>, params: Params) -> Result<Response, Refusal> {
     let mut call = Call::open(&api, &task, Reach::Stat(path(&params)?.to_owned())).await?;
     Ok(described(&stat_of(&mut call).await?, Body::empty()))
 }
 
 /// `GET /tasks/{id}/archive?path=`.
-pub(crate) async fn archive(
-    State(api): State<Api>,
-    Path(task): Path<String>,
-    params: Params,
-) -> Result<Response, Refusal> {
+pub(crate) async fn archive(api: Api, Path(task): Path<String>, params: Params) -> Result<Response, Refusal> {
     let mut call = Call::open(&api, &task, Reach::Pack(path(&params)?.to_owned())).await?;
     let stat = stat_of(&mut call).await?;
     Ok(described(&stat, Body::from_stream(received(call))))
@@ -37,7 +29,7 @@ pub(crate) async fn archive(
 
 /// `PUT /tasks/{id}/archive?path=&noOverwriteDirNonDir=&copyUIDGID=`.
 pub(crate) async fn unpack(
-    State(api): State<Api>,
+    api: Api,
     Path(task): Path<String>,
     params: Params,
     body: Body,

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use axum::extract::{Path, Request, State};
+use axum::extract::{Path, Request};
 use axum::http::header;
 use axum::response::Response;
 use futures::StreamExt;
@@ -18,7 +18,7 @@ use crate::taken_over::{switching, taken_over};
 
 /// `POST /tasks/{id}/forward?port=`: once the port has accepted, the connection is upgraded and carries raw bytes.
 pub(crate) async fn forward(
-    State(api): State<Api>,
+    api: Api,
     Path(task): Path<String>,
     params: Params,
     mut request: Request,

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::response::Response;
 use futures::{StreamExt, stream};
 use skep_model::NodeId;
@@ -28,7 +28,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 const AT_ONCE: usize = 32;
 
 /// `GET /system/usage`.
-pub(crate) async fn now(State(api): State<Api>) -> Response {
+pub(crate) async fn now(api: Api) -> Response {
     let stop = api.shutdown.clone().cancelled_owned();
     let lines = stream::unfold((api.host.reading().await, FIRST, api), |(before, pause, api)| async move {
         api.env.sleep(pause).await;
@@ -39,7 +39,7 @@ pub(crate) async fn now(State(api): State<Api>) -> Response {
 }
 
 /// `GET /system/history?seconds=&until=&service=&container=`.
-pub(crate) async fn history(State(api): State<Api>, params: Params) -> Result<Json<UsageHistory>, Refusal> {
+pub(crate) async fn history(api: Api, params: Params) -> Result<Json<UsageHistory>, Refusal> {
     let subject = match (params.get("container"), params.get("service")) {
         (Some(container), _) => Subject::Container(api.host.container(container)?.id),
         (None, Some(id)) => Subject::Service(id.to_owned()),
@@ -50,7 +50,7 @@ pub(crate) async fn history(State(api): State<Api>, params: Params) -> Result<Js
 
 /// `GET /nodes/{id}/history?seconds=&until=`.
 pub(crate) async fn of_node(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Json<UsageHistory>, Refusal> {
@@ -60,7 +60,7 @@ pub(crate) async fn of_node(
 
 /// `GET /services/{id}/history?seconds=&until=`. All nodes are asked, because any of them may have had a task.
 pub(crate) async fn of_service(
-    State(api): State<Api>,
+    api: Api,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Json<UsageHistory>, Refusal> {
@@ -83,10 +83,7 @@ pub(crate) async fn of_service(
 }
 
 /// `GET /nodes/{id}/df`: the images and volumes of `GET /system/df`, of any node.
-pub(crate) async fn disk(
-    State(api): State<Api>,
-    Path(reference): Path<String>,
-) -> Result<Json<DiskUsage>, Refusal> {
+pub(crate) async fn disk(api: Api, Path(reference): Path<String>) -> Result<Json<DiskUsage>, Refusal> {
     let node = api.managing()?.view().find_node(&reference)?.id;
     Ok(Json(reports::read(&api, node, "/system/df?type=image&type=volume").await?))
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::StatusCode;
 use skep_rest::{Volume, VolumeCreate, Volumes, VolumesPruned};
 
@@ -19,7 +19,7 @@ const PRUNE_FILTERS: &[&str] = &["all", "label", "label!"];
 const ANONYMOUS: &str = "com.docker.volume.anonymous";
 
 /// `GET /volumes`.
-pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<Volumes>, Refusal> {
+pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Volumes>, Refusal> {
     let filters = params.filters(FILTERS)?;
     filters.plain("name")?;
     let dangling = filters.switch("dangling")?;
@@ -40,10 +40,7 @@ pub(crate) async fn list(State(api): State<Api>, params: Params) -> Result<Json<
 }
 
 /// `GET /volumes/{name}`.
-pub(crate) async fn inspect(
-    State(api): State<Api>,
-    Path(name): Path<String>,
-) -> Result<Json<Volume>, Refusal> {
+pub(crate) async fn inspect(api: Api, Path(name): Path<String>) -> Result<Json<Volume>, Refusal> {
     let found = api.host.volumes().await.into_iter().find(|(volume, _)| volume.name == name);
     found
         .map(|(volume, _)| Json(volume))
@@ -52,7 +49,7 @@ pub(crate) async fn inspect(
 
 /// `POST /volumes/create`.
 pub(crate) async fn create(
-    State(api): State<Api>,
+    api: Api,
     JsonBody(request): JsonBody<VolumeCreate>,
 ) -> Result<(StatusCode, Json<Volume>), Refusal> {
     request.refuse_unknown()?;
@@ -61,7 +58,7 @@ pub(crate) async fn create(
 
 /// `DELETE /volumes/{name}?force=`.
 pub(crate) async fn remove(
-    State(api): State<Api>,
+    api: Api,
     Path(name): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
@@ -70,7 +67,7 @@ pub(crate) async fn remove(
 }
 
 /// `POST /volumes/prune`: removes unused anonymous volumes, and with the filter `all` also named ones that no service needs.
-pub(crate) async fn prune(State(api): State<Api>, params: Params) -> Result<Json<VolumesPruned>, Refusal> {
+pub(crate) async fn prune(api: Api, params: Params) -> Result<Json<VolumesPruned>, Refusal> {
     let filters = params.filters(PRUNE_FILTERS)?;
     let all = filters.switch("all")?.unwrap_or_default();
     let needed = if all { api.host.volumes_needed().await? } else { BTreeSet::new() };

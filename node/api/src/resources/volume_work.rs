@@ -1,7 +1,7 @@
 //! Moves, fails over, restores and saves volumes. Docker's API has no such calls.
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use skep_manager::groups::Request;
 use skep_manager::{find_backup_target, find_volume};
 use skep_model::{BackupPlace, BackupTarget, NodeId, Timestamp, validate_volume_name};
@@ -19,7 +19,7 @@ type Begun = Result<Json<VolumeOperation>, Refusal>;
 
 /// `POST /swarm/volumes/{name}/move`.
 pub(crate) async fn move_to(
-    State(api): State<Api>,
+    api: Api,
     Path(name): Path<String>,
     JsonBody(body): JsonBody<VolumeRequest>,
 ) -> Begun {
@@ -30,7 +30,7 @@ pub(crate) async fn move_to(
 
 /// `POST /swarm/volumes/{name}/failover`.
 pub(crate) async fn fail_over(
-    State(api): State<Api>,
+    api: Api,
     Path(name): Path<String>,
     JsonBody(body): JsonBody<VolumeRequest>,
 ) -> Begun {
@@ -42,7 +42,7 @@ pub(crate) async fn fail_over(
 
 /// `POST /swarm/volumes/{name}/backup`.
 pub(crate) async fn back_up(
-    State(api): State<Api>,
+    api: Api,
     Path(name): Path<String>,
     JsonBody(body): JsonBody<VolumeRequest>,
 ) -> Begun {
@@ -52,7 +52,7 @@ pub(crate) async fn back_up(
 
 /// `POST /swarm/volumes/{name}/cancel`.
 pub(crate) async fn cancel(
-    State(api): State<Api>,
+    api: Api,
     Path(name): Path<String>,
     JsonBody(body): JsonBody<VolumeRequest>,
 ) -> Begun {
@@ -66,7 +66,7 @@ pub(crate) async fn cancel(
 
 /// `POST /swarm/volumes/{name}/restore`.
 pub(crate) async fn restore(
-    State(api): State<Api>,
+    api: Api,
     Path(name): Path<String>,
     JsonBody(body): JsonBody<VolumeRequest>,
 ) -> Begun {

@@ -1,7 +1,7 @@
 //! Explains the state of tasks, services, stacks and routes. Docker has no such call.
 
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use skep_rest::Why;
 
 use crate::api::Api;
@@ -9,7 +9,7 @@ use crate::refusal::Refusal;
 use crate::why::{explain, explain_url};
 
 /// `GET /why/{name}`.
-pub(crate) async fn why(State(api): State<Api>, Path(reference): Path<String>) -> Result<Json<Why>, Refusal> {
+pub(crate) async fn why(api: Api, Path(reference): Path<String>) -> Result<Json<Why>, Refusal> {
     let view = api.reading().await?.view();
     let explained = explain(&view, &reference, api.env.now());
     let of_url = if explained.is_err() { explain_url(&api, &view, &reference).await } else { None };

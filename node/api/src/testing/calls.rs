@@ -42,6 +42,13 @@ impl RegistryHost for FakeHost {
         Err(missing(format!("{image} is in no registry")))
     }
 
+    /// Registries have every image whose name has no `-`. The others were built for the stack before it.
+    async fn image_origin(&self, image: &str, _login: Option<AuthConfig>) -> crate::ImageOrigin {
+        image
+            .split_once('-')
+            .map_or(crate::ImageOrigin::Public, |(stack, _)| crate::ImageOrigin::Stack(stack.into()))
+    }
+
     async fn registry_login(&self, login: AuthConfig) -> Result<LoginAnswer, HostError> {
         match login.password.as_str() {
             "right" => Ok(LoginAnswer { status: "Login Succeeded".into(), ..LoginAnswer::default() }),

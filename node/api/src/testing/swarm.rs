@@ -23,14 +23,7 @@ pub const NODE: NodeId = NodeId::new(7);
 
 /// The calls of the API, answered by this host.
 pub fn calls(host: Arc<dyn Host>, env: Env) -> Router {
-    router(Api {
-        host,
-        env,
-        shutdown: Shutdown::new(),
-        events: EventHistory::new(),
-        execs: Default::default(),
-        sessions: Default::default(),
-    })
+    router(&Api::new(host, env, Shutdown::new(), EventHistory::new()))
 }
 
 impl FakeHost {

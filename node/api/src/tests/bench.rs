@@ -63,15 +63,8 @@ impl Bench {
         let control = ControlApi::new(env.clone(), writer.clone());
         let (host, shutdown, events) = (Arc::new(FakeHost::default()), Shutdown::new(), EventHistory::new());
         let recording = env.spawn("events", events.clone().record(Arc::clone(&host) as Arc<dyn Host>));
-        let api = Api {
-            host: host.clone(),
-            env: env.clone(),
-            shutdown: shutdown.clone(),
-            events,
-            execs: Default::default(),
-            sessions: Default::default(),
-        };
-        Self { host, control, shutdown, env, writer, router: router(api.clone()), api, _recording: recording }
+        let api = Api::new(host.clone(), env.clone(), shutdown.clone(), events);
+        Self { host, control, shutdown, env, writer, router: router(&api), api, _recording: recording }
     }
 
     /// The only manager of a swarm.

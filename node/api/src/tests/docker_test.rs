@@ -60,7 +60,13 @@ async fn content(directory: &Path, calls: impl IntoIterator<Item = Call>) {
     fill(&bench).await;
     let listener = UnixListener::bind(directory.join("api.sock")).unwrap();
     let listeners = futures::stream::iter([listener]);
-    let serving = crate::serve(bench.host.clone(), bench.env.clone(), listeners, bench.shutdown.clone());
+    let serving = crate::serve(
+        bench.host.clone(),
+        bench.env.clone(),
+        listeners,
+        futures::stream::empty(),
+        bench.shutdown.clone(),
+    );
     let serving = bench.env.spawn("serve", serving);
     for (words, content, expected) in calls {
         let (success, text) = docker(directory, &words).await.unwrap();

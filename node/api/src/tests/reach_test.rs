@@ -36,7 +36,13 @@ async fn forward(bench: &Bench, port: u16) -> (u16, UnixStream) {
     let directory = tempfile::tempdir().unwrap();
     let socket = directory.path().join("api.sock");
     let listeners = futures::stream::iter([UnixListener::bind(&socket).unwrap()]);
-    let serving = crate::serve(bench.host.clone(), bench.env.clone(), listeners, bench.shutdown.clone());
+    let serving = crate::serve(
+        bench.host.clone(),
+        bench.env.clone(),
+        listeners,
+        futures::stream::empty(),
+        bench.shutdown.clone(),
+    );
     bench.env.spawn("serve", serving).detach();
     let mut client = UnixStream::connect(socket).await.unwrap();
     let request = format!(

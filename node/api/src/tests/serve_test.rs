@@ -17,7 +17,13 @@ async fn connections_are_served_until_shutdown_which_ends_open_streams() {
     let (env, shutdown) = (Env::real(), Shutdown::new());
     let serving = env.spawn(
         "serve",
-        crate::serve(Arc::new(FakeHost::default()), env.clone(), listeners, shutdown.clone()),
+        crate::serve(
+            Arc::new(FakeHost::default()),
+            env.clone(),
+            listeners,
+            futures::stream::empty(),
+            shutdown.clone(),
+        ),
     );
 
     let mut idle = UnixStream::connect(&paths[0]).await.unwrap();

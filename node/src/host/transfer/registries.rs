@@ -3,10 +3,11 @@
 use async_trait::async_trait;
 use futures::{StreamExt, stream};
 use serde_json::json;
-use skep_api::{HostError, HostErrorKind, ImagePull, ImagePush, RegistryHost, TransferLines};
+use skep_api::{HostError, HostErrorKind, ImageOrigin, ImagePull, ImagePush, RegistryHost, TransferLines};
 use skep_engine::EngineEvents;
 use skep_image::{Reference, builtin};
 use skep_model::FoundImage;
+use skep_model::StackAccess;
 use skep_registry::Credentials;
 use skep_rest::{
     AuthConfig, DistributionDescriptor, DistributionInspect, DistributionPlatform, LoginAnswer, TransferLine,
@@ -92,6 +93,34 @@ impl RegistryHost for Node {
             },
             platforms: platforms.into_iter().map(platform).collect(),
         })
+    }
+
+    async fn image_origin(&self, image: &str, login: Option<AuthConfig>) -> ImageOrigin {
+        if skep_image::builtin::is_reference(image) {
+            return ImageOrigin::Public;
+        }
+        let (images, name) = (self.images.clone(), image.to_owned());
+        let own =
+            self.env.spawn_blocking("images", move || images.find(&name)).await.ok().and_then(Result::ok);
+        // Nodes start an image of this name that one of them has, whatever a registry says.
+        if let Some(own) = own.filter(|own| {
+            // Under a name by which it was pushed, the registry decides.
+            let name = image.parse::<Reference>().map(|name| name.canonical()).unwrap_or_default();
+            let is_by_id = image.contains(own.id.digits())
+                || own.id.digits().starts_with(image.trim_start_matches("sha256:"));
+            own.is_local() && (is_by_id || own.local_names().any(|known| *known == name))
+        }) {
+            return own
+                .config
+                .labels
+                .get(StackAccess::IMAGE_LABEL)
+                .cloned()
+                .map_or(ImageOrigin::Other, ImageOrigin::Stack);
+        }
+        let Ok(image) = image.parse::<Reference>() else { return ImageOrigin::Other };
+        let is_public = swarm_images::find(self, &image, false).await.is_none()
+            && self.transfers.look_up(&image, login.map(credentials)).await.is_ok();
+        if is_public { ImageOrigin::Public } else { ImageOrigin::Other }
     }
 
     async fn registry_login(&self, login: AuthConfig) -> Result<LoginAnswer, HostError> {

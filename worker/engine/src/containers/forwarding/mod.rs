@@ -8,7 +8,9 @@ mod forward;
 mod gelf;
 mod journald;
 mod sender;
+mod server;
 mod syslog;
 mod target;
 
+pub use server::SyslogServer;
 pub use target::{ForwardTarget, GelfTarget, JournaldTarget, SyslogTarget};

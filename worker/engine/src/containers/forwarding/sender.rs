@@ -40,7 +40,9 @@ impl Sender {
     /// # Errors
     /// When the server cannot be reached; the message may be sent again.
     pub(super) async fn send(&mut self, parts: &[Vec<u8>]) -> io::Result<()> {
-        let mut link = match self.link.take() {
+        // The first write to a connection that the server has closed would succeed, and be lost.
+        let is_closed = |link: &Link| matches!(link, Link::Tcp(stream) if !stream.try_read(&mut [0]).map_or_else(|error| error.kind() == io::ErrorKind::WouldBlock, |read| read > 0));
+        let mut link = match self.link.take().filter(|link| !is_closed(link)) {
             Some(link) => link,
             None => tokio::time::timeout(CONNECT_TIMEOUT, connect(&self.address)).await??,
         };

@@ -8,7 +8,7 @@ use super::address::Address;
 use super::syslog::facility;
 use crate::containers::container::ContainerInfo;
 
-const SYSLOG_PORT: u16 = 514;
+pub(super) const SYSLOG_PORT: u16 = 514;
 const GELF_PORT: u16 = 12201;
 /// Address of a node's own syslog.
 const LOCAL_SYSLOG: &str = "unixgram:///dev/log";

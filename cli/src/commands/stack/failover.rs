@@ -1,0 +1,97 @@
+//! Goes on with a deployment at another manager when the one in use is lost.
+//!
+//! A deployment can be sent twice. But an image that was built exists only on that manager until a node has got it, so it may
+//! have to be built again.
+
+use std::time::Duration;
+
+use skep_model::StackSpec;
+use skep_rest::DistributionInspect;
+
+use crate::client::{Client, Query};
+use crate::failure::Failure;
+use crate::output;
+
+const ATTEMPTS_MAX: usize = 5;
+const LOOK: Duration = Duration::from_secs(1);
+/// Nodes tell a new leader their images within so many looks.
+const LOOKS_MAX: usize = 4;
+
+/// Runs `attempt` again if it fails because a manager was lost.
+pub(super) async fn until_done<F: Future<Output = Result<(), Failure>>>(
+    client: &Client,
+    attempt: impl Fn() -> F,
+) -> Result<(), Failure> {
+    for _ in 1..ATTEMPTS_MAX {
+        if !client.is_swarm() {
+            break;
+        }
+        client.again(|| client.ping()).await?;
+        let (manager, moves) = (client.manager(), client.moves());
+        let failure = match Box::pin(attempt()).await {
+            Err(
+                failure @ (Failure::Unreachable { .. } | Failure::Operation { .. } | Failure::Daemon { .. }),
+            ) => failure,
+            ended => return ended,
+        };
+        client.again(|| client.ping()).await?;
+        if client.moves() != moves {
+            output::warning(&format!("Lost the manager at {manager}; continuing at {}", client.manager()));
+        } else if client.may_go_on(&failure) {
+            output::warning(&format!("{failure}; trying again"));
+        } else {
+            return Err(failure);
+        }
+    }
+    Box::pin(attempt()).await
+}
+
+/// Waits for the deployment, and fails with an error that can be retried once an image that was built for it has gone with its
+/// manager. `moves` is that of the client at the build.
+pub(super) async fn unless_image_lost(
+    client: &Client,
+    spec: &StackSpec,
+    built: &[&String],
+    moves: u64,
+    converging: impl Future<Output = Result<(), Failure>>,
+) -> Result<(), Failure> {
+    let repository = |image: &str| skep_model::Grant::new(skep_model::GrantKind::Image, image).value;
+    let images = spec.services.iter().map(|service| &service.task.container.image);
+    let images: Vec<_> =
+        images.filter(|image| built.iter().any(|name| repository(name) == repository(image))).collect();
+    let lost = async || {
+        for image in images.iter().filter(|_| client.moves() != moves) {
+            if client
+                .get::<DistributionInspect>(&format!("/distribution/{}/json", Query::segment(image)))
+                .await
+                .is_err()
+            {
+                return Some(Failure::operation(
+                    format!("no node has the image {image}"),
+                    "the manager that built it is gone",
+                ));
+            }
+        }
+        None
+    };
+    let watching = async {
+        let mut missed = 0;
+        loop {
+            tokio::time::sleep(LOOK).await;
+            match lost().await {
+                Some(failure) if missed >= LOOKS_MAX => return failure,
+                found => missed = found.map_or(0, |_| missed + 1),
+            }
+        }
+    };
+    let outcome = tokio::select! {
+        outcome = converging => outcome,
+        failure = watching, if client.is_swarm() => return Err(failure),
+    };
+    match outcome {
+        Err(failure @ (Failure::Paused(_) | Failure::RolledBack(_) | Failure::NotConverged(_))) => {
+            Err(lost().await.unwrap_or(failure))
+        }
+        outcome => outcome,
+    }
+}

@@ -1,0 +1,12 @@
+//! `skep token`, `skep user` and `skep audit`.
+
+mod audit;
+mod command;
+mod credentials;
+mod login;
+mod token;
+mod user;
+
+pub(crate) use command::Command;
+pub(crate) use credentials::lifetime;
+pub(crate) use login::accept_invitation;

@@ -1,0 +1,169 @@
+//! Makes the entries of the audit log.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use skep_model::{AuditEntry, AuditResult, Change, Cluster, Meta, Node, Object, Rights, Timestamp, limits};
+use skep_store::View;
+
+use super::{Call, Caller, stack_of};
+
+/// Whether all managers can store it.
+pub(super) fn is_kept(view: &View) -> bool {
+    view.cluster().is_some_and(|cluster| cluster.format >= Cluster::FORMAT_ACCESS)
+}
+
+pub(super) fn entry(
+    call: &Call,
+    result: AuditResult,
+    detail: &str,
+    at: Timestamp,
+    random: u64,
+) -> AuditEntry {
+    AuditEntry {
+        id: result.class().id(at, random),
+        meta: Meta::default(),
+        user: cut(&call.caller.name),
+        source: call.caller.source.clone(),
+        manager: call.manager.clone(),
+        action: call.action.into(),
+        target: cut(&call.target),
+        stack: cut(&call.stack),
+        result,
+        detail: cut(detail),
+    }
+}
+
+pub(crate) fn of_change(
+    view: &View,
+    call: &Call,
+    changes: &[Change],
+    at: Timestamp,
+    random: u64,
+) -> AuditEntry {
+    let (mut detail, mut first, mut stacks) = (String::new(), None, BTreeSet::new());
+    for change in changes {
+        let before = view.get(change.key());
+        let (verb, object) = match (change, &before) {
+            (Change::Create(object), _) => ("created", object),
+            (Change::Update(Object::Network(network)), Some(object)) if network.removing => {
+                ("removed", object)
+            }
+            (Change::Update(object), _) => ("updated", object),
+            (Change::Remove { .. }, Some(object)) => ("removed", object),
+            (Change::Remove { .. }, None) => continue,
+        };
+        stacks.extend(stack_of(object).map(str::to_owned));
+        let Some((noun, name)) = named(object).filter(|_| detail.len() <= limits::AUDIT_TEXT_BYTES_MAX)
+        else {
+            continue;
+        };
+        first.get_or_insert_with(|| name.to_owned());
+        let separator = if detail.is_empty() { "" } else { "; " };
+        let what = if verb == "removed" { None } else { difference(before.as_ref(), object) };
+        detail += &format!(
+            "{separator}{verb} {noun} {name}{}",
+            what.map(|it| format!(" ({it})")).unwrap_or_default()
+        );
+    }
+    let mut entry = entry(call, AuditResult::Changed, &detail, at, random);
+    if entry.target.is_empty() {
+        entry.target = first.unwrap_or_default();
+    }
+    if let Some(stack) = stacks.pop_first().filter(|_| stacks.is_empty() && entry.stack.is_empty()) {
+        entry.stack = cut(&stack);
+    }
+    entry
+}
+
+/// The change that records a new node; none while there is no audit log.
+pub(crate) fn joined(view: &View, node: &Node, token: &str, source: &str, at: Timestamp) -> Option<Change> {
+    let caller =
+        Caller { name: token.into(), source: source.into(), credential: None, rights: Rights::default() };
+    let mut call = Call::new(caller, String::new(), "swarm join");
+    call.target.clone_from(&node.description.hostname);
+    let detail = format!("created node {} ({})", node.id, node.role);
+    let entry = entry(&call, AuditResult::Changed, &detail, at, node.id.value() as u64);
+    is_kept(view).then(|| Change::Create(entry.into()))
+}
+
+/// Names the user in the revision that a deployment or rollback makes.
+pub(super) fn sign_revisions(changes: &mut [Change], user: &str) {
+    let newest = changes.iter_mut().filter_map(|change| match change {
+        Change::Create(Object::StackRecord(record)) => Some(record),
+        _ => None,
+    });
+    if let Some(record) = newest.max_by_key(|record| record.revision) {
+        Arc::make_mut(record).user = cut(user);
+    }
+}
+
+/// What users call the object; none for those that only go with another one.
+fn named(object: &Object) -> Option<(&'static str, &str)> {
+    let name = match object {
+        Object::Service(own) => &own.spec.name,
+        Object::Network(own) => &own.spec.name,
+        Object::Secret(own) => &own.spec.name,
+        Object::Config(own) => &own.spec.name,
+        Object::Node(own) => &own.description.hostname,
+        Object::BackupTarget(own) => &own.name,
+        Object::Certificate(own) => &own.name,
+        Object::VolumeGroup(own) => return Some(("volume", &own.volumes.first()?.name)),
+        Object::Credential(own) => return Some((own.kind.word(), &own.name)),
+        Object::StackAccess(own) => return Some(("grants of", &own.stack)),
+        Object::Cluster(_) => return Some(("swarm", "settings")),
+        _ => return None,
+    };
+    Some((object.key().kind().word(), name))
+}
+
+/// What an auditor wants to know of a change, and cannot be secret.
+fn difference(before: Option<&Object>, after: &Object) -> Option<String> {
+    let changed = |what: &str, old: String, new: String| (old != new).then(|| format!("{what} {new}"));
+    let parts: Vec<Option<String>> = match (before, after) {
+        (None, Object::Credential(new)) => {
+            vec![Some(
+                new.kind
+                    .joins_as()
+                    .map_or_else(|| new.rights.to_string(), |role| format!("to join as {role}")),
+            )]
+        }
+        (_, Object::StackAccess(new)) => {
+            let old = if let Some(Object::StackAccess(old)) = before { &old.grants[..] } else { &[] };
+            let added = new.grants.iter().filter(|it| !old.contains(it)).map(|it| format!("allowed {it}"));
+            let removed = old.iter().filter(|it| !new.grants.contains(it)).map(|it| format!("revoked {it}"));
+            added.chain(removed).map(Some).collect()
+        }
+        (Some(Object::Service(old)), Object::Service(new)) => {
+            let [old_image, new_image] = [old, new].map(|it| {
+                let image = &it.spec.task.container.image;
+                image.get(..image.find('@').map_or(image.len(), |at| at + 20)).unwrap_or(image).to_owned()
+            });
+            let [old_count, new_count] =
+                [old, new].map(|it| it.spec.mode.replicas().unwrap_or_default().to_string());
+            let is_restart = old.spec.task.force_update != new.spec.task.force_update;
+            vec![
+                changed("image", old_image, new_image),
+                changed("replicas", old_count, new_count),
+                is_restart.then(|| "restart".into()),
+            ]
+        }
+        (Some(Object::Node(old)), Object::Node(new)) => vec![
+            changed("role", old.spec.role.to_string(), new.spec.role.to_string()),
+            changed("availability", old.spec.availability.to_string(), new.spec.availability.to_string()),
+        ],
+        (Some(Object::Cluster(old)), Object::Cluster(new)) => vec![
+            (old.join_tokens != new.join_tokens).then(|| "new join token".into()),
+            (old.unlock_key != new.unlock_key).then(|| "new unlock key".into()),
+            (old.root_rotation != new.root_rotation).then(|| "root CA rotation".into()),
+        ],
+        _ => Vec::new(),
+    };
+    Some(parts.into_iter().flatten().collect::<Vec<_>>().join(", ")).filter(|text| !text.is_empty())
+}
+
+/// A caller chooses some of these texts. They must not forge lines in a log, or fill it.
+fn cut(text: &str) -> String {
+    let kept = text.get(..text.floor_char_boundary(limits::AUDIT_TEXT_BYTES_MAX)).unwrap_or_default();
+    kept.replace(char::is_control, " ") + if kept.len() < text.len() { "..." } else { "" }
+}

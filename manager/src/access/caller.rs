@@ -1,0 +1,85 @@
+//! Who makes a request, and what for.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use skep_model::{Credential, CredentialId, Rights, Role};
+
+/// Who makes a request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Caller {
+    pub name: String,
+    /// An IP address, or the socket.
+    pub source: String,
+    /// None for those who have all rights by their way in: the socket, or a certificate of the operator's CA.
+    pub credential: Option<CredentialId>,
+    pub rights: Rights,
+}
+
+/// One request of a caller.
+#[derive(Debug)]
+pub struct Call {
+    pub caller: Caller,
+    /// The host name of the node that was called.
+    pub manager: String,
+    /// Like `stack deploy`.
+    pub action: &'static str,
+    /// The name of what the path refers to; empty if it names nothing.
+    pub target: String,
+    /// The stack of the target, as far as it is known.
+    pub stack: String,
+    images: Mutex<BTreeSet<(String, String)>>,
+    recorded: AtomicBool,
+}
+
+impl Caller {
+    pub fn of(credential: &Credential, source: String) -> Self {
+        let Credential { id, name, rights, .. } = credential.clone();
+        Self { name, source, credential: Some(id), rights }
+    }
+
+    /// Says that the caller may not do this, and who can change that.
+    pub fn lacks(&self, doing: &str, role: Role, stack: Option<&str>) -> String {
+        let (stacks, flag) = match stack {
+            Some(stack) if stack.ends_with('*') => (format!("stacks {stack}"), format!(" --stack '{stack}'")),
+            Some(stack) => (format!("stack {stack}"), format!(" --stack {stack}")),
+            None => ("all stacks".to_owned(), String::new()),
+        };
+        format!(
+            "permission denied: {doing} needs role {role} for {stacks}, but {} has {}. An admin can give it with \
+             \"skep token create --role {role}{flag}\" or \"skep user add\"",
+            self.name, self.rights
+        )
+    }
+}
+
+impl Call {
+    pub fn new(caller: Caller, manager: String, action: &'static str) -> Self {
+        let (target, stack, images, recorded) = Default::default();
+        Self { caller, manager, action, target, stack, images, recorded }
+    }
+
+    /// Notes that the stack has built this image, or that its registry gives it to the caller. That takes I/O, so the
+    /// API finds it out before the write.
+    pub fn prove_image(&self, stack: &str, image: &str) {
+        self.images().insert((stack.into(), super::images::key(image)));
+    }
+
+    pub(super) fn has_proven(&self, stack: &str, image: &str) -> bool {
+        self.images().contains(&(stack.into(), super::images::key(image)))
+    }
+
+    /// Whether the audit log has an entry for it.
+    pub fn is_recorded(&self) -> bool {
+        self.recorded.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn mark_recorded(&self) {
+        self.recorded.store(true, Ordering::Relaxed);
+    }
+
+    fn images(&self) -> MutexGuard<'_, BTreeSet<(String, String)>> {
+        self.images.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

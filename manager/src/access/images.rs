@@ -1,0 +1,110 @@
+//! Which images a stack may run, and under which names it may build.
+//!
+//! Nodes keep the images of all stacks in one store, and start what they have without asking a registry. So an image counts
+//! as allowed only if the stack has built it, has run it before, or could pull it with the caller's own login.
+
+use skep_model::{Grant, GrantKind, ImageName, Service, ServiceSpec, StackAccess};
+use skep_store::View;
+
+use super::Call;
+use super::guard::check_specs;
+
+/// One spelling for all names of an image.
+pub(super) fn key(image: &str) -> String {
+    let name = ImageName::split(image);
+    let version = name.digest.or(name.tag).unwrap_or(ImageName::DEFAULT_TAG);
+    format!("{}/{} {version}", name.full_registry(), name.full_path())
+}
+
+fn images(spec: &ServiceSpec) -> impl Iterator<Item = &str> {
+    let steps = spec.pre_start.iter().map(|step| step.image.as_str()).filter(|image| !image.is_empty());
+    steps.chain([spec.task.container.image.as_str()])
+}
+
+/// The images of the spec that the stack neither has been granted nor has had.
+pub fn needs_proof<'s>(view: &View, stack: &str, spec: &'s ServiceSpec) -> Vec<&'s str> {
+    let is_in = |spec: &ServiceSpec, image: &str| {
+        spec.stack() == Some(stack) && images(spec).any(|own| own == image || key(own) == key(image))
+    };
+    let has_had = |image: &str| {
+        let service = view.service_named(&spec.name).into_iter();
+        let recorded = view.stack_records(stack).filter_map(|record| record.service(&spec.name));
+        let recorded = recorded.filter_map(|it| Some(&*view.revision(it.id, it.spec_version)?.spec));
+        service
+            .flat_map(|it| [Some(&*it.spec), it.previous_spec.as_deref()])
+            .flatten()
+            .chain(recorded)
+            .any(|spec| is_in(spec, image))
+    };
+    let is_granted = |image: &str| {
+        view.stack_access(stack).is_some_and(|it| it.allows(&Grant::new(GrantKind::Image, image)))
+    };
+    images(spec).filter(|image| !has_had(image) && !is_granted(image)).collect()
+}
+
+pub(super) fn needed(view: &View, stack: &str, spec: &ServiceSpec, call: &Call) -> Vec<Grant> {
+    let unproven = needs_proof(view, stack, spec).into_iter().filter(|image| !call.has_proven(stack, image));
+    unproven.map(|image| Grant::new(GrantKind::Image, image)).collect()
+}
+
+/// Whether the name was granted, or begins with the stack's as those do that Compose makes up, and not with a longer one.
+pub fn is_own_image_name(view: &View, stack: &str, image: &str) -> bool {
+    let name = Grant::new(GrantKind::Image, image);
+    let is_taken = |other: &str| view.has_stack(other) || view.stack_access(other).is_some();
+    let mut longer = name
+        .value
+        .match_indices(['-', '_'])
+        .filter(|(at, _)| *at > stack.len())
+        .filter_map(|(at, _)| name.value.get(..at));
+    let rest = name.value.strip_prefix(&stack.to_ascii_lowercase()).unwrap_or_default();
+    (rest.starts_with(['-', '_']) && !rest.contains('/') && !longer.any(is_taken))
+        || view.stack_access(stack).is_some_and(|access| access.allows(&name))
+}
+
+/// Whether nodes would send the login that the service has to a registry for which it was not given.
+pub(super) fn misdirects_login(old: &Service, new: &Service) -> bool {
+    let is_known = |image: &str| {
+        images(&old.spec)
+            .any(|own| ImageName::split(own).full_registry() == ImageName::split(image).full_registry())
+    };
+    !new.registry_login.0.is_empty()
+        && new.registry_login == old.registry_login
+        && !images(&new.spec).all(is_known)
+}
+
+/// Whether a build for the stack may give its image this name. Tasks that name an image without a digest get the newest.
+///
+/// # Errors
+/// If it is not the stack's, or something runs under it that the stack could not deploy.
+pub fn check_image_name(view: &View, stack: &str, image: &str) -> Result<(), String> {
+    let name = Grant::new(GrantKind::Image, image);
+    if !is_own_image_name(view, stack, image) {
+        return Err(format!(
+            "permission denied: the images of stack {stack} must have names that begin with {}-. Rename {}, or ask an admin \
+             for all stacks to run: skep stack allow {stack} {name}",
+            stack.to_ascii_lowercase(),
+            name.value
+        ));
+    }
+    let specs = view.references().filter(|it| it.service.is_some()).map(|it| it.spec);
+    for spec in specs.filter(|spec| images(spec).any(|own| key(own) == key(image))) {
+        if spec.stack() != Some(stack) {
+            return Err(format!(
+                "permission denied: a service outside stack {stack} uses image {image}: choose another name"
+            ));
+        }
+        check_specs(view, stack, [spec])?;
+    }
+    let is_reserved = |other: &&std::sync::Arc<StackAccess>| other.stack != stack && other.allows(&name);
+    match view
+        .all_stack_access()
+        .find(is_reserved)
+        .filter(|_| view.stack_access(stack).is_none_or(|own| !own.allows(&name)))
+    {
+        Some(_) => Err(format!(
+            "permission denied: the image name {} is granted to another stack: choose another",
+            name.value
+        )),
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,38 @@
+//! Who may do what.
+//!
+//! The API asks for a role before it calls a handler. What a write may contain is decided here, on the transaction
+//! itself, so it does not matter by which route or client it came. All of it is pure, apart from `writer.rs`.
+//!
+//! ```text
+//! caller.rs     who asks, and for what
+//! writer.rs     the only way in which users' requests write: checks, then adds the audit entry
+//! guard.rs      which role each change needs, and for which stack
+//! settings.rs   the list of what a container may be given
+//! shared.rs     what it may use of the swarm's secrets, networks, ports and host names
+//! volumes.rs    who owns a volume; images.rs: and an image
+//! takeover.rs   keeps an admin's deployment from adopting what another stack has left under its names
+//! sight.rs      what a caller sees; redact.rs: without which values
+//! audit.rs      makes audit entries
+//! ```
+
+mod audit;
+mod caller;
+mod guard;
+#[cfg(test)]
+mod guard_test;
+mod images;
+mod redact;
+mod settings;
+mod shared;
+mod sight;
+mod takeover;
+mod volumes;
+mod writer;
+
+pub(crate) use audit::{joined, of_change};
+pub use caller::{Call, Caller};
+pub use guard::{check_inside, stack_of};
+pub use images::{check_image_name, is_own_image_name, needs_proof};
+pub(crate) use redact::unhidden;
+pub(crate) use sight::visible;
+pub(crate) use writer::UserWriter;

@@ -1,0 +1,97 @@
+//! Hides the values that the roles view and operate may not read.
+
+use std::sync::Arc;
+
+use skep_model::{
+    Config, Content, Object, Role, Service, ServiceRevision, ServiceSpec, Stack, StackSpec, Task, TaskRecord,
+    TaskStatus, UpdateFailure,
+};
+
+/// What stands in place of such a value.
+const HIDDEN: &str = "(hidden)";
+
+/// Without environments and the contents of configs; for the role view also without lines of logs.
+pub(super) fn redacted(object: Object, role: Role) -> Object {
+    let spec = |spec: &Arc<ServiceSpec>| Arc::new(hidden(spec));
+    let stack = |spec: &Arc<StackSpec>| {
+        Arc::new(StackSpec { services: spec.services.iter().map(hidden).collect(), ..StackSpec::clone(spec) })
+    };
+    let quiet = |status: &TaskStatus| {
+        let mut status = status.clone();
+        status.container.iter_mut().for_each(|container| container.log_tail.clear());
+        status
+    };
+    match object {
+        Object::Service(own) => {
+            let mut own = Service {
+                spec: spec(&own.spec),
+                previous_spec: own.previous_spec.as_ref().map(spec),
+                ..Service::clone(&own)
+            };
+            let failures = own
+                .update
+                .iter_mut()
+                .map(|it| &mut it.first_failure)
+                .chain(own.pre_start.iter_mut().map(|it| &mut it.failure));
+            failures
+                .flatten()
+                .filter(|_| role < Role::Operate)
+                .for_each(|it: &mut Box<UpdateFailure>| it.log_tail.clear());
+            own.into()
+        }
+        Object::ServiceRevision(own) => {
+            ServiceRevision { spec: spec(&own.spec), ..ServiceRevision::clone(&own) }.into()
+        }
+        Object::Stack(own) => {
+            let mut own = Stack { spec: stack(&own.spec), ..Stack::clone(&own) };
+            own.previous.iter_mut().for_each(|kept| kept.spec = stack(&kept.spec));
+            own.into()
+        }
+        Object::Config(own) => emptied(&own),
+        Object::Task(own) if role < Role::Operate => {
+            Task { status: quiet(&own.status), ..Task::clone(&own) }.into()
+        }
+        Object::TaskRecord(own) if role < Role::Operate => {
+            TaskRecord { status: quiet(&own.status), ..TaskRecord::clone(&own) }.into()
+        }
+        other => other,
+    }
+}
+
+pub(super) fn emptied(config: &Config) -> Object {
+    let mut config = config.clone();
+    config.versions.iter_mut().for_each(|version| version.content = Content::default());
+    config.into()
+}
+
+fn hidden(spec: &ServiceSpec) -> ServiceSpec {
+    let mut spec = spec.clone();
+    let container = &mut spec.task.container;
+    let hooks =
+        container.post_start.iter_mut().chain(&mut container.pre_stop).map(|hook| &mut hook.environment);
+    let steps = spec.pre_start.iter_mut().map(|step| &mut step.environment);
+    for entry in hooks.chain(steps).chain([&mut container.environment]).flatten() {
+        if let Some((name, _)) = entry.split_once('=') {
+            *entry = format!("{name}={HIDDEN}");
+        }
+    }
+    // The options of a volume hold the password of a file server.
+    let options = container.mounts.iter_mut().filter_map(|mount| match &mut mount.kind {
+        skep_model::MountKind::Volume(volume) => volume.options.get_mut("o"),
+        _ => None,
+    });
+    let headers = spec.routes.iter_mut().flat_map(|route| route.request_headers.values_mut());
+    options.chain(headers).filter(|value| !value.is_empty()).for_each(|value| *value = HIDDEN.into());
+    spec
+}
+
+/// The spec that is meant by somebody who has read it with hidden values and sends it back scaled or restarted.
+/// None if it is changed in another way, even to what is hidden: that would confirm a guess.
+pub(crate) fn unhidden(sent: &ServiceSpec, current: &ServiceSpec) -> Option<ServiceSpec> {
+    let operated = |spec: ServiceSpec| {
+        let mut spec = spec.scaled_like(sent);
+        (spec.mode, spec.task.force_update) = (sent.mode, sent.task.force_update);
+        spec
+    };
+    (operated(hidden(current)) == *sent).then(|| operated(current.clone()))
+}

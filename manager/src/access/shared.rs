@@ -1,0 +1,133 @@
+//! What a stack may use of the names that all stacks share: secrets, configs, networks, ports and host names.
+
+use std::net::SocketAddr;
+
+use skep_model::{
+    Grant, GrantKind, NetworkSpec, Object, PortConfig, PortMode, Protocol, Route, ServiceSpec, host_matches,
+};
+use skep_store::View;
+
+use super::guard::{Needs, is_own_name, labelled};
+use super::settings::settings;
+
+/// A port below this may be one of a host's own services, such as ssh.
+const FIRST_FREE_PORT: u16 = 1024;
+/// The ports of Skep's and Docker's daemons, where they have not been changed.
+const DAEMON_PORTS: [u16; 6] = [2375, 2376, 2377, 4789, 4790, 7946];
+
+/// The unique name of a service, network, secret or config.
+pub(super) fn name_of(object: &Object) -> Option<&str> {
+    Some(match object {
+        Object::Service(own) => &own.spec.name,
+        Object::Network(own) => &own.spec.name,
+        Object::Secret(own) => &own.spec.name,
+        Object::Config(own) => &own.spec.name,
+        _ => return None,
+    })
+}
+
+/// What creating or changing an object needs, apart from a service's spec.
+pub(super) fn of_object(view: &View, stack: &str, old: Option<&Object>, new: &Object, needs: &mut Needs) {
+    let Some(name) = name_of(new).filter(|name| old.and_then(name_of) != Some(name)) else { return };
+    if let Object::Network(network) = new {
+        of_network(&network.spec, needs);
+    }
+    match new {
+        _ if is_own_name(view, stack, name) => {}
+        Object::Network(_) => needs.add(name, [Grant::new(GrantKind::Network, name)]),
+        Object::Secret(_) => needs.add(name, [Grant::new(GrantKind::Secret, name)]),
+        Object::Config(_) => needs.add(name, [Grant::new(GrantKind::Config, name)]),
+        _ => needs.refuse(format!(
+            "the name of service {name} must begin with {stack}_, and not with the name of another stack"
+        )),
+    }
+}
+
+fn of_network(spec: &NetworkSpec, needs: &mut Needs) {
+    let NetworkSpec {
+        name,
+        ingress,
+        subnet,
+        subnet6,
+        ip_range,
+        gateway,
+        labels: _,
+        internal: _,
+        encrypted: _,
+        attachable: _,
+        options: _,
+        ipv6: _,
+    } = spec;
+    if *ingress {
+        needs.refuse("only an admin for all stacks can create the ingress network".into());
+    }
+    // A subnet could take the addresses that other stacks need, or hide those of a host.
+    let has_addresses = subnet.is_some() || subnet6.is_some() || ip_range.is_some() || gateway.is_some();
+    needs.add(name, settings([("ipam", has_addresses)]));
+}
+
+pub(super) fn of_spec(view: &View, stack: &str, spec: &ServiceSpec, needs: &mut Needs) {
+    let (name, container, own) = (&spec.name, &spec.task.container, Some(stack));
+    let foreign = |kind, name: &str, labels| (labelled(labels) != own).then(|| Grant::new(kind, name));
+    let secrets = spec.secrets().filter_map(|it| view.secret(it.id?));
+    needs.add(name, secrets.filter_map(|it| foreign(GrantKind::Secret, &it.spec.name, &it.spec.labels)));
+    let configs = container.configs.iter().filter_map(|it| view.config(it.id?));
+    needs.add(name, configs.filter_map(|it| foreign(GrantKind::Config, &it.spec.name, &it.spec.labels)));
+    let networks = spec.task.networks.iter().filter_map(|it| view.network(it.target.id()?));
+    needs.add(name, networks.filter_map(|it| foreign(GrantKind::Network, &it.spec.name, &it.spec.labels)));
+    needs.add(name, spec.endpoint.ports.iter().filter_map(|port| of_port(view, stack, port)));
+    needs.add(name, spec.routes.iter().filter_map(|route| of_route(view, stack, route)));
+
+    let is_foreign = |service: &str| match view.service_named(service) {
+        Some(known) => known.spec.stack() != own,
+        None => !is_own_name(view, stack, service),
+    };
+    let shared = Some(&spec.task.network_of).filter(|other| !other.is_empty());
+    if let Some(other) = spec.depends_on.iter().map(|it| &it.service).chain(shared).find(|it| is_foreign(it))
+    {
+        needs.refuse(format!("service {name} refers to service {other}, which is not in stack {stack}"));
+    }
+    let mut labels = spec.named_volumes().map(|(_, volume)| &volume.labels).chain([&container.labels]);
+    if labels.any(|labels| labelled(labels).is_some_and(|other| other != stack)) {
+        needs.refuse(format!("service {name} gives its containers or volumes the label of another stack"));
+    }
+}
+
+/// That no other service has the port is checked for everybody.
+fn of_port(view: &View, stack: &str, port: &PortConfig) -> Option<Grant> {
+    let PortConfig { protocol, published, mode, target, address: _ } = port;
+    let number = if *published == 0 { target } else { published };
+    let grant = Grant::new(
+        GrantKind::Port,
+        &format!("{number}{}", if *protocol == Protocol::Udp { "/udp" } else { "" }),
+    );
+    let is_of_swarm = || {
+        let mut managers =
+            view.managers().filter_map(|node| node.manager.as_ref()?.address.parse::<SocketAddr>().ok());
+        let tunnel = view.cluster().map_or(0, |cluster| cluster.spec.data_path_port);
+        DAEMON_PORTS.contains(published)
+            || [tunnel, tunnel.saturating_add(1)].contains(published)
+            || managers.any(|address| address.port() == *published)
+    };
+    let is_reserved = || {
+        *published < FIRST_FREE_PORT || is_of_swarm() || granted_to_others(view, stack).any(|it| *it == grant)
+    };
+    (*mode == PortMode::Host || (*published != 0 && is_reserved())).then_some(grant)
+}
+
+/// A host name is one stack's with all its paths, because they share cookies and a certificate.
+fn of_route(view: &View, stack: &str, route: &Route) -> Option<Grant> {
+    let host = route.host.as_str();
+    let wildcard = host.split_once('.').map(|(_, parent)| format!("*.{parent}")).unwrap_or_default();
+    let is_used =
+        |name: &str| view.routes_of(name).iter().any(|(service, _)| service.spec.stack() != Some(stack));
+    let is_reserved = || {
+        granted_to_others(view, stack).any(|it| it.kind == GrantKind::Host && host_matches(&it.value, host))
+    };
+    (host.starts_with('*') || is_used(host) || is_used(&wildcard) || is_reserved())
+        .then(|| Grant::new(GrantKind::Host, host))
+}
+
+fn granted_to_others<'v>(view: &'v View, stack: &'v str) -> impl Iterator<Item = &'v Grant> {
+    view.all_stack_access().filter(move |other| other.stack != stack).flat_map(|other| &other.grants)
+}

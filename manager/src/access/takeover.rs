@@ -1,0 +1,59 @@
+//! Keeps a deployment from adopting what a delegated stack has under the same name.
+//!
+//! Whoever deploys `shop` may create the secret `shop_eu_key` while there is no stack `shop_eu`. If an admin's deployment of
+//! `shop_eu` later put its content there, `shop` could read it. This rule therefore holds for admins too.
+
+use skep_model::{Change, Object, Service};
+use skep_store::View;
+
+use super::shared::name_of;
+use super::stack_of;
+use super::volumes::{overlap, patterns};
+
+pub(super) fn check(view: &View, changes: &[Change]) -> Result<(), String> {
+    for change in changes {
+        let (Change::Create(new) | Change::Update(new)) = change else { continue };
+        let Some((name, stack)) = name_of(new).zip(stack_of(new)) else { continue };
+        let old = view.get(change.key());
+        let former =
+            old.as_ref().and_then(stack_of).filter(|former| *former != stack && is_delegated(view, former));
+        let found = match (former, new) {
+            (Some(former), _) => Some((format!("{} {name}", change.key().kind().word()), former.to_owned())),
+            (None, Object::Service(service)) => of_service(view, stack, service, old.is_none()),
+            _ => None,
+        };
+        if let Some((what, owner)) = found {
+            return Err(format!(
+                "stack {stack} cannot take over {what}: it belongs to stack {owner}, whose deployers could then reach it. \
+                 Use another name"
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn is_delegated(view: &View, stack: &str) -> bool {
+    view.stack_access(stack).is_some_and(|access| access.delegated)
+}
+
+/// A volume with another stack's prefix is shared on purpose; one with the own prefix is taken for new.
+fn of_service(view: &View, stack: &str, service: &Service, is_new: bool) -> Option<(String, String)> {
+    let (name, prefix) = (&service.spec.name, format!("{stack}_"));
+    let volume = patterns(&service.spec).filter(|volume| volume.starts_with(&prefix)).find_map(|volume| {
+        let stacks =
+            volume.match_indices('_').filter_map(|(at, _)| volume.get(..at)).filter(|other| *other != stack);
+        let mut owners = stacks.filter_map(|other| view.stack_access(other));
+        let owner = owners.find(|other| other.volumes.iter().any(|own| overlap(own, &volume)))?;
+        let granted = skep_model::Grant::new(skep_model::GrantKind::Volume, &volume);
+        let is_granted = view.stack_access(stack).is_some_and(|own| own.allows(&granted));
+        (!is_granted).then(|| (format!("volume {volume}"), owner.stack.clone()))
+    });
+    let mut others = name
+        .match_indices('_')
+        .filter_map(|(at, _)| name.get(..at))
+        .filter(|other| is_new && *other != stack);
+    let waits = |other: &&str| {
+        is_delegated(view, other) && view.network_sharers(name).any(|it| it.spec.stack() == Some(other))
+    };
+    volume.or_else(|| others.find(waits).map(|other| (format!("the service name {name}"), other.to_owned())))
+}

@@ -1,0 +1,217 @@
+//! Creates and removes users and tokens, and finds the one that a client shows.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use sha2::{Digest, Sha256};
+use skep_identity::{Access, AccessKind, Proof, join_tokens};
+use skep_model::{
+    Change, Content, Credential, CredentialId, CredentialKind, Invalid, Meta, ObjectKey, Rights, Timestamp,
+    Transaction, limits, validate_name,
+};
+use skep_store::View;
+use subtle::ConstantTimeEq;
+
+use super::{ControlApi, ControlError};
+use crate::access::of_change;
+use crate::ca::manager_addresses;
+
+/// How long one that has expired is still listed, and named in the refusal.
+const KEPT_EXPIRED: Duration = Duration::from_hours(30 * 24);
+/// Maximum number of addresses that a user may put into a token, and the length of each.
+const ADDRESSES_MAX: (usize, usize) = (16, 260);
+
+/// A request for a user or token.
+#[derive(Clone, Debug)]
+pub struct CredentialRequest {
+    /// If it is empty, one is made up.
+    pub name: String,
+    pub kind: CredentialKind,
+    pub rights: Rights,
+    pub valid_for: Option<Duration>,
+    pub uses: Option<u64>,
+    /// Where clients reach the managers; their advertised addresses if empty.
+    pub addresses: Vec<String>,
+}
+
+impl ControlApi {
+    /// Returns the new credential and its token or invitation, which nobody can read again.
+    ///
+    /// # Errors
+    /// If the request is invalid, or the name is taken.
+    pub async fn create_credential(
+        &self,
+        request: CredentialRequest,
+    ) -> Result<(Credential, String), ControlError> {
+        let random = self.env.random();
+        let (id, secret, now) = (CredentialId::new(random.id()), random.bytes::<32>(), self.env.now());
+        let name = if request.name.is_empty() { made_up(&request, id) } else { request.name.clone() };
+        validate(&request, &name)?;
+        let created_by = self.writer.call.as_ref().map(|call| call.caller.name.clone()).unwrap_or_default();
+        self.writer
+            .change(|view| {
+                let (text, hash) = reveal(view, &request, id, secret)?;
+                let may_remove = |it: &Credential| self.writer.call.as_ref().is_none_or(|call| call.caller.rights.is_root() || (it.kind.joins_as().is_none() && call.caller.rights.include(&it.rights)));
+                let is_over = |it: &&Arc<Credential>| it.end().is_some_and(|end| end <= now && (it.name == name || it.kind.joins_as().is_some() || now.since(end) > KEPT_EXPIRED));
+                let (over, kept): (Vec<_>, Vec<_>) = view.credentials().partition(|it| is_over(it) && may_remove(it));
+                if let Some(known) = kept.iter().find(|it| it.name == name) {
+                    let word = known.kind.word();
+                    return Err(ControlError::Precondition(format!("{word} {name} already exists: choose another name, or run \"skep {word} rm {name}\" first")));
+                }
+                if kept.len() >= limits::CREDENTIALS_MAX {
+                    return Err(ControlError::Precondition(format!("a swarm has at most {} users and tokens: remove some", limits::CREDENTIALS_MAX)));
+                }
+                let credential = Credential {
+                    id,
+                    meta: Meta { created_at: now, ..Meta::default() },
+                    name: name.clone(),
+                    kind: request.kind,
+                    rights: request.rights.clone(),
+                    secret_hash: Content(hash),
+                    public_key: Content::default(),
+                    expires_at: request.valid_for.map(|time| now.plus(time)),
+                    uses_left: request.uses,
+                    created_by: created_by.clone(),
+                };
+                let changes = over.into_iter().map(|it| removal(it)).chain([Change::Create(credential.clone().into())]);
+                Ok((Transaction { changes: changes.collect() }, (credential, text)))
+            })
+            .await
+    }
+
+    /// Removes a user or token. `word` says which of the two is meant.
+    ///
+    /// # Errors
+    /// If there is none with this name.
+    pub async fn remove_credential(&self, word: &str, name: &str) -> Result<(), ControlError> {
+        self.writer
+            .change(|view| match view.credentials().find(|it| it.name == name && it.kind.word() == word) {
+                Some(known) => Ok((Transaction { changes: vec![removal(known)] }, ())),
+                None => Err(ControlError::NotFound(format!("no such {word}: {name}"))),
+            })
+            .await
+    }
+
+    /// Stores the key of a user who accepts an invitation.
+    ///
+    /// # Errors
+    /// If the invitation has been used or removed.
+    pub async fn accept_invitation(&self, proof: &Proof) -> Result<(), ControlError> {
+        let (now, random) = (self.env.now(), self.env.random().number());
+        self.writer
+            .unchecked
+            .change(|view| match (proven(view, proof), &proof.public_key) {
+                (Some(known), Some(key)) if known.is_invitation() => {
+                    let user = Credential {
+                        public_key: Content(key.clone()),
+                        secret_hash: Content::default(),
+                        ..Credential::clone(known)
+                    };
+                    let mut changes = vec![Change::Update(user.into())];
+                    let entry =
+                        self.writer.call.as_ref().map(|call| of_change(view, call, &changes, now, random));
+                    changes.extend(entry.map(|entry| Change::Create(entry.into())));
+                    Ok((Transaction { changes }, ()))
+                }
+                (Some(_), _) => Ok((Transaction::default(), ())),
+                (None, _) => Err(ControlError::Denied("the invitation has been used".into())),
+            })
+            .await
+    }
+}
+
+/// The user or token that the proof is for. It may have expired, or be an invitation that is yet to be accepted.
+pub fn proven<'v>(view: &'v View, proof: &Proof) -> Option<&'v Arc<Credential>> {
+    let fits = |stored: &Content, shown: &Option<Vec<u8>>| {
+        shown.as_ref().is_some_and(|shown| bool::from(stored.0.ct_eq(shown)))
+    };
+    view.credential(proof.id).filter(|known| match known.kind {
+        CredentialKind::Token => fits(&known.secret_hash, &proof.secret_hash),
+        CredentialKind::User if known.is_invitation() => {
+            proof.public_key.is_some() && fits(&known.secret_hash, &proof.secret_hash)
+        }
+        CredentialKind::User => fits(&known.public_key, &proof.public_key),
+        CredentialKind::WorkerJoin | CredentialKind::ManagerJoin => false,
+    })
+}
+
+/// The join token with an expiry or a number of uses that this text is. It may have none left.
+pub(crate) fn limited_join_token<'v>(
+    view: &'v View,
+    token: &str,
+    now: Timestamp,
+) -> Option<&'v Arc<Credential>> {
+    let hash = Sha256::digest(token);
+    let mut all = view.credentials().filter(|it| it.kind.joins_as().is_some() && !it.has_expired(now));
+    all.find(|it| bool::from(it.secret_hash.0.ct_eq(&hash)))
+}
+
+pub(super) fn removal(credential: &Credential) -> Change {
+    Change::Remove { key: ObjectKey::Credential(credential.id), version: credential.meta.version }
+}
+
+/// The text for the user, and the hash for the store.
+fn reveal(
+    view: &View,
+    request: &CredentialRequest,
+    id: CredentialId,
+    secret: [u8; 32],
+) -> Result<(String, Vec<u8>), ControlError> {
+    let cluster = view
+        .cluster()
+        .ok_or_else(|| ControlError::NotFound("the swarm's settings are not available yet".into()))?;
+    let kind = match request.kind {
+        CredentialKind::User => AccessKind::Invitation,
+        CredentialKind::Token => AccessKind::Token,
+        CredentialKind::WorkerJoin | CredentialKind::ManagerJoin => {
+            let secret = u128::from_le_bytes(secret.first_chunk().copied().unwrap_or_default());
+            let text = join_tokens(&cluster.root_ca.certificate_pem, secret, secret)?.worker;
+            return Ok((text.clone(), Sha256::digest(text).to_vec()));
+        }
+    };
+    let mut access = Access::new(kind, id, secret, &cluster.root_ca.certificate_pem)?;
+    access.managers =
+        if request.addresses.is_empty() { manager_addresses(view) } else { request.addresses.clone() };
+    Ok((access.reveal(), access.secret_hash()))
+}
+
+fn made_up(request: &CredentialRequest, id: CredentialId) -> String {
+    let start = request
+        .kind
+        .joins_as()
+        .map_or_else(|| request.rights.role.to_string(), |role| format!("join-{role}"));
+    format!("{start}-{}", id.to_string().chars().rev().take(6).collect::<String>())
+}
+
+fn validate(request: &CredentialRequest, name: &str) -> Result<(), Invalid> {
+    // Local users are shown with `@`, so that nobody can pass as one.
+    validate_name("name", &name.replace('.', "-")).map_err(|_| {
+        Invalid::new(
+            "name",
+            format!(
+                "'{}' is not a name: use up to 63 letters, digits, '.', '-' and '_'",
+                name.escape_debug()
+            ),
+        )
+    })?;
+    request.rights.validate()?;
+    let is_address = |text: &String| {
+        let is_host = |host: &str| {
+            !host.is_empty() && host.chars().all(|c| c.is_ascii_alphanumeric() || ".-_:[]".contains(c))
+        };
+        text.len() <= ADDRESSES_MAX.1
+            && text.rsplit_once(':').is_some_and(|(host, port)| is_host(host) && port.parse::<u16>().is_ok())
+    };
+    let is_join = request.kind.joins_as().is_some();
+    let wrong = [
+        (request.valid_for == Some(Duration::ZERO), "expires", "it must be longer than 0"),
+        (request.uses == Some(0), "uses", "it must be at least 1"),
+        (request.uses.is_some() && !is_join, "uses", "only a join token has a number of uses"),
+        (
+            request.addresses.len() > ADDRESSES_MAX.0 || !request.addresses.iter().all(is_address),
+            "address",
+            "use HOST:PORT, at most 16 times",
+        ),
+    ];
+    wrong.into_iter().find(|it| it.0).map_or(Ok(()), |(_, field, reason)| Err(Invalid::new(field, reason)))
+}

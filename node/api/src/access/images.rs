@@ -1,0 +1,97 @@
+//! Finds out whether a stack may use or build an image. The rules are in `manager/src/access/images.rs`.
+
+use std::collections::BTreeMap;
+
+use futures::{StreamExt, stream};
+use skep_manager::access::{check_image_name, is_own_image_name, needs_proof};
+use skep_model::{ImageName, Role, ServiceSpec, StackAccess};
+use skep_rest::AuthConfig;
+
+use crate::api::Api;
+use crate::builds::ImageBuild;
+use crate::refusal::Refusal;
+
+/// Number of images for which registries are asked at the same time.
+const AT_ONCE: usize = 8;
+
+/// Tells the write that follows which new images of these specs the caller has shown to be allowed.
+pub(crate) async fn prove_images<'r>(
+    api: &Api,
+    specs: &[ServiceSpec],
+    login: impl Fn(&ServiceSpec) -> Option<&'r AuthConfig>,
+) -> Result<(), Refusal> {
+    let Some(call) = api.confined().filter(|call| call.caller.rights.role >= Role::Deploy) else {
+        return Ok(());
+    };
+    let (view, mut open) = (api.managing()?.control.view(), BTreeMap::new());
+    for spec in specs {
+        let Some(stack) = spec.stack().filter(|stack| call.caller.rights.covers(Some(stack))) else {
+            continue;
+        };
+        let registry = ImageName::split(&spec.task.container.image).full_registry();
+        for image in needs_proof(&view, stack, spec) {
+            let login = login(spec).filter(|_| ImageName::split(image).full_registry() == registry);
+            open.insert((stack.to_owned(), image.to_owned()), login.cloned());
+        }
+    }
+    drop(view);
+    let proving = stream::iter(open).for_each_concurrent(AT_ONCE, |((stack, image), login)| async move {
+        if api.host.image_origin(&image, login).await.is_open_to(&stack) {
+            call.prove_image(&stack, &image);
+        }
+    });
+    proving.await;
+    Ok(())
+}
+
+/// Makes the build one of a stack, unless the caller has all rights. The label `skep.stack` says which; without it, the
+/// image's name does.
+pub(crate) async fn confine_build(api: &Api, build: &mut ImageBuild) -> Result<(), Refusal> {
+    let Some(call) = api.confined() else { return Ok(()) };
+    let (view, rights) = (api.managing()?.control.view(), &call.caller.rights);
+    let Some(first) = build.names.first() else {
+        return Err(Refusal::denied(
+            "permission denied: name the image after its stack, as in --tag STACK-web",
+        ));
+    };
+    let stack = build.labels.get(StackAccess::IMAGE_LABEL).cloned().unwrap_or_else(|| {
+        let known = view.stack_names().into_iter().chain(view.all_stack_access().map(|it| it.stack.clone()));
+        let mut all = rights
+            .stacks
+            .iter()
+            .cloned()
+            .chain(known)
+            .filter(|it| !it.ends_with('*') && rights.covers(Some(it)));
+        let guess = || first.split(['-', '_', ':']).next().unwrap_or_default().to_owned();
+        let only = rights.stacks.first().filter(|it| rights.stacks.len() == 1 && !it.ends_with('*')).cloned();
+        only.or_else(|| all.find(|stack| is_own_image_name(&view, stack, first))).unwrap_or_else(guess)
+    });
+    if !rights.covers(Some(&stack)) {
+        return Err(Refusal::denied(call.caller.lacks(
+            &format!("building {first}"),
+            Role::Deploy,
+            Some(&stack),
+        )));
+    }
+    skep_model::validate_stack_name(&stack).map_err(Refusal::malformed)?;
+    build.names.iter().try_for_each(|name| check_image_name(&view, &stack, name)).map_err(Refusal::denied)?;
+    let access =
+        view.stack_access(&stack).map_or_else(|| StackAccess::new(&stack), |known| StackAccess::clone(known));
+    drop(view);
+    for name in build
+        .names
+        .iter()
+        .filter(|name| !access.allows(&skep_model::Grant::new(skep_model::GrantKind::Image, name)))
+    {
+        let labels =
+            api.host.image(name).await.ok().and_then(|image| image.config.labels).unwrap_or_default();
+        if labels.get(StackAccess::IMAGE_LABEL).is_some_and(|owner| *owner != stack) {
+            return Err(Refusal::denied(format!(
+                "permission denied: image {name} belongs to another stack: choose another name"
+            )));
+        }
+    }
+    build.labels.insert(StackAccess::IMAGE_LABEL.into(), stack);
+    build.confined = Some(access);
+    Ok(())
+}

@@ -1,0 +1,256 @@
+//! Calls every route with every role, inside and outside its stacks, and tests that docs/roles.md shows the outcome.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::http::{Request, StatusCode};
+use futures::StreamExt;
+use serde_json::{Value, json};
+use skep_manager::{Binding, Throttle};
+use skep_model::{AuditClass, Change, Cluster, Role, STACK_LABEL, TaskId};
+
+use super::bench::{Bench, update};
+use crate::access::{Audit, Peer, Scope, Session};
+use crate::router::{Route, all_routes};
+
+const MARK: &str = "<!-- The rest is made by a test of node/api. -->\n";
+const STACKS: [&str; 2] = ["shop", "blog"];
+
+fn service(stack: &str, key: &str, replicas: u32) -> Value {
+    let container = json!({"Image": "web:1", "Env": [format!("PASSWORD={stack}-password")]});
+    json!({
+        "Name": format!("{stack}_{key}"), "Labels": {STACK_LABEL: stack}, "TaskTemplate": {"ContainerSpec": container},
+        "Mode": {"Replicated": {"Replicas": replicas}},
+    })
+}
+
+fn named(stack: &str, key: &str) -> Value {
+    json!({"Name": format!("{stack}_{key}"), "Labels": {STACK_LABEL: stack}})
+}
+
+fn with(mut value: Value, key: &str, more: &str) -> Value {
+    value[key] = more.into();
+    value
+}
+
+/// A swarm with two stacks, each of which has one of everything, named `STACK_web`.
+async fn team() -> Bench {
+    let bench = Bench::manager().await;
+    let root_ca = skep_identity::new_root(bench.env.now()).unwrap();
+    let cluster = Cluster {
+        root_ca,
+        format: Cluster::FORMAT_ACCESS,
+        ..Cluster::clone(bench.control.view().cluster().unwrap())
+    };
+    bench.write(vec![update(cluster)]).await;
+    // The first call makes the authority.
+    bench.get("/routes/ca").await;
+    for (stack, task) in STACKS.into_iter().zip(1..) {
+        let content = with(named(stack, "web"), "Data", "aGk=");
+        let credential =
+            |kind: &str| json!({"Name": format!("{stack}_{kind}"), "Role": "view", "Stacks": [stack]});
+        for (path, body) in [
+            ("/services/create", service(stack, "web", 1)),
+            ("/secrets/create", content.clone()),
+            ("/configs/create", content),
+            ("/networks/create", with(named(stack, "web"), "Driver", "overlay")),
+            ("/users", credential("users")),
+            ("/tokens", credential("tokens")),
+        ] {
+            let answer = bench.post(path, &body.to_string()).await;
+            assert!(answer.status.is_success(), "{path}: {}", answer.text());
+        }
+        bench.task(&format!("{stack}_web"), task).await;
+    }
+    bench
+}
+
+async fn token(bench: &Bench, role: Role, stacks: &[&str]) -> String {
+    let answer = bench.post("/tokens", &json!({"Role": role.word(), "Stacks": stacks}).to_string()).await;
+    answer.json()["Secret"].as_str().unwrap().to_owned()
+}
+
+/// The status, and what comes of the body at once.
+async fn send(bench: &Bench, token: &str, method: &str, path: &str, body: &Value) -> (StatusCode, String) {
+    let session = Session::new([10, 0, 0, 9].into(), Binding([0; 32]), Throttle::default());
+    let request =
+        Request::builder().method(method).uri(path).header("authorization", format!("Bearer {token}"));
+    let request = request.extension(Arc::new(Peer::Port(Arc::new(session))));
+    let response = bench.open(request.body(Body::from(body.to_string())).unwrap()).await;
+    let (status, mut body, mut text) =
+        (response.status(), response.into_body().into_data_stream(), String::new());
+    while let Ok(Some(Ok(bytes))) = tokio::time::timeout(Duration::from_millis(20), body.next()).await {
+        text += &String::from_utf8_lossy(&bytes);
+    }
+    (status, text)
+}
+
+/// A request that the route would carry out on this stack.
+fn request(bench: &Bench, route: &Route, stack: &str) -> (String, Value) {
+    let first = route.path.split('/').nth(1).unwrap();
+    let name = match first {
+        "stacks" => stack.to_owned(),
+        "tasks" => TaskId::new(if stack == "shop" { 1 } else { 2 }).to_string(),
+        "users" | "tokens" => format!("{stack}_{first}"),
+        "nodes" => "one".into(),
+        _ => format!("{stack}_web"),
+    };
+    let path = ["{id}", "{name}", "{*name}", "{port}"]
+        .iter()
+        .fold(route.path.to_owned(), |path, word| path.replace(word, &name));
+    let body = match (first, route.path.rsplit('/').next().unwrap()) {
+        ("services", "create") => service(stack, "new", 1),
+        ("services", _) => service(stack, "web", 2),
+        ("stacks", "{name}" | "plan") => json!({"Services": [service(stack, "web", 2)]}),
+        ("secrets" | "configs", "create") => with(named(stack, "new"), "Data", "aGk="),
+        ("secrets" | "configs", "rotate") => json!({"Data": "bmV3"}),
+        ("secrets" | "configs", _) => with(named(stack, "web"), "Data", "bmV3"),
+        ("networks", _) => with(named(stack, "new"), "Driver", "overlay"),
+        ("users" | "tokens", _) => json!({"Name": "new", "Role": "view", "Stacks": [stack]}),
+        (_, "exec") => json!({"Cmd": ["sh"]}),
+        _ => json!({}),
+    };
+    let view = bench.control.view();
+    let found = match first {
+        "secrets" => view.secret_named(&name).map(|it| it.meta),
+        "configs" => view.config_named(&name).map(|it| it.meta),
+        _ => view.service_named(&name).map(|it| it.meta),
+    };
+    let version = found.unwrap_or_default().version;
+    let query = format!("?version={version}&stdout=1&path=/&port=80&since=1&route={name}");
+    let label = format!("&t={stack}-web&labels=%7B%22skep.stack%22:%22{stack}%22%7D");
+    (path.replace("{*path}", "web/json") + &query + &label, body)
+}
+
+/// All objects but the audit log.
+fn state(bench: &Bench) -> Vec<Change> {
+    bench
+        .control
+        .view()
+        .objects()
+        .filter(|it| it.key().kind() != skep_model::Kind::AuditEntry)
+        .map(Change::Create)
+        .collect()
+}
+
+/// One line of the table.
+async fn row(route: &Route) -> String {
+    let (bench, mut cells, mut outside) = (team().await, Vec::new(), "");
+    let label = format!("{} {}", route.method, route.path);
+    let mut tokens = Vec::new();
+    for role in Role::ALL {
+        tokens.push((role, token(&bench, role, &["shop"]).await));
+    }
+    for (role, token) in &tokens {
+        let ((path, body), before) = (request(&bench, route, "blog"), state(&bench));
+        let (status, text) = send(&bench, token, route.method, &path, &body).await;
+        assert!(state(&bench) == before, "{label} as {role} has changed something outside its stack");
+        assert!(
+            !status.is_success() || !(text.contains("blog") || text.contains("SWMTKN")),
+            "{label} as {role}: {text}"
+        );
+        let names_it = route.path.contains('{')
+            && !["/nodes", "/distribution"].iter().any(|it| route.path.starts_with(it));
+        assert!(!(status.is_success() && names_it), "{label} as {role}: {status}");
+        outside = match status.as_u16() {
+            403 => "refused",
+            404 => "not found",
+            _ => "left out",
+        };
+    }
+    for (role, token) in &tokens {
+        let (path, mut body) = request(&bench, route, "shop");
+        if *role < Role::Deploy && route.path == "/services/{id}/update" {
+            body["TaskTemplate"]["ContainerSpec"]["Env"] = json!(["PASSWORD=(hidden)"]);
+        }
+        let (status, text) = send(&bench, token, route.method, &path, &body).await;
+        assert!(
+            !text.contains("blog") && (*role >= Role::Deploy || !text.contains("shop-password")),
+            "{label} as {role}: {text}"
+        );
+        cells.push(status != StatusCode::FORBIDDEN);
+        let is_meant = *role >= route.rule.role && route.rule.scope != Scope::All;
+        assert_eq!(cells.last(), Some(&is_meant), "{label} as {role}: {text}");
+    }
+    for role in Role::ALL {
+        let (token, (path, body)) = (token(&bench, role, &[]).await, request(&bench, route, "blog"));
+        // These wait for something that a fake node never does.
+        let Ok((status, text)) =
+            tokio::time::timeout(Duration::from_secs(2), send(&bench, &token, route.method, &path, &body))
+                .await
+        else {
+            assert_eq!(role, Role::Admin, "{label}");
+            continue;
+        };
+        let needed = if route.path == "/services/{id}/update" { Role::Deploy } else { route.rule.role };
+        assert_eq!(
+            status != StatusCode::FORBIDDEN,
+            role >= needed,
+            "{label} as {role} of all stacks: {text}"
+        );
+    }
+    let cells: Vec<_> = cells.into_iter().map(|yes| if yes { "yes" } else { "no" }).collect();
+    let recorded = match route.rule.audit {
+        Audit::Read | Audit::Named => "if refused",
+        Audit::Host => "if remote",
+        _ => "yes",
+    };
+    format!("| `{label}` | {} | {} | {outside} | {recorded} |\n", route.rule.action, cells.join(" | "))
+}
+
+#[tokio::test]
+async fn every_route_is_open_to_the_roles_that_the_manual_shows() {
+    let mut table = "\n| call | name | view | operate | deploy | admin | another stack's | recorded |\n|---|---|---|---|---|---|---|---|\n".to_owned();
+    let mut routes: Vec<_> = all_routes().collect();
+    routes.sort_by_key(|route| (route.rule.scope == Scope::All, route.path, route.method));
+    for route in routes {
+        table += &row(route).await;
+    }
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/roles.md");
+    let text = std::fs::read_to_string(&path).unwrap();
+    let wanted = format!("{}{MARK}{table}", text.split(MARK).next().unwrap());
+    if std::env::var_os("SKEP_RENEW_DOCS").is_some() {
+        std::fs::write(path, &wanted).unwrap();
+    } else {
+        assert!(text == wanted, "docs/roles.md is out of date: run this test with SKEP_RENEW_DOCS=1");
+    }
+}
+
+#[tokio::test]
+async fn without_a_valid_token_no_route_answers_and_one_entry_is_made() {
+    let bench = team().await;
+    let removed = token(&bench, Role::Admin, &[]).await;
+    let name = send(&bench, &removed, "GET", "/whoami", &Value::Null).await.1;
+    let name = serde_json::from_str::<Value>(&name).unwrap()["Name"].as_str().unwrap().to_owned();
+    assert_eq!(bench.ask("DELETE", &format!("/tokens/{name}"), "").await.status, StatusCode::NO_CONTENT);
+    let calls = all_routes().flat_map(|route| ["", "nonsense", &removed].map(|token| (route, token)));
+    let calls = calls.map(async |(route, token)| {
+        let (path, body) = request(&bench, route, "shop");
+        assert_eq!(
+            send(&bench, token, route.method, &path, &body).await.0,
+            StatusCode::UNAUTHORIZED,
+            "{path}"
+        );
+    });
+    futures::future::join_all(calls).await;
+    assert_eq!(bench.control.view().audit(AuditClass::Refusal).count(), 1);
+}
+
+#[tokio::test]
+async fn an_exec_instance_is_only_for_its_creator_and_its_arguments_are_not_recorded() {
+    let bench = team().await;
+    let (one, other) =
+        (token(&bench, Role::Deploy, &["shop"]).await, token(&bench, Role::Deploy, &["shop"]).await);
+    let (_, made) =
+        send(&bench, &one, "POST", "/tasks/shop_web.1/exec", &json!({"Cmd": ["psql", "password=x"]})).await;
+    let path =
+        format!("/exec/{}/json", serde_json::from_str::<Value>(&made).unwrap()["Id"].as_str().unwrap());
+    assert_eq!(send(&bench, &one, "GET", &path, &Value::Null).await.0, StatusCode::OK);
+    assert_eq!(send(&bench, &other, "GET", &path, &Value::Null).await.0, StatusCode::FORBIDDEN);
+    let entries = bench.get("/audit?result=allowed").await.json();
+    let shown =
+        ["Action", "Target", "Stack", "Detail", "Source"].map(|key| entries[0][key].as_str().unwrap());
+    assert_eq!(shown, ["service exec", "shop_web.1", "shop", "psql", "10.0.0.9"]);
+}
