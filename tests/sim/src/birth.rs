@@ -96,6 +96,7 @@ fn first_transaction(world: &World) -> Transaction {
     for index in 0..world.agents.count() {
         changes.push(Change::Create(node(world.agents.node(index), NodeRole::Worker).into()));
     }
+    changes.extend(crate::deployer::first_tokens(world));
     Transaction { changes }
 }
 

@@ -9,6 +9,7 @@ mod chance;
 mod client;
 mod clock;
 mod contender;
+mod deployer;
 mod disk;
 mod drain;
 mod events;

@@ -51,6 +51,14 @@ pub(crate) async fn move_around(world: Arc<World>, limit: Duration) {
         tokio::time::sleep(chance.millis(100, 1_000)).await;
     }
     world.network.heal();
+    // Every attempt so far may have met a fault.
+    for spec in [database(LEDGER), database(STANDBY)] {
+        while view(&world).is_none_or(|view| view.service_named(&spec.name).is_none()) {
+            let spec = spec.clone();
+            give(&world, |control| async move { control.create_service(spec).await.map(drop) }).await;
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+    }
     if !until(&world, RECOVERY, all_run).await && world.managers.epoch() == 0 {
         let groups: Vec<_> = view(&world).iter().flat_map(|view| view.volume_groups().cloned()).collect();
         world.violate(&format!("the databases do not run again: {groups:?}"));

@@ -8,6 +8,7 @@ use skep_runtime::sim::spawn_outside;
 use crate::birth;
 use crate::client::Client;
 use crate::contender::contend;
+use crate::deployer::deploy_with_tokens;
 use crate::healing;
 use crate::invariants::Always;
 use crate::mover::{CALM_SEEDS, move_around};
@@ -70,6 +71,7 @@ async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
     busy.push(spawn_outside(release(Arc::clone(world), faults_end)));
     busy.extend((!is_calm).then(|| spawn_outside(Nemesis::new(world).run(faults_end))));
     busy.push(spawn_outside(move_around(Arc::clone(world), faults_end)));
+    busy.push(spawn_outside(deploy_with_tokens(Arc::clone(world), faults_end)));
     let (mut always, mut programs) = (Always::default(), Programs::new(world));
     let mut healing = None;
     loop {

@@ -32,6 +32,7 @@ pub(crate) enum Stream {
     Owner,
     Releaser,
     Mover,
+    Deployer,
     Clients = 100,
     Rivals = 200,
 }

@@ -24,6 +24,7 @@ mod tests {
         (1_798_276_067_527_294, 2_000),
         (1_798_278_567_975_044, 2_000),
         (1_798_279_091_015_191, 2_000),
+        (1_798_317_950_836_005, 2_000),
         (1_798_292_838_915_909, 2_000),
     ];
 
@@ -139,6 +140,11 @@ mod tests {
     #[test]
     fn fixed_seeds_hold_with_moves_and_failovers() {
         (3_000_000..=3_000_012).for_each(|seed| holds(Tier::Messages, seed, STEPS));
+    }
+
+    #[test]
+    fn fixed_seeds_hold_with_tokens_that_are_removed() {
+        (4_000_000..=4_000_005).for_each(|seed| holds(Tier::Messages, seed, STEPS));
     }
 
     #[test]
