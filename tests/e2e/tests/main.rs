@@ -78,6 +78,7 @@ mod stack_files;
 mod stateful;
 mod streams;
 mod survival;
+mod team;
 mod tenants;
 mod top;
 mod updates;

@@ -72,6 +72,8 @@ mod tests {
         dashboard: "dashboard",
         metrics: "metrics",
         security: "security",
+        roles: "roles",
+        ci: "ci",
         upgrade: "upgrade",
         from_docker_swarm: "from-docker-swarm",
         trouble: "trouble",

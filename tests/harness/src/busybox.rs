@@ -48,5 +48,7 @@ fn header(kind: EntryType) -> Header {
     header.set_entry_type(kind);
     header.set_size(0);
     header.set_mode(0o755);
+    header.set_uid(0);
+    header.set_gid(0);
     header
 }

@@ -221,6 +221,10 @@ fn nodes() -> Rows {
         ),
         ("root certificate", format!("valid for {}", time(own::ROOT_CERTIFICATE_VALIDITY))),
         ("replaced root certificates that an offline node may miss", own::CROSS_CERTIFICATES_MAX.to_string()),
+        ("users and tokens", format!("at most {}", number(own::CREDENTIALS_MAX))),
+        ("stack names of one user or token", format!("at most {}", own::RIGHTS_STACKS_MAX)),
+        ("grants of a stack", format!("at most {}", own::GRANTS_MAX)),
+        ("volume names that a stack owns", format!("at most {}", number(own::OWNED_VOLUMES_MAX))),
         ("wait of a change for a leader", time(deadlines::LEADER_WAIT)),
         ("wait of a change for its confirmation", time(deadlines::WRITE)),
         (
