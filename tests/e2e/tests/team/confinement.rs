@@ -115,11 +115,11 @@ fn stack_files_updates_and_dockers_client_reach_nothing_else() {
     assert!(
         build(&ci, "shop-web", "FROM scratch\nADD busybox.tar /", &[]).failed().contains("--bind /tmp:ro")
     );
-    ci.skep(&["service", "rollback", "shop_web"]).ok();
+    ci.skep(&["service", "rollback", "-d", "shop_web"]).ok();
     assert!(ci.skep(&["service", "rollback", "shop_web"]).failed().contains("--bind /tmp:ro"));
     admin.skep(&["stack", "allow", "shop", "--bind", "/tmp:ro"]).ok();
     assert!(ci.skep(&["stack", "allow"]).ok().contains("/tmp:ro"));
-    ci.skep(&["service", "rollback", "shop_web"]).ok();
+    ci.skep(&["service", "rollback", "-d", "shop_web"]).ok();
 
     with_dockers_client(&ci);
 }

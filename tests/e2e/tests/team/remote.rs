@@ -118,6 +118,7 @@ impl Remote {
     pub(super) fn docker(&self, arguments: &[&str]) -> Ran {
         let home = self.host.path("home");
         fs::create_dir_all(home.join(".docker")).unwrap();
+        fs::write(home.join(".docker/ca.pem"), self.skep(&["swarm", "ca"]).ok()).unwrap();
         let config = serde_json::json!({"HttpHeaders": {"Authorization": format!("Bearer {}", self.token)}});
         fs::write(home.join(".docker/config.json"), config.to_string()).unwrap();
         self.host
