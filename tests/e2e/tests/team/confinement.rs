@@ -179,8 +179,10 @@ fn a_build_stays_within_its_stack() {
     let private = format!("{address}/private:1");
     admin.skep(&["tag", "blog-web", &private]).ok();
     let login = ["login", "-u", "ann", "--password-stdin", &address];
-    admin.skep_with_input(&login, "secret").ok();
-    admin.skep(&["push", &private]).ok();
+    // It has a home of its own, so that no other test finds the login.
+    let owner = Remote::on(&cluster, 11, token(admin, "owner --role admin"));
+    owner.host.skep_with_input(&login, "secret").ok();
+    owner.skep(&["push", &private]).ok();
     let label = "com.docker.stack.namespace=shop";
     let create = [
         "service",
