@@ -55,7 +55,8 @@ impl LogLines {
             until_ns: (request.until_ns != 0).then_some(request.until_ns),
             tail: request.tail.map(|lines| usize::try_from(lines).unwrap_or(usize::MAX)),
         };
-        let opened = tokio::task::spawn_blocking(move || LogReader::open(&path, options));
+        let open = if request.follow { LogReader::open } else { LogReader::open_written };
+        let opened = tokio::task::spawn_blocking(move || open(&path, options));
         let reader = match opened.await.map_err(|_| EngineError::Stopped)? {
             Ok(reader) => Some(reader),
             // A container that was never started has no log.

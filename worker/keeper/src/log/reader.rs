@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, Seek, SeekFrom};
+use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
@@ -40,6 +40,8 @@ pub struct LogReader {
     options: LogOptions,
     file: Option<BufReader<File>>,
     position: Position,
+    /// Where reading ends, however much is written later.
+    end: Option<Position>,
     /// Whether lines are missing before the next one.
     missed: bool,
     /// The line that comes after the one that said so.
@@ -53,12 +55,24 @@ impl LogReader {
     /// # Errors
     /// If a file cannot be read.
     pub fn open(path: &Path, options: LogOptions) -> io::Result<Self> {
+        Self::open_before(path, options, None)
+    }
+
+    /// Like `open`, but leaves out what is written from now on.
+    ///
+    /// # Errors
+    /// If a file cannot be read.
+    pub fn open_written(path: &Path, options: LogOptions) -> io::Result<Self> {
+        Self::open_before(path, options, end_position(path)?)
+    }
+
+    fn open_before(path: &Path, options: LogOptions, end: Option<Position>) -> io::Result<Self> {
         let start = match options.tail {
-            Some(lines) => tail_position(path, lines)?,
+            Some(lines) => tail_position(path, lines, end)?,
             None => None,
         };
         let position = start.unwrap_or(Position { inode: 0, offset: 0 });
-        Self::open_at(path, options, position)
+        Ok(Self { end, ..Self::open_at(path, options, position)? })
     }
 
     /// Continues from `position`; `options.tail` is ignored. If the file is gone, starts at the oldest line.
@@ -66,8 +80,15 @@ impl LogReader {
     /// # Errors
     /// If a file cannot be read.
     pub fn open_at(path: &Path, options: LogOptions, position: Position) -> io::Result<Self> {
-        let mut reader =
-            Self { path: path.to_owned(), options, file: None, position, missed: false, held: None };
+        let mut reader = Self {
+            path: path.to_owned(),
+            options,
+            file: None,
+            position,
+            end: None,
+            missed: false,
+            held: None,
+        };
         for candidate in existing(path) {
             let Some(file) = open_existing(&candidate)? else { continue };
             if file.metadata()?.ino() == position.inode {
@@ -120,6 +141,9 @@ impl LogReader {
             if let Some(text) = self.read_text()? {
                 return Ok(Some(text));
             }
+            if self.end_in_file().is_some() {
+                return Ok(None);
+            }
             let Some(next) = self.find_next()? else { return Ok(None) };
             // A last line may have been written just before the file was renamed.
             if let Some(text) = self.read_text()? {
@@ -132,9 +156,10 @@ impl LogReader {
 
     /// The next complete line of the current file.
     fn read_text(&mut self) -> io::Result<Option<Vec<u8>>> {
+        let left = self.end_in_file().map_or(u64::MAX, |end| end.saturating_sub(self.position.offset));
         let Some(file) = &mut self.file else { return Ok(None) };
         let mut text = Vec::new();
-        let length = file.read_until(b'\n', &mut text)?;
+        let length = file.take(left).read_until(b'\n', &mut text)?;
         if text.pop_if(|last| *last == b'\n').is_some() {
             self.position.offset += length as u64;
             return Ok(Some(text));
@@ -142,6 +167,11 @@ impl LogReader {
         // The end of the file, or a line that is still being written: read it from its start next time.
         file.seek(SeekFrom::Start(self.position.offset))?;
         Ok(None)
+    }
+
+    /// The offset at which reading ends, if that is in the current file.
+    fn end_in_file(&self) -> Option<u64> {
+        self.end.filter(|end| end.inode == self.position.inode).map(|end| end.offset)
     }
 
     /// The file after the current one; `None` if the current one is the newest.
@@ -186,13 +216,27 @@ fn open_existing(path: &Path) -> io::Result<Option<File>> {
     }
 }
 
-/// The position of the last `wanted` complete lines; `None` if there are not more lines than that.
-fn tail_position(path: &Path, wanted: usize) -> io::Result<Option<Position>> {
+/// The end of the newest file; `None` if there is none.
+fn end_position(path: &Path) -> io::Result<Option<Position>> {
+    for candidate in existing(path).into_iter().rev() {
+        let Some(file) = open_existing(&candidate)? else { continue };
+        let found = file.metadata()?;
+        return Ok(Some(Position { inode: found.ino(), offset: found.len() }));
+    }
+    Ok(None)
+}
+
+/// The position of the last `wanted` complete lines before `before`; `None` if there are not more lines than that.
+fn tail_position(path: &Path, wanted: usize, mut before: Option<Position>) -> io::Result<Option<Position>> {
     let mut missing = wanted;
     for candidate in existing(path).into_iter().rev() {
         let Some(file) = open_existing(&candidate)? else { continue };
         let inode = file.metadata()?.ino();
-        let (starts, end) = last_line_starts(file, missing)?;
+        if before.is_some_and(|before| before.inode != inode) {
+            continue;
+        }
+        let length = before.take().map_or(u64::MAX, |before| before.offset);
+        let (starts, end) = last_line_starts(file.take(length), missing)?;
         if missing == 0 {
             return Ok(Some(Position { inode, offset: end }));
         }
@@ -205,7 +249,7 @@ fn tail_position(path: &Path, wanted: usize) -> io::Result<Option<Position>> {
 }
 
 /// Offsets of the last `wanted` lines (the parts of a long line count as one), and the end of the last line.
-fn last_line_starts(file: File, wanted: usize) -> io::Result<(VecDeque<u64>, u64)> {
+fn last_line_starts(file: impl Read, wanted: usize) -> io::Result<(VecDeque<u64>, u64)> {
     let mut file = BufReader::new(file);
     let mut starts = VecDeque::with_capacity(wanted.min(4096));
     let (mut offset, mut goes_on) = (0, false);

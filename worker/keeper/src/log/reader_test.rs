@@ -50,6 +50,18 @@ fn since_until_tail() {
 }
 
 #[test]
+fn a_log_that_is_not_followed_ends_where_it_ended_when_it_was_opened() {
+    for size_max_bytes in [0, 100] {
+        let mut log = Log::new(size_max_bytes, 9);
+        (0..3).for_each(|n| log.write(n, &n.to_string()));
+        let open = |tail| LogReader::open_written(&log.path(), LogOptions { tail, ..LogOptions::default() });
+        let mut readers = [None, Some(2), Some(0)].map(|tail| open(tail).unwrap());
+        (3..9).for_each(|n| log.write(n, &n.to_string()));
+        assert_eq!(readers.each_mut().map(|reader| rest(reader).concat()), ["012", "12", ""]);
+    }
+}
+
+#[test]
 fn rotation_keeps_the_newest_files_and_the_reader_crosses_them() {
     let mut log = Log::new(100, 3);
     for n in 0..20 {
