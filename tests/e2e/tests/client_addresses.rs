@@ -7,7 +7,7 @@ mod tests {
     use std::net::{Ipv4Addr, SocketAddr};
 
     use skep_harness::{
-        Answer, Cluster, Connection, Datagrams, Switch, TaskLocation, eventually, sees_client,
+        Answer, Cluster, Connection, Datagrams, Resolver, Switch, TaskLocation, eventually, sees_client,
     };
 
     const HOSTS: u8 = 5;
@@ -171,6 +171,7 @@ mod tests {
     #[test]
     fn tasks_see_clients_and_themselves_and_no_other_stack() {
         let cluster = Cluster::new(1, HOSTS - 1);
+        let _resolver = Resolver::start(&cluster);
         let ours = deploy(&cluster, "a", "web", OURS);
         let theirs = deploy(&cluster, "b", "other", THEIRS);
         let network = |stack: &str| {
