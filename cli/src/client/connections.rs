@@ -11,7 +11,6 @@ use hyper_util::rt::TokioIo;
 
 use super::connection::Body;
 use super::endpoint::Endpoint;
-use super::managers::Managers;
 
 /// How often other work may run before a connection counts as busy. Its own task must notice that the last answer
 /// has been read.
@@ -56,7 +55,7 @@ impl Connections {
     pub(super) async fn send(&self, mut request: Request<Body>) -> Result<Response<Incoming>, Unanswered> {
         while let Some(mut sender) = self.free().await {
             let moves = self.moves();
-            match self.watched(sender.try_send_request(request)).await? {
+            match sender.try_send_request(request).await {
                 Ok(answer) => return Ok(self.keep(Used { sender, moves }, answer)),
                 // The daemon has closed this connection in the meantime.
                 Err(mut error) => match error.take_message() {
@@ -67,25 +66,13 @@ impl Connections {
         }
         let mut sender = self.open().await?;
         let moves = self.moves();
-        let answer = self
-            .watched(sender.send_request(request))
-            .await?
-            .map_err(|error| Unanswered::Broken(cause(&error)))?;
+        let answer = sender.send_request(request).await.map_err(|error| Unanswered::Broken(cause(&error)))?;
         Ok(self.keep(Used { sender, moves }, answer))
     }
 
     /// How often the client has left a manager for another.
     pub(super) fn moves(&self) -> u64 {
-        self.endpoint.managers().map_or(0, Managers::moves)
-    }
-
-    /// Waits for an answer, unless the manager is gone.
-    async fn watched<T>(&self, answer: impl Future<Output = T>) -> Result<T, Unanswered> {
-        let Some(managers) = self.endpoint.managers() else { return Ok(answer.await) };
-        tokio::select! {
-            answer = answer => Ok(answer),
-            () = Box::pin(managers.gone()) => Err(Unanswered::Broken("the manager has stopped answering".into())),
-        }
+        self.endpoint.managers().map_or(0, |managers| managers.moves())
     }
 
     /// Opens a new connection.

@@ -52,7 +52,7 @@ impl Endpoint {
         Err(invalid(host, "unix:///path/to/skep.sock, ssh://user@host or tcp://host:port"))
     }
 
-    pub(super) fn managers(&self) -> Option<&Managers> {
+    pub(super) fn managers(&self) -> Option<&Arc<Managers>> {
         if let Self::Swarm(managers) = self { Some(managers) } else { None }
     }
 

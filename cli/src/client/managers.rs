@@ -4,8 +4,9 @@
 //! leader before anything is sent that cannot be sent again, and names the other managers. The client stays with one
 //! manager as long as it answers, because builds and exec instances are kept there.
 
+use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -14,7 +15,6 @@ use futures::stream::FuturesUnordered;
 use http::{Request, StatusCode, header};
 use http_body_util::{BodyExt, Empty};
 use hyper_util::rt::TokioIo;
-use rustix::net::sockopt;
 use rustls::ClientConfig;
 use rustls_pki_types::ServerName;
 use skep_identity::{Access, Binding, SERVER_NAME};
@@ -25,6 +25,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
+use super::watched::{Liveness, Watched};
 use crate::failure::Failure;
 
 /// The scheme of an address that lists managers.
@@ -35,8 +36,6 @@ const HEAD_START: Duration = Duration::from_secs(2);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(8);
 /// Time between two rounds over all managers.
 const PAUSE: Duration = Duration::from_millis(300);
-/// How often a manager is checked while a request waits, and the kernel probes a silent connection.
-const PROBE_PERIOD: Duration = Duration::from_secs(5);
 
 type Stream = TlsStream<TcpStream>;
 
@@ -54,6 +53,8 @@ struct State {
     /// How often the client has left a manager.
     moves: u64,
     me: Option<WhoAmI>,
+    /// Of the managers to which there are connections.
+    liveness: BTreeMap<String, Weak<Liveness>>,
 }
 
 /// Why a manager was of no use.
@@ -88,7 +89,7 @@ impl Managers {
     }
 
     /// A refused credential is an error of the kind `PermissionDenied`.
-    pub(super) async fn connect(&self) -> io::Result<Stream> {
+    pub(super) async fn connect(self: &Arc<Self>) -> io::Result<Watched<Stream>> {
         let deadline = Instant::now() + deadlines::CLIENT_PATIENCE;
         loop {
             let misses = match self.round().await {
@@ -119,15 +120,18 @@ impl Managers {
     }
 
     /// Tries each manager once, the next as soon as one has failed or takes long.
-    async fn round(&self) -> Result<Stream, Vec<(String, Miss)>> {
+    async fn round(self: &Arc<Self>) -> Result<Watched<Stream>, Vec<(String, Miss)>> {
         let mut waiting = self.lock().addresses.clone().into_iter();
         let (mut tried, mut misses) = (FuturesUnordered::new(), Vec::new());
+        // The one in use is not left just because it is slow.
+        let mut patience = if self.me().is_some() { ANSWER_TIMEOUT } else { HEAD_START };
         loop {
             tried.extend(waiting.next().map(|address| async move { (self.greet(&address).await, address) }));
-            match timeout(HEAD_START, tried.next()).await {
+            match timeout(std::mem::replace(&mut patience, HEAD_START), tried.next()).await {
                 Ok(Some((Ok((stream, me)), address))) => {
+                    let liveness = self.liveness(&address);
                     self.chose(address, me);
-                    return Ok(stream);
+                    return Ok(Watched::new(stream, liveness));
                 }
                 Ok(Some((Err(miss @ Miss::Refused(_)), address))) => return Err(vec![(address, miss)]),
                 Ok(Some((Err(miss), address))) => misses.push((address, miss)),
@@ -148,17 +152,27 @@ impl Managers {
         state.me = Some(me);
     }
 
-    /// Returns when the manager in use does not answer any more. A frozen one keeps its connections open.
-    pub(super) async fn gone(&self) {
-        let address = self.current();
-        loop {
-            sleep(PROBE_PERIOD).await;
-            if matches!(self.greet(&address).await, Err(Miss::Absent(_))) {
-                let mut state = self.lock();
-                state.moves += 1;
-                let is_first = usize::from(state.addresses.first() == Some(&address));
-                return state.addresses.rotate_left(is_first);
-            }
+    fn liveness(self: &Arc<Self>, address: &str) -> Arc<Liveness> {
+        let mut state = self.lock();
+        if let Some(known) = state.liveness.get(address).and_then(Weak::upgrade).filter(|it| !it.is_gone()) {
+            return known;
+        }
+        let (probed, left) = ((Arc::clone(self), address.to_owned()), (Arc::clone(self), address.to_owned()));
+        let answers = move || {
+            let (own, address) = probed.clone();
+            async move { !matches!(own.greet(&address).await, Err(Miss::Absent(_))) }
+        };
+        let new = Liveness::start(answers, move || left.0.leave(&left.1));
+        state.liveness.insert(address.to_owned(), Arc::downgrade(&new));
+        new
+    }
+
+    /// Makes this manager the last to be tried, if it is the one in use.
+    fn leave(&self, address: &str) {
+        let mut state = self.lock();
+        if state.addresses.first().is_some_and(|first| first == address) {
+            state.moves += 1;
+            state.addresses.rotate_left(1);
         }
     }
 
@@ -172,7 +186,7 @@ impl Managers {
     async fn open(&self, address: &str) -> Result<Stream, Miss> {
         let absent = |error: io::Error| Miss::Absent(error.to_string());
         let stream = TcpStream::connect(address).await.map_err(absent)?;
-        stream.set_nodelay(true).and_then(|()| probe(&stream)).map_err(absent)?;
+        stream.set_nodelay(true).map_err(absent)?;
         let name = ServerName::try_from(SERVER_NAME).map_err(|error| Miss::Absent(error.to_string()))?;
         TlsConnector::from(Arc::clone(&self.config)).connect(name, stream).await.map_err(|error| match error
             .get_ref()
@@ -220,14 +234,6 @@ impl Managers {
     fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
-}
-
-/// Lets the kernel notice a host that is gone, also while a stream is silent.
-fn probe(stream: &TcpStream) -> io::Result<()> {
-    sockopt::set_socket_keepalive(stream, true)?;
-    sockopt::set_tcp_keepidle(stream, PROBE_PERIOD)?;
-    sockopt::set_tcp_keepintvl(stream, PROBE_PERIOD)?;
-    Ok(sockopt::set_tcp_keepcnt(stream, 3)?)
 }
 
 impl std::fmt::Debug for Managers {

@@ -5,6 +5,7 @@
 //! connections.rs  opens connections, and uses them again
 //! endpoint.rs     the daemon's address: a socket, ssh (ssh.rs) or a port with TLS (tls.rs)
 //! managers.rs     or the managers of a swarm; swarm.rs: what commands do differently with those
+//! watched.rs      ends the connections to a manager that has stopped answering
 //! ```
 
 mod connection;
@@ -20,6 +21,7 @@ mod ssh_stream;
 mod swarm;
 mod tls;
 mod tls_material;
+mod watched;
 mod written;
 
 pub(crate) use connection::{Body, Client, Nothing, body_from, body_from_stdin};
@@ -28,5 +30,6 @@ pub(crate) use lines::TaskLine;
 pub(crate) use logs::{Channel, Frames, LogReader};
 pub(crate) use managers::SCHEME as SWARM_SCHEME;
 pub(crate) use query::Query;
+pub(crate) use swarm::with_port;
 pub(crate) use tls_material::{TlsFlags, TlsMaterial};
 pub(crate) use written::body_written;

@@ -16,6 +16,17 @@ use crate::failure::Failure;
 const PAUSE: Duration = Duration::from_millis(200);
 /// How often a command that only listens asks whether its credential still works.
 const REFUSAL_LOOK: Duration = Duration::from_secs(2);
+/// The port that managers listen on by default.
+const MANAGER_PORT: u16 = 2377;
+
+/// A manager's address, with the default port if it has none.
+pub(crate) fn with_port(address: &str) -> String {
+    match address.parse() {
+        Ok(address) => std::net::SocketAddr::new(address, MANAGER_PORT).to_string(),
+        Err(_) if !address.contains(':') || address.ends_with(']') => format!("{address}:{MANAGER_PORT}"),
+        Err(_) => address.to_owned(),
+    }
+}
 
 impl Client {
     /// `host` replaces the addresses of the managers, as `swarm://host:port,host:port`.
@@ -27,10 +38,10 @@ impl Client {
     ) -> Result<Self, Failure> {
         if let Some(host) = host {
             access.managers =
-                host.strip_prefix(SCHEME).unwrap_or_default().split(',').map(str::to_owned).collect();
+                host.strip_prefix(SCHEME).unwrap_or_default().split(',').map(with_port).collect();
             if access.managers.iter().any(|address| host_and_port(address).is_none()) {
                 return Err(Failure::Invalid(format!(
-                    "'{host}' is not a list of managers: use {SCHEME}host:port[,host:port]"
+                    "'{host}' is not a list of managers: use {SCHEME}host[:port][,host[:port]]"
                 )));
             }
         }
@@ -44,7 +55,7 @@ impl Client {
 
     /// The address of the manager in use; empty if the client talks to one daemon.
     pub(crate) fn manager(&self) -> String {
-        self.connections.endpoint.managers().map(Managers::current).unwrap_or_default()
+        self.connections.endpoint.managers().map(|managers| managers.current()).unwrap_or_default()
     }
 
     /// How often it has left a manager for another.
@@ -80,18 +91,18 @@ impl Client {
         std::future::pending().await
     }
 
-    /// Waits for work on a stream, unless its manager stops answering.
-    pub(crate) async fn unless_gone<T>(
-        &self,
-        work: impl Future<Output = Result<T, Failure>>,
-    ) -> Result<T, Failure> {
-        let Some(managers) = self.connections.endpoint.managers() else { return work.await };
-        tokio::select! {
-            biased;
-            done = work => done,
-            () = Box::pin(managers.gone()) => {
-                Err(Failure::Unreachable { host: self.host().into(), reason: "the manager has stopped answering".into() })
-            }
+    /// A stream that breaks does not say why. If the credential has ended or the manager is gone, that is the reason.
+    pub(crate) async fn explained(&self, failure: Failure) -> Failure {
+        if !self.is_swarm() || !matches!(failure, Failure::Operation { .. }) {
+            return failure;
+        }
+        match tokio::time::timeout(REFUSAL_LOOK, self.ping()).await {
+            Ok(Err(refused @ Failure::Daemon { status: 401, .. })) => refused,
+            Ok(Ok(())) if self.moves() > 0 => Failure::operation(
+                failure.to_string(),
+                "the manager in use was lost. Another one answers, so run the command again",
+            ),
+            _ => failure,
         }
     }
 

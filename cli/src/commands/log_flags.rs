@@ -114,7 +114,7 @@ impl Log<'_> {
     async fn next(&mut self) -> Result<Option<(Channel, Bytes)>, Failure> {
         let Self { flags, client, path, details, .. } = *self;
         loop {
-            match client.unless_gone(self.reader.next()).await {
+            match self.reader.next().await {
                 piece if !client.is_swarm() => return piece,
                 Ok(piece) => return Ok(piece.map(|(channel, bytes)| (channel, self.without_times(&bytes)))),
                 Err(_) => {

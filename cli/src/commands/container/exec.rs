@@ -96,7 +96,14 @@ impl ExecFlags {
         }
         let connection = client.take_over_with(&format!("{exec}/start"), &start).await;
         Console::over(connection.map_err(Failure::of_run)?, session).carry(client, &exec, None).await?;
-        let ended: ExecInspect = client.get(&format!("{exec}/json")).await?;
+        // Only the daemon that started the command knows it.
+        let ended: ExecInspect =
+            client.get(&format!("{exec}/json")).await.map_err(|failure| match failure.is_not_found() {
+                true => {
+                    Failure::operation("the command's exit code is unknown", "the connection was interrupted")
+                }
+                false => failure,
+            })?;
         match u8::try_from(ended.exit_code.unwrap_or_default().rem_euclid(CODES)) {
             Ok(0) | Err(_) => Ok(()),
             Ok(code) => Err(Failure::Ended(code)),
