@@ -2,11 +2,19 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
-use skep_model::{AuditEntry, AuditResult, Change, Cluster, Meta, Node, Object, Rights, Timestamp, limits};
+use skep_model::{
+    AuditClass, AuditEntry, AuditResult, Change, Cluster, Meta, Node, Object, Rights, Timestamp, limits,
+};
 use skep_store::View;
 
 use super::{Call, Caller, stack_of};
+use crate::ca::Joiner;
+use crate::controlapi::known_join_token;
+
+/// Time between two entries for refused joins with one token.
+const REFUSED_JOIN_PAUSE: Duration = Duration::from_secs(600);
 
 /// Whether all managers can store it.
 pub(super) fn is_kept(view: &View) -> bool {
@@ -24,7 +32,7 @@ pub(super) fn entry(
         id: result.class().id(at, random),
         meta: Meta::default(),
         user: cut(&call.caller.name),
-        source: call.caller.source.clone(),
+        source: cut(&call.caller.source),
         manager: call.manager.clone(),
         action: call.action.into(),
         target: cut(&call.target),
@@ -78,13 +86,39 @@ pub(crate) fn of_change(
 
 /// The change that records a new node; none while there is no audit log.
 pub(crate) fn joined(view: &View, node: &Node, token: &str, source: &str, at: Timestamp) -> Option<Change> {
-    let caller =
-        Caller { name: token.into(), source: source.into(), credential: None, rights: Rights::default() };
-    let mut call = Call::new(caller, String::new(), "swarm join");
-    call.target.clone_from(&node.description.hostname);
+    let call = join_call(token, source, &node.description.hostname);
     let detail = format!("created node {} ({})", node.id, node.role);
     let entry = entry(&call, AuditResult::Changed, &detail, at, node.id.value() as u64);
     is_kept(view).then(|| Change::Create(entry.into()))
+}
+
+/// The change that records a join with a token that is not valid; none if this token has had one lately. Anybody can
+/// cause it, so all unknown tokens count as one.
+pub(crate) fn refused_join(
+    view: &View,
+    joiner: &Joiner,
+    source: &str,
+    at: Timestamp,
+    random: u64,
+) -> Option<Change> {
+    let (token, reason) = match known_join_token(view, &joiner.token) {
+        Some(known) if known.has_expired(at) => (known.name.as_str(), "the join token has expired"),
+        Some(known) => (known.name.as_str(), "the join token is used up"),
+        None => ("(unknown)", "the join token is not valid: it may have been rotated or removed"),
+    };
+    let call = join_call(token, source, &joiner.description.hostname);
+    let refusals = view.audit(AuditClass::Refusal).rev();
+    let mut recent = refusals.take_while(|entry| at.since(entry.meta.created_at) < REFUSED_JOIN_PAUSE);
+    let is_due = is_kept(view) && !recent.any(|entry| entry.action == call.action && entry.user == token);
+    is_due.then(|| Change::Create(entry(&call, AuditResult::Denied, reason, at, random).into()))
+}
+
+fn join_call(token: &str, source: &str, hostname: &str) -> Call {
+    let caller =
+        Caller { name: token.into(), source: source.into(), credential: None, rights: Rights::default() };
+    let mut call = Call::new(caller, String::new(), "swarm join");
+    hostname.clone_into(&mut call.target);
+    call
 }
 
 /// Names the user in the revision that a deployment or rollback makes.

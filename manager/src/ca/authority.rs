@@ -1,5 +1,7 @@
 //! The swarm's certificate authority: admits new nodes and issues and renews certificates.
 
+use std::sync::Arc;
+
 use skep_identity::{Authority, NodeIdentity, key_digest};
 use skep_model::{
     CertIssuer, Change, Cluster, ClusterId, Credential, ManagerStatus, Meta, Node, NodeCertificate, NodeId,
@@ -9,11 +11,12 @@ use skep_runtime::Env;
 use skep_store::{StoreWriter, View};
 use skep_wire::{Certified, FORMAT};
 use subtle::ConstantTimeEq;
+use tokio::sync::Mutex;
 
 use super::error::CaError;
 use super::joiner::Joiner;
 use super::renewal::Renewal;
-use crate::access::joined;
+use crate::access::{joined, refused_join};
 use crate::controlapi::limited_join_token;
 use crate::dispatcher::attachments::removals;
 use crate::quorum::Quorum;
@@ -24,12 +27,13 @@ pub struct Ca {
     env: Env,
     writer: StoreWriter,
     quorum: Quorum,
+    noting: Arc<Mutex<()>>,
 }
 
 impl Ca {
     /// Creates an authority that records its decisions through this writer.
     pub(crate) fn new(env: Env, writer: StoreWriter, quorum: Quorum) -> Self {
-        Self { env, writer, quorum }
+        Self { env, writer, quorum, noting: Arc::default() }
     }
 
     /// Makes sure that this manager is up to date. One that was removed or cut off must not issue
@@ -105,6 +109,19 @@ impl Ca {
         tracing::info!(node = %node.id, role = %node.role, address = joiner.address, "a node joined");
         let (cluster, certified) = self.certify(&node, &joiner.request)?;
         Ok((cluster, node.id, certified))
+    }
+
+    /// Records that a host with this address has shown a join token that is not valid.
+    pub(super) async fn note_refusal(&self, joiner: &Joiner, source: &str) {
+        // One at a time, so that each sees the entry of the one before.
+        let _turn = self.noting.lock().await;
+        let entry =
+            refused_join(&self.writer.view(), joiner, source, self.env.now(), self.env.random().number());
+        if let Some(entry) = entry
+            && let Err(error) = self.writer.write(Transaction { changes: vec![entry] }).await
+        {
+            tracing::info!(%error, source, "cannot record a refused join");
+        }
     }
 
     /// Renews a member's certificate, for the role that the swarm wants it to have. A manager that lost its

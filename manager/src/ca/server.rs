@@ -5,9 +5,10 @@ use skep_wire::{Wire, received_format, v1};
 use tonic::{Request, Response, Status};
 
 use super::authority::Ca;
+use super::error::CaError;
 use super::joiner::Joiner;
 use super::renewal::Renewal;
-use crate::authorize::Authorizer;
+use crate::authorize::{Authorizer, caller_address};
 
 /// Serves joining nodes and members.
 #[derive(Debug)]
@@ -31,7 +32,7 @@ impl v1::ca_server::Ca for CaServer {
     }
 
     async fn join(&self, request: Request<v1::JoinRequest>) -> Result<Response<v1::JoinResponse>, Status> {
-        let request = request.into_inner();
+        let (source, request) = (caller_address(&request), request.into_inner());
         let joiner = Joiner {
             token: request.token,
             request: request.request,
@@ -40,7 +41,11 @@ impl v1::ca_server::Ca for CaServer {
             address: request.address,
         };
         let format = received_format(request.format);
-        let (cluster, node, certified) = self.ca.join(joiner, format).await?;
+        let joined = self.ca.join(joiner.clone(), format).await;
+        if matches!(joined, Err(CaError::Token)) {
+            self.ca.note_refusal(&joiner, &source).await;
+        }
+        let (cluster, node, certified) = joined?;
         Ok(Response::new(v1::JoinResponse {
             cluster: cluster.to_wire(),
             node: node.to_wire(),

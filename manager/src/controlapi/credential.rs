@@ -85,8 +85,14 @@ impl ControlApi {
     /// If there is none with this name.
     pub async fn remove_credential(&self, word: &str, name: &str) -> Result<(), ControlError> {
         self.writer
-            .change(|view| match view.credentials().find(|it| it.name == name && it.kind.word() == word) {
-                Some(known) => Ok((Transaction { changes: vec![removal(known)] }, ())),
+            .change(|view| match view.credentials().find(|it| it.name == name) {
+                Some(known) if known.kind.word() == word => {
+                    Ok((Transaction { changes: vec![removal(known)] }, ()))
+                }
+                Some(other) => Err(ControlError::NotFound(format!(
+                    "no such {word}: {name}. To remove the {0} of that name, run \"skep {0} rm {name}\"",
+                    other.kind.word()
+                ))),
                 None => Err(ControlError::NotFound(format!("no such {word}: {name}"))),
             })
             .await
@@ -135,15 +141,19 @@ pub fn proven<'v>(view: &'v View, proof: &Proof) -> Option<&'v Arc<Credential>> 
     })
 }
 
-/// The join token with an expiry or a number of uses that this text is. It may have none left.
+/// The join token with an expiry or a number of uses that this text is. It may have no use left.
 pub(crate) fn limited_join_token<'v>(
     view: &'v View,
     token: &str,
     now: Timestamp,
 ) -> Option<&'v Arc<Credential>> {
+    known_join_token(view, token).filter(|it| !it.has_expired(now))
+}
+
+/// The same, also if it has expired.
+pub(crate) fn known_join_token<'v>(view: &'v View, token: &str) -> Option<&'v Arc<Credential>> {
     let hash = Sha256::digest(token);
-    let mut all = view.credentials().filter(|it| it.kind.joins_as().is_some() && !it.has_expired(now));
-    all.find(|it| bool::from(it.secret_hash.0.ct_eq(&hash)))
+    view.credentials().find(|it| it.kind.joins_as().is_some() && bool::from(it.secret_hash.0.ct_eq(&hash)))
 }
 
 pub(super) fn removal(credential: &Credential) -> Change {

@@ -99,10 +99,39 @@ mod tests {
         );
         let entries = audit(cluster.host((victim + 1) % 3), "--user ci");
         assert!(entries.iter().any(|it| it.starts_with("ci stack rollback shop changed")), "{entries:#?}");
+        ci.skep(&["stack", "rollback", "--dry-run", "shop", "2"]).ok();
+        assert_eq!(audit(cluster.host((victim + 1) % 3), "--user ci"), entries, "a dry run is not recorded");
         assert!(
             entries.iter().all(|it| !it.contains(" denied")),
             "no command has asked for more than it may: {entries:#?}"
         );
+    }
+
+    #[test]
+    fn no_command_hangs_on_a_frozen_manager() {
+        let cluster = Cluster::new(3, 1);
+        // Commands start at this manager, which is not the leader, and learn the others from it.
+        let options =
+            format!("ci --role deploy --stack shop --address {}", cluster.host(2).namespaces().address());
+        let ci = Remote::with(&cluster, token(cluster.host(0), &options));
+        ci.skep(&["up", &project(&ci, 1)]).ok();
+        let file = project(&ci, 2);
+        let mut ending = [
+            ci.spawn(&["events", "--since", "10m"]),
+            ci.spawn(&["service", "exec", "shop_web", "sh", "-c", "echo shop_web; sleep 600"]),
+        ];
+        ending.iter_mut().for_each(|stream| stream.until_it_says("shop_web"));
+        let mut logs = ci.spawn(&["logs", "-f", "shop"]);
+        logs.until_it_says("v1 ");
+        let mut up = ci.spawn(&["up", &file]);
+        up.until_it_says("RUN");
+        cluster.set_frozen(2, true);
+        for stream in &mut ending {
+            assert!(stream.failed().contains("the manager in use was lost"), "{}", stream.said());
+        }
+        assert!(up.succeeded().contains("Lost the manager at"), "{}", up.said());
+        logs.until_it_says("v2 ");
+        cluster.set_frozen(2, false);
     }
 
     #[test]
@@ -145,8 +174,9 @@ mod tests {
         forwarded.write_all(b"GET / HTTP/1.1\r\nHost: shop\r\n\r\n").unwrap();
         assert!(BufReader::new(&forwarded).lines().next().unwrap().unwrap().contains("200"));
         other.skep(&["user", "rm", "ann"]).ok();
-        assert!(streams[1].failed().contains("the user may have been removed"));
-        streams[0].failed();
+        for stream in &mut streams[..2] {
+            assert!(stream.failed().contains("the user may have been removed"), "{}", stream.said());
+        }
         assert!(has_ended(forwarded), "the token has expired");
         assert!(streams[2].failed().contains("token short expired at"));
 
@@ -196,7 +226,15 @@ mod tests {
         assert!(manager.skep(&["token", "ls"]).ok().contains("used up"));
         assert!(join(late, &brief).failed().contains("expired or used up"));
         manager.skep(&["swarm", "join-token", "--rotate", "worker"]).ok();
-        join(late, &rotated).failed();
+        for _ in 0..3 {
+            join(late, &rotated).failed();
+        }
+        let refused = audit(manager, "--result denied");
+        let reasons = ["is used up", "has expired", "may have been rotated"];
+        assert!(
+            refused.len() == 3 && refused.iter().zip(reasons).all(|(it, why)| it.contains(why)),
+            "{refused:#?}"
+        );
         cluster.join(late, "worker");
 
         let manager = cluster.host(0);
