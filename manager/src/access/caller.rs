@@ -75,7 +75,8 @@ impl Call {
         self.recorded.load(Ordering::Relaxed)
     }
 
-    pub(super) fn mark_recorded(&self) {
+    /// Also for a dry run, which needs none.
+    pub fn mark_recorded(&self) {
         self.recorded.store(true, Ordering::Relaxed);
     }
 

@@ -1,6 +1,6 @@
 //! Decides whether somebody without all rights may write a transaction.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use skep_model::{
     Change, Credential, Grant, Labels, Object, Role, STACK_LABEL, Service, ServiceSpec, StackAccess, Task,
@@ -12,17 +12,22 @@ use super::{Call, Caller, images, settings, shared, volumes};
 /// A refusal lists so many of a stack's needs.
 const NEEDS_SHOWN: usize = 20;
 
-/// What a stack uses beyond the default: each grant, with the service or network that needs it.
+/// What a stack uses beyond the default: each grant, with the service or network that needs it, and why if the grant's
+/// kind does not say it.
 #[derive(Debug, Default)]
 pub(super) struct Needs {
-    grants: BTreeSet<(String, Grant)>,
+    grants: BTreeMap<(String, Grant), Option<String>>,
     /// What no grant allows.
     never: Vec<String>,
 }
 
 impl Needs {
     pub(super) fn add(&mut self, user: &str, grants: impl IntoIterator<Item = Grant>) {
-        self.grants.extend(grants.into_iter().map(|grant| (user.to_owned(), grant)));
+        self.grants.extend(grants.into_iter().map(|grant| ((user.to_owned(), grant), None)));
+    }
+
+    pub(super) fn add_with_reasons(&mut self, user: &str, grants: impl IntoIterator<Item = (Grant, String)>) {
+        self.grants.extend(grants.into_iter().map(|(grant, why)| ((user.to_owned(), grant), Some(why))));
     }
 
     pub(super) fn refuse(&mut self, reason: String) {
@@ -34,14 +39,17 @@ impl Needs {
         if let Some(reason) = self.never.first() {
             return Err(format!("permission denied: {reason}"));
         }
-        self.grants.retain(|(_, grant)| !access.allows(grant));
+        self.grants.retain(|(_, grant), _| !access.allows(grant));
         if self.grants.is_empty() {
             return Ok(());
         }
         let (stack, shown) = (&access.stack, || self.grants.iter().take(NEEDS_SHOWN));
-        let lines: String =
-            shown().map(|(user, grant)| format!("  {user}: {}\n", settings::describe(grant))).collect();
-        let flags: BTreeSet<String> = shown().map(|(_, grant)| grant.to_string()).collect();
+        let line = |((user, grant), why): (&(String, Grant), &Option<String>)| {
+            let why = why.as_ref().map(|why| format!(", which {why}")).unwrap_or_default();
+            format!("  {user}: {}{why}\n", settings::describe(grant))
+        };
+        let lines: String = shown().map(line).collect();
+        let flags: BTreeSet<String> = shown().map(|((_, grant), _)| grant.to_string()).collect();
         Err(format!(
             "permission denied: stack {stack} uses what an admin has not allowed it:\n{lines}Remove that, or ask an admin \
              for all stacks to run: skep stack allow {stack} {}",
@@ -77,13 +85,9 @@ pub(super) fn is_own_name(view: &View, stack: &str, name: &str) -> bool {
     name.strip_prefix(stack).is_some_and(|rest| rest.starts_with('_')) && !longer.any(is_taken)
 }
 
-pub(super) fn access_of(view: &View, stack: &str) -> StackAccess {
-    view.stack_access(stack).map_or_else(|| StackAccess::new(stack), |known| StackAccess::clone(known))
-}
-
 /// Returns the changes that record what the stacks own afterwards.
 pub(super) fn admit(before: &View, changes: &[Change], call: &Call) -> Result<Vec<Change>, String> {
-    let mut stacks = std::collections::BTreeMap::<String, Touched>::new();
+    let mut stacks = BTreeMap::<String, Touched>::new();
     for change in changes {
         let old = before.get(change.key());
         let new = match change {
@@ -109,11 +113,12 @@ pub(super) fn admit(before: &View, changes: &[Change], call: &Call) -> Result<Ve
     after.apply(changes.iter().filter(|_| !stacks.is_empty()).cloned());
     let (after, mut claims) = (after.view(), Vec::new());
     for (stack, Touched { mut needs, runs_other_specs }) in stacks {
-        let mut access = StackAccess { delegated: true, ..access_of(before, &stack) };
+        let mut access = StackAccess { delegated: true, ..before.access_of(&stack) };
         volumes::claim(before, &after, &mut access)?;
         // All of them: services of a stack share networks and volumes, so each is as powerful as the strongest.
-        for service in after.stack_services(&stack).into_iter().filter(|_| runs_other_specs) {
-            of_spec(&after, &access, &service.spec, &mut needs);
+        let services = if runs_other_specs { after.stack_services(&stack) } else { Vec::new() };
+        of_specs(&after, &access, services.iter().map(|service| &*service.spec), &mut needs);
+        for service in services {
             needs.add(&service.spec.name, images::needed(before, &stack, &service.spec, call));
         }
         needs.check(&access)?;
@@ -131,10 +136,18 @@ struct Touched {
     runs_other_specs: bool,
 }
 
-pub(super) fn of_spec(view: &View, access: &StackAccess, spec: &ServiceSpec, needs: &mut Needs) {
-    needs.add(&spec.name, settings::needed(spec));
-    needs.add(&spec.name, volumes::needed(view, access, spec));
-    shared::of_spec(view, &access.stack, spec, needs);
+fn of_specs<'s>(
+    view: &View,
+    access: &StackAccess,
+    specs: impl IntoIterator<Item = &'s ServiceSpec>,
+    needs: &mut Needs,
+) {
+    let with_options = volumes::with_options(view, access);
+    for spec in specs {
+        needs.add(&spec.name, settings::needed(spec));
+        needs.add(&spec.name, volumes::needed(access, &with_options, spec));
+        shared::of_spec(view, &access.stack, spec, needs);
+    }
 }
 
 /// Whether the spec is within what its stack is allowed.
@@ -143,9 +156,9 @@ pub(super) fn check_specs<'s>(
     stack: &str,
     specs: impl IntoIterator<Item = &'s ServiceSpec>,
 ) -> Result<(), String> {
-    let (mut access, mut needs) = (access_of(view, stack), Needs::default());
+    let (mut access, mut needs) = (view.access_of(stack), Needs::default());
     volumes::claim(view, view, &mut access)?;
-    specs.into_iter().for_each(|spec| of_spec(view, &access, spec, &mut needs));
+    of_specs(view, &access, specs, &mut needs);
     needs.check(&access)
 }
 

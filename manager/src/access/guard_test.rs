@@ -323,6 +323,12 @@ async fn a_name_that_two_stacks_could_make_belongs_to_the_first() {
     ci.create_content::<SecretId>(planted, Content(vec![1])).await.unwrap();
     let refused = admin.deploy_stack(stack("shop_uk", |_| {}), true).await.unwrap_err().to_string();
     assert!(refused.contains("cannot take over secret shop_uk_key"), "{refused}");
+
+    // On purpose, it takes two steps.
+    let labelled = |labels| ServiceSpec { labels, ..swarm.spec("shop_web") };
+    admin.update_service("shop_web", None, labelled(label("blog"))).await.unwrap_err();
+    admin.update_service("shop_web", None, labelled(Labels::new())).await.unwrap();
+    admin.update_service("shop_web", None, labelled(label("blog"))).await.unwrap();
 }
 
 #[tokio::test]
@@ -443,4 +449,31 @@ async fn a_port_of_another_stack_is_not_granted_away() {
     let refused =
         swarm.admin.change_grants("shop", &[Grant::new(GrantKind::Port, "8090")], &[]).await.unwrap_err();
     assert_eq!(refused.to_string(), "port 8090 is already used by service blog_web");
+}
+
+#[tokio::test]
+async fn a_host_name_is_shared_without_locking_out_its_first_user() {
+    let swarm = Swarm::new().await;
+    let (admin, ci) = (&swarm.admin, swarm.token(Role::Deploy, &["shop", "wiki"]).await);
+    ci.deploy_stack(stack("shop", |_| {}), true).await.unwrap();
+    let sharing = stack("wiki", |it| it.routes = vec![Route::at("shop.example.com/help").unwrap()]);
+    let refused = denial(ci.deploy_stack(sharing.clone(), true).await);
+    assert!(
+        refused.contains("host name shop.example.com, which service shop_web has a route for"),
+        "{refused}"
+    );
+    let [grant, wildcard] =
+        ["shop.example.com", "*.example.com"].map(|name| [Grant::new(GrantKind::Host, name)]);
+    for grant in [&grant, &wildcard] {
+        let refused = admin.change_grants("wiki", grant, &[]).await.unwrap_err().to_string();
+        assert!(
+            refused.ends_with("first run: skep stack allow shop --hostname shop.example.com"),
+            "{refused}"
+        );
+    }
+    admin.change_grants("shop", &grant, &[]).await.unwrap();
+    admin.change_grants("wiki", &grant, &[]).await.unwrap();
+    ci.deploy_stack(sharing, true).await.unwrap();
+    admin.change_grants("wiki", &[], &grant).await.unwrap();
+    ci.deploy_stack(stack("shop", |it| it.task.container.command = vec!["sh".into()]), true).await.unwrap();
 }

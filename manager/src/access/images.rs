@@ -50,15 +50,16 @@ pub(super) fn needed(view: &View, stack: &str, spec: &ServiceSpec, call: &Call) 
 /// Whether the name was granted, or begins with the stack's as those do that Compose makes up, and not with a longer one.
 pub fn is_own_image_name(view: &View, stack: &str, image: &str) -> bool {
     let name = Grant::new(GrantKind::Image, image);
-    let is_taken = |other: &str| view.has_stack(other) || view.stack_access(other).is_some();
-    let mut longer = name
-        .value
-        .match_indices(['-', '_'])
-        .filter(|(at, _)| *at > stack.len())
-        .filter_map(|(at, _)| name.value.get(..at));
     let rest = name.value.strip_prefix(&stack.to_ascii_lowercase()).unwrap_or_default();
-    (rest.starts_with(['-', '_']) && !rest.contains('/') && !longer.any(is_taken))
+    (rest.starts_with(['-', '_']) && !rest.contains('/') && longer_stack(view, stack, &name.value).is_none())
         || view.stack_access(stack).is_some_and(|access| access.allows(&name))
+}
+
+/// The stack with a longer name than this one, with which the image's name begins.
+fn longer_stack<'n>(view: &View, stack: &str, image: &'n str) -> Option<&'n str> {
+    let ends = image.match_indices(['-', '_']).map(|(at, _)| at).filter(|at| *at > stack.len());
+    ends.filter_map(|at| image.get(..at))
+        .find(|other| view.has_stack(other) || view.stack_access(other).is_some())
 }
 
 /// Whether nodes would send the login that the service has to a registry for which it was not given.
@@ -79,6 +80,12 @@ pub(super) fn misdirects_login(old: &Service, new: &Service) -> bool {
 pub fn check_image_name(view: &View, stack: &str, image: &str) -> Result<(), String> {
     let name = Grant::new(GrantKind::Image, image);
     if !is_own_image_name(view, stack, image) {
+        if let Some(other) = longer_stack(view, stack, &name.value) {
+            return Err(format!(
+                "permission denied: image names that begin with {other} belong to stack {other}: rename {}",
+                name.value
+            ));
+        }
         return Err(format!(
             "permission denied: the images of stack {stack} must have names that begin with {}-. Rename {}, or ask an admin \
              for all stacks to run: skep stack allow {stack} {name}",

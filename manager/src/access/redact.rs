@@ -47,7 +47,7 @@ pub(super) fn redacted(object: Object, role: Role) -> Object {
             own.previous.iter_mut().for_each(|kept| kept.spec = stack(&kept.spec));
             own.into()
         }
-        Object::Config(own) => emptied(&own),
+        Object::Config(own) => without_content(&own),
         Object::Task(own) if role < Role::Operate => {
             Task { status: quiet(&own.status), ..Task::clone(&own) }.into()
         }
@@ -58,9 +58,9 @@ pub(super) fn redacted(object: Object, role: Role) -> Object {
     }
 }
 
-pub(super) fn emptied(config: &Config) -> Object {
+pub(super) fn without_content(config: &Config) -> Object {
     let mut config = config.clone();
-    config.versions.iter_mut().for_each(|version| version.content = Content::default());
+    config.versions.iter_mut().for_each(|version| version.content = Content(HIDDEN.into()));
     config.into()
 }
 

@@ -226,9 +226,10 @@ pub(super) fn describe(grant: &Grant) -> String {
     let (word, value) = (grant.kind.word(), grant.value.replace(char::is_control, "?"));
     match grant.kind {
         GrantKind::Bind => format!("bind mount of {value}"),
-        GrantKind::Device | GrantKind::Capability | GrantKind::Sysctl => format!("{word} {value}"),
-        GrantKind::Port => format!("port {value}, which is below 1024, in host mode, or reserved"),
-        GrantKind::Host => format!("host name {value}, which is a wildcard or overlaps another stack's"),
+        GrantKind::Device | GrantKind::Capability | GrantKind::Sysctl | GrantKind::Port => {
+            format!("{word} {value}")
+        }
+        GrantKind::Host => format!("host name {value}"),
         GrantKind::Secret | GrantKind::Config | GrantKind::Network | GrantKind::Volume => {
             format!("{word} {value}, which does not belong to the stack")
         }

@@ -2,9 +2,7 @@
 
 use std::net::SocketAddr;
 
-use skep_model::{
-    Grant, GrantKind, NetworkSpec, Object, PortConfig, PortMode, Protocol, Route, ServiceSpec, host_matches,
-};
+use skep_model::{Grant, GrantKind, NetworkSpec, Object, PortConfig, PortMode, Protocol, Route, ServiceSpec};
 use skep_store::View;
 
 use super::guard::{Needs, is_own_name, labelled};
@@ -75,8 +73,8 @@ pub(super) fn of_spec(view: &View, stack: &str, spec: &ServiceSpec, needs: &mut 
     needs.add(name, configs.filter_map(|it| foreign(GrantKind::Config, &it.spec.name, &it.spec.labels)));
     let networks = spec.task.networks.iter().filter_map(|it| view.network(it.target.id()?));
     needs.add(name, networks.filter_map(|it| foreign(GrantKind::Network, &it.spec.name, &it.spec.labels)));
-    needs.add(name, spec.endpoint.ports.iter().filter_map(|port| of_port(view, stack, port)));
-    needs.add(name, spec.routes.iter().filter_map(|route| of_route(view, stack, route)));
+    needs.add_with_reasons(name, spec.endpoint.ports.iter().filter_map(|port| of_port(view, stack, port)));
+    needs.add_with_reasons(name, spec.routes.iter().filter_map(|route| of_route(view, stack, route)));
 
     let is_foreign = |service: &str| match view.service_named(service) {
         Some(known) => known.spec.stack() != own,
@@ -94,13 +92,9 @@ pub(super) fn of_spec(view: &View, stack: &str, spec: &ServiceSpec, needs: &mut 
 }
 
 /// That no other service has the port is checked for everybody.
-fn of_port(view: &View, stack: &str, port: &PortConfig) -> Option<Grant> {
-    let PortConfig { protocol, published, mode, target, address: _ } = port;
-    let number = if *published == 0 { target } else { published };
-    let grant = Grant::new(
-        GrantKind::Port,
-        &format!("{number}{}", if *protocol == Protocol::Udp { "/udp" } else { "" }),
-    );
+fn of_port(view: &View, stack: &str, port: &PortConfig) -> Option<(Grant, String)> {
+    let PortConfig { published, mode, protocol: _, target: _, address: _ } = port;
+    let grant = port_grant(port);
     let is_of_swarm = || {
         let mut managers =
             view.managers().filter_map(|node| node.manager.as_ref()?.address.parse::<SocketAddr>().ok());
@@ -109,25 +103,75 @@ fn of_port(view: &View, stack: &str, port: &PortConfig) -> Option<Grant> {
             || [tunnel, tunnel.saturating_add(1)].contains(published)
             || managers.any(|address| address.port() == *published)
     };
-    let is_reserved = || {
-        *published < FIRST_FREE_PORT || is_of_swarm() || granted_to_others(view, stack).any(|it| *it == grant)
+    let why = match *published {
+        _ if *mode == PortMode::Host => "is in host mode".into(),
+        0 => return None,
+        1..FIRST_FREE_PORT => format!("is below {FIRST_FREE_PORT}"),
+        _ if is_of_swarm() => "the daemon uses".into(),
+        _ => reserved(view, stack, &grant)?,
     };
-    (*mode == PortMode::Host || (*published != 0 && is_reserved())).then_some(grant)
+    Some((grant, why))
+}
+
+fn port_grant(port: &PortConfig) -> Grant {
+    let number = if port.published == 0 { port.target } else { port.published };
+    Grant::new(
+        GrantKind::Port,
+        &format!("{number}{}", if port.protocol == Protocol::Udp { "/udp" } else { "" }),
+    )
 }
 
 /// A host name is one stack's with all its paths, because they share cookies and a certificate.
-fn of_route(view: &View, stack: &str, route: &Route) -> Option<Grant> {
-    let host = route.host.as_str();
+fn of_route(view: &View, stack: &str, route: &Route) -> Option<(Grant, String)> {
+    let (host, grant) = (route.host.as_str(), Grant::new(GrantKind::Host, &route.host));
     let wildcard = host.split_once('.').map(|(_, parent)| format!("*.{parent}")).unwrap_or_default();
-    let is_used =
-        |name: &str| view.routes_of(name).iter().any(|(service, _)| service.spec.stack() != Some(stack));
-    let is_reserved = || {
-        granted_to_others(view, stack).any(|it| it.kind == GrantKind::Host && host_matches(&it.value, host))
+    let used = |name: &str| {
+        let routes = view.routes_of(name);
+        let (other, _) = routes.iter().find(|(service, _)| service.spec.stack() != Some(stack))?;
+        Some(format!("service {} has a route for", other.spec.name))
     };
-    (host.starts_with('*') || is_used(host) || is_used(&wildcard) || is_reserved())
-        .then(|| Grant::new(GrantKind::Host, host))
+    let why = match host.starts_with('*') {
+        true => "is a wildcard".into(),
+        false => used(host).or_else(|| used(&wildcard)).or_else(|| reserved(view, stack, &grant))?,
+    };
+    Some((grant, why))
 }
 
-fn granted_to_others<'v>(view: &'v View, stack: &'v str) -> impl Iterator<Item = &'v Grant> {
-    view.all_stack_access().filter(move |other| other.stack != stack).flat_map(|other| &other.grants)
+fn reserved(view: &View, stack: &str, wanted: &Grant) -> Option<String> {
+    let other = view.all_stack_access().find(|other| other.stack != stack && other.allows(wanted))?;
+    Some(format!("is reserved for stack {}", other.stack))
+}
+
+/// Whether a stack can be given this port or host name. It is reserved from then on, which would lock out the deployers of a
+/// stack that uses it now.
+pub(crate) fn check_reservation(view: &View, stack: &str, grant: &Grant) -> Result<(), String> {
+    for service in view.services() {
+        let Some(other) = service.spec.stack().filter(|other| *other != stack) else { continue };
+        let (name, access) = (&service.spec.name, view.stack_access(other));
+        let is_taken = |used: &Grant| grant.includes(used) && access.is_none_or(|own| !own.allows(used));
+        if service
+            .spec
+            .endpoint
+            .ports
+            .iter()
+            .filter(|port| port.published != 0)
+            .map(port_grant)
+            .any(|it| is_taken(&it))
+        {
+            return Err(format!("port {} is already used by service {name}", grant.value));
+        }
+        // Stacks can share a host name.
+        let routes = service.spec.routes.iter().filter(|_| access.is_some_and(|own| own.delegated));
+        let mut hosts = routes.map(|route| (route, Grant::new(GrantKind::Host, &route.host)));
+        if let Some((_, host)) =
+            hosts.find(|(route, host)| is_taken(host) && of_route(view, other, route).is_none())
+        {
+            return Err(format!(
+                "host name {} is already used by service {name}, whose deployers would lose it. To share it, first run: \
+                 skep stack allow {other} {host}",
+                host.value
+            ));
+        }
+    }
+    Ok(())
 }

@@ -12,7 +12,7 @@ use skep_model::{
 use skep_store::View;
 
 use super::guard::labelled;
-use super::redact::{emptied, redacted};
+use super::redact::{redacted, without_content};
 use super::stack_of;
 use super::volumes::{overlap, patterns};
 
@@ -83,7 +83,7 @@ impl Sight<'_> {
         let configs = view.configs().filter_map(|it| {
             match may_use(GrantKind::Config, &it.spec.name, &it.spec.labels) {
                 true => Some(Object::Config(Arc::clone(it))),
-                false => configs.contains(&it.id).then(|| emptied(it)),
+                false => configs.contains(&it.id).then(|| without_content(it)),
             }
         });
         let certificates =

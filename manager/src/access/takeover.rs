@@ -25,7 +25,7 @@ pub(super) fn check(view: &View, changes: &[Change]) -> Result<(), String> {
         if let Some((what, owner)) = found {
             return Err(format!(
                 "stack {stack} cannot take over {what}: it belongs to stack {owner}, whose deployers could then reach it. \
-                 Use another name"
+                 Use another name, or remove it from stack {owner} first"
             ));
         }
     }

@@ -75,8 +75,8 @@ pub(super) fn claim(before: &View, after: &View, access: &mut StackAccess) -> Re
         reported.chain(before.volumes().map(|it| &it.name)).filter(|it| near(it)).collect();
     strays.retain(|name| !is_own(name));
     wanted.retain(|name| !taken.iter().chain(strays.iter().copied()).any(|other| overlap(name, other)));
-    // The options of a volume stay on its node when a spec no longer has them.
-    wanted.retain(|name| allows_options(access) || !has_had_options(before, &stack, name));
+    let with_options = with_options(before, access);
+    wanted.retain(|name| !with_options.iter().any(|other| overlap(name, other)));
     access.volumes.extend(wanted);
     access.volumes.sort();
     match access.volumes.len() <= limits::OWNED_VOLUMES_MAX {
@@ -88,26 +88,24 @@ pub(super) fn claim(before: &View, after: &View, access: &mut StackAccess) -> Re
     }
 }
 
-fn allows_options(access: &StackAccess) -> bool {
-    access.allows(&Grant::new(GrantKind::Setting, "driver_opts"))
+/// The stack's volumes that have options which it is not allowed. They stay on the node when a spec no longer has them.
+pub(super) fn with_options(view: &View, access: &StackAccess) -> Vec<String> {
+    if access.allows(&Grant::new(GrantKind::Setting, "driver_opts")) {
+        return Vec::new();
+    }
+    let services = view.stack_services(&access.stack);
+    let specs = services.iter().flat_map(|it| [Some(&*it.spec), it.previous_spec.as_deref()]).flatten();
+    let volumes = specs.flat_map(|spec| spec.named_volumes().map(move |(_, volume)| (spec, volume)));
+    let with_options = volumes.filter(|(_, volume)| !volume.options.is_empty());
+    with_options.map(|(spec, volume)| pattern(spec, &volume.name)).collect()
 }
 
-fn has_had_options(view: &View, stack: &str, name: &str) -> bool {
-    let services = view.stack_services(stack);
-    let mut specs = services.iter().flat_map(|it| [Some(&*it.spec), it.previous_spec.as_deref()]).flatten();
-    specs.any(|spec| {
-        spec.named_volumes()
-            .any(|(_, volume)| !volume.options.is_empty() && overlap(name, &pattern(spec, &volume.name)))
-    })
-}
-
-pub(super) fn needed(view: &View, access: &StackAccess, spec: &ServiceSpec) -> Vec<Grant> {
+pub(super) fn needed(access: &StackAccess, with_options: &[String], spec: &ServiceSpec) -> Vec<Grant> {
     // A spec that has options itself needs that grant anyway.
-    let may_have_options =
-        allows_options(access) || spec.named_volumes().any(|(_, volume)| !volume.options.is_empty());
+    let has_options = spec.named_volumes().any(|(_, volume)| !volume.options.is_empty());
     let is_owned = |name: &String| {
         access.volumes.binary_search(name).is_ok()
-            && (may_have_options || !has_had_options(view, &access.stack, name))
+            && (has_options || !with_options.iter().any(|other| overlap(name, other)))
     };
     let policies = spec.volume_policies.iter().map(|policy| pattern(spec, &policy.volume));
     let foreign = patterns(spec).chain(policies).filter(|name| !is_owned(name));

@@ -1,11 +1,9 @@
 //! Grants a stack more than the role deploy allows.
 
-use skep_model::{
-    Change, Grant, GrantKind, Invalid, Protocol, StackAccess, Transaction, limits, validate_stack_name,
-};
-use skep_store::View;
+use skep_model::{Change, Grant, Invalid, Transaction, limits, validate_stack_name};
 
 use super::{ControlApi, ControlError};
+use crate::access::check_reservation;
 
 impl ControlApi {
     /// Adds and removes grants of a stack, which need not exist yet. Running services stay as they are.
@@ -22,15 +20,15 @@ impl ControlApi {
         add.iter().try_for_each(Grant::validate)?;
         self.writer
             .change(|view| {
-                let known = view.stack_access(stack);
-                let mut access =
-                    known.map_or_else(|| StackAccess::new(stack), |known| StackAccess::clone(known));
+                let (known, mut access) = (view.stack_access(stack), view.access_of(stack));
                 if let Some(grant) = remove.iter().find(|grant| access.grants.binary_search(grant).is_err()) {
                     return Err(ControlError::NotFound(format!(
                         "stack {stack} has no grant {grant}: \"skep stack allow {stack}\" lists them"
                     )));
                 }
-                add.iter().try_for_each(|grant| check_port(view, stack, grant))?;
+                let mut new = add.iter().filter(|grant| access.grants.binary_search(grant).is_err());
+                new.try_for_each(|grant| check_reservation(view, stack, grant))
+                    .map_err(ControlError::Precondition)?;
                 access.grants.retain(|grant| !remove.contains(grant));
                 access.grants.extend_from_slice(add);
                 access.grants.sort();
@@ -50,24 +48,4 @@ impl ControlApi {
             })
             .await
     }
-}
-
-/// A granted port is reserved, which would lock out the deployers of a stack that has it now.
-fn check_port(view: &View, stack: &str, grant: &Grant) -> Result<(), ControlError> {
-    if grant.kind != GrantKind::Port {
-        return Ok(());
-    }
-    let is_it = |port: &skep_model::PortConfig| {
-        grant.value
-            == format!("{}{}", port.published, if port.protocol == Protocol::Udp { "/udp" } else { "" })
-    };
-    let has_grant = |other: &str| view.stack_access(other).is_some_and(|access| access.allows(grant));
-    let others =
-        view.services().filter(|it| it.spec.stack().is_some_and(|other| other != stack && !has_grant(other)));
-    others.into_iter().find(|it| it.spec.endpoint.ports.iter().any(is_it)).map_or(Ok(()), |service| {
-        Err(ControlError::Precondition(format!(
-            "port {} is already used by service {}",
-            grant.value, service.spec.name
-        )))
-    })
 }

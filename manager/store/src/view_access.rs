@@ -23,6 +23,11 @@ impl View {
         self.reading_one(ObjectKey::StackAccess(id)).stack_access.get(&id).filter(|own| own.stack == stack)
     }
 
+    /// The same, with no grants and no volumes for a stack that has no record.
+    pub fn access_of(&self, stack: &str) -> StackAccess {
+        self.stack_access(stack).map_or_else(|| StackAccess::new(stack), |known| StackAccess::clone(known))
+    }
+
     pub fn all_stack_access(&self) -> impl Iterator<Item = &Arc<StackAccess>> {
         self.reading(&[Kind::StackAccess]).stack_access.values()
     }

@@ -17,7 +17,7 @@ use crate::failure::Failure;
 use crate::output;
 use crate::progress::{Goal, converge};
 
-/// Deploy a new stack or update an existing one.
+// No doc comment: it would be the help of `stack plan` too.
 #[derive(Debug, Args)]
 pub(crate) struct Deploy {
     /// Stack file, or - for standard input. Can be repeated; later files override earlier ones.
@@ -144,9 +144,7 @@ async fn attempt(client: &Client, deployment: &Deployment) -> Result<(), Failure
         if client.is_confined().await {
             build.labels.insert(StackAccess::IMAGE_LABEL.into(), spec.name.clone());
         }
-        client
-            .unless_gone(Box::pin(image::build_for_stack(client, &build, quiet || release.dry_run)))
-            .await?;
+        Box::pin(image::build_for_stack(client, &build, quiet || release.dry_run)).await?;
     }
     images::pin(client, &mut spec, resolve_image).await?;
     deployed::keep_order(client, &mut spec).await?;

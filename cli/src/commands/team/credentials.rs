@@ -7,12 +7,9 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use skep_model::{Rights, Role};
 use skep_rest::{Credential, CredentialCreate, WhoAmI};
 
-use crate::client::{Client, Nothing, Query};
+use crate::client::{Client, Nothing, Query, with_port};
 use crate::failure::Failure;
 use crate::output::{self, Listing, ListingFlags, Row, ago, natural};
-
-/// The port that managers listen on by default.
-const MANAGER_PORT: u16 = 2377;
 
 #[derive(Args, Debug)]
 pub(crate) struct RightsFlags {
@@ -38,18 +35,13 @@ impl RightsFlags {
         noun: &str,
         name: String,
     ) -> Result<(Credential, String), Failure> {
-        let with_port = |address: String| match address.parse() {
-            Ok(address) => std::net::SocketAddr::new(address, MANAGER_PORT).to_string(),
-            Err(_) if !address.contains(':') || address.ends_with(']') => format!("{address}:{MANAGER_PORT}"),
-            Err(_) => address,
-        };
         let request = CredentialCreate {
             name,
             role: self.role.to_string(),
             stacks: self.stacks.clone(),
             expires_in: self.expires.map(|time| time.as_secs()),
             uses: None,
-            addresses: self.addresses.into_iter().map(with_port).collect(),
+            addresses: self.addresses.iter().map(|address| with_port(address)).collect(),
         };
         let made: Credential = client.post(&format!("/{noun}s"), &request).await?;
         let rights = Rights { role: self.role, stacks: self.stacks };

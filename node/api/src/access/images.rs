@@ -75,8 +75,7 @@ pub(crate) async fn confine_build(api: &Api, build: &mut ImageBuild) -> Result<(
     }
     skep_model::validate_stack_name(&stack).map_err(Refusal::malformed)?;
     build.names.iter().try_for_each(|name| check_image_name(&view, &stack, name)).map_err(Refusal::denied)?;
-    let access =
-        view.stack_access(&stack).map_or_else(|| StackAccess::new(&stack), |known| StackAccess::clone(known));
+    let access = view.access_of(&stack);
     drop(view);
     for name in build
         .names

@@ -1,7 +1,7 @@
 //! Reads the audit log. Docker's API has no such call.
 
 use axum::Json;
-use skep_model::AuditClass;
+use skep_model::{AuditClass, Role};
 use skep_rest::AuditEntry;
 
 use crate::api::Api;
@@ -13,6 +13,10 @@ use crate::time_parameter::parse_time;
 /// `GET /audit?user=&stack=&result=&since=&until=&after=&tail=`: oldest first. `after` is the index of an entry. Without a
 /// leader it shows what this manager has, because that is when it is needed most.
 pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<AuditEntry>>, Refusal> {
+    let asked = params.get("stack").filter(|stack| !stack.ends_with('*') && !api.sees(Some(stack)));
+    if let Some((call, stack)) = api.confined().zip(asked) {
+        return Err(Refusal::denied(call.caller.lacks("reading this audit log", Role::Admin, Some(stack))));
+    }
     if api.managing().map(|_| !api.is_fresh)? {
         is_led(&*api.host, &api.env).await;
     }

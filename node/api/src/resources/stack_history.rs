@@ -65,6 +65,9 @@ pub(crate) async fn rollback(
 ) -> Result<Json<StackRolledBack>, Refusal> {
     let managing = api.reading().await?;
     let StackRollback { revision, message, if_revision, dry_run } = request;
+    if let Some(call) = api.call.as_ref().filter(|_| dry_run) {
+        call.mark_recorded();
+    }
     let done = match dry_run {
         true => managing.control.plan_rollback(&managing.control.view(), &name, revision)?,
         false => {

@@ -17,7 +17,15 @@ impl Holder {
     /// The API's path for the archives of what has this name.
     pub(super) async fn endpoint(self, client: &Client, name: &str) -> Result<String, Failure> {
         let (kind, id) = match self {
-            Self::Container => ("containers", on_this_node(client, name).await?),
+            Self::Container => {
+                let with_hint = |failure| match failure {
+                    Failure::Invalid(text) => {
+                        Failure::Invalid(format!("{text}. 'skep service cp' reaches tasks on any node"))
+                    }
+                    other => other,
+                };
+                ("containers", on_this_node(client, name).await.map_err(with_hint)?)
+            }
             Self::Task => ("tasks", task_named(client, name).await?.id),
         };
         Ok(format!("/{kind}/{}/archive", Query::segment(&id)))
