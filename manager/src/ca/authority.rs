@@ -75,7 +75,12 @@ impl Ca {
     /// # Errors
     /// If the token is invalid, the request is not a valid CSR, a new manager cannot be reached at its
     /// advertised address, or the store cannot be written.
-    pub async fn join(&self, joiner: Joiner, format: u32) -> Result<(ClusterId, NodeId, Certified), CaError> {
+    pub async fn join(
+        &self,
+        joiner: Joiner,
+        source: &str,
+        format: u32,
+    ) -> Result<(ClusterId, NodeId, Certified), CaError> {
         let digest = key_digest(&joiner.request)?;
         self.up_to_date().await?;
         let now = self.env.now();
@@ -101,7 +106,7 @@ impl Ca {
                     limited.map_or_else(|| format!("({role} join token)"), |token| token.name.clone());
                 let mut changes = vec![Change::Create(node.clone().into())];
                 changes.extend(limited.map(|token| used(token)).transpose()?.flatten());
-                changes.extend(joined(view, &node, &token, &joiner.address, now));
+                changes.extend(joined(view, &node, &token, source, now));
                 Ok((Transaction { changes }, node))
             })
             .await
@@ -115,11 +120,15 @@ impl Ca {
     pub(super) async fn note_refusal(&self, joiner: &Joiner, source: &str) {
         // One at a time, so that each sees the entry of the one before.
         let _turn = self.noting.lock().await;
-        let entry =
-            refused_join(&self.writer.view(), joiner, source, self.env.now(), self.env.random().number());
-        if let Some(entry) = entry
-            && let Err(error) = self.writer.write(Transaction { changes: vec![entry] }).await
-        {
+        let (now, random) = (self.env.now(), self.env.random().number());
+        let entry = |view: &View| refused_join(view, joiner, source, now, random);
+        // Finding out that nothing is due must cost the other managers nothing.
+        if entry(&self.writer.view()).is_none() {
+            return;
+        }
+        let noting =
+            |view: &View| Ok::<_, CaError>((Transaction { changes: Vec::from_iter(entry(view)) }, ()));
+        if let Err(error) = self.writer.change(noting).await {
             tracing::info!(%error, source, "cannot record a refused join");
         }
     }

@@ -41,7 +41,7 @@ impl v1::ca_server::Ca for CaServer {
             address: request.address,
         };
         let format = received_format(request.format);
-        let joined = self.ca.join(joiner.clone(), format).await;
+        let joined = self.ca.join(joiner.clone(), &source, format).await;
         if matches!(joined, Err(CaError::Token)) {
             self.ca.note_refusal(&joiner, &source).await;
         }
