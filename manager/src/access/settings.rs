@@ -46,19 +46,21 @@ const ULIMITS: [&str; 10] =
 /// The drivers that keep lines on the node. For the others, the daemon connects to an address.
 const LOG_DRIVERS: [&str; 4] = ["", "json-file", "local", "none"];
 const APPARMOR_PROFILES: [&str; 3] = ["", "skep-default", "docker-default"];
+/// With fewer, whoever deploys could ruin a volume and then push out all its backups with new ones.
+const DAYS_KEPT_MIN: u32 = 7;
 
 /// The grants that a spec needs for what it uses of its node.
 pub(super) fn needed(spec: &ServiceSpec) -> Vec<Grant> {
     let ServiceSpec {
         task,
         pre_start,
+        volume_policies,
         // See `shared.rs` and `volumes.rs`.
         name: _,
         labels: _,
         endpoint: _,
         depends_on: _,
         routes: _,
-        volume_policies: _,
         mode: _,
         update: _,
         rollback: _,
@@ -97,7 +99,9 @@ pub(super) fn needed(spec: &ServiceSpec) -> Vec<Grant> {
     let is_forwarded = |LogDriver { name, options }: &LogDriver| {
         !LOG_DRIVERS.contains(&name.as_str()) || options.keys().any(|key| key.ends_with("-address"))
     };
+    let mut backups = volume_policies.iter().filter_map(|policy| policy.backup.as_ref());
     let own = settings([
+        ("backup.keep", backups.any(|backup| backup.keep.daily < DAYS_KEPT_MIN)),
         ("privileged", pre_start.iter().any(is_privileged)),
         ("network_mode", !matches!(network_mode, NetworkMode::Swarm | NetworkMode::None)),
         ("logging", log_driver.as_ref().is_some_and(is_forwarded)),
@@ -237,6 +241,11 @@ pub(super) fn describe(grant: &Grant) -> String {
             "image {value}, which was not built for the stack, and which its registry does not give you (check the \
              name; for a private image, log in and add --with-registry-auth)"
         ),
+        GrantKind::Setting if value == "backup.keep" => {
+            format!(
+                "a backup.keep without {DAYS_KEPT_MIN}d or more, which lets new backups push out all old ones"
+            )
+        }
         GrantKind::Setting => format!("a value for {value} that is not allowed by default"),
     }
 }

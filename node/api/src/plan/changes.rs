@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use skep_model::{MountKind, ServiceSpec};
+use skep_model::{MountKind, Retention, ServiceSpec};
 use skep_rest::{Setting, SettingChange};
 use skep_store::View;
 
@@ -62,6 +62,9 @@ fn danger(
                 .then(|| format!("Tasks no longer see the data in {old}.{}", empty.unwrap_or_default()))
         }
         "x-skep.backup" if is_gone => Some(format!("Volume {item} gets no more backups.")),
+        "x-skep.backup.keep" if keep(before?, item)?.has_more_than(&keep(after, item)?) => {
+            Some(format!("The next backup of volume {item} may remove older ones that are kept now."))
+        }
         "x-skep.copies" if is_gone => {
             Some(format!("The copies of volume {item} on other nodes are deleted."))
         }
@@ -82,10 +85,14 @@ fn danger(
     }
 }
 
+fn keep(spec: &ServiceSpec, volume: &str) -> Option<Retention> {
+    Some(spec.volume_policies.iter().find(|policy| policy.volume == volume)?.backup.as_ref()?.keep)
+}
+
 /// Where the data is that tasks see at this path.
 fn data(spec: &ServiceSpec, target: &str) -> Option<String> {
     match &spec.task.container.mounts.iter().find(|mount| mount.target == target)?.kind {
-        MountKind::Bind { source, .. } => Some(format!("host path {source}")),
+        MountKind::Bind { source, .. } => Some(format!("host path /{}", skep_model::clean_path(source))),
         MountKind::Volume(volume) if !volume.name.is_empty() => {
             Some(format!("volume {}/{}", volume.name, volume.subpath).trim_end_matches('/').to_owned())
         }

@@ -67,7 +67,7 @@ impl StackAccess {
 
 impl Grant {
     /// The settings that are granted as a whole, named as in stack files.
-    pub const SETTINGS: [&str; 13] = [
+    pub const SETTINGS: [&str; 14] = [
         "privileged",
         "network_mode",
         "pid",
@@ -81,6 +81,7 @@ impl Grant {
         "driver_opts",
         "ipam",
         "build.network",
+        "backup.keep",
     ];
 
     /// A grant in the one spelling in which it is stored and compared.

@@ -94,6 +94,12 @@ impl Retention {
         [("", last), ("h", hourly), ("d", daily), ("w", weekly), ("m", monthly), ("y", yearly)]
     }
 
+    /// Whether one of its counts is higher than the other's.
+    pub fn has_more_than(mut self, other: &Self) -> bool {
+        let mut other = *other;
+        self.counts().into_iter().zip(other.counts()).any(|((_, own), (_, other))| own > other)
+    }
+
     /// Whether it keeps no backup at all.
     pub fn is_empty(&self) -> bool {
         *self == Self::NOTHING
@@ -139,6 +145,18 @@ impl FromStr for Retention {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_lower_count_for_any_period_may_lose_backups() {
+        let has_more =
+            |one: &str, other: &str| one.parse::<Retention>().unwrap().has_more_than(&other.parse().unwrap());
+        assert!(
+            has_more("10", "1")
+                && has_more("7d 6m", "30d")
+                && !has_more("7d", "7d 4w")
+                && !has_more("3", "3")
+        );
+    }
 
     #[test]
     fn a_retention_is_read_as_it_is_written() {
