@@ -16,6 +16,8 @@ use crate::output;
 pub(crate) struct Pins<'a> {
     client: &'a Client,
     known: BTreeMap<String, Option<Pin>>,
+    /// The ids of the images that this command has built, by their canonical names.
+    built: BTreeMap<String, String>,
 }
 
 /// What an image's tag resolves to.
@@ -29,7 +31,13 @@ struct Pin {
 
 impl<'a> Pins<'a> {
     pub(crate) fn new(client: &'a Client) -> Self {
-        Self { client, known: BTreeMap::new() }
+        Self { client, known: BTreeMap::new(), built: BTreeMap::new() }
+    }
+
+    /// Makes these names stand for this image, even if another build takes them meanwhile.
+    pub(crate) fn add_built(&mut self, names: &[String], id: &str) {
+        let names = names.iter().filter_map(|name| name.parse::<Reference>().ok());
+        self.built.extend(names.map(|name| (name.canonical(), id.to_owned())));
     }
 
     /// Adds the digest to the spec's image and the image's platforms to the spec. An image that no registry has
@@ -58,10 +66,12 @@ impl<'a> Pins<'a> {
         }
         let path = format!("/distribution/{}/json", Query::segment(name));
         match logged_in(self.client, image.domain())?.get::<DistributionInspect>(&path).await {
-            Ok(found) => Ok(Some(Pin {
-                image: format!("{image}@{}", found.descriptor.digest),
-                platforms: platforms(found),
-            })),
+            Ok(found) => {
+                // An image that has been pushed has a manifest, by whose digest nodes pull it.
+                let built = self.built.get(&image.canonical()).filter(|_| found.descriptor.size == 0);
+                let image = format!("{image}@{}", built.unwrap_or(&found.descriptor.digest));
+                Ok(Some(Pin { image, platforms: platforms(found) }))
+            }
             Err(Failure::Daemon { message, .. }) => {
                 output::warning(&format!(
                     "WARNING: cannot pin {name} to a digest, so nodes may run different versions of it: {message}"

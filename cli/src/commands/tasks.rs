@@ -10,6 +10,7 @@ use crate::failure::Failure;
 use crate::output::{
     Listing, ListingFlags, Row, ago, capitalised, image_name, natural, short_id, task_ports,
 };
+use crate::progress::steps_id;
 
 /// Flags for lists of tasks.
 #[derive(Debug, Args)]
@@ -103,6 +104,12 @@ fn current_state(status: &TaskStatus) -> String {
     }
 }
 
+/// The id and name of a service, and those that the tasks of its `pre_start` steps refer to.
+fn with_steps(service: Service) -> impl Iterator<Item = (String, String)> {
+    let steps = steps_id(&service.id).map(|id| (id, format!("{}.pre_start", service.spec.name)));
+    steps.into_iter().chain([(service.id, service.spec.name)])
+}
+
 /// Names of services and nodes by their ids.
 #[derive(Debug, Default)]
 struct Names {
@@ -115,7 +122,7 @@ impl Names {
         let services = client.get::<Option<Vec<Service>>>("/services").await?.unwrap_or_default();
         let nodes = client.get::<Option<Vec<Node>>>("/nodes").await?.unwrap_or_default();
         Ok(Self {
-            services: services.into_iter().map(|service| (service.id, service.spec.name)).collect(),
+            services: services.into_iter().flat_map(with_steps).collect(),
             nodes: nodes.into_iter().map(|node| (node.id, node.description.hostname)).collect(),
         })
     }

@@ -23,6 +23,7 @@ mod assess_test;
 
 pub(crate) use display::ProgressDisplay;
 pub(crate) use retry::get as get_patiently;
+pub(crate) use revision::check_not_replaced;
 pub(crate) use root::root_rotated;
 pub(crate) use run::run_ended;
-pub(crate) use wait::{Goal, converge, gone};
+pub(crate) use wait::{Goal, converge, gone, steps_id};

@@ -1,6 +1,6 @@
-//! Follows a deployment whose outcome the leader decides.
+//! Finds out how the revision of a deployment has ended.
 
-use skep_rest::HistoryEntry;
+use skep_rest::{HistoryEntry, PlanStep, StackDiff};
 
 use super::retry;
 use crate::client::Client;
@@ -43,5 +43,31 @@ impl Revision {
             ))),
             _ => Err(Failure::NotConverged(format!("{failed}\nMore: skep why {stack}"))),
         }
+    }
+}
+
+/// The wait for a deployment ends when its services run, even if that is somebody else's later version.
+///
+/// # Errors
+/// If one of these services is not as in the revision, apart from scaling.
+pub(crate) async fn check_not_replaced(
+    client: &Client,
+    stack: &str,
+    number: u64,
+    services: &[&String],
+) -> Result<(), Failure> {
+    // An old daemon has no history, and neither has a very large stack.
+    let Ok(diff) = client.get::<StackDiff>(&format!("{}/diff?from={number}", stack_path(stack))).await else {
+        return Ok(());
+    };
+    let is_replaced = |step: &&PlanStep| {
+        services.contains(&&step.name)
+            && (step.action == "remove" || step.changes.iter().any(|it| it.field != "deploy.replicas"))
+    };
+    match diff.steps.iter().find(is_replaced) {
+        None => Ok(()),
+        Some(PlanStep { name, action, .. }) => Err(Failure::NotConverged(format!(
+            "Revision {number} of {stack} was superseded: another command has {action}d {name} meanwhile. More: skep stack history {stack}"
+        ))),
     }
 }

@@ -172,7 +172,7 @@ impl Goal {
 }
 
 /// What the tasks of a service's steps have as their service.
-fn steps_id(service: &str) -> Option<String> {
+pub(crate) fn steps_id(service: &str) -> Option<String> {
     Some(service.parse::<ServiceId>().ok()?.steps().to_string())
 }
 
@@ -183,6 +183,16 @@ fn steps_id(service: &str) -> Option<String> {
 /// - `RolledBack` or `Paused` if an update fails.
 /// - `TimedOut` with what is missing.
 pub(crate) async fn converge(client: &Client, goal: &Goal) -> Result<(), Failure> {
+    follow(client, goal).await.map_err(|failure| match failure {
+        // Exit code 1 would say that nothing has changed.
+        Failure::Daemon { status: 401, message } => Failure::TimedOut(format!(
+            "The change was accepted, and the swarm keeps working on it. Cannot wait for it: {message}"
+        )),
+        other => other,
+    })
+}
+
+async fn follow(client: &Client, goal: &Goal) -> Result<(), Failure> {
     let deadline = Instant::now() + goal.timeout;
     let mut display = ProgressDisplay::new(goal.quiet);
     let (mut steady, mut patience) = (Stability::default(), Patience::default());

@@ -18,12 +18,16 @@ pub(crate) async fn build_for_stack(
     client: &Client,
     wanted: &StackBuild,
     quiet: bool,
-) -> Result<(), Failure> {
+) -> Result<Option<String>, Failure> {
     build(client, wanted, if quiet { Shown::Nothing } else { Shown::All }).await
 }
 
-/// Builds one of a stack's images on this node.
-pub(super) async fn build(client: &Client, wanted: &StackBuild, shown: Shown) -> Result<(), Failure> {
+/// Builds one of a stack's images on this node, and returns its id.
+pub(super) async fn build(
+    client: &Client,
+    wanted: &StackBuild,
+    shown: Shown,
+) -> Result<Option<String>, Failure> {
     if shown == Shown::All {
         output::line(format!("Building {}", wanted.service))?;
     }
@@ -55,5 +59,5 @@ pub(super) async fn build(client: &Client, wanted: &StackBuild, shown: Shown) ->
         usual: Default::default(),
         path: vec![wanted.context.clone()],
     };
-    build.show(client, shown).await.map(drop)
+    build.show(client, shown).await
 }

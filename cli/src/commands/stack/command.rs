@@ -29,7 +29,7 @@ pub(crate) enum Command {
     /// Pause the updates of a stack's services.
     Pause(Pause),
     /// Show what a deployment would change, and change nothing.
-    Plan(deploy::Deploy),
+    Plan(deploy::Plan),
     /// List the tasks of a stack.
     Ps(ps::Ps),
     /// Continue the paused updates of a stack's services.
@@ -52,7 +52,7 @@ impl Command {
             Self::Diff(diff) => diff.run(client).await,
             Self::History(history) => history.run(client).await,
             Self::Pause(pause) => pause.run(Of::Stack, client).await,
-            Self::Plan(deploy) => deploy.plan(client).await,
+            Self::Plan(plan) => plan.deploy.plan(client).await,
             Self::Resume(resume) => resume.run(Of::Stack, client).await,
             Self::Rollback(rollback) => rollback.run(client).await,
             Self::Import(import) => import.run().await,

@@ -15,9 +15,9 @@ use crate::commands::names::stack_path;
 use crate::commands::{duration, image};
 use crate::failure::Failure;
 use crate::output;
-use crate::progress::{Goal, converge};
+use crate::progress::{Goal, check_not_replaced, converge};
 
-// No doc comment: it would be the help of `stack plan` too.
+/// Deploy a new stack or update an existing one.
 #[derive(Debug, Args)]
 pub(crate) struct Deploy {
     /// Stack file, or - for standard input. Can be repeated; later files override earlier ones.
@@ -83,6 +83,13 @@ pub(crate) struct Deployment {
     pub(crate) release: ReleaseFlags,
 }
 
+/// Show what a deployment would change, and change nothing.
+#[derive(Debug, Args)]
+pub(crate) struct Plan {
+    #[command(flatten)]
+    pub(super) deploy: Deploy,
+}
+
 impl Deploy {
     /// `skep stack plan`.
     pub(crate) async fn plan(mut self, client: &Client) -> Result<(), Failure> {
@@ -139,14 +146,16 @@ async fn attempt(client: &Client, deployment: &Deployment) -> Result<(), Failure
     if !client.is_swarm() && spec.services.iter().any(|service| !service.volume_policies.is_empty()) {
         check_daemon_protects_volumes(client).await?;
     }
+    let mut pins = crate::commands::Pins::new(client);
     for build in builds {
         let mut build = build.clone();
         if client.is_confined().await {
             build.labels.insert(StackAccess::IMAGE_LABEL.into(), spec.name.clone());
         }
-        Box::pin(image::build_for_stack(client, &build, quiet || release.dry_run)).await?;
+        let id = Box::pin(image::build_for_stack(client, &build, quiet || release.dry_run)).await?;
+        id.inspect(|id| pins.add_built(&build.names, id));
     }
-    images::pin(client, &mut spec, resolve_image).await?;
+    images::pin(client, pins, &mut spec, resolve_image).await?;
     deployed::keep_order(client, &mut spec).await?;
     let request = StackDeploy {
         registry_logins: if with_registry_auth { images::logins(&spec)? } else { BTreeMap::new() },
@@ -182,7 +191,9 @@ async fn attempt(client: &Client, deployment: &Deployment) -> Result<(), Failure
         return Ok(());
     }
     let built: Vec<&String> = builds.iter().flat_map(|build| &build.names).collect();
+    let changed: Vec<&String> = done.created.iter().chain(&done.updated).collect();
     super::failover::unless_image_lost(client, &spec, &built, moves, converge(client, &goal)).await?;
+    check_not_replaced(client, &spec.name, done.revision, &changed).await?;
     let routed: Vec<&String> =
         spec.services.iter().filter(|it| announce && !it.routes.is_empty()).map(|it| &it.name).collect();
     super::addresses::warn_of_routes(client, &routed).await

@@ -19,12 +19,16 @@ const IMAGE_LABEL: &str = "com.docker.stack.image";
 ///
 /// # Errors
 /// If the stack's current services or the user's login cannot be read.
-pub(crate) async fn pin(client: &Client, stack: &mut StackSpec, when: ResolveImage) -> Result<(), Failure> {
+pub(crate) async fn pin(
+    client: &Client,
+    mut pins: Pins<'_>,
+    stack: &mut StackSpec,
+    when: ResolveImage,
+) -> Result<(), Failure> {
     if when == ResolveImage::Never {
         return Ok(());
     }
     let present = deployed::specs(client, &stack.name).await?;
-    let mut pins = Pins::new(client);
     for spec in &mut stack.services {
         let same = present
             .get(&spec.name)
