@@ -72,6 +72,32 @@ async fn a_revision_has_all_that_it_needs_and_scaling_by_hand_stays() {
 }
 
 #[tokio::test]
+async fn suspending_a_schedule_is_no_revision_and_no_rollback_undoes_it() {
+    let api = ControlApi::new(Env::real(), DirectProposer::writer(Env::real()));
+    let deploy = async |number, total_completions| {
+        let mut stack = release(number);
+        stack.services[1].mode =
+            skep_model::ServiceMode::ReplicatedJob { max_concurrent: 1, total_completions };
+        stack.services[1].schedule =
+            Some(skep_model::Schedule { cron: "@daily".into(), ..Default::default() }.into());
+        api.deploy_stack(stack, true).await.unwrap().revision
+    };
+    let is_suspended = || api.view().service_named("app_web").unwrap().spec.mode.is_suspended_job();
+    assert_eq!([deploy(1, 1).await, deploy(2, 1).await], [1, 2]);
+    api.scale_service("app_web", 0).await.unwrap();
+    assert_eq!(crate::current_revision(&api.view(), "app"), 2);
+    assert_eq!((back_to(&api, 1).await.revision, is_suspended()), (3, true));
+    api.scale_service("app_web", 1).await.unwrap();
+    back_to(&api, 2).await;
+    assert_eq!((back_to(&api, 3).await.revision, is_suspended()), (5, false));
+
+    // What a file has said is undone.
+    deploy(2, 0).await;
+    back_to(&api, 5).await;
+    assert!(!is_suspended());
+}
+
+#[tokio::test]
 async fn a_purged_secret_is_in_no_revision() {
     let api = five_releases().await;
     assert_eq!(api.purge_content::<SecretId>("app_key").await.unwrap(), [1, 2, 3, 4]);

@@ -171,7 +171,11 @@ mod tests {
             host.skep(&["service", "logs", "cron_job"]).ok().contains("broken"),
             "a line without its end is shown"
         );
+        deploy("@every 1s", "exec sleep 600");
+        until("a run", || results().contains("running").then_some(()));
         host.skep(&["service", "scale", "-d", "cron_job=0"]).ok();
+        let history = || host.skep(&["job", "history", "--format", "{{json .}}", "cron_job"]).ok();
+        until("the run to fail", || history().contains("it was stopped, because").then_some(()));
         assert!(host.skep(&["job", "run", "cron_job"]).failed().contains("scaled to 0"));
     }
 }

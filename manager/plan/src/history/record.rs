@@ -175,11 +175,21 @@ fn changed<'a>(view: &'a View, last: &'a StackRecord) -> BTreeSet<&'a str> {
     gone.chain(other.map(|(name, _)| *name)).collect()
 }
 
+/// The spec with its schedule suspended, or not, like the other's. That is a job's way of being scaled.
+pub(super) fn suspended_like(mut spec: ServiceSpec, other: &ServiceSpec) -> ServiceSpec {
+    let is_scheduled =
+        spec.schedule.is_some() && other.schedule.is_some() && spec.mode.word() == other.mode.word();
+    if is_scheduled && spec.mode.is_suspended_job() != other.mode.is_suspended_job() {
+        spec.mode = other.mode;
+    }
+    spec
+}
+
 /// Scaling and restarts are no part of the history.
 fn differs(view: &View, recorded: &RecordedService, service: &Service) -> bool {
     (recorded.id, recorded.spec_version) != (service.id, service.spec_version)
         && recorded_spec(view, recorded).is_none_or(|spec| {
-            let mut spec = spec.scaled_like(&service.spec);
+            let mut spec = suspended_like(spec.scaled_like(&service.spec), &service.spec);
             spec.task.force_update = service.spec.task.force_update;
             spec != *service.spec
         })

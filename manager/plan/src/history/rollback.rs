@@ -10,7 +10,7 @@ use skep_model::{
 };
 use skep_store::{Scratch, View};
 
-use super::record::{NewRevision, closed_history, current_revision, record, recorded_spec};
+use super::record::{NewRevision, closed_history, current_revision, record, recorded_spec, suspended_like};
 use crate::new_task::derived;
 use crate::obstacles::taken_port;
 
@@ -187,6 +187,19 @@ impl Rollback<'_> {
         let replicas = service.spec.mode.replicas();
         if spec.mode.replicas() == replicas || last.is_some_and(|last| last.replicas != replicas) {
             spec = spec.scaled_like(&service.spec);
+        }
+        // A schedule stays suspended or resumed, unless the deployment that is undone made it so.
+        let deployed = self
+            .view
+            .stack_records(&self.target.name)
+            .next_back()
+            .filter(|it| it.cause == RevisionCause::Deployment);
+        if deployed
+            .and(last)
+            .and_then(|last| recorded_spec(self.view, last))
+            .is_none_or(|it| it.mode != service.spec.mode)
+        {
+            spec = suspended_like(spec, &service.spec);
         }
         spec.task.force_update = service.spec.task.force_update;
         if let Some(scaled) = service.scaled_to(&spec) {

@@ -75,6 +75,14 @@ fn advance(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
             .for_each(|it| it.started_at = now);
         let deadline = limit.map(|limit| (limit, began.plus(limit)));
         match (ending(view, service), deadline) {
+            // All of no tasks have completed, but that is no success.
+            _ if service.spec.schedule.is_some() && service.spec.mode.is_suspended_job() => {
+                runs.end_run(
+                    RunResult::Failed,
+                    "it was stopped, because the job was scaled to 0".into(),
+                    now,
+                );
+            }
             (Some((result, message)), _) => runs.end_run(result, message, now),
             (None, Some((limit, end))) if end <= now => {
                 runs.end_run(RunResult::Failed, format!("it took longer than its timeout of {limit:?}"), now);
