@@ -88,6 +88,9 @@ impl<'a> Extractor<'a> {
                 self.times.push((owned, times(entry)));
                 Ok(())
             }
+            Kind::Character(..) | Kind::Block(..) if rules.is_untrusted => {
+                Err("it is a device: add --archive if you trust it".into())
+            }
             Kind::HardLink => self.put_link(entry, dir, name),
             Kind::File => self.put_file(entry, dir, name, content),
             _ => self.put_special(entry, dir, name),
@@ -297,7 +300,11 @@ impl<'a> Extractor<'a> {
     fn describe(&self, file: &OwnedFd, entry: &Entry) -> Result<()> {
         let (owner, group) = owner(entry, self.rules.owners);
         fchown(file, owner, group).map_err(failed_to("set its owner"))?;
-        fchmod(file, Mode::from_raw_mode(entry.mode)).map_err(failed_to("set its mode"))?;
+        let mut mode = Mode::from_raw_mode(entry.mode);
+        if self.rules.is_untrusted && entry.kind == Kind::File {
+            mode.remove(Mode::SUID | Mode::SGID);
+        }
+        fchmod(file, mode).map_err(failed_to("set its mode"))?;
         // Rights that the archive gives to its owner are not for somebody else.
         let own = |name: &[u8]| self.rules.owners == Owners::Own && name.starts_with(b"security.");
         let kept = |name: &[u8]| !name.starts_with(OVERLAY_XATTR) && !own(name);

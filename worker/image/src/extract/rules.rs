@@ -13,6 +13,8 @@ pub struct Rules {
     pub owners: Owners,
     /// Whether it is an error if a directory would replace something else, or something else a directory.
     pub keeps_kinds: bool,
+    /// Whether its maker may have fewer rights than whoever unpacks it. Files then lose their set-id bits, and a device is an error.
+    pub is_untrusted: bool,
 }
 
 /// Who owns unpacked files.

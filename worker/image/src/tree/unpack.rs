@@ -79,6 +79,12 @@ mod tests {
             let refused = copied(source, rules).unwrap_err().to_string();
             assert!(refused.contains("would replace"), "{refused}");
         }
+        let untrusted = || Rules { is_untrusted: true, ..below("to") };
+        copied("from/same", untrusted()).unwrap();
+        assert_eq!(fs::metadata(to.join("same")).unwrap().mode() & 0o7777, 0o751);
+        // A whiteout is the device that anybody may create.
+        mknodat(CWD, from.join("device"), FileType::CharacterDevice, Mode::RUSR, 0).unwrap();
+        assert!(copied("from/device", untrusted()).unwrap_err().to_string().contains("it is a device"));
         let damaged = unpack(&root, &b"no archive"[..], Rules::default()).unwrap_err().to_string();
         assert!(damaged.starts_with("cannot unpack the archive: "), "{damaged}");
     }

@@ -67,6 +67,7 @@ impl Copy<'_> {
             renamed: target.renamed.map(|name| (name.into(), topmost)),
             owners: if self.owners { Owners::Archived } else { Owners::Own },
             keeps_kinds: true,
+            is_untrusted: matches!(self.holder, Holder::Task) && !self.owners,
         };
         let pieces = TryStreamExt::map_err(response.into_body().into_data_stream(), std::io::Error::other);
         let archive = SyncIoBridge::new(Box::pin(StreamReader::new(pieces)));
