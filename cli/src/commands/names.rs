@@ -90,7 +90,8 @@ pub(crate) async fn task_named(client: &Client, name: &str) -> Result<Task, Fail
     // A service's own name wins over a task whose id starts the same way.
     if !service.as_ref().is_ok_and(|service| service.spec.name == name) {
         match task(name).await {
-            Err(failure) if failure.is_not_found() => {}
+            // SERVICE.SLOT is no name of a service.
+            Err(failure) if failure.is_not_found() && (service.is_ok() || !name.contains('.')) => {}
             found => return found,
         }
     }

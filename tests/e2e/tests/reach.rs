@@ -107,7 +107,11 @@ mod tests {
         );
         assert!(host.skep(&["port-forward", "none", "80"]).failed().contains("no such service: none"));
         host.skep(&["service", "update", "--force", "--update-monitor", "1ms", "web"]).ok();
-        assert_ne!(task(), first);
+        let second = task();
+        assert_ne!(second, first);
+        host.skep(&["service", "rm", "web"]).ok();
+        create(host, "web", &["--replicas", "2", "skep/whoami"]);
+        assert_ne!(task(), second);
 
         host.skep(&["network", "create", "--driver", "overlay", "back"]).ok();
         let servers = "mkdir /www; echo local > /www/index.html; httpd -p 127.0.0.1:1 -h /www; httpd -p $(hostname -i):2 -h /www; \

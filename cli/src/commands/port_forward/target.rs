@@ -31,7 +31,8 @@ impl Target {
 
     /// The id of the task that is in this place now.
     pub(super) async fn task(&self, client: &Client) -> Result<String, Failure> {
-        let tasks = wanted_tasks(client, &self.first.service_id).await?;
+        // By name, because the service may have been removed and created again.
+        let tasks = wanted_tasks(client, &self.service).await?;
         self.choose(&tasks).map(|task| task.id.clone()).ok_or_else(|| {
             Failure::Invalid(format!("it has no running task; see: skep service ps {}", self.service))
         })
