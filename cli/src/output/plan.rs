@@ -8,8 +8,6 @@ use super::colour::{Colour, GREEN, RED, YELLOW, stdout_has_colours};
 use super::{inspected, line, one_line};
 use crate::failure::Failure;
 
-const HIDDEN: &str = "(hidden)";
-
 /// How a plan is printed.
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct PlanFlags {
@@ -24,13 +22,7 @@ pub(crate) struct PlanFlags {
 impl PlanFlags {
     /// Removes the values that may be passwords, unless they are asked for. Plans end up in the logs of CI.
     pub(crate) fn hide(&self, steps: &mut [PlanStep]) {
-        let changes = steps
-            .iter_mut()
-            .flat_map(|step| &mut step.changes)
-            .filter(|it| it.sensitive && !self.show_values);
-        changes
-            .flat_map(|change| change.before.iter_mut().chain(&mut change.after))
-            .for_each(|value| *value = HIDDEN.into());
+        steps.iter_mut().filter(|_| !self.show_values).for_each(PlanStep::hide_values);
     }
 
     /// Prints `whole` in the format that is asked for, or else the steps and a last line.

@@ -4,11 +4,13 @@ use std::sync::Arc;
 
 use skep_model::{
     Config, Content, Object, Role, Service, ServiceRevision, ServiceSpec, Stack, StackSpec, Task, TaskRecord,
-    TaskStatus, UpdateFailure,
+    TaskStatus,
 };
 
 /// What stands in place of such a value.
 const HIDDEN: &str = "(hidden)";
+/// In a task's error, these words are followed by the output of a program in its container.
+const BEFORE_OUTPUT: [&str; 2] = ["unhealthy container: ", "hook failed: "];
 
 /// Without environments and the contents of configs; for the role view also without lines of logs.
 pub(super) fn redacted(object: Object, role: Role) -> Object {
@@ -19,6 +21,9 @@ pub(super) fn redacted(object: Object, role: Role) -> Object {
     let quiet = |status: &TaskStatus| {
         let mut status = status.clone();
         status.container.iter_mut().for_each(|container| container.log_tail.clear());
+        let mut error = String::from(status.error);
+        hide_output(&mut error);
+        status.error = error.into();
         status
     };
     match object {
@@ -28,15 +33,9 @@ pub(super) fn redacted(object: Object, role: Role) -> Object {
                 previous_spec: own.previous_spec.as_ref().map(spec),
                 ..Service::clone(&own)
             };
-            let failures = own
-                .update
-                .iter_mut()
-                .map(|it| &mut it.first_failure)
-                .chain(own.pre_start.iter_mut().map(|it| &mut it.failure));
-            failures
-                .flatten()
-                .filter(|_| role < Role::Operate)
-                .for_each(|it: &mut Box<UpdateFailure>| it.log_tail.clear());
+            if role < Role::Operate {
+                without_output(&mut own);
+            }
             own.into()
         }
         Object::ServiceRevision(own) => {
@@ -54,7 +53,28 @@ pub(super) fn redacted(object: Object, role: Role) -> Object {
         Object::TaskRecord(own) if role < Role::Operate => {
             TaskRecord { status: quiet(&own.status), ..TaskRecord::clone(&own) }.into()
         }
+        Object::StackRecord(mut own) if role < Role::Operate => {
+            hide_output(&mut Arc::make_mut(&mut own).error);
+            Object::StackRecord(own)
+        }
         other => other,
+    }
+}
+
+fn without_output(service: &mut Service) {
+    service.update.iter_mut().for_each(|update| hide_output(&mut update.message));
+    service.runs.iter_mut().flat_map(|runs| &mut runs.records).for_each(|run| hide_output(&mut run.message));
+    let of_steps = service.pre_start.iter_mut().map(|it| &mut it.failure);
+    for failure in service.update.iter_mut().map(|it| &mut it.first_failure).chain(of_steps).flatten() {
+        failure.log_tail.clear();
+        hide_output(&mut failure.error);
+    }
+}
+
+/// Cuts off what a health check or hook has printed.
+fn hide_output(error: &mut String) {
+    if let Some(end) = BEFORE_OUTPUT.iter().filter_map(|words| Some(error.find(words)? + words.len())).min() {
+        error.replace_range(end.., HIDDEN);
     }
 }
 

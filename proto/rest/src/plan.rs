@@ -59,6 +59,14 @@ pub struct SettingChange {
 }
 
 impl PlanStep {
+    /// Replaces the values that may be passwords.
+    pub fn hide_values(&mut self) {
+        let changes = self.changes.iter_mut().filter(|change| change.sensitive);
+        changes
+            .flat_map(|it| it.before.iter_mut().chain(&mut it.after))
+            .for_each(|value| *value = "(hidden)".into());
+    }
+
     /// All dangers, also those of its settings.
     pub fn all_dangers(&self) -> impl Iterator<Item = &String> {
         self.dangers

@@ -51,7 +51,10 @@ pub(crate) async fn update(
     let warnings = match params.get("rollback") {
         None | Some("none") => {
             let spec = match has_dockers_types(&headers) {
-                true => spec.with_extensions_of(&ServiceSpec::from(&*service.spec)),
+                // As the caller has read them, which may be with hidden values.
+                true => {
+                    spec.with_extensions_of(&ServiceSpec::from(&*managing.view().find_service(&id)?.spec))
+                }
                 false => spec,
             };
             let spec = skep_model::ServiceSpec::try_from(spec)?;

@@ -3,7 +3,9 @@
 use axum::Json;
 use axum::extract::Path;
 use skep_manager::{RevisionRequest, current_revision, find_revision};
-use skep_rest::{HistoryEntry, StackDiff, StackRollback, StackRolledBack};
+use skep_model::Role;
+use skep_rest::{HistoryEntry, PlanStep, StackDiff, StackRollback, StackRolledBack};
+use skep_store::View;
 
 use crate::api::Api;
 use crate::body::JsonBody;
@@ -17,7 +19,7 @@ pub(crate) async fn history(
     Path(name): Path<String>,
     params: Params,
 ) -> Result<Json<Vec<HistoryEntry>>, Refusal> {
-    let view = api.reading().await?.view();
+    let view = whole(&api).await?;
     if !view.has_stack(&name) {
         return Err(Refusal::not_found(format!("nothing found in stack: {name}")));
     }
@@ -27,7 +29,7 @@ pub(crate) async fn history(
         if params.flag("changes") {
             let services = Services::of(&view, record);
             let from = before.or_else(|| (record.revision == 1).then(Services::none));
-            entry.steps = from.map(|from| between_revisions(&view, &from, &services));
+            entry.steps = from.map(|from| shown(&api, between_revisions(&view, &from, &services)));
             before = Some(services);
         }
         entries.push(entry);
@@ -42,7 +44,7 @@ pub(crate) async fn diff(
     Path(name): Path<String>,
     params: Params,
 ) -> Result<Json<StackDiff>, Refusal> {
-    let view = api.reading().await?.view();
+    let view = whole(&api).await?;
     let number = |key: &str| {
         let wrong = |text| Refusal::malformed(format!("'{text}' is not the number of a revision"));
         params.get(key).map(|text| text.parse::<u64>().map_err(|_| wrong(text))).transpose()
@@ -54,7 +56,20 @@ pub(crate) async fn diff(
     let from = number("from")?.or_else(before).unwrap_or(last);
     let of = |revision| find_revision(&view, &name, revision).map(|record| Services::of(&view, record));
     let new = to.map_or_else(|| Ok(Services::running(&view, &name)), of)?;
-    Ok(Json(StackDiff { from, to, steps: between_revisions(&view, &of(from)?, &new) }))
+    Ok(Json(StackDiff { from, to, steps: shown(&api, between_revisions(&view, &of(from)?, &new)) }))
+}
+
+/// Specs are compared with their values, or a new password would look like no change. The gate has checked whose the stack is.
+async fn whole(api: &Api) -> Result<View, Refusal> {
+    Ok(api.reading().await?.control.view())
+}
+
+/// Without the values that the caller may not read.
+fn shown(api: &Api, mut steps: Vec<PlanStep>) -> Vec<PlanStep> {
+    if api.confined().is_some_and(|call| call.caller.rights.role < Role::Deploy) {
+        steps.iter_mut().for_each(PlanStep::hide_values);
+    }
+    steps
 }
 
 /// `POST /stacks/{name}/rollback`.

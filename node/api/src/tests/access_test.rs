@@ -254,3 +254,32 @@ async fn an_exec_instance_is_only_for_its_creator_and_its_arguments_are_not_reco
         ["Action", "Target", "Stack", "Detail", "Source"].map(|key| entries[0][key].as_str().unwrap());
     assert_eq!(shown, ["service exec", "shop_web.1", "shop", "psql", "10.0.0.9"]);
 }
+
+#[tokio::test]
+async fn the_history_names_changed_values_that_a_role_may_not_read() {
+    let bench = team().await;
+    for version in ["hunter1", "hunter2"] {
+        let (mut spec, variables) = (service("wiki", "web", 1), json!([format!("KEY={version}")]));
+        let options = json!({"DriverConfig": {"Options": {"type": "cifs", "device": "//a/b", "o": format!("pass={version}")}}});
+        spec["TaskTemplate"]["ContainerSpec"] = json!({
+            "Image": "web:1", "Env": variables, "PostStart": [{"Command": ["true"], "Env": variables}],
+            "Mounts": [{"Type": "volume", "Source": "wiki_v", "Target": "/v", "VolumeOptions": options}],
+        });
+        spec["PreStart"] = json!([{"Args": ["true"], "Env": variables}]);
+        spec["Routes"] =
+            json!([{"URL": "http://wiki.internal", "Port": 80, "RequestHeaders": {"Key": version}}]);
+        let admin = token(&bench, Role::Admin, &[]).await;
+        let (status, text) = send(&bench, &admin, "PUT", "/stacks/wiki", &json!({"Services": [spec]})).await;
+        assert!(status.is_success(), "{text}");
+    }
+    let viewer = token(&bench, Role::View, &["wiki"]).await;
+    for path in ["/stacks/wiki/history?changes=1", "/stacks/wiki/diff?from=1&to=2"] {
+        let (_, text) = send(&bench, &viewer, "GET", path, &Value::Null).await;
+        let fields =
+            ["environment", "post_start", "pre_start", "volumes.driver_opts", "x-skep.http.request_headers"];
+        assert!(
+            fields.iter().all(|field| text.contains(&format!("\"{field}\""))) && !text.contains("hunter"),
+            "{text}"
+        );
+    }
+}
