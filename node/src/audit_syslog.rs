@@ -25,7 +25,7 @@ pub(crate) fn start(options: &DaemonOptions, node: &Arc<Node>) -> Result<Option<
     let Some(address) = &options.audit_syslog else { return Ok(None) };
     let server = SyslogServer::new(address, TAG, &node.facts().host.hostname);
     let server = server.map_err(|reason| DaemonError::Option(format!("invalid --audit-syslog: {reason}")))?;
-    let position = node.directories.data_root.join("audit-sent");
+    let position = node.directories.audit_position();
     Ok(Some(node.env.spawn("audit", follow(Arc::downgrade(node), node.env.clone(), server, position))))
 }
 

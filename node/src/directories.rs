@@ -66,7 +66,7 @@ impl Directories {
         for part in PARTS.iter().chain(&LATER_PARTS) {
             purge::remove(&self.data_root.join(part))?;
         }
-        for file in [self.keys(), self.firewall()] {
+        for file in [self.keys(), self.firewall(), self.audit_position()] {
             purge::ignore_missing(fs::remove_file(&file)).map_err(DaemonError::file("remove", &file))?;
         }
         if let Err(error) = fs::remove_dir(&self.data_root) {
@@ -89,6 +89,11 @@ impl Directories {
     /// The file with this node's secrets.
     pub(crate) fn keys(&self) -> PathBuf {
         self.data_root.join(KEYS)
+    }
+
+    /// The file with the last audit entry that was sent to syslog.
+    pub(crate) fn audit_position(&self) -> PathBuf {
+        self.data_root.join("audit-sent")
     }
 
     /// The file with this host's default for the setting `firewall`.

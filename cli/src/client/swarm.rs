@@ -108,11 +108,13 @@ impl Client {
 
     /// Many commands try a name on a node's own objects first. A role sees none of those, so they are not asked for.
     pub(super) async fn hides(&self, method: &http::Method, path: &str) -> Option<Failure> {
-        let mut parts = path.split('?').next()?.split('/').skip(2);
+        let path = path.split('?').next()?;
+        let mut parts = path.split('/').skip(2);
         let (kind, name, call) = (parts.next()?, parts.next()?, parts.next());
         let is_of_node = match kind {
             "containers" => call.is_some(),
-            "images" => call == Some("json"),
+            // The name of an image may have slashes.
+            "images" => call.is_some() && path.ends_with("/json"),
             "volumes" => method == http::Method::GET,
             _ => false,
         };

@@ -13,7 +13,7 @@
 //! its own by its key. This works for a limited number of rotations
 //! ([`skep_model::limits::CROSS_CERTIFICATES_MAX`]).
 
-use skep_model::{Change, Cluster, Kind, Node, NodeCertificate, Timestamp, limits};
+use skep_model::{Change, Cluster, Kind, Node, NodeCertificate, ObjectKey, Timestamp, limits};
 use skep_store::View;
 
 use crate::reconciler::{Plan, Reconciler};
@@ -37,7 +37,11 @@ impl Reconciler for RootRotations {
         let mut plan = Plan::default();
         let Some(cluster) = view.cluster() else { return plan };
         if cluster.root_rotation.is_some() && may_end(view, cluster) {
-            plan.group([Change::Update(Cluster::clone(cluster).root_rotated().into())]);
+            // They have the old root's fingerprint, so no host would accept the swarm with them.
+            let dead = view.credentials().filter(|it| it.kind.joins_as().is_some());
+            let dead =
+                dead.map(|it| Change::Remove { key: ObjectKey::Credential(it.id), version: it.meta.version });
+            plan.group(dead.chain([Change::Update(Cluster::clone(cluster).root_rotated().into())]));
         } else if !cluster.issuing_root().issuer.public_key.is_empty() {
             ask(view, cluster, now, &mut plan);
         }

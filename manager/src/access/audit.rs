@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    AuditClass, AuditEntry, AuditResult, Change, Cluster, Meta, Node, Object, Rights, Timestamp, limits,
+    AuditClass, AuditEntry, AuditResult, Change, Cluster, Meta, Node, Object, Rights, Timestamp, UnlockKey,
+    limits,
 };
 use skep_store::View;
 
@@ -61,7 +62,10 @@ pub(crate) fn of_change(
             (Change::Remove { .. }, Some(object)) => ("removed", object),
             (Change::Remove { .. }, None) => continue,
         };
-        stacks.extend(stack_of(object).map(str::to_owned));
+        match object {
+            Object::Credential(credential) => stacks.extend(credential.rights.stacks.iter().cloned()),
+            other => stacks.extend(stack_of(other).map(str::to_owned)),
+        }
         let Some((noun, name)) = named(object).filter(|_| detail.len() <= limits::AUDIT_TEXT_BYTES_MAX)
         else {
             continue;
@@ -187,8 +191,11 @@ fn difference(before: Option<&Object>, after: &Object) -> Option<String> {
             changed("availability", old.spec.availability.to_string(), new.spec.availability.to_string()),
         ],
         (Some(Object::Cluster(old)), Object::Cluster(new)) => vec![
-            (old.join_tokens != new.join_tokens).then(|| "new join token".into()),
-            (old.unlock_key != new.unlock_key).then(|| "new unlock key".into()),
+            (old.join_tokens.worker != new.join_tokens.worker).then(|| "new worker join token".into()),
+            (old.join_tokens.manager != new.join_tokens.manager).then(|| "new manager join token".into()),
+            (old.unlock_key != new.unlock_key).then(|| {
+                if new.unlock_key == UnlockKey::default() { "autolock off" } else { "new unlock key" }.into()
+            }),
             (old.root_rotation != new.root_rotation).then(|| "root CA rotation".into()),
         ],
         _ => Vec::new(),

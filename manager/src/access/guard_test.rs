@@ -16,6 +16,8 @@ use super::{Call, Caller};
 use crate::ca::{FirstNode, new_swarm};
 use crate::controlapi::{ControlApi, ControlError, CredentialRequest, RevisionRequest, ServiceRequest};
 
+mod names;
+
 struct Swarm {
     admin: ControlApi,
     writer: StoreWriter,
@@ -157,6 +159,15 @@ const BEYOND: &[(&str, Edit)] = &[
         it.task.container.devices = vec![skep_model::Device { source, target, permissions: "r".into() }];
     }),
     ("--bind /srv:ro", |it| it.task.container.mounts.push(bind("/srv/", true))),
+    ("--setting backup.keep", |it| {
+        let backup = skep_model::BackupPolicy {
+            cron: "@daily".into(),
+            keep: "9 6d".parse().unwrap(),
+            ..Default::default()
+        };
+        let (volume, backup) = ("shop_data".into(), Some(Box::new(backup)));
+        it.volume_policies = vec![skep_model::VolumePolicy { volume, backup, ..Default::default() }];
+    }),
     ("--volume blog_data", |it| it.task.container.mounts = vec![volume("blog_data")]),
     ("--volume '*'", |it| {
         it.labels.insert("v".into(), "blog_data".into());
@@ -299,39 +310,6 @@ async fn another_stack_cannot_be_changed_by_any_name_or_label() {
 }
 
 #[tokio::test]
-async fn a_name_that_two_stacks_could_make_belongs_to_the_first() {
-    let swarm = Swarm::new().await;
-    let (admin, ci) = (&swarm.admin, swarm.token(Role::Deploy, &["shop"]).await);
-    let mounting =
-        |name: &'static str| stack("shop", move |it| it.task.container.mounts = vec![volume(name)]);
-    admin.deploy_stack(stack("shop_eu", |_| {}), true).await.unwrap();
-    denial(ci.deploy_stack(mounting("shop_eu_data"), true).await);
-    denial(ci.deploy_stack(mounting("shop_{{.Task.Slot}}"), true).await);
-
-    // The data outlives its stack.
-    let mut node = skep_model::Node::clone(admin.view().nodes().next().unwrap());
-    node.description.volumes = vec!["shop_old_data".into(), "shop_us_data".into()];
-    ci.deploy_stack(mounting("shop_us_data"), true).await.unwrap();
-    swarm.writer.write(Transaction { changes: vec![Change::Update(node.into())] }).await.unwrap();
-    denial(ci.deploy_stack(mounting("shop_old_data"), true).await);
-    ci.remove_stack("shop").await.unwrap();
-    ci.deploy_stack(mounting("shop_us_data"), true).await.unwrap();
-
-    let refused = admin.deploy_stack(stack("shop_us", |_| {}), true).await.unwrap_err().to_string();
-    assert!(refused.contains("cannot take over volume shop_us_data: it belongs to stack shop"), "{refused}");
-    let planted = ContentSpec { name: "shop_uk_key".into(), labels: label("shop"), templated: false };
-    ci.create_content::<SecretId>(planted, Content(vec![1])).await.unwrap();
-    let refused = admin.deploy_stack(stack("shop_uk", |_| {}), true).await.unwrap_err().to_string();
-    assert!(refused.contains("cannot take over secret shop_uk_key"), "{refused}");
-
-    // On purpose, it takes two steps.
-    let labelled = |labels| ServiceSpec { labels, ..swarm.spec("shop_web") };
-    admin.update_service("shop_web", None, labelled(label("blog"))).await.unwrap_err();
-    admin.update_service("shop_web", None, labelled(Labels::new())).await.unwrap();
-    admin.update_service("shop_web", None, labelled(label("blog"))).await.unwrap();
-}
-
-#[tokio::test]
 async fn a_stored_login_is_not_sent_to_another_registry() {
     let swarm = Swarm::new().await;
     let ci = swarm.token(Role::Deploy, &["shop"]).await;
@@ -390,6 +368,7 @@ async fn an_admin_of_some_stacks_gives_out_no_more() {
     let swarm = Swarm::new().await;
     let owner = swarm.token(Role::Admin, &["shop*"]).await;
     owner.create_credential(request("eu", Role::Deploy, &["shop-eu"])).await.unwrap();
+    assert_eq!(owner.view().audit(AuditClass::Change).next_back().unwrap().stack, "shop-eu");
     denial(owner.create_credential(request("all", Role::View, &[])).await);
     denial(
         owner
@@ -436,44 +415,4 @@ async fn a_change_and_its_audit_entry_are_one_write() {
     assert!(
         view.audit(AuditClass::Refusal).all(|entry| entry.detail.len() < 500 && !entry.detail.contains('\n'))
     );
-}
-
-#[tokio::test]
-async fn a_port_of_another_stack_is_not_granted_away() {
-    let swarm = Swarm::new().await;
-    swarm
-        .admin
-        .deploy_stack(stack("blog", |it| it.endpoint.ports = vec![port(8090, PortMode::Ingress)]), true)
-        .await
-        .unwrap();
-    let refused =
-        swarm.admin.change_grants("shop", &[Grant::new(GrantKind::Port, "8090")], &[]).await.unwrap_err();
-    assert_eq!(refused.to_string(), "port 8090 is already used by service blog_web");
-}
-
-#[tokio::test]
-async fn a_host_name_is_shared_without_locking_out_its_first_user() {
-    let swarm = Swarm::new().await;
-    let (admin, ci) = (&swarm.admin, swarm.token(Role::Deploy, &["shop", "wiki"]).await);
-    ci.deploy_stack(stack("shop", |_| {}), true).await.unwrap();
-    let sharing = stack("wiki", |it| it.routes = vec![Route::at("shop.example.com/help").unwrap()]);
-    let refused = denial(ci.deploy_stack(sharing.clone(), true).await);
-    assert!(
-        refused.contains("host name shop.example.com, which service shop_web has a route for"),
-        "{refused}"
-    );
-    let [grant, wildcard] =
-        ["shop.example.com", "*.example.com"].map(|name| [Grant::new(GrantKind::Host, name)]);
-    for grant in [&grant, &wildcard] {
-        let refused = admin.change_grants("wiki", grant, &[]).await.unwrap_err().to_string();
-        assert!(
-            refused.ends_with("first run: skep stack allow shop --hostname shop.example.com"),
-            "{refused}"
-        );
-    }
-    admin.change_grants("shop", &grant, &[]).await.unwrap();
-    admin.change_grants("wiki", &grant, &[]).await.unwrap();
-    ci.deploy_stack(sharing, true).await.unwrap();
-    admin.change_grants("wiki", &[], &grant).await.unwrap();
-    ci.deploy_stack(stack("shop", |it| it.task.container.command = vec!["sh".into()]), true).await.unwrap();
 }

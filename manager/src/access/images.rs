@@ -48,10 +48,16 @@ pub(super) fn needed(view: &View, stack: &str, spec: &ServiceSpec, call: &Call) 
 }
 
 /// Whether the name was granted, or begins with the stack's as those do that Compose makes up, and not with a longer one.
+/// A stack that came later takes away no name that is in use.
 pub fn is_own_image_name(view: &View, stack: &str, image: &str) -> bool {
     let name = Grant::new(GrantKind::Image, image);
     let rest = name.value.strip_prefix(&stack.to_ascii_lowercase()).unwrap_or_default();
-    (rest.starts_with(['-', '_']) && !rest.contains('/') && longer_stack(view, stack, &name.value).is_none())
+    let is_used = || {
+        let services = view.stack_services(stack);
+        services.iter().flat_map(|it| images(&it.spec)).any(|own| Grant::new(GrantKind::Image, own) == name)
+    };
+    let is_free = || longer_stack(view, stack, &name.value).is_none() || is_used();
+    (rest.starts_with(['-', '_']) && !rest.contains('/') && is_free())
         || view.stack_access(stack).is_some_and(|access| access.allows(&name))
 }
 
@@ -82,7 +88,7 @@ pub fn check_image_name(view: &View, stack: &str, image: &str) -> Result<(), Str
     if !is_own_image_name(view, stack, image) {
         if let Some(other) = longer_stack(view, stack, &name.value) {
             return Err(format!(
-                "permission denied: image names that begin with {other} belong to stack {other}: rename {}",
+                "permission denied: image names that begin with {other}- or {other}_ belong to stack {other}: rename {}",
                 name.value
             ));
         }

@@ -210,7 +210,9 @@ fn validate(request: &CredentialRequest, name: &str) -> Result<(), Invalid> {
             !host.is_empty() && host.chars().all(|c| c.is_ascii_alphanumeric() || ".-_:[]".contains(c))
         };
         text.len() <= ADDRESSES_MAX.1
-            && text.rsplit_once(':').is_some_and(|(host, port)| is_host(host) && port.parse::<u16>().is_ok())
+            && text
+                .rsplit_once(':')
+                .is_some_and(|(host, port)| is_host(host) && matches!(port.parse::<u16>(), Ok(1..)))
     };
     let is_join = request.kind.joins_as().is_some();
     let wrong = [
@@ -220,7 +222,7 @@ fn validate(request: &CredentialRequest, name: &str) -> Result<(), Invalid> {
         (
             request.addresses.len() > ADDRESSES_MAX.0 || !request.addresses.iter().all(is_address),
             "address",
-            "use HOST:PORT, at most 16 times",
+            "use HOST or HOST:PORT, without a scheme; a token holds at most 16 addresses",
         ),
     ];
     wrong.into_iter().find(|it| it.0).map_or(Ok(()), |(_, field, reason)| Err(Invalid::new(field, reason)))

@@ -108,6 +108,91 @@ mod tests {
     }
 
     #[test]
+    fn a_pipeline_learns_that_its_release_was_superseded_or_its_token_removed() {
+        let cluster = Cluster::new(1, 0);
+        let admin = cluster.host(0);
+        let ci = Remote::with(&cluster, token(admin, "ci --role deploy --stack shop"));
+        let file = ci.host.path("slow.yml").display().to_string();
+        let never_ready = "healthcheck: {test: [CMD, /none], start_period: 1h}, stop_grace_period";
+        fs::write(&file, WEB.replace("stop_grace_period", never_ready)).unwrap();
+        let waiting = || {
+            let mut deploying = ci.spawn(&["stack", "deploy", "-c", &file, "shop"]);
+            deploying.until_it_says("service shop_web");
+            deploying
+        };
+        let mut first = waiting();
+        admin.skep_with_input(&["stack", "deploy", "-c", "-", "shop"], WEB).ok();
+        assert!(first.failed().contains("Revision 1 of shop was superseded"), "{}", first.said());
+        let mut second = waiting();
+        admin.skep(&["token", "rm", "ci"]).ok();
+        assert!(second.failed().contains("The change was accepted"), "{}", second.said());
+    }
+
+    #[test]
+    fn a_deployment_runs_what_it_has_built_whatever_is_built_meanwhile() {
+        let cluster = Cluster::new(1, 1);
+        let ci = Remote::with(&cluster, token(cluster.host(0), "ci --role deploy --stack shop"));
+        let file = project(&ci, 1);
+        // The build of the second service leaves time for another one.
+        let gate = ", worker: {deploy: {replicas: 0}, build: {context: ., dockerfile_inline: \"FROM shop-web\\nRUN sh -c 'echo $$((6 * 7)) waits; sleep 8'\"}}}";
+        let text = fs::read_to_string(&file).unwrap();
+        fs::write(&file, format!("{}{gate}", text.strip_suffix('}').unwrap())).unwrap();
+        let other = ci.host.path("other");
+        fs::create_dir(&other).unwrap();
+        fs::write(other.join("Dockerfile"), "FROM shop-web\nCMD [\"sh\", \"-c\", \"echo other; sleep 600\"]")
+            .unwrap();
+        let mut up = ci.spawn(&["up", &file]);
+        up.until_it_says("42 waits");
+        ci.skep(&["build", "-t", "shop-web", other.to_str().unwrap()]).ok();
+        up.succeeded();
+        let logs =
+            until("a line", || Some(ci.skep(&["logs", "shop_web"]).ok()).filter(|logs| !logs.is_empty()));
+        assert!(logs.contains("v1 1"), "{logs}");
+    }
+
+    #[test]
+    fn view_does_not_read_what_health_checks_and_hooks_print() {
+        let cluster = Cluster::new(1, 0);
+        let admin = cluster.host(0);
+        admin.import_busybox("box");
+        let (common, print) = (
+            "image: box, command: sleep 600, environment: [KEY=hunter2], stop_grace_period: 0s",
+            "'echo $$KEY; false'",
+        );
+        let file = format!(
+            "services: {{check: {{{common}, healthcheck: {{test: {print}, interval: 1s, retries: 1}}}}, \
+             hook: {{{common}, post_start: [{{command: [sh, -c, {print}]}}]}}}}"
+        );
+        admin.skep_with_input(&["stack", "deploy", "-d", "-c", "-", "shop"], &file).ok();
+        for name in ["shop_check", "shop_hook"] {
+            until(name, || {
+                admin.skep(&["service", "ps", "--no-trunc", name]).ok().contains("hunter2").then_some(())
+            });
+        }
+        let viewer = Remote::with(&cluster, token(admin, "eye --role view"));
+        for command in [
+            "stack ps --no-trunc shop",
+            "why shop_check",
+            "why shop_hook",
+            "stack history --no-trunc shop",
+            "events --since 1h --until 0s",
+        ] {
+            let ran = viewer.skep(&Vec::from_iter(command.split(' ')));
+            assert!(!format!("{ran:?}").contains("hunter2") && !ran.ok().is_empty(), "{command}");
+        }
+    }
+
+    #[test]
+    fn a_granted_port_is_not_given_out_as_a_dynamic_one() {
+        let cluster = Cluster::new(1, 0);
+        cluster.host(0).skep(&["stack", "allow", "shop", "--port", "30000"]).ok();
+        cluster.host(0).skep(&["service", "create", "-d", "--replicas", "0", "-p", "80", "skep/whoami"]).ok();
+        until("the next free port", || {
+            cluster.host(0).skep(&["service", "ls"]).ok().contains(":30001->").then_some(())
+        });
+    }
+
+    #[test]
     fn no_command_hangs_on_a_frozen_manager() {
         let cluster = Cluster::new(3, 1);
         // Commands start at this manager, which is not the leader, and learn the others from it.
@@ -275,7 +360,11 @@ mod tests {
                 && line.contains(r#""Source":"socket""#),
             "{line}"
         );
+        let has_join_token = || cluster.host(0).skep(&["token", "ls"]).ok().contains("join-worker");
+        cluster.host(0).skep(&["swarm", "join-token", "worker", "--uses", "1"]).ok();
+        assert!(has_join_token());
         cluster.host(0).skep(&["swarm", "ca", "--rotate", "--quiet"]).ok();
+        assert!(!has_join_token(), "it names the old root");
         cluster.host_mut(0).stop_daemon();
         cluster.host_mut(0).start();
         assert!(ci.skep(&["stack", "rm", "shop"]).failed().contains("permission denied"));

@@ -40,7 +40,20 @@ pub(super) async fn restore_state(client: &Client, path: &Path, advertise: &str)
     let bytes = answer.map_err(|error| Failure::operation("restoring the swarm", error))?.to_bytes();
     let node: String = serde_json::from_slice(&bytes).unwrap_or_default();
     output::line(format!("Swarm restored: current node ({node}) is now its only manager."))?;
+    warn_of_credentials(client).await;
     Ok(node)
+}
+
+/// A token that was removed after the backup, perhaps because it had leaked, is back.
+async fn warn_of_credentials(client: &Client) {
+    for kind in ["user", "token"] {
+        // An older daemon has no such call.
+        if client.get::<Vec<serde_json::Value>>(&format!("/{kind}s")).await.is_ok_and(|all| !all.is_empty()) {
+            output::warning(&format!(
+                "WARNING: the {kind}s are those of the backup. Any that you have removed since work again: check \"skep {kind} ls\""
+            ));
+        }
+    }
 }
 
 /// Tells of the targets that a restore has paused.

@@ -62,7 +62,7 @@ pub(crate) fn lifetime(text: &str) -> Result<Duration, String> {
         .find_map(in_units)
         .or_else(|| skep_compose::parse_duration(text).ok());
     time.filter(|time| (Duration::from_secs(1)..=LONGEST).contains(time))
-        .ok_or_else(|| "use a time of at least 1s, such as 30m, 12h, 90d or 4w".into())
+        .ok_or_else(|| "use a time from 1s to 100 years, such as 30m, 12h, 90d or 4w".into())
 }
 
 /// `2027-03-26 20:47 UTC`, or `never`.

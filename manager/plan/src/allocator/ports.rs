@@ -1,14 +1,16 @@
 //! Assigns published ports to services.
 
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 
-use skep_model::{PortConfig, PortMode, Protocol, Service, limits};
+use skep_model::{GrantKind, PortConfig, PortMode, Protocol, Service, limits};
 use skep_store::View;
 
 /// The published ports and the services that they belong to.
 pub(super) struct Ports {
     taken: BTreeMap<(Protocol, u16), Vec<(PortConfig, String)>>,
+    /// Those that were granted to a stack are not given out as dynamic ones.
+    reserved: BTreeSet<u16>,
 }
 
 impl Ports {
@@ -20,7 +22,12 @@ impl Ports {
                 here.push((*port, service.spec.name.clone()));
             }
         }
-        Self { taken }
+        let grants =
+            view.all_stack_access().flat_map(|it| &it.grants).filter(|it| it.kind == GrantKind::Port);
+        Self {
+            taken,
+            reserved: grants.filter_map(|it| it.value.trim_end_matches("/udp").parse().ok()).collect(),
+        }
     }
 
     /// Frees the ports that were allocated for a service's older spec. This is done for all services before one
@@ -76,7 +83,10 @@ impl Ports {
                 && !self.taken.contains_key(&(old.protocol, old.published))
         });
         let range = limits::PUBLISHED_PORT_DYNAMIC_FIRST..=limits::PUBLISHED_PORT_DYNAMIC_LAST;
-        let free = || range.into_iter().find(|&number| !self.taken.contains_key(&(port.protocol, number)));
+        let is_free = |number: &u16| {
+            !self.taken.contains_key(&(port.protocol, *number)) && !self.reserved.contains(number)
+        };
+        let free = || range.into_iter().find(is_free);
         before.map(|old| old.published).or_else(free).ok_or_else(|| {
             format!("no {} port of the dynamic range is free for target port {}", port.protocol, port.target)
         })

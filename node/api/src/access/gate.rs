@@ -98,6 +98,10 @@ fn admit(api: &Api, rule: &Rule, call: &mut Call) -> Result<(), Refusal> {
     if let Some(found) = found {
         call.stack = found.stack.unwrap_or_default();
         call.target = found.name;
+    } else if let [only] = &rights.stacks[..]
+        && !only.ends_with('*')
+    {
+        call.stack = only.clone();
     }
     refusal.map_or(Ok(()), Err)
 }

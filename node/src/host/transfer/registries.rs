@@ -96,12 +96,16 @@ impl RegistryHost for Node {
     }
 
     async fn image_origin(&self, image: &str, login: Option<AuthConfig>) -> ImageOrigin {
-        if skep_image::builtin::is_reference(image) {
+        if builtin::is_reference(image) {
             return ImageOrigin::Public;
         }
         let (images, name) = (self.images.clone(), image.to_owned());
         let own =
             self.env.spawn_blocking("images", move || images.find(&name)).await.ok().and_then(Result::ok);
+        // Docker's client adds the digest to its name.
+        if own.as_ref().is_some_and(|own| own.references.iter().any(|name| builtin::is_reference(name))) {
+            return ImageOrigin::Public;
+        }
         // Nodes start an image of this name that one of them has, whatever a registry says.
         if let Some(own) = own.filter(|own| {
             // Under a name by which it was pushed, the registry decides.

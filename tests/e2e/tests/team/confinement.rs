@@ -121,10 +121,10 @@ fn stack_files_updates_and_dockers_client_reach_nothing_else() {
     assert!(ci.skep(&["stack", "allow"]).ok().contains("/tmp:ro"));
     ci.skep(&["service", "rollback", "-d", "shop_web"]).ok();
 
-    with_dockers_client(&ci);
+    with_dockers_client(&cluster, &ci);
 }
 
-fn with_dockers_client(ci: &Remote) {
+fn with_dockers_client(cluster: &Cluster, ci: &Remote) {
     if !has_current_clients() {
         return;
     }
@@ -139,6 +139,20 @@ fn with_dockers_client(ci: &Remote) {
         let said = ci.docker(&Vec::from_iter(command.split(' '))).failed();
         assert!(said.contains("permission denied"), "{command}: {said}");
     }
+    // It adds a digest to the image's name.
+    let create =
+        "service create -d --name shop_own -l com.docker.stack.namespace=shop --replicas 0 skep/whoami";
+    ci.docker(&Vec::from_iter(create.split(' '))).ok();
+
+    // It drops the steps, and sends the environment back as it has read it.
+    let file = "services: {app: {image: shop-web, environment: [A=1], pre_start: [{command: 'true', environment: [B=2]}], \
+                deploy: {replicas: 0}}}";
+    cluster.host(0).skep_with_input(&["stack", "deploy", "-d", "-c", "-", "ops"], file).ok();
+    let operator = Remote::on(cluster, 10, token(cluster.host(0), "oncall --role operate"));
+    operator.docker(&["service", "scale", "-d", "ops_app=1"]).ok();
+    operator.docker(&["service", "update", "-d", "--force", "ops_app"]).ok();
+    let spec = cluster.host(0).skep(&["service", "inspect", "--format", "{{json .Spec}}", "ops_app"]).ok();
+    assert!(spec.contains("A=1") && spec.contains("B=2"), "{spec}");
 }
 
 #[test]
