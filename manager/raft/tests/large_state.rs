@@ -8,17 +8,20 @@ mod lab;
 mod tests {
     use std::io::{Read, Write};
     use std::sync::{Arc, Mutex};
+    use std::time::Duration;
 
     use skep_log::{Disk, MemoryDisk};
     use skep_raft::testing::MemoryNetwork;
     use skep_raft::{RaftNode, SnapshotWriter, StateMachine};
 
-    use super::lab::{Cluster, LIMIT, address, options, until};
+    use super::lab::{Cluster, LIMIT, address, options, until, until_within};
 
     /// As large as a command may be.
     const LINE_BYTES: usize = 4 << 20;
     /// Together 200 MiB.
     const LINES: usize = 50;
+    /// Copying that much takes over a minute in a busy virtual machine, where each new page of memory is slow to get.
+    const COPYING: Duration = Duration::from_secs(480);
 
     #[tokio::test(flavor = "multi_thread")]
     async fn two_hundred_megabytes_reach_a_new_member() {
@@ -28,7 +31,7 @@ mod tests {
             cluster.write(&"x".repeat(LINE_BYTES)).await;
         }
         let first = cluster.managers[&1].node.clone();
-        until("a snapshot of all of it", async || {
+        until_within(COPYING, "a snapshot of all of it", async || {
             let metrics = first.metrics();
             let is_done = metrics.snapshot == metrics.applied && metrics.purged.is_some();
             if !is_done {
@@ -40,7 +43,7 @@ mod tests {
         .await;
         cluster.start(2, MemoryDisk::default()).await;
         first.add_learner(2, &address(2), LIMIT).await.unwrap();
-        cluster.all_equal(LINES).await;
+        cluster.all_equal_within(COPYING, LINES).await;
         assert!(cluster.managers[&2].node.metrics().snapshot.is_some(), "as a snapshot");
     }
 

@@ -13,6 +13,8 @@ use std::collections::BTreeMap;
 pub(crate) const CLUSTER: u128 = 0xC0FFEE;
 
 pub(crate) const LIMIT: Duration = Duration::from_secs(10);
+/// After this time, a wait counts as hung.
+const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Stores every command in order.
 #[derive(Default)]
@@ -142,7 +144,11 @@ impl Cluster {
     }
 
     pub(crate) async fn all_equal(&self, lines: usize) {
-        until("equal states", async || {
+        self.all_equal_within(PATIENCE, lines).await;
+    }
+
+    pub(crate) async fn all_equal_within(&self, limit: Duration, lines: usize) {
+        until_within(limit, "equal states", async || {
             let states: Vec<_> = self.managers.values().map(|it| it.ledger.0.lock().unwrap()).collect();
             let is_complete = states.iter().all(|state| state.len() == lines);
             (is_complete && states.iter().skip(1).all(|state| **state == *states[0])).then_some(())
@@ -161,7 +167,15 @@ pub(crate) async fn put(node: &RaftNode, line: &str) -> Option<()> {
     }
 }
 
-pub(crate) async fn until<T>(what: &str, mut check: impl AsyncFnMut() -> Option<T>) -> T {
+pub(crate) async fn until<T>(what: &str, check: impl AsyncFnMut() -> Option<T>) -> T {
+    until_within(PATIENCE, what, check).await
+}
+
+pub(crate) async fn until_within<T>(
+    limit: Duration,
+    what: &str,
+    mut check: impl AsyncFnMut() -> Option<T>,
+) -> T {
     let wait = async {
         loop {
             if let Some(found) = check().await {
@@ -170,5 +184,5 @@ pub(crate) async fn until<T>(what: &str, mut check: impl AsyncFnMut() -> Option<
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(60), wait).await.unwrap_or_else(|_| panic!("no {what}"))
+    tokio::time::timeout(limit, wait).await.unwrap_or_else(|_| panic!("no {what}"))
 }

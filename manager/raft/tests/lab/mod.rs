@@ -3,4 +3,6 @@
 
 mod managers;
 
-pub(crate) use managers::{CLUSTER, Cluster, LIMIT, Ledger, Manager, address, options, put, until};
+pub(crate) use managers::{
+    CLUSTER, Cluster, LIMIT, Ledger, Manager, address, options, put, until, until_within,
+};
