@@ -3,10 +3,14 @@
 //! - A container finds all that was written to its volume before, on whichever node.
 //! - One that fails over may find less, but never nothing, and no other one runs beside it.
 //! - Whatever was written is still in some volume.
+//!
+//! The first two have one exception (docs/database.md): a slot's first task whose node is marked as down before it has
+//! reported the start.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use skep_executor::fake_volumes::FakeData;
+use skep_model::{NodeState, TaskId, TaskState};
 
 use crate::mover::STANDBY;
 use crate::programs::Programs;
@@ -16,6 +20,8 @@ use crate::world::World;
 #[derive(Debug, Default)]
 pub(super) struct Writes {
     written: BTreeMap<String, FakeData>,
+    /// The tasks for which the exception holds.
+    unreported: BTreeSet<TaskId>,
     /// Whether the operator has given up a node, and data with it.
     pub(super) is_excused: bool,
 }
@@ -25,6 +31,7 @@ impl Writes {
         if world.seed < crate::mover::FIRST_SEED || self.is_excused {
             return Ok(());
         }
+        self.note_unreported(world);
         let disks: BTreeMap<_, _> =
             world.agents.machines().into_iter().map(|(id, it)| (id, it.volumes())).collect();
         let standbys: Vec<_> = programs.writers.values().filter(|task| task.spec.name == STANDBY).collect();
@@ -36,7 +43,9 @@ impl Writes {
                 let found =
                     disks.get(&task.node).and_then(|disk| disk.get(&name)).cloned().unwrap_or_default();
                 let written = self.written.entry(name.clone()).or_default();
-                let mut earlier = written.iter().filter(|(writer, _)| **writer != task.id);
+                let mut earlier = written
+                    .iter()
+                    .filter(|(writer, _)| **writer != task.id && !self.unreported.contains(*writer));
                 let is_whole = match task.spec.name == STANDBY {
                     true => earlier.next().is_none() || found.keys().any(|writer| *writer != task.id),
                     false => earlier.all(|(writer, count)| found.get(writer) == Some(count)),
@@ -56,6 +65,19 @@ impl Writes {
         match self.written.values().flatten().find(|(writer, count)| !is_kept(writer, count)) {
             Some((writer, _)) => Err(format!("what task {writer} wrote is in no volume any more")),
             None => Ok(()),
+        }
+    }
+
+    fn note_unreported(&mut self, world: &World) {
+        let Some(view) = world.managers.leader().map(|leader| leader.core.control().view()) else { return };
+        let first = self.written.values().filter(|writers| writers.len() == 1).flat_map(FakeData::keys);
+        for task in
+            first.filter_map(|id| view.task(*id)).filter(|task| task.status.state < TaskState::Starting)
+        {
+            if task.node.and_then(|id| view.node(id)).is_some_and(|node| node.status.state == NodeState::Down)
+            {
+                self.unreported.insert(task.id);
+            }
         }
     }
 }
