@@ -5,7 +5,6 @@ use axum::extract::Path;
 use skep_manager::{RevisionRequest, current_revision, find_revision};
 use skep_model::Role;
 use skep_rest::{HistoryEntry, PlanStep, StackDiff, StackRollback, StackRolledBack};
-use skep_store::View;
 
 use crate::api::Api;
 use crate::body::JsonBody;
@@ -19,12 +18,13 @@ pub(crate) async fn history(
     Path(name): Path<String>,
     params: Params,
 ) -> Result<Json<Vec<HistoryEntry>>, Refusal> {
-    let view = whole(&api).await?;
-    if !view.has_stack(&name) {
+    let managing = api.reading().await?;
+    let (visible, view) = (managing.view(), managing.control.view());
+    if !visible.has_stack(&name) {
         return Err(Refusal::not_found(format!("nothing found in stack: {name}")));
     }
     let (mut entries, mut before) = (Vec::new(), None);
-    for record in view.stack_records(&name) {
+    for record in visible.stack_records(&name) {
         let mut entry = HistoryEntry::from(&**record);
         if params.flag("changes") {
             let services = Services::of(&view, record);
@@ -44,7 +44,7 @@ pub(crate) async fn diff(
     Path(name): Path<String>,
     params: Params,
 ) -> Result<Json<StackDiff>, Refusal> {
-    let view = whole(&api).await?;
+    let view = api.reading().await?.control.view();
     let number = |key: &str| {
         let wrong = |text| Refusal::malformed(format!("'{text}' is not the number of a revision"));
         params.get(key).map(|text| text.parse::<u64>().map_err(|_| wrong(text))).transpose()
@@ -59,12 +59,8 @@ pub(crate) async fn diff(
     Ok(Json(StackDiff { from, to, steps: shown(&api, between_revisions(&view, &of(from)?, &new)) }))
 }
 
-/// Specs are compared with their values, or a new password would look like no change. The gate has checked whose the stack is.
-async fn whole(api: &Api) -> Result<View, Refusal> {
-    Ok(api.reading().await?.control.view())
-}
-
-/// Without the values that the caller may not read.
+/// Hides the values that the caller may not read. Specs are compared before that, in the whole view, or a new password would
+/// look like no change. The gate has checked that the caller may see the stack.
 fn shown(api: &Api, mut steps: Vec<PlanStep>) -> Vec<PlanStep> {
     if api.confined().is_some_and(|call| call.caller.rights.role < Role::Deploy) {
         steps.iter_mut().for_each(PlanStep::hide_values);

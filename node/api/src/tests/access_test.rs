@@ -272,6 +272,9 @@ async fn the_history_names_changed_values_that_a_role_may_not_read() {
         let (status, text) = send(&bench, &admin, "PUT", "/stacks/wiki", &json!({"Services": [spec]})).await;
         assert!(status.is_success(), "{text}");
     }
+    let mut failed = skep_model::StackRecord::clone(bench.control.view().stack_record("wiki", 2).unwrap());
+    failed.error = "service wiki_web: unhealthy container: hunter2".into();
+    bench.write(vec![update(failed)]).await;
     let viewer = token(&bench, Role::View, &["wiki"]).await;
     for path in ["/stacks/wiki/history?changes=1", "/stacks/wiki/diff?from=1&to=2"] {
         let (_, text) = send(&bench, &viewer, "GET", path, &Value::Null).await;
