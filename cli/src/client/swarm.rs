@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use skep_identity::Access;
 use skep_model::deadlines;
+use skep_model::limits::CLUSTER_PORT_DEFAULT;
 use tokio::time::Instant;
 
 use super::Client;
@@ -16,14 +17,14 @@ use crate::failure::Failure;
 const PAUSE: Duration = Duration::from_millis(200);
 /// How often a command that only listens asks whether its credential still works.
 const REFUSAL_LOOK: Duration = Duration::from_secs(2);
-/// The port that managers listen on by default.
-const MANAGER_PORT: u16 = 2377;
 
 /// A manager's address, with the default port if it has none.
 pub(crate) fn with_port(address: &str) -> String {
     match address.parse() {
-        Ok(address) => std::net::SocketAddr::new(address, MANAGER_PORT).to_string(),
-        Err(_) if !address.contains(':') || address.ends_with(']') => format!("{address}:{MANAGER_PORT}"),
+        Ok(address) => std::net::SocketAddr::new(address, CLUSTER_PORT_DEFAULT).to_string(),
+        Err(_) if !address.contains(':') || address.ends_with(']') => {
+            format!("{address}:{CLUSTER_PORT_DEFAULT}")
+        }
         Err(_) => address.to_owned(),
     }
 }

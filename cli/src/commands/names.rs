@@ -90,7 +90,7 @@ pub(crate) async fn task_named(client: &Client, name: &str) -> Result<Task, Fail
     // A service's own name wins over a task whose id starts the same way.
     if !service.as_ref().is_ok_and(|service| service.spec.name == name) {
         match task(name).await {
-            // SERVICE.SLOT is no name of a service.
+            // For SERVICE.SLOT, the error about the task is the useful one.
             Err(failure) if failure.is_not_found() && (service.is_ok() || !name.contains('.')) => {}
             found => return found,
         }

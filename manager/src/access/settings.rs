@@ -242,9 +242,7 @@ pub(super) fn describe(grant: &Grant) -> String {
              name; for a private image, log in and add --with-registry-auth)"
         ),
         GrantKind::Setting if value == "backup.keep" => {
-            format!(
-                "a backup.keep without {DAYS_KEPT_MIN}d or more, which lets new backups push out all old ones"
-            )
+            format!("backup.keep with fewer than {DAYS_KEPT_MIN} daily backups (add {DAYS_KEPT_MIN}d to it)")
         }
         GrantKind::Setting => format!("a value for {value} that is not allowed by default"),
     }

@@ -152,8 +152,9 @@ async fn attempt(client: &Client, deployment: &Deployment) -> Result<(), Failure
         if client.is_confined().await {
             build.labels.insert(StackAccess::IMAGE_LABEL.into(), spec.name.clone());
         }
-        let id = Box::pin(image::build_for_stack(client, &build, quiet || release.dry_run)).await?;
-        id.inspect(|id| pins.add_built(&build.names, id));
+        if let Some(id) = Box::pin(image::build_for_stack(client, &build, quiet || release.dry_run)).await? {
+            pins.add_built(&build.names, &id);
+        }
     }
     images::pin(client, pins, &mut spec, resolve_image).await?;
     deployed::keep_order(client, &mut spec).await?;

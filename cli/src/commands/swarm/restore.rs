@@ -50,7 +50,7 @@ async fn warn_of_credentials(client: &Client) {
         // An older daemon has no such call.
         if client.get::<Vec<serde_json::Value>>(&format!("/{kind}s")).await.is_ok_and(|all| !all.is_empty()) {
             output::warning(&format!(
-                "WARNING: the {kind}s are those of the backup. Any that you have removed since work again: check \"skep {kind} ls\""
+                "WARNING: {kind}s that were removed after the backup are valid again. Check \"skep {kind} ls\""
             ));
         }
     }

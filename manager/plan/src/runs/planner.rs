@@ -75,7 +75,7 @@ fn advance(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
             .for_each(|it| it.started_at = now);
         let deadline = limit.map(|limit| (limit, began.plus(limit)));
         match (ending(view, service), deadline) {
-            // All of no tasks have completed, but that is no success.
+            // With 0 completions wanted, the run would otherwise count as succeeded.
             _ if service.spec.schedule.is_some() && service.spec.mode.is_suspended_job() => {
                 runs.end_run(
                     RunResult::Failed,
