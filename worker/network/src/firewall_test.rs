@@ -183,3 +183,14 @@ fn a_chain_of_nftables_is_a_fault_until_it_has_the_rules_that_the_doctor_names()
         assert_eq!(check_basics(lab.firewall).await, []);
     });
 }
+
+#[test]
+fn firewalld_is_recognized_while_it_starts_or_reloads() {
+    for table in ["firewalld", "firewalld_policy_drop"] {
+        in_lab(move |lab| async move {
+            assert_eq!(FirewallMode::after_upgrade(), FirewallMode::Open);
+            run(&lab.host, &format!("nft add table inet {table}"));
+            assert_eq!(FirewallMode::after_upgrade(), FirewallMode::Off);
+        });
+    }
+}

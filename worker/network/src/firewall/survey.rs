@@ -4,7 +4,7 @@ use super::iptables::{Backend, Filter};
 use super::{Firewalld, firewalld, iptables};
 use crate::Result;
 use crate::netlink::NetlinkSocket;
-use crate::nft::{BaseChain, base_chains};
+use crate::nft::{BaseChain, base_chains, table_names};
 
 /// The firewalls in the calling thread's network namespace, as they are now.
 #[derive(Debug)]
@@ -18,15 +18,17 @@ pub(crate) struct Survey {
 }
 
 impl Survey {
-    /// Takes one request to the kernel, and one run of `iptables-save` for each filter table.
+    /// Takes two requests to the kernel, and one run of `iptables-save` for each filter table.
     pub(crate) fn take() -> Self {
-        let chains = NetlinkSocket::netfilter().and_then(|mut socket| base_chains(&mut socket));
-        let chains = chains.unwrap_or_else(|error| {
+        let listed = NetlinkSocket::netfilter()
+            .and_then(|mut socket| Ok((table_names(&mut socket)?, base_chains(&mut socket)?)));
+        let (tables, chains) = listed.unwrap_or_else(|error| {
             tracing::debug!(%error, "the nft chains of other programs cannot be listed");
-            Vec::new()
+            Default::default()
         });
         let filters = Backend::in_use(&chains).map(|backend| (backend, backend.read())).collect();
-        let firewalld = chains.iter().any(|chain| chain.table == firewalld::TABLE).then_some(Firewalld);
+        // While firewalld starts or reloads, its table is empty or missing.
+        let firewalld = tables.iter().any(|name| name.starts_with(firewalld::TABLE)).then_some(Firewalld);
         Self { filters, firewalld, chains }
     }
 

@@ -1,6 +1,6 @@
-//! Lists the base chains of all firewalls on this host.
+//! Lists the tables and base chains of all firewalls on this host.
 
-use super::batch::{DUMP_CHAINS, DUMP_RULES, SUBSYSTEM};
+use super::batch::{DUMP_CHAINS, DUMP_RULES, GET_TABLE, SUBSYSTEM};
 use crate::Result;
 use crate::host::LINK_GROUP;
 use crate::netlink::{Message, NetlinkSocket, attributes, first_attribute, text};
@@ -23,6 +23,13 @@ pub(crate) fn base_chains(socket: &mut NetlinkSocket) -> Result<Vec<BaseChain>> 
     // Family 0 means all families.
     let message = Message::new(DUMP_CHAINS | (SUBSYSTEM << 8), 0, &[0; 4], "list the firewall's chains");
     Ok(socket.dump(message)?.iter().filter_map(|body| read(body)).collect())
+}
+
+/// The names of all tables in the socket's network namespace, including empty ones.
+pub(crate) fn table_names(socket: &mut NetlinkSocket) -> Result<Vec<String>> {
+    let message = Message::new(GET_TABLE | (SUBSYSTEM << 8), 0, &[0; 4], "list the firewall's tables");
+    let name = |body: &Vec<u8>| first_attribute(body.get(4..)?, 1).map(text);
+    Ok(socket.dump(message)?.iter().filter_map(name).collect())
 }
 
 /// Whether a rule in the chain's table compares with the name or the group of our links.

@@ -11,7 +11,7 @@ mod field;
 mod set;
 mod table;
 
-pub(crate) use base_chain::{BaseChain, base_chains, names_our_links};
+pub(crate) use base_chain::{BaseChain, base_chains, names_our_links, table_names};
 pub(crate) use batch::{Batch, Hook, table_there};
 pub(crate) use contents::{Contents, elements, generation};
 pub(crate) use expression::{Base, CtKey, Expression, MetaKey, Register, Verdict};
