@@ -123,6 +123,17 @@ mod tests {
         let mut first = waiting();
         admin.skep_with_input(&["stack", "deploy", "-c", "-", "shop"], WEB).ok();
         assert!(first.failed().contains("Revision 1 of shop was superseded"), "{}", first.said());
+        let mut back = ci.spawn(&["stack", "rollback", "shop", "1"]);
+        back.until_it_says("service shop_web");
+        admin.skep_with_input(&["stack", "deploy", "-c", "-", "shop"], WEB).ok();
+        assert!(back.failed().contains("Revision 3 of shop was superseded"), "{}", back.said());
+        let update =
+            "service update --image skep/whoami --health-cmd /none --health-start-period 1h shop_web";
+        let mut update = ci.spawn(&update.split(' ').collect::<Vec<_>>());
+        update.until_it_says("shop_web");
+        admin.skep(&["tag", "skep/whoami", "other"]).ok();
+        admin.skep(&["service", "update", "--image", "other", "--no-healthcheck", "shop_web"]).ok();
+        assert!(update.failed().contains("has changed its image to other"), "{}", update.said());
         let mut second = waiting();
         admin.skep(&["token", "rm", "ci"]).ok();
         assert!(second.failed().contains("The change was accepted"), "{}", second.said());

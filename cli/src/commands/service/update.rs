@@ -3,7 +3,7 @@
 use clap::Args;
 use serde::Deserialize;
 use skep_model::{ServiceMode, ServiceSpec};
-use skep_rest::{ServiceUpdated, Version, Whole};
+use skep_rest::{Service, ServiceUpdated, Version, Whole};
 
 use super::flags::{
     DataChanges, GenericChanges, Health, IdentityChanges, Logging, NetworkChanges, PlacementChanges, Process,
@@ -15,7 +15,7 @@ use super::rollback;
 use crate::client::{Client, Query};
 use crate::failure::{Failure, WAITING_CODES};
 use crate::output;
-use crate::progress::{Goal, converge};
+use crate::progress::{Goal, converge, get_patiently};
 
 /// A service as it is before the update.
 #[derive(Deserialize)]
@@ -109,7 +109,14 @@ impl Update {
             caller.post(path.as_str(), &skep_rest::ServiceSpec::from(&spec)).await?;
         updated.warnings.iter().for_each(|warning| output::warning(&format!("WARNING: {warning}")));
         output::line(&self.service)?;
-        if self.waiting.detach { Ok(()) } else { converge(client, &goal).await }
+        if self.waiting.detach {
+            return Ok(());
+        }
+        converge(client, &goal).await?;
+        match self.image {
+            Some(_) => check_image(client, &service.id, &spec).await,
+            None => Ok(()),
+        }
     }
 
     async fn apply(&self, client: &Client, spec: &mut ServiceSpec) -> Result<(), Failure> {
@@ -162,6 +169,18 @@ impl Update {
             _ => Ok(()),
         }
     }
+}
+
+/// Fails if the service has another image by now. The wait ends when its tasks run, even if they are of somebody else's later update.
+async fn check_image(client: &Client, id: &str, sent: &ServiceSpec) -> Result<(), Failure> {
+    let service: Service = get_patiently(client, &path(id)).await?;
+    let (name, image) = (service.spec.name, service.spec.task_template.container_spec.image);
+    if image == sent.task.container.image {
+        return Ok(());
+    }
+    Err(Failure::NotConverged(format!(
+        "The update of {name} was superseded: another command has changed its image to {image} meanwhile"
+    )))
 }
 
 #[cfg(test)]

@@ -136,10 +136,10 @@ async fn check_daemon_protects_volumes(client: &Client) -> Result<(), Failure> {
 /// Deploys the stack, prints what changed, and waits until it runs. A dry run builds the images too, because only that
 /// shows whether they change.
 pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<(), Failure> {
-    super::failover::until_done(client, || attempt(client, &deployment)).await
+    super::failover::until_done(client, |is_repeat| attempt(client, &deployment, is_repeat)).await
 }
 
-async fn attempt(client: &Client, deployment: &Deployment) -> Result<(), Failure> {
+async fn attempt(client: &Client, deployment: &Deployment, is_repeat: bool) -> Result<(), Failure> {
     let Deployment { ref builds, ref release, prune, detach, quiet, timeout, announce, .. } = *deployment;
     let (mut spec, moves) = (deployment.spec.clone(), client.moves());
     let (resolve_image, with_registry_auth) = (deployment.resolve_image, deployment.with_registry_auth);
@@ -192,7 +192,9 @@ async fn attempt(client: &Client, deployment: &Deployment) -> Result<(), Failure
         return Ok(());
     }
     let built: Vec<&String> = builds.iter().flat_map(|build| &build.names).collect();
-    let changed: Vec<&String> = done.created.iter().chain(&done.updated).collect();
+    // What a repeat finds unchanged, an earlier attempt may have changed.
+    let earlier = done.unchanged.iter().filter(|_| is_repeat);
+    let changed: Vec<&String> = done.created.iter().chain(&done.updated).chain(earlier).collect();
     super::failover::unless_image_lost(client, &spec, &built, moves, converge(client, &goal)).await?;
     check_not_replaced(client, &spec.name, done.revision, &changed).await?;
     let routed: Vec<&String> =

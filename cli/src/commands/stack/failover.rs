@@ -17,18 +17,18 @@ const LOOK: Duration = Duration::from_secs(1);
 /// Nodes tell a new leader their images within so many looks.
 const LOOKS_MAX: usize = 4;
 
-/// Runs `attempt` again if it fails because a manager was lost.
+/// Runs `attempt` again if it fails because a manager was lost. Its argument says whether it has run before.
 pub(super) async fn until_done<F: Future<Output = Result<(), Failure>>>(
     client: &Client,
-    attempt: impl Fn() -> F,
+    attempt: impl Fn(bool) -> F,
 ) -> Result<(), Failure> {
-    for _ in 1..ATTEMPTS_MAX {
-        if !client.is_swarm() {
-            break;
-        }
+    if !client.is_swarm() {
+        return Box::pin(attempt(false)).await;
+    }
+    for number in 1..ATTEMPTS_MAX {
         client.again(|| client.ping()).await?;
         let (manager, moves) = (client.manager(), client.moves());
-        let failure = match Box::pin(attempt()).await {
+        let failure = match Box::pin(attempt(number > 1)).await {
             Err(
                 failure @ (Failure::Unreachable { .. } | Failure::Operation { .. } | Failure::Daemon { .. }),
             ) => failure,
@@ -43,7 +43,7 @@ pub(super) async fn until_done<F: Future<Output = Result<(), Failure>>>(
             return Err(failure);
         }
     }
-    Box::pin(attempt()).await
+    Box::pin(attempt(true)).await
 }
 
 /// Waits for the deployment, and fails with an error that can be retried once an image that was built for it has gone with its

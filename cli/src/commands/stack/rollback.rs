@@ -9,7 +9,7 @@ use crate::commands::names::stack_path;
 use crate::commands::service::flags::Waiting;
 use crate::failure::{Failure, WAITING_CODES};
 use crate::output::{self, capitalised, plan_counts};
-use crate::progress::{Goal, converge};
+use crate::progress::{Goal, check_not_replaced, converge};
 
 /// Return a whole stack to an earlier revision.
 ///
@@ -54,7 +54,8 @@ impl Rollback {
             });
             return plan.print(&done, &done.steps, &last);
         }
-        if counts.is_none() && client.moves() == moves {
+        let was_resent = client.moves() != moves;
+        if counts.is_none() && !was_resent {
             return output::line(same);
         }
         if !waiting.quiet {
@@ -71,6 +72,12 @@ impl Rollback {
                 ))?;
             }
         }
-        if waiting.detach { Ok(()) } else { converge(client, &goal.rolling_back()).await }
+        if waiting.detach {
+            return Ok(());
+        }
+        converge(client, &goal.rolling_back()).await?;
+        let changed = done.steps.iter().filter(|step| was_resent || step.action != "keep");
+        let changed: Vec<_> = changed.map(|step| &step.name).collect();
+        check_not_replaced(client, &stack, done.revision, &changed).await
     }
 }
