@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use skep_model::{Change, NodeId, Service, Timestamp, limits};
+use skep_model::{Change, NodeId, Service, Task, Timestamp, limits};
 use skep_store::View;
 
 use super::moves::{Move, may_move, moves_to};
@@ -12,7 +12,7 @@ use crate::slots::takes_tasks;
 
 /// Fills the `rebalance` list of services with tasks for nodes that have been ready for a while. The swarm's
 /// settings limit the number to a share of the service's tasks. Tasks placed on these nodes since they
-/// settled count towards the limit.
+/// settled count towards the limit, except those that stood in for the tasks of a node that was down.
 pub(super) fn plan(view: &View, now: Timestamp, plan: &mut Plan) {
     let percent = view.cluster().map_or(0, |cluster| cluster.spec.rebalance_percent);
     if percent == 0 {
@@ -54,12 +54,19 @@ fn share(
     }
     let came = |(node, settled): (&NodeId, &Timestamp)| {
         let there = view.node_tasks(*node).filter(|task| task.service == service.id && task.is_wanted());
-        there.filter(|task| task.meta.created_at >= *settled).count()
+        there.filter(|task| task.meta.created_at >= *settled && !stood_in(view, task)).count()
     };
     let came: usize = returned.iter().map(came).sum();
     let mut moves = moves_to(view, service, now, |node| returned.contains_key(&node));
     moves.truncate(allowed.saturating_sub(came));
     moves
+}
+
+/// Whether the task replaced one on a node that has come back since.
+fn stood_in(view: &View, task: &Task) -> bool {
+    let old = task.restarts.as_deref().and_then(|history| view.task(history.replaces?));
+    let node = old.and_then(|old| view.node(old.node?));
+    node.is_some_and(|node| takes_tasks(node) && node.status.since > task.meta.created_at)
 }
 
 /// A quick check before the expensive one. Without spread preferences, only nodes that differ by two or more

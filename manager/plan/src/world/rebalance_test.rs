@@ -163,6 +163,13 @@ fn a_new_node_gets_its_share_when_it_has_been_ready_for_a_while() {
 
 #[test]
 fn a_node_that_came_back_gets_its_share() {
+    // The other nodes have or have not settled when they take over its tasks.
+    for seconds in [0, 40] {
+        comes_back_after(Duration::from_secs(seconds));
+    }
+}
+
+fn comes_back_after(time: Duration) {
     let mut world = World::new(3);
     world.rebalance_by_itself(20);
     world.deploy(spec_of(9));
@@ -172,12 +179,14 @@ fn a_node_that_came_back_gets_its_share() {
     // share.
     let now = world.now;
     (1..=2).for_each(|id| world.change_node(id, |node| node.status.since = now));
+    world.wait(time);
     world.change_node(3, |node| node.status.state = NodeState::Down);
     world.work();
     world.work();
     assert_eq!(on(&world, 1) + on(&world, 2), 9);
     world
         .report(TaskState::Failed, |task| task.node == Some(NodeId::new(3)) && !task.status.state.is_ended());
+    world.wait(Duration::from_secs(1));
     let now = world.now;
     world.change_node(3, |node| (node.status.state, node.status.since) = (NodeState::Ready, now));
     world.work();
