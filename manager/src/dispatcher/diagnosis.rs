@@ -89,7 +89,7 @@ impl Dispatcher {
 
 fn log(node: NodeId, path: &PathReport) {
     let PathReport { peer, mtu, link_mtu, .. } = path;
-    if path.is_sound() {
+    if path.is_sound() && path.loss().is_none() {
         tracing::info!(from = %node, to = %peer, "packets between two nodes pass normally again");
     } else if path.is_silent() {
         tracing::warn!(from = %node, to = %peer, "no packets pass between two nodes: run \"skep doctor\" to see why");

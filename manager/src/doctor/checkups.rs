@@ -82,7 +82,7 @@ impl Checkups {
         let before = known.get(&node).map(Vec::as_slice).unwrap_or_default();
         let is_new = |path: &&PathReport| match before.iter().find(|old| old.peer == path.peer) {
             Some(old) => !old.is_like(path),
-            None => !path.is_sound(),
+            None => !path.is_sound() || path.loss().is_some(),
         };
         let changed = paths.iter().filter(is_new).cloned().collect();
         known.insert(node, paths);

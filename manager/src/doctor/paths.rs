@@ -108,10 +108,7 @@ fn problems_of(path: &PathReport) -> Vec<PathProblem> {
     if path.altered {
         found.push(PathProblem::Altered);
     }
-    let lost = path.sent.saturating_sub(path.answered).saturating_mul(100) / path.sent.max(1);
-    if lost >= limits::LOSS_SHOWN_PERCENT {
-        found.push(PathProblem::Loses(lost));
-    }
+    found.extend(path.loss().map(PathProblem::Loses));
     found
 }
 

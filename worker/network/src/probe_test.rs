@@ -7,7 +7,9 @@ use skep_model::PathReport;
 
 use crate::family::Family;
 use crate::host::tunnel::Entry;
-use crate::lab::{Cell, Lab, Line, MTU_BYTES, Node, follow, in_lab, inside, line_service, on, set_rules};
+use crate::lab::{
+    Cell, Lab, Line, MTU_BYTES, Node, eventually, follow, in_lab, inside, line_service, on, set_rules,
+};
 
 const VIP: Ipv4Addr = Ipv4Addr::new(10, 0, 1, 100);
 /// Bytes that the tunnel adds to a packet.
@@ -182,6 +184,25 @@ fn some_loss_is_no_blockage() {
         for _ in 0..10 {
             let (there, back) = tokio::join!(path(&one), path(&two));
             assert!(there.is_sound() && back.is_sound(), "{there:?} {back:?}");
+        }
+    });
+}
+
+#[test]
+fn loss_is_published_when_it_begins_and_when_it_ends() {
+    in_lab(|lab| async move {
+        let [one, two] = Node::several(&lab).await;
+        follow(1, &[&one, &two], &[]).await;
+        let from_one = format!("ip saddr {} udp dport 4789", one.address);
+        for (rules, loses) in
+            [("", false), (&*format!("{from_one} numgen inc mod 2 == 0 drop"), true), ("", false)]
+        {
+            lab.set_wire_rules(rules);
+            eventually(async || {
+                path(&one).await;
+                one.network.next_paths(0).await.1.iter().any(|path| path.loss().is_some() == loses)
+            })
+            .await;
         }
     });
 }

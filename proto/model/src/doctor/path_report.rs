@@ -1,6 +1,6 @@
 //! Measurements of the network path from one node to another.
 
-use crate::NodeId;
+use crate::{NodeId, limits};
 
 /// How packets pass from one node to another through the tunnel.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,6 +43,13 @@ impl PathReport {
         self.mtu >= self.link_mtu && !self.altered
     }
 
+    /// The percentage of packets that were lost, if it is high enough to be reported.
+    #[must_use]
+    pub fn loss(&self) -> Option<u32> {
+        let percent = self.sent.saturating_sub(self.answered).saturating_mul(100) / self.sent.max(1);
+        (percent >= limits::LOSS_SHOWN_PERCENT).then_some(percent)
+    }
+
     /// Whether another report describes the same state, ignoring times and single lost packets.
     #[must_use]
     pub fn is_like(&self, other: &Self) -> bool {
@@ -50,7 +57,9 @@ impl PathReport {
             |path: &Self| (path.peer, path.link_mtu, path.mtu, path.unchecked_mtu > path.mtu, path.altered);
         // `heard` and `outside` only help to explain why a path is silent.
         let cause = |path: &Self| path.is_silent().then_some((path.heard, path.outside));
-        state(self) == state(other) && cause(self) == cause(other)
+        state(self) == state(other)
+            && cause(self) == cause(other)
+            && self.loss().is_some() == other.loss().is_some()
     }
 }
 
@@ -78,6 +87,8 @@ mod tests {
         let path = sound();
         assert!(path.is_sound() && !path.is_silent());
         assert!(path.is_like(&PathReport { round_trip_us: 7, answered: 9, heard: false, ..sound() }));
+        let lossy = PathReport { answered: 5, ..sound() };
+        assert!(!path.is_like(&lossy) && lossy.is_like(&PathReport { answered: 6, ..sound() }));
         assert!(!path.is_like(&PathReport { mtu: 1400, ..sound() }));
         assert!(!path.is_like(&PathReport { altered: true, ..sound() }));
         let silent = PathReport { mtu: 0, unchecked_mtu: 0, ..sound() };

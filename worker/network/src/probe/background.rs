@@ -19,7 +19,7 @@ use crate::host::HostThread;
 const AT_ONCE: usize = 32;
 /// Delay before a new node is probed the first time, because it may learn about this node a little later.
 const FIRST: Duration = Duration::from_secs(1);
-/// Delay before a path on which nothing arrived is tried again. Only the second failure counts.
+/// Delay before a path that lost packets is tried again. Only the second failure counts.
 const AGAIN: Duration = Duration::from_secs(3);
 /// Number of such quick attempts. They tell managers soon if the loss was short.
 const AGAIN_TIMES: u32 = 6;
@@ -54,7 +54,7 @@ struct State {
     probe_sockets: Option<Arc<ProbeSockets>>,
     /// When each path is probed next.
     due: BTreeMap<NodeId, Instant>,
-    /// Paths on which nothing arrived, with the number of attempts.
+    /// Paths that lost some or all packets, with the number of attempts.
     suspected: BTreeMap<NodeId, u32>,
 }
 
@@ -272,12 +272,12 @@ impl Shared {
         }
     }
 
-    /// Records a background measurement. That nothing arrives is believed only the second time.
+    /// Records a background measurement. That packets are lost is believed only the second time.
     async fn note(&self, path: PathReport) {
         self.postpone(std::iter::once(path.peer));
         let doubtful = {
             let mut state = self.state();
-            if path.is_silent() {
+            if path.is_silent() || path.loss().is_some() {
                 let times = state.suspected.entry(path.peer).or_insert(0);
                 *times = times.saturating_add(1);
                 let (doubtful, again) = (*times == 1, *times <= AGAIN_TIMES);
