@@ -34,12 +34,13 @@ pub(super) fn remove(dir: &Path) -> Result<(), EngineError> {
     if !dir.exists() {
         return Ok(());
     }
+    // Somebody else may be removing the same container.
     match umount2(dir, MntFlags::MNT_DETACH) {
         // Nothing is mounted there.
-        Ok(()) | Err(nix::errno::Errno::EINVAL) => {}
+        Ok(()) | Err(nix::errno::Errno::EINVAL | nix::errno::Errno::ENOENT) => {}
         Err(errno) => return Err(failed()(errno.into())),
     }
-    fs::remove_dir(dir).map_err(failed())
+    skep_trees::remove(dir).map_err(failed())
 }
 
 fn mounted(dir: &Path, files: &[ContentFile]) -> io::Result<()> {
@@ -98,5 +99,19 @@ mod tests {
         remove(&dir).unwrap();
         assert!(!dir.exists());
         remove(&dir).unwrap();
+    }
+
+    #[test]
+    fn two_may_remove_the_same_files_at_once() {
+        let home = tempfile::tempdir().unwrap();
+        let dir = home.path().join("c1");
+        for _ in 0..20 {
+            write(&dir, &[file("/a", 1)]).unwrap();
+            std::thread::scope(|scope| {
+                scope.spawn(|| remove(&dir).unwrap());
+                remove(&dir).unwrap();
+            });
+            assert!(!dir.exists());
+        }
     }
 }
