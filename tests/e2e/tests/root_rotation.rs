@@ -165,6 +165,8 @@ mod tests {
     #[test]
     fn a_rotation_outlives_its_leader() {
         let mut cluster = Cluster::new(3, 2);
+        // The frozen host must not count as down, however long the steps take.
+        cluster.host(0).skep(&["swarm", "update", "--dispatcher-heartbeat", "20s"]).ok();
         cluster.deploy(0, 8);
         let before = Census::until_as_wanted(&cluster, 0, 8);
         until_rotated(&cluster, 0);

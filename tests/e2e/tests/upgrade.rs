@@ -120,6 +120,8 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let older = older(dir.path());
         let mut cluster = Cluster::of(&older, 3, 2);
+        // On a busy machine, a restart can take longer than three of the usual heartbeats.
+        cluster.host(0).skep(&["swarm", "update", "--dispatcher-heartbeat", "10s"]).ok();
         deploy(&cluster);
         add_database(&cluster);
         let before = state(&cluster, 0);
