@@ -50,7 +50,8 @@ impl Writes {
                     true => earlier.next().is_none() || found.keys().any(|writer| *writer != task.id),
                     false => earlier.all(|(writer, count)| found.get(writer) == Some(count)),
                 };
-                if !is_whole {
+                // An unreported task was the first writer: what it lacks, its successor wrote on another node.
+                if !is_whole && !self.unreported.contains(&task.id) {
                     return Err(format!(
                         "task {} on {} finds {found:?} in {name}, not {written:?}",
                         task.id, task.node
