@@ -7,7 +7,7 @@ mod tests {
     use std::path::Path;
     use std::time::Duration;
 
-    use skep_harness::{Api, Cluster, Host, Writer, eventually, until};
+    use skep_harness::{Api, Cluster, Host, Writer, eventually};
 
     #[test]
     fn a_full_disk_is_named_and_loses_nothing() {
@@ -80,9 +80,7 @@ mod tests {
         // The one that filled it can be stopped without a write.
         manager.skep(&["service", "rm", "filler"]).ok();
         until_said(|| manager.skep(&["service", "ls"]).out, "1/1");
-        let warnings = manager.skep(&["node", "ls"]).err;
-        assert!(!warnings.contains("disk"), "{warnings}");
-        until("node ls warns no more", || manager.skep(&["node", "ls"]).err.is_empty().then_some(()));
+        assert_eq!(manager.skep(&["node", "ls"]).err, "");
     }
 
     fn until_said(ask: impl Fn() -> String, wanted: &str) {
