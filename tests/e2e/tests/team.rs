@@ -129,11 +129,18 @@ mod tests {
         assert!(back.failed().contains("Revision 3 of shop was superseded"), "{}", back.said());
         let update =
             "service update --image skep/whoami --health-cmd /none --health-start-period 1h shop_web";
-        let mut update = ci.spawn(&update.split(' ').collect::<Vec<_>>());
-        update.until_it_says("shop_web");
+        let updating = || {
+            let mut running = ci.spawn(&update.split(' ').collect::<Vec<_>>());
+            running.until_it_says("shop_web");
+            running
+        };
+        let mut update = updating();
         admin.skep(&["tag", "skep/whoami", "other"]).ok();
         admin.skep(&["service", "update", "--image", "other", "--no-healthcheck", "shop_web"]).ok();
         assert!(update.failed().contains("has changed its image to other"), "{}", update.said());
+        let mut update = updating();
+        admin.skep(&["service", "rm", "shop_web"]).ok();
+        assert!(update.failed().contains("has removed the service"), "{}", update.said());
         let mut second = waiting();
         admin.skep(&["token", "rm", "ci"]).ok();
         assert!(second.failed().contains("The change was accepted"), "{}", second.said());

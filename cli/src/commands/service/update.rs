@@ -171,15 +171,23 @@ impl Update {
     }
 }
 
-/// Fails if the service has another image by now. The wait ends when its tasks run, even if they are of somebody else's later update.
+/// Fails if the service is gone or has another image by now. The wait also ends when the tasks of somebody else's later
+/// update run.
 async fn check_image(client: &Client, id: &str, sent: &ServiceSpec) -> Result<(), Failure> {
-    let service: Service = get_patiently(client, &path(id)).await?;
-    let (name, image) = (service.spec.name, service.spec.task_template.container_spec.image);
-    if image == sent.task.container.image {
-        return Ok(());
-    }
+    let change = match get_patiently::<Service>(client, &path(id)).await {
+        Err(failure) if failure.is_not_found() => "removed the service".to_owned(),
+        service => {
+            let mut now = sent.clone();
+            now.task.container.image = service?.spec.task_template.container_spec.image;
+            if now.has_same_image(sent) {
+                return Ok(());
+            }
+            format!("changed its image to {}", now.task.container.image)
+        }
+    };
     Err(Failure::NotConverged(format!(
-        "The update of {name} was superseded: another command has changed its image to {image} meanwhile"
+        "The update of {} was superseded: another command has {change}",
+        sent.name
     )))
 }
 
