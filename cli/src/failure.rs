@@ -20,8 +20,8 @@ pub(crate) const EXIT_PAUSED: u8 = 6;
 
 /// Exit codes of commands that wait for services, for their help texts.
 pub(crate) const WAITING_CODES: &str = "Exit code: 0 if the service is as requested (with --detach: if the request was accepted), 1 \
-if the request was refused, 3 if its tasks keep failing, 4 if --timeout ran out, 5 if the update failed and was rolled \
-back, 6 if the update or the rollback is paused.";
+if the request was refused, 3 if its tasks keep failing or another command superseded the release, 4 if --timeout ran \
+out, 5 if the update failed and was rolled back, 6 if the update or the rollback is paused.";
 
 /// Exit code of `run` and `exec` if the daemon cannot create or start the container.
 const EXIT_NOT_RUN: u8 = 125;
