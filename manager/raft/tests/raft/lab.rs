@@ -144,11 +144,7 @@ impl Cluster {
     }
 
     pub(crate) async fn all_equal(&self, lines: usize) {
-        self.all_equal_within(PATIENCE, lines).await;
-    }
-
-    pub(crate) async fn all_equal_within(&self, limit: Duration, lines: usize) {
-        until_within(limit, "equal states", async || {
+        until("equal states", async || {
             let states: Vec<_> = self.managers.values().map(|it| it.ledger.0.lock().unwrap()).collect();
             let is_complete = states.iter().all(|state| state.len() == lines);
             (is_complete && states.iter().skip(1).all(|state| **state == *states[0])).then_some(())
@@ -167,15 +163,7 @@ pub(crate) async fn put(node: &RaftNode, line: &str) -> Option<()> {
     }
 }
 
-pub(crate) async fn until<T>(what: &str, check: impl AsyncFnMut() -> Option<T>) -> T {
-    until_within(PATIENCE, what, check).await
-}
-
-pub(crate) async fn until_within<T>(
-    limit: Duration,
-    what: &str,
-    mut check: impl AsyncFnMut() -> Option<T>,
-) -> T {
+pub(crate) async fn until<T>(what: &str, mut check: impl AsyncFnMut() -> Option<T>) -> T {
     let wait = async {
         loop {
             if let Some(found) = check().await {
@@ -184,5 +172,5 @@ pub(crate) async fn until_within<T>(
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(limit, wait).await.unwrap_or_else(|_| panic!("no {what}"))
+    tokio::time::timeout(PATIENCE, wait).await.unwrap_or_else(|_| panic!("no {what}"))
 }
