@@ -262,8 +262,12 @@ impl DiskFile for MemoryFile {
     fn sync(&mut self) -> io::Result<()> {
         self.with(|state, content| {
             state.syncs += 1;
-            content.pending.clear();
-            content.synced = content.bytes.clone();
+            for change in content.pending.drain(..) {
+                match change {
+                    Change::Write(at, bytes) => put(&mut content.synced, at, &bytes),
+                    Change::Truncate(size) => content.synced.truncate(size),
+                }
+            }
             Ok(())
         })
     }
