@@ -14,6 +14,7 @@ use crate::audit_syslog;
 use crate::directories::Directories;
 use crate::error::DaemonError;
 use crate::image_budget;
+use crate::member::Departure;
 use crate::node::Node;
 use crate::options::DaemonOptions;
 use crate::pidfile::PidFile;
@@ -97,30 +98,40 @@ async fn serve(
     );
     let _alive = show_life(&node, &sockets);
     let status = format!("Answers on {}", options.hosts.join(" "));
-    service_manager::ready(&status);
-    loop {
-        tokio::select! {
-            biased;
-            wish = signals.next() => match wish {
-                Wish::End => break service_manager::stopping(),
-                Wish::Reload => {
-                    service_manager::reloading();
-                    apply(&node, options, reread);
-                    service_manager::ready(&status);
-                }
-            },
-            // The successor is the same process, and tells when it is ready.
-            () = node.successor.requested() => break service_manager::reloading(),
-        }
-    }
+    let departure = until_stopped(&node, &mut signals, &status, || apply(&node, options, reread)).await;
     tracing::info!("the daemon is stopping; containers keep running");
     shutdown.cancel();
     if env.timeout(deadlines::API_ENDED, serving.join()).await.is_err() {
         tracing::info!("some API calls were interrupted");
     }
     drop(sockets);
-    node.stop().await;
+    node.stop(departure).await;
     Ok(node.successor.clone())
+}
+
+/// Follows signals until the daemon is to end, and keeps systemd informed.
+async fn until_stopped(node: &Node, signals: &mut Signals, status: &str, reload: impl Fn()) -> Departure {
+    loop {
+        service_manager::ready(status);
+        tokio::select! {
+            biased;
+            wish = signals.next() => match wish {
+                Wish::End(departure) => {
+                    service_manager::stopping();
+                    return departure;
+                }
+                Wish::Reload => {
+                    service_manager::reloading();
+                    reload();
+                }
+            },
+            // The successor is the same process, and tells when it is ready.
+            () = node.successor.requested() => {
+                service_manager::reloading();
+                return Departure::Restart;
+            }
+        }
+    }
 }
 
 /// Opens the port for metrics, if there is to be one.

@@ -75,6 +75,15 @@ pub(crate) struct Member {
     pub(crate) env: Env,
 }
 
+/// What the swarm is told when a member stops.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Departure {
+    /// That the daemon will be back, so the node keeps its tasks for [`deadlines::RESTART_GRACE`].
+    Restart,
+    /// Nothing: the node is down when it has missed its heartbeats.
+    Unannounced,
+}
+
 /// What is needed to start a member.
 #[derive(Clone, Debug)]
 pub(crate) struct MemberSetup {
@@ -223,13 +232,20 @@ impl Member {
         self.manager.as_ref().is_some_and(Manager::has_lost_disk)
     }
 
-    /// Stops the member; the containers keep running.
-    pub(crate) async fn stop(self) {
+    /// Stops the member; the containers keep running. The worker is first, so that a leader still stores the notice
+    /// of its own restart.
+    pub(crate) async fn stop(self, departure: Departure) {
         drop((self.following, self.attaching, self.restarting, self.locking, self.sharing, self.routing));
         self.engine.images.set_swarm_images(None);
-        if let Some(worker) = self.worker
-            && self.env.timeout(deadlines::AGENT_STOPPED, worker.stop()).await.is_err()
-        {
+        let worker = self.worker;
+        let stopping = async move {
+            match (worker, departure) {
+                (Some(worker), Departure::Restart) => worker.stop_for_restart().await,
+                (Some(worker), Departure::Unannounced) => worker.stop().await,
+                (None, _) => {}
+            }
+        };
+        if self.env.timeout(deadlines::AGENT_STOPPED, stopping).await.is_err() {
             tracing::warn!("the agent did not stop in time");
         }
         if let Some(manager) = self.manager {

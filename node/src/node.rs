@@ -20,7 +20,7 @@ use crate::firewall_mode::firewall_mode;
 use crate::follow;
 use crate::keys::KeyStore;
 use crate::leave;
-use crate::member::{Member, MemberSetup};
+use crate::member::{Departure, Member, MemberSetup};
 use crate::membership::Records;
 use crate::options::DaemonOptions;
 use crate::reload::Settings;
@@ -192,7 +192,7 @@ impl Node {
     }
 
     /// Stops everything except the containers.
-    pub(crate) async fn stop(&self) {
+    pub(crate) async fn stop(&self, departure: Departure) {
         let _alone = self.changing.lock().await;
         if let LocalNodeState::Locked(_, engine) = self.local_state()
             && let Err(error) = engine.retire().await
@@ -205,7 +205,7 @@ impl Node {
             tracing::warn!(%error, "cannot stop the engine");
         }
         if let Some(member) = self.take() {
-            member.stop().await;
+            member.stop(departure).await;
         }
     }
 

@@ -62,7 +62,8 @@ async fn end_daemon(options: &DaemonOptions) -> Result<PidFile, DaemonError> {
                 if let Ok(number) = pid.parse()
                     && asked != Some(number)
                 {
-                    let _ = kill(Pid::from_raw(number), Signal::SIGTERM);
+                    // After SIGTERM, the swarm would wait for containers that are about to end.
+                    let _ = kill(Pid::from_raw(number), Signal::SIGINT);
                     asked = Some(number);
                 }
                 env.sleep(LOOK).await;

@@ -8,7 +8,7 @@ use crate::address;
 use crate::init::{internal, invalid};
 use crate::join;
 use crate::keys::refuse_locked;
-use crate::member::Member;
+use crate::member::{Departure, Member};
 use crate::membership::Membership;
 use crate::node::{LocalNodeState, Node};
 
@@ -32,7 +32,7 @@ pub(crate) async fn force_new_cluster(node: &Node, request: &SwarmInit) -> Resul
     let after = recovered(before.clone(), request)?;
     let ids = before.ids().map_err(internal)?;
     if let Some(member) = node.take() {
-        member.stop().await;
+        member.stop(Departure::Unannounced).await;
     }
     node.set_local_state(LocalNodeState::Starting(ids.1));
     let survivor = Survivor {

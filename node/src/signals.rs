@@ -3,12 +3,13 @@
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::error::DaemonError;
+use crate::member::Departure;
 
 /// What a signal asks of the daemon.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Wish {
-    /// SIGTERM or SIGINT: end, and leave the containers running.
-    End,
+    /// SIGTERM or SIGINT: end, and leave the containers running. Only SIGTERM announces a restart.
+    End(Departure),
     /// SIGHUP: read the configuration file again.
     Reload,
 }
@@ -37,8 +38,8 @@ impl Signals {
     pub(crate) async fn next(&mut self) -> Wish {
         tokio::select! {
             biased;
-            _ = self.terminate.recv() => Wish::End,
-            _ = self.interrupt.recv() => Wish::End,
+            _ = self.terminate.recv() => Wish::End(Departure::Restart),
+            _ = self.interrupt.recv() => Wish::End(Departure::Unannounced),
             _ = self.hangup.recv() => Wish::Reload,
         }
     }

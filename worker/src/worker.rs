@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use skep_agent::{Agent, AgentOptions, StorageError, VolumeWorker};
+use skep_agent::{Agent, AgentOptions, RestartNotice, StorageError, VolumeWorker};
 use skep_durable::Database;
 use skep_engine::{Engine, EngineExecutor};
 use skep_identity::LiveIdentity;
@@ -50,6 +50,7 @@ pub struct Worker {
     storage: DurableStorage,
     shutdown: Shutdown,
     agent: Task<()>,
+    notice: RestartNotice,
 }
 
 impl Worker {
@@ -69,18 +70,28 @@ impl Worker {
             swarm,
         });
         let shutdown = Shutdown::new();
+        let notice = agent.restart_notice();
         let running = agent.run(shutdown.clone());
         let agent = env.spawn("agent", async move {
             if let Err(error) = running.await {
                 tracing::error!(%error, "the agent stopped");
             }
         });
-        Ok(Self { storage, shutdown, agent })
+        Ok(Self { storage, shutdown, agent, notice })
     }
 
     /// Stops the agent. Containers keep running.
     pub async fn stop(self) {
         self.shutdown.cancel();
+        if let Err(lost) = self.agent.join().await {
+            tracing::debug!(%lost, "the agent had already stopped");
+        }
+    }
+
+    /// Stops the agent, and asks the leader to leave its tasks here until the next one connects.
+    pub async fn stop_for_restart(self) {
+        self.shutdown.cancel();
+        self.notice.send().await;
         if let Err(lost) = self.agent.join().await {
             tracing::debug!(%lost, "the agent had already stopped");
         }

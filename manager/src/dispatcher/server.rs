@@ -97,6 +97,15 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
         Ok(Response::new(v1::HeartbeatResponse { period: Some(period.to_wire()) }))
     }
 
+    async fn restarting(
+        &self,
+        request: Request<v1::RestartingRequest>,
+    ) -> Result<Response<v1::RestartingResponse>, Status> {
+        let peer = self.authorizer.member(&request)?;
+        self.dispatcher()?.restarting(peer.node).await?;
+        Ok(Response::new(v1::RestartingResponse {}))
+    }
+
     async fn report(
         &self,
         request: Request<v1::ReportRequest>,

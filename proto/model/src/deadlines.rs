@@ -70,6 +70,10 @@ pub const MANAGERS_SILENT: Duration = Duration::from_secs(5);
 pub const MANAGERS_CONNECTED: Duration = Duration::from_secs(10);
 /// How long a stopping agent may take to write the last endpoint table.
 pub const LAST_TABLE_WRITTEN: Duration = Duration::from_secs(2);
+/// How long a stopping daemon tries to tell the leader that it restarts.
+pub const RESTART_NOTICE: Duration = Duration::from_secs(5);
+/// How long it then has to come back before its node counts as down.
+pub const RESTART_GRACE: Duration = Duration::from_secs(120);
 /// How long a worker's agent may take to stop.
 pub const AGENT_STOPPED: Duration = Duration::from_secs(8);
 
@@ -101,6 +105,10 @@ const _: () = assert!(RECONNECT_LONGEST.as_millis() < MANAGERS_SILENT.as_millis(
 const _: () = assert!(RECONNECT_LONGEST.as_millis() < MANAGERS_CONNECTED.as_millis());
 // The agent writes the table while it stops.
 const _: () = assert!(LAST_TABLE_WRITTEN.as_millis() < AGENT_STOPPED.as_millis());
+// It sends the notice at the same time.
+const _: () = assert!(RESTART_NOTICE.as_millis() < AGENT_STOPPED.as_millis());
+// An election must not keep the swarm from hearing that a daemon restarts.
+const _: () = assert!(LEADER_WAIT.as_millis() < RESTART_NOTICE.as_millis());
 
 // Leases of tasks that fail over automatically.
 

@@ -150,6 +150,8 @@ pub const HEARTBEAT_PERIOD_MAX: Duration = Duration::from_secs(3600);
 pub const HEARTBEATS_A_SECOND_MAX: u32 = 500;
 /// Missed heartbeats after which a node counts as down.
 pub const HEARTBEATS_MISSED_MAX: u32 = 3;
+/// The same if most nodes fall silent together, because the leader first suspects itself.
+pub const HEARTBEATS_MISSED_BY_MOST_MAX: u32 = 36;
 /// How long a node's certificate is valid (90 days).
 pub const NODE_CERTIFICATE_VALIDITY: Duration = Duration::from_secs(90 * 24 * 3600);
 /// Shortest accepted validity of a node's certificate: nodes need time to renew it.

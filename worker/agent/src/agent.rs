@@ -8,8 +8,9 @@ use skep_executor::{Executor, VolumeWorker};
 use skep_model::{SwarmView, deadlines};
 use skep_runtime::{Backoff, Env, Latest, Shutdown};
 
-use crate::manager::{Managers, SessionError};
+use crate::manager::{Manager, Managers, SessionError};
 use crate::reporter::Outbox;
+use crate::restart_notice::RestartNotice;
 use crate::session;
 use crate::storage::{StorageError, TaskStorage};
 use crate::table_writer::TableWriter;
@@ -43,15 +44,31 @@ impl std::fmt::Debug for AgentOptions {
 }
 
 /// Runs the tasks that managers assign to this node.
-#[derive(Debug)]
 pub struct Agent {
     options: AgentOptions,
+    current: Latest<Option<Arc<dyn Manager>>>,
+}
+
+impl std::fmt::Debug for Agent {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("Agent").finish_non_exhaustive()
+    }
 }
 
 impl Agent {
     /// Creates an agent. It does nothing until [`Self::run`].
     pub fn new(options: AgentOptions) -> Self {
-        Self { options }
+        Self { options, current: Latest::new(None) }
+    }
+
+    /// What to send if this agent is stopped for a restart.
+    pub fn restart_notice(&self) -> RestartNotice {
+        RestartNotice {
+            env: self.options.env.clone(),
+            executor: Arc::clone(&self.options.executor),
+            managers: Arc::clone(&self.options.managers),
+            current: self.current.clone(),
+        }
     }
 
     /// Resumes the tasks stored on disk, then follows the managers' assignments until `shutdown`. Containers
@@ -81,7 +98,7 @@ impl Agent {
         tokio::select! {
             biased;
             () = shutdown.cancelled() => {}
-            () = keep_session(&shared, &*managers, &mut tasks) => {}
+            () = keep_session(&shared, &*managers, &self.current, &mut tasks) => {}
             () = crate::volume_orders::follow(&shared, volumes) => {}
         }
         shared.tables.settle(&shared.env).await;
@@ -105,14 +122,23 @@ async fn resume(shared: &Shared, tasks: &mut Tasks) -> Result<(), StorageError> 
     Ok(())
 }
 
-async fn keep_session(shared: &Shared, managers: &dyn Managers, tasks: &mut Tasks) {
+async fn keep_session(
+    shared: &Shared,
+    managers: &dyn Managers,
+    current: &Latest<Option<Arc<dyn Manager>>>,
+    tasks: &mut Tasks,
+) {
     let mut backoff = Backoff::new(RECONNECT_FIRST, deadlines::RECONNECT_LONGEST);
     loop {
         let began = shared.env.now();
         let error = match managers.pick().await {
-            Ok(manager) => session::run(shared, manager, tasks).await,
+            Ok(manager) => {
+                current.set(Some(Arc::clone(&manager)));
+                session::run(shared, manager, tasks).await
+            }
             Err(error) => error,
         };
+        current.set(None);
         match &error {
             SessionError::Refused(_) => tracing::error!(%error, "no session with a manager"),
             SessionError::Unreachable(_)

@@ -98,6 +98,15 @@ impl Manager for GrpcManager {
         period.and_then(Duration::from_wire).map_err(malformed)
     }
 
+    async fn restarting(&self) -> Result<(), SessionError> {
+        match self.client.clone().restarting(v1::RestartingRequest {}).await {
+            Err(status) if status.code() == Code::Unimplemented => {
+                Err(SessionError::Refused("its version does not wait for restarts".into()))
+            }
+            answer => answer.map(drop).map_err(session_error),
+        }
+    }
+
     async fn report(
         &self,
         session: SessionId,

@@ -10,6 +10,7 @@
 //! tasks.rs      all tasks; task_manager.rs: one task, from step to step
 //! reporter.rs   the newest status of each task, until managers have it
 //! records.rs, table_writer.rs, storage.rs   assignments and endpoint tables on disk
+//! restart_notice.rs   tells the leader that the daemon will be back
 //! calls.rs      users' calls to this node
 //! diagnosis.rs  measurements for `skep doctor`
 //! grpc.rs       the connection to a manager
@@ -24,6 +25,7 @@ mod manager;
 mod ranges;
 mod records;
 mod reporter;
+mod restart_notice;
 mod session;
 mod storage;
 mod table_writer;
@@ -38,6 +40,7 @@ mod agent_test;
 pub use agent::{Agent, AgentOptions};
 pub use grpc::GrpcManager;
 pub use manager::{Greeting, Manager, Managers, SessionError, Updates};
+pub use restart_notice::RestartNotice;
 pub use skep_executor::VolumeWorker;
 #[cfg(any(test, feature = "testing"))]
 pub use storage::MemoryStorage;

@@ -81,6 +81,11 @@ pub trait Manager: Send + Sync {
     /// Keeps the session alive. Returns the time until the next heartbeat.
     async fn heartbeat(&self, session: SessionId, endpoints_version: u64) -> Result<Duration, SessionError>;
 
+    /// Says that the daemon stops while its containers keep running. Returns once the manager has stored it.
+    async fn restarting(&self) -> Result<(), SessionError> {
+        Err(SessionError::Refused("this manager does not wait for restarts".into()))
+    }
+
     /// Reports the status of tasks. Returns once the manager has stored it.
     async fn report(
         &self,

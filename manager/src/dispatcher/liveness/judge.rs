@@ -9,12 +9,19 @@ use std::time::Duration;
 use skep_model::{Node, NodeId, NodeState, Timestamp, limits};
 use skep_store::View;
 
+use super::restart::{grace, is_restarting};
+
 /// How much longer than usual a node may be silent if it has to connect first.
 const CONNECT_FACTOR: u32 = 2;
 /// How much longer than usual the leader rather blames itself: for the silence of most nodes, or of its own.
 const DOUBT_FACTOR: u32 = 10;
 /// If so many nodes connect, or first answer, between two looks, the others may just be waiting for their turn.
 const RUSH: usize = 10;
+
+// When the leader's doubt has ended, nodes still get the time to connect.
+const _: () = assert!(
+    limits::HEARTBEATS_MISSED_MAX * (DOUBT_FACTOR + CONNECT_FACTOR) == limits::HEARTBEATS_MISSED_BY_MOST_MAX
+);
 
 /// What the leader knows of a node's session.
 #[derive(Clone, Copy, Debug, Default)]
@@ -49,6 +56,8 @@ pub(super) struct Evidence {
 pub(super) struct Memory {
     /// Since when nodes without a session have been missing.
     absent: BTreeMap<NodeId, Duration>,
+    /// The nodes that restart, with the times of their notices.
+    restarts: BTreeMap<NodeId, Timestamp>,
     /// When the leader last doubted that it hears.
     doubted: Option<Duration>,
     pub(super) unanswered: usize,
@@ -75,11 +84,19 @@ pub(super) fn judge(view: &View, evidence: &Evidence, before: &Memory) -> (Memor
     let (period, now) = (heartbeat_period(view), evidence.now);
     let doubted = if may_be_deaf(period, evidence, before) { Some(now) } else { before.doubted };
     let absent = view.nodes().filter(|node| node.may_be_there() && !evidence.sessions.contains_key(&node.id));
-    let absent = absent.map(|node| (node.id, before.absent.get(&node.id).copied().unwrap_or(now))).collect();
-    let memory = Memory { absent, doubted, unanswered: evidence.unanswered };
+    let absent = absent.map(|node| (node.id, absent_since(node, before).unwrap_or(now))).collect();
+    let restarts = view.nodes().filter(|node| is_restarting(node));
+    let restarts = restarts.map(|node| (node.id, node.status.since)).collect();
+    let memory = Memory { absent, restarts, doubted, unanswered: evidence.unanswered };
     let verdicts = view.nodes().filter_map(|node| Some((node.id, verdict(view, node, evidence, &memory)?)));
     let verdicts = verdicts.collect();
     (memory, verdicts)
+}
+
+/// A new notice of a restart starts the count again: the node may have come and gone between two looks.
+fn absent_since(node: &Node, before: &Memory) -> Option<Duration> {
+    let is_new = is_restarting(node) && before.restarts.get(&node.id) != Some(&node.status.since);
+    before.absent.get(&node.id).copied().filter(|_| !is_new)
 }
 
 /// Whether the leader did not run, is too busy to let agents in, or has lost most nodes at once.
@@ -109,7 +126,7 @@ fn verdict(view: &View, node: &Node, evidence: &Evidence, memory: &Memory) -> Op
         true => view.node_count() > 1 && is_over(since, patience_now * DOUBT_FACTOR),
         false => is_over(since, patience_now),
     };
-    if is_lost && is_sure_for(patience * CONNECT_FACTOR) {
+    if is_lost && is_over(since, grace(view, node)) && is_sure_for(patience * CONNECT_FACTOR) {
         return Some(Verdict::Is(NodeState::Down));
     }
     match (heard, state) {

@@ -210,6 +210,8 @@ fn nodes() -> Rows {
             own::HEARTBEATS_A_SECOND_MAX.to_string(),
         ),
         ("missed heartbeats after which a node counts as down", own::HEARTBEATS_MISSED_MAX.to_string()),
+        ("the same if most nodes fall silent together", own::HEARTBEATS_MISSED_BY_MOST_MAX.to_string()),
+        ("time for a daemon to restart before its node counts as down", time(deadlines::RESTART_GRACE)),
         ("time after which a node that is down is given up", time(own::NODE_DOWN_FOR_GOOD)),
         (
             "certificate of a node",

@@ -1,0 +1,60 @@
+//! Gives a daemon that has announced its restart more time to come back.
+//!
+//! The notice is stored as the node's status, so a new leader knows it too. The state is `Unknown`, in which a node keeps
+//! its tasks and gets no new ones. Managers of all versions can store that; an older leader only waits less.
+
+use std::time::Duration;
+
+use skep_model::{Change, Node, NodeId, NodeState, NodeStatus, Transaction, deadlines};
+use skep_store::View;
+
+use crate::dispatcher::{DispatchError, Dispatcher};
+
+/// The status message of such a node. Leaders of other versions recognize it by this text, so it must not change.
+const RESTARTING: &str = "the node's daemon is restarting";
+
+impl Dispatcher {
+    /// Notes that a node's daemon stops while its containers keep running. A node that is down stays down.
+    ///
+    /// This needs no session, because the daemon may stop between two. A notice that arrives after the next daemon has
+    /// connected only makes that one connect again.
+    ///
+    /// # Errors
+    /// If the node is not part of the swarm, or the store cannot be written.
+    pub async fn restarting(&self, node: NodeId) -> Result<(), DispatchError> {
+        let since = self.env.now();
+        let mark = |view: &View| {
+            let known = view.node(node).ok_or(DispatchError::UnknownNode(node))?;
+            let mut changes = Vec::new();
+            if known.may_be_there() {
+                // Before the write, because a node with a session is marked as ready again.
+                self.sessions.close(node);
+                if !is_restarting(known) {
+                    let message = RESTARTING.into();
+                    let status =
+                        NodeStatus { state: NodeState::Unknown, message, since, ..known.status.clone() };
+                    changes.push(Change::Update(Node { status, ..Node::clone(known) }.into()));
+                }
+            }
+            Ok((Transaction { changes }, ()))
+        };
+        self.writer.change(mark).await
+    }
+}
+
+pub(super) fn is_restarting(node: &Node) -> bool {
+    node.status.state == NodeState::Unknown && node.status.message == RESTARTING
+}
+
+/// How long the node may be away for its restart; zero if it has announced none.
+pub(super) fn grace(view: &View, node: &Node) -> Duration {
+    if !is_restarting(node) {
+        return Duration::ZERO;
+    }
+    let mut wanted = view.node_tasks(node.id).filter(|task| task.is_wanted());
+    // Such a task is killed when its lease ends. Waiting longer would only delay its failover.
+    match wanted.any(|task| view.task_spec(task).is_some_and(|spec| spec.is_leased())) {
+        true => deadlines::TASK_LEASE,
+        false => deadlines::RESTART_GRACE,
+    }
+}
