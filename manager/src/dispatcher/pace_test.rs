@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures::{FutureExt, StreamExt};
 use skep_model::{
     Change, Node, NodeCall, NodeId, NodeState, SessionId, TaskId, TaskReport, TaskState, TaskStatus,
-    Transaction,
+    Transaction, limits,
 };
 use skep_plan::{Allocator, Driver};
 use skep_runtime::Latest;
@@ -14,6 +14,7 @@ use skep_store::{Command, ProposeError, Proposer, StoreWriter};
 
 use super::concerned::{Concerned, Pending};
 use super::dispatcher_test::{arrival, env, node, task, writer};
+use super::liveness::heartbeat_period;
 use super::session::Sessions;
 use super::{Arrival, DispatchError, Dispatcher};
 
@@ -94,9 +95,13 @@ async fn no_node_is_down_while_a_crowd_is_still_coming_in() {
         env.sleep(Duration::from_millis(50)).await;
     }
     assert_eq!(down(), 0);
-    // All of them fall silent, so the leader first suspects itself.
-    env.sleep(Duration::from_secs(75)).await;
+    env.sleep(silence_of_most(&dispatcher)).await;
     assert_eq!(down(), 400, "afterwards silence counts again");
+}
+
+/// The time after which nodes are down if most fall silent together, with one more heartbeat for the leader to look.
+fn silence_of_most(dispatcher: &Dispatcher) -> Duration {
+    heartbeat_period(&dispatcher.writer.view()) * (limits::HEARTBEATS_MISSED_BY_MOST_MAX + 1)
 }
 
 /// A dispatcher and the ids of so many nodes, none of which has a session.
@@ -174,7 +179,7 @@ async fn no_node_is_down_while_agents_wait_for_their_turn() {
     let crowd = futures::future::join_all(crowd.into_iter().map(again_and_again));
     assert!(env.timeout(Duration::from_secs(20), crowd).await.is_err());
     assert_eq!(state(), NodeState::Ready);
-    env.sleep(Duration::from_secs(120)).await;
+    env.sleep(silence_of_most(&dispatcher)).await;
     assert_eq!(state(), NodeState::Down);
 }
 
