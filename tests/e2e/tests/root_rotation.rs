@@ -54,7 +54,7 @@ mod tests {
         });
     }
 
-    /// The host that leads. Frozen hosts are not asked.
+    /// The host that leads.
     fn leader(cluster: &Cluster) -> u8 {
         until("somebody leads", || {
             let up = (0..3).filter(|number| cluster.host(*number).daemon_pid().is_some());
@@ -120,7 +120,7 @@ mod tests {
         until_rotated(&cluster, 0);
         // Another manager must be able to lead, and the restarted host must come back.
         let leader = leader(&cluster);
-        cluster.host_mut(leader).kill_daemon();
+        cluster.host_mut(leader).stop_daemon();
         cluster.host_mut(leader).start();
         cluster.until_whole(3);
         assert_eq!(Census::until_as_wanted(&cluster, 1, 8), before, "no task was restarted");
@@ -165,14 +165,16 @@ mod tests {
     #[test]
     fn a_rotation_outlives_its_leader() {
         let mut cluster = Cluster::new(3, 2);
-        // The frozen host must not count as down, however long the steps take.
-        cluster.host(0).skep(&["swarm", "update", "--dispatcher-heartbeat", "20s"]).ok();
+        // A leader that is killed may count as down before it is back, so managers get no tasks.
+        for manager in ["host0", "host1", "host2"] {
+            cluster.host(0).skep(&["node", "update", "--availability", "pause", manager]).ok();
+        }
         cluster.deploy(0, 8);
         let before = Census::until_as_wanted(&cluster, 0, 8);
         until_rotated(&cluster, 0);
         let old = root(&cluster, 0);
-        // The rotation cannot end while this host does not answer but does not count as down.
-        cluster.set_frozen(4, true);
+        // The rotation cannot end while this host restarts.
+        cluster.host_mut(4).stop_daemon();
         cluster.host(0).skep(&["swarm", "ca", "--rotate", "--detach"]).ok();
         let wanted = issuer(&cluster, 0);
         let leader = leader(&cluster);
@@ -185,7 +187,7 @@ mod tests {
         // Nodes can join with the old token until the rotation ends.
         let late = cluster.add_host();
         cluster.join(late, "worker");
-        cluster.set_frozen(4, false);
+        cluster.host_mut(4).start();
         until_rotated(&cluster, next);
         assert_eq!(issuer(&cluster, next), wanted, "it ends with the root that it began with");
         cluster.host(next).skep(&["node", "ls"]).ok();
@@ -195,13 +197,13 @@ mod tests {
     // Docker's TestRepeatedRootRotation and TestSwarmRepeatedRootRotation, and a cancelled rotation.
     #[test]
     fn rotations_are_replaced_and_called_off() {
-        let cluster = Cluster::new(1, 2);
+        let mut cluster = Cluster::new(1, 2);
         until_rotated(&cluster, 0);
         let own = root_files(&cluster, 0, "own");
         give(&cluster, 0, &own, &["-q"]);
         assert_eq!(root(&cluster, 0), own.0);
         until_rotated(&cluster, 0);
-        cluster.set_frozen(2, true);
+        cluster.host_mut(2).stop_daemon();
         let detached = ["swarm", "ca", "--rotate", "-d"];
         cluster.host(0).skep(&detached).ok();
         let first = issuer(&cluster, 0);
@@ -211,7 +213,7 @@ mod tests {
         give(&cluster, 0, &own, &["-d"]);
         assert!(!rotates(&cluster, 0), "it is called off");
         assert_eq!(root(&cluster, 0), own.0);
-        cluster.set_frozen(2, false);
+        cluster.host_mut(2).start();
         until_rotated(&cluster, 0);
         give(&cluster, 0, &other, &["--cert-expiry", "48h"]);
         assert_eq!(root(&cluster, 0), other.0);
@@ -224,14 +226,14 @@ mod tests {
     fn recovery_goes_on_with_a_rotation() {
         let mut cluster = Cluster::new(1, 1);
         until_rotated(&cluster, 0);
-        cluster.set_frozen(1, true);
+        cluster.host_mut(1).stop_daemon();
         cluster.host(0).skep(&["swarm", "ca", "--rotate", "-d"]).ok();
         let wanted = issuer(&cluster, 0);
         let file = cluster.host(0).path("swarm.backup").display().to_string();
         cluster.host(0).skep(&["swarm", "backup", &file]).ok();
         cluster.host(0).skep(&["swarm", "init", "--force-new-cluster"]).ok();
         assert!(rotates(&cluster, 0));
-        cluster.set_frozen(1, false);
+        cluster.host_mut(1).start();
         until_rotated(&cluster, 0);
         assert_eq!(issuer(&cluster, 0), wanted);
         // The backup was made during the rotation.

@@ -1,4 +1,7 @@
-//! Tests upgrading a swarm to another version of Skep, host by host.
+//! Tests restarting and replacing the daemons of a swarm, host by host.
+//!
+//! This is an upgrade only if `SKEP_TEST_OLDER_BINARY` names the program of an earlier release, as in `tests/long`.
+//! Otherwise the program replaces a copy of itself, which proves nothing about other versions.
 
 #[cfg(test)]
 mod tests {
@@ -7,15 +10,18 @@ mod tests {
     use std::path::{Path, PathBuf};
 
     use serde_json::Value;
-    use skep_harness::{Cluster, Connection, Host, Load, eventually, skep_binary, until};
+    use skep_harness::{Census, Cluster, Connection, Host, Load, eventually, skep_binary, until};
+    use skep_model::limits::{HEARTBEAT_PERIOD_DEFAULT, HEARTBEATS_MISSED_MAX};
 
     const PORT: u16 = 8086;
     const HOSTS: u8 = 5;
+    const OLDER_BINARY: &str = "SKEP_TEST_OLDER_BINARY";
+    const RESTARTING: &str = "unknown: the node's daemon is restarting\n";
 
     /// The version to start with: the one named by `SKEP_TEST_OLDER_BINARY`, or else a copy of the current
     /// one.
     fn older(dir: &std::path::Path) -> PathBuf {
-        std::env::var_os("SKEP_TEST_OLDER_BINARY").map_or_else(
+        std::env::var_os(OLDER_BINARY).map_or_else(
             || {
                 let copy = dir.join("skep");
                 std::fs::copy(skep_binary(), &copy).unwrap();
@@ -23,6 +29,24 @@ mod tests {
             },
             PathBuf::from,
         )
+    }
+
+    fn status(manager: &Host, number: u8) -> String {
+        let format = "{{.Status.State}}: {{.Status.Message}}";
+        manager.skep(&["node", "inspect", "-f", format, &format!("host{number}")]).out
+    }
+
+    /// Whether the swarm's version announces restarts. Finds out by restarting a worker.
+    fn announces_restarts(cluster: &mut Cluster) -> bool {
+        let worker = HOSTS - 1;
+        cluster.host_mut(worker).stop_daemon();
+        let seen = until("the worker is missed", || {
+            Some(status(cluster.host(0), worker))
+                .filter(|seen| seen == RESTARTING || seen.starts_with("down"))
+        });
+        cluster.host_mut(worker).start();
+        cluster.until_ready();
+        seen == RESTARTING
     }
 
     fn deploy(cluster: &Cluster) {
@@ -116,12 +140,42 @@ mod tests {
     }
 
     #[test]
-    fn a_swarm_is_upgraded_host_by_host_under_load() {
+    fn a_slow_restart_costs_no_task() {
+        const WORKER: u8 = 3;
+        const DEAD: u8 = 4;
+        let mut cluster = Cluster::new(3, 2);
+        cluster.host(0).skep(&["node", "update", "--availability", "pause", "host4"]).ok();
+        cluster.deploy(0, 4);
+        let before = Census::until_as_wanted(&cluster, 0, 4);
+        let leader = cluster.leader();
+        let other = (leader + 1) % 3;
+        cluster.host_mut(WORKER).stop_daemon();
+        cluster.host_mut(leader).stop_daemon();
+        cluster.host_mut(DEAD).kill_everything();
+        until("the dead host is down", || {
+            status(cluster.host(other), DEAD).starts_with("down").then_some(())
+        });
+        // This is how long a new leader waits for a node that has announced nothing.
+        std::thread::sleep(HEARTBEAT_PERIOD_DEFAULT * HEARTBEATS_MISSED_MAX * 2);
+        for number in [WORKER, leader] {
+            assert_eq!(status(cluster.host(other), number), RESTARTING, "host{number}");
+        }
+        for number in [WORKER, leader, DEAD] {
+            cluster.host_mut(number).start();
+        }
+        cluster.until_whole(3);
+        assert_eq!(Census::until_as_wanted(&cluster, other, 4), before);
+    }
+
+    #[test]
+    fn daemons_are_replaced_host_by_host_under_load() {
         let dir = tempfile::tempdir().unwrap();
         let older = older(dir.path());
         let mut cluster = Cluster::of(&older, 3, 2);
-        // On a busy machine, a restart can take longer than three of the usual heartbeats.
-        cluster.host(0).skep(&["swarm", "update", "--dispatcher-heartbeat", "10s"]).ok();
+        if std::env::var_os(OLDER_BINARY).is_some() && !announces_restarts(&mut cluster) {
+            // What docs/upgrade.md advises for such a version.
+            cluster.host(0).skep(&["swarm", "update", "--dispatcher-heartbeat", "20s"]).ok();
+        }
         deploy(&cluster);
         add_database(&cluster);
         let before = state(&cluster, 0);
@@ -157,8 +211,8 @@ mod tests {
         host.start();
         cluster.until_ready();
         scale(&cluster, 2, "app_web=5");
-        let after = state(&cluster, 2);
-        assert_eq!(after.1, before.1);
-        assert_eq!(after.0[2], before.0[2], "its containers ran on");
+        assert_eq!(state(&cluster, 2).1, before.1);
+        // The sixth task may still be stopping there.
+        until("it has the containers from before", || (state(&cluster, 2).0[2] == before.0[2]).then_some(()));
     }
 }
