@@ -1,5 +1,4 @@
 //! Tests writing to a registry.
-#![expect(clippy::tests_outside_test_module, clippy::unwrap_used, reason = "all of this file is a test")]
 
 use std::sync::Mutex;
 

@@ -1,5 +1,4 @@
 //! Tests reading from a registry, with many kinds of faults.
-#![expect(clippy::tests_outside_test_module, clippy::unwrap_used, reason = "all of this file is a test")]
 
 use std::time::Duration;
 

@@ -1,5 +1,4 @@
 //! Tests downloads of files from web servers that are no registries.
-#![expect(clippy::tests_outside_test_module, clippy::unwrap_used, reason = "all of this file is a test")]
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;

@@ -1,5 +1,4 @@
 //! Tests logins and tokens, and that credentials are not sent to other servers.
-#![expect(clippy::tests_outside_test_module, clippy::unwrap_used, reason = "all of this file is a test")]
 
 use skep_registry::testing::{Login, Server};
 use skep_registry::{Credentials, Error, Registries, Settings};

@@ -1,5 +1,4 @@
 //! Tests how the client reaches a registry: through mirrors and proxies, with and without valid certificates.
-#![expect(clippy::tests_outside_test_module, clippy::unwrap_used, reason = "all of this file is a test")]
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -151,7 +150,7 @@ async fn the_environment_names_proxies_and_exceptions() {
     for (exceptions, is_used) in [("", true), ("127.0.0.1", false)] {
         let before = proxy.requests().len();
         let mut child = std::process::Command::new(std::env::current_exe().unwrap());
-        child.args(["--exact", "the_environment_names_proxies_and_exceptions"]).env(BEHIND_PROXY, "1");
+        child.args(["--exact", "ways::the_environment_names_proxies_and_exceptions"]).env(BEHIND_PROXY, "1");
         child.env("HTTP_PROXY", proxy.url()).env("NO_PROXY", exceptions).env_remove("no_proxy");
         assert_eq!(child.output().unwrap().status.success(), is_used, "{exceptions}");
         assert_eq!(proxy.requests().len() > before, is_used);

@@ -1,0 +1,12 @@
+//! Tests of the client through its public interface, against a registry in the same process.
+
+#[cfg(test)]
+mod access;
+#[cfg(test)]
+mod download;
+#[cfg(test)]
+mod pull;
+#[cfg(test)]
+mod push;
+#[cfg(test)]
+mod ways;
