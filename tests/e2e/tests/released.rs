@@ -1,11 +1,12 @@
-//! Tests that data directories of earlier releases still work. `released/` has one for each format, from a
-//! node that lost its power. The programs in their images are replaced with those of this machine, because
-//! they would make the archives large.
+//! Tests that data directories of earlier releases still work. `released/` has them by commit, each from a node that
+//! lost its power. The programs in their images are replaced with those of this machine, and backups of images are
+//! left out, because they would make the archives large.
 
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
     use std::fs;
+    use std::os::unix::fs::PermissionsExt;
     use std::path::Path;
     use std::process::Command;
 
@@ -102,6 +103,68 @@ mod tests {
     fn data_of_format_2_open_whole() {
         let mut host = host("0ea713d1.tar.gz", "/var/lib/skep");
         host.start();
+        the_shop_is_whole(&host, &[]);
+    }
+
+    #[test]
+    fn data_of_format_8_open_whole() {
+        let mut host = host("c2b3b09c.tar.gz", "/var/lib/skep");
+        start_with_data_in_var_lib(&mut host);
+        let blog = [
+            ("service", "blog_night 0/0 (scheduled)"),
+            ("service", "blog_site 1/1"),
+            ("network", "blog_default"),
+            ("volume", "blog_files"),
+        ];
+        the_shop_is_whole(&host, &blog);
+        let has_row = |command: &str, row: &str| {
+            let table = host.skep(&command.split(' ').collect::<Vec<_>>()).ok();
+            assert!(table.split_whitespace().collect::<Vec<_>>().join(" ").contains(row), "{table}");
+        };
+        has_row("token ls", "ci deploy blog active never");
+        has_row("stack history blog", "deploy +night; +site succeeded root@h1 first");
+        has_row("audit", "root@h1 socket token create ci changed");
+        has_row("job ls", "blog_night 0 3 1 1 * Europe/Berlin");
+        host.skep(&["job", "run", "blog_night"]).ok();
+        has_row("job logs blog_night", "report");
+        the_route_answers(&host);
+
+        let file = host.path("data/volumes/blog_files/_data/a");
+        assert_eq!(fs::read_to_string(&file).unwrap(), "later\n");
+        host.skep(&["volume", "restore", "--at", "a0c649dc", "blog_files"]).ok();
+        assert_eq!(fs::read_to_string(&file).unwrap(), "saved\n");
+    }
+
+    /// The swarm's backup target is a directory below /var/lib/skep. Only this daemon sees its data there.
+    fn start_with_data_in_var_lib(host: &mut Host) {
+        let script = r#"#!/bin/sh
+            [ "$1" = daemon ] || exec "$0.real" "$@"
+            inside='mount -t tmpfs none /var/lib && ln -s "$SKEP_DATA_ROOT" /var/lib/skep && exec "$0" "$@"'
+            exec unshare --mount sh -c "$inside" "$0.real" "$@""#;
+        let wrapper = host.path("skep");
+        fs::write(&wrapper, script).unwrap();
+        fs::set_permissions(&wrapper, fs::Permissions::from_mode(0o755)).unwrap();
+        fs::copy(skep_binary(), host.path("skep.real")).unwrap();
+        host.install(&wrapper);
+        host.start();
+    }
+
+    fn the_route_answers(host: &Host) {
+        let root = host.path("root.pem");
+        fs::write(&root, host.skep(&["route", "ca"]).ok()).unwrap();
+        eventually(|| {
+            let mut curl = Command::new("curl");
+            curl.args(["-sS", "--connect-to", "::127.0.0.1:", "https://site.internal/", "--cacert"]);
+            host.enter(curl.arg(&root));
+            match curl.output().unwrap() {
+                answer if answer.stdout == b"Hostname\n" => Ok(()),
+                answer => Err(format!("{answer:?}")),
+            }
+        });
+    }
+
+    /// Checks what the archives have had since format 2. `more` has the kinds and list entries of further objects.
+    fn the_shop_is_whole(host: &Host, more: &[(&str, &str)]) {
         let lists = [
             (
                 "service",
@@ -115,8 +178,10 @@ mod tests {
             ("image", "bb\nweb\n", "{{.Repository}}"),
         ];
         for (kind, wanted, format) in lists {
+            let further = more.iter().filter(|(of, _)| *of == kind).map(|(_, line)| *line);
+            let wanted: BTreeSet<_> = wanted.lines().chain(further).collect();
             eventually(|| match host.skep(&[kind, "ls", "--format", format]) {
-                listed if listed.out.lines().collect::<BTreeSet<_>>() == wanted.lines().collect() => Ok(()),
+                listed if listed.out.lines().collect::<BTreeSet<_>>() == wanted => Ok(()),
                 listed => Err(format!("{kind}: {listed:?}")),
             });
         }
@@ -129,7 +194,7 @@ mod tests {
             (fs::read_to_string(&seen).unwrap() == "one\ntwo\nplain\none\ntwo\n").then_some(())
         });
         until("the standalone container runs again", || {
-            (inspected(&host, "container", "always")["State"]["Status"] == "running").then_some(())
+            (inspected(host, "container", "always")["State"]["Status"] == "running").then_some(())
         });
         assert_eq!(host.skep(&["logs", "plain"]).ok(), "line\n");
     }
