@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use skep_identity::{IdentityError, LiveIdentity};
 use skep_log::Keys as LogKeys;
 use skep_model::{ClusterId, NodeCall, NodeId, Transaction, limits};
@@ -102,7 +103,12 @@ impl Manager {
     ///
     /// # Errors
     /// If the disk, the certificate or the port cannot be used.
-    pub async fn start(options: ManagerOptions) -> Result<Self, ManagerError> {
+    pub fn start(options: ManagerOptions) -> BoxFuture<'static, Result<Self, ManagerError>> {
+        // Boxed, so that the servers are compiled here, and not in each crate that awaits this.
+        Box::pin(Self::open(options))
+    }
+
+    async fn open(options: ManagerOptions) -> Result<Self, ManagerError> {
         let ManagerOptions { env, cluster, raft_id, identity, directory, keys, epoch, begun, listen } =
             options;
         let listener =

@@ -39,7 +39,7 @@ const CLIENTS_QUEUED: usize = 1024;
 /// When it cannot start. Nothing is left behind then.
 pub fn run(
     options: DaemonOptions,
-    reread: impl Fn() -> Result<DaemonOptions, String>,
+    reread: &dyn Fn() -> Result<DaemonOptions, String>,
 ) -> Result<(), DaemonError> {
     process::prepare();
     telemetry::start(options.lowest_level(), options.log_json).map_err(DaemonError::Option)?;
@@ -52,7 +52,7 @@ pub fn run(
         .enable_all()
         .build()
         .map_err(|source| DaemonError::File { what: "start threads".into(), source })?;
-    let successor = runtime.block_on(serve(&options, &reread))?;
+    let successor = runtime.block_on(serve(&options, reread))?;
     drop(runtime);
     successor.take_over()
 }

@@ -105,7 +105,7 @@ impl Client {
     }
 
     pub(crate) async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Failure> {
-        self.again(|| self.json(Method::GET, path, None)).await
+        self.decoded(path, &self.fetch(path).await?)
     }
 
     pub(crate) async fn post<T: DeserializeOwned>(
@@ -113,7 +113,7 @@ impl Client {
         path: &str,
         body: &impl Serialize,
     ) -> Result<T, Failure> {
-        self.json(Method::POST, path, Some(encoded(body)?)).await
+        self.decoded(path, &self.json(Method::POST, path, Some(encoded(body)?)).await?)
     }
 
     pub(crate) async fn put<T: DeserializeOwned>(
@@ -121,11 +121,11 @@ impl Client {
         path: &str,
         body: &impl Serialize,
     ) -> Result<T, Failure> {
-        self.json(Method::PUT, path, Some(encoded(body)?)).await
+        self.decoded(path, &self.json(Method::PUT, path, Some(encoded(body)?)).await?)
     }
 
     pub(crate) async fn delete<T: DeserializeOwned>(&self, path: &str) -> Result<T, Failure> {
-        self.json(Method::DELETE, path, None).await
+        self.decoded(path, &self.json(Method::DELETE, path, None).await?)
     }
 
     /// Sends a GET and returns the response body as a stream.
@@ -196,12 +196,11 @@ impl Client {
         Ok(self.call(Method::POST, &versioned(path), body, kind).await?.into_body())
     }
 
-    async fn json<T: DeserializeOwned>(
-        &self,
-        method: Method,
-        path: &str,
-        body: Option<Bytes>,
-    ) -> Result<T, Failure> {
+    async fn fetch(&self, path: &str) -> Result<Bytes, Failure> {
+        self.again(|| self.json(Method::GET, path, None)).await
+    }
+
+    async fn json(&self, method: Method, path: &str, body: Option<Bytes>) -> Result<Bytes, Failure> {
         let kind = body.as_ref().map(|_| "application/json");
         let body =
             body.map(|bytes| Full::new(bytes).map_err(|never| match never {}).boxed()).unwrap_or_default();
@@ -210,8 +209,11 @@ impl Client {
             true => self.unanswered(Unanswered::Broken(error.to_string()), &format!("{method} {path}")),
             false => self.broken(path, error),
         };
-        let bytes = response.into_body().collect().await.map_err(cut_off)?.to_bytes();
-        let text: &[u8] = if bytes.is_empty() { b"null" } else { &bytes };
+        Ok(response.into_body().collect().await.map_err(cut_off)?.to_bytes())
+    }
+
+    fn decoded<T: DeserializeOwned>(&self, path: &str, bytes: &[u8]) -> Result<T, Failure> {
+        let text: &[u8] = if bytes.is_empty() { b"null" } else { bytes };
         serde_json::from_slice(text).map_err(|error| self.broken(path, error))
     }
 

@@ -41,7 +41,7 @@ impl Client {
         path: &str,
     ) -> Result<impl Stream<Item = Result<T, Failure>> + use<T>, Failure> {
         Ok(self.lines(path).await?.map(|line| {
-            serde_json::from_str(&line?)
+            serde_json::from_slice(line?.as_bytes())
                 .map_err(|error| Failure::operation("the daemon's answer cannot be read", error))
         }))
     }

@@ -149,7 +149,7 @@ impl Daemon {
         self.debug |= debug;
         let options = self.clone().read()?;
         let reread = || self.clone().read().map_err(|failure| failure.to_string());
-        skep_node::run(options, reread).map_err(|error| Failure::Invalid(format!("skep daemon: {error}")))
+        skep_node::run(options, &reread).map_err(|error| Failure::Invalid(format!("skep daemon: {error}")))
     }
 
     /// The options of a daemon without any flags.

@@ -1,6 +1,7 @@
 //! [`RaftNode`], one running member of the cluster.
 
 use std::collections::BTreeMap;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
@@ -98,7 +99,16 @@ impl RaftNode {
     ///
     /// # Errors
     /// [`OpenError`]; a damaged log or snapshot is never opened.
-    pub async fn open(
+    pub fn open(
+        options: Options,
+        state_machine: Arc<dyn StateMachine>,
+        transport: Arc<dyn Transport>,
+    ) -> Pin<Box<dyn Future<Output = Result<Self, OpenError>> + Send>> {
+        // Boxed, so that openraft is compiled here, and not in each crate that awaits this.
+        Box::pin(Self::start(options, state_machine, transport))
+    }
+
+    async fn start(
         options: Options,
         state_machine: Arc<dyn StateMachine>,
         transport: Arc<dyn Transport>,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use skep_model::{AuditResult, Change, Transaction};
 use skep_runtime::Env;
-use skep_store::{StoreWriter, View};
+use skep_store::{Decide, StoreWriter, View};
 
 use super::{Call, audit, guard, takeover};
 use crate::controlapi::ControlError;
@@ -28,8 +28,13 @@ impl UserWriter {
     /// removal in the log is refused by every manager.
     pub(crate) async fn change<T>(
         &self,
-        mut decide: impl FnMut(&View) -> Result<(Transaction, T), ControlError>,
+        mut decide: impl FnMut(&View) -> Result<(Transaction, T), ControlError> + Send,
     ) -> Result<T, ControlError> {
+        self.change_with(&mut decide).await
+    }
+
+    /// Compiled once for each type of result, not for each caller.
+    async fn change_with<T>(&self, decide: &mut Decide<'_, T, ControlError>) -> Result<T, ControlError> {
         let Some(call) = &self.call else { return self.unchecked.change(decide).await };
         let (now, random) = (self.env.now(), self.env.random().number());
         let admitted = |view: &View| {

@@ -67,4 +67,4 @@ pub use task_counts::{TaskCounts, place_mark};
 pub use task_index::waiting_mark;
 pub use view::FindError;
 pub use watch::{Commit, Event, Watch, WatcherBehind};
-pub use writer::{StoreWriter, WriteError};
+pub use writer::{Decide, StoreWriter, WriteError};

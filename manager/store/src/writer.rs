@@ -19,6 +19,9 @@ const CALM_LOOK: Duration = Duration::from_millis(50);
 /// Maximum number of these checks, so that work goes on slowly if the strain lasts.
 const CALM_LOOKS_MAX: u32 = 20;
 
+/// Turns a view into a transaction, and the result that the caller gets once that is written.
+pub type Decide<'a, T, E> = dyn FnMut(&View) -> Result<(Transaction, T), E> + Send + 'a;
+
 /// Writes to the store through the replicated log.
 #[derive(Clone)]
 pub struct StoreWriter {
@@ -116,8 +119,13 @@ impl StoreWriter {
     /// The error from `decide`, or the reason why the write failed.
     pub async fn change<T, E: From<WriteError>>(
         &self,
-        mut decide: impl FnMut(&View) -> Result<(Transaction, T), E>,
+        mut decide: impl FnMut(&View) -> Result<(Transaction, T), E> + Send,
     ) -> Result<T, E> {
+        self.change_with(&mut decide).await
+    }
+
+    /// Compiled once for each type of result, not for each caller.
+    async fn change_with<T, E: From<WriteError>>(&self, decide: &mut Decide<'_, T, E>) -> Result<T, E> {
         let (mut attempt, mut confirmed, mut alone) = (1, false, false);
         loop {
             let draft = self.draft(alone).await;

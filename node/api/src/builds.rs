@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use futures::stream::BoxStream;
+use skep_macros::boxed_async;
 use skep_rest::AuthConfig;
 
 use crate::error::HostError;
@@ -100,7 +101,7 @@ impl std::fmt::Debug for ImageBuild {
 }
 
 /// Builds images on this node.
-#[async_trait]
+#[boxed_async]
 pub trait BuildHost {
     /// Builds an image from a tar archive with the context. Dropping the returned stream ends the build.
     ///

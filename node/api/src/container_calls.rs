@@ -1,6 +1,6 @@
 //! The interface to what else can be done with this node's containers.
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_rest::{ContainerStats, HostConfig};
 use tokio::net::TcpStream;
 
@@ -32,7 +32,7 @@ pub struct ContainerCommit {
 }
 
 /// Renames, pauses and looks into containers.
-#[async_trait]
+#[boxed_async]
 pub trait ContainerCalls {
     /// Gives a container another name.
     ///

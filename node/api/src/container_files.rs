@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_rest::{FileChange, PathStat};
 
 use crate::error::HostError;
@@ -32,7 +32,7 @@ pub struct DiskUse {
 }
 
 /// Copies files out of and into containers.
-#[async_trait]
+#[boxed_async]
 pub trait ContainerFiles {
     /// Describes what is at a path in a container.
     ///

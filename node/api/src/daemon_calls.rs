@@ -1,13 +1,13 @@
 //! The interface to what can be done with the daemon itself.
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_model::Finding;
 
 use crate::error::HostError;
 use crate::host_check::HostCheck;
 
 /// Checks the daemon's host, restarts the daemon, and prepares the host for a shutdown.
-#[async_trait]
+#[boxed_async]
 pub trait DaemonCalls {
     /// Runs a quick check of this host alone.
     async fn check_host(&self, check: HostCheck) -> Vec<Finding>;

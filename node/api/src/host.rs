@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
+use skep_macros::boxed_async;
 use skep_manager::ControlApi;
 use skep_model::{
     CallPiece, Diagnosis, ExecSpec, Inquiry, NodeCall, NodeId, Protocol, StandaloneSpec, TaskId,
@@ -37,7 +37,7 @@ pub type Download = BoxStream<'static, std::io::Result<Bytes>>;
 pub type LogStream = BoxStream<'static, Result<LogLine, HostError>>;
 
 /// Everything that the API needs of its node.
-#[async_trait]
+#[boxed_async]
 pub trait Host:
     BuildHost
     + ContainerCalls

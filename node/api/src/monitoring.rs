@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_manager::{Delays, RaftMetrics};
 use skep_model::{CallPiece, NodeCall, ProxyStatus, Traffic};
 use skep_rest::UsageHistory;
@@ -12,7 +12,7 @@ use skep_usage::{Reading, Subject, Window};
 use crate::error::HostError;
 
 /// Tells what this node and its containers use, and how its manager is doing.
-#[async_trait]
+#[boxed_async]
 pub trait Monitoring {
     /// Reads all counters now.
     async fn reading(&self) -> Reading;

@@ -1,13 +1,13 @@
 //! The interface to the networks of this node alone.
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_model::{HostRanges, NamedNetwork, NetworkSpec};
 use skep_rest::Network;
 
 use crate::error::HostError;
 
 /// Networks of this node alone, for standalone containers.
-#[async_trait]
+#[boxed_async]
 pub trait NetworkHost {
     /// All of them, with their containers. Docker's default network is the first.
     fn local_networks(&self) -> Vec<Network>;

@@ -1,7 +1,7 @@
 //! The interface to image registries behind the API.
 
-use async_trait::async_trait;
 use futures::stream::BoxStream;
+use skep_macros::boxed_async;
 use skep_rest::{AuthConfig, DistributionInspect, LoginAnswer, TransferLine};
 
 use crate::error::HostError;
@@ -34,7 +34,7 @@ pub struct ImagePush {
 }
 
 /// Operations of this node on image registries.
-#[async_trait]
+#[boxed_async]
 pub trait RegistryHost {
     /// Pulls an image. Dropping the returned stream cancels the pull.
     ///

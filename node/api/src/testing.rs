@@ -8,11 +8,11 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use async_trait::async_trait;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt, TryStreamExt};
+use skep_macros::boxed_async;
 use skep_model::{
     CallPiece, Diagnosis, ExecSpec, HostFacts, Inquiry, NodeCall, NodeId, Protocol, StandaloneSpec, TaskId,
     WaitCondition,
@@ -146,7 +146,7 @@ async fn read(archive: Upload) -> Result<Vec<u8>, HostError> {
     Ok(read.concat())
 }
 
-#[async_trait]
+#[boxed_async]
 impl Host for FakeHost {
     fn facts(&self) -> DaemonFacts {
         self.node().facts.clone()

@@ -89,13 +89,7 @@ impl Env {
         name: &'static str,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Lost> {
-        // Nothing blocks in the simulator, and the timing of a real thread could not be reproduced.
-        #[cfg(feature = "sim")]
-        let running = crate::sim::spawn(async move { work() });
-        #[cfg(not(feature = "sim"))]
-        #[expect(clippy::disallowed_methods, reason = "the facade's own call")]
-        let running = tokio::task::spawn_blocking(work);
-        running.await.map_err(|_| Lost { name })
+        crate::spawn_blocking(work).await.map_err(|_| Lost { name })
     }
 
     /// The same for work that waits for a client, which may take any time. It gets a thread of its own, because the

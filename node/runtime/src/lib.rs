@@ -4,7 +4,7 @@
 //! `tests/sim/README.md`, and the `clippy.toml` in the root directory enforces most of them.
 //!
 //! ```text
-//! env.rs         tasks, time and random numbers of a component; task.rs, clock.rs, random.rs
+//! env.rs         tasks, time and random numbers of a component; task.rs, blocking.rs, clock.rs, random.rs
 //! own_thread.rs  urgent work with a thread of its own
 //! latest.rs      a value that can be watched; duplex.rs: a channel in both directions
 //! backoff.rs     growing waits after failures
@@ -13,6 +13,7 @@
 //! ```
 
 mod backoff;
+mod blocking;
 mod clock;
 mod duplex;
 mod env;
@@ -25,6 +26,7 @@ mod task;
 pub mod telemetry;
 
 pub use backoff::Backoff;
+pub use blocking::spawn_blocking;
 #[cfg(feature = "testing")]
 pub use clock::SteeredClock;
 pub use clock::{Clock, SystemClock};

@@ -43,14 +43,21 @@ pub(crate) async fn wait<T: Send + 'static>(
     name: &'static str,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Option<T> {
-    let (runtime, (done, result)) = (tokio::runtime::Handle::current(), oneshot::channel());
+    let (done, result) = oneshot::channel();
+    // An error means that nobody waits any more.
+    start_waiting(name, Box::new(move || drop(done.send(work()))));
+    result.await.ok()
+}
+
+fn start_waiting(name: &'static str, work: Box<dyn FnOnce() + Send>) {
+    let runtime = tokio::runtime::Handle::current();
     let started = std::thread::Builder::new().name(name.to_owned()).spawn(move || {
         let _entered = runtime.enter();
-        // An error means that nobody waits any more.
-        drop(done.send(work()));
+        work();
     });
-    started.inspect_err(|error| tracing::error!(name, %error, "cannot start a thread")).ok()?;
-    result.await.ok()
+    if let Err(error) = started {
+        tracing::error!(name, %error, "cannot start a thread");
+    }
 }
 
 fn start<F: Future<Output: Send + 'static> + Send + 'static>(

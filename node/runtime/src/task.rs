@@ -1,15 +1,24 @@
 //! Named tasks that end when their handle is dropped.
 
+use std::any::Any;
 use std::future::Future;
+use std::marker::PhantomData;
 use std::pin::Pin;
 
 use tokio::task::JoinHandle;
+
+/// The result of any task. With one type for all futures and results, the code that runs a task is compiled once, not
+/// hundreds of times.
+pub(crate) type AnyOutput = Box<dyn Any + Send>;
+
+type Boxed<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 
 /// A running future. Dropping the handle ends it, so that no task outlives the component that started it.
 #[derive(Debug)]
 pub struct Task<T> {
     name: &'static str,
-    handle: Option<JoinHandle<T>>,
+    handle: Option<JoinHandle<AnyOutput>>,
+    output: PhantomData<fn() -> T>,
 }
 
 /// A task panicked or was ended before it had a result.
@@ -29,14 +38,12 @@ impl std::error::Error for Lost {}
 
 impl<T: Send + 'static> Task<T> {
     pub(crate) fn spawn(name: &'static str, future: impl Future<Output = T> + Send + 'static) -> Self {
-        // With one type for all futures, the code that runs a task is there once, not hundreds of times.
-        let future: Pin<Box<dyn Future<Output = T> + Send>> = Box::pin(future);
-        #[cfg(feature = "sim")]
-        let handle = crate::sim::spawn(future);
-        #[cfg(not(feature = "sim"))]
-        #[expect(clippy::disallowed_methods, reason = "the facade's own call")]
-        let handle = tokio::spawn(future);
-        Self { name, handle: Some(handle) }
+        Self::spawn_boxed(name, Box::pin(future))
+    }
+
+    fn spawn_boxed(name: &'static str, future: Boxed<T>) -> Self {
+        let handle = start(Box::pin(async move { Box::new(future.await) as AnyOutput }));
+        Self { name, handle: Some(handle), output: PhantomData }
     }
 
     /// Waits for the task's result.
@@ -49,7 +56,7 @@ impl<T: Send + 'static> Task<T> {
             // Dropping this future must end the task too.
             Some(mut handle) => {
                 let ended = AbortOnDrop(handle.abort_handle());
-                let result = (&mut handle).await.map_err(|_| Lost { name });
+                let result = output((&mut handle).await.ok(), name);
                 drop(ended);
                 result
             }
@@ -73,6 +80,22 @@ impl<T> Drop for Task<T> {
         if let Some(handle) = self.handle.take() {
             handle.abort();
         }
+    }
+}
+
+fn start(future: Boxed<AnyOutput>) -> JoinHandle<AnyOutput> {
+    #[cfg(feature = "sim")]
+    return crate::sim::spawn(future);
+    #[cfg(not(feature = "sim"))]
+    #[expect(clippy::disallowed_methods, reason = "the facade's own call")]
+    tokio::spawn(future)
+}
+
+/// Gives a task's result its type back.
+pub(crate) fn output<T: 'static>(result: Option<AnyOutput>, name: &'static str) -> Result<T, Lost> {
+    match result.map(AnyOutput::downcast) {
+        Some(Ok(value)) => Ok(*value),
+        _ => Err(Lost { name }),
     }
 }
 

@@ -2,9 +2,10 @@
 
 use std::sync::OnceLock;
 
+use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
-use tracing_subscriber::{EnvFilter, Layer, Registry, reload};
+use tracing_subscriber::{Layer, Registry, reload};
 
 /// Filters for libraries that log too much at the level `debug`.
 const QUIET: &str = "sled=info,h2=info,hyper=info,hyper_util=info,rustls=info,tonic=info,tower=info,openraft=error,\
@@ -14,10 +15,10 @@ const QUIET: &str = "sled=info,h2=info,hyper=info,hyper_util=info,rustls=info,to
 const QUIET_ALWAYS: &str = "openraft=error,boringtun=off";
 
 /// Changes the filter of the log that was started.
-static FILTER: OnceLock<reload::Handle<EnvFilter, Registry>> = OnceLock::new();
+static FILTER: OnceLock<reload::Handle<Targets, Registry>> = OnceLock::new();
 
 /// Writes log lines to standard error, as text or as JSON objects. `level` is the lowest level to write
-/// (`debug`, `info`, `warn` or `error`) or a filter of `tracing-subscriber`. The environment variable
+/// (`debug`, `info`, `warn` or `error`) or a list like `info,skep_raft=debug`. The environment variable
 /// `SKEP_LOG` takes precedence over `level`. A second call has no effect.
 ///
 /// # Errors
@@ -43,7 +44,7 @@ pub fn change(level: &str) -> Result<(), String> {
     FILTER.get().map_or(Ok(()), |handle| handle.reload(filter)).map_err(|error| error.to_string())
 }
 
-fn filter(level: &str) -> Result<EnvFilter, String> {
+fn filter(level: &str) -> Result<Targets, String> {
     let wanted = std::env::var("SKEP_LOG").unwrap_or_else(|_| level.to_owned());
     // A level without a filter is meant for Skep's own lines: at `debug` the libraries would drown them.
     let wanted = match wanted.as_str() {
@@ -53,6 +54,7 @@ fn filter(level: &str) -> Result<EnvFilter, String> {
         "info" | "warn" | "error" => format!("{wanted},{QUIET_ALWAYS}"),
         _ => wanted,
     };
-    EnvFilter::try_new(&wanted)
+    wanted
+        .parse()
         .map_err(|error| format!("'{wanted}' is not a log level (debug, info, warn, error): {error}"))
 }

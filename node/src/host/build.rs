@@ -10,6 +10,7 @@ use skep_build::{
 };
 use skep_engine::BuildMachine;
 use skep_image::UnpackedDirectory;
+use skep_macros::boxed_async;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
@@ -22,7 +23,7 @@ use crate::node::Node;
 /// How many lines of progress may wait for a slow client. Beyond that, the build waits.
 const LINES_WAITING: usize = 64;
 
-#[async_trait]
+#[boxed_async]
 impl BuildHost for Node {
     async fn image_build(&self, build: ImageBuild, context: Upload) -> Result<BuildEvents, HostError> {
         start(self, build, context).await

@@ -1,9 +1,9 @@
 //! The API's calls that rename, pause and look into containers, and make images of them.
 
-use async_trait::async_trait;
 use skep_api::{ContainerCalls, ContainerCommit, HostError, HostErrorKind, Processes};
 use skep_engine::{LimitsUpdate, PROCESS_TITLES};
 use skep_image::{Commit, Reference};
+use skep_macros::boxed_async;
 use skep_rest::{ContainerStats, HostConfig};
 use tokio::net::TcpStream;
 
@@ -14,7 +14,7 @@ use super::image::{announce, refused as not_named};
 use super::standalone::{known, through};
 use crate::node::Node;
 
-#[async_trait]
+#[boxed_async]
 impl ContainerCalls for Node {
     async fn container_rename(&self, reference: &str, name: &str) -> Result<(), HostError> {
         let (containers, reference, name) = (known(self, reference)?, reference.to_owned(), name.to_owned());

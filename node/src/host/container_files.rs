@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 
-use async_trait::async_trait;
 use futures::TryStreamExt;
 use skep_api::{ContainerFiles, DiskUse, Download, FilesUpload, HostError, Upload};
 use skep_engine::{ContainerFile, Unpacking};
 use skep_image::tree::Difference;
+use skep_macros::boxed_async;
 use skep_model::Timestamp;
 use skep_rest::{FileChange, PathStat, rfc3339};
 use tokio_util::io::{StreamReader, SyncIoBridge};
@@ -18,7 +18,7 @@ use super::image::blocking;
 use super::standalone::{engine, known, through};
 use crate::node::Node;
 
-#[async_trait]
+#[boxed_async]
 impl ContainerFiles for Node {
     async fn container_path(&self, reference: &str, path: &str) -> Result<PathStat, HostError> {
         let file = known(self, reference)?.file(reference, path).await.map_err(refused)?;

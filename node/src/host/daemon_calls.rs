@@ -1,14 +1,14 @@
 //! The API's calls that concern the daemon itself.
 
-use async_trait::async_trait;
 use skep_api::{DaemonCalls, HostCheck, HostError};
+use skep_macros::boxed_async;
 use skep_model::Finding;
 
 use super::standalone::through;
 use crate::node::{LocalNodeState, Node};
 use crate::restart;
 
-#[async_trait]
+#[boxed_async]
 impl DaemonCalls for Node {
     async fn check_host(&self, check: HostCheck) -> Vec<Finding> {
         super::doctor::check_here(self, check).await

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
 use skep_api::{HostError, HostErrorKind, Monitoring};
+use skep_macros::boxed_async;
 use skep_manager::{Delays, RaftMetrics};
 use skep_model::{CallPiece, NodeCall, ProxyStatus, Traffic};
 use skep_rest::UsageHistory;
@@ -14,7 +14,7 @@ use crate::member::Member;
 use crate::node::Node;
 use crate::usage;
 
-#[async_trait]
+#[boxed_async]
 impl Monitoring for Node {
     async fn reading(&self) -> Reading {
         usage::read(self).await

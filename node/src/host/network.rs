@@ -1,8 +1,8 @@
 //! The API's calls for networks of this node alone.
 
-use async_trait::async_trait;
 use skep_api::{HostError, NetworkHost};
 use skep_engine::{ContainerInfo, Engine, default_network};
+use skep_macros::boxed_async;
 use skep_model::{NamedNetwork, NetworkSpec};
 use skep_rest::{Network, NetworkContainer};
 
@@ -10,7 +10,7 @@ use super::container::refused;
 use super::standalone::{attachments, engine, known, through};
 use crate::node::Node;
 
-#[async_trait]
+#[boxed_async]
 impl NetworkHost for Node {
     fn local_networks(&self) -> Vec<Network> {
         let Some(engine) = self.engine() else { return vec![shown(&default_network())] };

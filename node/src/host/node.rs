@@ -4,11 +4,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use futures::StreamExt;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use skep_api::{Console, DaemonFacts, Download, Host, HostError, LogOptions, LogStream, SwarmState, Upload};
+use skep_macros::boxed_async;
 use skep_model::{
     CallPiece, Diagnosis, ExecSpec, Inquiry, NodeCall, NodeId, Protocol, StandaloneSpec, TaskId,
     WaitCondition,
@@ -24,7 +24,7 @@ use super::{call, container, doctor, event, image, image_archive, log, standalon
 use crate::node::Node;
 use crate::{init, join, keys, leave, restore};
 
-#[async_trait]
+#[boxed_async]
 impl Host for Node {
     fn facts(&self) -> DaemonFacts {
         let settings = self.settings.get();

@@ -83,5 +83,5 @@ impl Origin {
 pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, BuildError> + Send + 'static,
 ) -> Result<T, BuildError> {
-    tokio::task::spawn_blocking(work).await.map_err(BuildError::build_host)?
+    skep_runtime::spawn_blocking(work).await.map_err(BuildError::build_host)?
 }

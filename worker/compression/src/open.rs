@@ -52,7 +52,12 @@ pub fn is_compressed(start: &[u8]) -> bool {
 ///
 /// # Errors
 /// When it cannot be read. Damage shows while the result is read.
-pub fn open<'a>(mut source: impl Read + 'a) -> io::Result<Box<dyn Read + 'a>> {
+pub fn open<'a>(source: impl Read + 'a) -> io::Result<Box<dyn Read + 'a>> {
+    decoder(Box::new(source))
+}
+
+/// Not generic, so that the decoders are compiled once, and with this crate's optimisation.
+fn decoder<'a>(mut source: Box<dyn Read + 'a>) -> io::Result<Box<dyn Read + 'a>> {
     let mut start = Vec::with_capacity(MAGIC_BYTES);
     source.by_ref().take(MAGIC_BYTES as u64).read_to_end(&mut start)?;
     let format = Format::of(&start);

@@ -48,7 +48,7 @@ impl Keeper {
         let (idle, retired, starting) = (Mutex::default(), AtomicBool::new(false), Mutex::default());
         let keeper = Arc::new(Self { options, idle, retired, starting, lease: Lease::new() });
         let own = Arc::clone(&keeper);
-        tokio::task::spawn_blocking(move || own.renew()).await.map_err(|_| EngineError::Stopped)??;
+        skep_runtime::spawn_blocking(move || own.renew()).await??;
         Ok(keeper)
     }
 
@@ -58,8 +58,8 @@ impl Keeper {
         call: impl FnOnce(&mut Client) -> Result<T> + Send + 'static,
     ) -> std::result::Result<T, EngineError> {
         let keeper = Arc::clone(self);
-        let called = tokio::task::spawn_blocking(move || keeper.blocking(call));
-        Ok(called.await.map_err(|_| EngineError::Stopped)??)
+        let called = skep_runtime::spawn_blocking(move || keeper.blocking(call));
+        Ok(called.await??)
     }
 
     /// Makes a call; starts the keeper if none runs.
@@ -150,13 +150,13 @@ impl Keeper {
     pub(crate) async fn retire(self: &Arc<Self>) -> std::result::Result<(), EngineError> {
         self.retired.store(true, Ordering::Relaxed);
         let socket = self.socket();
-        let ended = tokio::task::spawn_blocking(move || match Client::connect(&socket, CALL_TIMEOUT) {
+        let ended = skep_runtime::spawn_blocking(move || match Client::connect(&socket, CALL_TIMEOUT) {
             Ok(mut client) => client.shutdown(true),
             Err(error @ Error::Version { .. }) => Err(error),
             // No keeper runs.
             Err(_) => Ok(()),
         });
-        Ok(ended.await.map_err(|_| EngineError::Stopped)??)
+        Ok(ended.await??)
     }
 
     /// Whether the keeper was stopped for good.

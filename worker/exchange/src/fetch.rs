@@ -165,5 +165,5 @@ async fn describe(
 pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, ExchangeError> + Send + 'static,
 ) -> Result<T, ExchangeError> {
-    tokio::task::spawn_blocking(work).await.map_err(|_| ExchangeError::Stopped)?
+    skep_runtime::spawn_blocking(work).await.map_err(|_| ExchangeError::Stopped)?
 }

@@ -70,7 +70,7 @@ impl ImageExchange for ExchangeServer {
         request: Request<v1::DescribeImageRequest>,
     ) -> Result<Response<v1::DescribedImage>, Status> {
         let (images, id) = (self.shelf.images().clone(), request.into_inner().image);
-        let sending = tokio::task::spawn_blocking(move || images.send(&id)).await;
+        let sending = skep_runtime::spawn_blocking(move || images.send(&id)).await;
         let sending = sending.map_err(internal)?.map_err(|error| match error {
             skep_image::Error::NotFound(_) => Status::not_found("this node does not have the image any more"),
             error => internal(error),

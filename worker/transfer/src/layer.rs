@@ -33,7 +33,7 @@ pub(crate) async fn receive(
     counter.set(LayerStep::Moving);
     let (mut inlet, outlet) = tokio::io::duplex(BUFFER_BYTES);
     // If the pull is cancelled, `inlet` is dropped too, and the unpacking thread sees the end of the data.
-    let unpacking = tokio::task::spawn_blocking(move || receiving.unpack(index, SyncIoBridge::new(outlet)));
+    let unpacking = skep_runtime::spawn_blocking(move || receiving.unpack(index, SyncIoBridge::new(outlet)));
     let moved = pump(&mut blob, &mut inlet, &counter).await;
     drop(inlet);
     let unpacked = unpacking.await.map_err(|_| TransferError::Stopped)?;

@@ -180,6 +180,6 @@ fn remote(layer: &Entry) -> RemoteLayer {
 pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, skep_image::Error> + Send + 'static,
 ) -> Result<T, TransferError> {
-    let done = tokio::task::spawn_blocking(work).await;
+    let done = skep_runtime::spawn_blocking(work).await;
     Ok(done.map_err(|_| TransferError::Stopped)??)
 }

@@ -99,7 +99,7 @@ impl Target<'_> {
         }
         counter.set(LayerStep::Moving);
         let (dir, source) = (self.transfers.images.scratch()?, Arc::clone(&sending));
-        let (file, layer) = tokio::task::spawn_blocking(move || compress(&source, index, &dir))
+        let (file, layer) = skep_runtime::spawn_blocking(move || compress(&source, index, &dir))
             .await
             .map_err(|_| TransferError::Stopped)??;
         let entry = Entry::new(&layer.media_type, layer.digest.clone(), layer.size);

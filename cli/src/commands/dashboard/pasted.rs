@@ -60,7 +60,7 @@ pub(super) async fn deploy(
     Json(request): Json<String>,
 ) -> Result<Json<StackDeployed>, Refusal> {
     let request: StackDeploy =
-        serde_json::from_str(&request).map_err(|error| Failure::Invalid(error.to_string()))?;
+        serde_json::from_slice(request.as_bytes()).map_err(|error| Failure::Invalid(error.to_string()))?;
     Ok(Json(client.put(uri.path(), &request).await?))
 }
 

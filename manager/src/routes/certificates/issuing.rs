@@ -195,7 +195,7 @@ impl Issuing<'_> {
             .map_or_else(|| Certificate::new(name), |known| Certificate::clone(known))
     }
 
-    async fn change(&self, name: &str, change: impl Fn(&mut Certificate)) -> Result<(), WriteError> {
+    async fn change(&self, name: &str, change: impl Fn(&mut Certificate) + Sync) -> Result<(), WriteError> {
         let decide = |view: &View| {
             let known = view.certificate(name);
             let mut next = known.map_or_else(|| Certificate::new(name), |known| Certificate::clone(known));
@@ -233,7 +233,7 @@ pub(crate) async fn web_root(
     }
 }
 
-async fn change_keys(writer: &StoreWriter, change: impl Fn(&mut HttpKeys)) -> Result<(), WriteError> {
+async fn change_keys(writer: &StoreWriter, change: impl Fn(&mut HttpKeys) + Sync) -> Result<(), WriteError> {
     let changed = |known: &Arc<Cluster>| {
         let mut next = Cluster::clone(known);
         change(next.http_keys.get_or_insert_default());

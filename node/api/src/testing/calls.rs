@@ -1,7 +1,7 @@
 //! What the fake node answers to calls for registries, builds and single containers.
 
-use async_trait::async_trait;
 use futures::{StreamExt, stream};
+use skep_macros::boxed_async;
 use skep_model::{NamedNetwork, NetworkSpec};
 use skep_rest::{
     AuthConfig, ContainerStats, CpuStats, DistributionInspect, FileChange, HostConfig, LoginAnswer, Network,
@@ -21,7 +21,7 @@ use crate::networks::NetworkHost;
 use crate::registries::{ImagePull, ImagePush, RegistryHost, TransferLines};
 use skep_model::{Check, Finding, Protocol};
 
-#[async_trait]
+#[boxed_async]
 impl RegistryHost for FakeHost {
     async fn image_pull(&self, pull: ImagePull) -> Result<TransferLines, HostError> {
         let user = pull.login.map(|login| login.username).unwrap_or_default();
@@ -57,7 +57,7 @@ impl RegistryHost for FakeHost {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl NetworkHost for FakeHost {
     fn local_networks(&self) -> Vec<Network> {
         let created = "1970-01-01T00:00:00Z".into();
@@ -92,7 +92,7 @@ impl NetworkHost for FakeHost {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl BuildHost for FakeHost {
     async fn image_build(&self, build: ImageBuild, context: Upload) -> Result<crate::BuildEvents, HostError> {
         let said = format!("{} {} {}", build.names.join("+"), build.dockerfile, read(context).await?.len());
@@ -105,7 +105,7 @@ impl BuildHost for FakeHost {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl DaemonCalls for FakeHost {
     async fn check_host(&self, check: HostCheck) -> Vec<Finding> {
         let ports = match check {
@@ -128,7 +128,7 @@ impl DaemonCalls for FakeHost {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl ContainerCalls for FakeHost {
     async fn container_rename(&self, reference: &str, _name: &str) -> Result<(), HostError> {
         self.container(reference).map(drop)
@@ -166,7 +166,7 @@ impl ContainerCalls for FakeHost {
     }
 }
 
-#[async_trait]
+#[boxed_async]
 impl ContainerFiles for FakeHost {
     async fn container_path(&self, reference: &str, path: &str) -> Result<PathStat, HostError> {
         self.container(reference)?;

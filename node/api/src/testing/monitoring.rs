@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
+use skep_macros::boxed_async;
 use skep_manager::{Delays, RaftMetrics};
 use skep_model::{CallPiece, NodeCall, ProxyStatus, Traffic};
 use skep_rest::{Load, UsageHistory};
@@ -12,7 +12,7 @@ use skep_usage::{Counters, Reading, Subject, Window};
 use super::FakeHost;
 use crate::{HostError, Monitoring};
 
-#[async_trait]
+#[boxed_async]
 impl Monitoring for FakeHost {
     async fn reading(&self) -> Reading {
         Reading { node: Counters { memory_bytes: 1, ..Counters::default() }, ..Reading::default() }

@@ -1,11 +1,11 @@
 //! The API's calls that access registries.
 
-use async_trait::async_trait;
 use futures::{StreamExt, stream};
 use serde_json::json;
 use skep_api::{HostError, HostErrorKind, ImageOrigin, ImagePull, ImagePush, RegistryHost, TransferLines};
 use skep_engine::EngineEvents;
 use skep_image::{Reference, builtin};
+use skep_macros::boxed_async;
 use skep_model::FoundImage;
 use skep_model::StackAccess;
 use skep_registry::Credentials;
@@ -21,7 +21,7 @@ use crate::host::image::{announce_to, blocking};
 use crate::node::Node;
 use crate::swarm_images;
 
-#[async_trait]
+#[boxed_async]
 impl RegistryHost for Node {
     async fn image_pull(&self, pull: ImagePull) -> Result<TransferLines, HostError> {
         let image: Reference = pull.image.parse().map_err(malformed)?;

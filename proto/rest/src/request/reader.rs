@@ -3,7 +3,9 @@
 use std::vec;
 
 use serde::de::value::{BorrowedStrDeserializer, MapDeserializer, SeqDeserializer};
-use serde::de::{DeserializeSeed, Deserializer, Error as _, IntoDeserializer, MapAccess, Visitor};
+use serde::de::{
+    DeserializeSeed, Deserializer, Error as _, Expected, IntoDeserializer, MapAccess, Unexpected, Visitor,
+};
 use serde_json::{Map, Value, json};
 
 use super::fault::Fault;
@@ -38,6 +40,23 @@ impl Reader {
         if self.value.is_null() { Self { value: zero, ..self } } else { self }
     }
 
+    /// Reads this value as a struct. With one way to do so, the derived code of each struct is compiled once.
+    fn into_fields(
+        mut self,
+        name: &'static str,
+        known: &'static [&'static str],
+        expected: &dyn Expected,
+    ) -> Result<Fields, Fault> {
+        let fields = match self.value.take() {
+            Value::Null => Vec::new(),
+            Value::Object(given) => self.fields(name, known, given)?,
+            // Some languages write an empty object as `[]`.
+            Value::Array(items) => known.iter().copied().zip(items).collect(),
+            other => return Err(Fault::invalid_type(unexpected(&other), expected)),
+        };
+        Ok(Fields { fields: fields.into_iter(), unknown: self.unknown, next: None })
+    }
+
     /// The fields of a struct under the names that `known` has for them. Null means that a field is missing.
     fn fields(
         &self,
@@ -70,6 +89,20 @@ impl Reader {
             Unknown::Listed => is_missing(name, key, value),
             Unknown::Every => !asks_for_nothing(value),
         }
+    }
+}
+
+fn unexpected(value: &Value) -> Unexpected<'_> {
+    match value {
+        Value::Null => Unexpected::Unit,
+        Value::Bool(flag) => Unexpected::Bool(*flag),
+        Value::Number(number) => match number.as_i64() {
+            Some(integer) => Unexpected::Signed(integer),
+            None => Unexpected::Float(number.as_f64().unwrap_or_default()),
+        },
+        Value::String(text) => Unexpected::Str(text),
+        Value::Array(_) => Unexpected::Seq,
+        Value::Object(_) => Unexpected::Map,
     }
 }
 
@@ -145,19 +178,13 @@ impl<'de> Deserializer<'de> for Reader {
     }
 
     fn deserialize_struct<V: Visitor<'de>>(
-        mut self,
+        self,
         name: &'static str,
         known: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, Fault> {
-        match self.value.take() {
-            Value::Null => visitor.visit_map(Fields::default()),
-            Value::Object(given) => {
-                let fields = self.fields(name, known, given)?.into_iter();
-                visitor.visit_map(Fields { fields, unknown: Some(self.unknown), next: None })
-            }
-            other => Self { value: other, ..self }.deserialize_any(visitor),
-        }
+        let fields = self.into_fields(name, known, &visitor)?;
+        visitor.visit_map(fields)
     }
 
     fn deserialize_newtype_struct<V: Visitor<'de>>(
@@ -191,10 +218,9 @@ impl<'de> IntoDeserializer<'de, Fault> for Reader {
 }
 
 /// The fields of a struct.
-#[derive(Default)]
 struct Fields {
     fields: vec::IntoIter<(&'static str, Value)>,
-    unknown: Option<Unknown>,
+    unknown: Unknown,
     next: Option<(&'static str, Value)>,
 }
 
@@ -209,7 +235,7 @@ impl<'de> MapAccess<'de> for Fields {
 
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Fault> {
         let (field, value) = self.next.take().unwrap_or_default();
-        let reader = Reader::new(value, self.unknown.unwrap_or(Unknown::Listed));
+        let reader = Reader::new(value, self.unknown);
         seed.deserialize(reader).map_err(|fault| fault.within(field))
     }
 }

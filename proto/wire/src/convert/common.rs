@@ -100,7 +100,12 @@ impl<T: Wire> Wire for Vec<T> {
         self.iter().map(T::to_wire).collect()
     }
     fn from_wire(form: Self::Form) -> Result<Self, WireError> {
-        form.into_iter().map(T::from_wire).collect()
+        // `collect` would generate several times as much code for each type.
+        let mut values = Self::with_capacity(form.len());
+        for item in form {
+            values.push(T::from_wire(item)?);
+        }
+        Ok(values)
     }
 }
 
@@ -110,7 +115,7 @@ impl<T: Wire> Wire for Box<[T]> {
         self.iter().map(T::to_wire).collect()
     }
     fn from_wire(form: Self::Form) -> Result<Self, WireError> {
-        form.into_iter().map(T::from_wire).collect()
+        Vec::from_wire(form).map(Self::from)
     }
 }
 

@@ -195,7 +195,7 @@ impl BuildHost for Fake {
 
     async fn store(&self, mut archive: Box<dyn Read + Send>) -> Result<LayerId, BuildError> {
         // On a blocking thread, as the engine does it.
-        let read = tokio::task::spawn_blocking(move || {
+        let read = skep_runtime::spawn_blocking(move || {
             let mut bytes = Vec::new();
             archive.read_to_end(&mut bytes).map(|_| bytes)
         });

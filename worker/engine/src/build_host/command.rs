@@ -131,8 +131,8 @@ impl BuildMachine {
     /// Mounts secrets from memory, and scripts from the container's directory.
     async fn add_files(&self, id: &str, mounts: &[RunMount]) -> Result<(), EngineError> {
         let (engine, name, mounts) = (Arc::clone(&self.engine), id.to_owned(), mounts.to_vec());
-        let binds = tokio::task::spawn_blocking(move || write_files(&engine, &name, &mounts));
-        let binds = binds.await.map_err(|_| EngineError::Stopped)??;
+        let binds = skep_runtime::spawn_blocking(move || write_files(&engine, &name, &mounts));
+        let binds = binds.await??;
         if binds.is_empty() {
             return Ok(());
         }

@@ -69,7 +69,7 @@ impl BuildMachine {
             keyring,
             engine,
         };
-        tokio::task::spawn_blocking(move || machine.tidied()).await.map_err(|_| EngineError::Stopped)?
+        skep_runtime::spawn_blocking(move || machine.tidied()).await?
     }
 
     /// Makes the directories, and removes old results from them. Blocks.
@@ -86,7 +86,7 @@ impl BuildMachine {
     /// Ends the build. Its layers are kept for later ones, also if it failed.
     pub async fn close(self) {
         // Removing files may take long.
-        let kept = tokio::task::spawn_blocking(move || {
+        let kept = skep_runtime::spawn_blocking(move || {
             drop(self.take_context());
             self.layers.remember()
         });
@@ -115,7 +115,7 @@ impl BuildMachine {
         work: impl FnOnce(&BuildLayers) -> Result<T, skep_image::Error> + Send + 'static,
     ) -> Result<T, BuildError> {
         let layers = Arc::clone(&self.layers);
-        let done = tokio::task::spawn_blocking(move || work(&layers)).await;
+        let done = skep_runtime::spawn_blocking(move || work(&layers)).await;
         done.map_err(BuildError::build_host)?.map_err(BuildError::build_host)
     }
 }
@@ -155,7 +155,7 @@ impl BuildHost for BuildMachine {
         let dirs = self.dirs(layers).await?;
         let place =
             self.engine.exec_root.join("builds").join(format!("{:016x}", self.engine.env.random().id()));
-        let made = tokio::task::spawn_blocking(move || view(&dirs, &place)).await;
+        let made = skep_runtime::spawn_blocking(move || view(&dirs, &place)).await;
         let made: MergedView = made.map_err(BuildError::build_host)?.map_err(BuildError::build_host)?;
         Ok(Box::new(made))
     }

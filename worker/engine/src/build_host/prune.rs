@@ -20,7 +20,7 @@ impl Engine {
     pub async fn prune_builds(self: &Arc<Self>) -> Result<(Vec<String>, u64), EngineError> {
         let alone = Arc::clone(&self.builds).try_write_owned().ok();
         let engine = Arc::clone(self);
-        let pruned = tokio::task::spawn_blocking(move || {
+        let pruned = skep_runtime::spawn_blocking(move || {
             let kept = engine.images.store.list().into_iter().filter(Image::is_build_layer);
             let kept: Vec<String> = kept.map(|image| image.id.to_string()).collect();
             let pruned = engine.images.store.prune(&kept, |_| false)?;
@@ -37,7 +37,7 @@ impl Engine {
             }
             Ok((names, bytes))
         });
-        pruned.await.map_err(|_| EngineError::Stopped)?
+        pruned.await?
     }
 }
 

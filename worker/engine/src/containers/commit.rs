@@ -40,7 +40,7 @@ impl Containers {
             }
         }
         let (containers, info) = (Arc::clone(self), container.info.clone());
-        let made = tokio::task::spawn_blocking(move || {
+        let made = skep_runtime::spawn_blocking(move || {
             let base = containers.images.store.find(&info.image_id)?;
             let commit =
                 Commit { config: info.settings(&base.config), created_by: info.command.join(" "), ..commit };

@@ -23,29 +23,29 @@ impl Containers {
         ignore_missing(deleted)?;
         self.links.detach(id).await?;
         let (containers, name) = (Arc::clone(self), id.to_owned());
-        let removed = tokio::task::spawn_blocking(move || {
+        let removed = skep_runtime::spawn_blocking(move || {
             directory.remove()?;
             containers.contents.remove(&name)
         });
-        removed.await.map_err(|_| EngineError::Stopped)??;
+        removed.await??;
         self.forget(id, volumes).await
     }
 
     /// Removes a container of which only the record and the files are left. Does not wait until all files are gone.
     pub(crate) async fn discard(self: &Arc<Self>, id: &str) -> Result<(), EngineError> {
         let (containers, name, directory) = (Arc::clone(self), id.to_owned(), self.directories.of(id));
-        let aside = tokio::task::spawn_blocking(move || {
+        let aside = skep_runtime::spawn_blocking(move || {
             let files = directory.set_aside()?;
             containers.contents.remove(&name)?;
             Ok::<_, EngineError>(files)
         });
-        let files = aside.await.map_err(|_| EngineError::Stopped)??;
+        let files = aside.await??;
         self.forget(id, true).await?;
-        tokio::task::spawn_blocking(move || {
+        drop(skep_runtime::spawn_blocking(move || {
             if let Some(Err(error)) = files.map(LeftFiles::remove) {
                 tracing::warn!(%error, "cannot remove the files of a container that is gone; the next start tries again");
             }
-        });
+        }));
         Ok(())
     }
 

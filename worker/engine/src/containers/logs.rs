@@ -56,8 +56,8 @@ impl LogLines {
             tail: request.tail.map(|lines| usize::try_from(lines).unwrap_or(usize::MAX)),
         };
         let open = if request.follow { LogReader::open } else { LogReader::open_written };
-        let opened = tokio::task::spawn_blocking(move || open(&path, options));
-        let reader = match opened.await.map_err(|_| EngineError::Stopped)? {
+        let opened = skep_runtime::spawn_blocking(move || open(&path, options));
+        let reader = match opened.await? {
             Ok(reader) => Some(reader),
             // A container that was never started has no log.
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => None,
@@ -101,7 +101,7 @@ impl LogLines {
 
     async fn read_more(&mut self) -> Result<bool, EngineError> {
         let Some(mut reader) = self.reader.take() else { return Ok(false) };
-        let read = tokio::task::spawn_blocking(move || {
+        let read = skep_runtime::spawn_blocking(move || {
             let mut lines = std::collections::VecDeque::new();
             while lines.len() < LINES_AT_ONCE {
                 match reader.next_line()? {
@@ -111,8 +111,7 @@ impl LogLines {
             }
             Ok::<_, std::io::Error>((reader, lines))
         });
-        let (reader, lines) =
-            read.await.map_err(|_| EngineError::Stopped)?.map_err(EngineError::file("read the log"))?;
+        let (reader, lines) = read.await?.map_err(EngineError::file("read the log"))?;
         self.reader = Some(reader);
         self.waiting = lines;
         Ok(!self.waiting.is_empty())

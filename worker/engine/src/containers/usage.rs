@@ -45,11 +45,11 @@ impl Containers {
     ) -> Result<(Arc<Container>, Option<Usage>), EngineError> {
         let container = self.table.find(reference)?;
         let containers = Arc::clone(self);
-        let measured = tokio::task::spawn_blocking(move || {
+        let measured = skep_runtime::spawn_blocking(move || {
             let usage = containers.measure(&container, node_cpu(&text("/proc/stat"), nanos_of_tick()))?;
             Ok((container, usage))
         });
-        measured.await.map_err(|_| EngineError::Stopped)?
+        measured.await?
     }
 
     /// What each running container uses now. It blocks while it reads.

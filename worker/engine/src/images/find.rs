@@ -60,7 +60,7 @@ impl Images {
     /// Finds the node's image with this name or id. The built-in image always exists.
     pub(crate) async fn find(&self, reference: &str) -> Result<Image, EngineError> {
         let (images, reference) = (self.store.clone(), reference.to_owned());
-        let found = tokio::task::spawn_blocking(move || {
+        let found = skep_runtime::spawn_blocking(move || {
             if builtin::is_reference(&reference) {
                 builtin::ensure(&images)?;
             }
@@ -68,7 +68,7 @@ impl Images {
             images.used(&image.id);
             Ok::<_, skep_image::Error>(image)
         });
-        Ok(found.await.map_err(|_| EngineError::Stopped)??)
+        Ok(found.await??)
     }
 
     /// Returns the image that a task needs; pulls it if necessary or if the policy says so. Progress is

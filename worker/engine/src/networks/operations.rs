@@ -68,8 +68,8 @@ impl Networks {
     pub async fn create(self: &Arc<Self>, spec: NetworkSpec) -> Result<Arc<Network>, EngineError> {
         validate_local_network(&spec)?;
         let networks = Arc::clone(self);
-        let made = tokio::task::spawn_blocking(move || networks.make(spec));
-        let network = made.await.map_err(|_| EngineError::Stopped)??;
+        let made = skep_runtime::spawn_blocking(move || networks.make(spec));
+        let network = made.await??;
         self.announce("create", &network, None);
         Ok(network)
     }
@@ -135,8 +135,8 @@ impl Networks {
             )));
         }
         let (networks, gone) = (Arc::clone(self), Arc::clone(&network));
-        let removed = tokio::task::spawn_blocking(move || networks.local.remove(&gone));
-        removed.await.map_err(|_| EngineError::Stopped)??;
+        let removed = skep_runtime::spawn_blocking(move || networks.local.remove(&gone));
+        removed.await??;
         self.announce("destroy", &network, None);
         Ok(())
     }

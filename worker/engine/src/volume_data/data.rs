@@ -135,7 +135,7 @@ impl VolumeData {
     ) -> Result<T> {
         let (data, stop) = (self.clone(), Stop::default());
         let _cancel = CancelOnDrop(stop.clone());
-        tokio::task::spawn_blocking(move || work(&data, &stop)).await.map_err(|_| EngineError::Stopped)?
+        skep_runtime::spawn_blocking(move || work(&data, &stop)).await?
     }
 
     /// A volume that exists and can be copied.

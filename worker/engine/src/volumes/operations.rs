@@ -110,8 +110,8 @@ impl Volumes {
             _ => wanted,
         };
         let volumes = Arc::clone(self);
-        let made = tokio::task::spawn_blocking(move || volumes.ensure(wanted, false));
-        made.await.map_err(|_| EngineError::Stopped)?
+        let made = skep_runtime::spawn_blocking(move || volumes.ensure(wanted, false));
+        made.await?
     }
 
     /// Removes a volume with its data. With `force`, a missing volume is not an error.
@@ -138,8 +138,8 @@ impl Volumes {
         let (mut names, mut bytes) = (Vec::new(), 0);
         for volume in self.store.all().into_iter().filter(|volume| wanted(volume)) {
             let (volumes, name) = (Arc::clone(self), volume.name.clone());
-            let size = tokio::task::spawn_blocking(move || volumes.store.size_bytes(&name));
-            let size = size.await.map_err(|_| EngineError::Stopped)?;
+            let size = skep_runtime::spawn_blocking(move || volumes.store.size_bytes(&name));
+            let size = size.await?;
             match self.drop_volume(volume.name.clone()).await {
                 Ok(true) => {
                     names.push(volume.name);
@@ -196,8 +196,8 @@ impl Volumes {
             }
             let volumes = Arc::clone(self);
             let released =
-                tokio::task::spawn_blocking(move || volumes.store.release(&name, || volumes.users(&name)));
-            released.await.map_err(|_| EngineError::Stopped)??;
+                skep_runtime::spawn_blocking(move || volumes.store.release(&name, || volumes.users(&name)));
+            released.await??;
         }
         Ok(())
     }
@@ -266,14 +266,14 @@ impl Volumes {
 
     async fn drop_volume(self: &Arc<Self>, name: String) -> Result<bool, EngineError> {
         let volumes = Arc::clone(self);
-        let removed = tokio::task::spawn_blocking(move || {
+        let removed = skep_runtime::spawn_blocking(move || {
             let removed = volumes.store.remove(&name, || volumes.users(&name))?;
             if removed {
                 volumes.announce("destroy", &name);
             }
             Ok(removed)
         });
-        removed.await.map_err(|_| EngineError::Stopped)?
+        removed.await?
     }
 
     fn announce(&self, action: &'static str, name: &str) {

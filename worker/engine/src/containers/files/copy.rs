@@ -50,11 +50,11 @@ impl Containers {
     pub async fn file(self: &Arc<Self>, reference: &str, path: &str) -> Result<ContainerFile, EngineError> {
         let container = self.table.find(reference)?;
         let (containers, path) = (Arc::clone(self), path.to_owned());
-        let found = tokio::task::spawn_blocking(move || {
+        let found = skep_runtime::spawn_blocking(move || {
             let view = containers.readable(&container)?;
             Ok(ContainerFile { found: find(&view, &container, &path)?, _view: view })
         });
-        found.await.map_err(|_| EngineError::Stopped)?
+        found.await?
     }
 
     /// The same for what is to be packed.

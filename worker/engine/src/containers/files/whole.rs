@@ -35,7 +35,7 @@ impl Containers {
     /// If there is no such container, its layers cannot be mounted, or its files cannot be packed.
     pub async fn root_files(self: &Arc<Self>, reference: &str) -> Result<RootFiles, EngineError> {
         let (containers, container) = (Arc::clone(self), self.table.find(reference)?);
-        let opened = tokio::task::spawn_blocking(move || {
+        let opened = skep_runtime::spawn_blocking(move || {
             let view = containers.root_alone(&container)?;
             tree::check_packable(&view).map_err(|error| {
                 EngineError::Invalid(format!("cannot export container {}: {error}", container.info.name))
@@ -43,7 +43,7 @@ impl Containers {
             containers.announce("export", &container);
             Ok(RootFiles(view))
         });
-        opened.await.map_err(|_| EngineError::Stopped)?
+        opened.await?
     }
 
     /// How a container's files differ from those of its image, without its volumes.
@@ -55,12 +55,12 @@ impl Containers {
         reference: &str,
     ) -> Result<Vec<(OsString, Difference)>, EngineError> {
         let (containers, container) = (Arc::clone(self), self.table.find(reference)?);
-        let compared = tokio::task::spawn_blocking(move || {
+        let compared = skep_runtime::spawn_blocking(move || {
             let path = containers.directories.of(&container.info.id).path("upper");
             let failed = || EngineError::file(format!("read {}", path.display()));
             let written = File::open(&path).map_err(failed())?;
             tree::compare(&written, containers.image_files(&container)?, &OWN).map_err(failed())
         });
-        compared.await.map_err(|_| EngineError::Stopped)?
+        compared.await?
     }
 }

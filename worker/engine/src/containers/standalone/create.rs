@@ -153,8 +153,8 @@ impl Containers {
         self.table.replace(info.clone());
         let (containers, container) = (Arc::clone(self), self.table.find(&info.id)?);
         let written =
-            tokio::task::spawn_blocking(move || containers.write_record(&container, ended, durability));
-        written.await.map_err(|_| EngineError::Stopped)?
+            skep_runtime::spawn_blocking(move || containers.write_record(&container, ended, durability));
+        written.await?
     }
 }
 

@@ -66,8 +66,8 @@ impl Containers {
                 && !container.waits_for_restart();
             if container.info.standalone.is_some() && rests && wanted(&container) {
                 let written = self.directories.of(&container.info.id).path("upper");
-                let size = tokio::task::spawn_blocking(move || size_bytes(&written));
-                let size = size.await.map_err(|_| EngineError::Stopped)?;
+                let size = skep_runtime::spawn_blocking(move || size_bytes(&written));
+                let size = size.await?;
                 self.remove_ended(&container, false).await?;
                 if self.table.get(&container.info.id).is_none() {
                     removed.push(container.info.id.clone());
