@@ -72,6 +72,11 @@ impl LogStore {
         Ok(Self { jobs, state: Arc::new(Mutex::new(state)), durable })
     }
 
+    /// The last vote that the disk has confirmed.
+    pub(crate) fn vote(&self) -> Option<Vote> {
+        self.lock().vote
+    }
+
     /// The last purged log id. A snapshot must cover it.
     pub(crate) fn purged(&self) -> Option<LogId> {
         self.lock().purged
@@ -179,7 +184,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
     }
 
     async fn read_vote(&mut self) -> Result<Option<Vote>, io::Error> {
-        Ok(self.lock().vote)
+        Ok(self.vote())
     }
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> Result<Vec<Entry>, io::Error> {

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use skep_agent::{Agent, AgentOptions, Managers, MemoryStorage, VolumeWorker};
+use skep_agent::{Agent, AgentOptions, Managers, MemoryStorage, RestartNotice, VolumeWorker};
 use skep_executor::fake::{FakeContainer, FakeExecutor};
 use skep_executor::fake_volumes::FakeVolumes;
 use skep_model::NodeId;
@@ -11,7 +11,6 @@ use skep_runtime::{Env, Latest, Random, Shutdown};
 
 use crate::chance::Chance;
 use crate::clock::SkewedClock;
-use crate::mover::FIRST_SEED;
 use crate::site::Site;
 use crate::storage::FaultyStorage;
 use crate::tier::Tier;
@@ -36,6 +35,10 @@ struct Node {
     storage: Arc<MemoryStorage>,
     clock: SkewedClock,
     life: Life,
+    /// What stops the current agent in order.
+    stopper: Option<(Shutdown, RestartNotice)>,
+    /// Whether it is kept from starting.
+    held: bool,
 }
 
 impl Agents {
@@ -54,6 +57,8 @@ impl Agents {
                 storage: Arc::default(),
                 clock: SkewedClock::new(),
                 life,
+                stopper: None,
+                held: false,
             }
         };
         Self { all: Mutex::new((0..count).map(node).collect()), chance }
@@ -100,6 +105,22 @@ impl Agents {
         }
     }
 
+    /// Stops an agent as a daemon does for a restart. Its containers keep running.
+    pub(crate) async fn stop(&self, index: usize, announces: bool) {
+        let found = self.lock().get_mut(index).map(|node| (node.life.clone(), node.stopper.take()));
+        let Some((life, Some((shutdown, notice)))) = found else { return };
+        shutdown.cancel();
+        if announces && !life.is_doomed() {
+            drop(life.spawn(notice.send()).await);
+        }
+        life.kill();
+    }
+
+    /// Keeps an agent down after its death, or allows it to start.
+    pub(crate) fn hold(&self, index: usize, held: bool) {
+        self.lock().get_mut(index).into_iter().for_each(|node| node.held = held);
+    }
+
     /// Kills all agents.
     pub(crate) fn end(&self) {
         let lives: Vec<Life> = self.lock().iter().map(|node| node.life.clone()).collect();
@@ -112,13 +133,13 @@ impl Agents {
 
     fn begin(&self, index: usize) -> Option<(Life, FakeExecutor, Arc<MemoryStorage>, SkewedClock)> {
         let mut all = self.lock();
-        let node = all.get_mut(index).filter(|node| node.life.is_over())?;
+        let node = all.get_mut(index).filter(|node| node.life.is_over() && !node.held)?;
         node.life = Life::new(self.chance.number());
         Some((node.life.clone(), node.machine.clone(), Arc::clone(&node.storage), node.clock.clone()))
     }
 }
 
-/// Starts an agent that is down. It is restarted whenever it dies.
+/// Starts an agent that is down. It is restarted whenever it dies, unless it is held down.
 pub(crate) fn start(world: &Arc<World>, index: usize) {
     let Some((life, machine, kept, clock)) = world.agents.begin(index) else { return };
     let site = Site::Agent(index);
@@ -129,17 +150,21 @@ pub(crate) fn start(world: &Arc<World>, index: usize) {
     };
     let env = Env::new(Arc::new(clock), Random::seeded(world.agents.chance.number()));
     let agent = Agent::new(AgentOptions {
-        volumes: (world.seed >= FIRST_SEED).then(|| volumes(world, &env, &machine)),
+        volumes: world.scenario.has_moves().then(|| volumes(world, &env, &machine)),
         env,
         executor: Arc::new(machine),
         storage: Arc::new(FaultyStorage::new(kept, life.clone(), Arc::clone(&world.faults))),
         managers,
         swarm: Latest::new(None),
     });
-    let running = life.spawn(agent.run(Shutdown::new()));
+    let shutdown = Shutdown::new();
+    if let Some(node) = world.agents.lock().get_mut(index) {
+        node.stopper = Some((shutdown.clone(), agent.restart_notice()));
+    }
+    let running = life.spawn(agent.run(shutdown.clone()));
     let (own, lived) = (Arc::clone(world), life.clone());
     spawn_outside(async move {
-        if let (Ok(result), false) = (running.await, lived.is_doomed()) {
+        if let (Ok(result), false) = (running.await, lived.is_doomed() || shutdown.is_cancelled()) {
             own.violate(&format!("{site} stopped by itself: {result:?}"));
         }
     });

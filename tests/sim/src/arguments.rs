@@ -3,12 +3,19 @@
 use std::time::Duration;
 
 use clap::Parser;
-use sim::Plant;
+
+use crate::options::Options;
+use crate::plant::Plant;
+use crate::scenario::Scenario;
+use crate::tier::Tier;
 
 /// Runs a simulated cluster with a seed and checks its invariants.
 #[derive(Debug, Parser)]
 #[command(version)]
 pub(crate) struct Arguments {
+    /// What happens in a run [default: consecutive seeds take all scenarios in turn].
+    #[arg(long)]
+    pub(crate) scenario: Option<Scenario>,
     /// The seed [default: a random one].
     #[arg(long)]
     pub(crate) seed: Option<u64>,
@@ -39,6 +46,23 @@ pub(crate) struct Arguments {
     /// Add a known bug, to check that it is found.
     #[arg(long)]
     pub(crate) plant: Option<Plant>,
+}
+
+impl Arguments {
+    /// The run with this seed.
+    pub(crate) fn options(&self, seed: u64) -> Options {
+        let managers = self.nodes.saturating_sub(1).clamp(1, 3);
+        Options {
+            scenario: self.scenario.unwrap_or(Scenario::in_turn(seed)),
+            seed,
+            tier: if self.wire { Tier::Wire } else { Tier::Messages },
+            steps: self.steps,
+            managers,
+            agents: self.nodes.saturating_sub(managers),
+            plant: self.plant,
+            keep_all: self.log,
+        }
+    }
 }
 
 fn duration(text: &str) -> Result<Duration, String> {

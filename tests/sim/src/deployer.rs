@@ -16,8 +16,6 @@ use crate::managers::Running;
 use crate::owner::service;
 use crate::world::{Stream, World};
 
-/// Seeds from this one on have this user.
-const FIRST_SEED: u64 = 4_000_000;
 /// Each is used for a few changes, and then removed.
 const TOKENS: u128 = 48;
 const SERVICE: &str = "team_app";
@@ -27,11 +25,11 @@ const PAUSE: Duration = Duration::from_secs(1);
 
 /// The tokens that the swarm begins with. Making one takes a root certificate.
 pub(crate) fn first_tokens(world: &World) -> impl Iterator<Item = Change> {
-    (1..=TOKENS).filter(|_| world.seed >= FIRST_SEED).map(|number| Change::Create(token(number).into()))
+    (1..=TOKENS).filter(|_| world.scenario.has_tokens()).map(|number| Change::Create(token(number).into()))
 }
 
 pub(crate) async fn deploy_with_tokens(world: Arc<World>, limit: Duration) {
-    if world.seed < FIRST_SEED {
+    if !world.scenario.has_tokens() {
         return;
     }
     let (chance, mut confirmed) = (world.stream(Stream::Deployer, 0), Vec::new());

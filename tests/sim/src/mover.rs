@@ -14,10 +14,6 @@ use crate::owner::{service, volume};
 use crate::site::Site;
 use crate::world::{Stream, World};
 
-/// Seeds from this one on have this user, and nodes that move volumes.
-pub(crate) const FIRST_SEED: u64 = 2_000_000;
-/// These seeds have no other faults, so that moves and failovers get to their end.
-pub(crate) const CALM_SEEDS: std::ops::Range<u64> = FIRST_SEED..3_000_000;
 /// The service and volume that is moved.
 const LEDGER: &str = "ledger";
 /// The one that fails over.
@@ -31,7 +27,7 @@ const RECOVERY: Duration = Duration::from_secs(170);
 
 /// Works until this time of the run, waits until both databases run, and removes them.
 pub(crate) async fn move_around(world: Arc<World>, limit: Duration) {
-    if world.seed < FIRST_SEED {
+    if !world.scenario.has_moves() {
         return;
     }
     let chance = world.stream(Stream::Mover, 0);
@@ -124,7 +120,7 @@ fn cut_off(world: &World, agent: usize, cut: bool) {
     }
 }
 
-fn view(world: &World) -> Option<View> {
+pub(crate) fn view(world: &World) -> Option<View> {
     Some(world.managers.leader()?.core.control().view())
 }
 
@@ -143,7 +139,7 @@ fn all_run(view: &View) -> bool {
 }
 
 /// Returns whether the leader's state came to fit in time.
-async fn until(world: &World, patience: Duration, fits: impl Fn(&View) -> bool) -> bool {
+pub(crate) async fn until(world: &World, patience: Duration, fits: impl Fn(&View) -> bool) -> bool {
     let end = world.events.elapsed() + patience;
     while world.events.elapsed() < end {
         if view(world).is_some_and(|view| fits(&view)) {

@@ -12,6 +12,7 @@ use crate::freeze;
 use crate::membership;
 use crate::network::Link;
 use crate::recovery;
+use crate::scenario::Scenario;
 use crate::site::Site;
 use crate::world::{Stream, World};
 
@@ -38,32 +39,67 @@ impl Nemesis {
             if self.world.events.elapsed() >= limit {
                 return;
             }
-            match self.chance.below(111) {
-                0..=8 => self.crash_manager(),
-                9..=15 => self.crash_leader(),
-                16..=17 => self.crash_all(),
-                18..=24 => self.crash_agent(),
-                25..=31 => self.cut(),
-                32..=34 => self.cut_leader(),
-                35..=42 => self.isolate(),
-                43..=53 => self.worsen(),
-                54..=57 => self.straggle(),
-                58..=67 => self.repair(),
-                68..=74 => freeze::freeze(&self.world, self.victim(), self.chance.millis(100, 9_000)),
-                75..=77 => freeze::fill_disk(&self.world, self.manager(), self.chance.millis(200, 12_000)),
-                78..=82 => self.transfer().await,
-                83..=86 => self.replace_member().await,
-                87..=89 => drain::drain(&self.world, self.agent()).await,
-                90..=94 => self.skew(),
-                95 => self.recover().await,
-                96..=99 => self.end_container(),
-                // Long enough for the node to be marked as down.
-                100..=102 => {
-                    freeze::freeze(&self.world, Site::Agent(self.agent()), self.chance.millis(9_000, 25_000))
-                }
-                _ => self.starve(),
+            match self.world.scenario {
+                Scenario::Elections => self.crash_after_election().await,
+                Scenario::Sessions => self.overtake_reports().await,
+                _ => self.any_fault().await,
             }
         }
+    }
+
+    async fn any_fault(&mut self) {
+        match self.chance.below(111) {
+            0..=8 => self.crash_manager(),
+            9..=15 => self.crash_leader(),
+            16..=17 => self.crash_all(),
+            18..=24 => self.crash_agent(),
+            25..=31 => self.cut(),
+            32..=34 => self.cut_leader(),
+            35..=42 => self.isolate(),
+            43..=53 => self.worsen(),
+            54..=57 => self.straggle(),
+            58..=67 => self.repair(),
+            68..=74 => freeze::freeze(&self.world, self.victim(), self.chance.millis(100, 9_000)),
+            75..=77 => freeze::fill_disk(&self.world, self.manager(), self.chance.millis(200, 12_000)),
+            78..=82 => self.transfer().await,
+            83..=86 => self.replace_member().await,
+            87..=89 => drain::drain(&self.world, self.agent()).await,
+            90..=94 => self.skew(),
+            95 => self.recover().await,
+            96..=99 => self.end_container(),
+            // Long enough for the node to be marked as down.
+            100..=102 => {
+                freeze::freeze(&self.world, Site::Agent(self.agent()), self.chance.millis(9_000, 25_000))
+            }
+            _ => self.starve(),
+        }
+    }
+
+    /// Cuts the power before later writes can sync a vote by accident.
+    async fn crash_after_election(&self) {
+        self.transfer().await;
+        tokio::time::sleep(self.chance.millis(0, 100)).await;
+        match self.chance.below(4) {
+            0 => self.crash_all(),
+            1 => self.crash_leader(),
+            _ => self.crash_manager(),
+        }
+    }
+
+    /// Delays what an agent sends for a moment and restarts it, so that its next session overtakes its reports.
+    async fn overtake_reports(&self) {
+        let agent = self.agent();
+        let delay = |straggling| {
+            for manager in (0..self.world.managers.count()).map(Site::Manager) {
+                self.world.network.change(Site::Agent(agent), manager, |link| link.straggling = straggling);
+            }
+        };
+        self.world.events.note(format_args!("delay the reports of a{agent}, and crash it"));
+        delay(100_000);
+        self.end_container();
+        tokio::time::sleep(self.chance.millis(100, 1_000)).await;
+        delay(0);
+        self.world.agents.crash(agent, false);
     }
 
     fn manager(&self) -> usize {

@@ -2,43 +2,50 @@
 
 use std::time::Duration;
 
+use clap::ValueEnum;
+
 use crate::plant::Plant;
+use crate::scenario::Scenario;
 use crate::tier::Tier;
 
 /// The duration of one step. Invariants are checked once in each step.
-pub const STEP: Duration = Duration::from_millis(20);
+pub(crate) const STEP: Duration = Duration::from_millis(20);
 
 /// Everything that determines a run.
-#[derive(Clone, Debug)]
-pub struct Options {
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Options {
+    pub(crate) scenario: Scenario,
     /// Determines all random choices.
-    pub seed: u64,
+    pub(crate) seed: u64,
     /// How the nodes communicate.
-    pub tier: Tier,
+    pub(crate) tier: Tier,
     /// The number of steps with faults, before everything is repaired.
-    pub steps: u64,
+    pub(crate) steps: u64,
     /// The number of managers.
-    pub managers: usize,
+    pub(crate) managers: usize,
     /// The number of agents.
-    pub agents: usize,
+    pub(crate) agents: usize,
     /// A known bug to add, if any.
-    pub plant: Option<Plant>,
+    pub(crate) plant: Option<Plant>,
     /// Whether to keep the whole log instead of its last lines.
-    pub keep_all: bool,
+    pub(crate) keep_all: bool,
 }
 
 impl Options {
-    /// A run of the usual size.
-    #[must_use]
-    pub fn new(seed: u64) -> Self {
-        Self {
-            seed,
-            tier: Tier::Messages,
-            steps: 2_000,
-            managers: 3,
-            agents: 4,
-            plant: None,
-            keep_all: false,
-        }
+    /// The command that repeats this run and prints its log.
+    pub(crate) fn command(&self) -> String {
+        let Self { scenario, seed, tier, steps, managers, agents, plant, keep_all: _ } = self;
+        let scenario = name(scenario);
+        let nodes = managers + agents;
+        let wire = if *tier == Tier::Wire { " --wire" } else { "" };
+        let plant = plant.map(|plant| format!(" --plant {}", name(&plant))).unwrap_or_default();
+        format!(
+            "cargo sim --scenario {scenario} --seed {seed} --steps {steps} --nodes {nodes}{wire}{plant} --log"
+        )
     }
+}
+
+/// A value as it is written on the command line.
+pub(crate) fn name(value: &impl ValueEnum) -> String {
+    value.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
 }

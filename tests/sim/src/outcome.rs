@@ -4,19 +4,19 @@ use std::time::Duration;
 
 /// The result of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Outcome {
+pub(crate) struct Outcome {
     /// The hash over all lines of the log. Runs with the same hash were the same.
-    pub hash: u64,
+    pub(crate) hash: u64,
     /// The number of lines in the log.
-    pub events: u64,
+    pub(crate) events: u64,
     /// The simulated duration of the run.
-    pub simulated: Duration,
+    pub(crate) simulated: Duration,
     /// The number of acknowledged writes of clients.
-    pub acknowledged: u64,
+    pub(crate) acknowledged: u64,
     /// The number of histories checked for linearizability, and of the operations in them.
-    pub histories: (u64, u64),
+    pub(crate) histories: (u64, u64),
     /// The first violated invariant, if any.
-    pub violation: Option<String>,
+    pub(crate) violation: Option<String>,
     /// The log, or its last lines.
-    pub lines: Vec<String>,
+    pub(crate) lines: Vec<String>,
 }

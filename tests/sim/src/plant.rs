@@ -4,7 +4,7 @@ use clap::ValueEnum;
 
 /// A bug to add, to check that the simulator finds it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Plant {
+pub(crate) enum Plant {
     /// The disk reports that the log is synced before it is.
     AckBeforeSync,
     /// The disk reports that the vote is synced before it is.
@@ -25,4 +25,6 @@ pub enum Plant {
     NoLastPass,
     /// A node lets a task run on after its lease has expired.
     NoLease,
+    /// A daemon does not announce its restart.
+    SilentRestart,
 }

@@ -12,15 +12,13 @@ use skep_model::{
 use crate::owner::BAD_IMAGE;
 use crate::world::{Stream, World};
 
-/// Only seeds from this one on have this user, so that those which find the planted bugs stay the same.
-pub(crate) const FIRST_SEED: u64 = 1_000_000;
 pub(crate) const STACK: &str = "store";
 /// The command of programs that end by themselves.
 pub(crate) const FINITE: &str = "finish";
 
 /// Deploys until this time of the run, and then removes the stack.
 pub(crate) async fn release(world: Arc<World>, limit: Duration) {
-    if world.seed < FIRST_SEED {
+    if !world.scenario.has_releases() {
         return;
     }
     let chance = world.stream(Stream::Releaser, 0);

@@ -11,13 +11,14 @@ use crate::contender::contend;
 use crate::deployer::deploy_with_tokens;
 use crate::healing;
 use crate::invariants::Always;
-use crate::mover::{CALM_SEEDS, move_around};
+use crate::mover::move_around;
 use crate::nemesis::Nemesis;
 use crate::options::{Options, STEP};
 use crate::outcome::Outcome;
 use crate::owner::own;
 use crate::programs::Programs;
 use crate::releaser::release;
+use crate::restarter;
 use crate::rival::Rival;
 use crate::world::World;
 
@@ -35,7 +36,7 @@ thread_local! {
 ///
 /// # Errors
 /// If the async runtime cannot be created.
-pub fn run(options: &Options) -> std::io::Result<Outcome> {
+pub(crate) fn run(options: &Options) -> std::io::Result<Outcome> {
     watch_panics();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build()?;
     PANICS.set(Some(Vec::new()));
@@ -61,7 +62,7 @@ async fn live(options: &Options) -> Outcome {
 async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
     birth::begin(world).await?;
     let faults_end = world.events.elapsed() + STEP * u32::try_from(steps).unwrap_or(u32::MAX);
-    let is_calm = CALM_SEEDS.contains(&world.seed);
+    let is_calm = world.scenario.is_calm();
     world.faults.switch(!is_calm);
     let clients = (0..CLIENTS).map(|number| spawn_outside(Client::new(world, number).run(faults_end)));
     let mut busy: Vec<_> = clients.collect();
@@ -72,6 +73,7 @@ async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
     busy.extend((!is_calm).then(|| spawn_outside(Nemesis::new(world).run(faults_end))));
     busy.push(spawn_outside(move_around(Arc::clone(world), faults_end)));
     busy.push(spawn_outside(deploy_with_tokens(Arc::clone(world), faults_end)));
+    busy.extend(restarter::start(world, faults_end));
     let (mut always, mut programs) = (Always::default(), Programs::new(world));
     let mut healing = None;
     loop {

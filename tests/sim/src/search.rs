@@ -5,9 +5,10 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
-use sim::{Options, Outcome, Tier};
-
 use crate::arguments::Arguments;
+use crate::options::{Options, name};
+use crate::outcome::Outcome;
+use crate::run::run;
 
 /// The state that all jobs share.
 struct Search<'a> {
@@ -55,17 +56,8 @@ pub(crate) fn search(arguments: &Arguments) -> io::Result<bool> {
 impl Search<'_> {
     fn work(&self) -> io::Result<()> {
         while let Some(seed) = self.next() {
-            let managers = self.arguments.nodes.saturating_sub(1).clamp(1, 3);
-            let outcome = sim::run(&Options {
-                seed,
-                tier: if self.arguments.wire { Tier::Wire } else { Tier::Messages },
-                steps: self.arguments.steps,
-                managers,
-                agents: self.arguments.nodes.saturating_sub(managers),
-                plant: self.arguments.plant,
-                keep_all: self.arguments.log,
-            })?;
-            self.tell(seed, &outcome);
+            let options = self.arguments.options(seed);
+            self.tell(&options, &run(&options)?);
         }
         Ok(())
     }
@@ -82,7 +74,8 @@ impl Search<'_> {
         more.then(|| self.first.wrapping_add(number))
     }
 
-    fn tell(&self, seed: u64, outcome: &Outcome) {
+    fn tell(&self, options: &Options, outcome: &Outcome) {
+        let seed = options.seed;
         let mut sums = self.sums.lock().unwrap_or_else(PoisonError::into_inner);
         sums.seeds += 1;
         sums.simulated += outcome.simulated;
@@ -95,7 +88,8 @@ impl Search<'_> {
         }
         if single || outcome.violation.is_some() {
             println!(
-                "seed {seed}: {} events, hash {:016x}, {:.1} simulated s, {} writes acknowledged",
+                "seed {seed} of {}: {} events, hash {:016x}, {:.1} simulated s, {} writes acknowledged",
+                name(&options.scenario),
                 outcome.events,
                 outcome.hash,
                 outcome.simulated.as_secs_f64(),
@@ -106,8 +100,7 @@ impl Search<'_> {
             self.failed.store(true, Ordering::Relaxed);
             sums.failures.push(seed);
             println!("seed {seed} FAILS: {violation}");
-            let tier = if self.arguments.wire { "--wire " } else { "" };
-            println!("again: cargo sim {tier}--seed {seed} --steps {} --log", self.arguments.steps);
+            println!("again: {}", options.command());
         }
     }
 

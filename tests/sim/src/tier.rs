@@ -2,7 +2,7 @@
 
 /// How nodes communicate.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Tier {
+pub(crate) enum Tier {
     /// With direct messages in memory.
     #[default]
     Messages,

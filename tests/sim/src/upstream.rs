@@ -131,6 +131,14 @@ impl Manager for Upstream {
         .await
     }
 
+    async fn restarting(&self) -> Result<(), SessionError> {
+        let agent = self.agent;
+        self.ask(move |world, _, dispatcher| async move {
+            dispatcher.restarting(world.agents.node(agent)).await.map_err(session_error)
+        })
+        .await
+    }
+
     async fn report_order(
         &self,
         group: VolumeGroupId,

@@ -15,6 +15,7 @@ use crate::managers::Managers;
 use crate::network::Network;
 use crate::options::Options;
 use crate::plant::Plant;
+use crate::scenario::Scenario;
 use crate::sessions::Sessions;
 use crate::tier::Tier;
 
@@ -33,6 +34,7 @@ pub(crate) enum Stream {
     Releaser,
     Mover,
     Deployer,
+    Restarter,
     Clients = 100,
     Rivals = 200,
 }
@@ -40,6 +42,7 @@ pub(crate) enum Stream {
 /// A whole simulated cluster, with the records that the invariants need.
 #[derive(Debug)]
 pub(crate) struct World {
+    pub(crate) scenario: Scenario,
     pub(crate) seed: u64,
     pub(crate) tier: Tier,
     pub(crate) plant: Option<Plant>,
@@ -67,6 +70,7 @@ impl World {
     pub(crate) fn new(options: &Options) -> Arc<Self> {
         let stream = |stream: Stream| Chance::new(options.seed, stream as u64);
         Arc::new(Self {
+            scenario: options.scenario,
             seed: options.seed,
             tier: options.tier,
             plant: options.plant,
@@ -74,11 +78,7 @@ impl World {
             network: Network::new(stream(Stream::Network)),
             faults: Arc::new(Faults::new(stream(Stream::Faults))),
             managers: Managers::new(options.managers, stream(Stream::ManagerLives)),
-            agents: Agents::new(
-                options.agents,
-                stream(Stream::AgentLives),
-                options.seed >= crate::mover::FIRST_SEED,
-            ),
+            agents: Agents::new(options.agents, stream(Stream::AgentLives), options.scenario.has_moves()),
             sessions: Sessions::default(),
             ledger: Ledger::default(),
             histories: Histories::default(),

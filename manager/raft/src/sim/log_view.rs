@@ -30,6 +30,12 @@ impl RaftNode {
         self.inner.witness().held()
     }
 
+    /// The term of the last vote that this member's disk has confirmed; 0 if there is none.
+    #[must_use]
+    pub fn voted_term(&self) -> u64 {
+        self.log_store().vote().map_or(0, |vote| vote.leader_id.term)
+    }
+
     /// The entries from `first` on that were appended in this life and are still in memory, synced or not.
     #[must_use]
     pub fn logged(&self, first: u64) -> Vec<LoggedEntry> {

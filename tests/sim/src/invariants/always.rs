@@ -10,7 +10,7 @@ use skep_store::{Commit, View, Watch};
 use super::{
     committed_is_on_a_majority, data_stays, forward_only, good_version_stays, log_matching, no_conflicts,
     no_needless_restart, nobody_stops_by_itself, one_leader_a_term, one_writer, releases_hold,
-    replicas_agree, writes_survive_moves,
+    replicas_agree, votes_survive, writes_survive_moves,
 };
 use crate::managers::Running;
 use crate::programs::Programs;
@@ -21,6 +21,7 @@ use crate::world::World;
 #[derive(Debug, Default)]
 pub(crate) struct Always {
     leaders: one_leader_a_term::Leaders,
+    votes: votes_survive::Votes,
     logs: log_matching::Logs,
     agreement: replicas_agree::Agreement,
     watches: BTreeMap<Site, (u64, Watch)>,
@@ -39,6 +40,7 @@ impl Always {
         for manager in &running {
             nobody_stops_by_itself::check(manager)?;
             self.leaders.check(manager)?;
+            self.votes.check(manager)?;
             self.logs.check(manager)?;
             let commits = self.commits(manager);
             if !commits.is_empty() {

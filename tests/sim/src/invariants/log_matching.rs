@@ -13,7 +13,7 @@ const LOOK_BACK: u64 = 40;
 #[derive(Debug, Default)]
 pub(crate) struct Logs {
     by_place: BTreeMap<(u64, u64, u64), (u64, Option<u64>)>,
-    last: BTreeMap<(u64, u64), u64>,
+    last: BTreeMap<(u64, u64), LoggedEntry>,
 }
 
 impl Logs {
@@ -21,7 +21,12 @@ impl Logs {
     /// this entry and the term of the one before are the same: by induction all earlier entries are.
     pub(crate) fn check(&mut self, manager: &Running) -> Result<(), String> {
         let life = (manager.raft_id, manager.start);
-        let from = self.last.get(&life).map_or(0, |last| last.saturating_sub(LOOK_BACK));
+        let last = self.last.get(&life);
+        // A log changes only at its end.
+        if last.is_some_and(|last| manager.core.raft().logged(last.index) == [*last]) {
+            return Ok(());
+        }
+        let from = last.map_or(0, |last| last.index.saturating_sub(LOOK_BACK));
         let entries = manager.core.raft().logged(from);
         let mut before: Option<LoggedEntry> = None;
         for entry in &entries {
@@ -30,7 +35,7 @@ impl Logs {
             before = Some(*entry);
         }
         if let Some(last) = before {
-            self.last.insert(life, last.index);
+            self.last.insert(life, last);
         }
         Ok(())
     }

@@ -22,6 +22,7 @@ mod one_writer;
 mod planners_get_quiet;
 mod releases_hold;
 mod replicas_agree;
+mod votes_survive;
 mod writes_survive_moves;
 
 pub(crate) use acknowledged_writes_survive::acknowledged_writes_survive;

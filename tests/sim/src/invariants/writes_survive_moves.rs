@@ -28,7 +28,7 @@ pub(super) struct Writes {
 
 impl Writes {
     pub(super) fn check(&mut self, world: &World, programs: &Programs) -> Result<(), String> {
-        if world.seed < crate::mover::FIRST_SEED || self.is_excused {
+        if !world.scenario.has_moves() || self.is_excused {
             return Ok(());
         }
         self.note_unreported(world);

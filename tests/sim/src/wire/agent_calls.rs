@@ -13,7 +13,7 @@ use skep_wire::v1::{
     AttachRequest, AttachResponse, ClockRequest, ClockResponse, DiagnoseRequest, DiagnoseResponse,
     DoctorRequest, DoctorResponse, HeartbeatRequest, HeartbeatResponse, KeepAttachmentsRequest,
     KeepAttachmentsResponse, NamedImagesRequest, NamedImagesResponse, RangesRequest, RangesResponse,
-    ReportRequest, ReportResponse, SessionMessage, SessionRequest,
+    ReportRequest, ReportResponse, RestartingRequest, RestartingResponse, SessionMessage, SessionRequest,
 };
 use tonic::{Request, Response, Status};
 
@@ -89,6 +89,14 @@ impl<D: Dispatcher> Dispatcher for AgentCalls<D> {
     ) -> Result<Response<HeartbeatResponse>, Status> {
         let product = Arc::clone(&self.product);
         self.reception.perform(0, async move { product.heartbeat(request).await }).await
+    }
+
+    async fn restarting(
+        &self,
+        request: Request<RestartingRequest>,
+    ) -> Result<Response<RestartingResponse>, Status> {
+        let product = Arc::clone(&self.product);
+        self.reception.perform(AT_ANSWER, async move { product.restarting(request).await }).await
     }
 
     async fn diagnose(

@@ -79,12 +79,14 @@ async fn connect(world: Weak<World>, from: Site, address: String) -> io::Result<
 
 #[cfg(test)]
 mod tests {
+    use clap::Parser;
+
     use super::*;
-    use crate::options::Options;
+    use crate::arguments::Arguments;
 
     #[tokio::test(start_paused = true)]
     async fn who_is_down_refuses() {
-        let world = World::new(&Options::new(1));
+        let world = World::new(&Arguments::parse_from(["sim"]).options(1));
         let connected = connect(Arc::downgrade(&world), Site::Agent(0), birth::address(0)).await;
         assert_eq!(connected.err().unwrap().kind(), io::ErrorKind::ConnectionRefused);
     }
