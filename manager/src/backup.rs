@@ -157,6 +157,10 @@ fn changed(view: &View, cluster: Cluster, own: Node) -> Vec<Object> {
 
 /// Marks a node as unknown, because it has not connected yet.
 fn lost(mut node: Node) -> Object {
+    // A restart that was under way during the backup is no reason to wait for the node now.
+    if node.status.state == NodeState::Unknown {
+        node.status.message.clear();
+    }
     node.status.state = NodeState::Unknown;
     node.into()
 }

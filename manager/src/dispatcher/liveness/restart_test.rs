@@ -57,7 +57,7 @@ async fn each_restart_has_its_own_grace_period() {
 
 #[tokio::test(start_paused = true)]
 async fn a_new_leader_knows_of_the_restart() {
-    let writer = restarting().await.writer;
+    let writer = restarting().await.writer.clone();
     assert_down_after(&Dispatcher::new(env(), writer, 0), RESTART_GRACE).await;
 }
 
