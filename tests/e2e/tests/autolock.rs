@@ -320,11 +320,6 @@ mod tests {
 
     #[test]
     fn dockers_client_locks_and_unlocks() {
-        if Command::new("docker").arg("--version").output().is_err() {
-            assert!(std::env::var_os("SKEP_TEST_NO_SKIP").is_none(), "there is no docker client");
-            println!("skipped: there is no docker client here (apt-get install docker.io)");
-            return;
-        }
         let mut host = Host::started();
         let says = |host: &Host, words: &str, input: &str, wanted: (bool, &str)| {
             let (success, text) = docker(host, words, input);

@@ -93,16 +93,13 @@ CMD [\"/srv/all\"]
     fn dockers_client_builds() {
         let host = host();
         let dir = context(&host, "FROM busybox\nCOPY src/text /\nCMD [\"cat\", \"/text\"]\n");
-        let client = Command::new("docker")
+        let built = Command::new("docker")
             .args(["-H", &format!("unix://{}", host.socket().display()), "build", "-t", "old:1", "."])
             .env("DOCKER_BUILDKIT", "0")
             .env("DOCKER_CONFIG", host.path("docker"))
             .current_dir(dir)
-            .output();
-        let Ok(built) = client else {
-            assert!(std::env::var_os("SKEP_TEST_NO_SKIP").is_none(), "there is no docker client");
-            return;
-        };
+            .output()
+            .unwrap();
         assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
         assert_eq!(host.skep(&["run", "--rm", "old:1"]).ok(), "text\n");
     }

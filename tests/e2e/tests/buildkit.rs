@@ -7,7 +7,7 @@ mod tests {
     use std::path::{Path, PathBuf};
     use std::process::Command;
 
-    use skep_harness::{Host, Ran, Registry, has_current_clients, until, workspace};
+    use skep_harness::{Host, Ran, Registry, until, workspace};
 
     const DOCKERFILE: &str = "\
 # syntax=docker/dockerfile:1
@@ -63,9 +63,6 @@ CMD cd /src && cat /said link hard && stat -c '%a %u' tool && wc -c <large && ls
 
     #[test]
     fn buildx_builds_with_files_secrets_and_the_cache() {
-        if !has_current_clients() {
-            return;
-        }
         let (host, context) = site();
         let flags = "--build-arg WHO=ann --secret id=key,src=../key";
         let built = docker(&host, &context, &format!("build -t shop {flags} ."));
@@ -93,9 +90,6 @@ CMD cd /src && cat /said link hard && stat -c '%a %u' tool && wc -c <large && ls
 
     #[test]
     fn failures_and_what_is_not_supported_are_named() {
-        if !has_current_clients() {
-            return;
-        }
         let (host, context) = site();
         fs::write(context.join("bad"), "FROM busybox\nRUN echo why >&2; exit 3\n").unwrap();
         fs::write(context.join("foreign"), "# syntax=example/other\nFROM busybox\n").unwrap();
@@ -130,9 +124,6 @@ CMD cd /src && cat /said link hard && stat -c '%a %u' tool && wc -c <large && ls
 
     #[test]
     fn logins_reach_the_registry_for_base_images_and_pushes() {
-        if !has_current_clients() {
-            return;
-        }
         let (mut host, context) = site();
         let _registry = Registry::with_login(&host);
         let logins = host.path("home/.docker").display().to_string();
@@ -155,9 +146,6 @@ CMD cd /src && cat /said link hard && stat -c '%a %u' tool && wc -c <large && ls
 
     #[test]
     fn compose_builds_two_services_from_one_context() {
-        if !has_current_clients() {
-            return;
-        }
         let (host, context) = site();
         // conda-forge's buildx does not know its version, and Compose refuses such a one.
         drop(host.current_client("docker"));

@@ -15,25 +15,17 @@ mod tests {
         host
     }
 
-    /// Where `tests/run` puts clients that Debian does not have.
+    /// Where `tests/prepare` puts clients that Debian does not have.
     fn installed(name: &str) -> PathBuf {
         workspace().join("target/clients").join(name)
     }
 
-    /// Runs a client on the host and returns its output; `None` if there is no such client here.
-    fn run(host: &Host, client: &mut Command) -> Option<(bool, String)> {
+    /// Runs a client on the host and returns its output.
+    fn run(host: &Host, client: &mut Command) -> (bool, String) {
         host.enter(client);
-        match client.current_dir(workspace().join("tests/clients")).output() {
-            Ok(output) => {
-                let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-                Some((output.status.success(), text))
-            }
-            Err(error) => {
-                assert!(std::env::var_os("SKEP_TEST_NO_SKIP").is_none(), "{client:?}: {error}");
-                println!("skipped: {client:?}: {error} (tests/run installs the clients)");
-                None
-            }
-        }
+        let output = client.current_dir(workspace().join("tests/clients")).output().unwrap();
+        let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        (output.status.success(), text)
     }
 
     #[test]
@@ -41,7 +33,7 @@ mod tests {
         let host = node();
         let mut client = Command::new("python3");
         client.arg("docker_library.py").arg(host.socket()).env("PYTHONPATH", installed("python"));
-        let Some((_, text)) = run(&host, &mut client) else { return };
+        let (_, text) = run(&host, &mut client);
         assert!(text.contains("39 passed, 0 wrong"), "{text}");
     }
 
@@ -50,7 +42,7 @@ mod tests {
         let host = node();
         let mut client = Command::new("node");
         client.arg("dockerode.js").arg(host.socket()).env("NODE_PATH", installed("node/node_modules"));
-        let Some((_, text)) = run(&host, &mut client) else { return };
+        let (_, text) = run(&host, &mut client);
         assert!(text.contains("27 passed, 0 wrong"), "{text}");
     }
 
@@ -71,7 +63,7 @@ mod tests {
             .arg(format!("docker_host=unix://{}", host.socket().display()))
             .env("PATH", "/usr/bin:/bin")
             .env("HOME", host.path("home"));
-        let Some((passed, text)) = run(&host, &mut client) else { return };
+        let (passed, text) = run(&host, &mut client);
         assert!(passed && text.contains("failed=0"), "{text}");
     }
 
@@ -103,7 +95,7 @@ mod tests {
             (&["down", "-v"], "Removing volume shop_data"),
         ];
         for (words, expected) in calls {
-            let Some((passed, text)) = compose(words) else { return };
+            let (passed, text) = compose(words);
             assert!(passed && text.contains(expected), "docker-compose {words:?}: {text}");
         }
     }

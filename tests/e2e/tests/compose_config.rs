@@ -14,7 +14,7 @@ mod tests {
     use std::process::Command;
 
     use serde_json::Value;
-    use skep_harness::{Host, has_current_clients, workspace};
+    use skep_harness::{Host, workspace};
 
     use super::projects::{CASES, Case, FILES};
     use super::spelling::in_one_spelling;
@@ -96,9 +96,6 @@ mod tests {
 
     #[test]
     fn both_read_the_same_from_files_and_variables() {
-        if !has_current_clients() {
-            return;
-        }
         let host = Host::new();
         for (name, text) in FILES {
             let path = host.path(name);

@@ -4,7 +4,7 @@
 mod tests {
     use std::process::{Child, Command, Stdio};
 
-    use skep_harness::{Host, Ran, has_current_clients, until, workspace};
+    use skep_harness::{Host, Ran, until, workspace};
 
     const SHOP: &str = "
 services:
@@ -29,12 +29,12 @@ services:
     profiles: [sick]
 ";
 
-    /// A manager with the image `busybox`; none if the clients are not installed.
-    fn manager() -> Option<Host> {
-        let host = has_current_clients().then(Host::started)?;
+    /// A manager with the image `busybox`.
+    fn manager() -> Host {
+        let host = Host::started();
         host.skep(&["swarm", "init"]).ok();
         host.import_busybox("busybox");
-        Some(host)
+        host
     }
 
     fn docker(host: &Host, words: &str) -> Ran {
@@ -53,9 +53,6 @@ services:
 
     #[test]
     fn the_cli_finds_the_daemon_and_its_plugins() {
-        if !has_current_clients() {
-            return;
-        }
         let host = Host::started();
         let docker = |words: &[&str]| host.docker(&host.path(""), words).ok();
         let version = docker(&["version"]);
@@ -66,7 +63,7 @@ services:
 
     #[test]
     fn a_day_with_compose_on_a_manager() {
-        let Some(mut host) = manager() else { return };
+        let mut host = manager();
         std::fs::write(host.path("compose.yaml"), SHOP).unwrap();
         // The names of its containers and its network are longer than those of services may be.
         host.variable("COMPOSE_PROJECT_NAME", &"shop".repeat(15));
@@ -92,7 +89,7 @@ services:
 
     #[test]
     fn the_cli_updates_a_service_and_saves_an_image() {
-        let Some(host) = manager() else { return };
+        let host = manager();
         docker(
             &host,
             "service create -d --no-resolve-image --name web --stop-signal SIGKILL busybox sleep 600",
@@ -111,7 +108,7 @@ services:
 
     #[test]
     fn the_cli_keeps_the_settings_that_it_does_not_know() {
-        let Some(host) = manager() else { return };
+        let host = manager();
         let stack = "
 services:
   db: {image: skep/whoami, deploy: {replicas: 0}}
@@ -149,7 +146,7 @@ secrets:
 
     #[test]
     fn testcontainers_runs_a_compose_file() {
-        let Some(host) = manager() else { return };
+        let host = manager();
         // The Python for which its packages were installed, whatever `PATH` the client gets.
         let python =
             Command::new("python3").args(["-c", "import sys; print(sys.executable)"]).output().unwrap();
@@ -167,7 +164,7 @@ secrets:
 
     #[test]
     fn traefik_finds_the_port_of_a_container_without_a_label() {
-        let Some(host) = manager() else { return };
+        let host = manager();
         docker(&host, "run -d --name web -l traefik.http.routers.web.rule=PathPrefix(`/`) skep/whoami").ok();
         let mut traefik = host.current_client("traefik");
         traefik.args(["--entrypoints.web.address=:8000", "--global.checknewversion=false"]);

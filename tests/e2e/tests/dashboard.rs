@@ -18,7 +18,7 @@ mod tests {
         node.env("XDG_CONFIG_HOME", directory.path()).env("XDG_CACHE_HOME", directory.path());
         let laptop = Host::new();
         laptop.enter(&mut node);
-        let output = node.output().expect("tests/run installs Node.js and the browser");
+        let output = node.output().expect("Node.js runs");
         let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
         println!("{text}");
         assert!(output.status.success() && text.contains("all passed"));

@@ -6,7 +6,7 @@
 mod tests {
     use std::time::{Duration, Instant};
 
-    use skep_harness::{Bucket, Cluster, Host, POSTGRES, eventually, example, has_backup_tools};
+    use skep_harness::{Bucket, Cluster, Host, POSTGRES, eventually, example};
 
     /// Inserts rows one by one, and prints the time of each that was confirmed. pgbench runs beside it.
     const LOAD: &str = r#"
@@ -130,9 +130,6 @@ done
 
     #[test]
     fn the_bucket_and_the_key_bring_everything_back() {
-        if !has_backup_tools() {
-            return;
-        }
         let mut cluster = deployed(2);
         let bucket = Bucket::start(cluster.switch());
         let key = Bucket::skep(cluster.host(0), "", &["backup", "target", "add", Bucket::URL]).ok();

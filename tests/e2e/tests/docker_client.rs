@@ -20,11 +20,6 @@ mod tests {
 
     #[test]
     fn dockers_client_drives_a_node() {
-        if Command::new("docker").arg("--version").output().is_err() {
-            assert!(std::env::var_os("SKEP_TEST_NO_SKIP").is_none(), "there is no docker client");
-            println!("skipped: there is no docker client here (apt-get install docker.io)");
-            return;
-        }
         let host = Host::started();
         host.skep(&["up", example("hello").to_str().unwrap()]).ok();
         until("the tasks say that they listen", || {

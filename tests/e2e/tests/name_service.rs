@@ -12,11 +12,7 @@ mod tests {
     fn nothing_in_the_program_calls_the_c_librarys_name_service() {
         let listed = Command::new("nm").arg("--no-sort").arg(skep_binary()).output().unwrap();
         let symbols = String::from_utf8_lossy(&listed.stdout);
-        if symbols.is_empty() {
-            assert!(std::env::var_os("SKEP_TEST_NO_SKIP").is_none(), "the program has no symbols");
-            println!("skipped: the program is stripped");
-            return;
-        }
+        assert!(!symbols.is_empty(), "the program is stripped");
         assert!(symbols.contains(" getaddrinfo\n"), "the program's own is there");
         // In glibc, every lookup of any kind of name goes through `__nss_lookup` or `__nss_lookup_function`.
         assert!(

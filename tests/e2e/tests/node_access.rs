@@ -59,11 +59,6 @@ services:
 
     #[test]
     fn a_management_agent_has_what_its_stack_file_asks_for() {
-        if Path::new("/var/run/docker.sock").exists() {
-            assert!(std::env::var_os("SKEP_TEST_NO_SKIP").is_none(), "Docker runs here");
-            println!("skipped: Docker runs here, so its socket is the one that containers see");
-            return;
-        }
         let mut host = Host::started();
         host.skep(&["swarm", "init"]).ok();
         host.import_busybox("busybox");

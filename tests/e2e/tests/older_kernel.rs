@@ -139,11 +139,6 @@ while ! skep info >/dev/null 2>&1; do sleep 0.1; done
     #[test]
     fn a_node_runs_on_an_older_kernel_with_cgroup_v2() {
         let kernel = workspace().join("target/machine/kernel");
-        if !kernel.is_dir() {
-            assert!(std::env::var_os("SKEP_TEST_NO_SKIP").is_none(), "tests/run installs the kernel");
-            println!("skipped: there is no older kernel here (tests/run installs it)");
-            return;
-        }
         let boot = fs::read_dir(kernel.join("boot")).unwrap().map(|file| file.unwrap().path());
         let boot = boot.into_iter().find(|path| path.to_string_lossy().contains("vmlinuz")).unwrap();
         let dir = tempfile::tempdir().unwrap();

@@ -21,11 +21,6 @@ mod tests {
 
     #[test]
     fn answers_are_dockers_or_the_manual_says_why_not() {
-        if !Dockerd::installed() {
-            assert!(std::env::var_os("SKEP_TEST_NO_SKIP").is_none(), "there is no dockerd");
-            println!("skipped: there is no dockerd here (apt-get install docker.io)");
-            return;
-        }
         let (host, docker) = (Host::started(), Dockerd::started());
         let seed = std::env::var("SKEP_ORACLE_SEED").ok().map(|seed| seed.parse().unwrap());
         let calls = script::calls(seed.unwrap_or(1), &host.path("files"));

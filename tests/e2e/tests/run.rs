@@ -232,11 +232,6 @@ mod tests {
 
     #[test]
     fn dockers_client_runs_containers() {
-        if Command::new("docker").arg("--version").output().is_err() {
-            assert!(std::env::var_os("SKEP_TEST_NO_SKIP").is_none(), "there is no docker client");
-            println!("skipped: there is no docker client here (apt-get install docker.io)");
-            return;
-        }
         let host = host();
         let docker = |words: &[&str]| {
             let output = Command::new("docker")

@@ -35,17 +35,12 @@ mod tests {
     }
 
     /// Runs Docker's own client, which sends what its flags say.
-    fn docker(host: &Host, script: &str) -> Option<String> {
-        if Command::new("docker").arg("--version").output().is_err() {
-            assert!(std::env::var_os("SKEP_TEST_NO_SKIP").is_none(), "there is no docker client");
-            println!("skipped: there is no docker client here (apt-get install docker.io)");
-            return None;
-        }
+    fn docker(host: &Host, script: &str) -> String {
         let mut command = Command::new("sh");
         command.args(["-c", &format!("exec 2>&1; {script}")]).current_dir(host.path(""));
         command.env("DOCKER_HOST", format!("unix://{}", host.socket().display()));
         let output = command.env("DOCKER_CONFIG", host.path("docker")).output().unwrap();
-        Some(String::from_utf8_lossy(&output.stdout).into_owned())
+        String::from_utf8_lossy(&output.stdout).into_owned()
     }
 
     #[test]
@@ -61,9 +56,8 @@ mod tests {
         assert_eq!(run(&host, &flags, script), reported);
         assert_eq!(run(&host, "", "busybox unshare -U true 2>/dev/null || echo closed"), "closed\n");
         let command = "docker run --rm --security-opt seccomp=profile.json busybox sh -c 'busybox mkdir /x || echo refused'";
-        if let Some(out) = docker(&host, command) {
-            assert!(out.ends_with("refused\n"), "{out}");
-        }
+        let out = docker(&host, command);
+        assert!(out.ends_with("refused\n"), "{out}");
         fs::write(
             &file,
             r#"{"defaultAction": "SCMP_ACT_ERRNO", "syscalls": [{"names": ["read"], "action": "ALLOW"}]}"#,
@@ -187,7 +181,7 @@ mod tests {
             let file = "busybox grep oom_kill_disable /sys/fs/cgroup/memory/memory.oom_control";
             assert_eq!(run(&host, "--oom-kill-disable -m 64m", file), "oom_kill_disable 1\n");
         }
-        let Some(disk) = disk() else { return };
+        let disk = disk().expect("the machine has a block device");
         let file = if version_2 {
             "/sys/fs/cgroup/io.max"
         } else {
@@ -259,9 +253,8 @@ ln -s hive/driver "$root/usr/lib/driver"
             missing.contains("describes the device hive.example/gpu=9: there are hive.example/gpu=0"),
             "{missing}"
         );
-        if let Some(out) = docker(&host, "docker run --rm --gpus 1 busybox sh -c 'echo $HIVE_CARD'") {
-            assert_eq!(out, "0\n");
-        }
+        let out = docker(&host, "docker run --rm --gpus 1 busybox sh -c 'echo $HIVE_CARD'");
+        assert_eq!(out, "0\n");
     }
 
     #[test]

@@ -76,15 +76,6 @@ configs: {site: {file: ./site}, more: {file: ./site}}
         assert_eq!(host.skep(&["secret", "ls", "-q"]).ok() + &host.skep(&["config", "ls", "-q"]).ok(), "");
     }
 
-    fn has_docker() -> bool {
-        if Command::new("docker").arg("--version").output().is_err() {
-            assert!(std::env::var_os("SKEP_TEST_NO_SKIP").is_none(), "there is no docker client");
-            println!("skipped: there is no docker client here (apt-get install docker.io)");
-            return false;
-        }
-        true
-    }
-
     fn deploy_with_docker(host: &Host) {
         let mut command = Command::new("docker");
         command
@@ -100,9 +91,6 @@ configs: {site: {file: ./site}, more: {file: ./site}}
 
     #[test]
     fn dockers_client_deploys_a_changed_file() {
-        if !has_docker() {
-            return;
-        }
         let host = written("one\n");
         deploy_with_docker(&host);
         says(&host, "one\nsite\n");
@@ -113,9 +101,6 @@ configs: {site: {file: ./site}, more: {file: ./site}}
 
     #[test]
     fn a_file_that_dockers_client_has_deployed_changes_nothing() {
-        if !has_docker() {
-            return;
-        }
         let host = written("one\n");
         std::fs::write(host.path("stack.yml"), UNSORTED).unwrap();
         deploy_with_docker(&host);

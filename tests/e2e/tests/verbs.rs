@@ -350,13 +350,8 @@ mod tests {
         assert_eq!(host.skep(&["images", "-q"]).ok(), "");
     }
 
-    /// Runs Docker's own client; none if there is no such program here.
-    fn docker(host: &Host, script: &str) -> Option<(i32, String)> {
-        if Command::new("docker").arg("--version").output().is_err() {
-            assert!(std::env::var_os("SKEP_TEST_NO_SKIP").is_none(), "there is no docker client");
-            println!("skipped: there is no docker client here (apt-get install docker.io)");
-            return None;
-        }
+    /// Runs Docker's own client.
+    fn docker(host: &Host, script: &str) -> (i32, String) {
         let socket = format!("unix://{}", host.socket().display());
         let output = Command::new("sh")
             .args(["-c", &format!("exec 2>&1; {script}")])
@@ -365,7 +360,7 @@ mod tests {
             .current_dir(host.path(""))
             .output()
             .unwrap();
-        Some((output.status.code().unwrap_or(-1), String::from_utf8_lossy(&output.stdout).into_owned()))
+        (output.status.code().unwrap_or(-1), String::from_utf8_lossy(&output.stdout).into_owned())
     }
 
     fn dockers_client_copies(host: &Host) {
@@ -390,7 +385,7 @@ mod tests {
                 "Error response from daemon: Could not find the file /none in container theirs\n",
             ),
         ] {
-            let Some((code, text)) = docker(host, script) else { return };
+            let (code, text) = docker(host, script);
             assert_eq!((code, text.as_str()), (0, expected), "{script}");
         }
         host.skep(&["rm", "-f", "theirs"]).ok();
@@ -411,7 +406,7 @@ mod tests {
                 "You cannot attach to a stopped container, start it first\n",
             ),
         ] {
-            let Some((code, text)) = docker(host, script) else { return };
+            let (code, text) = docker(host, script);
             assert_eq!((code, text.as_str()), (0, expected), "{script}");
         }
         host.skep(&["rm", "-f", "seen"]).ok();

@@ -92,7 +92,7 @@ mod tests {
         // Docker's client deploys the same file.
         let docker = Command::new("docker")
             .args(["-H", &format!("unix://{}", cluster.host(0).socket().display())])
-            .args(["stack", "deploy", "--detach=true", "-c", &file, "second"])
+            .args(["stack", "deploy", "-c", &file, "second"])
             .env("PORT", "8091")
             .output()
             .expect("docker runs");

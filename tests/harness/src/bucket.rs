@@ -31,7 +31,7 @@ impl Bucket {
     /// Starts it.
     ///
     /// # Panics
-    /// If rclone is missing: see [`has_backup_tools`].
+    /// If rclone is missing.
     pub fn start(switch: &Switch) -> Self {
         let mut own = Self {
             namespace: switch.namespace(),
@@ -90,15 +90,6 @@ impl Drop for Bucket {
     fn drop(&mut self) {
         self.stop();
     }
-}
-
-/// Whether restic and rclone are installed. A test that needs them returns at once if they are not.
-pub fn has_backup_tools() -> bool {
-    let installed = Path::new(tool("rclone").get_program()).exists();
-    if !installed {
-        eprintln!("skipped: restic and rclone are not installed (tests/prepare needs micromamba for them)");
-    }
-    installed
 }
 
 /// Without the machine's variables, so that no proxy or other credentials are used.

@@ -1,4 +1,4 @@
-//! Runs current versions of Docker's CLI, Compose, buildx and Traefik against a host. `tests/prepare` installs them.
+//! Runs current versions of Docker's CLI, Compose, buildx and Traefik against a host. `tests/prepare --all` downloads them.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -9,17 +9,6 @@ use crate::wait::output_in_time;
 
 /// The programs that Docker's CLI finds as `docker compose` and `docker buildx`.
 const PLUGINS: [&str; 2] = ["docker-compose", "docker-buildx"];
-
-/// Whether the current clients are installed. A test that needs them returns at once if they are not.
-pub fn has_current_clients() -> bool {
-    let installed = program("traefik").exists();
-    if !installed {
-        eprintln!(
-            "skipped: Docker's current tools are not installed (tests/prepare needs micromamba for them)"
-        );
-    }
-    installed
-}
 
 impl Host {
     /// Runs Docker's current CLI on this host, in `directory`. `compose` and `buildx` are among its commands.

@@ -66,12 +66,11 @@ mod writer;
 
 pub use api::{Api, encoded};
 pub use binary::{example, skep_binary, workspace};
-pub use bucket::{Bucket, has_backup_tools};
+pub use bucket::Bucket;
 pub use busybox::busybox_archive;
 pub use cargo::cargo;
 pub use census::Census;
 pub use cluster::Cluster;
-pub use current_clients::has_current_clients;
 pub use database::Database;
 pub use datagram::Datagrams;
 pub use dockerd::{Dockerd, RunDirectory};

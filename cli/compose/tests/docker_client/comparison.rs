@@ -38,11 +38,6 @@ fn compare(files: &[PathBuf]) {
 
 #[test]
 fn both_ask_for_the_same_objects() {
-    if Command::new("docker").arg("--version").output().is_err() {
-        assert!(std::env::var_os("SKEP_TEST_NO_SKIP").is_none(), "there is no docker client");
-        println!("skipped: there is no docker client here (apt-get install docker.io)");
-        return;
-    }
     let dir = files::written();
     let at = |name: &str| dir.path().join(name);
     assert!(asked_by_client(&[at("whole.yml")]).is_ok());

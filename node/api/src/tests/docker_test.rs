@@ -1,4 +1,4 @@
-//! Runs Docker's own client against the API. Skipped if the client is not installed.
+//! Runs Docker's own client against the API.
 
 use std::path::Path;
 
@@ -47,15 +47,8 @@ async fn fill(bench: &Bench) {
 /// The client's arguments, whether the call must succeed, and a text that its output must contain.
 type Call = (String, bool, &'static str);
 
-/// Makes the calls against a node, if Docker's client is installed.
+/// Makes the calls against a node.
 async fn content(directory: &Path, calls: impl IntoIterator<Item = Call>) {
-    match docker(directory, "--version").await {
-        Ok((true, _)) => {}
-        other => {
-            assert!(std::env::var_os("SKEP_TEST_NO_SKIP").is_none(), "no docker client: {other:?}");
-            return eprintln!("skipped: there is no docker client here ({other:?})");
-        }
-    }
     let bench = Bench::manager().await;
     fill(&bench).await;
     let listener = UnixListener::bind(directory.join("api.sock")).unwrap();

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use skep_backup::{Credentials, Error, Location, Part, Progress, Repository, S3Storage, Storage, TargetKey};
 
-use crate::fixture::{NEWEST, Network, ROOT, Volume, credentials, has_backup_tools, on_own_thread, program};
+use crate::fixture::{NEWEST, Network, ROOT, Volume, credentials, on_own_thread, program};
 use crate::samples::{listing, noise};
 
 const ADDRESS: &str = "127.0.0.1:9000";
@@ -46,9 +46,6 @@ fn location(path: &str) -> Location {
 
 #[test]
 fn a_worker_backs_up_through_signed_urls_and_restic_reads_it() {
-    if !has_backup_tools() {
-        return;
-    }
     on_own_thread(|| {
         let (network, volume, progress) = (Network::private(), Volume::new(), &Progress::default());
         let data = volume.directory.path().join("s3");
@@ -93,9 +90,6 @@ fn a_worker_backs_up_through_signed_urls_and_restic_reads_it() {
 
 #[test]
 fn long_lists_are_whole_and_refusals_are_explained() {
-    if !has_backup_tools() {
-        return;
-    }
     on_own_thread(|| {
         let (network, data) = (Network::private(), tempfile::tempdir().unwrap());
         let many = data.path().join("bucket/root/many");

@@ -118,15 +118,6 @@ pub(crate) fn credentials() -> Credentials {
     Credentials { access_key: "test-access".into(), secret_key: "test/secret+key".into() }
 }
 
-/// Whether restic and rclone are installed. A test that needs them returns at once if they are not.
-pub(crate) fn has_backup_tools() -> bool {
-    let installed = Path::new(program("rclone").get_program()).exists();
-    if !installed {
-        eprintln!("skipped: restic and rclone are not installed (tests/prepare needs micromamba for them)");
-    }
-    installed
-}
-
 pub(crate) fn program(name: &str) -> Command {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/backup-tools/bin").join(name);
     let mut command = Command::new(path);

@@ -5,14 +5,11 @@ use std::fs;
 use serde_json::Value;
 use skep_backup::{Progress, Retention};
 
-use crate::fixture::{NEWEST, Volume, has_backup_tools};
+use crate::fixture::{NEWEST, Volume};
 use crate::samples::{listing, noise, text, variety};
 
 #[test]
 fn restic_checks_and_restores_our_backups_also_after_a_prune() {
-    if !has_backup_tools() {
-        return;
-    }
     let volume = Volume::new();
     let (repository, progress) = (volume.in_directory(), &Progress::default());
     variety(&volume.source);
@@ -32,9 +29,6 @@ fn restic_checks_and_restores_our_backups_also_after_a_prune() {
 
 #[test]
 fn we_go_on_after_restic_has_added_and_pruned() {
-    if !has_backup_tools() {
-        return;
-    }
     let volume = Volume::new();
     let (repository, location, progress) = (volume.in_directory(), volume.location(), &Progress::default());
     variety(&volume.source);
@@ -63,9 +57,6 @@ fn we_go_on_after_restic_has_added_and_pruned() {
 
 #[test]
 fn retention_keeps_what_restic_would_and_small_files_are_merged() {
-    if !has_backup_tools() {
-        return;
-    }
     let volume = Volume::new();
     let (repository, location) = (volume.in_directory(), volume.location());
     for number in 0..40 {

@@ -4,15 +4,12 @@
 mod tests {
     use std::fs;
 
-    use skep_harness::{Bucket, Cluster, has_backup_tools, until};
+    use skep_harness::{Bucket, Cluster, until};
 
     use crate::data_safety::journal::Journal;
 
     #[test]
     fn a_worker_saves_to_s3_and_both_skep_and_restic_restore_it() {
-        if !has_backup_tools() {
-            return;
-        }
         let policy = "backup: {schedule: daily, before: sh -c 'echo dumped > /data/dump'}";
         let journal = Journal::start(Cluster::new(1, 1), 1, policy);
         let (mut bucket, manager) = (Bucket::start(journal.cluster.switch()), journal.cluster.host(0));

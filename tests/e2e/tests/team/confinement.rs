@@ -7,7 +7,7 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
 use serde_json::{Value, json};
-use skep_harness::{Cluster, Host, Registry, busybox_archive, has_current_clients, until};
+use skep_harness::{Cluster, Host, Registry, busybox_archive, until};
 
 use super::remote::{Remote, token};
 
@@ -49,7 +49,7 @@ fn build(ci: &Remote, name: &str, dockerfile: &str, flags: &[&str]) -> skep_harn
 }
 
 #[test]
-fn stack_files_updates_and_dockers_client_reach_nothing_else() {
+fn stack_files_and_updates_reach_nothing_else() {
     let (cluster, ci) = beside_blog();
     let admin = cluster.host(0);
     let id = admin.skep(&["image", "inspect", "--format", "{{.Id}}", "blog-web"]).ok();
@@ -120,14 +120,14 @@ fn stack_files_updates_and_dockers_client_reach_nothing_else() {
     admin.skep(&["stack", "allow", "shop", "--bind", "/tmp:ro"]).ok();
     assert!(ci.skep(&["stack", "allow"]).ok().contains("/tmp:ro"));
     ci.skep(&["service", "rollback", "-d", "shop_web"]).ok();
-
-    with_dockers_client(&cluster, &ci);
 }
 
-fn with_dockers_client(cluster: &Cluster, ci: &Remote) {
-    if !has_current_clients() {
-        return;
-    }
+#[test]
+fn dockers_client_reaches_nothing_else() {
+    let (cluster, ci) = beside_blog();
+    let file = "services: {web: {image: shop-web, command: [sleep, '600'], stop_grace_period: 1s, volumes: ['v:/v'], \
+                ports: ['8081:80'], x-skep: {http: 'http://shop.internal'}}}\nvolumes: {v: }";
+    ci.host.skep_with_input(&["stack", "deploy", "-c", "-", "shop"], file).ok();
     assert_eq!(ci.docker(&["service", "ls", "--format", "{{.Name}}"]).ok(), "shop_web\n");
     ci.docker(&["service", "update", "-d", "--env-add", "A=1", "shop_web"]).ok();
     for command in [
@@ -148,7 +148,7 @@ fn with_dockers_client(cluster: &Cluster, ci: &Remote) {
     let file = "services: {app: {image: shop-web, environment: [A=1], pre_start: [{command: 'true', environment: [B=2]}], \
                 deploy: {replicas: 0}}}";
     cluster.host(0).skep_with_input(&["stack", "deploy", "-d", "-c", "-", "ops"], file).ok();
-    let operator = Remote::on(cluster, 10, token(cluster.host(0), "oncall --role operate"));
+    let operator = Remote::on(&cluster, 10, token(cluster.host(0), "oncall --role operate"));
     operator.docker(&["service", "scale", "-d", "ops_app=1"]).ok();
     operator.docker(&["service", "update", "-d", "--force", "ops_app"]).ok();
     let spec = cluster.host(0).skep(&["service", "inspect", "--format", "{{json .Spec}}", "ops_app"]).ok();

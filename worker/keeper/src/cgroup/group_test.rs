@@ -13,11 +13,10 @@ struct Held {
 }
 
 impl Held {
-    /// `None` on a node without version 1.
-    fn new(name: &str) -> Option<Self> {
+    fn new(name: &str) -> Self {
         let mut hierarchies = Hierarchies::detect().unwrap();
         hierarchies.unified = None;
-        hierarchies.v1_root("freezer")?;
+        hierarchies.v1_root("freezer").expect("the machine has cgroup v1");
         let child = Command::new("/bin/busybox").args(["sleep", "1000"]).spawn().unwrap();
         // Each test has its own parent group, whose content is removed at the end.
         let path = format!("skep-group-test-{}-{name}/held", std::process::id());
@@ -28,7 +27,7 @@ impl Held {
             let file = hierarchy.root.join(&held.path).join("cgroup.procs");
             write_file(&file, &held.child.id().to_string()).unwrap();
         }
-        Some(held)
+        held
     }
 
     fn group(&self) -> Group<'_> {
@@ -57,7 +56,7 @@ impl Drop for Held {
 
 #[test]
 fn limits_devices_and_freezing() {
-    let Some(held) = Held::new("limits") else { return };
+    let held = Held::new("limits");
     assert_eq!(held.file("memory", "memory.limit_in_bytes"), (64 << 20).to_string());
     assert_eq!(held.file("pids", "pids.max"), "9");
     assert!(held.file("devices", "devices.list").lines().any(|line| line == "c 1:3 rwm"));
@@ -70,7 +69,7 @@ fn limits_devices_and_freezing() {
 
 #[test]
 fn a_frozen_group_is_killed_and_removed() {
-    let Some(mut held) = Held::new("frozen") else { return };
+    let mut held = Held::new("frozen");
     held.group().freeze(true).unwrap();
     assert!(held.group().kill());
     held.child.wait().unwrap();

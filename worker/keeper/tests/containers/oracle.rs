@@ -22,12 +22,6 @@ mod tests {
 
     #[test]
     fn runc_shows_the_same() {
-        let Ok(version) = Command::new("runc").arg("--version").stdout(Stdio::null()).status() else {
-            assert!(std::env::var_os("SKEP_TEST_NO_SKIP").is_none(), "runc is not installed");
-            println!("skipped: runc is not installed (apt-get install runc)");
-            return;
-        };
-        assert!(version.success());
         let mut world = World::new();
         for (user, readonly, no_new_privileges) in [("", false, false), ("web", true, true)] {
             let mut config = world.sh(FACTS);
