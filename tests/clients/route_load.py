@@ -18,7 +18,7 @@ import time
 
 root, name, *addresses = sys.argv[1:]
 tls = ssl.create_default_context(cafile=root)
-pause = float(os.environ.get("PAUSE", "0.02"))
+pause = float(os.environ.get("SKEP_TEST_PAUSE", "0.02"))
 done, statuses, failures, closed = threading.Event(), collections.Counter(), [], []
 GET = f"GET / HTTP/1.1\r\nHost: {name}\r\n\r\n".encode()
 POST = f"POST / HTTP/1.1\r\nHost: {name}\r\nContent-Length: 2000\r\n\r\n{'x' * 2000}".encode()

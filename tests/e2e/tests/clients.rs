@@ -61,8 +61,7 @@ mod tests {
                 "-e",
             ])
             .arg(format!("docker_host=unix://{}", host.socket().display()))
-            .env("PATH", "/usr/bin:/bin")
-            .env("HOME", host.path("home"));
+            .env("PATH", "/usr/bin:/bin");
         let (passed, text) = run(&host, &mut client);
         assert!(passed && text.contains("failed=0"), "{text}");
     }

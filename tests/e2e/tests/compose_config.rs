@@ -1,6 +1,6 @@
 //! Compares `skep stack config` with `docker compose config`, field by field.
 //!
-//! If `SKEP_COMPOSE_PROJECTS=DIRECTORY` is set, each project below that directory is compared too.
+//! If `SKEP_TEST_COMPOSE_PROJECTS=DIRECTORY` is set, each project below that directory is compared too.
 
 #[cfg(test)]
 mod projects;
@@ -102,7 +102,7 @@ mod tests {
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, text).unwrap();
         }
-        let others = std::env::var_os("SKEP_COMPOSE_PROJECTS").map(|path| projects_below(path.as_ref()));
+        let others = std::env::var_os("SKEP_TEST_COMPOSE_PROJECTS").map(|path| projects_below(path.as_ref()));
         let (others, plain) =
             (others.unwrap_or_default(), Case { directory: "", flags: &[], variables: &[] });
         let own = CASES.iter().map(|case| compare(&host, &host.path(case.directory), case));

@@ -1,5 +1,5 @@
 //! Asks Docker what is right: the same seeded calls go to dockerd and to Skep, and the answers are compared field by
-//! field. Each difference must stand in the table of docs/api.md. `SKEP_ORACLE_SEED=N` tries other seeds, from N on.
+//! field. Each difference must stand in the table of docs/api.md. `SKEP_TEST_ORACLE_SEED=N` tries other seeds, from N on.
 
 #[cfg(test)]
 mod call;
@@ -22,7 +22,7 @@ mod tests {
     #[test]
     fn answers_are_dockers_or_the_manual_says_why_not() {
         let (host, docker) = (Host::started(), Dockerd::started());
-        let seed = std::env::var("SKEP_ORACLE_SEED").ok().map(|seed| seed.parse().unwrap());
+        let seed = std::env::var("SKEP_TEST_ORACLE_SEED").ok().map(|seed| seed.parse().unwrap());
         let calls = script::calls(seed.unwrap_or(1), &host.path("files"));
         let answers = |socket| {
             let (api, mut exec) = (Api::new(socket), String::new());

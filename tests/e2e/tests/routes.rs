@@ -102,7 +102,7 @@ secrets: {users: {external: true}}";
         assert!(!worker.path("data/proxy/table.json").exists());
     }
 
-    /// `SKEP_TEST_REQUESTS=1000000 PAUSE=0` makes it a long run.
+    /// `SKEP_TEST_REQUESTS=1000000 SKEP_TEST_PAUSE=0` makes it a long run.
     #[test]
     fn no_request_fails_through_updates_a_drain_and_an_upgrade() {
         let mut cluster = Cluster::new(1, 2);
@@ -300,7 +300,7 @@ secrets: {users: {external: true}}";
             .arg(&root.root);
         assert!(trust.status().expect("tests/run installs certutil").success());
         let mut node = Command::new("node");
-        node.arg(workspace().join("tests/browser/route.js")).env("HOME", host.path("home"));
+        node.arg(workspace().join("tests/browser/route.js"));
         node.env("SKEP", skep_binary()).env("SKEP_HOST", format!("unix://{}", host.socket().display()));
         host.enter(node.env("NODE_PATH", workspace().join("target/clients/browser/node_modules")));
         let output = node.output().unwrap();

@@ -21,6 +21,9 @@ use crate::small_disk::SmallDisk;
 use crate::switch::Switch;
 use crate::wait::{eventually, output_in_time, until};
 
+/// The variables that programs on a host inherit, besides `SKEP_TEST_*`.
+const INHERITED: [&str; 6] = ["PATH", "LANG", "TERM", "TMPDIR", "RUST_BACKTRACE", "SKEP_RENEW_DOCS"];
+
 /// A host with its own network namespace, directories and daemon. Everything is removed when this is dropped.
 #[derive(Debug)]
 pub struct Host {
@@ -86,6 +89,7 @@ impl Host {
 
     fn inside(namespaces: Namespaces, name: &str) -> Self {
         let directory = tempfile::Builder::new().prefix("skep-host-").tempdir().expect("a directory");
+        std::fs::create_dir(directory.path().join("home")).expect("a home directory");
         Self {
             namespaces,
             name: name.to_owned(),
@@ -242,12 +246,13 @@ impl Host {
         command
     }
 
-    /// Makes a command run inside this host's namespaces.
+    /// Makes a command run inside this host's namespaces, with its home directory and variables.
     ///
     /// # Panics
     /// If the host's namespace is gone.
     pub fn enter(&self, command: &mut Command) {
         let namespace = File::open(self.namespaces.host()).expect("the namespace is there");
+        isolate(command, &self.path("home"));
         command.envs(self.variables.iter().map(|(name, value)| (name, value)));
         enter(command, namespace, self.name.clone());
     }
@@ -366,6 +371,20 @@ impl Drop for Host {
         self.small_disk = None;
         // After `kill_everything` nobody else removes the cgroups.
         leftovers::remove_cgroups(&self.instance());
+    }
+}
+
+/// Keeps this process's environment from the command. What the test has set or removed for it stays so.
+fn isolate(command: &mut Command, home: &Path) {
+    let chosen: Vec<_> = command.get_envs().map(|(name, _)| name.to_owned()).collect();
+    for (name, _) in std::env::vars_os() {
+        let text = name.to_string_lossy();
+        if !(chosen.contains(&name) || INHERITED.contains(&&*text) || text.starts_with("SKEP_TEST_")) {
+            command.env_remove(&name);
+        }
+    }
+    if !chosen.iter().any(|name| name == "HOME") {
+        command.env("HOME", home);
     }
 }
 

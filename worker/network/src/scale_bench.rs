@@ -8,7 +8,7 @@ use skep_model::{EndpointService, EndpointTable, NetworkId, ServiceId, Subnet, T
 
 use crate::lab::{CLIENT, Cell, HOST, Node, in_lab, inside, on, published, service};
 
-/// Number of services, unless `SKEP_SERVICES` gives another.
+/// Number of services, unless `SKEP_TEST_SERVICES` gives another.
 const SERVICES: u32 = 200;
 /// Number of changes and connections that are measured.
 const ROUNDS: usize = 200;
@@ -46,7 +46,7 @@ fn connect(client: &std::os::fd::OwnedFd) -> f64 {
 #[test]
 fn many_services() {
     in_lab(|lab| async move {
-        let said = std::env::var("SKEP_SERVICES").ok().and_then(|text| text.parse().ok());
+        let said = std::env::var("SKEP_TEST_SERVICES").ok().and_then(|text| text.parse().ok());
         let count: u32 = said.unwrap_or(SERVICES);
         let [one, two] = Node::several(&lab).await;
         let (here, there) = (one.cell("here", vec![on(1, 5)]).await, two.cell("there", vec![on(1, 6)]).await);

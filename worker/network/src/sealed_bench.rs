@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 
 use crate::lab::{Cell, Node, connected, follow, follow_sealed, in_lab, inside, on, service};
 
-/// Duration of each stream, unless `SKEP_STREAM_SECONDS` gives another.
+/// Duration of each stream, unless `SKEP_TEST_STREAM_SECONDS` gives another.
 const LENGTH: Duration = Duration::from_millis(200);
 
 /// Speed of one TCP stream in megabits per second.
 fn stream(from: &Cell, to: &Cell) -> f64 {
-    let said = std::env::var("SKEP_STREAM_SECONDS").ok().and_then(|text| text.parse().ok());
+    let said = std::env::var("SKEP_TEST_STREAM_SECONDS").ok().and_then(|text| text.parse().ok());
     let length = said.map_or(LENGTH, Duration::from_secs);
     let listener = inside(&to.namespace, || TcpListener::bind((Ipv4Addr::UNSPECIFIED, 99)).unwrap());
     let sink = std::thread::spawn(move || {

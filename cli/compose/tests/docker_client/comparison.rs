@@ -43,7 +43,7 @@ fn both_ask_for_the_same_objects() {
     assert!(asked_by_client(&[at("whole.yml")]).is_ok());
     compare(&[at("whole.yml")]);
     compare(&[at("whole.yml"), at("over.yml")]);
-    let Some(own) = std::env::var_os("SKEP_STACK_FILES") else { return };
+    let Some(own) = std::env::var_os("SKEP_TEST_STACK_FILES") else { return };
     for file in entries(Path::new(&own)) {
         match file.extension() {
             Some(ending) if ending == "yml" => compare(&[file]),

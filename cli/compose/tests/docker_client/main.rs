@@ -1,6 +1,6 @@
 //! Tests that Docker's client and this crate create the same objects from the same files.
 //!
-//! The client deploys to a fake server that records its requests. If `SKEP_STACK_FILES=DIRECTORY` is set, the
+//! The client deploys to a fake server that records its requests. If `SKEP_TEST_STACK_FILES=DIRECTORY` is set, the
 //! files `*.yml` in that directory are compared too, and the files in each directory `*.d` as one stack.
 
 #[cfg(test)]

@@ -45,7 +45,6 @@ impl Stage {
         let switch = Switch::new();
         let mut hosts: Vec<Host> = (1..=count).map(|number| Host::on(&switch, number)).collect();
         for host in &mut hosts {
-            std::fs::create_dir(host.path("home")).unwrap();
             std::fs::create_dir(host.path("bin")).unwrap();
             std::os::unix::fs::symlink(skep_binary(), host.path("bin/skep")).unwrap();
             if with_daemons {
@@ -106,11 +105,7 @@ impl Stage {
         let path = format!("{}:{}", host.path("bin").display(), std::env::var("PATH").unwrap_or_default());
         // A page may wait for something that does not happen.
         let mut command = Command::new("timeout");
-        command
-            .args(["90", "sh", "-euc", &script])
-            .current_dir(host.path("home"))
-            .env("HOME", host.path("home"))
-            .env("PATH", path);
+        command.args(["90", "sh", "-euc", &script]).current_dir(host.path("home")).env("PATH", path);
         command.env("SKEP_HOST", format!("unix://{}", host.socket().display()));
         command.env("SKEP_DATA_ROOT", host.path("data")).env("SKEP_EXEC_ROOT", host.path("run"));
         command.stdin(Stdio::null()).stdout(file.try_clone().unwrap()).stderr(file);

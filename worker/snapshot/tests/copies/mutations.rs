@@ -103,9 +103,9 @@ fn change_names(existing: &Path, name: &Path, random: &mut SmallRng) -> io::Resu
     }
 }
 
-/// `SKEP_SNAPSHOT_SEEDS=200` runs more.
+/// `SKEP_TEST_SNAPSHOT_SEEDS=200` runs more.
 fn seeds() -> std::ops::Range<u64> {
-    0..std::env::var("SKEP_SNAPSHOT_SEEDS").map_or(3, |text| text.parse().unwrap())
+    0..std::env::var("SKEP_TEST_SNAPSHOT_SEEDS").map_or(3, |text| text.parse().unwrap())
 }
 
 fn follow(directory: &Path, seed: u64) {
