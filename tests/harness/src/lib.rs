@@ -24,7 +24,7 @@
 //! writer.rs      a client that writes all the time
 //! record.rs      the writes that were acknowledged to it
 //! leftovers.rs   what a daemon leaves on the machine: processes, mounts, cgroups, links, rules and files
-//! binary.rs      the `skep` binary, built once
+//! binary.rs      the `skep` binary to test
 //! cargo.rs       runs cargo from within a test
 //! wait.rs        waits until something becomes true
 //! ```

@@ -1,5 +1,5 @@
 //! Images of real server programs. They are made from Debian packages, but have the names, variables and
-//! directories of the official images.
+//! directories of the official images. `tests/prepare` downloads the packages.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -12,8 +12,6 @@ use crate::host::Host;
 pub struct Packaged {
     /// The name and tag of the official image.
     pub name: &'static str,
-    /// The packages to unpack. `*` stands for the highest version number.
-    packages: &'static [&'static str],
     /// Programs of this machine to copy into the image.
     programs: &'static [&'static str],
     /// Dockerfile instructions for the image.
@@ -25,7 +23,6 @@ pub struct Packaged {
 /// Redis, which takes its options on the command line.
 pub const REDIS: Packaged = Packaged {
     name: "redis:7",
-    packages: &["redis-server", "redis-tools", "libjemalloc2", "liblzf1", "libatomic1"],
     programs: &[],
     changes: &[r#"CMD ["redis-server", "--protected-mode", "no", "--save", ""]"#],
     script: ("", ""),
@@ -33,7 +30,6 @@ pub const REDIS: Packaged = Packaged {
 /// nginx with its default page.
 pub const NGINX: Packaged = Packaged {
     name: "nginx:1",
-    packages: &["nginx", "nginx-common"],
     programs: &[],
     changes: &[r#"CMD ["nginx", "-g", "daemon off;"]"#, "STOPSIGNAL SIGQUIT"],
     script: ("etc/nginx/nginx.conf", NGINX_CONFIGURATION),
@@ -41,7 +37,6 @@ pub const NGINX: Packaged = Packaged {
 /// HAProxy, which reads its configuration from the same path as the official image.
 pub const HAPROXY: Packaged = Packaged {
     name: "haproxy:2",
-    packages: &["haproxy", "liblua5.3-0", "libopentracing-c-wrapper0", "libopentracing1"],
     programs: &[],
     changes: &[r#"CMD ["haproxy", "-f", "/usr/local/etc/haproxy/haproxy.cfg"]"#, "STOPSIGNAL SIGUSR1"],
     script: ("", ""),
@@ -49,23 +44,16 @@ pub const HAPROXY: Packaged = Packaged {
 /// Python without additional modules.
 pub const PYTHON: Packaged = Packaged {
     name: "python:3",
-    packages: &["python3.*-minimal", "libpython3.*-minimal", "libpython3.*-stdlib", "libexpat1"],
     programs: &[],
     changes: &[r#"CMD ["python3"]"#],
     script: ("bin/python3", "#!/bin/sh\nexec /usr/bin/python3.[0-9]* \"$@\"\n"),
 };
 /// Debian's package tools, without any installed package.
-pub const APT: Packaged = Packaged {
-    name: "apt:1",
-    packages: &["apt", "dpkg"],
-    programs: &["tar"],
-    changes: &[],
-    script: ("sbin/ldconfig", "#!/bin/sh\n"),
-};
+pub const APT: Packaged =
+    Packaged { name: "apt:1", programs: &["tar"], changes: &[], script: ("sbin/ldconfig", "#!/bin/sh\n") };
 /// PostgreSQL, which creates its database at the first start.
 pub const POSTGRES: Packaged = Packaged {
     name: "postgres:15",
-    packages: &["postgresql-1*", "postgresql-client-1*", "libpq5"],
     programs: &["bash"],
     changes: &[r#"ENTRYPOINT ["/bin/start"]"#, "VOLUME /var/lib/postgresql/data", "STOPSIGNAL SIGINT"],
     script: ("bin/start", POSTGRES_START),
@@ -108,7 +96,7 @@ impl Host {
     /// Makes the image and imports it on this host. Its archive is kept in `target/` and only made once.
     ///
     /// # Panics
-    /// If a package cannot be downloaded, or the image cannot be imported.
+    /// If its packages are missing, or the image cannot be imported.
     pub fn import_packaged(&self, image: &Packaged, name: &str) {
         let archive = archive(image).display().to_string();
         let changes = image.changes.iter().flat_map(|change| ["--change", change]);
@@ -119,11 +107,10 @@ impl Host {
 }
 
 fn archive(image: &Packaged) -> PathBuf {
-    let dir = workspace().join("target/test-images");
-    let path = dir.join(format!("{}.tar", image.name.replace(':', "-")));
-    std::fs::create_dir_all(&dir).expect("a directory");
+    let program = image.name.split(':').next().unwrap_or_default();
+    let path = workspace().join(format!("target/tools/debian/images/{program}.tar"));
     // Tests in other processes may want the same image.
-    let making = std::fs::File::create(path.with_extension("lock")).expect("a lock file");
+    let making = std::fs::File::create(path.with_extension("lock")).expect("tests/prepare has run");
     making.lock().expect("a lock");
     if !path.exists() {
         make(image, &path);
@@ -139,7 +126,7 @@ fn make(image: &Packaged, path: &Path) {
     let made = Command::new("bash")
         .args(["-euc", MAKE, "make"])
         .args([&root, &path.with_extension("new")])
-        .env("PACKAGES", image.packages.join(" "))
+        .env("PACKAGES", path.with_extension(""))
         .env("PROGRAMS", image.programs.join(" "))
         .env("SCRIPT", script)
         .env("SCRIPT_TEXT", text)
@@ -154,12 +141,7 @@ fn make(image: &Packaged, path: &Path) {
 const MAKE: &str = r#"
 root=$1; out=$2
 mkdir -p "$root"/{bin,etc,tmp,proc,sys,dev,run,root,var/lib}; chmod 1777 "$root/tmp"
-for pattern in $PACKAGES; do
-  expression="^$(printf %s "$pattern" | sed 's/[.]/[.]/g; s/[*]/[0-9]+/g')\$"
-  name=$(apt-cache pkgnames "${pattern%%\**}" | grep -E "$expression" | sort -V | tail -n 1)
-  apt-get -qq download "$name" 2>/dev/null
-done
-for package in *.deb; do dpkg-deb -x "$package" "$root"; done
+for package in "$PACKAGES"/*.deb; do dpkg-deb -x "$package" "$root"; done
 # PostgreSQL's compiler of queries would bring 100 MB of libraries.
 rm -rf "$root"/usr/share/{doc,man,locale,postgresql/*/man} "$root"/usr/lib/postgresql/*/lib/{bitcode,llvmjit*}
 for program in $PROGRAMS; do cp -L "$(command -v "$program")" "$root/bin/$program"; done
@@ -182,5 +164,7 @@ printf 'root:x:0:\npostgres:x:101:\n' > "$root/etc/group"
 if [ -n "$SCRIPT" ]; then
   rm -f "$root/$SCRIPT"; printf %s "$SCRIPT_TEXT" > "$root/$SCRIPT"; chmod 755 "$root/$SCRIPT"
 fi
+# Otherwise each container would compile these modules at its start, and again in its first health check.
+[ ! -e "$root/bin/python3" ] || chroot "$root" /bin/python3 -c 'import encodings.idna, http.server, json, signal, urllib.request'
 tar -C "$root" --numeric-owner --owner=0 --group=0 -cf "$out" .
 "#;

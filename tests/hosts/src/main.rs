@@ -8,8 +8,8 @@ use clap::Parser;
 use clap::builder::PossibleValuesParser;
 use skep_hosts::{Check, Lab, ROWS, Table};
 
-/// Tests Skep's package on Debian systems in virtual machines. Needs root. SKEP_TEST_BINARY names the
-/// program to pack; the default is a debug build.
+/// Tests Skep's package on Debian systems in virtual machines. Start it with tests/hosts/run, as root.
+/// SKEP_TEST_BINARY names the program to pack; the default is a debug build.
 #[derive(Parser)]
 struct Arguments {
     /// Run only these rows

@@ -17,7 +17,7 @@ pub(crate) enum System {
 }
 
 impl System {
-    /// The directory with the system's disk, kernel and initrd. They are made at the first call.
+    /// The directory with the system's disk, kernel and initrd. `tests/hosts/run` has made them.
     pub(crate) fn image(self) -> Result<PathBuf> {
         let script = workspace().join("tests/hosts/image");
         Ok(output(Command::new(script).args([self.release(), self.arch()]))?.into())
