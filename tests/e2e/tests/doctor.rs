@@ -109,8 +109,7 @@ mod tests {
         );
         cluster.set_rules(2, "");
         until_healthy(&cluster, 0);
-        // This shows what nodes measure in the background, which may be older.
-        until("node ls warns no more", || cluster.host(0).skep(&["node", "ls"]).err.is_empty().then_some(()));
+        assert_eq!(cluster.host(0).skep(&["node", "ls"]).err, "");
 
         cluster.switch().set_mtu(2, 1300);
         let lines = until_found(
