@@ -1,4 +1,4 @@
-//! The examples of the repository.
+//! The examples of the repository, as they are.
 
 use anyhow::{Result, ensure};
 use serde_json::Value;
@@ -7,10 +7,10 @@ use crate::patience::eventually;
 use crate::site::Site;
 
 const VOTING_PORT: u16 = 8090;
-/// Under emulation, Python takes so long to start that the example's health check times out. A copy of the
-/// example asks for the same page with wget, and gives the server time.
-const COPY_VOTING: &str = r#"cp -r /mnt/examples/voting /var/tmp/
-sed -i 's|test: .*|test: [CMD, wget, -qO-, "http://127.0.0.1/health"]\n      start_period: 10m|' /var/tmp/voting/compose.yml"#;
+/// Follows the log until PostgreSQL has made its database. It has no health check for `skep up` to wait for.
+const AWAIT_DATABASE: &str =
+    "grep -q 'ready to accept connections' <(exec skep service logs -f voting_db 2>&1)
+kill $! || true";
 
 pub(super) fn hello(site: &Site<'_>) -> Result<()> {
     site.manager().run("skep up /mnt/examples/hello/compose.yml")?;
@@ -28,8 +28,8 @@ pub(super) fn voting(site: &Site<'_>) -> Result<()> {
 
 fn vote(site: &Site<'_>) -> Result<()> {
     let manager = site.manager();
-    manager.run(COPY_VOTING)?;
-    manager.run("skep up --timeout 800s --name voting /var/tmp/voting/compose.yml")?;
+    manager.run("skep up --timeout 800s --name voting /mnt/examples/voting/compose.yml")?;
+    manager.run(AWAIT_DATABASE)?;
     // With one task, a request to the other host must cross over.
     manager.run("skep service scale voting_front=1")?;
     site.each(|machine| site.lab.request((machine.address, VOTING_PORT).into(), "POST", "/cats"))?;
