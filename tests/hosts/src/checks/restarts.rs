@@ -22,8 +22,8 @@ pub(super) fn networkd(site: &Site<'_>) -> Result<String> {
     Ok(note)
 }
 
-/// A firewall may reject requests while it writes its rules. They are counted, beside those to a server without Skep,
-/// and traffic must come back.
+/// A firewall may reject requests while it writes its rules. Servers without Skep show how many, and Skep's
+/// services must not lose more than that explains.
 pub(super) fn firewall(site: &Site<'_>) -> Result<String> {
     let restart = |machine: &Machine| {
         machine.variant.firewall_restarts().iter().try_for_each(|script| machine.run(script).map(drop))
@@ -37,12 +37,15 @@ pub(super) fn firewall(site: &Site<'_>) -> Result<String> {
     servers.iter().try_for_each(|server| eventually(|| site.lab.request(*server, "GET", "/")).map(drop))?;
     let control = Load::start(&site.lab.namespace(), &[servers.as_slice(); 2].concat(), REQUESTS_PER_SECOND);
     let (note, failures) = under_load(site, restart)?;
-    let note = format!("{note}; to the hosts' own web servers {} failed", control.count().1.len());
+    let rejected = control.count().1.len();
     site.each(|machine| machine.run("systemctl stop control"))?;
-    Ok(match failures.as_slice() {
-        [first, .., last] => format!("{note}; first {first}; last {last}"),
-        _ => note,
-    })
+    // Half of the requests pass the firewalls of both hosts. And when a restart removes Skep's rules, each of a
+    // target's two clients may lose one request until they are back.
+    let restarts = site.manager().variant.firewall_restarts().len();
+    let explained = rejected + rejected.div_ceil(2) + restarts * 2 * web::targets(site).len();
+    let note = format!("{note}; to the hosts' own web servers {rejected} failed");
+    ensure!(failures.len() <= explained, "{note}, which explains only {explained}: {failures:#?}");
+    Ok(note)
 }
 
 pub(super) fn reboot(site: &Site<'_>) -> Result<()> {
