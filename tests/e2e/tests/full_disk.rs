@@ -72,7 +72,8 @@ mod tests {
         let create = |name: &str, words: &[&str]| {
             manager.skep(&[&["service", "create", "-d", "--name", name], &there[..], words].concat()).ok()
         };
-        create("filler", &["bb", "sh", "-c", "busybox dd if=/dev/zero of=/filled bs=4096; exec sleep 3600"]);
+        let fill = "busybox dd if=/dev/zero of=/filled bs=4096; exec sleep 3600";
+        create("filler", &["--stop-grace-period=1s", "bb", "sh", "-c", fill]);
         let full = "the disk of host1 is full: it gets no new tasks until there is room again";
         until_said(|| manager.skep(&["node", "ls"]).err, full);
         create("next", &["bb", "sleep", "3600"]);

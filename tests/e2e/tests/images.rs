@@ -61,10 +61,11 @@ mod tests {
             &format!(
                 r#"
 services:
-  plain: {{image: "bb:1"}}
+  plain: {{image: "bb:1", stop_grace_period: 1s}}
   asked:
     image: bb:1
     hostname: asked
+    stop_grace_period: 1s
     user: "7:8"
     working_dir: /data
     environment: {{WORD: told}}

@@ -65,7 +65,7 @@ while ! skep info >/dev/null 2>&1; do sleep 0.1; done
         // This kernel has AppArmor, but the machine has no program to load profiles.
         ("skep doctor | grep -c 'apparmor_parser is not installed'", "1"),
         (
-            "skep service create -q --name web --replicas 2 --limit-pids 50 -p 8080:80 busybox httpd -f -p 80 | grep -c .",
+            "skep service create -q --name web --replicas 2 --limit-pids 50 --stop-grace-period 1s -p 8080:80 busybox httpd -f -p 80 | grep -c .",
             "1",
         ),
         ("wget -q -O - http://127.0.0.1:8080/bin/greeting", "hello"),

@@ -87,7 +87,7 @@ mod tests {
         host.skep(&["up", "-q", flag, "GPU=a", flag, "GPU=b", flag, "SSD=3", &file]).ok();
         host.import_busybox("box");
         let asked = ["--generic-resource", "GPU=1", "--generic-resource", "SSD=1", "--replicas", "3"];
-        let mut create = vec!["service", "create", "-d", "--name", "gpu"];
+        let mut create = vec!["service", "create", "-d", "--name", "gpu", "--stop-grace-period=1s"];
         create.extend(asked);
         create.extend(["box", "sh", "-c", "env; sleep 1000"]);
         host.skep(&create).ok();

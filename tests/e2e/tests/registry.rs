@@ -45,7 +45,7 @@ mod tests {
         let pushed = format!("{HERE}/library/web:1");
         push(first, &pushed, "one");
         let made = ["service", "create", "--name", "web", "--mode", "global", "-p", "8080:80"];
-        first.skep(&[&made[..], &["--stop-grace-period", "1s", "web:1"]].concat()).ok();
+        first.skep(&[&made[..], &["--stop-grace-period=1s", "--update-monitor=1s", "web:1"]].concat()).ok();
         for number in 0..3 {
             assert_eq!(answer(cluster.host(number), 8080), "one");
         }
@@ -148,7 +148,7 @@ configs:
 
         let service = |name: &str, more: &[&str]| {
             let image = format!("{HERE}/team/app:1");
-            let fixed = ["service", "create", "--timeout", "30s", "--name", name];
+            let fixed = ["service", "create", "--timeout", "30s", "--stop-grace-period=1s", "--name", name];
             let all = [&fixed, more, &[&image, "/bin/sleep", "1000"]].concat();
             user(&host, &all, &wrong)
         };

@@ -114,7 +114,17 @@ mod tests {
         let first = process(&host);
         host.skep(&["swarm", "init"]).ok();
         answers(&host, "it answers in a swarm");
-        host.skep(&["service", "create", "-q", "--name", "other", "busybox", "sleep", "1000"]).ok();
+        host.skep(&[
+            "service",
+            "create",
+            "-q",
+            "--name=other",
+            "--stop-signal=KILL",
+            "busybox",
+            "sleep",
+            "1000",
+        ])
+        .ok();
         host.skep(&["swarm", "leave", "--force"]).ok();
         assert_eq!(
             host.skep(&["ps", "--format", "{{.Names}}"]).ok(),

@@ -59,7 +59,9 @@ mod tests {
         let first = cluster.host(0);
         let built = import(first, "own:1");
         let before = sent(first);
-        first.skep(&["service", "create", "-d", "--mode", "global", "--name", "own", "own:1"]).ok();
+        first
+            .skep(&["service", "create", "-d", "--mode=global", "--name=own", "--stop-signal=KILL", "own:1"])
+            .ok();
         until_running(first, "own", 3);
         let sent = sent(first) - before;
         assert!(sent > FILE_BYTES && sent < FILE_BYTES * 17 / 10, "{sent} bytes left the first node");

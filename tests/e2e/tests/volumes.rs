@@ -161,7 +161,17 @@ mod tests {
         host.skep(&["run", "-d", "--name", "plain", "kept:1", "sleep", "1000"]).ok();
         host.skep(&["rm", "-f", "-v", "plain"]).ok();
         assert_eq!(names(&host), [""; 0]);
-        host.skep(&["service", "create", "-d", "--name", "task", "kept:1", "sleep", "1000"]).ok();
+        host.skep(&[
+            "service",
+            "create",
+            "-d",
+            "--name=task",
+            "--stop-signal=KILL",
+            "kept:1",
+            "sleep",
+            "1000",
+        ])
+        .ok();
         until("a task has one", || own(&host));
         let mount = ["--mount-add", "type=volume,src=named,dst=/data"];
         host.skep(&[&["service", "update", "-d"], &mount[..], &["task"]].concat()).ok();
