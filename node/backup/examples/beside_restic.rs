@@ -2,7 +2,7 @@
 //!
 //!     cargo run --release -p skep-backup --example beside_restic [-- mixed|files|flat ...]
 //!
-//! It needs restic from `tests/prepare`, and 4 GB in the temporary directory. Each backup is a process of its own, with
+//! It needs restic from `tests/prepare --all`, and 4 GB in the temporary directory. Each backup is a process of its own, with
 //! the source in the page cache. Both programs use a repository with Skep's cheap key file, so restic's usual half
 //! second of scrypt is not counted. restic has its default settings and its cache.
 

@@ -4,6 +4,7 @@
 #[cfg(test)]
 mod tests {
     use std::fs;
+    use std::os::fd::AsRawFd;
     use std::os::unix::fs::PermissionsExt;
     use std::os::unix::process::CommandExt;
     use std::path::PathBuf;
@@ -51,7 +52,9 @@ mod tests {
 
     fn strangers_are_told_how_to_be_let_in(host: &Host) {
         const NOBODY: u32 = 65534;
-        let mut command = Command::new(skep_binary());
+        // The checkout may be in a directory that only root can enter.
+        let program = std::fs::File::open(skep_binary()).unwrap();
+        let mut command = Command::new(format!("/proc/self/fd/{}", program.as_raw_fd()));
         command
             .arg("ps")
             .env("SKEP_HOST", format!("unix://{}", host.socket().display()))

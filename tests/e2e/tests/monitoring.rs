@@ -25,7 +25,7 @@ mod tests {
             let mut command = Command::new("prometheus");
             command.current_dir(host.path("")).stderr(Stdio::null());
             host.enter(command.args(["--config.file=prometheus.yml", "--storage.tsdb.path=series"]));
-            Self(command.spawn().expect("tests/run installs Prometheus"))
+            Self(command.spawn().expect("tests/prepare gets Prometheus"))
         }
     }
 

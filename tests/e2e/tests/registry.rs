@@ -179,7 +179,7 @@ configs:
             let mut command = Command::new("skopeo");
             host.enter(&mut command);
             command.args(["--insecure-policy", "copy", "--src-tls-verify=false", "--dest-tls-verify=false"]);
-            let output = command.args(arguments).output().expect("tests/prepare installs skopeo");
+            let output = command.args(arguments).output().expect("tests/prepare gets skopeo");
             assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
         };
         push(&host, &format!("{HERE}/plain:1"), "one");

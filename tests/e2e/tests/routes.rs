@@ -298,7 +298,7 @@ secrets: {users: {external: true}}";
         trust
             .args(["-d", &format!("sql:{}", database.display()), "-A", "-t", "C,,", "-n", "skep", "-i"])
             .arg(&root.root);
-        assert!(trust.status().expect("tests/run installs certutil").success());
+        assert!(trust.status().expect("tests/prepare gets certutil").success());
         let mut node = Command::new("node");
         node.arg(workspace().join("tests/browser/route.js"));
         node.env("SKEP", skep_binary()).env("SKEP_HOST", format!("unix://{}", host.socket().display()));

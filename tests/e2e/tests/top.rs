@@ -59,7 +59,7 @@ mod tests {
         );
         terminal
             .tmux(&["new-session", "-d", "-x", "100", "-y", "24", &top])
-            .expect("tests/run installs tmux");
+            .expect("tests/prepare gets tmux");
         terminal.press(&[], &["web", "1/1", "iB"]);
         terminal.press(&["l"], &[":", " web.1 | awake"]);
         terminal.press(&["q", "w"], &["service web is ok"]);

@@ -90,7 +90,7 @@ impl<'h> Visitor<'h> {
             &format!("::{}:", node.namespaces().address()),
         ]);
         self.host.enter(curl.arg("--cacert").arg(&self.root).args(flags).arg(url));
-        let output = curl.output().expect("tests/run installs curl");
+        let output = curl.output().expect("tests/prepare gets curl");
         String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
     }
 

@@ -37,7 +37,7 @@ mod tests {
             .args(slow)
             .args(["-p", &keeper])
             .spawn()
-            .expect("tests/run installs strace");
+            .expect("tests/prepare gets strace");
         let status = || std::fs::read_to_string(format!("/proc/{keeper}/status")).unwrap();
         eventually("the keeper is traced", || !status().contains("TracerPid:\t0\n"));
         let started = world.client.exec(&id, &ProcessConfig::new(["sh", "-c", "exit 5"]), None);
