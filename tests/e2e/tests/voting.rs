@@ -90,9 +90,15 @@ mod tests {
         load.stop();
 
         // Docker's client deploys the same file.
+        // Debian 12's client refuses a file without a version.
+        let versioned = cluster.host(0).path("versioned.yml");
+        let text = std::fs::read_to_string(&file).unwrap();
+        std::fs::write(&versioned, format!("version: '3.9'\n{text}")).unwrap();
         let docker = Command::new("docker")
             .args(["-H", &format!("unix://{}", cluster.host(0).socket().display())])
-            .args(["stack", "deploy", "-c", &file, "second"])
+            .args(["stack", "deploy", "-c", "-", "second"])
+            .stdin(std::fs::File::open(versioned).unwrap())
+            .current_dir(example("voting").parent().unwrap())
             .env("PORT", "8091")
             .output()
             .expect("docker runs");
