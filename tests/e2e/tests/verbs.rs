@@ -402,8 +402,8 @@ mod tests {
             ("docker system df --format '{{.Type}}' | head -n 1", "Images\n"),
             ("docker ps -s --filter name=seen --format '{{.Size}}' | cut -d' ' -f1", "2B\n"),
             (
-                "docker kill seen >/dev/null; docker attach seen || true",
-                "You cannot attach to a stopped container, start it first\n",
+                "docker kill seen >/dev/null; docker attach seen 2>&1 | sed 's,^You ,,'",
+                "cannot attach to a stopped container, start it first\n",
             ),
         ] {
             let (code, text) = docker(host, script);

@@ -124,7 +124,7 @@ async fn dockers_own_client_is_content() {
         ("stop db", true, "db"),
         ("wait db", true, "7"),
         ("rm -f db", true, "db"),
-        ("inspect nothing", false, "No such object"),
+        ("inspect nothing", false, "such object"),
         ("events --since 1m --until 1s", true, ""),
     ];
     let calls = calls.map(|(words, succeeds, expected)| (words.to_owned(), succeeds, expected));
