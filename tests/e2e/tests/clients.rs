@@ -61,6 +61,8 @@ mod tests {
                 "-e",
             ])
             .arg(format!("docker_host=unix://{}", host.socket().display()))
+            // Its default is below root's home, whatever HOME says.
+            .env("ANSIBLE_REMOTE_TMP", host.path("ansible"))
             .env("PATH", "/usr/bin:/bin");
         let (passed, text) = run(&host, &mut client);
         assert!(passed && text.contains("failed=0"), "{text}");

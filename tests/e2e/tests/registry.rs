@@ -178,6 +178,8 @@ configs:
         let skopeo = |arguments: &[&str]| {
             let mut command = Command::new("skopeo");
             host.enter(&mut command);
+            // As root, it would keep its cache in /var/lib/containers instead of HOME.
+            command.env("_CONTAINERS_ROOTLESS_UID", "1");
             command.args(["--insecure-policy", "copy", "--src-tls-verify=false", "--dest-tls-verify=false"]);
             let output = command.args(arguments).output().expect("tests/prepare gets skopeo");
             assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));

@@ -148,5 +148,6 @@ mod tests {
         overlay_in_one_call(&rootfs).unwrap();
         assert_eq!(fs::read_to_string(rootfs.upper.join("top")).unwrap(), "0", "the first layer wins");
         assert!((0..127).all(|index| rootfs.upper.join(format!("file{index}")).exists()));
+        rustix::mount::unmount(&rootfs.upper, rustix::mount::UnmountFlags::DETACH).unwrap();
     }
 }
