@@ -53,7 +53,8 @@ const calls = {
     const out = new PassThrough();
     const [result, container] = await docker.run("busybox", ["echo", "hi"], out, { Tty: true });
     assert.strictEqual(result.StatusCode, 0);
-    assert.strictEqual(out.read().toString().trim(), "hi");
+    // The output has a connection of its own, so it may arrive after the exit code.
+    assert.strictEqual((await text(out)).trim(), "hi");
     await container.remove();
   },
   async "create, start and wait"() {
