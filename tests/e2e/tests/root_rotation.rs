@@ -119,11 +119,39 @@ mod tests {
         cluster.join(late, "worker");
         until_rotated(&cluster, 0);
         // Another manager must be able to lead, and the restarted host must come back.
-        let leader = leader(&cluster);
-        cluster.host_mut(leader).stop_daemon();
-        cluster.host_mut(leader).start();
+        let stopped = leader(&cluster);
+        cluster.host_mut(stopped).stop_daemon();
+        cluster.host_mut(stopped).start();
         cluster.until_whole(3);
         assert_eq!(Census::until_as_wanted(&cluster, 1, 8), before, "no task was restarted");
+        // A crash may cost the tasks of that host, and no others.
+        let killed = leader(&cluster);
+        let own = cluster.host(killed).skep(&["ps", "--format", "{{.Names}}"]).ok();
+        cluster.host_mut(killed).kill_daemon();
+        cluster.host_mut(killed).start();
+        cluster.until_whole(3);
+        let after = Census::until_as_wanted(&cluster, 1, 8);
+        for task in before.running.iter().filter(|task| !own.contains(*task)) {
+            assert!(after.running.contains(task), "{task} was restarted");
+        }
+    }
+
+    // Whether the host counts as down by the time it goes on depends on the machine. The end is the same.
+    #[test]
+    fn a_frozen_host_catches_up_with_rotations_and_a_recovery() {
+        let cluster = Cluster::new(1, 1);
+        let rotation = ["swarm", "ca", "--rotate", "--detach"].as_slice();
+        for next in [rotation, &["swarm", "init", "--force-new-cluster"]] {
+            until_rotated(&cluster, 0);
+            let old = issuer(&cluster, 0);
+            cluster.set_frozen(1, true);
+            cluster.host(0).skep(rotation).ok();
+            cluster.host(0).skep(next).ok();
+            let wanted = issuer(&cluster, 0);
+            cluster.set_frozen(1, false);
+            until_rotated(&cluster, 0);
+            assert!(wanted != old && issuer(&cluster, 0) == wanted);
+        }
     }
 
     #[test]
