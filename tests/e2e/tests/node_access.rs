@@ -59,6 +59,7 @@ services:
 
     #[test]
     fn a_management_agent_has_what_its_stack_file_asks_for() {
+        assert!(!Path::new("/var/run/docker.sock").exists(), "tests/sandbox hides Docker's socket");
         let mut host = Host::started();
         host.skep(&["swarm", "init"]).ok();
         host.import_busybox("busybox");

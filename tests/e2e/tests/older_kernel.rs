@@ -54,7 +54,7 @@ depmod
 ip link set lo up; ip link add e0 type dummy; ip addr add 10.9.0.1/24 dev e0; ip link set e0 up
 ip route add default dev e0
 skep daemon >/tmp/log 2>&1 &
-while ! skep info >/dev/null 2>&1; do sleep 0.1; done
+until grep -q 'the daemon is ready' /tmp/log; do kill -0 $! || { cat /tmp/log; poweroff -f; }; sleep 0.5; done
 ";
     /// Commands in the machine, and what each prints.
     const CHECKS: [(&str, &str); 10] = [
@@ -142,8 +142,20 @@ while ! skep info >/dev/null 2>&1; do sleep 0.1; done
         let boot = fs::read_dir(kernel.join("boot")).unwrap().map(|file| file.unwrap().path());
         let boot = boot.into_iter().find(|path| path.to_string_lossy().contains("vmlinuz")).unwrap();
         let dir = tempfile::tempdir().unwrap();
-        let output = Command::new("timeout")
-            .args(["300", "qemu-system-x86_64", "-accel", "tcg", "-cpu", "max", "-smp", "2", "-m", "1500"])
+        // CPU time, which does not grow on a busy host.
+        let output = Command::new("prlimit")
+            .args([
+                "--cpu=600",
+                "qemu-system-x86_64",
+                "-accel",
+                "tcg",
+                "-cpu",
+                "max",
+                "-smp",
+                "2",
+                "-m",
+                "1500",
+            ])
             .args([
                 "-nographic",
                 "-no-reboot",
