@@ -8,6 +8,7 @@ use super::web;
 use crate::machine::Machine;
 use crate::site::Site;
 
+const PURGE: &str = "apt-get purge -y skep";
 /// Prints one line for each thing that Skep could leave or take. What changes by itself is left out: counters,
 /// the numbers and random addresses of links, logs, caches and the records of other programs. So are
 /// the chains of firewalld's zone `trusted`, which it keeps until its next reload; a jump to them is not.
@@ -42,8 +43,13 @@ impl Traces {
 /// Purges the package while containers run.
 pub(super) fn purge(site: &Site<'_>) -> Result<()> {
     let deployed = web::deploy(site);
-    let after =
-        site.each(|machine| machine.run("apt-get purge -y skep").and_then(|_| Traces::of(machine)))?;
+    for worker in site.machines.iter().skip(1) {
+        worker.run(PURGE)?;
+    }
+    let nodes = site.manager().run("skep node inspect --format '{{.Status.Message}}' $(skep node ls -q)")?;
+    ensure!(!nodes.contains("restarting"), "the swarm waits for a host that has removed Skep: {nodes}");
+    site.manager().run(PURGE)?;
+    let after = site.each(Traces::of)?;
     let mut changes = Vec::new();
     for ((machine, Traces(before)), Traces(after)) in site.machines.iter().zip(&site.before).zip(&after) {
         changes.extend(after.difference(before).map(|line| format!("{} has gained {line}", machine.name)));
