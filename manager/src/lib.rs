@@ -87,5 +87,5 @@ pub use skep_plan::{
     recorded_spec, stack_state, unplaceable,
 };
 pub use skep_raft::{Metrics as RaftMetrics, ReadError, RekeyError};
-pub use skep_store::View;
+pub use skep_store::{ProposeError, View};
 pub use skep_wire::Certified;

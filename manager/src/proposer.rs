@@ -142,7 +142,7 @@ impl Proposer for ForwardingProposer {
             }
         }
         let bytes = encoded(&self.store, command)?;
-        let until = self.env.now().plus(deadlines::LEADER_WAIT);
+        let (began, mut until) = (self.env.uptime(), self.env.now().plus(deadlines::LEADER_WAIT));
         // The rare cases are boxed, so that each write allocates and moves less.
         loop {
             match self.attempt(&bytes, deadlines::WRITE).await {
@@ -151,7 +151,8 @@ impl Proposer for ForwardingProposer {
                     Box::pin(self.wait_for_leader(until)).await;
                 }
                 Err(skep_raft::ProposeError::NotLeader { .. }) => {
-                    return Err(ProposeError::NoQuorum { reason: Box::pin(self.quorum.loss()).await });
+                    Box::pin(self.quorum.expect_leader(began)).await?;
+                    until = self.env.now().plus(deadlines::LEADER_WAIT);
                 }
                 Err(error) => return Err(propose_error(error)),
             }
@@ -159,10 +160,7 @@ impl Proposer for ForwardingProposer {
     }
 
     async fn confirm(&self) -> Result<(), ProposeError> {
-        match self.quorum.read_barrier(deadlines::LEADER_WAIT).await {
-            Err(ReadError::NoQuorum) => Err(ProposeError::NoQuorum { reason: self.quorum.loss().await }),
-            outcome => outcome.map_err(read_error),
-        }
+        self.quorum.catch_up().await
     }
 }
 
@@ -172,7 +170,7 @@ fn outcome(proposed: Proposed) -> Result<u64, ProposeError> {
     Ok(proposed.index)
 }
 
-fn read_error(error: ReadError) -> ProposeError {
+pub(crate) fn read_error(error: ReadError) -> ProposeError {
     match error {
         ReadError::NotLeader { leader } => {
             ProposeError::NotLeader { leader: leader.map(|(_, address)| address) }

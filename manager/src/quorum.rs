@@ -11,15 +11,17 @@ use std::time::Duration;
 use skep_model::deadlines;
 use skep_raft::{Leadership, RaftNode, ReadError};
 use skep_runtime::Env;
-use skep_store::{Store, View};
+use skep_store::{ProposeError, Store, View};
 
 use crate::leader_calls::LeaderCalls;
+use crate::proposer::read_error;
 
 /// Time limit for a manager to answer a ping.
 const PING_TIMEOUT: Duration = Duration::from_millis(800);
 /// Delay before asking again after a leader has just lost leadership.
 const RETRY_WAIT: Duration = Duration::from_millis(50);
-
+/// How long a request waits for a leader while a majority of managers answers. Busy hosts may need several elections.
+const ELECTION_WAIT: Duration = Duration::from_secs(20);
 /// Time between checks whether a new manager has a vote.
 const VOTE_LOOK: Duration = Duration::from_millis(50);
 
@@ -64,6 +66,20 @@ impl Quorum {
         }
     }
 
+    /// [`Self::read_barrier`] for a user's request, which outlasts a slow election.
+    ///
+    /// # Errors
+    /// If the swarm gets no leader, or this manager has stopped.
+    pub async fn catch_up(&self) -> Result<(), ProposeError> {
+        let began = self.env.uptime();
+        loop {
+            match self.read_barrier(deadlines::LEADER_WAIT).await {
+                Err(ReadError::NoQuorum) => Box::pin(self.expect_leader(began)).await?,
+                outcome => return outcome.map_err(read_error),
+            }
+        }
+    }
+
     async fn attempt(&self, limit: Duration) -> Result<(), ReadError> {
         let leadership = self.raft.leadership();
         let Some(leader) = &leadership.leader else {
@@ -102,10 +118,10 @@ impl Quorum {
         }
     }
 
-    /// Explains to users why the swarm cannot make decisions, including which managers do not answer.
-    pub async fn loss(&self) -> String {
+    /// Succeeds if a request that has found no leader since the uptime `began` should try again.
+    pub(crate) async fn expect_leader(&self, began: Duration) -> Result<(), ProposeError> {
         if self.raft.later_epoch().is_some() {
-            return LEFT_BEHIND.to_owned();
+            return Err(ProposeError::NoQuorum { reason: LEFT_BEHIND.to_owned() });
         }
         let metrics = self.raft.metrics();
         let (mut voters, mut missing) = (0, Vec::new());
@@ -121,17 +137,28 @@ impl Quorum {
                 missing.push(shown(&view, id, &address));
             }
         }
-        let head = "The swarm does not have a leader";
-        if missing.is_empty() {
-            return format!("{head}: all managers answer, so one is about to be elected; try again");
+        if let Some(reason) = reason_to_give_up(voters, &missing, self.env.uptime() - began) {
+            return Err(ProposeError::NoQuorum { reason });
         }
-        format!(
-            "{head}: {} of its {voters} managers do not answer ({}). More than half of the managers must be online: start \
-             them again, or, if they are lost for good, run \"skep swarm init --force-new-cluster\" on this node",
-            missing.len(),
-            missing.join(", ")
-        )
+        self.env.sleep(RETRY_WAIT).await;
+        Ok(())
     }
+}
+
+fn reason_to_give_up(voters: usize, missing: &[String], waited: Duration) -> Option<String> {
+    let head = "The swarm does not have a leader";
+    // A manager that has just joined knows no voters.
+    if missing.is_empty() || missing.len() * 2 < voters {
+        let advice = "check their CPU load, disks and network, and try again";
+        return (waited >= ELECTION_WAIT)
+            .then(|| format!("{head}, although enough managers answer: {advice}"));
+    }
+    Some(format!(
+        "{head}: {} of its {voters} managers do not answer ({}). More than half of the managers must be online: start \
+         them again, or, if they are lost for good, run \"skep swarm init --force-new-cluster\" on this node",
+        missing.len(),
+        missing.join(", ")
+    ))
 }
 
 /// A manager's hostname, if known, and address.
@@ -139,5 +166,29 @@ fn shown(view: &View, raft_id: u64, address: &str) -> String {
     match view.member(raft_id) {
         Some(node) => format!("{} at {address}", node.description.hostname),
         None => address.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn reason(voters: usize, missing: usize, waited: Duration) -> Option<String> {
+        reason_to_give_up(voters, &vec!["host".to_owned(); missing], waited)
+    }
+
+    #[test]
+    fn a_majority_gets_time_to_elect_and_is_never_told_to_recover() {
+        for (voters, missing) in [(0, 0), (1, 0), (3, 0), (3, 1), (5, 2)] {
+            assert_eq!(reason(voters, missing, deadlines::LEADER_WAIT), None);
+            assert!(!reason(voters, missing, ELECTION_WAIT).unwrap().contains("--force-new-cluster"));
+        }
+    }
+
+    #[test]
+    fn a_lost_majority_is_reported_at_once() {
+        for (voters, missing) in [(2, 1), (3, 2), (4, 2)] {
+            assert!(reason(voters, missing, Duration::ZERO).unwrap().contains("--force-new-cluster"));
+        }
     }
 }

@@ -3,8 +3,8 @@
 use std::net::IpAddr;
 
 use skep_api::{HostError, HostErrorKind, SwarmState};
-use skep_manager::{Manager, ReadError};
-use skep_model::{NodeId, deadlines};
+use skep_manager::{Manager, ProposeError};
+use skep_model::NodeId;
 
 use crate::member::Member;
 use crate::node::{LocalNodeState, Node};
@@ -51,11 +51,9 @@ pub(super) async fn read_barrier(node: &Node) -> Result<(), HostError> {
     let Some(quorum) = quorum else {
         return Err(HostError::new(HostErrorKind::NotInSwarm, "This node is not a manager of a swarm"));
     };
-    match quorum.read_barrier(deadlines::LEADER_WAIT).await {
-        Ok(()) => Ok(()),
-        Err(ReadError::NoQuorum | ReadError::NotLeader { .. }) => {
-            Err(HostError::new(HostErrorKind::Unavailable, quorum.loss().await))
-        }
-        Err(error) => Err(HostError::new(HostErrorKind::Unavailable, error)),
-    }
+    quorum.catch_up().await.map_err(|error| match error {
+        // Its own text speaks of a write.
+        ProposeError::Stopped { reason } => HostError::new(HostErrorKind::Unavailable, reason),
+        other => HostError::new(HostErrorKind::Unavailable, other),
+    })
 }

@@ -227,7 +227,7 @@ fn nodes() -> Rows {
         ("stack names of one user or token", format!("at most {}", own::RIGHTS_STACKS_MAX)),
         ("grants of a stack", format!("at most {}", own::GRANTS_MAX)),
         ("volume names that a stack owns", format!("at most {}", number(own::OWNED_VOLUMES_MAX))),
-        ("wait of a change for a leader", time(deadlines::LEADER_WAIT)),
+        ("wait of a change for a leader, without a quorum", time(deadlines::LEADER_WAIT)),
         ("wait of a change for its confirmation", time(deadlines::WRITE)),
         (
             "wait of a command while the swarm has no leader or the daemon restarts",

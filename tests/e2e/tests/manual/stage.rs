@@ -1,15 +1,11 @@
 //! The hosts on which a page is followed.
 
 use std::process::{Command, Stdio};
-use std::time::Duration;
 
 use skep_harness::{Host, Switch, skep_binary, workspace};
 
 use super::expected::compare;
 use super::page::{Action, Step, steps};
-
-/// How often a script is repeated whose last words are "try again".
-const TRIES_MORE: usize = 10;
 
 /// Hosts named `host1`, `host2` and so on, in one network.
 struct Stage {
@@ -57,15 +53,7 @@ impl Stage {
     fn take(&mut self, step: &Step) -> Result<(), String> {
         match &step.action {
             Action::Run { script, exit } => {
-                let (mut code, mut output) = self.run(step.host, script);
-                // On a busy machine the managers may elect a new leader. The reader is told what to do.
-                for _ in 0..TRIES_MORE {
-                    if code == Some(*exit) || !output.trim_end().ends_with("try again") {
-                        break;
-                    }
-                    std::thread::sleep(Duration::from_secs(1));
-                    (code, output) = self.run(step.host, script);
-                }
+                let (code, output) = self.run(step.host, script);
                 self.output = output;
                 if code != Some(*exit) {
                     return Err(format!(
