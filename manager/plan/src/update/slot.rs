@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_model::{Availability, Change, Service, Task, TaskState, Timestamp, UpdateOrder};
+use skep_model::{Availability, Change, NodeState, Service, Task, TaskState, Timestamp, UpdateOrder};
 use skep_store::View;
 
 use super::overlap::Overlap;
@@ -23,16 +23,17 @@ pub(super) struct Slot<'a> {
     pub(super) readiness: Readiness,
 }
 
-/// Whether a slot can get a task. This matters only for global services; for others the scheduler decides.
+/// Whether a slot's task can be replaced now.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Readiness {
     /// Nothing is known that prevents it.
     #[default]
     Open,
-    /// The node is paused or its disk is full. It keeps its old task and is updated when it accepts tasks
-    /// again.
+    /// The node of a global service's slot is paused, or its disk is full. It keeps its old task and is updated when it
+    /// accepts tasks again.
     Paused,
-    /// The node has not connected to the new leader yet. This takes only a moment.
+    /// The node's daemon restarts, or has not connected to the new leader yet. It could not stop the old task, so that
+    /// serves until the node is back or down.
     Away,
 }
 
@@ -62,14 +63,15 @@ pub(super) enum Urgency {
 /// A service's slots, in order.
 pub(super) fn slots<'a>(view: &'a View, service: &Service, staleness: &Staleness<'_>) -> Vec<Slot<'a>> {
     let slot = |(slot_key, tasks): (SlotKey, Vec<&'a Arc<Task>>)| {
-        let (stale, fresh) = tasks.into_iter().partition(|task| staleness.is_stale(task));
-        Slot { stale, fresh, readiness: Readiness::of(view, service, slot_key) }
+        let (stale, fresh): (Vec<_>, _) = tasks.into_iter().partition(|task| staleness.is_stale(task));
+        Slot { readiness: Readiness::of(view, service, slot_key, &stale), stale, fresh }
     };
     wanted_tasks_by_slot(view, service.id).into_iter().map(slot).collect()
 }
 
 impl Readiness {
-    fn of(view: &View, service: &Service, slot_key: SlotKey) -> Self {
+    fn of(view: &View, service: &Service, slot_key: SlotKey, stale: &[&Arc<Task>]) -> Self {
+        let mut hosts = stale.iter().filter(|task| runs(task)).filter_map(|task| view.node(task.node?));
         match slot_key.node.and_then(|id| view.node(id)) {
             Some(node) if takes_tasks(node) && node.status.unreachable && is_reached(&service.spec) => {
                 Self::Paused
@@ -79,6 +81,7 @@ impl Readiness {
                 Self::Paused
             }
             Some(_) => Self::Away,
+            None if hosts.any(|node| node.status.state == NodeState::Unknown) => Self::Away,
             None => Self::Open,
         }
     }

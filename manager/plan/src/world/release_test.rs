@@ -186,3 +186,21 @@ fn an_update_that_interrupts_another_keeps_the_proven_task() {
         assert_eq!(world.count(|task| task.spec_version == 1 && serves(task)), 1, "{millis}");
     }
 }
+
+#[test]
+fn a_task_serves_while_its_daemon_is_away_and_is_updated_afterwards() {
+    for end in [NodeState::Ready, NodeState::Down] {
+        let (mut world, mut spec) = (World::new(2), spec(2));
+        world.deploy(spec.clone());
+        world.work();
+        world.change_node(1, |node| node.status.state = NodeState::Unknown);
+        spec.task.container.image = "web:next".into();
+        world.deploy(spec);
+        world.finish();
+        let old = |world: &World| world.count(|task| task.is_wanted() && task.spec_version == 1);
+        assert_eq!((old(&world), world.update().state), (1, UpdateState::Updating));
+        world.change_node(1, |node| node.status.state = end);
+        world.finish();
+        assert_eq!((old(&world), world.update().state), (0, UpdateState::Completed));
+    }
+}
