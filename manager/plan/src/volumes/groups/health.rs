@@ -71,6 +71,8 @@ pub fn describe_operation(view: &View, group: &VolumeGroup, operation: &VolumeOp
         (Some(_), _) => format!("putting it in place on {to}"),
         (None, OperationKind::Move) => format!("moved from {from} to {to}"),
         (None, OperationKind::Failover) => {
+            // The old task may have written while the failover waited for it.
+            let age = rounded(operation.ended_at.since(operation.data_at));
             format!("failed over from {from} to {to}, with a copy that was {age} old")
         }
         (None, OperationKind::Restore) => format!("restored on {to}, from a backup that was {age} old"),
