@@ -22,7 +22,9 @@ const FIRST: Duration = Duration::from_secs(1);
 /// Delay before a path that lost packets is tried again. Only the second failure counts.
 const AGAIN: Duration = Duration::from_secs(3);
 /// Number of such quick attempts. They tell managers soon if the loss was short.
-const AGAIN_TIMES: u32 = 6;
+const AGAIN_TIMES: u32 = 40;
+// A daemon answers no probes while it restarts. Afterwards its node must not count as unreachable.
+const _: () = assert!(AGAIN.as_secs() * AGAIN_TIMES as u64 >= skep_model::deadlines::RESTART_GRACE.as_secs());
 /// How recent a node's probe must be to count as heard, when all nodes probe at the same time.
 const HEARD_NOW: Duration = Duration::from_secs(3);
 /// Interval of attempts to find out whether a path with a small MTU has been repaired although routers
