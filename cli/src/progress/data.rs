@@ -19,7 +19,12 @@ pub(super) struct DataBefore {
 impl DataBefore {
     pub(super) async fn of(client: &Client, services: &[Service], tasks: &[Task]) -> Self {
         let mut writers = BTreeMap::<String, BTreeSet<String>>::new();
-        for task in tasks.iter().filter(|task| matches!(task.status.known_state(), "starting" | "running")) {
+        // A node whose daemon restarts keeps its tasks. Those of a node that is down are no longer wanted.
+        let is_kept =
+            |task: &&Task| task.status.contact_lost_at.is_empty() || task.desired_state == "running";
+        for task in
+            tasks.iter().filter(is_kept).filter(|task| matches!(&*task.status.state, "starting" | "running"))
+        {
             writers.entry(task.service_id.clone()).or_default().insert(task.node_id.clone());
         }
         Self { warnings: warnings(client, services).await, writers }

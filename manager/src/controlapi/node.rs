@@ -6,6 +6,7 @@ use skep_model::{
 };
 
 use super::{ControlApi, ControlError, quorum_guard};
+use crate::dispatcher::is_restarting;
 
 impl ControlApi {
     /// Replaces a node's labels, availability and desired role. `version` is the one that was read. A new
@@ -76,6 +77,13 @@ impl ControlApi {
                         node.id
                     );
                     return Err(ControlError::Precondition(text));
+                }
+                if !force && is_restarting(node) && view.node_tasks(node.id).any(|task| !task.status.state.is_ended()) {
+                    return Err(ControlError::Precondition(format!(
+                        "node {} is not down and can't be removed: its daemon is restarting, and its tasks still run. Drain \
+                         it first, or use --force",
+                        node.id
+                    )));
                 }
                 let change = Change::Remove { key: ObjectKey::Node(node.id), version: node.meta.version };
                 Ok((Transaction { changes: vec![change] }, node.id))

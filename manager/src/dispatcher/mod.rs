@@ -55,6 +55,7 @@ pub(crate) use clock::ahead_ms;
 pub(crate) use endpoints::is_reached;
 pub use error::DispatchError;
 pub(crate) use host_notes::storable;
+pub(crate) use liveness::is_restarting;
 pub(crate) use needed::images as needed_images;
 pub use needed::{Needed, needed};
 pub(crate) use server::DispatcherServer;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use skep_model::{Check, Finding, Node, NodeId, NodeState, TaskState, limits};
 
 use super::{Answer, Evidence};
-use crate::dispatcher::{ahead_ms, is_reached};
+use crate::dispatcher::{ahead_ms, is_reached, is_restarting};
 
 /// Clock difference from which it is a fault. A certificate issued now may then not be valid yet on another
 /// host.
@@ -35,7 +35,12 @@ pub(super) fn silent(evidence: &Evidence<'_>, node: &Node) -> Finding {
     } else {
         Finding::fault(Check::Managers, "it is not connected to the managers")
     };
-    let finding = if reached > 0 {
+    let finding = if is_restarting(node) {
+        let seconds = evidence.now.since(node.status.since).as_secs();
+        finding.cause(format!("its daemon was stopped or restarted {seconds} s ago ({seen})")).fix(format!(
+            "wait for it, or start the daemon on {name}; to replace its tasks now: skep node drain {name}"
+        ))
+    } else if reached > 0 {
         let cause = format!(
             "the leader has just changed, its daemon hangs or does not run, or it cannot reach the managers' port ({seen})"
         );

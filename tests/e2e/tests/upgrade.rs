@@ -168,6 +168,25 @@ mod tests {
     }
 
     #[test]
+    fn commands_know_that_a_daemon_restarts() {
+        let mut cluster = Cluster::new(1, 1);
+        let create =
+            "service create --name db --constraint node.role==worker --mount src=db,dst=/db skep/whoami";
+        cluster.host(0).skep(&create.split(' ').collect::<Vec<_>>()).ok();
+        cluster.host_mut(1).stop_daemon();
+        for (command, succeeds, words) in [
+            ("why db", true, "on host1 have to wait: the node's daemon is restarting"),
+            ("doctor", false, "its daemon was stopped or restarted"),
+            ("node rm host1", false, "its tasks still run"),
+            ("stop db", false, "may still write to its volume"),
+            ("node rm host1", false, "its tasks still run"),
+        ] {
+            let ran = cluster.host(0).skep(&command.split(' ').collect::<Vec<_>>());
+            assert!((ran.code == 0) == succeeds && format!("{ran:?}").contains(words), "{command}: {ran:?}");
+        }
+    }
+
+    #[test]
     fn daemons_are_replaced_host_by_host_under_load() {
         let dir = tempfile::tempdir().unwrap();
         let older = older(dir.path());

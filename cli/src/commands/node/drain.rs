@@ -112,8 +112,11 @@ fn is_leaving(volume: &SwarmVolume) -> bool {
 fn cannot_leave(volume: &SwarmVolume) -> Failure {
     let SwarmVolume { name, hostname, service, slot, .. } = volume;
     let problem = volume.protection.as_ref().and_then(|own| own.problems.first().cloned());
-    let usual = || {
-        format!("volume {name} cannot leave {hostname}: that node and all managers need Skep 0.4 or later")
+    let usual = || match volume.node_state.as_str() {
+        "ready" => format!(
+            "volume {name} cannot leave {hostname}: that node and all managers need Skep 0.4 or later"
+        ),
+        _ => format!("volume {name} cannot leave {hostname}: that node does not answer"),
     };
     Failure::Invalid(format!(
         "{}\n{service}.{slot} waits until {hostname} is active again, or the volume has moved",

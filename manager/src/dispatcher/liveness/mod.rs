@@ -13,4 +13,5 @@ mod restart_test;
 mod watch;
 
 pub(super) use judge::{Heard, heartbeat_period};
+pub(crate) use restart::is_restarting;
 pub(super) use watch::{SILENT, watch};

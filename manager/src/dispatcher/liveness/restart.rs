@@ -5,7 +5,9 @@
 
 use std::time::Duration;
 
-use skep_model::{Change, Node, NodeId, NodeState, NodeStatus, Transaction, deadlines};
+use skep_model::{
+    Availability, Change, Node, NodeId, NodeState, NodeStatus, OperationKind, Transaction, deadlines,
+};
 use skep_store::View;
 
 use crate::dispatcher::{DispatchError, Dispatcher};
@@ -42,13 +44,13 @@ impl Dispatcher {
     }
 }
 
-pub(super) fn is_restarting(node: &Node) -> bool {
+pub(crate) fn is_restarting(node: &Node) -> bool {
     node.status.state == NodeState::Unknown && node.status.message == RESTARTING
 }
 
 /// How long the node may be away for its restart; zero if it has announced none.
 pub(super) fn grace(view: &View, node: &Node) -> Duration {
-    if !is_restarting(node) {
+    if !is_restarting(node) || is_being_left(view, node) {
         return Duration::ZERO;
     }
     let mut wanted = view.node_tasks(node.id).filter(|task| task.is_wanted());
@@ -57,4 +59,11 @@ pub(super) fn grace(view: &View, node: &Node) -> Duration {
         true => deadlines::TASK_LEASE,
         false => deadlines::RESTART_GRACE,
     }
+}
+
+/// Whether the operator takes the node's tasks away. Their successors would only wait for the daemon.
+fn is_being_left(view: &View, node: &Node) -> bool {
+    let mut operations =
+        view.volume_groups().filter(|group| group.node == node.id).filter_map(|group| group.active());
+    node.spec.availability == Availability::Drain || operations.any(|it| it.kind == OperationKind::Failover)
 }

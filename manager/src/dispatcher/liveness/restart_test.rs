@@ -5,7 +5,8 @@ use std::time::Duration;
 use skep_model::deadlines::{RESTART_GRACE, TASK_LEASE};
 use skep_model::limits::{HEARTBEAT_PERIOD_DEFAULT, HEARTBEATS_MISSED_MAX};
 use skep_model::{
-    Change, Meta, NodeId, NodeState, ServiceId, ServiceRevision, ServiceSpec, Task, Transaction, VolumePolicy,
+    Availability, Change, Meta, Node, NodeId, NodeState, ServiceId, ServiceRevision, ServiceSpec, Task,
+    Transaction, VolumePolicy,
 };
 
 use crate::dispatcher::dispatcher_test::{arrival, env, task, writer};
@@ -88,4 +89,15 @@ async fn the_grace_period_ends_with_the_lease_of_a_task() {
     dispatcher.writer.write(Transaction { changes }).await.unwrap();
     assert_down_after(&dispatcher, TASK_LEASE).await;
     assert!(!dispatcher.writer.view().node(NODE).unwrap().status.lease_expired, "that wait begins only now");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_drain_ends_the_grace_period() {
+    let dispatcher = restarting().await;
+    dispatcher.env.sleep(RESTART_GRACE / 2).await;
+    let mut node = Node::clone(dispatcher.writer.view().node(NODE).unwrap());
+    node.spec.availability = Availability::Drain;
+    dispatcher.writer.write(Transaction { changes: vec![Change::Update(node.into())] }).await.unwrap();
+    dispatcher.env.sleep(HEARTBEAT_PERIOD_DEFAULT).await;
+    assert_eq!(state(&dispatcher), NodeState::Down);
 }

@@ -10,6 +10,7 @@ use skep_store::View;
 use super::crashes::crashes;
 use super::history::TaskHistory;
 use super::{task, volumes};
+use crate::resources::task::lost_node;
 
 /// Maximum number of tasks to explain for one service: one for each distinct problem.
 const PARTS_MAX: usize = 5;
@@ -31,10 +32,8 @@ pub(super) fn explain(view: &View, service: &Service, now: Timestamp) -> Why {
         Some(failure) => ("failing", format!("its tasks keep crashing: {failure}")),
         None => (state, reason),
     };
-    let reason = match volumes::left_behind(view, service, now) {
-        Some(warning) => format!("{reason}; {warning}"),
-        None => reason,
-    };
+    let notes = [volumes::left_behind(view, service, now), absent_node(view, service)];
+    let reason = notes.into_iter().flatten().fold(reason, |reason, note| format!("{reason}; {note}"));
     let moves = volumes::moves(view, service).into_iter();
     let moves = moves.map(|(at, what)| WhyLink { at: rfc3339(at), by: "scheduler".into(), what });
     let parts = problems.iter().take(PARTS_MAX).map(|problem| {
@@ -55,6 +54,16 @@ pub(super) fn explain(view: &View, service: &Service, now: Timestamp) -> Why {
         next: volumes::way_out(view, service).unwrap_or_else(|| next(service)),
         parts: parts.collect(),
     }
+}
+
+/// A node that keeps tasks of the service, but can neither report nor stop them now.
+fn absent_node(view: &View, service: &Service) -> Option<String> {
+    let mut nodes = view.service_tasks(service.id).filter_map(|task| lost_node(view, task));
+    let node = nodes.find(|node| node.may_be_there())?;
+    Some(format!(
+        "changes to its tasks on {} have to wait: {}",
+        node.description.hostname, node.status.message
+    ))
 }
 
 /// Only the state and its reason. `counts` are the tasks that run, and those that should.
