@@ -24,7 +24,14 @@ async fn a_member_with_an_older_disk_is_found_out() {
     cluster.start(second, disk).await;
     cluster.write_many(20..60).await;
     cluster.all_equal(60).await;
+    until("an acknowledgement of all entries", async || {
+        let metrics = cluster.managers[&cluster.leader().await].node.metrics();
+        (metrics.members[&second].matched == metrics.last_log).then_some(())
+    })
+    .await;
     drop(cluster.crash(second).await);
+    // The third member hears of it with the leader's next message.
+    cluster.write("next").await;
     cluster.start(second, older.copy()).await;
     let put_back = cluster.managers[&second].node.clone();
     let acknowledged = tokio::time::timeout(LIMIT, put_back.disk_lost()).await.unwrap();
