@@ -1,6 +1,6 @@
 //! Measures backups to a directory beside restic, in one run.
 //!
-//!     cargo run --release -p skep-backup --example beside_restic [-- mixed|files|flat ...]
+//!     cargo run --profile dist -p skep-backup --example beside_restic [-- mixed|files|flat ...]
 //!
 //! It needs restic from `tests/prepare --all`, and 4 GB in the temporary directory. Each backup is a process of its own, with
 //! the source in the page cache. Both programs use a repository with Skep's cheap key file, so restic's usual half

@@ -1,7 +1,7 @@
 //! Measures the last passes of a move and of a point in time: two files of 1 GiB with 4,000 scattered changes of 8 KiB.
 //! Then the same for many small files, of which one changes.
 //!
-//!     cargo run --release -p skep-snapshot --example last_pass [DIRECTORY]
+//!     cargo run --profile dist -p skep-snapshot --example last_pass [DIRECTORY]
 //!
 //! Sender and receiver are threads with a Unix socket between them, on the same disk. It needs 7 GiB there.
 #![expect(clippy::unwrap_used, clippy::print_stdout, reason = "it is a measurement that people run")]
