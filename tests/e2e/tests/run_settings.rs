@@ -149,6 +149,18 @@ mod tests {
     }
 
     #[test]
+    fn a_container_in_a_restart_loop_is_removed_at_any_moment() {
+        let host = host();
+        // The first restart begins after 100 ms.
+        for delay_ms in (60..200).step_by(5) {
+            host.skep(&["run", "-d", "--name", "loop", "--restart", "always", "busybox", "true"]).ok();
+            std::thread::sleep(std::time::Duration::from_millis(delay_ms));
+            host.skep(&["rm", "-f", "loop"]).ok();
+        }
+        assert_eq!(host.skep(&["ps", "-aq"]).ok(), "");
+    }
+
+    #[test]
     fn containers_are_started_again_as_their_policies_say() {
         let mut host = host();
         host.skep(&["swarm", "init"]).ok();

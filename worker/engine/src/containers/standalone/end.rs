@@ -30,8 +30,11 @@ impl Containers {
         if let Some(wrong) = signal.as_ref().filter(|signal| signal_number(signal).is_none()) {
             return Err(EngineError::Invalid(format!("Invalid signal: {wrong}")));
         }
+        // A start in progress would undo the stop.
+        let turn = container.turn.lock().await;
         let waited = container.waits_for_restart();
         self.note_stopped(&container).await;
+        drop(turn);
         if container.state.get().phase != Phase::Running {
             return Ok(waited);
         }

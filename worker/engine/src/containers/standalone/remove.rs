@@ -30,6 +30,8 @@ impl Containers {
         }
         let container = self.standalone(reference, "remove")?;
         let id = container.info.id.clone();
+        // A start in progress would undo the stop.
+        let turn = container.turn.lock().await;
         let runs = container.state.get().phase == Phase::Running;
         if !force && (runs || container.waits_for_restart()) {
             let word = if runs { "running" } else { "restarting" };
@@ -39,6 +41,7 @@ impl Containers {
             )));
         }
         self.note_stopped(&container).await;
+        drop(turn);
         if container.state.get().phase == Phase::Running {
             self.end_process(&container, Duration::ZERO).await?;
         }

@@ -54,7 +54,8 @@ impl Containers {
         let _turn = turn.lock().await;
         let container = self.table.find(&id)?;
         let before = container.state.get();
-        if before.phase == Phase::Running {
+        // A user may have stopped it while its policy waited for this turn.
+        if before.phase == Phase::Running || (again && !container.waits_for_restart()) {
             return Ok(false);
         }
         let Err(error) = self.bring_up(&container, attachments, again).await else { return Ok(true) };
