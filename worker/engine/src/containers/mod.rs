@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! all.rs          `Containers`; table.rs lists them in memory, container.rs and state.rs describe one
+//! id.rs           their ids
 //! making/         the one way from a spec and an image to a process that waits for its start
 //! standalone/     what only containers without a task have: names, restarts, consoles
 //! process.rs      a container's process: start, signals, stop; run_program.rs and exec.rs run others beside it
@@ -35,6 +36,7 @@ mod exits;
 pub(crate) mod files;
 pub(crate) mod forwarding;
 pub(crate) mod health;
+mod id;
 mod inner_port;
 mod last_lines;
 pub(crate) mod leaving;

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use skep_model::{CallPiece, ExecSpec, LogQuery, NodeCall, TaskId};
 use skep_runtime::Duplex;
 
-use super::task_spec::container_id;
 use crate::containers::logs::LogRequest;
 use crate::engine::Engine;
 use crate::error::EngineError;
@@ -41,7 +40,7 @@ impl Engine {
     ) -> Result<(), EngineError> {
         let LogQuery { since_ns, until_ns, tail, follow } = query;
         let request = LogRequest { since_ns, until_ns, tail, follow };
-        let mut lines = self.containers.logs(&container_id(task), request).await?;
+        let mut lines = self.containers.logs(&self.containers.table.id_for(task), request).await?;
         if line.outgoing.send(CallPiece::Begun).await.is_err() {
             return Ok(());
         }
@@ -64,7 +63,7 @@ impl Engine {
         spec: &ExecSpec,
         line: &mut Duplex<CallPiece>,
     ) -> Result<(), EngineError> {
-        let mut own = self.containers.exec(&container_id(task), spec).await?;
+        let mut own = self.containers.exec(&self.containers.table.id_for(task), spec).await?;
         if line.outgoing.send(CallPiece::Begun).await.is_err() {
             return Ok(());
         }

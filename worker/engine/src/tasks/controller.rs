@@ -50,7 +50,7 @@ pub(crate) struct ContainerController {
 
 impl ContainerController {
     pub(crate) fn new(engine: Arc<Engine>, assignment: TaskAssignment) -> Self {
-        let id = task_spec::container_id(assignment.id);
+        let id = engine.containers.table.id_for(assignment.id);
         Self {
             containers: Arc::clone(&engine.containers),
             engine,
@@ -86,7 +86,7 @@ impl ContainerController {
     }
 
     fn network_owner(&self) -> Option<Arc<Container>> {
-        self.containers.table.get(&task_spec::container_id(self.assignment.network_of?))
+        self.containers.table.get(&self.containers.table.id_for(self.assignment.network_of?))
     }
 
     /// Lets the tasks that share this one's network namespace stop first, so that they can still reach others. Managers
@@ -188,7 +188,7 @@ impl ContainerController {
             let bridge = NamedNetwork { network: limits::LOCAL_NAME.into(), ..NamedNetwork::default() };
             networks.extend(self.engine.networks.local.connect(&bridge).map_err(rejected)?);
         }
-        let network_of = task.network_of.map(task_spec::container_id);
+        let network_of = task.network_of.map(|owner| self.containers.table.id_for(owner));
         let leased = task.spec.is_leased();
         Ok(ContainerInfo {
             task: Some(task.id.to_string()),

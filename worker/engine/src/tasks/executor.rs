@@ -13,7 +13,6 @@ use skep_model::{
 };
 use skep_runtime::Duplex;
 
-use super::task_spec::container_id;
 use crate::disk_space::DiskSpace;
 use crate::engine::Engine;
 use crate::error::EngineError;
@@ -152,7 +151,8 @@ impl Executor for EngineExecutor {
     }
 
     async fn retain(&self, tasks: &BTreeSet<TaskId>) -> Result<(), ControllerError> {
-        let wanted: BTreeSet<String> = tasks.iter().map(|task| container_id(*task)).collect();
+        let wanted: BTreeSet<String> =
+            tasks.iter().map(|task| self.engine.containers.table.id_for(*task)).collect();
         for container in self.engine.containers.table.all() {
             if container.info.task.is_some() && !wanted.contains(&container.info.id) {
                 self.engine.containers.destroy(&container.info.id, true).await.map_err(temporary)?;

@@ -3,22 +3,13 @@
 
 use std::collections::BTreeMap;
 
-use sha2::{Digest, Sha256};
 use skep_model::template::TemplateError;
 use skep_model::{
-    ContainerSpec, GenericResource, GenericValue, HostFacts, Mount, MountKind, TaskAssignment, TaskId,
-    TaskTemplate,
+    ContainerSpec, GenericResource, GenericValue, HostFacts, Mount, MountKind, TaskAssignment, TaskTemplate,
 };
 
 /// Prefix of the environment variables that name the generic resources given to a task.
 const RESOURCE_PREFIX: &str = "DOCKER_RESOURCE_";
-
-/// The id of a task's container. It is derived from the task, so that a restarted daemon finds the container
-/// again.
-pub(crate) fn container_id(task: TaskId) -> String {
-    let digest = Sha256::digest(format!("task {task}"));
-    digest.iter().map(|byte| format!("{byte:02x}")).collect()
-}
 
 /// The container's spec, as used on this node.
 pub(crate) fn on_node(assignment: &TaskAssignment, node: &HostFacts) -> Result<ContainerSpec, TemplateError> {

@@ -93,7 +93,7 @@ impl Containers {
         let random = || self.env.random().id();
         let free = || skep_model::free_name(random(), |name| self.table.has_name(name));
         let mut described = self.describe(Order {
-            id: format!("{:032x}{:032x}", random(), random()),
+            id: crate::containers::id::from_random(random(), random()),
             name: name.map_or_else(free, str::to_owned),
             spec: self.with_volumes_from(spec.container.clone(), &spec.neighbours.volumes_from)?,
             resources: &spec.resources,

@@ -1,0 +1,61 @@
+//! The ids of containers.
+//!
+//! An id's first 12 characters are the container's default host name. The C library takes a name of digits alone for an
+//! address and does not look it up, so they always include a letter.
+
+use sha2::{Digest, Sha256};
+use skep_model::TaskId;
+
+use super::table::ContainerTable;
+
+/// The id of a standalone container.
+pub(super) fn from_random(high: u128, low: u128) -> String {
+    with_letter(format!("{high:032x}{low:032x}"))
+}
+
+impl ContainerTable {
+    /// The id of a task's container. It is derived from the task, so that a restarted daemon finds the container again.
+    pub(crate) fn id_for(&self, task: TaskId) -> String {
+        let digest = Sha256::digest(format!("task {task}"));
+        let digest: String = digest.iter().map(|byte| format!("{byte:02x}")).collect();
+        // Versions up to 0.4.0 used every digest as it is.
+        if self.get(&digest).is_some() { digest } else { with_letter(digest) }
+    }
+}
+
+fn with_letter(mut id: String) -> String {
+    if id.bytes().take(12).all(|byte| byte.is_ascii_digit()) {
+        id.replace_range(..1, "a");
+    }
+    id
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::containers::container::ContainerInfo;
+    use crate::containers::state::ContainerState;
+
+    #[test]
+    fn no_host_name_is_a_number() {
+        let table = ContainerTable::default();
+        for id in (0..2000).map(|task| table.id_for(TaskId::new(task))).chain([from_random(1, 2)]) {
+            assert!(id.len() == 64 && id[..12].parse::<u64>().is_err(), "{id}");
+        }
+    }
+
+    #[test]
+    fn a_container_of_an_older_version_keeps_its_id() {
+        let table = ContainerTable::default();
+        for task in (0..2000).map(TaskId::new) {
+            let id: String =
+                Sha256::digest(format!("task {task}")).iter().map(|byte| format!("{byte:02x}")).collect();
+            table.insert(
+                ContainerInfo { id: id.clone(), ..ContainerInfo::default() },
+                ContainerState::default(),
+            );
+            assert_eq!(table.id_for(task), id);
+        }
+        assert!(table.all().iter().any(|old| old.info.id[..12].parse::<u64>().is_ok()));
+    }
+}
