@@ -116,7 +116,7 @@ const _: () = assert!(LEADER_WAIT.as_millis() < RESTART_NOTICE.as_millis());
 pub const TASK_LEASE: Duration = Duration::from_secs(20);
 /// Time between two renewals.
 pub const TASK_LEASE_RENEWED: Duration = Duration::from_secs(2);
-/// How long a leader must have seen a node down before the tasks with a lease there count as ended.
+/// How long a leader must have seen a node down or restarting before the tasks with a lease there count as ended.
 pub const TASK_LEASE_OVER: Duration = Duration::from_secs(24);
 
 // A leader that is cut off may still renew leases for a moment after its successor was elected.

@@ -63,6 +63,13 @@ pub(super) struct Memory {
     pub(super) unanswered: usize,
 }
 
+impl Memory {
+    /// Whether the node has announced a restart since the look. It may have come and gone meanwhile.
+    pub(super) fn has_new_notice(&self, node: &Node) -> bool {
+        is_restarting(node) && self.restarts.get(&node.id) != Some(&node.status.since)
+    }
+}
+
 /// What to do about a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
@@ -93,10 +100,8 @@ pub(super) fn judge(view: &View, evidence: &Evidence, before: &Memory) -> (Memor
     (memory, verdicts)
 }
 
-/// A new notice of a restart starts the count again: the node may have come and gone between two looks.
 fn absent_since(node: &Node, before: &Memory) -> Option<Duration> {
-    let is_new = is_restarting(node) && before.restarts.get(&node.id) != Some(&node.status.since);
-    before.absent.get(&node.id).copied().filter(|_| !is_new)
+    before.absent.get(&node.id).copied().filter(|_| !before.has_new_notice(node))
 }
 
 /// Whether the leader did not run, is too busy to let agents in, or has lost most nodes at once.

@@ -1,35 +1,52 @@
 //! Decides when the tasks with a lease on a node that is down have surely ended.
 //!
-//! The leader counts on its own uptime, from the first look at which it saw the node down or from the node's last sign of
-//! life. So neither a clock that is set nor a change of leader can shorten the wait.
+//! The leader counts on its own uptime, from the first look at which it saw the node down or restarting, or from the node's
+//! last sign of life. So neither a clock that is set nor a change of leader can shorten the wait.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use skep_model::{Node, NodeId, NodeState, deadlines};
+use skep_model::{Node, NodeId, NodeState, Timestamp, deadlines};
 use skep_store::View;
 
 use super::judge::Evidence;
+use super::restart::is_restarting;
+use super::watch::SILENT;
 
 /// Since when each node that matters has been silent.
 #[derive(Debug, Default)]
-pub(super) struct Leases(BTreeMap<NodeId, (skep_model::Timestamp, Duration)>);
+pub(super) struct Leases(BTreeMap<NodeId, Silence>);
+
+#[derive(Debug)]
+struct Silence {
+    /// The leader's uptime at which it began.
+    since: Duration,
+    /// The time of the node's status at the last look.
+    status_at: Timestamp,
+    restarting: bool,
+}
+
+impl Silence {
+    /// A node that came and went between two looks has a new status. But one that is down for its silence has not been back.
+    fn continues(&self, node: &Node) -> bool {
+        self.status_at == node.status.since || (self.restarting && node.status.message == SILENT)
+    }
+}
 
 impl Leases {
     /// Returns the nodes whose leases are now over.
     pub(super) fn look(&mut self, view: &View, evidence: &Evidence) -> Vec<NodeId> {
-        let down = view.nodes().filter(|node| waits_for_lease(view, node));
-        let silent_since = |node: &Node| {
-            // A node that came back and went down again between two looks has a new status.
-            let known = self.0.get(&node.id).filter(|known| known.0 == node.status.since);
+        let away = view.nodes().filter(|node| is_restarting(node) || waits_for_lease(view, node));
+        let silence = |node: &Node| {
+            let known = self.0.get(&node.id).filter(|known| known.continues(node));
             let heard = evidence.sessions.get(&node.id).map(|heard| heard.at).unwrap_or_default();
-            (node.status.since, known.map_or(evidence.now, |known| known.1).max(heard))
+            let since = known.map_or(evidence.now, |known| known.since).max(heard);
+            Silence { since, status_at: node.status.since, restarting: is_restarting(node) }
         };
-        self.0 = down.map(|node| (node.id, silent_since(node))).collect();
-        let over = self
-            .0
-            .iter()
-            .filter(|(_, since)| evidence.now.saturating_sub(since.1) > deadlines::TASK_LEASE_OVER);
+        self.0 = away.map(|node| (node.id, silence(node))).collect();
+        let over = self.0.iter().filter(|(_, silence)| {
+            !silence.restarting && evidence.now.saturating_sub(silence.since) > deadlines::TASK_LEASE_OVER
+        });
         over.map(|(node, _)| *node).collect()
     }
 }
@@ -46,7 +63,7 @@ pub(super) fn waits_for_lease(view: &View, node: &Node) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use skep_model::{Change, Timestamp, Transaction, VolumeGroup, VolumeGroupId};
+    use skep_model::{Change, Transaction, VolumeGroup, VolumeGroupId};
     use skep_store::Store;
 
     use super::super::judge::Heard;

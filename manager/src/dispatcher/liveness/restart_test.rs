@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use skep_model::deadlines::{RESTART_GRACE, TASK_LEASE};
+use skep_model::deadlines::{RESTART_GRACE, TASK_LEASE, TASK_LEASE_OVER};
 use skep_model::limits::{HEARTBEAT_PERIOD_DEFAULT, HEARTBEATS_MISSED_MAX};
 use skep_model::{
     Availability, Change, Meta, Node, NodeId, NodeState, ServiceId, ServiceRevision, ServiceSpec, Task,
@@ -77,8 +77,7 @@ async fn a_host_that_shuts_down_stays_down() {
     assert_eq!(state(&dispatcher), NodeState::Down);
 }
 
-#[tokio::test(start_paused = true)]
-async fn the_grace_period_ends_with_the_lease_of_a_task() {
+async fn restarting_with_a_lease() -> Dispatcher {
     let dispatcher = restarting().await;
     let volume_policies = vec![VolumePolicy { auto_failover: true, ..VolumePolicy::default() }];
     let spec = ServiceSpec { volume_policies, ..ServiceSpec::default() }.into();
@@ -87,8 +86,37 @@ async fn the_grace_period_ends_with_the_lease_of_a_task() {
     let leased = Task { service: revision.service, ..task(1) };
     let changes = vec![Change::Create(revision.into()), Change::Create(leased.into())];
     dispatcher.writer.write(Transaction { changes }).await.unwrap();
-    assert_down_after(&dispatcher, TASK_LEASE).await;
-    assert!(!dispatcher.writer.view().node(NODE).unwrap().status.lease_expired, "that wait begins only now");
+    dispatcher
+}
+
+async fn assert_lease_over_after(dispatcher: &Dispatcher, time: Duration) {
+    let is_over = || dispatcher.writer.view().node(NODE).unwrap().status.lease_expired;
+    dispatcher.env.sleep(time).await;
+    assert!(!is_over());
+    dispatcher.env.sleep(HEARTBEAT_PERIOD_DEFAULT * 3 / 2).await;
+    assert!(is_over());
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_grace_period_ends_with_the_lease_of_a_task() {
+    assert_down_after(&restarting_with_a_lease().await, TASK_LEASE).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_lease_runs_out_during_the_grace_period() {
+    assert_lease_over_after(&restarting_with_a_lease().await, TASK_LEASE_OVER).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_that_was_back_between_two_looks_has_a_new_lease() {
+    for leaving in [false, true] {
+        let dispatcher = restarting_with_a_lease().await;
+        dispatcher.env.sleep(TASK_LEASE / 2).await;
+        connect(&dispatcher).await;
+        drop(dispatcher.session(NODE, Arrival { leaving, ..arrival(&dispatcher.env) }).await.unwrap());
+        dispatcher.restarting(NODE).await.unwrap();
+        assert_lease_over_after(&dispatcher, TASK_LEASE_OVER).await;
+    }
 }
 
 #[tokio::test(start_paused = true)]

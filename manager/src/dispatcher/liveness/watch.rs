@@ -73,7 +73,7 @@ pub(in crate::dispatcher) async fn watch(
         }
         let mut has_unknown = false;
         for part in verdicts.chunks(MARKED_AT_ONCE) {
-            match carry_out(&env, &writer, &sessions, part, now).await {
+            match carry_out(&env, &writer, &sessions, part, (now, &memory)).await {
                 Ok(()) => has_unknown |= part.iter().any(|it| it.1 == Verdict::Is(NodeState::Unknown)),
                 Err(error) => tracing::warn!(%error, "the states of nodes could not be written"),
             }
@@ -113,7 +113,7 @@ async fn carry_out(
     writer: &StoreWriter,
     sessions: &Sessions,
     verdicts: &[(NodeId, Verdict)],
-    looked: Duration,
+    (looked, memory): (Duration, &Memory),
 ) -> Result<(), WriteError> {
     for &(node, verdict) in verdicts {
         let is_silent = sessions.last_seen(node).is_none_or(|seen| seen < looked);
@@ -131,6 +131,7 @@ async fn carry_out(
         let (known, Verdict::Is(state)) = (view.node(node)?, verdict) else { return None };
         let has_session = sessions.last_seen(node).is_some();
         let message = match (known.status.state, state, has_session) {
+            _ if memory.has_new_notice(known) => return None,
             (NodeState::Ready | NodeState::Unknown, NodeState::Down, false) => SILENT,
             (NodeState::Ready, NodeState::Unknown, false) => {
                 "the node has not connected to the current leader yet"
