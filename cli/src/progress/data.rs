@@ -19,12 +19,21 @@ pub(super) struct DataBefore {
 impl DataBefore {
     pub(super) async fn of(client: &Client, services: &[Service], tasks: &[Task]) -> Self {
         let mut writers = BTreeMap::<String, BTreeSet<String>>::new();
-        // A node whose daemon restarts keeps its tasks. Those of a node that is down are no longer wanted.
-        let is_kept =
-            |task: &&Task| task.status.contact_lost_at.is_empty() || task.desired_state == "running";
-        for task in
-            tasks.iter().filter(is_kept).filter(|task| matches!(&*task.status.state, "starting" | "running"))
-        {
+        // The tasks of a node that is down have been given up. Those of one whose daemon restarts have not.
+        let lost: BTreeSet<&String> = tasks
+            .iter()
+            .filter(|task| !task.status.contact_lost_at.is_empty())
+            .map(|task| &task.node_id)
+            .collect();
+        let mut down = BTreeSet::new();
+        for id in lost.into_iter().filter(|_| services.iter().any(has_volume)) {
+            if client.get::<Node>(&format!("/nodes/{id}")).await.is_ok_and(|node| node.status.state == "down")
+            {
+                down.insert(id);
+            }
+        }
+        let kept = tasks.iter().filter(|task| !down.contains(&task.node_id));
+        for task in kept.filter(|task| matches!(&*task.status.state, "starting" | "running")) {
             writers.entry(task.service_id.clone()).or_default().insert(task.node_id.clone());
         }
         Self { warnings: warnings(client, services).await, writers }

@@ -8,6 +8,13 @@ use skep_model::{
 use super::{ControlApi, ControlError, quorum_guard};
 use crate::dispatcher::is_restarting;
 
+/// Whether a task on the node may still write to a named volume.
+fn has_writers(view: &skep_store::View, node: NodeId) -> bool {
+    view.node_tasks(node).filter(|task| task.is_given() && !task.status.state.is_ended()).any(|task| {
+        view.task_spec(task).is_some_and(|spec| !spec.written_volumes(task.service, task.slot).is_empty())
+    })
+}
+
 impl ControlApi {
     /// Replaces a node's labels, availability and desired role. `version` is the one that was read. A new
     /// role takes effect a little later, once the node has a new certificate and the Raft members have
@@ -78,10 +85,10 @@ impl ControlApi {
                     );
                     return Err(ControlError::Precondition(text));
                 }
-                if !force && is_restarting(node) && view.node_tasks(node.id).any(|task| !task.status.state.is_ended()) {
+                if !force && is_restarting(node) && has_writers(view, node.id) {
                     return Err(ControlError::Precondition(format!(
-                        "node {} is not down and can't be removed: its daemon is restarting, and its tasks still run. Drain \
-                         it first, or use --force",
+                        "node {} is not down and can't be removed: its daemon is restarting, and its tasks still write to \
+                         volumes. Start the daemon and drain the node, or use --force",
                         node.id
                     )));
                 }

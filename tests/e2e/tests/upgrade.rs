@@ -169,17 +169,22 @@ mod tests {
 
     #[test]
     fn commands_know_that_a_daemon_restarts() {
-        let mut cluster = Cluster::new(1, 1);
-        let create =
-            "service create --name db --constraint node.role==worker --mount src=db,dst=/db skep/whoami";
-        cluster.host(0).skep(&create.split(' ').collect::<Vec<_>>()).ok();
-        cluster.host_mut(1).stop_daemon();
+        let mut cluster = Cluster::new(1, 2);
+        for (index, options) in [(1, "db --mount src=db,dst=/db"), (2, "web")] {
+            let create = format!(
+                "service create --name {options} --constraint node.hostname==host{index} skep/whoami"
+            );
+            cluster.host(0).skep(&create.split(' ').collect::<Vec<_>>()).ok();
+            cluster.host_mut(index).stop_daemon();
+        }
         for (command, succeeds, words) in [
+            ("node rm host2", true, "host2"),
             ("why db", true, "on host1 have to wait: the node's daemon is restarting"),
             ("doctor", false, "its daemon was stopped or restarted"),
-            ("node rm host1", false, "its tasks still run"),
+            ("node rm host1", false, "its tasks still write"),
             ("stop db", false, "may still write to its volume"),
-            ("node rm host1", false, "its tasks still run"),
+            ("stop db", false, "may still write to its volume"),
+            ("node rm host1", false, "its tasks still write"),
         ] {
             let ran = cluster.host(0).skep(&command.split(' ').collect::<Vec<_>>());
             assert!((ran.code == 0) == succeeds && format!("{ran:?}").contains(words), "{command}: {ran:?}");
