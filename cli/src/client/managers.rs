@@ -63,6 +63,8 @@ enum Miss {
     Refused(String),
     /// It may answer in a moment.
     Busy(String),
+    /// It took the connection but gave no answer in time, as during a slow election.
+    Slow,
     Absent(String),
 }
 
@@ -99,10 +101,13 @@ impl Managers {
             let mut may_pass = self.me().is_some();
             let mut reasons = Vec::new();
             for (address, miss) in misses {
-                may_pass |= matches!(miss, Miss::Busy(_));
+                may_pass |= matches!(miss, Miss::Busy(_) | Miss::Slow);
                 match miss {
                     Miss::Refused(reason) => {
                         return Err(io::Error::new(io::ErrorKind::PermissionDenied, reason));
+                    }
+                    Miss::Slow => {
+                        reasons.push(format!("\n  {address}: it does not answer, or has no quorum"))
                     }
                     Miss::Busy(reason) | Miss::Absent(reason) => {
                         reasons.push(format!("\n  {address}: {reason}"))
@@ -160,7 +165,7 @@ impl Managers {
         let (probed, left) = ((Arc::clone(self), address.to_owned()), (Arc::clone(self), address.to_owned()));
         let answers = move || {
             let (own, address) = probed.clone();
-            async move { !matches!(own.greet(&address).await, Err(Miss::Absent(_))) }
+            async move { !matches!(own.greet(&address).await, Err(Miss::Absent(_) | Miss::Slow)) }
         };
         let new = Liveness::start(answers, move || left.0.leave(&left.1));
         state.liveness.insert(address.to_owned(), Arc::downgrade(&new));
@@ -177,10 +182,12 @@ impl Managers {
     }
 
     async fn greet(&self, address: &str) -> Result<(Stream, WhoAmI), Miss> {
-        let greeting = async { self.ask(self.open(address).await?).await };
-        timeout(ANSWER_TIMEOUT, greeting)
+        let began = Instant::now();
+        let opened = timeout(ANSWER_TIMEOUT, self.open(address)).await;
+        let stream = opened.map_err(|_| Miss::Absent("it does not answer".into()))??;
+        timeout(ANSWER_TIMEOUT.saturating_sub(began.elapsed()), self.ask(stream))
             .await
-            .unwrap_or_else(|_| Err(Miss::Absent("it does not answer, or has no quorum".into())))
+            .unwrap_or(Err(Miss::Slow))
     }
 
     async fn open(&self, address: &str) -> Result<Stream, Miss> {
