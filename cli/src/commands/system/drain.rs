@@ -3,6 +3,7 @@
 use clap::Args;
 use serde_json::Value;
 
+use super::locked::warn_if_locked;
 use crate::client::Client;
 use crate::failure::Failure;
 use crate::output;
@@ -17,6 +18,7 @@ pub(crate) struct Drain {}
 impl Drain {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let answer: Value = client.post("/system/drain", &Value::Null).await?;
+        warn_if_locked(client, "its tasks move only when the swarm notices that it is down").await;
         let count = answer.get("ContainersStopped").and_then(Value::as_u64).unwrap_or_default();
         output::line(format!("Containers stopped: {count}"))
     }

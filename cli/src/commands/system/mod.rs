@@ -7,6 +7,7 @@ mod dial_stdio;
 mod drain;
 pub(super) mod events;
 pub(super) mod info;
+mod locked;
 mod prune;
 mod purge;
 mod restart;

@@ -7,6 +7,7 @@ use http_body_util::BodyExt;
 use serde_json::Value;
 use skep_model::deadlines;
 
+use super::locked::warn_if_locked;
 use crate::client::Client;
 use crate::failure::Failure;
 use crate::output;
@@ -36,6 +37,7 @@ impl Restart {
             }
             tokio::time::sleep(POLL_PERIOD).await;
         }
+        warn_if_locked(client, "it does not take part in the swarm").await;
         let version = answer.get("Version").and_then(Value::as_str).unwrap_or_default();
         output::line(format!("The daemon runs version {version}."))
     }
