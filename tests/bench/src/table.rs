@@ -48,10 +48,12 @@ fn table(out: &mut impl Write, rows: &[Row]) -> io::Result<()> {
 fn cells(row: &Row) -> [String; 6] {
     let docker = if row.side_by_side() {
         shown(row.unit, &row.measured.docker)
+    } else if row.recorded.is_nan() {
+        "not measured".to_owned()
     } else {
         format!("{} {} (recorded)", row.unit.number(row.recorded), row.unit.sign())
     };
-    let ratio = format!("1/{:.1}", 1.0 / row.ratio());
+    let ratio = if row.ratio().is_nan() { String::new() } else { format!("1/{:.1}", 1.0 / row.ratio()) };
     let verdict = if row.holds() { "holds" } else { "MISSED" };
     [row.title.to_owned(), shown(row.unit, row.ours()), docker, ratio, row.bound_text(), verdict.to_owned()]
 }
