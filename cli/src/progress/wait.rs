@@ -126,7 +126,7 @@ impl Goal {
             quiet,
         };
         let (tasks, services) = (goal.tasks(client).await?, goal.services(client).await?);
-        goal.baseline.data = DataBefore::of(client, &services, &tasks).await;
+        goal.baseline.data = Box::pin(DataBefore::of(client, &services, &tasks)).await;
         goal.baseline.tasks = tasks.into_iter().map(|task| task.id).collect();
         let updates = services.into_iter();
         goal.baseline.updates =

@@ -78,6 +78,7 @@ mod tests {
         assert_eq!(before.len(), 3);
 
         restart(&mut host);
+        assert!(host.skep(&["system", "restart"]).err.contains("this manager is locked"));
         assert_eq!(state(&host), "locked");
         assert_eq!(containers(&host), before, "containers run on");
         assert_eq!(host.get(8080, "/").unwrap().status, 200, "and are reached");
