@@ -31,17 +31,20 @@ impl Failover {
             force: self.force,
             ..VolumeRequest::default()
         };
-        let all = swarm_volumes(client).await?;
-        let has_lease = |own: &SwarmVolume| own.protection.as_ref().is_some_and(|it| it.auto_failover);
-        let unfenced = all
-            .iter()
-            .find(|own| own.name == self.volume && own.in_use && own.node_state == "down" && !has_lease(own));
+        let warning = cut_off_warning(&swarm_volumes(client).await?, &self.volume);
         self.flags.carry_out(client, &self.volume, "failover", request).await?;
-        if let Some(SwarmVolume { hostname, .. }) = unfenced {
-            output::warning(&format!(
-                "WARNING: if {hostname} is only cut off, the old task still runs there. Make sure that it is off."
-            ));
-        }
+        warning.iter().for_each(|text| output::warning(text));
         Ok(())
     }
+}
+
+/// A warning if the volume's task may run on although its node is down.
+pub(super) fn cut_off_warning(all: &[SwarmVolume], volume: &str) -> Option<String> {
+    let has_lease = |own: &SwarmVolume| own.protection.as_ref().is_some_and(|it| it.auto_failover);
+    let SwarmVolume { hostname, .. } = all
+        .iter()
+        .find(|own| own.name == volume && own.in_use && own.node_state == "down" && !has_lease(own))?;
+    Some(format!(
+        "WARNING: if {hostname} is only cut off, the old task still runs there. Make sure that it is off."
+    ))
 }

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use clap::Args;
-use skep_rest::VolumeRequest;
+use skep_rest::{SwarmVolume, VolumeRequest};
 
+use super::failover::cut_off_warning;
 use super::operation::OperationFlags;
 use crate::client::Client;
 use crate::commands::moment_flag::moment;
@@ -42,7 +43,9 @@ impl Restore {
         let [at, new_name, node, target] =
             [self.at, self.new_name, self.node, self.target].map(Option::unwrap_or_default);
         if new_name.is_empty() {
-            warn_of_others(client, &self.volume, &self.others).await?;
+            let all = swarm_volumes(client).await?;
+            warn_of_others(&all, &self.volume, &self.others);
+            cut_off_warning(&all, &self.volume).iter().for_each(|text| output::warning(text));
         }
         let request =
             VolumeRequest { at, new_name, node, target, others: self.others, ..VolumeRequest::default() };
@@ -51,8 +54,7 @@ impl Restore {
 }
 
 /// Data that is spread over several volumes is consistent only if all go back together.
-async fn warn_of_others(client: &Client, volume: &str, chosen: &[String]) -> Result<(), Failure> {
-    let all = swarm_volumes(client).await?;
+fn warn_of_others(all: &[SwarmVolume], volume: &str, chosen: &[String]) {
     let groups = || all.iter().filter_map(|it| Some((it, it.protection.as_ref()?)));
     let own: BTreeSet<_> =
         groups().filter(|(it, _)| it.name == volume).map(|(_, own)| &own.group_id).collect();
@@ -69,5 +71,4 @@ async fn warn_of_others(client: &Client, volume: &str, chosen: &[String]) -> Res
         Some(format!("WARNING: volume {} of the same task {outcome}", other.name))
     });
     warnings.collect::<BTreeSet<_>>().iter().for_each(|warning| output::warning(warning));
-    Ok(())
 }
