@@ -78,9 +78,11 @@ async fn save(
         ControlApi::new(env.clone(), writer.clone()).backup(),
         crate::dispatcher::needed_images(&writer.view()),
     );
-    let saved = match state {
-        Ok(state) => vault.save_swarm(target, state, images).await,
-        Err(error) => Err(error.to_string()),
+    let cluster = writer.view().cluster().cloned();
+    let saved = match (state, cluster) {
+        (Ok(state), Some(cluster)) => vault.save_swarm(target, &cluster, state, images).await,
+        (Ok(_), None) => Err("the swarm has no state yet".to_owned()),
+        (Err(error), _) => Err(error.to_string()),
     };
     let error = saved.err().unwrap_or_default();
     if !error.is_empty() {

@@ -1,7 +1,7 @@
 //! What managers need of the format of backups.
 
 use async_trait::async_trait;
-use skep_model::BackupTarget;
+use skep_model::{BackupTarget, Cluster};
 
 /// Derives keys, signs requests and writes to targets. Errors are written for users.
 #[async_trait]
@@ -25,6 +25,7 @@ pub trait Vault: std::fmt::Debug + Send + Sync {
     async fn save_swarm(
         &self,
         target: &BackupTarget,
+        cluster: &Cluster,
         state: Vec<u8>,
         images: Vec<String>,
     ) -> Result<(), String>;

@@ -8,6 +8,7 @@
 
 mod access;
 mod api;
+pub mod backup_catalog;
 mod body;
 mod buildkit;
 mod builds;

@@ -21,6 +21,7 @@ mod prune;
 mod repository;
 mod restore;
 mod storage;
+mod tags;
 mod targets;
 mod trail;
 
@@ -31,8 +32,10 @@ pub use progress::{Progress, Watched};
 pub use prune::{Pruned, Retention};
 pub use repository::{Repository, Snapshot, Verified};
 pub use storage::{
-    BucketSigner, Credentials, DirectoryStorage, Listed, Part, Patience, Request, S3Storage, Signer, Storage,
+    BucketSigner, Checksum, Credentials, DirectoryStorage, Listed, Part, Patience, Request, S3Storage,
+    Signer, Storage,
 };
 #[cfg(feature = "testing")]
 pub use storage::{Fault, MemoryStorage};
+pub use tags::Owner;
 pub use targets::{Address, Location, Target, http_client};

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::atomic::Ordering::Relaxed;
 
-use skep_backup::{About, Error, Progress, Repository, Retention, Snapshot, Watched};
+use skep_backup::{About, Error, Progress, Pruned, Repository, Retention, Snapshot, Watched};
 use skep_executor::ShowProgress;
 use skep_model::{BackupPlace, Timestamp, VolumeOrder};
 
@@ -19,21 +19,27 @@ impl DataWorker {
         source: PathBuf,
         show: ShowProgress<'_>,
     ) -> Result<Option<String>, String> {
-        let (access, keep) = (Access::new(&self.links, order, place), place.keep.map(retention));
+        let (access, keep) = (
+            Access::new(&self.links, order, place),
+            place.keep.filter(|keep| *keep != skep_model::Retention::ALL),
+        );
         // The leader's time, so that the volumes of one snapshot have the same, whatever the node's clock says.
         let about = About {
             time: instant(order.since),
             hostname: self.hostname.clone(),
             name: place.volume.clone(),
-            tags: Vec::new(),
+            tags: place.keep.is_none().then(|| Snapshot::MANUAL.to_owned()).into_iter().collect(),
         };
         self.blocking(show, move |progress| {
             let (storage, key) = access.open()?;
             let repository = Repository::open_or_create(storage, &key)?;
             repository.backup(&source, &about, progress)?;
-            Ok(keep
-                .and_then(|keep| pruned(&repository, &keep, progress).err())
-                .map(|error| error.to_string()))
+            let failure = keep
+                .and_then(|keep| unless_locked(repository.apply_retention(&retention(keep), progress)).err());
+            Ok(failure.map(|error| match error {
+                Error::Refused(_) => format!("{error}. For an append-only target, set \"keep: all\""),
+                _ => error.to_string(),
+            }))
         })
         .await
     }
@@ -88,9 +94,9 @@ impl DataWorker {
     }
 }
 
-/// Removes what the retention does not keep. Somebody who reads the backups only puts that off until the next one.
-pub(crate) fn pruned(repository: &Repository, keep: &Retention, progress: &Progress) -> Result<(), Error> {
-    match repository.apply_retention(keep, progress) {
+/// Somebody who reads the backups only puts pruning off until the next one.
+pub(crate) fn unless_locked(pruned: Result<Pruned, Error>) -> Result<(), Error> {
+    match pruned {
         Ok(_) | Err(Error::Locked(_)) => Ok(()),
         Err(error) => Err(error),
     }

@@ -4,11 +4,11 @@ use std::path::PathBuf;
 use std::sync::Weak;
 
 use async_trait::async_trait;
-use skep_backup::{Address, BucketSigner, Error, Signer, TargetKey, Watched};
+use skep_backup::{Address, BucketSigner, Error, Owner, Signer, TargetKey, Watched};
 use skep_engine::SwarmImages;
 use skep_image::{ImageStore, builtin};
 use skep_manager::backups::Vault;
-use skep_model::BackupTarget;
+use skep_model::{BackupTarget, Cluster};
 use skep_runtime::{Env, Latest};
 use tokio::runtime::Handle;
 
@@ -47,11 +47,13 @@ impl Vault for SwarmVault {
     async fn save_swarm(
         &self,
         target: &BackupTarget,
+        cluster: &Cluster,
         state: Vec<u8>,
         images: Vec<String>,
     ) -> Result<(), String> {
         let (images, missed) = self.gather(images).await;
         let backup = SwarmBackup {
+            owner: Owner::new(cluster.id.to_string(), cluster.meta.created_at.as_nanos()),
             target: target.name.clone(),
             hostname: self.hostname.clone(),
             time: instant(self.env.now()),

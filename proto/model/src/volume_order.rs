@@ -66,7 +66,7 @@ pub struct BackupPlace {
     pub target: String,
     /// The repository's path in it.
     pub repository: String,
-    /// What to keep after a backup; everything if none.
+    /// What to keep after a scheduled backup. None for a manual one, which is outside the retention.
     pub keep: Option<Retention>,
 }
 

@@ -41,6 +41,9 @@ pub struct BackupKey {
     pub name: String,
     /// Empty if the target had a key already, and it was not asked for.
     pub key: String,
+    /// Whether it was added paused, because it holds the backups of another swarm.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub foreign: bool,
 }
 
 /// How the backups of a volume, or of the swarm's state, have gone.
@@ -95,6 +98,11 @@ pub struct Backup {
     /// Of its files.
     pub size: u64,
     pub files: u64,
+    /// Whether a user asked for it. No retention removes it then.
+    pub manual: bool,
+    /// The swarm whose state or images it holds, if that is known.
+    #[serde(rename = "SwarmID")]
+    pub swarm_id: String,
 }
 
 impl From<&skep_model::BackupState> for BackupStatus {

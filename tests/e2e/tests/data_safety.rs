@@ -3,6 +3,8 @@
 #[cfg(test)]
 mod backups;
 #[cfg(test)]
+mod disaster;
+#[cfg(test)]
 mod failover;
 #[cfg(test)]
 mod journal;

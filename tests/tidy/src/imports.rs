@@ -139,6 +139,7 @@ const TABLE: &[(&str, &[&str])] = &[
     (
         "skep",
         &[
+            "skep-api",
             "skep-backup",
             "skep-compose",
             "skep-credentials",

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use skep_backup::{Address, Location};
+use skep_backup::{Address, Error, Location, Target, TargetKey};
 
 use crate::commands::swarm::secret_input;
 use crate::failure::Failure;
@@ -19,6 +19,25 @@ pub(crate) struct TargetAccess {
     region: Option<String>,
 }
 
+/// Reads a target from this machine, without a daemon.
+pub(in crate::commands) async fn read_target<T: Send + 'static>(
+    address: &Address,
+    key: &str,
+    read: impl FnOnce(&Target, &TargetKey) -> Result<T, Error> + Send + 'static,
+) -> Result<T, Failure> {
+    let (address, key, runtime) =
+        (address.clone(), key.parse::<TargetKey>(), tokio::runtime::Handle::current());
+    let read = tokio::task::spawn_blocking(move || {
+        let (target, key) = (address.connect(runtime)?, key?);
+        target.check_key(&key)?;
+        read(&target, &key)
+    });
+    read.await
+        .map_err(Error::other)
+        .flatten()
+        .map_err(|error| Failure::operation("reading the backups", error))
+}
+
 fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
@@ -28,12 +47,14 @@ impl TargetAccess {
     pub(in crate::commands) fn address(&self, url: &str) -> Result<Address, Failure> {
         let region =
             self.region.clone().or_else(|| variable("AWS_REGION")).or_else(|| variable("AWS_DEFAULT_REGION"));
+        // The variables may be meant for other tools.
+        let region = region.filter(|_| self.region.is_some() || !url.starts_with('/'));
         let address =
             Address { url: url.to_owned(), region: region.unwrap_or_default(), ..Address::default() };
         if let Location::Directory(_) =
             address.location().map_err(|error| Failure::Invalid(error.to_string()))?
         {
-            return Ok(Address { region: String::new(), ..address });
+            return Ok(address);
         }
         if variable("AWS_SESSION_TOKEN").is_some() {
             return Err(Failure::Invalid(

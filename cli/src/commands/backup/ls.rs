@@ -1,15 +1,23 @@
 //! `skep backup ls`.
 
 use clap::Args;
+use skep_api::backup_catalog;
 use skep_rest::{Backup, BackupRepository};
 
+use super::access::{TargetAccess, read_target};
 use crate::client::{Client, Query};
 use crate::failure::Failure;
 use crate::output::{Listing, ListingFlags, Row, ago, decimal_size, natural};
 
 /// List the backups that the targets hold, oldest first.
 #[derive(Debug, Args)]
+#[command(group(clap::ArgGroup::new("direct").args(["key_file", "region"]).multiple(true).requires("from")))]
 pub(crate) struct Ls {
+    /// Read this target (URL or path) directly. That needs its key, but no swarm and no daemon.
+    #[arg(long, value_name = "TARGET", conflicts_with = "target")]
+    from: Option<String>,
+    #[command(flatten)]
+    access: TargetAccess,
     #[command(flatten)]
     choice: Choice,
     #[command(flatten)]
@@ -36,7 +44,10 @@ impl Choice {
 
 impl Ls {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let mut all: Vec<BackupRepository> = client.get(self.choice.query("/backups").as_str()).await?;
+        let mut all = match &self.from {
+            Some(url) => self.read_directly(url).await?,
+            None => client.get(self.choice.query("/backups").as_str()).await?,
+        };
         all.sort_by(|one, other| natural(&one.path, &other.path));
         let rows =
             all.iter().flat_map(|repository| repository.backups.iter().map(move |it| row(repository, it)));
@@ -50,6 +61,15 @@ impl Ls {
         ];
         Listing { columns, rows: rows.collect(), identity: "ID" }.print(&self.listing)?;
         faults(&all)
+    }
+
+    async fn read_directly(&self, url: &str) -> Result<Vec<BackupRepository>, Failure> {
+        let (address, key) = (self.access.address(url)?, self.access.key(true).await?);
+        let volume = self.choice.volume.clone().unwrap_or_default();
+        let all = read_target(&address, &key, move |place, key| {
+            backup_catalog::repositories(place, key, &volume, None)
+        });
+        Ok(all.await?.into_iter().map(|own| BackupRepository { target: url.to_owned(), ..own }).collect())
     }
 }
 
@@ -82,6 +102,8 @@ fn row(repository: &BackupRepository, backup: &Backup) -> Row {
         ("Age", ago(&backup.time)),
         ("Size", decimal_size(backup.size)),
         ("Files", backup.files.to_string()),
+        ("Manual", backup.manual.to_string()),
+        ("SwarmID", backup.swarm_id.clone()),
         ("Node", backup.hostname.clone()),
         ("Target", repository.target.clone()),
         ("Repository", repository.url.clone()),

@@ -12,7 +12,8 @@ use crate::failure::Failure;
 use crate::progress::volume::{VOLUME_POLL, amount, swarm_volumes};
 use crate::progress::{ProgressDisplay, get_patiently};
 
-/// Back up volumes now, then the swarm's state, and wait until all is stored and read back.
+/// Back up volumes now, then the swarm's state, and wait until all is stored and read back. These backups of volumes stay
+/// until you remove them.
 #[derive(Debug, Args)]
 pub(crate) struct Now {
     /// The target; by default each volume's own.

@@ -7,7 +7,7 @@ use crate::commands::each;
 use crate::failure::Failure;
 use crate::output;
 
-/// Remove backups, for example damaged ones. Their space is freed after the volume's next scheduled backup.
+/// Remove backups, for example manual or damaged ones, and free their space.
 #[derive(Debug, Args)]
 pub(crate) struct Rm {
     /// Ids from "skep backup ls".

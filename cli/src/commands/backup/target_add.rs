@@ -25,7 +25,14 @@ pub(crate) struct Add {
 impl Add {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let (address, key) = (self.access.address(&self.url)?, self.access.key(false).await?);
-        let BackupKey { name, key } = add(client, self.name, address, key).await?;
+        let BackupKey { name, key, foreign } = add(client, self.name, address, key).await?;
+        if foreign {
+            output::warning(&format!(
+                "WARNING: it holds the backups of another swarm, so this one writes nothing to it. You can restore volumes from \
+                 it. If the other swarm is gone for good, run: skep backup target resume {name}"
+            ));
+            return output::line(format!("The backup target {name} is added, but paused."));
+        }
         if key.is_empty() {
             return output::line(format!("The backup target {name} is ready."));
         }

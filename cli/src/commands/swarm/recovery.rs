@@ -6,12 +6,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use http_body_util::BodyExt;
-use skep_backup::{Address, TargetKey};
+use skep_api::backup_catalog::{backups, choose};
+use skep_backup::Address;
 use skep_data::{SavedSwarm, read_swarm};
-use skep_rest::{Info, Node, SwarmVolume};
+use skep_model::BackupTarget;
+use skep_rest::{Info, Node, SwarmVolume, from_rfc3339};
 
 use super::restore::{restore_state, tell_of_paused_targets};
 use crate::client::{Client, Nothing, body_from};
+use crate::commands::backup::access::read_target;
 use crate::commands::backup::target_add::add;
 use crate::failure::Failure;
 use crate::output::{self, ago};
@@ -27,6 +30,8 @@ const LOOKS_PATIENT: u32 = 25;
 pub(super) struct Recovery {
     pub(super) address: Address,
     pub(super) key: String,
+    /// Which state; the newest if empty.
+    pub(super) at: String,
     pub(super) advertise: String,
     pub(super) keep_nodes: bool,
 }
@@ -43,7 +48,17 @@ impl Recovery {
             "Found the swarm's state from {}.",
             ago(&saved.time.to_string()).to_lowercase()
         ))?;
-        if let Some(path) = &saved.images {
+        let lost_images = saved.images.clone().and_then(Result::err);
+        if let Some(error) = &lost_images {
+            output::warning(&format!("WARNING: the images cannot be read: {error}"));
+        }
+        self.restore(client, saved).await?;
+        let text = "The swarm is restored without the images that no registry has. Build them again, or run \"skep load\".";
+        lost_images.map_or(Ok(()), |_| Err(Failure::Invalid(text.into())))
+    }
+
+    async fn restore(self, client: &Client, saved: SavedSwarm) -> Result<(), Failure> {
+        if let Some(Ok(path)) = &saved.images {
             let file = tokio::fs::File::open(path).await.map_err(|error| Failure::file(path, error))?;
             let answer = client.upload("/images/load", body_from(file)).await?.collect().await;
             answer.map_err(|error| Failure::operation("loading the images", error))?;
@@ -70,18 +85,29 @@ impl Recovery {
     }
 
     async fn download(&self) -> Result<SavedSwarm, Failure> {
-        let (address, key, runtime) =
-            (self.address.clone(), self.key.clone(), tokio::runtime::Handle::current());
+        let id = self.chosen_state().await?;
         let usual = Some(std::path::PathBuf::from(SCRATCH))
             .filter(|it| it.is_dir() && std::env::var_os("TMPDIR").is_none());
         let scratch = usual.unwrap_or_else(std::env::temp_dir);
-        let read = tokio::task::spawn_blocking(move || {
-            read_swarm(&address.connect(runtime)?, &key.parse::<TargetKey>()?, &scratch)
-        });
-        let doing = "reading the swarm's backup";
-        read.await
-            .map_err(|error| Failure::operation(doing, error))?
-            .map_err(|error| Failure::operation(doing, error))
+        read_target(&self.address, &self.key, move |place, key| read_swarm(place, key, &id, &scratch)).await
+    }
+
+    async fn chosen_state(&self) -> Result<String, Failure> {
+        let all = read_target(&self.address, &self.key, |place, key| {
+            backups(place, key, BackupTarget::SWARM_REPOSITORY)
+        })
+        .await?;
+        let list = format!("see \"skep backup ls --from {}\"", self.address.url);
+        let chosen = choose(&all, &self.at, from_rfc3339(&jiff::Timestamp::now().to_string()))
+            .map_err(|missing| Failure::Invalid(format!("the swarm's state has {missing}: {list}")))?;
+        let other = all.iter().rfind(|it| !it.swarm_id.is_empty() && it.swarm_id != chosen.swarm_id);
+        if let Some(other) = other.filter(|_| self.at.is_empty()) {
+            output::warning(&format!(
+                "WARNING: another swarm has used this target before. To restore that one instead, use --at {:.8}",
+                other.id
+            ));
+        }
+        Ok(chosen.id.clone())
     }
 }
 
@@ -122,8 +148,12 @@ async fn volumes_restored(client: &Client, earlier: &BTreeSet<String>) -> Result
     }
 }
 
-fn warn_of_missing(SwarmVolume { name, service, slot, in_use, .. }: &SwarmVolume) {
+fn warn_of_missing(SwarmVolume { name, service, slot, in_use, protection, .. }: &SwarmVolume) {
+    let is_scheduled = protection.as_ref().is_some_and(|own| !own.schedule.is_empty());
     let outcome = match in_use {
+        true if is_scheduled => {
+            format!("its first backup had not been made, so {service}.{slot} starts with an empty one")
+        }
         true => format!("it has no scheduled backup, so {service}.{slot} starts with an empty one"),
         false => "no service uses it".to_owned(),
     };

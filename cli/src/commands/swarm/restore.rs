@@ -10,6 +10,7 @@ use super::recovery::Recovery;
 use super::service_images::{ServiceImages, Whereabouts};
 use crate::client::{Client, Query, body_from};
 use crate::commands::backup::access::TargetAccess;
+use crate::commands::moment_flag::moment;
 use crate::failure::Failure;
 use crate::output;
 
@@ -24,6 +25,10 @@ pub(crate) struct Restore {
     from: Option<String>,
     #[command(flatten)]
     access: TargetAccess,
+    /// With --from: take the swarm's last state up to this time (2026-03-29T03:00), of this age (2h), or with this id. Volumes
+    /// still come from their newest backups.
+    #[arg(long, value_name = "TIME", value_parser = moment, requires = "from", conflicts_with = "file")]
+    at: Option<String>,
     /// With --from: keep the old nodes, because some still run. Their volumes are then not restored.
     #[arg(long, requires = "from")]
     keep_nodes: bool,
@@ -73,9 +78,16 @@ impl Restore {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         if let Some(url) = &self.from {
             let (address, key) = (self.access.address(url)?, self.access.key(true).await?);
-            return Recovery { address, key, advertise: self.advertise_addr, keep_nodes: self.keep_nodes }
-                .run(client)
-                .await;
+            let at = self.at.unwrap_or_default();
+            return Recovery {
+                address,
+                key,
+                at,
+                advertise: self.advertise_addr,
+                keep_nodes: self.keep_nodes,
+            }
+            .run(client)
+            .await;
         }
         restore_state(client, &self.file.unwrap_or_default(), &self.advertise_addr).await?;
         output::line(

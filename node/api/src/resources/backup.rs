@@ -3,18 +3,16 @@
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
-use skep_backup::{Address, Error, Progress, Repository, Target, TargetKey, Watched};
+use skep_backup::{Address, Error, Progress, Target, TargetKey, Watched};
 use skep_manager::find_backup_target;
 use skep_model::{BackupState, BackupTarget, Timestamp};
 use skep_rest::{Backup, BackupRepository, from_rfc3339, rfc3339};
 use skep_store::View;
 
 use crate::api::Api;
+use crate::backup_catalog::{self, SHORT_ID, backups, open};
 use crate::params::Params;
 use crate::refusal::Refusal;
-
-/// The shortest beginning of a backup's id that is accepted, as restic shows it.
-pub(super) const SHORT_ID: usize = 8;
 
 /// `GET /backups`.
 pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<BackupRepository>>, Refusal> {
@@ -32,7 +30,7 @@ pub(crate) async fn verify(api: Api, params: Params) -> Result<Json<Vec<BackupRe
     Ok(Json(all))
 }
 
-/// `DELETE /backups/{id}`: removes one backup of a volume. Its data goes with the next pruning.
+/// `DELETE /backups/{id}`: removes one backup, and the data that only it had.
 pub(crate) async fn remove(api: Api, Path(id): Path<String>, params: Params) -> Result<StatusCode, Refusal> {
     let all = repositories(&api, &params, false).await?;
     let is_it = |backup: &Backup| id.len() >= SHORT_ID && backup.id.starts_with(&id);
@@ -65,7 +63,7 @@ pub(super) async fn read_backups(
     path: &str,
 ) -> Result<Vec<Backup>, Refusal> {
     let (key, path) = (key_of(target)?, path.to_owned());
-    match in_target(api, target, move |place, _| backups(&open(place, &key, &path)?)).await? {
+    match in_target(api, target, move |place, _| backups(place, &key, &path)).await? {
         Err(Error::NoRepository) => Ok(Vec::new()),
         read => read.map_err(refused),
     }
@@ -106,11 +104,7 @@ async fn repositories(api: &Api, params: &Params, verifies: bool) -> Result<Vec<
     for target in view.backup_targets().filter(|target| named.is_empty() || target.name == named) {
         let (key, name) = (key_of(target)?, volume.to_owned());
         let found = in_target(api, target, move |place, progress| {
-            let is_wanted = |path: &String| {
-                name.is_empty() || BackupTarget::volume_of(path).is_some_and(|it| it.0 == name)
-            };
-            let paths = place.repositories()?.into_iter().filter(is_wanted);
-            Ok(paths.map(|path| read(place, &key, path, verifies.then_some(progress))).collect::<Vec<_>>())
+            backup_catalog::repositories(place, &key, &name, verifies.then_some(progress))
         });
         let unreadable =
             |error: Error| vec![BackupRepository { error: error.to_string(), ..BackupRepository::default() }];
@@ -153,39 +147,6 @@ fn with_missing(
         }
     }
     found
-}
-
-fn read(place: &Target, key: &TargetKey, path: String, verifying: Option<&Progress>) -> BackupRepository {
-    let (volume, slot) =
-        BackupTarget::volume_of(&path).map(|(name, slot)| (name.to_owned(), slot)).unwrap_or_default();
-    let mut shown = BackupRepository {
-        volume,
-        slot,
-        url: place.location().restic_url(&path),
-        ..BackupRepository::default()
-    };
-    let done = open(place, key, &path).and_then(|repository| {
-        shown.backups = backups(&repository)?;
-        shown.verified_bytes =
-            verifying.map(|progress| repository.verify(progress)).transpose()?.map_or(0, |it| it.bytes);
-        Ok(())
-    });
-    BackupRepository { path, error: done.err().map(|error| error.to_string()).unwrap_or_default(), ..shown }
-}
-
-fn open(place: &Target, key: &TargetKey, path: &str) -> Result<Repository, Error> {
-    Repository::open(place.storage(path), &key.repository(path))
-}
-
-fn backups(repository: &Repository) -> Result<Vec<Backup>, Error> {
-    let shown = repository.snapshots()?.into_iter().map(|snapshot| Backup {
-        id: snapshot.id,
-        time: snapshot.time.to_string(),
-        hostname: snapshot.hostname,
-        size: snapshot.size_bytes,
-        files: snapshot.files,
-    });
-    Ok(shown.collect())
 }
 
 fn key_of(target: &BackupTarget) -> Result<TargetKey, Refusal> {

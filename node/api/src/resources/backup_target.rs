@@ -3,13 +3,14 @@
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
-use skep_backup::{Address, TargetKey};
+use skep_backup::{Address, Error, Owner, Target, TargetKey};
 use skep_manager::{check_backup_target, find_backup_target};
 use skep_model::{BackupTarget, Content};
 use skep_rest::{BackupKey, BackupTargetCreate};
 
 use super::backup::{in_target, refused};
 use crate::api::Api;
+use crate::backup_catalog::open;
 use crate::body::JsonBody;
 use crate::params::Params;
 use crate::refusal::Refusal;
@@ -48,15 +49,18 @@ pub(crate) async fn add(
     }
     let given = Some(String::from_utf8_lossy(&target.key.0).into_owned()).filter(|key| !key.is_empty());
     let (is_known, is_new_key) = (known.is_some(), given.is_none());
-    let key = in_target(&api, &target, move |place, _| {
+    let owner = view.cluster().map(|own| Owner::new(own.id.to_string(), own.meta.created_at.as_nanos()));
+    let tried = in_target(&api, &target, move |place, _| {
         let given = given.map(|key| key.parse::<TargetKey>()).transpose()?;
         match given {
             // Its backups must be there, and a swarm that was restored for a test must not write.
-            Some(key) if is_known => place.check_key(&key).map(|()| key),
-            given => place.prepare(given.as_ref()),
+            Some(key) if is_known => place.check_key(&key).map(|()| (false, key)),
+            given => place.prepare(given.as_ref()).and_then(|key| Ok((is_foreign(place, &key, owner)?, key))),
         }
     });
-    let (name, key) = (target.name.clone(), key.await?.map_err(refused)?.to_string());
+    let (foreign, key) = tried.await?.map_err(refused)?;
+    let (name, key) = (target.name.clone(), key.to_string());
+    target.paused = foreign;
     target.key = Content(key.clone().into_bytes());
     managing.control.put_backup_target(target).await.map_err(|error| match is_new_key {
         true => Refusal::new(
@@ -65,7 +69,18 @@ pub(crate) async fn add(
         ),
         false => error.into(),
     })?;
-    Ok(Json(BackupKey { name, key: if is_new_key { key } else { String::new() } }))
+    Ok(Json(BackupKey { name, key: if is_new_key { key } else { String::new() }, foreign }))
+}
+
+/// Whether another swarm has written to the target last. That one may still be running, or be about to be restored.
+fn is_foreign(place: &Target, key: &TargetKey, owner: Option<Owner>) -> Result<bool, Error> {
+    match open(place, key, BackupTarget::SWARM_REPOSITORY).and_then(|states| states.snapshots()) {
+        Ok(states) => Ok(states.last().is_some_and(|last| owner.is_none_or(|own| !own.owns(last)))),
+        Err(Error::NoRepository) => Ok(false),
+        // Its volumes can still be restored.
+        Err(Error::Damaged(_)) => Ok(true),
+        Err(error) => Err(error),
+    }
 }
 
 fn new_target(body: &BackupTargetCreate) -> Result<BackupTarget, Refusal> {
@@ -85,7 +100,7 @@ fn new_target(body: &BackupTargetCreate) -> Result<BackupTarget, Refusal> {
 pub(crate) async fn key(api: Api, Path(name): Path<String>) -> Result<Json<BackupKey>, Refusal> {
     let view = api.reading().await?.view();
     let key = String::from_utf8_lossy(&find_backup_target(&view, &name)?.key.0).into_owned();
-    Ok(Json(BackupKey { name, key }))
+    Ok(Json(BackupKey { name, key, foreign: false }))
 }
 
 /// `DELETE /backups/targets/{name}`.

@@ -4,16 +4,16 @@ use axum::Json;
 use axum::extract::Path;
 use skep_manager::groups::Request;
 use skep_manager::{find_backup_target, find_volume};
-use skep_model::{BackupPlace, BackupTarget, NodeId, Timestamp, validate_volume_name};
-use skep_rest::{Backup, VolumeOperation, VolumeRequest, from_rfc3339};
+use skep_model::{BackupPlace, BackupTarget, NodeId, validate_volume_name};
+use skep_rest::{VolumeOperation, VolumeRequest, from_rfc3339};
 use skep_store::View;
 
-use super::backup::{SHORT_ID, read_backups};
+use super::backup::read_backups;
 use crate::api::{Api, Managing};
+use crate::backup_catalog::choose;
 use crate::body::JsonBody;
 use crate::protection::operation_id;
 use crate::refusal::Refusal;
-use crate::time_parameter::parse_time;
 
 type Begun = Result<Json<VolumeOperation>, Refusal>;
 
@@ -107,9 +107,9 @@ pub(crate) async fn restore(
     let target =
         find_backup_target(&view, target.iter().find(|name| !name.is_empty()).map_or("", |name| name))?;
     let backups = read_backups(&api, target, &repository).await?;
-    let at = chosen_time(&backups, &body.at, api.env.now()).map_err(|reason| {
-        Refusal::not_found(format!("volume {name} has {reason} in the target {}", target.name))
-    })?;
+    let at = choose(&backups, &body.at, api.env.now()).map(|backup| from_rfc3339(&backup.time)).map_err(
+        |reason| Refusal::not_found(format!("volume {name} has {reason} in the target {}", target.name)),
+    )?;
     let place = BackupPlace { volume: into.clone(), target: target.name.clone(), repository, keep: None };
     begin(&managing, node, into, Request::Restore { place, at, others: body.others }).await
 }
@@ -140,48 +140,4 @@ fn node(view: &View, body: &VolumeRequest) -> Result<Option<NodeId>, Refusal> {
 fn policy_target(view: &View, name: &str) -> String {
     let mut policies = view.services().filter_map(|service| service.spec.volume_policy(service.id, 1, name));
     policies.find_map(|policy| Some(policy.backup.as_ref()?.target.clone())).unwrap_or_default()
-}
-
-/// The time of the backup that the user means, or what is missing.
-fn chosen_time(backups: &[Backup], at: &str, now: Timestamp) -> Result<Timestamp, String> {
-    let mut times = backups.iter().map(|backup| from_rfc3339(&backup.time));
-    if let Some(backup) = backups.iter().find(|backup| at.len() >= SHORT_ID && backup.id.starts_with(at)) {
-        return Ok(from_rfc3339(&backup.time));
-    }
-    if at.is_empty() || backups.is_empty() {
-        return times.next_back().ok_or_else(|| "no backup".into());
-    }
-    let limit = parse_time("at", at, now)
-        .map_err(|_| format!("no backup {at} (give an id, a time, or an age like 2h)"))?;
-    // Lists show whole seconds.
-    let limit = if limit.as_nanos() % 1_000_000_000 == 0 {
-        limit.plus(std::time::Duration::from_nanos(999_999_999))
-    } else {
-        limit
-    };
-    times.rfind(|time| *time <= limit).ok_or_else(|| "no backup that old".into())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_backup_is_chosen_by_its_id_or_as_the_last_one_up_to_a_time() {
-        let backup = |id: &str, time: &str| Backup { id: id.into(), time: time.into(), ..Backup::default() };
-        let all =
-            [backup("aaaaaaaa11", "2026-01-01T03:00:00.5Z"), backup("bbbbbbbb22", "2026-01-02T03:00:00.5Z")];
-        let [old, new] = [0, 1].map(|index| Ok(from_rfc3339(&all[index].time)));
-        let chosen = |at| chosen_time(&all, at, from_rfc3339("2026-01-02T12:00:00Z"));
-        assert_eq!(
-            [chosen(""), chosen("1h"), chosen("2026-01-02T03:00:00Z")],
-            [new.clone(), new.clone(), new]
-        );
-        assert_eq!([chosen("aaaaaaaa"), chosen("10h")], [old.clone(), old]);
-        assert!(
-            chosen("100h").is_err()
-                && chosen("cccccccc").is_err()
-                && chosen_time(&[], "", Timestamp::NEVER).is_err()
-        );
-    }
 }

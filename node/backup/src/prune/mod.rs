@@ -7,3 +7,4 @@ mod sweep;
 
 pub use retention::Retention;
 pub use run::Pruned;
+pub(crate) use run::prune_locked;

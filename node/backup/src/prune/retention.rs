@@ -1,8 +1,12 @@
 //! Chooses the snapshots to keep.
 
+use std::collections::BTreeSet;
+
 use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::Offset;
+
+use crate::Snapshot;
 
 /// restic's `--keep-*` options, in UTC: the newest snapshot of each of the last so many hours, days and so on that have
 /// one. A rule that has not used up its number also keeps the oldest. If all are zero, everything is kept.
@@ -17,19 +21,27 @@ pub struct Retention {
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Candidate {
-    pub(super) time: Timestamp,
-    pub(super) is_empty: bool,
+struct Candidate {
+    time: Timestamp,
+    is_empty: bool,
 }
 
 /// Tells the periods of a rule apart, from a snapshot's position and time.
 type Period = fn(usize, DateTime) -> (usize, i16, i16, i8);
 
 impl Retention {
+    /// The ids of those that it does not keep, among snapshots that are sorted oldest first.
+    pub fn expired<'a>(&self, snapshots: impl Iterator<Item = &'a Snapshot> + Clone) -> BTreeSet<String> {
+        let candidates =
+            snapshots.clone().map(|one| Candidate { time: one.time, is_empty: one.files == Some(0) });
+        let kept = self.choose(&candidates.collect::<Vec<_>>());
+        snapshots.zip(kept).filter(|(_, is_kept)| !is_kept).map(|(one, _)| one.id.clone()).collect()
+    }
+
     /// For snapshots that are sorted oldest first, whether each is kept.
     ///
     /// Those with files are chosen among themselves, so a volume that was emptied by mistake loses no backup.
-    pub(super) fn choose(&self, candidates: &[Candidate]) -> Vec<bool> {
+    fn choose(&self, candidates: &[Candidate]) -> Vec<bool> {
         let mut kept = vec![*self == Self::default(); candidates.len()];
         let all: Vec<usize> = (0..candidates.len()).collect();
         let with_files: Vec<usize> = all.iter().copied().filter(|at| !candidates[*at].is_empty).collect();

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::plan::Plan;
-use super::retention::Candidate;
 use super::sweep::Sweep;
 use crate::error::some_of;
 use crate::format::Id;
@@ -11,7 +10,7 @@ use crate::parallel::map;
 use crate::repository::{
     Files, Folder, Index, Lock, Run, Snapshots, Stored, Survey, adopt_packs, check_packs,
 };
-use crate::{Error, Progress, Repository, Result, Retention};
+use crate::{Error, Progress, Repository, Result, Retention, Snapshot};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Pruned {
@@ -23,39 +22,49 @@ pub struct Pruned {
 }
 
 impl Repository {
-    /// Removes the snapshots that the retention does not keep, and the data that no other has. It also mends the
+    /// Prunes the snapshots that the retention does not keep. Manual ones stay, and do not count.
+    ///
+    /// # Errors
+    /// As [`Self::prune`].
+    pub fn apply_retention(&self, retention: &Retention, progress: &Progress) -> Result<Pruned> {
+        self.prune(&|all| retention.expired(all.iter().filter(|snapshot| !snapshot.is_manual())), progress)
+    }
+
+    /// Removes the snapshots whose ids `choose` returns, and the data that no other has. It also mends the
     /// index, and removes damaged packs whose blobs were stored again.
     ///
     /// # Errors
     /// [`Error::Locked`] while anything else uses the repository. [`Error::Damaged`] if a snapshot that would be kept
     /// is not whole: the older ones may then be the only good ones, so all stay.
-    pub fn apply_retention(&self, retention: &Retention, progress: &Progress) -> Result<Pruned> {
-        let (lock, files) = (Lock::exclusive(self, progress)?, self.files(progress));
-        let snapshots = Snapshots::load(files)?;
-        if !snapshots.damaged.is_empty() {
-            return Err(held_back(&snapshots.damaged.iter().map(Id::short).collect::<Vec<_>>()));
-        }
-        let candidate = |stored: &Stored| Candidate {
-            time: stored.record.time.0,
-            is_empty: stored
-                .record
-                .summary
-                .as_ref()
-                .is_some_and(|summary| summary.total_files_processed == 0),
-        };
-        let mut choice =
-            retention.choose(&snapshots.whole.iter().map(candidate).collect::<Vec<_>>()).into_iter();
-        let (kept, old): (Vec<_>, Vec<_>) =
-            snapshots.whole.into_iter().partition(|_| choice.next() != Some(false));
-
-        let pruning = Pruning { files, lock: &lock, kept: &kept, old: &old };
-        let freed_bytes = match pruning.run(true) {
-            Err(Error::Full(_)) => pruning.run(false),
-            other => other,
-        }?;
-        let forgotten = old.iter().map(|stored| stored.id.to_string()).collect();
-        Ok(Pruned { forgotten, kept: kept.len() as u64, freed_bytes })
+    pub fn prune(
+        &self,
+        choose: &dyn Fn(&[Snapshot]) -> BTreeSet<String>,
+        progress: &Progress,
+    ) -> Result<Pruned> {
+        prune_locked(self.files(progress), &Lock::exclusive(self, progress)?, choose)
     }
+}
+
+pub(crate) fn prune_locked(
+    files: Files<'_>,
+    lock: &Lock,
+    choose: &dyn Fn(&[Snapshot]) -> BTreeSet<String>,
+) -> Result<Pruned> {
+    let snapshots = Snapshots::load(files)?;
+    if !snapshots.damaged.is_empty() {
+        return Err(held_back(&snapshots.damaged.iter().map(Id::short).collect::<Vec<_>>()));
+    }
+    let chosen = choose(&snapshots.whole.iter().map(Stored::describe).collect::<Vec<_>>());
+    let (old, kept): (Vec<_>, Vec<_>) =
+        snapshots.whole.into_iter().partition(|stored| chosen.contains(&stored.id.to_string()));
+
+    let pruning = Pruning { files, lock, kept: &kept, old: &old };
+    let freed_bytes = match pruning.run(true) {
+        Err(Error::Full(_)) => pruning.run(false),
+        other => other,
+    }?;
+    let forgotten = old.iter().map(|stored| stored.id.to_string()).collect();
+    Ok(Pruned { forgotten, kept: kept.len() as u64, freed_bytes })
 }
 
 struct Pruning<'a> {

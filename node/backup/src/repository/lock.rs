@@ -223,6 +223,24 @@ mod tests {
     }
 
     #[test]
+    fn no_lock_blocks_a_restore() {
+        let (repository, progress) = (repository(), &Progress::default());
+        let [source, into] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        std::fs::write(source.path().join("file"), "rows").unwrap();
+        let about = crate::About {
+            time: Timestamp::now(),
+            hostname: "a".into(),
+            name: "db".into(),
+            tags: Vec::new(),
+        };
+        let saved = repository.backup(source.path(), &about, progress).unwrap();
+        let other = Lock::exclusive(&repository, progress).unwrap();
+        repository.restore(&saved.snapshot.id, into.path(), progress).unwrap();
+        assert_eq!(std::fs::read(into.path().join("file")).unwrap(), b"rows");
+        assert_eq!(other.confirm(repository.files(progress)), Ok(()));
+    }
+
+    #[test]
     fn the_lock_of_a_dead_process_on_this_host_ends_at_once() {
         for (pid, is_free) in [(1, false), (i32::MAX, true)] {
             let (repository, progress) = (repository(), &Progress::default());

@@ -1,10 +1,14 @@
 //! The snapshots of a repository.
 
+use std::collections::BTreeSet;
+
 use jiff::Timestamp;
 
 use super::{Files, Folder, Lock};
+use crate::error::unless_damaged;
 use crate::format::{Id, SnapshotRecord};
 use crate::parallel::map;
+use crate::prune::prune_locked;
 use crate::{Error, Progress, Repository, Result};
 
 /// One backup.
@@ -17,8 +21,8 @@ pub struct Snapshot {
     pub tags: Vec<String>,
     /// The sum of the lengths of its files.
     pub size_bytes: u64,
-    /// Entries other than directories.
-    pub files: u64,
+    /// Entries other than directories. Older versions of restic do not record it.
+    pub files: Option<u64>,
 }
 
 impl Repository {
@@ -30,13 +34,14 @@ impl Repository {
         Ok(Snapshots::load(self.files(&Progress::default()))?.whole.iter().map(Stored::describe).collect())
     }
 
-    /// Removes one snapshot, also a damaged one. Its data goes with the next [`Self::apply_retention`].
+    /// Removes one snapshot, also a damaged one, and the data that only it had. While another one is damaged, the data stays.
     ///
     /// # Errors
     /// [`Error::NoSnapshot`], [`Error::Locked`], or others if the target fails.
     pub fn forget(&self, id: &str, progress: &Progress) -> Result<()> {
-        let (_lock, files) = (Lock::exclusive(self, progress)?, self.files(progress));
-        files.delete(Folder::Snapshots, Snapshots::resolve(files, id)?)
+        let (lock, files) = (Lock::exclusive(self, progress)?, self.files(progress));
+        files.delete(Folder::Snapshots, Snapshots::resolve(files, id)?)?;
+        unless_damaged(prune_locked(files, &lock, &|_| BTreeSet::new())).map(drop)
     }
 }
 
@@ -54,7 +59,7 @@ impl Stored {
             hostname: self.record.hostname.clone(),
             tags: self.record.tags.clone(),
             size_bytes: summary.map_or(0, |summary| summary.total_bytes_processed),
-            files: summary.map_or(0, |summary| summary.total_files_processed),
+            files: summary.map(|summary| summary.total_files_processed),
         }
     }
 

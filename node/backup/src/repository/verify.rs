@@ -1,6 +1,6 @@
 //! Reads and checks all that a repository holds.
 
-use super::{Folder, Index, Lock, Snapshots, Survey, adopt_packs, check_packs};
+use super::{Folder, Index, Lock, Snapshots, Stored, Survey, adopt_packs, check_packs};
 use crate::error::some_of;
 use crate::{Error, Progress, Repository, Result};
 
@@ -13,6 +13,19 @@ pub struct Verified {
 }
 
 impl Repository {
+    /// Whether a snapshot needs a pack that is missing or was found damaged. It does not read the data of files.
+    ///
+    /// # Errors
+    /// If the target cannot be read.
+    pub fn has_known_damage(&self, id: &str, progress: &Progress) -> Result<bool> {
+        let files = self.files(progress);
+        let id = Snapshots::resolve(files, id)?;
+        let (record, index) = (files.read_json(Folder::Snapshots, id)?, Index::load(files)?);
+        let lost =
+            (0..index.entries.len()).filter(|at| index.pack(&index.entries[*at]).is_suspect()).collect();
+        Ok(!Survey::new(files, &index, &lost).broken(&[Stored { id, record }])?.is_empty())
+    }
+
     /// Like `restic check --read-data`. Damaged packs get a note, so that the next backup stores their blobs again.
     ///
     /// # Errors

@@ -26,9 +26,22 @@ impl Repository {
     /// # Errors
     /// If anything cannot be restored. What was restored until then is left for the caller to remove.
     pub fn restore(&self, id: &str, into: &Path, progress: &Progress) -> Result<()> {
+        match Lock::for_reading(self, progress) {
+            // Its holder may have died with the data. Every blob is checked, so a running prune can only make this fail.
+            Err(locked @ Error::Locked(_)) => match self.restore_unlocked(id, into, progress) {
+                Err(error) if error.is_damage() => {
+                    Err(Error::other(format!("{error}; perhaps only because {locked}")))
+                }
+                other => other,
+            },
+            lock => lock.and_then(|_lock| self.restore_unlocked(id, into, progress)),
+        }
+    }
+
+    fn restore_unlocked(&self, id: &str, into: &Path, progress: &Progress) -> Result<()> {
         let failure = |error: io::Error| Error::local("restore into", into.display(), error);
         let (top, cursor) = (open_empty(into).map_err(failure)?, Cursor::open(CWD, into).map_err(failure)?);
-        let (_lock, files) = (Lock::for_reading(self, progress)?, self.files(progress));
+        let files = self.files(progress);
         let record: SnapshotRecord = files.read_json(Folder::Snapshots, Snapshots::resolve(files, id)?)?;
         progress.start(record.summary.as_ref().map_or(0, |summary| summary.total_bytes_processed));
         let mut index = Index::load(files)?;

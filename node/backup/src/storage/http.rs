@@ -9,8 +9,8 @@ use reqwest::header::{CONTENT_LENGTH, CONTENT_RANGE, RANGE};
 use reqwest::{Body, Client, Method, StatusCode, Url};
 use tokio::runtime::Handle;
 
-use super::Part;
 use super::refusal::explain;
+use super::{Checksum, Part};
 use crate::parallel::locked;
 use crate::progress::GLANCE;
 use crate::{Error, Progress, Result};
@@ -41,7 +41,7 @@ pub(super) struct Call<'a> {
     pub(super) action: &'static str,
     pub(super) path: &'a str,
     pub(super) method: Method,
-    pub(super) body: Option<Bytes>,
+    pub(super) body: Option<(Bytes, Checksum)>,
     pub(super) part: Part,
 }
 
@@ -99,7 +99,10 @@ impl Http {
     async fn exchange(&self, call: &Call<'_>, url: &Url, moved: &Moved) -> Result<Vec<u8>> {
         let broken = |error: reqwest::Error| unreachable(call, url, &cause(&error.without_url()));
         let mut request = self.client.request(call.method.clone(), url.clone());
-        if let Some(body) = &call.body {
+        if let Some((body, md5)) = &call.body {
+            if Checksum::is_signed(url) {
+                request = request.header(Checksum::HEADER, md5.to_string());
+            }
             request = request.header(CONTENT_LENGTH, body.len()).body(watched(body.clone(), moved.clone()));
         }
         if let Part::Range { offset, length } = call.part {

@@ -1,5 +1,6 @@
 //! Where the files of a repository are: in a bucket or in a directory.
 
+mod checksum;
 mod directory;
 mod http;
 mod interface;
@@ -10,6 +11,7 @@ mod refusal;
 mod s3;
 mod signer;
 
+pub use checksum::Checksum;
 pub use directory::DirectoryStorage;
 pub(crate) use directory::{MARKER, TEMPORARY};
 pub use http::Patience;

@@ -4,7 +4,7 @@ use reqwest::StatusCode;
 
 use crate::Error;
 
-/// Only the code and the region are taken from the body: the rest may repeat the signed URL.
+/// Only the code, the region and a message in plain words are taken from the body: the rest may repeat the signed URL.
 ///
 /// [`Error::Unreachable`] means that another attempt may succeed.
 pub(super) fn explain(action: &str, path: &str, status: StatusCode, body: &[u8]) -> Error {
@@ -34,8 +34,16 @@ pub(super) fn explain(action: &str, path: &str, status: StatusCode, body: &[u8])
         (408 | 429 | 500 | 502.., _) | (_, "RequestTimeout" | "OperationAborted" | "IncompleteBody") => {
             Error::Unreachable(format!("cannot {what}"))
         }
-        _ => Error::Refused(what),
+        _ => message(&body).map_or_else(|| Error::Refused(what.clone()), refused),
     }
+}
+
+/// The server's own explanation, unless it may hold a URL or a signature.
+fn message(xml: &str) -> Option<&str> {
+    let (text, _) = xml.split_once("<Message>")?.1.split_once('<')?;
+    let is_letter = |letter: u8| letter.is_ascii_alphanumeric() || b".,:'()-".contains(&letter);
+    let is_word = |word: &str| word.len() < 30 && word.bytes().all(is_letter);
+    ((1..300).contains(&text.len()) && text.split(' ').all(is_word)).then_some(text)
 }
 
 /// The text of an XML element, if it is one word.

@@ -9,7 +9,7 @@ use rusty_s3::actions::ListObjectsV2;
 use tokio::runtime::Handle;
 
 use super::http::{Call, Http};
-use super::{BucketSigner, Children, Listed, Part, Patience, Request, Signer, Storage, join};
+use super::{BucketSigner, Checksum, Children, Listed, Part, Patience, Request, Signer, Storage, join};
 use crate::{Error, Progress, Result};
 
 /// More than any answer but a file has.
@@ -85,8 +85,15 @@ impl Storage for S3Storage {
     }
 
     fn put(&self, path: &str, bytes: Bytes, progress: &Progress) -> Result<()> {
-        let call = Call { action: "write", path, method: Method::PUT, body: Some(bytes), part: ANSWER };
-        self.http.send(&call, || self.signer.sign(&Request::Put(path.into())), progress).map(drop)
+        let md5 = Checksum::of(&bytes);
+        let call =
+            Call { action: "write", path, method: Method::PUT, body: Some((bytes, md5)), part: ANSWER };
+        let sign = || match self.signer.sign(&Request::PutWithChecksum { path: path.into(), md5 }) {
+            // The leader may be an older version.
+            Err(Error::Invalid(_)) => self.signer.sign(&Request::Put(path.into())),
+            signed => signed,
+        };
+        self.http.send(&call, sign, progress).map(drop)
     }
 
     fn delete(&self, path: &str, progress: &Progress) -> Result<()> {

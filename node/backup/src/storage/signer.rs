@@ -6,6 +6,7 @@ use std::time::Duration;
 use rusty_s3::{Bucket, S3Action, UrlStyle};
 use serde::{Deserialize, Serialize};
 
+use super::checksum::Checksum;
 use super::{check_path, join};
 use crate::{Error, Location, Result};
 
@@ -30,6 +31,11 @@ impl fmt::Debug for Credentials {
 pub enum Request {
     Get(String),
     Put(String),
+    /// An upload with the header `Content-MD5`, which buckets with Object Lock demand. Version 0.4.0 refuses to sign it.
+    PutWithChecksum {
+        path: String,
+        md5: Checksum,
+    },
     Delete(String),
     /// A page of the files below a directory, or below the root if the prefix is empty.
     List {
@@ -90,6 +96,12 @@ impl Signer for BucketSigner {
         let url = match request {
             Request::Get(path) => bucket.get_object(Some(&credentials), &key(path)?).sign(VALIDITY),
             Request::Put(path) => bucket.put_object(Some(&credentials), &key(path)?).sign(VALIDITY),
+            Request::PutWithChecksum { path, md5 } => {
+                let key = key(path)?;
+                let mut put = bucket.put_object(Some(&credentials), &key);
+                put.headers_mut().insert(Checksum::HEADER, md5.to_string());
+                put.sign(VALIDITY)
+            }
             Request::Delete(path) => bucket.delete_object(Some(&credentials), &key(path)?).sign(VALIDITY),
             Request::List { prefix, token } => return access.list(prefix, token.as_deref(), None),
         };
@@ -166,9 +178,13 @@ mod tests {
             ["..", "../db.2/config", "a/../..", ".", "/a", "/", "a//b", "%2e%2e/a", "..%2fa", "..\\a"];
         for path in wrong.into_iter().chain(["a?acl", "a#b", "a b", "a\n", "a\0", "．．/a", &long]) {
             let owned = || path.to_owned();
-            for request in
-                [Request::Get(owned()), Request::Put(owned()), Request::Delete(owned()), list(path, None)]
-            {
+            for request in [
+                Request::Get(owned()),
+                Request::Put(owned()),
+                Request::PutWithChecksum { path: owned(), md5: Checksum::of(&[]) },
+                Request::Delete(owned()),
+                list(path, None),
+            ] {
                 assert!(matches!(signer("db.1").sign(&request), Err(Error::Invalid(_))), "{request:?}");
             }
             assert!(signer(path).sign(&list("", None)).is_err(), "{path}");

@@ -32,11 +32,11 @@ impl Top {
         }
     }
 
-    /// Writes, reads, lists and deletes a file.
+    /// Writes, reads, lists and deletes a file. Its path is like that of a lock, the only kind that must be deletable.
     pub(super) fn probe(&self) -> Result<()> {
         let (storage, progress) = (self.storage(), &Progress::default());
         let content: [u8; 32] = random();
-        let path = format!("{TEMPORARY}/probe-{}", Id(content));
+        let path = format!("{TEMPORARY}/locks/probe-{}", Id(content));
         let is_listed = || Ok(storage.list(TEMPORARY, progress)?.iter().any(|file| file.path == path));
         storage.put(&path, content.to_vec().into(), progress)?;
         let read = storage.get(&path, Part::Range { offset: 8, length: 16 }, progress);

@@ -11,6 +11,8 @@ mod faults;
 #[cfg(test)]
 mod fixture;
 #[cfg(test)]
+mod removal;
+#[cfg(test)]
 mod restic;
 #[cfg(test)]
 mod round_trip;

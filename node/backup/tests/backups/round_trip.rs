@@ -27,7 +27,7 @@ fn every_kind_of_entry_comes_back() {
     let (about, progress) = (volume.about(), Progress::default());
     let first = repository.backup(&volume.source, &about, &progress).unwrap().snapshot;
     assert_eq!(
-        (first.time, &first.hostname, &first.tags, first.files),
+        (first.time, &first.hostname, &first.tags, first.files.unwrap()),
         (about.time, &about.hostname, &about.tags, 19)
     );
     assert_eq!(

@@ -7,7 +7,9 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::thread;
 use std::time::Duration;
 
-use skep_backup::{BucketSigner, Error, Location, Part, Patience, Progress, Result, S3Storage, Storage};
+use skep_backup::{
+    BucketSigner, Error, Location, Part, Patience, Progress, Request, Result, S3Storage, Signer, Storage,
+};
 
 use crate::fixture::{Network, credentials, on_own_thread};
 
@@ -23,15 +25,19 @@ fn get(network: &Network, patience: Patience, progress: &Progress) -> Result<Vec
     result
 }
 
-/// Gives each answer to one request, and then closes the port.
-fn serve(answers: &[String]) -> thread::JoinHandle<()> {
+/// Gives each answer to one request, and then closes the port. Returns the lines of the requests.
+fn serve(answers: &[String]) -> thread::JoinHandle<Vec<String>> {
     let (listener, answers) = (TcpListener::bind("127.0.0.1:9000").unwrap(), answers.to_vec());
     thread::spawn(move || {
+        let mut lines = Vec::new();
         for answer in answers {
             let (mut stream, _) = listener.accept().unwrap();
-            BufReader::new(&stream).lines().find(|line| line.as_ref().unwrap().is_empty());
+            lines.extend(
+                BufReader::new(&stream).lines().map(Result::unwrap).take_while(|line| !line.is_empty()),
+            );
             stream.write_all(answer.as_bytes()).unwrap();
         }
+        lines
     })
 }
 
@@ -60,6 +66,10 @@ fn passing_failures_are_retried_and_lasting_ones_are_not() {
         );
         assert!(outcome(&[refusal(403, "AccessDenied")]).contains("refused to read file: AccessDenied"));
         assert!(outcome(&[refusal(507, "XMinioStorageFull")]).contains("is full"));
+        let explained =
+            answer(400, "<Error><Code>InvalidRequest</Code><Message>No checksum</Message></Error>");
+        assert!(outcome(&[explained]).ends_with("InvalidRequest (HTTP 400); No checksum"));
+        assert!(outcome(&[refusal(400, "InvalidRequest")]).ends_with("InvalidRequest (HTTP 400)"));
         assert!(outcome(&[]).contains("http://127.0.0.1:9000: Connection refused"));
     });
 }
@@ -80,5 +90,31 @@ fn a_stall_ends_by_itself_or_when_it_is_cancelled() {
         let error =
             get(&network, Patience { stall: Duration::from_millis(20), ..QUICK }, &Progress::default());
         assert!(error.unwrap_err().to_string().contains("no answer for 20ms"));
+    });
+}
+
+#[test]
+fn an_upload_has_a_checksum_if_the_leader_signs_it() {
+    struct Older(BucketSigner);
+    impl Signer for Older {
+        fn sign(&self, request: &Request) -> Result<String> {
+            match request {
+                Request::PutWithChecksum { .. } => Err(Error::Invalid("unknown variant".into())),
+                known => self.0.sign(known),
+            }
+        }
+    }
+    on_own_thread(|| {
+        let network = Network::private();
+        let checksum = |signer: Arc<dyn Signer>| {
+            let server = serve(&[answer(200, "")]);
+            let storage = S3Storage::new(network.runtime.handle().clone(), network.client.clone(), signer);
+            storage.put("file", Vec::new().into(), &Progress::default()).unwrap();
+            server.join().unwrap().into_iter().find(|line| line.starts_with("content-md5"))
+        };
+        let location = Location::parse("s3+http://127.0.0.1:9000/bucket", None).unwrap();
+        let signer = BucketSigner::new(&location, credentials(), "root");
+        assert_eq!(checksum(Arc::new(signer.clone())).unwrap(), "content-md5: 1B2M2Y8AsgTpgAmY7PhCfg==");
+        assert_eq!(checksum(Arc::new(Older(signer))), None);
     });
 }

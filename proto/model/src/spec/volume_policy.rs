@@ -87,6 +87,8 @@ impl ServiceSpec {
 }
 
 impl Retention {
+    /// Written `all`. Every version that knows retentions removes nothing with it.
+    pub const ALL: Self = Self { last: u32::MAX, daily: u32::MAX, ..Self::NOTHING };
     const NOTHING: Self = Self { last: 0, hourly: 0, daily: 0, weekly: 0, monthly: 0, yearly: 0 };
 
     fn counts(&mut self) -> [(&'static str, &mut u32); 6] {
@@ -97,7 +99,8 @@ impl Retention {
     /// Whether one of its counts is higher than the other's.
     pub fn has_more_than(mut self, other: &Self) -> bool {
         let mut other = *other;
-        self.counts().into_iter().zip(other.counts()).any(|((_, own), (_, other))| own > other)
+        other != Self::ALL
+            && self.counts().into_iter().zip(other.counts()).any(|((_, own), (_, other))| own > other)
     }
 
     /// Whether it keeps no backup at all.
@@ -115,6 +118,9 @@ impl Default for Retention {
 
 impl fmt::Display for Retention {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if *self == Self::ALL {
+            return out.pad("all");
+        }
         let mut own = *self;
         let counts = own.counts().into_iter().filter(|(_, count)| **count > 0);
         out.pad(&counts.map(|(unit, count)| format!("{count}{unit}")).collect::<Vec<_>>().join(" "))
@@ -128,9 +134,12 @@ impl FromStr for Retention {
         let wrong = || {
             format!(
                 "'{text}' is not a retention: write counts like '7d 4w 6m', each unit once (h, d, w, m for months, y); \
-                 a plain number keeps that many of the last backups"
+                 a plain number keeps that many of the last backups, and 'all' every one"
             )
         };
+        if text == "all" {
+            return Ok(Self::ALL);
+        }
         let mut keep = Self::NOTHING;
         for word in text.split([' ', ',']).filter(|word| !word.is_empty()) {
             let (number, unit) =
@@ -160,7 +169,7 @@ mod tests {
 
     #[test]
     fn a_retention_is_read_as_it_is_written() {
-        for text in ["7d 4w 6m", "3", "10 24h 1y"] {
+        for text in ["all", "7d 4w 6m", "3", "10 24h 1y"] {
             assert_eq!(text.parse::<Retention>().unwrap().to_string(), text);
         }
         for text in ["", "0d", "7d 8d", "d", "7days", "-1", "99999999999d"] {

@@ -66,8 +66,10 @@ mod tests {
         let ids = || journal.skep("backup ls -q shop_data").out;
         let first = until("a backup is made", || ids().lines().next().map(str::to_owned));
         until("it is pruned", || Some(ids()).filter(|ids| ids.lines().count() == 2 && !ids.contains(&first)));
-        journal.deploy("backup: yearly");
-        journal.skep("backup now shop_data").ok();
+        journal.deploy("backup: {schedule: yearly, keep: 1}");
+        (0..2).for_each(|_| drop(journal.skep("backup now shop_data").ok()));
+        let manual = journal.skep("backup ls --format {{.Manual}} shop_data").ok();
+        assert!(manual.ends_with("false\ntrue\ntrue\n"), "{manual}");
         assert_eq!(journal.tasks(), 1, "another policy restarts nothing");
 
         let wrong = journal.skep(&format!("backup target add --name other {other}")).ok();
@@ -80,6 +82,7 @@ mod tests {
         assert!(Bucket::skep(journal.cluster.host(0), "", &add).failed().contains("its key is needed"));
         assert!(Bucket::skep(journal.cluster.host(0), wrong.trim(), &add).failed().contains("not the key"));
         Bucket::skep(journal.cluster.host(0), key.trim(), &add).ok();
+        assert!(!journal.skep("backup target ls").ok().contains("paused"));
 
         for directory in fs::read_dir(format!("{place}/volumes/shop_data/1/data")).unwrap() {
             for pack in fs::read_dir(directory.unwrap().path()).unwrap().map(|entry| entry.unwrap().path()) {

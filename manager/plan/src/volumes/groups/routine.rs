@@ -116,7 +116,7 @@ impl Tending<'_> {
             volume: volume.name.clone(),
             target: self.view.backup_target(target).filter(|target| !target.paused)?.name.clone(),
             repository: BackupTarget::repository(&volume.name, volume.slot),
-            keep: policy.map(|policy| policy.keep),
+            keep: policy.filter(|_| state.requested.is_empty()).map(|policy| policy.keep),
         };
         Some((at, place))
     }

@@ -1,0 +1,47 @@
+//! The tags that say who made a snapshot. Stored backups depend on their texts.
+
+use crate::Snapshot;
+
+const SWARM_TAG: &str = "swarm=";
+
+impl Snapshot {
+    /// The tag of a backup that a user asked for.
+    pub const MANUAL: &str = "manual";
+
+    pub fn is_manual(&self) -> bool {
+        self.tags.iter().any(|tag| tag == Self::MANUAL)
+    }
+
+    /// The id of the swarm whose state or images it holds. Version 0.4.0 did not record it.
+    pub fn swarm(&self) -> Option<&str> {
+        self.tag(SWARM_TAG)
+    }
+
+    /// The rest of the tag that starts like this.
+    pub fn tag(&self, start: &str) -> Option<&str> {
+        self.tags.iter().find_map(|tag| tag.strip_prefix(start))
+    }
+}
+
+/// A swarm as the owner of snapshots.
+#[derive(Debug, Clone)]
+pub struct Owner {
+    id: String,
+    created_ns: u64,
+}
+
+impl Owner {
+    /// The time is in nanoseconds since the epoch.
+    pub fn new(id: String, created_ns: u64) -> Self {
+        Self { id, created_ns }
+    }
+
+    pub fn tag(&self) -> String {
+        format!("{SWARM_TAG}{}", self.id)
+    }
+
+    /// A snapshot that names no swarm counts as this one's, unless it is older than the swarm.
+    pub fn owns(&self, snapshot: &Snapshot) -> bool {
+        snapshot.swarm().map_or(snapshot.time.as_nanosecond() >= self.created_ns.into(), |id| id == self.id)
+    }
+}
