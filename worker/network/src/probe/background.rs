@@ -58,6 +58,17 @@ struct State {
     due: BTreeMap<NodeId, Instant>,
     /// Paths that lost some or all packets, with the number of attempts.
     suspected: BTreeMap<NodeId, u32>,
+    /// When the measurement that counts for each path began.
+    began: BTreeMap<NodeId, Instant>,
+}
+
+impl State {
+    /// Notes a measurement, unless a later one has overtaken it: one that waits for lost packets takes longer.
+    fn accept(&mut self, peer: NodeId, began: Instant) -> bool {
+        let latest = self.began.entry(peer).or_insert(began);
+        *latest = began.max(*latest);
+        *latest == began
+    }
 }
 
 impl Drop for Prober {
@@ -102,9 +113,10 @@ impl Prober {
         self.shared.open_station().await;
         self.shared.forget_small_paths().await;
         let targets = self.shared.targets(|_| true, HEARD_NOW);
+        let began = Instant::now();
         let mut measured = self.shared.measure(targets).await;
         for path in &measured {
-            self.shared.believe(path).await;
+            self.shared.believe(path, began).await;
         }
         // Checked when all measurements are done, because other nodes may have started later.
         self.shared.hear(&mut measured);
@@ -138,7 +150,7 @@ async fn run(shared: Arc<Shared>) {
         let now = Instant::now();
         let targets = shared.targets(|due| due <= now, PROBE_PERIOD);
         for path in shared.measure(targets).await {
-            shared.note(path).await;
+            shared.note(path, now).await;
         }
     }
 }
@@ -163,6 +175,7 @@ impl Shared {
             let before = state.targets.as_ref().map(|targets| targets.peers.clone()).unwrap_or_default();
             state.due.retain(|node, _| peers.contains_key(node));
             state.suspected.retain(|node, _| peers.contains_key(node));
+            state.began.retain(|node, _| peers.contains_key(node));
             for (node, peer) in &peers {
                 if before.get(node) != Some(peer) || !stays {
                     state.due.insert(*node, now + FIRST.mul_f64(fraction()));
@@ -275,7 +288,7 @@ impl Shared {
     }
 
     /// Records a background measurement. That packets are lost is believed only the second time.
-    async fn note(&self, path: PathReport) {
+    async fn note(&self, path: PathReport, began: Instant) {
         self.postpone(std::iter::once(path.peer));
         let doubtful = {
             let mut state = self.state();
@@ -293,18 +306,21 @@ impl Shared {
             }
         };
         if !doubtful {
-            self.believe(&path).await;
+            self.believe(&path, began).await;
         }
     }
 
     /// Updates the routes to the measured MTU, and publishes the result if it has changed.
-    async fn believe(&self, path: &PathReport) {
+    async fn believe(&self, path: &PathReport, began: Instant) {
         let number = {
             let state = self.state();
             let peer = state.targets.as_ref().and_then(|targets| targets.peers.get(&path.peer));
             let Some((number, _)) = peer else { return };
             *number
         };
+        if !self.state().accept(path.peer, began) {
+            return;
+        }
         // If nothing arrives, the measurement says nothing about the MTU.
         if path.mtu != 0
             && let Some(host) = self.host.upgrade()
@@ -346,4 +362,16 @@ impl Shared {
 /// A random number from 0 to 1.
 fn fraction() -> f64 {
     f64::from(u32::try_from(random() >> 32).unwrap_or(0)) / f64::from(u32::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_measurement_that_was_overtaken_does_not_count() {
+        let (mut state, start) = (State::default(), Instant::now());
+        let accept = |(node, second)| state.accept(NodeId::new(node), start + Duration::from_secs(second));
+        assert_eq!([(1, 2), (1, 1), (2, 1), (1, 3)].map(accept), [true, false, true, true]);
+    }
 }
