@@ -15,7 +15,7 @@ fn target(target: &BackupTarget) -> Option<Finding> {
     let name = &target.name;
     let finding = if target.paused {
         Finding::warning(Check::Managers, format!("nothing is saved to the backup target {name}"))
-            .cause("it is paused, by hand or because this swarm was restored from a backup")
+            .cause("it is paused: by hand, because this swarm was restored from a backup, or because another swarm has used it")
             .fix(format!("if no other swarm writes to it, run \"skep backup target resume {name}\""))
     } else if target.swarm.failures > 0 {
         Finding::fault(Check::Managers, format!("the swarm's state could not be saved to {name}"))

@@ -110,6 +110,9 @@ pub struct SwarmVolume {
     pub task_id: String,
     /// Set if the slot has left newer data on another node.
     pub warning: String,
+    /// Whether it is to have backups and its task runs, but it is too new to have its `protection`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub pending: bool,
     /// None if it has no policy, and was not moved, saved or restored.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub protection: Option<crate::VolumeProtection>,

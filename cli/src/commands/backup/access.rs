@@ -80,8 +80,8 @@ impl TargetAccess {
             (None, None) if !is_needed => return Ok(String::new()),
             _ => secret_input::read("Enter the backup key: ").await?,
         };
-        Some(key.trim().to_owned())
-            .filter(|key| !key.is_empty())
-            .ok_or(Failure::Invalid("the backup key is empty".into()))
+        Some(key.trim().to_owned()).filter(|key| !key.is_empty()).ok_or(Failure::Invalid(
+            "the backup key is empty: give it with --key-file or SKEP_BACKUP_KEY".into(),
+        ))
     }
 }

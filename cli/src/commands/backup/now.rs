@@ -1,8 +1,10 @@
 //! `skep backup now`.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Instant;
 
 use clap::Args;
+use skep_model::limits;
 use skep_rest::{BackupStatus, BackupTarget, SwarmVolume, VolumeOperation, VolumeRequest};
 
 use super::target;
@@ -35,7 +37,7 @@ type Chosen = (String, u32);
 impl Now {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let (mut errors, mut asked) = (Vec::new(), BTreeSet::new());
-        let (volumes, mut groups) = (swarm_volumes(client).await?, BTreeSet::new());
+        let (volumes, mut groups) = (self.settled_volumes(client).await?, BTreeSet::new());
         for (name, slot) in self.chosen(&volumes) {
             // One request saves all volumes of a group that have a schedule.
             let found = volumes
@@ -81,10 +83,24 @@ impl Now {
         if errors.is_empty() { Ok(()) } else { Err(Failure::Invalid(errors.join("\n"))) }
     }
 
+    /// Waits for volumes that were just deployed: a node reports them a moment after their tasks.
+    async fn settled_volumes(&self, client: &Client) -> Result<Vec<SwarmVolume>, Failure> {
+        let deadline = Instant::now() + limits::VOLUME_REPORT_WAIT;
+        let is_awaited =
+            |own: &SwarmVolume| own.pending && (self.volumes.is_empty() || self.volumes.contains(&own.name));
+        loop {
+            let all = swarm_volumes(client).await?;
+            if !all.iter().any(is_awaited) || Instant::now() >= deadline {
+                return Ok(all);
+            }
+            tokio::time::sleep(VOLUME_POLL).await;
+        }
+    }
+
     /// Replicas that share a volume on one node count once.
     fn chosen(&self, all: &[SwarmVolume]) -> BTreeSet<Chosen> {
         let is_wanted = |own: &&SwarmVolume| match self.volumes.is_empty() {
-            true => own.protection.as_ref().is_some_and(|it| !it.schedule.is_empty()),
+            true => own.pending || own.protection.as_ref().is_some_and(|it| !it.schedule.is_empty()),
             false => self.volumes.contains(&own.name) && self.slot.is_none_or(|slot| slot == own.slot),
         };
         let mut lowest = BTreeMap::new();

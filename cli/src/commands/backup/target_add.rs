@@ -2,9 +2,10 @@
 
 use clap::Args;
 use skep_backup::Address;
-use skep_rest::{BackupKey, BackupTargetCreate};
+use skep_rest::{BackupKey, BackupTarget, BackupTargetCreate};
 
 use super::access::TargetAccess;
+use super::target::path;
 use crate::client::Client;
 use crate::failure::Failure;
 use crate::output;
@@ -25,6 +26,7 @@ pub(crate) struct Add {
 impl Add {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let (address, key) = (self.access.address(&self.url)?, self.access.key(false).await?);
+        let is_key_given = !key.is_empty();
         let BackupKey { name, key, foreign } = add(client, self.name, address, key).await?;
         if foreign {
             output::warning(&format!(
@@ -34,7 +36,16 @@ impl Add {
             return output::line(format!("The backup target {name} is added, but paused."));
         }
         if key.is_empty() {
-            return output::line(format!("The backup target {name} is ready."));
+            let all: Vec<BackupTarget> = client.get("/backups/targets").await?;
+            let is_paused = all.iter().any(|own| own.name == name && own.paused);
+            let status =
+                format!("The backup target {name} is {}.", if is_paused { "still paused" } else { "ready" });
+            if is_key_given {
+                return output::line(status);
+            }
+            // The same command as the first time, and probably redirected to the same file.
+            output::warning(&status);
+            return output::line(client.get::<BackupKey>(&format!("{}/key", path(&name))).await?.key);
         }
         output::warning(&format!(
             "Added the backup target {name}. Keep its key outside this swarm: without it, nobody can restore the backups."

@@ -1,11 +1,13 @@
 //! Lists and verifies backups, by reading the targets. Docker's API has no such calls.
 
+use std::time::Duration;
+
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use skep_backup::{Address, Error, Progress, Target, TargetKey, Watched};
 use skep_manager::find_backup_target;
-use skep_model::{BackupState, BackupTarget, Timestamp};
+use skep_model::{BackupState, BackupTarget, Timestamp, deadlines};
 use skep_rest::{Backup, BackupRepository, from_rfc3339, rfc3339};
 use skep_store::View;
 
@@ -45,15 +47,29 @@ pub(crate) async fn remove(api: Api, Path(id): Path<String>, params: Params) -> 
         return Err(Refusal::new(StatusCode::CONFLICT, text));
     }
     let newest_left = backups.iter().rfind(|backup| !is_it(backup)).map(|backup| from_rfc3339(&backup.time));
-    let (key, repository) = (key_of(target)?, path.clone());
-    in_target(&api, target, move |place, progress| open(place, &key, &path)?.forget(&id, progress))
-        .await?
-        .map_err(refused)?;
+    forget(&api, target, &path, &id).await?;
     if backups.last().is_some_and(|last| Some(from_rfc3339(&last.time)) != newest_left) {
         let at = newest_left.unwrap_or_default();
-        managing.control.correct_backups(&target.name, &repository, |state| state.succeeded_at = at).await?;
+        managing.control.correct_backups(&target.name, &path, |state| state.succeeded_at = at).await?;
     }
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// Waits a while for others that use the repository.
+async fn forget(api: &Api, target: &BackupTarget, path: &str, id: &str) -> Result<(), Refusal> {
+    let end = api.env.uptime() + deadlines::CLIENT_PATIENCE;
+    loop {
+        let (key, path, id) = (key_of(target)?, path.to_owned(), id.to_owned());
+        match in_target(api, target, move |place, progress| open(place, &key, &path)?.forget(&id, progress))
+            .await?
+        {
+            // Two that lock at the same moment both give way, so they must not come back together.
+            Err(Error::Locked(_)) if api.env.uptime() < end => {
+                api.env.sleep(Duration::from_millis(200 + api.env.random().number() % 1000)).await;
+            }
+            done => return done.map_err(refused),
+        }
+    }
 }
 
 /// The backups in one repository, oldest first.

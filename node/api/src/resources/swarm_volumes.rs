@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use axum::Json;
-use skep_model::{Node, Volume};
+use skep_model::{Node, TaskState, Volume};
 use skep_rest::SwarmVolume;
 use skep_store::View;
 
@@ -71,8 +71,19 @@ fn on(node: &Node, name: &str, global: Option<&str>) -> SwarmVolume {
     }
 }
 
+fn is_pending(view: &View, record: &Volume) -> bool {
+    let service = view.service_named(&record.service);
+    let policy = service.and_then(|own| own.spec.volume_policy(own.id, record.slot, &record.name));
+    policy.is_some_and(|policy| policy.backup.is_some())
+        && view
+            .task(record.task)
+            .is_some_and(|task| task.is_wanted() && task.status.state == TaskState::Running)
+        && view.group_of(record.node, &record.name).is_none()
+}
+
 fn recorded(view: &View, record: &Volume) -> SwarmVolume {
     SwarmVolume {
+        pending: is_pending(view, record),
         name: record.name.clone(),
         node_id: record.node.to_string(),
         hostname: record.hostname.clone(),

@@ -23,6 +23,14 @@ mod tests {
         let target = directory.path().display().to_string();
         let key = journal.skep(&format!("backup target add {target}")).ok();
         journal.skep("backup now").ok();
+        assert_eq!(journal.skep(&format!("backup target add {target}")).ok(), key);
+        journal.skep("backup now").ok();
+        let ids = journal.skep("backup ls -q shop_data").ok();
+        let host = journal.cluster.host(0);
+        std::thread::scope(|scope| {
+            ids.lines().for_each(|id| drop(scope.spawn(move || host.skep(&["backup", "rm", id]).ok())));
+        });
+        journal.skep("backup now").ok();
         ruin_images(&target);
         assert!(journal.skep("backup verify").failed().contains("(images)"));
         journal.skep("backup now").ok();
