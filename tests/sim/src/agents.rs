@@ -31,6 +31,8 @@ pub(crate) struct Agents {
 #[derive(Debug)]
 struct Node {
     id: NodeId,
+    /// The ids that it had before it left the swarm.
+    earlier: Vec<NodeId>,
     machine: FakeExecutor,
     storage: Arc<MemoryStorage>,
     clock: SkewedClock,
@@ -48,11 +50,13 @@ impl Agents {
             let life = Life::new(0);
             life.kill();
             let machine = FakeExecutor::watched();
+            machine.set_hostname(format!("host{index}"));
             if protects_volumes {
                 machine.protect_volumes(Env::new(Arc::new(SkewedClock::new()), Random::seeded(0)));
             }
             Node {
                 id: NodeId::new(0xA000 + index as u128),
+                earlier: Vec::new(),
                 machine,
                 storage: Arc::default(),
                 clock: SkewedClock::new(),
@@ -105,6 +109,19 @@ impl Agents {
         }
     }
 
+    /// Makes a host leave the swarm, which keeps its volumes. Returns the id under which it comes back.
+    pub(crate) fn leave(&self, index: usize) -> NodeId {
+        self.crash(index, true);
+        let node = &mut self.lock()[index];
+        node.earlier.push(node.id);
+        (node.id, node.storage) = (NodeId::new(node.id.value() + 0x10000), Arc::default());
+        node.id
+    }
+
+    pub(crate) fn has_left(&self, id: NodeId) -> bool {
+        self.lock().iter().any(|node| node.earlier.contains(&id))
+    }
+
     /// Stops an agent as a daemon does for a restart. Its containers keep running.
     pub(crate) async fn stop(&self, index: usize, announces: bool) {
         let found = self.lock().get_mut(index).map(|node| (node.life.clone(), node.stopper.take()));
@@ -150,7 +167,7 @@ pub(crate) fn start(world: &Arc<World>, index: usize) {
     };
     let env = Env::new(Arc::new(clock), Random::seeded(world.agents.chance.number()));
     let agent = Agent::new(AgentOptions {
-        volumes: world.scenario.has_moves().then(|| volumes(world, &env, &machine)),
+        volumes: world.scenario.has_data().then(|| volumes(world, &env, &machine)),
         env,
         executor: Arc::new(machine),
         storage: Arc::new(FaultyStorage::new(kept, life.clone(), Arc::clone(&world.faults))),
@@ -182,6 +199,7 @@ pub(crate) fn start(world: &Arc<World>, index: usize) {
 
 /// A machine reaches another while that one's agent runs.
 fn volumes(world: &Arc<World>, env: &Env, machine: &FakeExecutor) -> Arc<dyn VolumeWorker> {
+    let archive = world.archive.clone();
     let (skips_last_pass, world) =
         (world.plant == Some(crate::plant::Plant::NoLastPass), Arc::downgrade(world));
     let links = move |id| {
@@ -193,6 +211,7 @@ fn volumes(world: &Arc<World>, env: &Env, machine: &FakeExecutor) -> Arc<dyn Vol
         env: env.clone(),
         machine: machine.clone(),
         links: Arc::new(links),
+        archive,
         skips_last_pass,
     })
 }

@@ -46,6 +46,9 @@ pub(crate) struct Arguments {
     /// Add a known bug, to check that it is found.
     #[arg(long)]
     pub(crate) plant: Option<Plant>,
+    /// Give only those commands of the random operator that have these numbers.
+    #[arg(long, value_delimiter = ',')]
+    pub(crate) only: Option<Vec<u64>>,
 }
 
 impl Arguments {
@@ -60,6 +63,7 @@ impl Arguments {
             managers,
             agents: self.nodes.saturating_sub(managers),
             plant: self.plant,
+            only: self.only.clone(),
             keep_all: self.log,
         }
     }

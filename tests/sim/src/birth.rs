@@ -105,7 +105,7 @@ fn manager(world: &World, index: usize) -> Node {
     Node { manager: Some(status), ..node(node_id(index), NodeRole::Manager) }
 }
 
-fn node(id: NodeId, role: NodeRole) -> Node {
+pub(crate) fn node(id: NodeId, role: NodeRole) -> Node {
     Node {
         id,
         meta: Meta::default(),

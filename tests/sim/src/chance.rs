@@ -26,9 +26,14 @@ impl Chance {
         self.number() % bound.max(1)
     }
 
+    /// A position in a list of this length.
+    pub(crate) fn index(&self, length: usize) -> usize {
+        usize::try_from(self.below(length as u64)).unwrap_or_default()
+    }
+
     /// A random element of a list.
     pub(crate) fn pick<'a, T>(&self, all: &'a [T]) -> Option<&'a T> {
-        all.get(usize::try_from(self.below(all.len() as u64)).unwrap_or_default())
+        all.get(self.index(all.len()))
     }
 
     /// True with this probability, in 1/100,000.

@@ -31,6 +31,7 @@ mod membership;
 mod mover;
 mod nemesis;
 mod network;
+mod operator;
 mod options;
 mod outcome;
 mod owner;

@@ -101,7 +101,7 @@ async fn write(world: &World, index: usize, change: impl FnOnce(&mut Node)) {
 /// Writes directly through Raft, without the control API. The outcome does not matter: the next check shows
 /// it.
 pub(crate) async fn propose(core: &Core, transaction: Transaction) {
-    let at = core.control().view().cluster().map(|cluster| cluster.meta.updated_at).unwrap_or_default();
+    let at = core.control().now();
     let (format, _) = skep_wire::needed(&transaction);
     let command = v1::Command { at: at.to_wire(), changes: transaction.to_wire(), format, reads: None };
     drop(core.raft().propose(&prost::Message::encode_to_vec(&command), LIMIT).await);

@@ -113,7 +113,7 @@ async fn partition(world: &Arc<World>, limit: Duration) {
     cut_off(world, agent, false);
 }
 
-fn cut_off(world: &World, agent: usize, cut: bool) {
+pub(crate) fn cut_off(world: &World, agent: usize, cut: bool) {
     for manager in (0..world.managers.count()).map(Site::Manager) {
         world.network.change(manager, Site::Agent(agent), |link| link.cut = cut);
         world.network.change(Site::Agent(agent), manager, |link| link.cut = cut);

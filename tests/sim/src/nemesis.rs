@@ -240,7 +240,7 @@ impl Nemesis {
 
     /// At most once in a run, because the cluster cannot do anything for a while.
     async fn recover(&mut self) {
-        if self.world.managers.epoch() == 0 {
+        if self.world.managers.epoch() == 0 && !self.world.scenario.has_operator() {
             let next_id = self.next_member + 1;
             self.next_member += 10;
             recovery::recover(&self.world, next_id).await;

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use crate::operator::Overlaps;
+
 /// The result of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Outcome {
@@ -17,6 +19,9 @@ pub(crate) struct Outcome {
     pub(crate) histories: (u64, u64),
     /// The first violated invariant, if any.
     pub(crate) violation: Option<String>,
+    /// What the random operator did, each command with its number.
+    pub(crate) commands: Vec<(u64, String)>,
+    pub(crate) overlaps: Overlaps,
     /// The log, or its last lines.
     pub(crate) lines: Vec<String>,
 }

@@ -39,7 +39,7 @@ impl Programs {
         self.now = world.events.elapsed();
         self.events.clear();
         let machines = world.agents.machines();
-        if world.scenario.has_moves() {
+        if world.scenario.has_data() {
             machines
                 .iter()
                 .for_each(|(_, machine)| machine.tick(world.plant != Some(crate::plant::Plant::NoLease)));

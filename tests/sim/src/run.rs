@@ -2,8 +2,10 @@
 
 use std::cell::RefCell;
 use std::sync::{Arc, Once};
+use std::time::Duration;
 
 use skep_runtime::sim::spawn_outside;
+use tokio::task::JoinHandle;
 
 use crate::birth;
 use crate::client::Client;
@@ -13,6 +15,7 @@ use crate::healing;
 use crate::invariants::Always;
 use crate::mover::move_around;
 use crate::nemesis::Nemesis;
+use crate::operator::{Desk, operate};
 use crate::options::{Options, STEP};
 use crate::outcome::Outcome;
 use crate::owner::own;
@@ -56,24 +59,15 @@ async fn live(options: &Options) -> Outcome {
     let (lines, violation) = (world.events.lines(), world.violation());
     world.end();
     let (acknowledged, histories) = (world.ledger.count(), world.histories.counts());
-    Outcome { hash, events, simulated, acknowledged, histories, violation, lines }
+    let Desk { given: commands, overlaps, .. } = std::mem::take(&mut *world.desk());
+    Outcome { hash, events, simulated, acknowledged, histories, violation, commands, overlaps, lines }
 }
 
 async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
     birth::begin(world).await?;
     let faults_end = world.events.elapsed() + STEP * u32::try_from(steps).unwrap_or(u32::MAX);
-    let is_calm = world.scenario.is_calm();
-    world.faults.switch(!is_calm);
-    let clients = (0..CLIENTS).map(|number| spawn_outside(Client::new(world, number).run(faults_end)));
-    let mut busy: Vec<_> = clients.collect();
-    busy.extend((0..RIVALS).map(|number| spawn_outside(Rival::new(world, number).run(faults_end))));
-    busy.push(spawn_outside(contend(Arc::clone(world), faults_end)));
-    busy.push(spawn_outside(own(Arc::clone(world), faults_end)));
-    busy.push(spawn_outside(release(Arc::clone(world), faults_end)));
-    busy.extend((!is_calm).then(|| spawn_outside(Nemesis::new(world).run(faults_end))));
-    busy.push(spawn_outside(move_around(Arc::clone(world), faults_end)));
-    busy.push(spawn_outside(deploy_with_tokens(Arc::clone(world), faults_end)));
-    busy.extend(restarter::start(world, faults_end));
+    world.faults.switch(!world.scenario.is_calm());
+    let mut busy = start_users(world, faults_end);
     let (mut always, mut programs) = (Always::default(), Programs::new(world));
     let mut healing = None;
     loop {
@@ -94,6 +88,28 @@ async fn whole_life(world: &Arc<World>, steps: u64) -> Result<(), String> {
             return healed.await.map_err(|error| error.to_string())?;
         }
     }
+}
+
+fn start_users(world: &Arc<World>, faults_end: Duration) -> Vec<JoinHandle<()>> {
+    let nemesis = || (!world.scenario.is_calm()).then(|| spawn_outside(Nemesis::new(world).run(faults_end)));
+    if world.scenario.has_operator() {
+        let client = spawn_outside(Client::new(world, 0).run(faults_end));
+        return [client, spawn_outside(operate(Arc::clone(world), faults_end))]
+            .into_iter()
+            .chain(nemesis())
+            .collect();
+    }
+    let clients = (0..CLIENTS).map(|number| spawn_outside(Client::new(world, number).run(faults_end)));
+    let mut busy: Vec<_> = clients.collect();
+    busy.extend((0..RIVALS).map(|number| spawn_outside(Rival::new(world, number).run(faults_end))));
+    busy.push(spawn_outside(contend(Arc::clone(world), faults_end)));
+    busy.push(spawn_outside(own(Arc::clone(world), faults_end)));
+    busy.push(spawn_outside(release(Arc::clone(world), faults_end)));
+    busy.extend(nemesis());
+    busy.push(spawn_outside(move_around(Arc::clone(world), faults_end)));
+    busy.push(spawn_outside(deploy_with_tokens(Arc::clone(world), faults_end)));
+    busy.extend(restarter::start(world, faults_end));
+    busy
 }
 
 /// Records panics of all tasks. Otherwise only the code that waits for a task would learn of its panic.

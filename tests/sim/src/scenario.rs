@@ -2,7 +2,7 @@
 
 use clap::ValueEnum;
 
-/// What happens in a run. Every scenario has the users of `services`.
+/// What happens in a run. All but the last two have the users of `services`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Scenario {
     /// Users create, update and remove services, under all faults.
@@ -23,6 +23,10 @@ pub(crate) enum Scenario {
     Elections,
     /// Agents open new sessions while their reports are delayed.
     Sessions,
+    /// The random operator, who also turns hosts off, and no other faults.
+    Commands,
+    /// The random operator under all faults.
+    Operator,
 }
 
 impl Scenario {
@@ -40,12 +44,21 @@ impl Scenario {
         matches!(self, Self::Volumes | Self::Moves) || self.has_tokens()
     }
 
+    pub(crate) fn has_operator(self) -> bool {
+        matches!(self, Self::Commands | Self::Operator)
+    }
+
+    /// Whether containers write data, and nodes can move it.
+    pub(crate) fn has_data(self) -> bool {
+        self.has_moves() || self.has_operator()
+    }
+
     pub(crate) fn has_tokens(self) -> bool {
         matches!(self, Self::Tokens | Self::Upgrades)
     }
 
     /// Whether there are no random faults, so that the outcome of each deliberate one can be checked.
     pub(crate) fn is_calm(self) -> bool {
-        matches!(self, Self::Moves | Self::Restarts)
+        matches!(self, Self::Moves | Self::Restarts | Self::Commands)
     }
 }

@@ -6,6 +6,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
 use crate::arguments::Arguments;
+use crate::operator::{Overlaps, shrink};
 use crate::options::{Options, name};
 use crate::outcome::Outcome;
 use crate::run::run;
@@ -28,6 +29,7 @@ struct Sums {
     acknowledged: u64,
     histories: u64,
     operations: u64,
+    overlaps: Overlaps,
 }
 
 /// Runs the requested seeds. Returns true if none fails.
@@ -57,7 +59,14 @@ impl Search<'_> {
     fn work(&self) -> io::Result<()> {
         while let Some(seed) = self.next() {
             let options = self.arguments.options(seed);
-            self.tell(&options, &run(&options)?);
+            let outcome = run(&options)?;
+            let is_final = self.arguments.log || self.arguments.keep_going || outcome.violation.is_none();
+            let (options, outcome) = if is_final || !options.scenario.has_operator() {
+                (options, outcome)
+            } else {
+                shrink(&options, &outcome)?
+            };
+            self.tell(&options, &outcome);
         }
         Ok(())
     }
@@ -82,6 +91,7 @@ impl Search<'_> {
         sums.acknowledged += outcome.acknowledged;
         sums.histories += outcome.histories.0;
         sums.operations += outcome.histories.1;
+        sums.overlaps.add(&outcome.overlaps);
         let single = self.arguments.time.is_none() && self.arguments.seeds == 1;
         if self.arguments.log || (outcome.violation.is_some() && !self.arguments.keep_going) {
             outcome.lines.iter().for_each(|line| println!("{line}"));
@@ -99,6 +109,9 @@ impl Search<'_> {
         if let Some(violation) = &outcome.violation {
             self.failed.store(true, Ordering::Relaxed);
             sums.failures.push(seed);
+            for (number, command) in outcome.commands.iter().filter(|_| !self.arguments.keep_going) {
+                println!("{number:3}. {command}");
+            }
             println!("seed {seed} FAILS: {violation}");
             println!("again: {}", options.command());
         }
@@ -106,6 +119,9 @@ impl Search<'_> {
 
     fn summary(&self) {
         let sums = self.sums.lock().unwrap_or_else(PoisonError::into_inner);
+        if sums.seeds > 1 {
+            print!("{}", sums.overlaps);
+        }
         let (wall, simulated) = (self.began.elapsed().as_secs_f64(), sums.simulated.as_secs_f64());
         println!(
             "{} seeds, {} failed; {simulated:.0} simulated s in {wall:.1} s ({:.0} times real time), {} writes acknowledged, {} histories of \

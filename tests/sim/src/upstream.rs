@@ -73,12 +73,13 @@ impl Upstream {
         F: Future<Output = Answer<T>> + Send + 'static,
     {
         let (world, to) = (self.world()?, self.manager);
-        let own = Arc::clone(&world);
+        let (own, node) = (Arc::clone(&world), world.agents.node(self.agent));
         let serve = move || -> Option<JoinHandle<Answer<T>>> {
             let (life, core) = own.managers.running(to, None)?;
             let spawner = life.clone();
             Some(spawner.spawn(async move {
                 let dispatcher = core.dispatcher().ok_or_else(|| unreachable("it does not lead"))?;
+                own.agents.of_node(node).ok_or_else(|| unreachable("the caller has left the swarm"))?;
                 work(own, life, dispatcher).await
             }))
         };

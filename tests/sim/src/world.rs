@@ -2,8 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
+
+use skep_executor::fake_volumes::FakeArchive;
 
 use crate::agents::Agents;
 use crate::chance::Chance;
@@ -13,6 +15,7 @@ use crate::history::Histories;
 use crate::ledger::Ledger;
 use crate::managers::Managers;
 use crate::network::Network;
+use crate::operator::Desk;
 use crate::options::Options;
 use crate::plant::Plant;
 use crate::scenario::Scenario;
@@ -35,6 +38,7 @@ pub(crate) enum Stream {
     Mover,
     Deployer,
     Restarter,
+    Operator,
     Clients = 100,
     Rivals = 200,
 }
@@ -54,6 +58,10 @@ pub(crate) struct World {
     pub(crate) sessions: Sessions,
     pub(crate) ledger: Ledger,
     pub(crate) histories: Histories,
+    pub(crate) archive: FakeArchive,
+    /// See [`Options::only`].
+    pub(crate) only: Option<Vec<u64>>,
+    desk: Mutex<Desk>,
     crashes: Chance,
     violation: Mutex<Option<String>>,
     /// Managers that are not restarted when they die.
@@ -78,10 +86,13 @@ impl World {
             network: Network::new(stream(Stream::Network)),
             faults: Arc::new(Faults::new(stream(Stream::Faults))),
             managers: Managers::new(options.managers, stream(Stream::ManagerLives)),
-            agents: Agents::new(options.agents, stream(Stream::AgentLives), options.scenario.has_moves()),
+            agents: Agents::new(options.agents, stream(Stream::AgentLives), options.scenario.has_data()),
             sessions: Sessions::default(),
             ledger: Ledger::default(),
             histories: Histories::default(),
+            archive: FakeArchive::default(),
+            only: options.only.clone(),
+            desk: Mutex::default(),
             crashes: stream(Stream::Crashes),
             violation: Mutex::default(),
             held: Mutex::default(),
@@ -89,6 +100,10 @@ impl World {
             over: AtomicBool::new(false),
             is_skewed: AtomicBool::new(false),
         })
+    }
+
+    pub(crate) fn desk(&self) -> MutexGuard<'_, Desk> {
+        self.desk.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// A separate stream of random numbers.

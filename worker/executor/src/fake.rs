@@ -36,6 +36,7 @@ pub enum FakeEvent {
 
 #[derive(Debug, Default)]
 struct Machine {
+    hostname: Option<String>,
     containers: BTreeMap<TaskId, Latest<FakeContainer>>,
     missing_images: BTreeSet<String>,
     /// The output of containers.
@@ -79,6 +80,20 @@ impl FakeExecutor {
         self.lock().lease = Some((env, Duration::ZERO));
     }
 
+    pub fn set_hostname(&self, hostname: String) {
+        self.lock().hostname = Some(hostname);
+    }
+
+    /// Creates an empty volume, unless there is one with this name.
+    pub fn create_volume(&self, name: &str) {
+        self.with_disk(|disk| _ = disk.volumes.entry(name.to_owned()).or_default());
+    }
+
+    /// Removes a volume that no container needs, and returns its data.
+    pub fn remove_volume(&self, name: &str) -> Option<FakeData> {
+        (!self.uses(&[name.to_owned()])).then(|| self.with_disk(|disk| disk.volumes.remove(name)))?
+    }
+
     /// Lets each running container write to its volumes, and with `enforces`, kills those whose lease has expired.
     pub fn tick(&self, enforces: bool) {
         let (running, is_expired) = (self.running(), enforces && !self.has_lease());
@@ -109,10 +124,15 @@ impl FakeExecutor {
         result
     }
 
-    /// Whether a running container mounts one of these volumes.
+    /// Whether a container that has not ended mounts one of these volumes.
     pub(crate) fn uses(&self, volumes: &[String]) -> bool {
-        let names = |task: TaskAssignment| task.spec.binding_volumes(task.service, task.slot);
-        self.running().into_iter().flat_map(names).any(|name| volumes.contains(&name))
+        let machine = self.lock();
+        let is_live =
+            |id| machine.containers.get(id).is_some_and(|it| !matches!(it.get(), FakeContainer::Ended(_)));
+        let tasks = machine.mounting.iter().filter(|(id, _)| is_live(id));
+        tasks
+            .flat_map(|(_, it)| it.spec.binding_volumes(it.service, it.slot))
+            .any(|name| volumes.contains(&name))
     }
 
     fn running(&self) -> Vec<TaskAssignment> {
@@ -187,7 +207,7 @@ impl Executor for FakeExecutor {
         self.descriptions.update(|descriptions| *descriptions = 0);
         let machine = self.lock();
         Ok(NodeDescription {
-            hostname: "fake".into(),
+            hostname: machine.hostname.clone().unwrap_or_else(|| "fake".into()),
             architecture: "x86_64".into(),
             os: "linux".into(),
             nano_cpus: 4_000_000_000,

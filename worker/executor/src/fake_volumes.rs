@@ -1,12 +1,13 @@
-//! The volumes of fake machines: their data, its copies, and the lease. There are no backups.
+//! The volumes of fake machines: their data, its copies and its backups.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use skep_model::{
-    InboundVolumes, NodeId, OrderReport, TaskId, VolumeDuties, VolumeGroupId, VolumeOrder, VolumeStep,
+    InboundVolumes, NodeId, OrderReport, TaskId, Timestamp, VolumeDuties, VolumeGroupId, VolumeOrder,
+    VolumeStep,
 };
 use skep_runtime::Env;
 
@@ -32,12 +33,53 @@ pub(crate) struct Disk {
     promoted: Vec<u64>,
 }
 
+/// One volume as a copy or backup shows it.
+#[derive(Clone, Debug)]
+pub struct FakeSnapshot {
+    pub volume: String,
+    /// Empty for a copy.
+    pub repository: String,
+    pub time: Timestamp,
+    pub data: FakeData,
+}
+
+/// All snapshots that any machine has taken, in their order. Nothing is pruned.
+#[derive(Clone, Debug, Default)]
+pub struct FakeArchive(Arc<Mutex<Vec<FakeSnapshot>>>);
+
+impl FakeArchive {
+    pub fn snapshots(&self) -> MutexGuard<'_, Vec<FakeSnapshot>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn add(&self, order: &VolumeOrder, volumes: &BTreeMap<String, FakeData>) {
+        self.snapshots().extend(volumes.iter().map(|(volume, data)| {
+            let place = order.backups.iter().find(|place| place.volume == *volume);
+            let repository = place.map(|place| place.repository.clone()).unwrap_or_default();
+            FakeSnapshot { volume: volume.clone(), repository, time: order.since, data: data.clone() }
+        }));
+    }
+
+    /// The backups that a restore reads, each under the name of its new volume.
+    fn read(&self, order: &VolumeOrder) -> Option<Vec<FakeSnapshot>> {
+        let all = self.snapshots();
+        let in_time =
+            || all.iter().filter(|it| order.data_at == Timestamp::NEVER || it.time <= order.data_at);
+        let chosen = order.backups.iter().map(|place| {
+            let best = in_time().filter(|it| it.repository == place.repository).max_by_key(|it| it.time)?;
+            Some(FakeSnapshot { volume: place.volume.clone(), ..best.clone() })
+        });
+        chosen.collect()
+    }
+}
+
 /// Carries out orders on a fake machine.
 #[derive(Clone)]
 pub struct FakeVolumes {
     pub env: Env,
     pub machine: FakeExecutor,
     pub links: FakeLinks,
+    pub archive: FakeArchive,
     /// A bug that tests plant: `Send` declares the earlier copy final.
     pub skips_last_pass: bool,
 }
@@ -65,7 +107,9 @@ impl VolumeWorker for FakeVolumes {
             (VolumeStep::Send | VolumeStep::SetAside | VolumeStep::Promote, _) if is_used => {
                 Err("it is in use".into())
             }
-            (VolumeStep::Copy | VolumeStep::Presend | VolumeStep::Send, Some(data)) => {
+            (VolumeStep::Download | VolumeStep::Install, _) => return self.restore(order),
+            (VolumeStep::Copy | VolumeStep::Backup | VolumeStep::Presend | VolumeStep::Send, Some(data)) => {
+                self.archive.add(order, &data);
                 let failed = order
                     .to
                     .iter()
@@ -74,7 +118,8 @@ impl VolumeWorker for FakeVolumes {
             }
             (VolumeStep::Promote, _) => self.machine.with_disk(|disk| disk.promote(order)),
             (VolumeStep::SetAside, _) => {
-                self.machine.with_disk(|disk| disk.set_aside(order));
+                self.machine
+                    .with_disk(|disk| order.volumes.iter().for_each(|name| disk.set_aside(order, name)));
                 Ok(())
             }
             (step, _) => Err(format!("{step:?} is not possible here")),
@@ -91,6 +136,21 @@ impl VolumeWorker for FakeVolumes {
 }
 
 impl FakeVolumes {
+    fn restore(&self, order: &VolumeOrder) -> OrderReport {
+        let Some(chosen) = self.archive.read(order) else {
+            return OrderReport::ended("there is no such backup");
+        };
+        let data_at = chosen.iter().map(|backup| backup.time).max().unwrap_or_default();
+        let volumes: BTreeMap<_, _> = chosen.into_iter().map(|backup| (backup.volume, backup.data)).collect();
+        if order.step == VolumeStep::Install {
+            if self.machine.uses(&Vec::from_iter(volumes.keys().cloned())) {
+                return OrderReport::ended("it is in use");
+            }
+            self.machine.with_disk(|disk| disk.install(order, volumes));
+        }
+        OrderReport { data_at, ..OrderReport::ended("") }
+    }
+
     fn send(&self, order: &VolumeOrder, to: NodeId, data: &BTreeMap<String, FakeData>) -> Result<(), String> {
         (self.links)(to).ok_or("it cannot be reached")?.with_disk(|disk| {
             let is_allowed =
@@ -110,19 +170,26 @@ impl Disk {
         if !self.promoted.contains(&order.operation) {
             let is_right = |copy: &&(u64, _)| !order.needs_final_copy() || copy.0 == order.operation;
             let data = self.copies.get(&order.group).filter(is_right).ok_or("it has no such copy")?.1.clone();
+            if !data.keys().eq(&order.volumes) {
+                return Err("its copy is one of other volumes".into());
+            }
             self.copies.remove(&order.group);
-            self.set_aside(order);
-            self.volumes.extend(data);
-            self.promoted.push(order.operation);
+            self.install(order, data);
         }
         Ok(())
     }
 
-    fn set_aside(&mut self, order: &VolumeOrder) {
-        for name in &order.volumes {
-            if let Some(data) = self.volumes.remove(name) {
-                self.volumes.insert(format!("{name}{}-{}", order.suffix, order.id), data);
-            }
+    fn install(&mut self, order: &VolumeOrder, volumes: BTreeMap<String, FakeData>) {
+        if !self.promoted.contains(&order.operation) {
+            volumes.keys().for_each(|name| self.set_aside(order, name));
+            self.volumes.extend(volumes);
+            self.promoted.push(order.operation);
+        }
+    }
+
+    fn set_aside(&mut self, order: &VolumeOrder, name: &str) {
+        if let Some(data) = self.volumes.remove(name) {
+            self.volumes.insert(format!("{name}{}-{}", order.suffix, order.id), data);
         }
     }
 }

@@ -55,6 +55,11 @@ impl Always {
             committed_is_on_a_majority::check(&running, world.managers.count())?;
         }
         one_writer::check(programs)?;
+        if world.scenario.has_operator() {
+            let views = running.iter().map(|manager| manager.core.control().view());
+            self.newest = views.chain(self.newest.take()).max_by_key(View::version);
+            return self.newest.iter().try_for_each(|view| world.desk().ledger.check(world, programs, view));
+        }
         // A recovery may go back to an older state, which lacks what these invariants rely on.
         if world.managers.epoch() == 0 { self.check_services(world, &running, programs) } else { Ok(()) }
     }

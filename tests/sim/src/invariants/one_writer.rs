@@ -1,4 +1,4 @@
-//! Invariant: a volume of a node has at most one writer.
+//! Invariant: a volume of a node has at most one writer in each slot of a service.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,9 @@ pub(crate) fn check(programs: &Programs) -> Result<(), String> {
     let mut written = BTreeMap::new();
     for task in programs.writers.values() {
         for volume in task.spec.written_volumes(task.service, task.slot) {
-            if let Some(other) = written.insert((task.node, volume.clone()), task.id) {
+            if let Some(other) =
+                written.insert((task.node, volume.clone(), &task.spec.name, task.slot), task.id)
+            {
                 return Err(format!(
                     "tasks {other} and {} both write volume {volume} on {}",
                     task.id, task.node

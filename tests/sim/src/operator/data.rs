@@ -1,0 +1,170 @@
+//! The commands about hosts and volumes.
+
+use std::sync::Arc;
+
+use skep_manager::groups::Request;
+use skep_model::{
+    Availability, BackupPlace, BackupTarget, Change, NodeId, NodeRole, NodeSpec, NodeState, Transaction,
+    Volume,
+};
+
+use super::commands::{Command, TARGET};
+use super::file::VOLUMES;
+use super::writes::Verb;
+use crate::mover::{cut_off, view};
+use crate::{agents, birth, membership};
+
+impl Command {
+    /// A row of `volume ls --swarm`.
+    fn any_volume(&self) -> Option<Arc<Volume>> {
+        let (number, view) = (self.chance.index(1 << 20), view(&self.world)?);
+        view.volumes().nth(number % view.volumes().count().max(1)).cloned()
+    }
+
+    /// Usually one that has data.
+    fn any_host(&self) -> usize {
+        let (any, has_data) = (self.chance.index(self.world.agents.count()), self.chance.below(3) > 0);
+        self.any_volume()
+            .and_then(|it| self.world.agents.of_node(it.node))
+            .filter(|_| has_data)
+            .unwrap_or(any)
+    }
+
+    fn removed_host(&self) -> Option<usize> {
+        let view = view(&self.world)?;
+        self.world.agents.machines().iter().position(|(id, _)| view.node(*id).is_none())
+    }
+
+    pub(super) async fn on_host(&self, verb: Verb) {
+        let (world, host) = (&self.world, self.any_host());
+        match (verb, self.removed_host()) {
+            (Verb::Drain, _) => {
+                let all =
+                    [Availability::Drain, Availability::Active, Availability::Active, Availability::Pause];
+                let availability = all[self.chance.index(all.len())];
+                self.say(format_args!("node update --availability {availability:?} host{host}"));
+                self.set_availability(host, availability).await;
+            }
+            (Verb::NodeRm, None) => {
+                self.say(format_args!("node rm --force host{host}"));
+                self.remove_node(world.agents.node(host)).await;
+            }
+            (Verb::NodeRm | Verb::Rejoin, removed) => {
+                self.say(format_args!("swarm leave and join on host{}", removed.unwrap_or(host)));
+                self.rejoin(removed.unwrap_or(host)).await;
+            }
+            (Verb::Restart, _) => {
+                self.say(format_args!("system restart on host{host}"));
+                world.agents.stop(host, true).await;
+            }
+            _ => {
+                let (is_off, time) = (self.chance.below(2) == 0, self.chance.millis(5_000, 45_000));
+                self.say(format_args!(
+                    "host{host} is {} for {time:.0?}",
+                    if is_off { "off" } else { "cut off" }
+                ));
+                if is_off {
+                    world.agents.hold(host, true);
+                    world.agents.crash(host, true);
+                }
+                cut_off(world, host, true);
+                tokio::time::sleep(time).await;
+                cut_off(world, host, false);
+                world.agents.hold(host, false);
+                agents::start(world, host);
+            }
+        }
+    }
+
+    async fn remove_node(&self, id: NodeId) {
+        self.ask(|control| async move { control.remove_node(&id.to_string(), true).await }).await;
+    }
+
+    async fn set_availability(&self, host: usize, availability: Availability) {
+        let node = view(&self.world).and_then(|view| view.node(self.world.agents.node(host)).cloned());
+        let Some(node) = node.filter(|node| node.spec.availability != availability) else { return };
+        let spec = NodeSpec { availability, ..node.spec.clone() };
+        self.ask(|control| async move {
+            control.update_node(&node.id.to_string(), node.meta.version, spec).await
+        })
+        .await;
+    }
+
+    async fn rejoin(&self, host: usize) {
+        let Some(leader) = self.world.managers.leader() else { return };
+        let node = birth::node(self.world.agents.leave(host), NodeRole::Worker);
+        let (core, transaction) =
+            (Arc::clone(&leader.core), Transaction { changes: vec![Change::Create(node.into())] });
+        drop(leader.life.spawn(async move { membership::propose(&core, transaction).await }).await);
+    }
+
+    /// Joins the hosts that are no members, makes all active, and then removes their earlier nodes.
+    pub(super) async fn bring_back_hosts(&self) {
+        let agents = &self.world.agents;
+        if let Some(host) = self.removed_host() {
+            return self.rejoin(host).await;
+        }
+        for host in 0..agents.count() {
+            self.set_availability(host, Availability::Active).await;
+        }
+        let nodes: Vec<_> = view(&self.world).iter().flat_map(|view| view.nodes().cloned()).collect();
+        for node in nodes.iter().filter(|it| agents.has_left(it.id) && it.status.state == NodeState::Down) {
+            self.remove_node(node.id).await;
+        }
+    }
+
+    pub(super) async fn on_data(&self, verb: Verb) {
+        let Some(volume) = self.any_volume() else { return };
+        let host = Some(self.chance.index(2 * self.world.agents.count()))
+            .filter(|it| *it < self.world.agents.count());
+        let to = host.map(|host| self.world.agents.node(host));
+        let request = match verb {
+            Verb::Move => Request::Move(to),
+            Verb::Failover => Request::Failover { to: None, force: self.chance.below(2) == 0 },
+            Verb::Backup => Request::Backup(String::new()),
+            Verb::Cancel => Request::Cancel,
+            _ => match self.restore(&volume) {
+                Some(request) => request,
+                None => return,
+            },
+        };
+        let to =
+            host.filter(|_| verb == Verb::Move).map(|host| format!(" to host{host}")).unwrap_or_default();
+        self.say(format_args!("volume {verb:?} {} of {}{to}", volume.name, volume.hostname));
+        self.ask(|control| async move { control.work_on_volume(volume.node, &volume.name, request).await })
+            .await;
+    }
+
+    /// From any backup that `backup ls` shows for the volume.
+    fn restore(&self, volume: &Volume) -> Option<Request> {
+        let repository = BackupTarget::repository(&volume.name, volume.slot);
+        let all = self.world.archive.snapshots();
+        let own: Vec<_> =
+            all.iter().filter(|it| it.repository == repository && it.volume != VOLUMES[2]).collect();
+        let at = self.chance.pick(&own)?.time;
+        let place =
+            BackupPlace { volume: volume.name.clone(), target: TARGET.into(), repository, keep: None };
+        Some(Request::Restore { place, at, others: Vec::new() })
+    }
+
+    pub(super) async fn on_volume(&self) {
+        let (host, name) = (self.chance.index(self.world.agents.count()), VOLUMES[self.chance.index(2)]);
+        if self.chance.below(2) == 0 {
+            self.say(format_args!("volume create {name} on host{host}"));
+            self.world.agents.machines()[host].1.create_volume(name);
+        } else {
+            self.say(format_args!("volume rm {name} on host{host}"));
+            self.remove_volume(host, name);
+        }
+    }
+
+    fn remove_volume(&self, host: usize, name: &str) {
+        let (node, machine) = self.world.agents.machines().swap_remove(host);
+        if let Some(data) = machine.remove_volume(name) {
+            self.world.desk().ledger.removed(node, name, data);
+        }
+    }
+
+    /// Gives the first command that a waiting task names.
+    pub(super) async fn follow_advice(&self) {}
+}

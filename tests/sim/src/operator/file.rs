@@ -1,0 +1,132 @@
+//! The operator's stack file.
+
+use std::time::Duration;
+
+use skep_model::{
+    BackupPolicy, FailureAction, Mount, RestartCondition, STACK_LABEL, Schedule, ServiceMode, ServiceSpec,
+    StackSpec, UpdateConfig, VolumePolicy,
+};
+
+use crate::chance::Chance;
+use crate::owner::{service, volume};
+use crate::releaser::FINITE;
+
+pub(super) const STACK: &str = "app";
+pub(super) const JOB: &str = "app_job";
+/// The first two are shared. Two services whose constraints exclude each other have one of the last name each.
+pub(super) const VOLUMES: [&str; 3] = ["rows", "files", "split"];
+const MOUNTS: [&[usize]; 4] = [&[0], &[0, 1], &[1], &[]];
+const POLICIES: [&str; 5] = ["none", "copies", "backup", "copies backup", "copies auto"];
+
+/// What the file says at the moment.
+#[derive(Clone, Debug, Default)]
+pub(super) struct File {
+    release: u64,
+    is_renamed: bool,
+    constraint: Option<String>,
+    /// The volumes of the database and of its sidecar, as positions in `MOUNTS`.
+    mounts: [usize; 2],
+    has_sidecar: bool,
+    has_split: bool,
+    policies: [&'static str; 3],
+}
+
+impl File {
+    pub(super) fn random(chance: &Chance) -> Self {
+        let mut file =
+            Self { policies: [(); 3].map(|()| POLICIES[chance.index(POLICIES.len())]), ..Self::default() };
+        (0..chance.below(4)).for_each(|_| drop(file.edit(chance)));
+        file
+    }
+
+    /// Changes one thing, and says what.
+    pub(super) fn edit(&mut self, chance: &Chance) -> String {
+        let names = |mounts: usize| Vec::from_iter(MOUNTS[mounts].iter().map(|it| VOLUMES[*it]));
+        match chance.below(8) {
+            0 => {
+                self.release += 1;
+                "a release".into()
+            }
+            1 => {
+                self.is_renamed ^= true;
+                format!("the name {}", self.database())
+            }
+            2 => {
+                let sign = ["==", "!="].get(chance.index(3));
+                self.constraint = sign.map(|sign| format!("node.hostname{sign}host{}", chance.below(4)));
+                format!("the constraint {:?}", self.constraint)
+            }
+            3 => {
+                self.mounts[0] = chance.index(3);
+                format!("the mounts {:?}", names(self.mounts[0]))
+            }
+            4 => {
+                (self.has_sidecar, self.mounts[1]) = (true, chance.index(4));
+                format!("a sidecar on {:?}", names(self.mounts[1]))
+            }
+            5 => {
+                self.has_split ^= true;
+                format!("split: {}", self.has_split)
+            }
+            _ => {
+                let volume = chance.index(3);
+                self.policies[volume] = POLICIES[chance.index(POLICIES.len())];
+                format!("x-skep of {}: {}", VOLUMES[volume], self.policies[volume])
+            }
+        }
+    }
+
+    /// Makes it one whose services can run on any host, and that reads both shared volumes.
+    pub(super) fn finish(&mut self) {
+        (self.release, self.constraint, self.mounts[0], self.has_split) = (self.release + 1, None, 1, false);
+    }
+
+    pub(super) fn database(&self) -> &'static str {
+        if self.is_renamed { "app_store" } else { "app_db" }
+    }
+
+    pub(super) fn spec(&self) -> StackSpec {
+        let mut database = self.service(self.database(), MOUNTS[self.mounts[0]]);
+        database.task.placement.constraints.extend(self.constraint.clone());
+        let mut job = self.service(JOB, &MOUNTS[self.mounts[0]][..1]);
+        job.mode = ServiceMode::ReplicatedJob { max_concurrent: 1, total_completions: 1 };
+        job.schedule = Some(Box::new(Schedule { cron: "@yearly".into(), ..Schedule::default() }));
+        (job.task.container.command, job.task.restart.condition) =
+            (vec![FINITE.into()], RestartCondition::None);
+        (job.update, job.rollback) = (None, None);
+        let mut services = vec![database, job];
+        services.extend(self.has_sidecar.then(|| self.service("app_sidecar", MOUNTS[self.mounts[1]])));
+        for (name, others) in
+            [("app_front", [0, 1]), ("app_back", [2, 3])].into_iter().filter(|_| self.has_split)
+        {
+            let mut spec = self.service(name, &[2]);
+            spec.task.placement.constraints.extend(others.map(|host| format!("node.hostname!=host{host}")));
+            services.push(spec);
+        }
+        StackSpec { name: STACK.into(), services, ..StackSpec::default() }
+    }
+
+    pub(super) fn service(&self, name: &str, volumes: &[usize]) -> ServiceSpec {
+        let mut spec = service(name, ServiceMode::Replicated { replicas: 1 });
+        spec.labels.insert(STACK_LABEL.into(), STACK.into());
+        spec.task.container.image = format!("app:{}", self.release);
+        // Managers have no agents here.
+        spec.task.placement.constraints.push("node.role==worker".into());
+        spec.update =
+            Some(UpdateConfig { failure_action: FailureAction::Continue, ..UpdateConfig::default() });
+        spec.rollback = spec.update;
+        for (name, words) in volumes.iter().map(|it| (VOLUMES[*it], self.policies[*it])) {
+            spec.task.container.mounts.push(Mount { target: format!("/{name}"), ..volume(name, None) });
+            let backup = BackupPolicy { cron: "@every 11s".into(), ..BackupPolicy::default() };
+            spec.volume_policies.extend((words != "none").then(|| VolumePolicy {
+                volume: name.into(),
+                backup: words.contains("backup").then(|| backup.into()),
+                copies: words.contains("copies").into(),
+                every: words.contains("copies").then_some(Duration::from_secs(7)),
+                auto_failover: words.contains("auto"),
+                ..VolumePolicy::default()
+            }));
+        }
+        spec
+    }
+}

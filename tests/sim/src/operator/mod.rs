@@ -1,0 +1,24 @@
+//! The random operator: gives any command at any time, and keeps a ledger of what its services have written.
+//!
+//! ```text
+//! writes.rs     the writes of the API, and why some are not drawn
+//! script.rs     draws the commands of a run, and gives them
+//! file.rs       the stack file that the operator edits
+//! commands.rs   what each command does; data.rs: those about volumes and hosts
+//! ledger.rs     the promises of the manual
+//! overlaps.rs   which commands met
+//! shrink.rs     leaves out the commands that a failure does not need
+//! ```
+
+mod commands;
+mod data;
+mod file;
+mod ledger;
+mod overlaps;
+mod script;
+mod shrink;
+mod writes;
+
+pub(crate) use overlaps::Overlaps;
+pub(crate) use script::{Desk, operate};
+pub(crate) use shrink::shrink;
