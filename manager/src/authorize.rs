@@ -10,6 +10,7 @@ use skep_runtime::Env;
 use skep_store::Store;
 use tonic::{Request, Status};
 
+use crate::dispatcher::{DispatchError, is_clone};
 use crate::status::unknown_node;
 
 /// How long a manager counts as informed after it has heard from a known manager. A leader sends messages ten
@@ -60,6 +61,16 @@ impl Authorizer {
                 Err(unknown_node(format!("node {} was removed from the swarm", peer.node)))
             }
             _ => Ok(peer),
+        }
+    }
+
+    /// The same, but no copy of the node's host. For calls that speak for a node without a session. `host_id` is 0 if
+    /// the call has none.
+    pub(crate) fn original<T>(&self, request: &Request<T>, host_id: u64) -> Result<Peer, Status> {
+        let (peer, view) = (self.member(request)?, self.store.view());
+        match view.node(peer.node).filter(|node| is_clone(node, host_id, &caller_address(request))) {
+            Some(node) => Err(DispatchError::Cloned(node.description.hostname.clone()).into()),
+            None => Ok(peer),
         }
     }
 

@@ -13,7 +13,7 @@ use skep_raft::{Metrics, OpenError, Options};
 use skep_runtime::{Env, Latest, Shutdown, Task};
 use thiserror::Error;
 
-use crate::backups::{AccessServer, Vault, keep_saving};
+use crate::backups::{AccessServer, Vault, keep_saving, keep_verifying};
 use crate::ca::{Ca, CaServer};
 use crate::clients::ApiClients;
 use crate::controlapi::ControlApi;
@@ -188,10 +188,11 @@ impl Manager {
                 slot.until_leading().await;
                 let Some(term) = slot.dispatcher().map(|dispatcher| dispatcher.proxies()) else { continue };
                 tokio::select! {
-                    biased;
-                    () = slot.until_without(&term) => {}
-                    () = keep_saving(&env, &writer, &*vault) => {}
-                }
+                                    biased;
+                                    () = slot.until_without(&term) => {}
+                                    () = keep_saving(&env, &writer, &*vault) => {}
+                () = keep_verifying(&env, &writer, &*vault) => {}
+                                }
             }
         };
         self.saving = Some(self.env.spawn("backups", saving));

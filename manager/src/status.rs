@@ -45,6 +45,7 @@ impl From<DispatchError> for Status {
         let message = error.to_string();
         match error {
             DispatchError::UnknownNode(_) => unknown_node(message),
+            DispatchError::Cloned(_) => Self::permission_denied(message),
             DispatchError::NoSession(_) => Self::not_found(message),
             DispatchError::Busy => Reason::Busy.on(Self::unavailable(message)),
             DispatchError::Write(_) | DispatchError::Stopped => Self::unavailable(message),

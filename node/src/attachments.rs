@@ -98,7 +98,7 @@ impl MemberAttachments {
         let _noting = self.noting.lock().await;
         let held: BTreeSet<AttachmentId> =
             self.engine.containers.attachments().iter().filter_map(|id| id.parse().ok()).collect();
-        for id in keep(&self.contacts(), &held).await? {
+        for id in keep(&self.contacts(), &held, self.engine.host_id).await? {
             tracing::warn!(
                 attachment = %id,
                 "managers do not know a container's addresses any more, and may give them to others: restart the container"

@@ -73,15 +73,15 @@ fn harmless(node: &Node) -> Result<(), HostError> {
 /// Tells the managers, if there are others. They then show the node as down at once, and a leaving manager
 /// loses its vote.
 async fn tell(node: &Node) {
-    let known = node.member(|member| (member.identity.clone(), member.managers.get()));
-    let Some((identity, managers)) = known else { return };
+    let known = node.member(|member| (member.identity.clone(), member.managers.get(), member.engine.host_id));
+    let Some((identity, managers, host_id)) = known else { return };
     let own = node.member(|member| member.manager.is_some()).unwrap_or_default();
     // A manager's own address comes first; the others are other nodes. A single manager has nobody to tell.
     let others = managers.into_iter().skip(usize::from(own));
     let contacts = Contacts::new(identity, others.collect());
     let identity = contacts.identity();
     let reported = contacts.ask(|address| async move {
-        match node.env.timeout(deadlines::LEAVE_NOTICE, client::leave(identity, &address)).await {
+        match node.env.timeout(deadlines::LEAVE_NOTICE, client::leave(identity, &address, host_id)).await {
             Ok(Ok(())) => return Ok(()),
             Ok(Err(error)) => tracing::info!(%error, "cannot tell a manager that this node is leaving"),
             Err(_) => tracing::info!(address, "cannot tell a manager that this node is leaving: no answer"),

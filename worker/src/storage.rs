@@ -218,6 +218,7 @@ mod tests {
             networks: Vec::new(),
             egress: false,
             network_of: None,
+            data: Default::default(),
             generic: Vec::new(),
             registry_login: Content::default(),
         };

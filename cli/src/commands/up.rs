@@ -58,13 +58,14 @@ impl Up {
             .notice
             .iter()
             .try_for_each(|notice| tell(self.quiet || self.release.plan.format.is_some(), notice))?;
-        let (spec, outline) = (file.spec(name)?, file.outline(name));
+        let (mut spec, outline) = (file.spec(name)?, file.outline(name));
         let builds = if self.no_build { Vec::new() } else { file.builds(name)? };
         if !dry_run && !client.is_swarm() {
             start(client, self.quiet, &self.generic).await?;
             host_check::after(client, manage(client, self.quiet)).await?;
         }
         project.check_data(client, &spec).await?;
+        file.keep_data(client, &mut spec).await?;
         let prune =
             self.prune || (project.removes_orphans && may_prune(client, &spec, &outline.services).await?);
         let Self { quiet, timeout, release, .. } = self;

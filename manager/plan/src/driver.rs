@@ -41,6 +41,7 @@ const RETRY_LONGEST: Duration = Duration::from_secs(5);
 pub fn planners(leading_since: Timestamp) -> Vec<Box<dyn Reconciler>> {
     vec![
         Box::new(RemovedServices),
+        Box::new(VolumeRecords),
         Box::new(VolumeGroups),
         Box::new(Rebalance),
         Box::new(Enforcer),
@@ -55,7 +56,6 @@ pub fn planners(leading_since: Timestamp) -> Vec<Box<dyn Reconciler>> {
         Box::new(Restart),
         Box::new(Allocator),
         Box::new(Scheduler),
-        Box::new(VolumeRecords),
         Box::new(Orphans),
         Box::new(StackHistory),
         Box::new(Reaper),

@@ -95,4 +95,4 @@ pub use shared_network::SharedNetworks;
 pub use steps::Steps;
 pub use take_back::taken_back;
 pub use update::{Staleness, Updater, fallback, judge_canary};
-pub use volumes::{VolumeRecords, groups};
+pub use volumes::{VolumeRecords, fit_together, groups, task_data, user_of};

@@ -10,6 +10,7 @@ use skep_store::View;
 use crate::new_task::{dismiss, new_task};
 use crate::reconciler::{Plan, Reconciler};
 use crate::slots::{SlotKey, free_slots};
+use crate::volumes::Slot;
 
 /// Creates tasks for missing slots and removes those of surplus slots.
 #[derive(Clone, Copy, Debug, Default)]
@@ -58,10 +59,15 @@ fn plan_service(view: &View, now: Timestamp, service: &Service, replicas: usize,
         }
     } else {
         let why = format!("the service was scaled to {replicas}");
-        let surplus = match service.spec.binding_volumes(service.id, 1).is_empty() {
-            true => surplus_slots(view, service.id, count),
+        let spec = &service.spec;
+        let is_bound = |slot| Slot::of_service(view, service, slot).records().next().is_some();
+        let has_data = !spec.binding_volumes(service.id, 1).is_empty()
+            || ((spec.has_named_volumes() || spec.keeps_data())
+                && view.wanted_slots(service.id, 1).any(is_bound));
+        let surplus = match has_data {
+            false => surplus_slots(view, service.id, count),
             // Slots are filled from 1, so after a stop these would come back with other data.
-            false => view.wanted_slots(service.id, 1).skip(slots - count).collect(),
+            true => view.wanted_slots(service.id, 1).skip(slots - count).collect(),
         };
         for slot in surplus {
             let tasks = view.wanted_in_slot(service.id, slot);

@@ -56,7 +56,8 @@ impl Reconciler for Restart {
         let mut services = view.unsettled_services();
         let changed = services_to_check(view, settled);
         // A task with a volume may wait for one of another service.
-        let shares = |id| view.service(id).is_some_and(|service| service.spec.has_named_volumes());
+        let shares =
+            |id| view.service(id).is_some_and(|it| it.spec.has_named_volumes() || it.spec.keeps_data());
         services.retain(|each| {
             changed.as_ref().is_none_or(|changed| changed.contains(&each.0)) || shares(each.0)
         });

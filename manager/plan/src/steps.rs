@@ -16,7 +16,6 @@ use skep_store::View;
 use crate::new_task::{dismiss, new_task};
 use crate::reconciler::{Plan, Reconciler};
 use crate::slots::{SlotKey, emptied_because, may_run, node_lost};
-use crate::volumes::{first_records, home_of};
 
 /// Creates the task of each step once, and writes its result into the service.
 #[derive(Clone, Copy, Debug, Default)]
@@ -64,10 +63,8 @@ fn begin(view: &View, now: Timestamp, service: &Service, steps: &PreStart, plan:
         (steps.version_of(steps.done), Arc::new(service.spec.of_step(service.id, step)));
     // With a slot for each step, the history keeps the output of all. A shared network is found by the slot.
     let slot = if spec.task.network_of.is_empty() { steps.done + 1 } else { 1 };
-    let first = new_task(view, now, service, SlotKey::slot(1));
-    let home = home_of(view, &first, &service.spec.binding_volumes(service.id, 1), now);
     let owner = Service { id, spec_version, spec: Arc::clone(&spec), ..service.clone() };
-    let task = Task { node: home.map(|home| home.node), ..new_task(view, now, &owner, SlotKey::slot(slot)) };
+    let task = new_task(view, now, &owner, SlotKey::slot(slot));
     let revision = ServiceRevision { service: id, spec_version, meta: Meta::default(), spec };
     plan.group([Change::Create(revision.into()), Change::Create(task.into())]);
 }
@@ -89,8 +86,6 @@ fn watch(
         }
         return;
     }
-    // The service's first task must find what the step leaves in a new volume.
-    plan.group(first_records(view, service, task, now));
     let Some(result) = result(view, now, service, task, plan) else { return };
     let why = result.as_ref().map_or_else(|error| error.clone(), |()| "the step has succeeded".into());
     let next = steps.map(|steps| match result {

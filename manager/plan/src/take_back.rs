@@ -9,6 +9,7 @@ use skep_store::View;
 use crate::new_task::{dismiss, goal};
 use crate::slots::emptied_because;
 use crate::update::{Staleness, holds_spec};
+use crate::volumes::Slot;
 use crate::volumes::groups::Holds;
 
 /// The changes that make these tasks wanted again and remove their successors. They must be written together with the
@@ -18,12 +19,15 @@ pub fn taken_back(view: &View, node: &Node, now: Timestamp) -> Vec<Change> {
         return Vec::new();
     }
     let why = emptied_because(view, node.id);
-    let holds = Holds::of(view, now);
+    let holds = Holds::of(view);
     let ran_on = |task: &&Arc<Task>| {
         let is_over = node.status.lease_expired && view.task_spec(task).is_some_and(|spec| spec.is_leased());
         let runs = matches!(task.status.state, TaskState::Starting | TaskState::Running)
             && !is_over
-            && holds.on(view, task, node.id).is_none();
+            && Slot::of_task(view, task).is_none_or(|slot| {
+                slot.records().all(|record| record.node == node.id)
+                    && slot.mounts.iter().all(|it| holds.get(node.id, &it.name).is_none())
+            });
         runs && task.desired == TaskState::Shutdown
             && task.dismissed.as_ref().is_some_and(|it| *it.why == why)
     };

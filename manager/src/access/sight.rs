@@ -98,8 +98,13 @@ impl Sight<'_> {
     /// All nodes, with only the stacks' volumes.
     fn nodes_and_volumes(&self) -> Vec<Object> {
         let (view, claimed) = (self.view, self.access.iter().flat_map(|it| it.volumes.clone()));
+        // Specs do not name anonymous volumes and directories.
+        let unnamed = view.volumes().filter(|it| !(it.target.is_empty() && it.directory.is_empty()));
+        let found = unnamed
+            .filter(|it| self.specs.iter().any(|spec| spec.name == it.service))
+            .map(|it| it.name.clone());
         let names: BTreeSet<String> =
-            self.specs.iter().flat_map(|spec| patterns(spec)).chain(claimed).collect();
+            self.specs.iter().flat_map(|spec| patterns(spec)).chain(claimed).chain(found).collect();
         let templates: Vec<&String> =
             names.iter().filter(|name| name.find('*').is_some_and(|at| at > 0)).collect();
         let sees = |name: &String| {
@@ -113,6 +118,7 @@ impl Sight<'_> {
             }
             let mut node = Node::clone(node);
             node.description.volumes.retain(sees);
+            node.description.data.iter_mut().for_each(|data| data.volumes.retain(|it| sees(&it.name)));
             node.into()
         });
         let groups = view.volume_groups().filter(|it| it.volumes.iter().all(|own| sees(&own.name)));

@@ -6,14 +6,17 @@
 //! vault.rs     the interface to keys, signatures and targets
 //! server.rs    answers nodes; client.rs: their side
 //! swarm.rs     saves the swarm's state
+//! verify.rs    verifies targets on their schedule
 //! ```
 
 mod client;
 mod server;
 mod swarm;
 mod vault;
+mod verify;
 
 pub use client::{OrderedRepository, locate};
 pub(crate) use server::AccessServer;
 pub(crate) use swarm::keep_saving;
-pub use vault::Vault;
+pub use vault::{Vault, Verification};
+pub(crate) use verify::keep_verifying;

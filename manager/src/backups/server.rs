@@ -84,7 +84,7 @@ impl v1::volume_access_server::VolumeAccess for AccessServer {
     ) -> Result<Response<v1::RepositoryAccess>, Status> {
         let (granted, vault) = self.grant(self.authorizer.member(&request)?.node, request.into_inner())?;
         let key = vault.key(&granted.target, &granted.repository).map_err(Status::failed_precondition)?;
-        Ok(Response::new(v1::RepositoryAccess { url: granted.target.url.clone(), key }))
+        Ok(Response::new(v1::RepositoryAccess { url: granted.target.plain_url(), key }))
     }
 
     async fn sign(&self, request: Request<v1::SignRequest>) -> Result<Response<v1::SignResponse>, Status> {
@@ -110,7 +110,7 @@ mod tests {
             volume: "db".into(),
             target: "s3".into(),
             repository: "volumes/db/1".into(),
-            keep: None,
+            ..BackupPlace::default()
         };
         let order = VolumeOrder { backups: vec![place], ..VolumeOrder::new(7, id, VolumeStep::Backup, own) };
         let group = VolumeGroup { order: Some(order), ..VolumeGroup::new(id, own, String::new()) };

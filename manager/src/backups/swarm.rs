@@ -35,7 +35,7 @@ pub(crate) async fn keep_saving(env: &Env, writer: &StoreWriter, vault: &dyn Vau
     }
 }
 
-async fn changed(writer: &StoreWriter, seen: u64) {
+pub(super) async fn changed(writer: &StoreWriter, seen: u64) {
     let mut signal = 0;
     while [Kind::BackupTarget, Kind::VolumeGroup].iter().all(|kind| writer.view().changed_at(*kind) <= seen) {
         signal = writer.store().version().changed(signal).await.0;

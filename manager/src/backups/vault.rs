@@ -1,7 +1,12 @@
 //! What managers need of the format of backups.
 
+use std::collections::BTreeMap;
+
 use async_trait::async_trait;
-use skep_model::{BackupTarget, Cluster};
+use skep_model::{BackupTarget, Cluster, Timestamp};
+
+/// For the path of each repository: the history and time of its backups, or what is wrong with it.
+pub type Verification = BTreeMap<String, Result<Vec<(u64, Timestamp)>, String>>;
 
 /// Derives keys, signs requests and writes to targets. Errors are written for users.
 #[async_trait]
@@ -29,4 +34,10 @@ pub trait Vault: std::fmt::Debug + Send + Sync {
         state: Vec<u8>,
         images: Vec<String>,
     ) -> Result<(), String>;
+
+    /// Reads and checks all that a target holds.
+    ///
+    /// # Errors
+    /// If it cannot be listed.
+    async fn verify(&self, target: &BackupTarget) -> Result<Verification, String>;
 }

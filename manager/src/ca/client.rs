@@ -211,8 +211,8 @@ pub async fn report(
 ///
 /// # Errors
 /// See [`CaCallError`].
-pub async fn leave(identity: &LiveIdentity, address: &str) -> Result<(), CaCallError> {
-    let left = member(identity, address).leave(timed(v1::LeaveRequest {})).await;
+pub async fn leave(identity: &LiveIdentity, address: &str, host_id: u64) -> Result<(), CaCallError> {
+    let left = member(identity, address).leave(timed(v1::LeaveRequest { host_id })).await;
     left.map(drop).map_err(|status| refused(address, status))
 }
 

@@ -84,7 +84,7 @@ impl v1::ca_server::Ca for CaServer {
     }
 
     async fn leave(&self, request: Request<v1::LeaveRequest>) -> Result<Response<v1::LeaveResponse>, Status> {
-        let peer = self.authorizer.member(&request)?;
+        let peer = self.authorizer.original(&request, request.get_ref().host_id)?;
         self.ca.leave(peer.node).await?;
         Ok(Response::new(v1::LeaveResponse {}))
     }

@@ -19,9 +19,16 @@ impl ControlApi {
                     Some(known) => {
                         let mut swarm = known.swarm.clone();
                         swarm.requested = self.env.now().as_nanos().to_string();
+                        let verified = known.verified.clone();
                         Change::Update(
-                            BackupTarget { meta: known.meta, paused: known.paused, swarm, ..target.clone() }
-                                .into(),
+                            BackupTarget {
+                                meta: known.meta,
+                                paused: known.paused,
+                                swarm,
+                                verified,
+                                ..target.clone()
+                            }
+                            .into(),
                         )
                     }
                     None => Change::Create(target.clone().into()),
@@ -86,6 +93,21 @@ impl ControlApi {
         .await
     }
 
+    /// Notes that all of a target was verified, if it has a schedule for that. `error` is empty if it is intact.
+    ///
+    /// # Errors
+    /// If there is none.
+    pub async fn note_verified(&self, name: &str, error: &str) -> Result<(), ControlError> {
+        let now = self.env.now();
+        self.change_target(name, |target| {
+            if target.verify_days > 0 {
+                target.verified.ended(name, now, error, now);
+            }
+            Ok(())
+        })
+        .await
+    }
+
     async fn change_target(
         &self,
         name: &str,
@@ -127,6 +149,13 @@ pub fn check_backup_target(view: &View, target: &BackupTarget) -> Result<(), Con
         return Err(ControlError::Precondition(
             "backups need a newer version of Skep on all managers".into(),
         ));
+    }
+    if let Some(what) = target.newer_setting()
+        && !view.cluster().is_some_and(|cluster| cluster.has_identities())
+    {
+        return Err(ControlError::Precondition(format!(
+            "{what} needs a newer version of Skep on all managers"
+        )));
     }
     match view.backup_targets().find(|other| other.url == target.url && other.name != target.name) {
         Some(other) => Err(ControlError::Precondition(format!(

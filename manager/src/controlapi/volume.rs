@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use skep_model::{BackupState, BackupTarget, Change, GroupVolume, NodeId, Transaction, VolumeGroup};
+use skep_model::{BackupState, Change, GroupVolume, NodeId, Transaction, VolumeGroup};
 use skep_plan::groups::{Request, requested};
 use skep_store::View;
 
@@ -25,7 +25,8 @@ impl ControlApi {
             .change(|view| {
                 // The volume may have moved since the caller looked.
                 if view.volumes_named(name, None).next().is_some()
-                    && !places(view, name, None).contains(&node)
+                    && view.volumes_named(name, Some(node)).next().is_none()
+                    && !matches!(request, Request::GiveUp | Request::Cancel)
                 {
                     return Err(ControlError::Precondition(format!(
                         "volume {name} has just moved: try again"
@@ -50,9 +51,8 @@ impl ControlApi {
     ) -> Result<(), ControlError> {
         let corrected = |known: &Arc<VolumeGroup>| {
             let mut group = VolumeGroup::clone(known);
-            let is_it = |own: &&mut GroupVolume| {
-                own.backup.target == target && BackupTarget::repository(&own.name, own.slot) == repository
-            };
+            let is_it =
+                |own: &&mut GroupVolume| own.backup.target == target && own.repository() == repository;
             correct(&mut group.volumes.iter_mut().find(is_it)?.backup);
             Some(Change::Update(group.into()))
         };
@@ -68,8 +68,13 @@ impl ControlApi {
 ///
 /// # Errors
 /// If several nodes have one.
-pub fn find_volume(view: &View, name: &str, slot: Option<u32>) -> Result<Option<NodeId>, ControlError> {
-    let found = places(view, name, slot);
+pub fn find_volume(
+    view: &View,
+    name: &str,
+    slot: Option<u32>,
+    on: Option<NodeId>,
+) -> Result<Option<NodeId>, ControlError> {
+    let found = places(view, name, slot, on);
     if found.len() <= 1 {
         return Ok(found.first().copied());
     }
@@ -78,7 +83,7 @@ pub fn find_volume(view: &View, name: &str, slot: Option<u32>) -> Result<Option<
     let slots: BTreeSet<u32> = view.volumes_named(name, None).map(|record| record.slot).collect();
     let advice = match slots.len() > 1 && slot.is_none() {
         true => "choose the replica with --slot",
-        false => "remove those that are not needed, or give them names of their own",
+        false => "choose the node with --from",
     };
     Err(ControlError::Ambiguous(format!(
         "several nodes have a volume {name} ({}): {advice}",
@@ -87,12 +92,13 @@ pub fn find_volume(view: &View, name: &str, slot: Option<u32>) -> Result<Option<
 }
 
 /// Volumes that services use come before those that they have used, and those before all others.
-fn places(view: &View, name: &str, slot: Option<u32>) -> BTreeSet<NodeId> {
+fn places(view: &View, name: &str, slot: Option<u32>, on: Option<NodeId>) -> BTreeSet<NodeId> {
     let records =
-        || view.volumes_named(name, None).filter(|record| slot.is_none_or(|slot| record.slot == slot));
-    let used = records().filter(|record| view.service_named(&record.service).is_some());
-    let reported =
-        view.nodes().filter(|node| slot.is_none() && node.description.volumes.iter().any(|own| own == name));
+        || view.volumes_named(name, on).filter(|record| slot.is_none_or(|slot| record.slot == slot));
+    let used = records().filter(|record| skep_plan::user_of(view, record).is_some());
+    let reported = view
+        .nodes()
+        .filter(|node| slot.is_none() && on.is_none_or(|on| on == node.id) && node.has_volume(name));
     let all: [BTreeSet<NodeId>; 3] = [
         used.map(|record| record.node).collect(),
         records().map(|record| record.node).collect(),

@@ -39,6 +39,8 @@ pub struct Dispatcher {
     pub(super) env: Env,
     pub(super) writer: StoreWriter,
     pub(super) sessions: Arc<Sessions>,
+    /// This manager's Raft id.
+    pub(super) own: u64,
     admission: Admission,
     status: StatusWriter,
     pub(super) checkups: Arc<Checkups>,
@@ -72,6 +74,7 @@ impl Dispatcher {
             env,
             writer,
             sessions,
+            own,
             admission,
             status,
             checkups,
@@ -85,13 +88,14 @@ impl Dispatcher {
     /// Opens a session for a node. An earlier session of the same node ends.
     ///
     /// # Errors
-    /// If the node is not part of the swarm, too many others wait, or the store cannot be written.
+    /// If the node is not part of the swarm, the caller is a copy of it, too many others wait, or the store cannot be written.
     pub async fn session(
         &self,
         node: NodeId,
         arrival: Arrival,
     ) -> Result<BoxStream<'static, SessionUpdate>, DispatchError> {
         let ahead_ms = clock::greeted_ahead_ms(arrival.clock, self.env.now());
+        self.refuse_clone(node, &arrival).await?;
         let turn = self.turn(node, &arrival).await?;
         self.writer.until_calm().await;
         let id = SessionId::new(self.env.random().id());
@@ -252,8 +256,11 @@ impl Dispatcher {
         self.writer
             .change(|view| {
                 let known = view.node(node).ok_or(DispatchError::UnknownNode(node))?;
+                // Two hosts may have come at once.
+                self.check_host(known, arrival)?;
                 let mut next = skep_model::Node::clone(known);
                 next.description = arrival.description.clone();
+                self.notes.identities.greeted(view, &mut next);
                 // Managers of the first release do not know it.
                 next.description.disk_full &= view.cluster().is_some_and(|cluster| cluster.format >= 2);
                 next.description.ranges = storable(view, arrival.description.ranges.as_ref());

@@ -243,6 +243,7 @@ impl SentState {
         let changed_at = view
             .changed_at(Kind::Node)
             .max(view.changed_at(Kind::Cluster))
+            .max(view.changed_at(Kind::ServiceRevision))
             .max(view.changed_at(Kind::VolumeGroup));
         if self.swarm.as_ref().is_some_and(|swarm| swarm.has_routes == view.has_routes())
             && changed_at <= self.looked
@@ -365,6 +366,7 @@ fn assignment(view: &View, task: &Task, node: NodeId) -> Option<TaskAssignment> 
         network_of: task.network_of.as_deref().copied(),
         egress,
         generic: task.generic.to_vec(),
+        data: skep_plan::task_data(view, task),
         registry_login: view
             .owner(task.service)
             .map_or_else(Content::default, |service| service.registry_login.clone()),

@@ -80,6 +80,11 @@ impl Concerned {
         if was != is {
             self.tell_everybody();
         }
+        if let [Some(Object::Service(old)), Some(Object::Service(new))] = both
+            && old.spec.keeps_data() != new.spec.keeps_data()
+        {
+            self.tell_everybody();
+        }
         for object in both.into_iter().flatten() {
             match object {
                 Object::Attachment(own) => self.tell(own.node),

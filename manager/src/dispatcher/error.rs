@@ -10,6 +10,12 @@ pub enum DispatchError {
     /// The node is not or no longer part of the swarm.
     #[error("node {0} is not part of the swarm")]
     UnknownNode(NodeId),
+    /// The caller has the key of the node with this host name, but is another host.
+    #[error(
+        "this host is a copy of the node {0}: run \"skep swarm leave --force\" here, and join again. If the node was \
+         moved here and has not run elsewhere since, it is accepted once it is shown as down"
+    )]
+    Cloned(String),
     /// The session is not the node's current one.
     #[error("session {0} is not open")]
     NoSession(SessionId),

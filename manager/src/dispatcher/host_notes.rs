@@ -9,6 +9,7 @@ use skep_runtime::Env;
 use skep_store::{StoreWriter, View, WriteError};
 use skep_wire::FORMAT_RANGES;
 
+use super::identities::Identities;
 use super::session::Sessions;
 use super::{DispatchError, Dispatcher};
 use crate::doctor::Checkups;
@@ -16,14 +17,17 @@ use crate::doctor::Checkups;
 /// Time between two writes.
 const PERIOD: Duration = Duration::from_secs(2);
 /// Maximum number of nodes in one write.
-const WRITTEN_AT_ONCE: usize = 200;
+pub(super) const WRITTEN_AT_ONCE: usize = 200;
 /// How long no other node must reach a node before it is marked. Nodes probe a path again several times in this
 /// time, so a short loss has no effect. A new leader also waits this long for reports before it removes marks.
 const UNREACHED_FOR: Duration = Duration::from_secs(10);
 
-/// The addresses and routes that nodes have reported and that are not stored yet.
+/// What nodes have reported and is not stored yet.
 #[derive(Debug, Default)]
-pub(super) struct HostNotes(Mutex<BTreeMap<NodeId, HostRanges>>);
+pub(super) struct HostNotes {
+    ranges: Mutex<BTreeMap<NodeId, HostRanges>>,
+    pub(super) identities: Identities,
+}
 
 impl Dispatcher {
     /// Accepts the new addresses and routes of a node's host. They are stored within a few seconds.
@@ -70,6 +74,9 @@ impl HostNotes {
             env.sleep(PERIOD).await;
             if !knows_ranges(&writer.view()) {
                 continue;
+            }
+            if let Err(error) = self.identities.write(&writer, &sessions).await {
+                tracing::warn!(%error, "the identities of hosts could not be stored; trying again");
             }
             let (now, connected) = (env.uptime(), sessions.nodes());
             let unreached = checkups.unreached(&connected);
@@ -118,6 +125,6 @@ impl HostNotes {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<NodeId, HostRanges>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.ranges.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -49,6 +49,16 @@ impl Swarm {
         updates
     }
 
+    /// Opens a session from a host; none if it is refused.
+    async fn claim(&mut self, id: NodeId, host_id: u64, address: &str) -> Option<impl Sized + use<>> {
+        let mut arrival = arrival(&self.env);
+        (arrival.description.host_id, arrival.address) = (host_id, address.to_owned());
+        arrival.description.data = Some(skep_model::NodeData::default());
+        let mut updates = self.dispatcher.session(id, arrival).await.ok()?;
+        self.sessions.push((id, updates.next().await.unwrap().session.id));
+        Some(updates)
+    }
+
     async fn wait(&self, seconds: u32) {
         for _ in 0..seconds {
             self.sessions.iter().for_each(|(id, session)| drop(self.dispatcher.heartbeat(*id, *session, 0)));
@@ -132,4 +142,39 @@ async fn the_leader_is_patient_with_its_own_node_and_never_gives_up_the_only_one
     assert!(is_down(&pair, NodeId::new(1)) && !is_down(&pair, pair.manager));
     pair.wait(300).await;
     assert!(is_down(&pair, pair.manager) && !is_down(&alone, alone.manager));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_clone_is_refused_for_good_and_a_moved_host_until_its_node_is_down() {
+    let (mut swarm, id) = (Swarm::new(1).await, NodeId::new(1));
+    let _original = swarm.claim(id, 1, "192.0.2.11").await.unwrap();
+    assert!(swarm.claim(id, 2, "192.0.2.12").await.is_none());
+    swarm.wait(5).await;
+    let before = swarm.node(id);
+    assert!(swarm.claim(id, 2, "192.0.2.12").await.is_none());
+    assert_eq!(swarm.node(id), before, "nothing is written again");
+    assert!(super::is_clone(&before, 0, "192.0.2.12") && !super::is_clone(&before, 0, "192.0.2.11"));
+    swarm.dispatcher.heartbeat(id, swarm.sessions[0].1, 0).unwrap();
+
+    swarm.sessions.clear();
+    assert!(swarm.claim(id, 3, "192.0.2.13").await.is_none());
+    swarm.wait(120).await;
+    assert!(swarm.claim(id, 2, "192.0.2.12").await.is_none());
+    assert!(swarm.claim(id, 3, "192.0.2.13").await.is_some());
+}
+
+#[tokio::test(start_paused = true)]
+async fn ids_are_stored_when_all_managers_know_them_and_never_lock_the_leader_out() {
+    let mut swarm = Swarm::new(0).await;
+    let id = swarm.manager;
+    swarm.set_format(8).await;
+    let _session = swarm.claim(id, 1, "127.0.0.1").await.unwrap();
+    for (format, wanted) in [(8, (0, false)), (FORMAT, (1, true))] {
+        swarm.set_format(format).await;
+        swarm.wait(5).await;
+        let stored = swarm.node(id);
+        assert_eq!((stored.description.host_id, stored.description.data.is_some()), wanted);
+    }
+    assert!(swarm.claim(id, 2, "192.0.2.12").await.is_none());
+    assert!(swarm.claim(id, 2, "127.0.0.1").await.is_some());
 }

@@ -12,6 +12,7 @@
 //! clock.rs         nodes with a wrong clock
 //! liveness/        nodes without heartbeats
 //! host_notes.rs    new routes of nodes, and nodes that others cannot reach
+//! identities.rs    cloned hosts
 //! attachments/     standalone containers on swarm networks
 //! diagnosis.rs     measurements for `skep doctor`
 //! images.rs        images that no registry has
@@ -39,6 +40,7 @@ mod error;
 mod host_notes;
 #[cfg(test)]
 mod host_notes_test;
+mod identities;
 mod images;
 mod liveness;
 mod needed;
@@ -55,6 +57,7 @@ pub(crate) use clock::ahead_ms;
 pub(crate) use endpoints::is_reached;
 pub use error::DispatchError;
 pub(crate) use host_notes::storable;
+pub(crate) use identities::is_clone;
 pub(crate) use liveness::is_restarting;
 pub(crate) use needed::images as needed_images;
 pub use needed::{Needed, needed};

@@ -101,7 +101,7 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
         &self,
         request: Request<v1::RestartingRequest>,
     ) -> Result<Response<v1::RestartingResponse>, Status> {
-        let peer = self.authorizer.member(&request)?;
+        let peer = self.authorizer.original(&request, request.get_ref().host_id)?;
         self.dispatcher()?.restarting(peer.node).await?;
         Ok(Response::new(v1::RestartingResponse {}))
     }
@@ -173,7 +173,7 @@ impl v1::dispatcher_server::Dispatcher for DispatcherServer {
         &self,
         request: Request<v1::KeepAttachmentsRequest>,
     ) -> Result<Response<v1::KeepAttachmentsResponse>, Status> {
-        let peer = self.authorizer.member(&request)?;
+        let peer = self.authorizer.original(&request, request.get_ref().host_id)?;
         let kept: Vec<_> = Wire::from_wire(request.into_inner().attachments)?;
         let kept = kept.into_iter().collect();
         let kept = self.dispatcher()?.keep_attachments(peer.node, &kept).await;

@@ -36,6 +36,8 @@ struct Open {
     current: u64,
     /// Whether the node is about to stop.
     leaving: bool,
+    /// Whether a new host has claimed to be this node since its last sign of life.
+    challenged: bool,
     /// When the first update was sent, while it is not known whether the node's clock is behind.
     clock_doubt: Option<Timestamp>,
     /// Holds the node's turn until its first heartbeat or report.
@@ -96,6 +98,7 @@ impl Sessions {
             sent: NOTHING_SENT,
             current: 0,
             leaving,
+            challenged: false,
             clock_doubt: None,
             unanswered: None,
             delta: Pending::everything(),
@@ -169,6 +172,16 @@ impl Sessions {
         self.lock().open.get_mut(&node).into_iter().for_each(|open| open.seen = now);
     }
 
+    /// Notes that a new host claims to be this node.
+    pub(super) fn challenge(&self, node: NodeId) {
+        self.lock().open.get_mut(&node).into_iter().for_each(|open| open.challenged = true);
+    }
+
+    /// Whether the node has given a sign of life since the last such claim.
+    pub(super) fn has_answered_challenge(&self, node: NodeId) -> bool {
+        self.lock().open.get(&node).is_some_and(|open| !open.challenged)
+    }
+
     /// Keeps `unanswered` until the node gives a sign of life in its session.
     pub(super) fn await_answer(&self, node: NodeId, unanswered: Unanswered) {
         if let Some(open) = self.lock().open.get_mut(&node) {
@@ -222,6 +235,7 @@ impl Sessions {
             let Some(open) = state.open.get_mut(&node).filter(|open| open.id == id) else { return false };
             open.seen = now;
             open.unanswered = None;
+            open.challenged = false;
             let delta = applied > open.applied;
             open.applied = open.applied.max(applied);
             if delta && open.delta.backends {

@@ -1,7 +1,8 @@
 //! Stores what nodes report on their orders about volumes.
 
 use skep_model::{
-    Change, Node, NodeId, OrderReport, Transaction, VolumeGroup, VolumeGroupId, VolumeOrder, VolumeStep,
+    BoundVolume, Change, Node, NodeData, NodeId, NodeVolume, OrderReport, Transaction, VolumeGroup,
+    VolumeGroupId, VolumeOrder, VolumeStep,
 };
 use skep_store::View;
 
@@ -48,8 +49,8 @@ impl Dispatcher {
     }
 }
 
-/// Adds the volumes that an order has made to its node's description. The node would report them a second later, and
-/// their tasks would be down for that much longer.
+/// Writes what an order has done into its node's description. The node would report it a second later, and tasks would
+/// be down for that much longer.
 fn with_new_volumes(view: &View, order: &VolumeOrder) -> Option<Change> {
     let made = match order.step {
         _ if !order.report.done || !order.report.error.is_empty() => return None,
@@ -58,10 +59,23 @@ fn with_new_volumes(view: &View, order: &VolumeOrder) -> Option<Change> {
         _ => return None,
     };
     let mut node = Node::clone(view.node(order.node)?);
-    let volumes = &mut node.description.volumes;
-    volumes.extend(made);
-    volumes.sort();
-    volumes.dedup();
+    for name in made {
+        let BoundVolume { id, directory, .. } =
+            order.data.iter().find(|it| it.name == name).cloned().unwrap_or_default();
+        let is_reported =
+            |data: &NodeData| data.removed.contains(&id) || data.volumes.iter().any(|it| it.id == id);
+        if node.description.data.as_ref().is_some_and(|data| !id.is_known() || is_reported(data)) {
+            continue;
+        }
+        if let Some(old) = node.description.remove_volume(&name) {
+            node.description.put_volume(NodeVolume {
+                name: format!("{name}{}", order.suffix),
+                owner: None,
+                ..old
+            });
+        }
+        node.description.put_volume(NodeVolume { name, id, directory, ..NodeVolume::default() });
+    }
     Some(Change::Update(node.into()))
 }
 

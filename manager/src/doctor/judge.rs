@@ -11,6 +11,7 @@ pub(crate) fn judge(evidence: &Evidence<'_>, took: Duration) -> Diagnosis {
     let silent = evidence.view.nodes().filter(|node| !evidence.answers.contains_key(&node.id));
     let mut findings: Vec<Finding> = silent.map(|node| nodes::silent(evidence, node)).collect();
     findings.extend(nodes::root(evidence));
+    findings.extend(super::clones::findings(evidence));
     for (id, answer) in &evidence.answers {
         findings.extend(nodes::answered(evidence, *id, answer));
     }

@@ -21,6 +21,7 @@
 mod addresses;
 mod checkups;
 mod client;
+mod clones;
 mod evidence;
 mod judge;
 mod nodes;

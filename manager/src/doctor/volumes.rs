@@ -21,6 +21,10 @@ fn target(target: &BackupTarget) -> Option<Finding> {
         Finding::fault(Check::Managers, format!("the swarm's state could not be saved to {name}"))
             .cause(&target.swarm.error)
             .fix("remove the cause, then run \"skep backup now\"")
+    } else if target.verify_days > 0 && target.verified.failures > 0 {
+        Finding::fault(Check::Managers, format!("the verification of the backup target {name} failed"))
+            .cause(&target.verified.error)
+            .fix("run \"skep backup now\", which stores damaged data again, then \"skep backup verify\"")
     } else {
         return None;
     };

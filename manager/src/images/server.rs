@@ -32,7 +32,7 @@ impl ImageDirectoryServer {
 #[tonic::async_trait]
 impl v1::image_directory_server::ImageDirectory for ImageDirectoryServer {
     async fn report(&self, request: Request<v1::HeldImages>) -> Result<Response<v1::ImageDuties>, Status> {
-        let peer = self.authorizer.member(&request)?;
+        let peer = self.authorizer.original(&request, 0)?;
         let v1::HeldImages { port, images, unfit } = request.into_inner();
         let port =
             u16::try_from(port).map_err(|_| Status::invalid_argument(format!("{port} is not a port")))?;

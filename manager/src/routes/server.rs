@@ -25,7 +25,7 @@ impl v1::proxies_server::Proxies for ProxiesServer {
         &self,
         request: Request<Streaming<v1::ProxyReport>>,
     ) -> Result<Response<Self::FollowStream>, Status> {
-        let peer = self.authorizer.member(&request)?;
+        let peer = self.authorizer.original(&request, 0)?;
         let dispatcher = self.leader.dispatcher().ok_or_else(not_leading)?;
         let read = |report: Result<v1::ProxyReport, Status>| ProxyReport::from_wire(report.ok()?).ok();
         let reports = tokio_stream::StreamExt::map_while(request.into_inner(), read);

@@ -30,6 +30,10 @@ pub(crate) struct Indexes {
     pub(crate) node_attachments: OrdSet<(NodeId, AttachmentId)>,
     /// Records of volumes by name and node.
     pub(crate) volumes: OrdSet<(String, NodeId, VolumeId)>,
+    /// The same by the name that is mounted, and slot.
+    pub(crate) slot_volumes: OrdSet<(String, u32, VolumeId)>,
+    /// Those of anonymous volumes by service and slot.
+    pub(crate) anonymous_volumes: OrdSet<(String, u32, VolumeId)>,
     /// Groups of volumes by the name of each volume, and node.
     pub(crate) grouped: OrdSet<(String, NodeId, VolumeGroupId)>,
     /// Addresses in use, with the number of objects that use them. An old and a new object may share an
@@ -85,11 +89,17 @@ impl Indexes {
             _ => None,
         });
         rekey(&mut self.node_attachments, old_place, new_place);
-        let [old_volume, new_volume] = [before, after].map(|object| match object {
-            Some(Object::Volume(own)) => Some((own.name.clone(), own.node, own.id)),
+        let volumes = [before, after].map(|object| match object {
+            Some(Object::Volume(own)) => Some(own),
             _ => None,
         });
-        rekey(&mut self.volumes, old_volume, new_volume);
+        let [old, new] = volumes.map(|it| it.map(|it| (it.name.clone(), it.node, it.id)));
+        rekey(&mut self.volumes, old, new);
+        let [old, new] = volumes.map(|it| it.map(|it| (it.mounted_name().to_owned(), it.slot, it.id)));
+        rekey(&mut self.slot_volumes, old, new);
+        let [old, new] = volumes
+            .map(|it| it.filter(|it| !it.target.is_empty()).map(|it| (it.service.clone(), it.slot, it.id)));
+        rekey(&mut self.anonymous_volumes, old, new);
         grouped(before).for_each(|entry| drop(self.grouped.remove(&entry)));
         self.grouped.extend(grouped(after));
         let [old_sharer, new_sharer] = [before, after].map(|object| match object {

@@ -42,6 +42,36 @@ impl View {
         self.reading_one(ObjectKey::Volume(id)).volumes.get(&id)
     }
 
+    /// The records of any service that mounts this name, in one slot or in the order of all.
+    pub fn volumes_mounted(
+        &self,
+        name: &str,
+        slot: Option<u32>,
+    ) -> impl Iterator<Item = &Arc<Volume>> + use<'_> {
+        let tables = self.reading(&[Kind::Volume]);
+        let end = |number, id| (name.to_owned(), slot.unwrap_or(number), VolumeId::new(id));
+        tables
+            .indexes
+            .slot_volumes
+            .range(end(0, 0)..=end(u32::MAX, u128::MAX))
+            .filter_map(|it| tables.volumes.get(&it.2))
+    }
+
+    /// The records of the anonymous volumes in one slot of the service with this name.
+    pub fn anonymous_volumes(
+        &self,
+        service: &str,
+        slot: u32,
+    ) -> impl Iterator<Item = &Arc<Volume>> + use<'_> {
+        let tables = self.reading(&[Kind::Volume]);
+        let end = |id| (service.to_owned(), slot, VolumeId::new(id));
+        tables
+            .indexes
+            .anonymous_volumes
+            .range(end(0)..=end(u128::MAX))
+            .filter_map(|it| tables.volumes.get(&it.2))
+    }
+
     /// All records of volumes, by id.
     pub fn volumes(&self) -> impl Iterator<Item = &Arc<Volume>> {
         self.reading(&[Kind::Volume]).volumes.values()

@@ -1,13 +1,15 @@
 //! Lists the backups in a target, and chooses among them. It needs no swarm, so the command line uses it too.
 
-use skep_backup::{Error, Progress, Repository, Target, TargetKey};
+use std::collections::BTreeMap;
+
+use skep_backup::{Error, Progress, Snapshot, Target, TargetKey};
 use skep_model::{BackupTarget, Timestamp};
 use skep_rest::{Backup, BackupRepository, from_rfc3339};
 
 use crate::time_parameter::parse_time;
 
 /// The shortest beginning of a backup's id that is accepted, as restic shows it.
-pub(crate) const SHORT_ID: usize = 8;
+const SHORT_ID: usize = 8;
 
 /// The repositories of a volume, or all if its name is empty. With `verifying`, all their data is read. It blocks.
 ///
@@ -41,7 +43,7 @@ fn read(place: &Target, key: &TargetKey, path: String, verifying: Option<&Progre
     let done = backups(place, key, &path).and_then(|backups| {
         shown.backups = backups;
         shown.verified_bytes = verifying
-            .map(|progress| open(place, key, &path)?.verify(progress))
+            .map(|progress| progress.once_unlocked(|| place.open(key, &path)?.verify(progress)))
             .transpose()?
             .map_or(0, |it| it.bytes);
         Ok(())
@@ -49,17 +51,15 @@ fn read(place: &Target, key: &TargetKey, path: String, verifying: Option<&Progre
     BackupRepository { path, error: done.err().map(|error| error.to_string()).unwrap_or_default(), ..shown }
 }
 
-pub(crate) fn open(place: &Target, key: &TargetKey, path: &str) -> Result<Repository, Error> {
-    Repository::open(place.storage(path), &key.repository(path))
-}
-
 /// The backups in one repository, oldest first. It blocks.
 ///
 /// # Errors
 /// If it cannot be read.
 pub fn backups(place: &Target, key: &TargetKey, path: &str) -> Result<Vec<Backup>, Error> {
-    let shown = open(place, key, path)?.snapshots()?.into_iter().map(|snapshot| Backup {
+    let shown = place.open(key, path)?.snapshots()?.into_iter().map(|snapshot| Backup {
         manual: snapshot.is_manual(),
+        first: snapshot.tags.iter().any(|tag| tag == Snapshot::FIRST),
+        data_id: snapshot.tag(Snapshot::DATA).unwrap_or_default().to_owned(),
         swarm_id: snapshot.swarm().unwrap_or_default().to_owned(),
         id: snapshot.id,
         time: snapshot.time.to_string(),
@@ -70,12 +70,44 @@ pub fn backups(place: &Target, key: &TargetKey, path: &str) -> Result<Vec<Backup
     Ok(shown.collect())
 }
 
+pub(crate) fn has_id(backup: &Backup, start: &str) -> bool {
+    start.len() >= SHORT_ID && backup.id.starts_with(start)
+}
+
+/// Whose data the backups under a volume's name may hold.
+#[derive(Debug, Default)]
+pub(crate) struct Histories {
+    pub(crate) own: Vec<u64>,
+    /// Those of the swarm's other volumes.
+    pub(crate) others: Vec<u64>,
+}
+
+impl Histories {
+    /// As [`choose`], but the volume's own backups come before those of an earlier one with its name. A first backup has
+    /// hardly any data, so it comes last. That of another volume is only taken by its id.
+    pub(crate) fn choose(&self, backups: &[Backup], at: &str, now: Timestamp) -> Result<Backup, String> {
+        if let Some(backup) = backups.iter().find(|backup| has_id(backup, at)) {
+            return Ok(backup.clone());
+        }
+        let mut classes = BTreeMap::<(bool, bool), Vec<Backup>>::new();
+        for backup in backups {
+            let history = backup.origin().0;
+            let is_own = self.own.contains(&history);
+            if is_own || !self.others.contains(&history) {
+                classes.entry((backup.first, !is_own)).or_default().push(backup.clone());
+            }
+        }
+        let chosen = classes.values().map(|class| choose(class, at, now).cloned());
+        chosen.reduce(Result::or).unwrap_or_else(|| Err("no backup".into()))
+    }
+}
+
 /// The backup that a user means by an id, a time or an age; the newest if `at` is empty.
 ///
 /// # Errors
 /// What is missing, such as "no backup that old".
 pub fn choose<'b>(backups: &'b [Backup], at: &str, now: Timestamp) -> Result<&'b Backup, String> {
-    if let Some(backup) = backups.iter().find(|backup| at.len() >= SHORT_ID && backup.id.starts_with(at)) {
+    if let Some(backup) = backups.iter().find(|backup| has_id(backup, at)) {
         return Ok(backup);
     }
     if at.is_empty() || backups.is_empty() {
@@ -111,10 +143,28 @@ mod tests {
             [new.clone(), new.clone(), new]
         );
         assert_eq!([chosen("aaaaaaaa"), chosen("10h")], [old.clone(), old]);
+        assert_eq!([chosen("1d"), chosen("2w")], [chosen("24h"), chosen("336h")]);
         assert!(
             chosen("100h").is_err()
                 && chosen("cccccccc").is_err()
                 && choose(&[], "", Timestamp::NEVER).is_err()
         );
+    }
+
+    #[test]
+    fn a_volume_prefers_its_own_backups_unless_it_has_only_the_first() {
+        let backup = |(data, first): (&str, bool)| Backup {
+            id: data.repeat(3),
+            data_id: data.into(),
+            first,
+            ..Backup::default()
+        };
+        let all = [("1.0", false), ("", false), ("2.0", false), ("1.1", true), ("3.0", false)].map(backup);
+        let histories = Histories { own: vec![1], others: vec![3] };
+        let chosen = |from: usize, at: &str| histories.choose(&all[from..], at, Timestamp::NEVER);
+        for (from, at, wanted) in [(0, "", 0), (1, "", 2), (3, "", 3), (0, "3.03.03.0", 4)] {
+            assert_eq!(chosen(from, at).unwrap(), all[wanted]);
+        }
+        assert!(chosen(4, "").is_err());
     }
 }

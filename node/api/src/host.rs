@@ -234,6 +234,12 @@ pub trait Host:
     /// If there is no such volume and `force` is not set, or a container uses it.
     async fn volume_remove(&self, name: &str, force: bool) -> Result<(), HostError>;
 
+    /// Gives a volume another name.
+    ///
+    /// # Errors
+    /// If there is no such volume, the name is taken, or a container needs it.
+    async fn volume_rename(&self, name: &str, new: &str) -> Result<(), HostError>;
+
     /// Removes those of the given volumes that no container uses. Returns their names and the number of bytes
     /// freed.
     ///

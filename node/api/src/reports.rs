@@ -1,7 +1,7 @@
 //! Lets managers read a node's reports: what it uses, what is on its disk, and its events.
 //!
 //! A report is a call of the node's own API. Its path travels through the leader's relay, and its answer comes back the
-//! same way. No other calls of the API can be reached like that.
+//! same way. Volumes are removed and renamed like that too, and no other calls of the API can be reached.
 
 use std::io;
 
@@ -47,6 +47,13 @@ pub(crate) async fn follow<T: DeserializeOwned>(
     Ok(lines.map(|line| serde_json::from_str(&line.map_err(unavailable)?).map_err(unavailable)).boxed())
 }
 
+/// Makes a call that has no answer. `line` is its method and path, with a space between.
+pub(crate) async fn command(api: &Api, node: NodeId, line: &str) -> Result<(), Refusal> {
+    let is_own = api.managing()?.node == node;
+    let bytes = if is_own { own(api, line).await? } else { remote(api, node, line).await? };
+    bytes.try_collect::<Vec<_>>().await.map(drop).map_err(|error| Refusal::new(StatusCode::CONFLICT, error))
+}
+
 async fn remote(api: &Api, node: NodeId, path: &str) -> Result<Download, Refusal> {
     if api.managing()?.view().node(node).is_none_or(|node| !node.may_be_there()) {
         return Err(unavailable("the node is down"));
@@ -68,7 +75,9 @@ async fn remote(api: &Api, node: NodeId, path: &str) -> Result<Download, Refusal
 }
 
 async fn own(api: &Api, path: &str) -> Result<Download, Refusal> {
-    let request = Request::get(path).body(Body::empty()).map_err(Refusal::malformed)?;
+    let (method, path) = path.split_once(' ').unwrap_or(("GET", path));
+    let request =
+        Request::builder().method(method).uri(path).body(Body::empty()).map_err(Refusal::malformed)?;
     let Ok(answer) = report_router(&Api { call: None, ..api.clone() }).oneshot(request).await;
     let status = answer.status();
     if status.is_success() {

@@ -19,7 +19,7 @@ use crate::resources::{
     container_stats, content, credential, daemon, disk_usage, doctor, exec, grant, image, image_archive,
     image_transfer, job, network, node, pause, route, service, service_change, service_rebalance, stack,
     stack_history, swarm, swarm_volumes, system, task, task_files, task_forward, unsupported, usage, volume,
-    volume_work, why,
+    volume_names, volume_work, why,
 };
 use crate::version::negotiate;
 use crate::{events, logs, overview};
@@ -87,7 +87,6 @@ const NODE: &[Route] = routes! {
     POST "/volumes/create" => volume::create, Admin All Host "volume create";
     POST "/volumes/prune" => volume::prune, Admin All Host "volume prune";
     GET "/volumes/{name}" => volume::inspect, Admin All Read "volume inspect";
-    DELETE "/volumes/{name}" => volume::remove, Admin All Host "volume rm";
     GET "/images/json" => image::list, Admin All Read "image ls";
     POST "/images/prune" => image::prune, Admin All Host "image prune";
     GET "/images/get" => image_archive::save, Admin All Read "image save";
@@ -105,6 +104,8 @@ const NODE: &[Route] = routes! {
 /// Calls about this node that managers may also make, through the relay.
 const REPORTS: &[Route] = routes! {
     GET "/events" => events::events, View Own Read "events";
+    DELETE "/volumes/{name}" => volume::remove, Admin All Host "volume rm";
+    POST "/volumes/{name}/rename" => volume::rename, Admin All Host "volume rename";
     GET "/system/df" => disk_usage::df, Admin All Read "system df";
     GET "/system/usage" => usage::now, Admin All Read "usage of this node";
     GET "/system/history" => usage::history, Admin All Read "usage of this node";
@@ -210,6 +211,8 @@ const DATA: &[Route] = routes! {
     POST "/swarm/volumes/{name}/restore" => volume_work::restore, Admin All Change "volume restore";
     POST "/swarm/volumes/{name}/backup" => volume_work::back_up, Admin All Change "backup now";
     POST "/swarm/volumes/{name}/cancel" => volume_work::cancel, Admin All Change "volume cancel";
+    POST "/swarm/volumes/{name}/rename" => volume_names::rename, Admin All Access "volume rename";
+    DELETE "/swarm/volumes/{name}" => volume_names::remove, Admin All Access "volume rm";
     GET "/backups" => backup::list, Admin All Read "backup ls";
     DELETE "/backups/{id}" => backup::remove, Admin All Access "backup rm";
     POST "/backups/verify" => backup::verify, Admin All Read "backup verify";

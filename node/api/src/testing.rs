@@ -327,6 +327,11 @@ impl Host for FakeHost {
         Ok(volume)
     }
 
+    async fn volume_rename(&self, name: &str, new: &str) -> Result<(), HostError> {
+        self.node().volumes.iter_mut().filter(|it| it.0.name == name).for_each(|it| it.0.name = new.into());
+        Ok(())
+    }
+
     async fn volume_remove(&self, name: &str, force: bool) -> Result<(), HostError> {
         let mut node = self.node();
         let found = node.volumes.iter().position(|(volume, _)| volume.name == name);

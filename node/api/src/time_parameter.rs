@@ -29,7 +29,7 @@ fn seconds(text: &str) -> Option<u64> {
     whole.parse::<u64>().ok()?.checked_mul(SECOND_NS)?.checked_add(nanos)
 }
 
-/// Parses a duration in Go's format, as time before now.
+/// Parses a duration in Go's format, or with days and weeks, as time before now.
 fn before(text: &str, now: Timestamp) -> Option<Timestamp> {
     let mut rest = text;
     let mut total = 0_u64;
@@ -52,6 +52,8 @@ fn scaled(number: &str, unit: &str) -> Option<u64> {
         "s" => SECOND_NS,
         "m" => 60 * SECOND_NS,
         "h" => 3600 * SECOND_NS,
+        "d" => 24 * 3600 * SECOND_NS,
+        "w" => 7 * 24 * 3600 * SECOND_NS,
         _ => return None,
     };
     // `seconds` scales by 10^9, which the division removes again.

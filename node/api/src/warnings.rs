@@ -4,7 +4,10 @@ use std::io::ErrorKind;
 use std::net::{IpAddr, UdpSocket};
 
 use skep_manager::doctor::pool_warning;
-use skep_model::{HostFacts, HostRanges, NodeRole, ServiceId, ServiceSpec, Subject, Subnet, UpdateOrder};
+use skep_model::{
+    HostFacts, HostRanges, Mount, MountKind, NodeId, NodeRole, ServiceId, ServiceSpec, Subject, Subnet,
+    UpdateOrder,
+};
 use skep_rest::{HostConfig, Node};
 use skep_store::View;
 
@@ -28,6 +31,22 @@ pub(crate) fn of_container(host: &HostFacts, wanted: &HostConfig) -> Vec<String>
         "pids" => wanted.pids_limit.is_some_and(|most| most > 0),
         _ => wanted.blkio_weight != 0,
     })
+}
+
+/// Warns of the volumes of a standalone container whose data a service has on another node.
+pub(crate) fn of_mounts(view: &View, node: NodeId, mounts: &[Mount]) -> Vec<String> {
+    let elsewhere = mounts.iter().filter_map(|mount| {
+        let MountKind::Volume(volume) = &mount.kind else { return None };
+        let is_here = view.volumes_named(&volume.name, Some(node)).next().is_some();
+        view.volumes_named(&volume.name, None).next().filter(|_| !is_here)
+    });
+    let said = elsewhere.map(|it| {
+        format!(
+            "{} has its volume {} on {}: this container gets another one of that name",
+            it.service, it.name, it.hostname
+        )
+    });
+    said.collect()
 }
 
 /// Warnings about the swarm's state: an even number of managers, wrong clocks, full disks, and a pool that

@@ -10,6 +10,9 @@ use crate::{Error, Result};
 /// How often a call that waits looks whether it was cancelled.
 pub(crate) const GLANCE: Duration = Duration::from_millis(50);
 
+/// How long the lock of another is waited for.
+const LOCK_WAIT: Duration = Duration::from_mins(1);
+
 /// Shared between a call and whoever watches it. A call resets the two counters when it knows its total.
 #[derive(Debug, Default)]
 pub struct Progress {
@@ -36,6 +39,24 @@ impl Drop for Watched {
 }
 
 impl Progress {
+    /// Repeats a call for a while, as long as it meets a lock.
+    ///
+    /// # Errors
+    /// That of the last attempt.
+    pub fn once_unlocked<T>(&self, mut call: impl FnMut() -> Result<T>) -> Result<T> {
+        let start = Instant::now();
+        loop {
+            match call() {
+                Err(Error::Locked(_)) if start.elapsed() < LOCK_WAIT => {
+                    // Two that lock at the same moment both give way, so they must not come back together.
+                    let [spread]: [u8; 1] = crate::format::random();
+                    self.sleep(Duration::from_millis(200 + 4 * u64::from(spread)))?;
+                }
+                done => return done,
+            }
+        }
+    }
+
     pub(crate) fn start(&self, total_bytes: u64) {
         self.done_bytes.store(0, Relaxed);
         self.total_bytes.store(total_bytes, Relaxed);

@@ -7,6 +7,14 @@ const SWARM_TAG: &str = "swarm=";
 impl Snapshot {
     /// The tag of a backup that a user asked for.
     pub const MANUAL: &str = "manual";
+    /// The tag of the backup that follows a volume's first deployment.
+    pub const FIRST: &str = "first";
+    /// The start of the tag with the id of a volume's data, `HISTORY.BRANCH`. Version 0.4.0 did not record it.
+    pub const DATA: &str = "data=";
+
+    pub fn history(&self) -> Option<&str> {
+        history_in(&self.tags)
+    }
 
     pub fn is_manual(&self) -> bool {
         self.tags.iter().any(|tag| tag == Self::MANUAL)
@@ -21,6 +29,10 @@ impl Snapshot {
     pub fn tag(&self, start: &str) -> Option<&str> {
         self.tags.iter().find_map(|tag| tag.strip_prefix(start))
     }
+}
+
+pub(crate) fn history_in(tags: &[String]) -> Option<&str> {
+    tags.iter().find_map(|tag| tag.strip_prefix(Snapshot::DATA))?.split('.').next()
 }
 
 /// A swarm as the owner of snapshots.

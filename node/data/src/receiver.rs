@@ -51,14 +51,21 @@ impl VolumeTransfer for Receiver {
         let permission = permission.ok_or_else(|| {
             Status::permission_denied("the managers have not told that node to expect this")
         })?;
+        if let Some(path) = worker.data.missing_source(permission.paths.clone()).await {
+            return Err(Status::failed_precondition(format!(
+                "the tasks mount {path}, which does not exist on {}: create it there, or choose another node",
+                worker.hostname
+            )));
+        }
         let (outgoing, pieces) = tokio::sync::mpsc::channel(QUEUED);
         let (stream, pumping) = pipe(incoming, outgoing);
         let receiving = async move {
             let key = permission.group.to_string();
+            let is_it = |own: &InboundVolumes| own.group == permission.group && own.from == from;
             tokio::select! {
                 biased;
                 // A failover must find the copy as it is, and not wait for a node that is gone.
-                () = worker.inbound.until(|all| !all.contains(&permission)) => {}
+                () = worker.inbound.until(|all| !all.iter().any(is_it)) => {}
                 (received, ()) = futures::future::join(worker.data.receive(&key, &permission.volumes, stream), pumping) => {
                     if let Err(error) = received {
                         tracing::warn!(volumes = permission.volumes.join(","), %from, %error, "a copy was not renewed");

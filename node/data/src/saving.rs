@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use skep_backup::{About, Error, Progress, Pruned, Repository, Retention, Snapshot, Watched};
 use skep_executor::ShowProgress;
-use skep_model::{BackupPlace, Timestamp, VolumeOrder};
+use skep_model::{BackupPlace, DataId, Timestamp, VolumeOrder};
 
 use crate::repository::Access;
 use crate::worker::{DataWorker, watched};
@@ -28,14 +28,15 @@ impl DataWorker {
             time: instant(order.since),
             hostname: self.hostname.clone(),
             name: place.volume.clone(),
-            tags: place.keep.is_none().then(|| Snapshot::MANUAL.to_owned()).into_iter().collect(),
+            tags: tags(order, place),
         };
         self.blocking(show, move |progress| {
             let (storage, key) = access.open()?;
             let repository = Repository::open_or_create(storage, &key)?;
-            repository.backup(&source, &about, progress)?;
-            let failure = keep
-                .and_then(|keep| unless_locked(repository.apply_retention(&retention(keep), progress)).err());
+            let saved = progress.once_unlocked(|| repository.backup(&source, &about, progress))?.snapshot;
+            let failure = keep.and_then(|keep| {
+                unless_locked(repository.apply_retention(&retention(keep), saved.history(), progress)).err()
+            });
             Ok(failure.map(|error| match error {
                 Error::Refused(_) => format!("{error}. For an append-only target, set \"keep: all\""),
                 _ => error.to_string(),
@@ -50,12 +51,12 @@ impl DataWorker {
             if order.data_at == Timestamp::NEVER { jiff::Timestamp::MAX } else { instant(order.data_at) };
         let mut all = Vec::new();
         for place in &order.backups {
-            let access = Access::new(&self.links, order, place);
+            let (access, wanted) = (Access::new(&self.links, order, place), place.clone());
             let listed = self.blocking(&|_, _| {}, move |_| {
                 let (storage, key) = access.open()?;
                 let mut snapshots = Repository::open(storage, &key)?.snapshots()?;
                 snapshots.retain(|snapshot| snapshot.time <= limit);
-                Some(snapshots)
+                Some(ranked(&wanted, snapshots))
                     .filter(|found| !found.is_empty())
                     .ok_or_else(|| Error::NoSnapshot("that old".into()))
             });
@@ -73,10 +74,10 @@ impl DataWorker {
         into: PathBuf,
         show: ShowProgress<'_>,
     ) -> Result<(), String> {
-        let access = Access::new(&self.links, order, place);
+        let (access, path) = (Access::new(&self.links, order, place), place.path.clone());
         let read = self.blocking(show, move |progress| {
             let (storage, key) = access.open()?;
-            Repository::open(storage, &key)?.restore(&snapshot, &into, progress)
+            Repository::open(storage, &key)?.restore_path(&snapshot, &path, &into, progress)
         });
         read.await.map_err(|error| format!("volume {}: {error}", place.volume))
     }
@@ -92,6 +93,33 @@ impl DataWorker {
         let done = watched(env, counts, env.spawn_waiting("backup", move || work(&own))).await;
         done.map_err(|lost| lost.to_string())?.map_err(|error| error.to_string())
     }
+}
+
+fn tags(order: &VolumeOrder, place: &BackupPlace) -> Vec<String> {
+    let data = order.data.iter().find(|own| own.name == place.volume && own.id.is_known());
+    let all = [
+        place.keep.is_none().then(|| Snapshot::MANUAL.to_owned()),
+        place.is_first.then(|| Snapshot::FIRST.to_owned()),
+        data.map(|own| format!("{}{}", Snapshot::DATA, own.id)),
+    ];
+    all.into_iter().flatten().collect()
+}
+
+/// Whose data a snapshot holds, and of which time.
+pub(crate) fn origin(snapshot: &Snapshot) -> (DataId, Timestamp) {
+    let data = snapshot.tag(Snapshot::DATA).and_then(|id| id.parse().ok()).unwrap_or(DataId::UNKNOWN);
+    (data, Timestamp::from_nanos(snapshot.time.as_nanosecond().try_into().unwrap_or_default()))
+}
+
+/// Those that a restore may use, the best last.
+fn ranked(place: &BackupPlace, mut snapshots: Vec<Snapshot>) -> Vec<Snapshot> {
+    let rank = |snapshot: &Snapshot| {
+        let (data, time) = origin(snapshot);
+        place.rank(data, time)
+    };
+    snapshots.retain(|snapshot| rank(snapshot).is_some());
+    snapshots.sort_by_key(rank);
+    snapshots
 }
 
 /// Somebody who reads the backups only puts pruning off until the next one.
@@ -145,5 +173,20 @@ mod tests {
             [chosen([&[1, 2], &[1, 2]]), chosen([&[1, 2], &[1]]), chosen([&[1, 3], &[2]])],
             [[2, 2], [1, 1], [3, 2]]
         );
+    }
+
+    #[test]
+    fn a_restore_passes_over_the_backups_of_other_data() {
+        use skep_model::{BoundVolume, NodeId, VolumeGroupId, VolumeStep};
+        let place = BackupPlace { history: 7, until: Timestamp::from_nanos(3), ..BackupPlace::default() };
+        let saved = |(history, nanos): (u64, u64)| {
+            let data = vec![BoundVolume { id: DataId { history, branch: 0 }, ..BoundVolume::default() }];
+            let order = VolumeOrder::new(1, VolumeGroupId::new(1), VolumeStep::Backup, NodeId::new(1));
+            let (id, hostname, size_bytes, files) = Default::default();
+            let tags = tags(&VolumeOrder { data, ..order }, &place);
+            Snapshot { id, time: instant(Timestamp::from_nanos(nanos)), hostname, tags, size_bytes, files }
+        };
+        let all = [(0, 1), (8, 2), (7, 3), (8, 3), (7, 4)].map(saved);
+        assert_eq!(ranked(&place, all.into()), [(0, 1), (8, 3), (7, 3)].map(saved));
     }
 }

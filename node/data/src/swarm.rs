@@ -72,7 +72,7 @@ impl SwarmBackup {
     }
 
     fn prune(&self, target: &Target, key: &TargetKey, progress: &Progress) -> Result<(), Error> {
-        let open = |path| Repository::open(target.storage(path), &key.repository(path));
+        let open = |path| target.open(key, path);
         let (states, keep) = (open(BackupTarget::SWARM_REPOSITORY)?, retention(Retention::default()));
         unless_locked(
             states.prune(&|all| keep.expired(all.iter().filter(|one| self.owner.owns(one))), progress),
@@ -166,7 +166,7 @@ pub fn read_swarm(target: &Target, key: &TargetKey, id: &str, scratch: &Path) ->
         .permissions(fs::Permissions::from_mode(0o700))
         .tempdir_in(scratch)
         .map_err(local)?;
-    let open = |path| Repository::open(target.storage(path), &key.repository(path));
+    let open = |path| target.open(key, path);
     let read = |repository: &Repository, id: &str, name: &str| {
         let into = directory.path().join(name);
         DirBuilder::new().mode(0o700).create(&into).map_err(local)?;

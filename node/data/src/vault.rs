@@ -4,15 +4,15 @@ use std::path::PathBuf;
 use std::sync::Weak;
 
 use async_trait::async_trait;
-use skep_backup::{Address, BucketSigner, Error, Owner, Signer, TargetKey, Watched};
+use skep_backup::{Address, BucketSigner, Error, Owner, Progress, Signer, Target, TargetKey, Watched};
 use skep_engine::SwarmImages;
 use skep_image::{ImageStore, builtin};
-use skep_manager::backups::Vault;
+use skep_manager::backups::{Vault, Verification};
 use skep_model::{BackupTarget, Cluster};
 use skep_runtime::{Env, Latest};
 use tokio::runtime::Handle;
 
-use crate::saving::instant;
+use crate::saving::{instant, origin};
 use crate::swarm::SwarmBackup;
 
 /// The vault of a manager's node.
@@ -71,6 +71,16 @@ impl Vault for SwarmVault {
         saved.await.map_err(|lost| lost.to_string())?.map_err(|error| error.to_string())?;
         missed.map_or(Ok(()), Err)
     }
+
+    async fn verify(&self, target: &BackupTarget) -> Result<Verification, String> {
+        let (address, key, runtime, hold) =
+            (address_of(target), key_of(target), Handle::current(), Watched::default());
+        let progress = hold.progress();
+        let read = self
+            .env
+            .spawn_waiting("verification", move || verify_all(&address.connect(runtime)?, &key?, &progress));
+        read.await.map_err(|lost| lost.to_string())?.map_err(|error| error.to_string())
+    }
 }
 
 impl SwarmVault {
@@ -93,6 +103,24 @@ impl SwarmVault {
     }
 }
 
+fn verify_all(target: &Target, key: &TargetKey, progress: &Progress) -> Result<Verification, Error> {
+    let mut all = Verification::new();
+    for path in target.repositories()? {
+        let read = target.open(key, &path).and_then(|repository| {
+            progress.once_unlocked(|| repository.verify(progress))?;
+            repository.snapshots()
+        });
+        let found = match read {
+            Ok(snapshots) => Ok(snapshots.iter().map(origin).map(|(data, at)| (data.history, at)).collect()),
+            // It is just being created.
+            Err(Error::NoRepository) => continue,
+            Err(error) => Err(error.to_string()),
+        };
+        all.insert(path, found);
+    }
+    Ok(all)
+}
+
 fn key_of(target: &BackupTarget) -> Result<TargetKey, Error> {
     String::from_utf8_lossy(&target.key.0).parse()
 }
@@ -103,5 +131,6 @@ fn address_of(target: &BackupTarget) -> Address {
         region: target.region.clone(),
         access_key: target.access_key.clone(),
         secret_key: String::from_utf8_lossy(&target.secret_key.0).into_owned(),
+        session_token: String::from_utf8_lossy(&target.session_token.0).into_owned(),
     }
 }

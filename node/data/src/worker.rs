@@ -11,8 +11,8 @@ use skep_executor::{ShowProgress, VolumeWorker};
 use skep_identity::LiveIdentity;
 use skep_manager::Contacts;
 use skep_model::{
-    BackupPlace, ClusterId, InboundVolumes, NodeId, OrderReport, Timestamp, VolumeDuties, VolumeGroupId,
-    VolumeOrder, VolumeStep, limits,
+    BackupPlace, BoundVolume, ClusterId, InboundVolumes, NodeId, OrderReport, Timestamp, VolumeDuties,
+    VolumeGroupId, VolumeOrder, VolumeStep, limits,
 };
 use skep_runtime::{Env, Latest};
 use skep_wire::v1::volume_transfer_server::VolumeTransferServer;
@@ -61,6 +61,13 @@ impl Links {
 #[async_trait]
 impl VolumeWorker for DataWorker {
     async fn carry_out(&self, order: &VolumeOrder, show: ShowProgress<'_>) -> OrderReport {
+        if matches!(
+            order.step,
+            VolumeStep::Copy | VolumeStep::Backup | VolumeStep::Presend | VolumeStep::Send
+        ) && let Err(error) = self.data.check_data(all_bound(order)).await
+        {
+            return OrderReport::ended(error.to_string());
+        }
         let mut report = OrderReport::ended("");
         let done = match order.step {
             VolumeStep::Copy => self.copy(order, &mut report).await,
@@ -78,6 +85,11 @@ impl VolumeWorker for DataWorker {
     async fn keep(&self, duties: &VolumeDuties) {
         self.inbound.set(duties.inbound.clone());
         self.downloads().retain(|(operation, _), _| duties.operations.contains(operation));
+        for task in &duties.adopted {
+            if let Err(error) = self.data.adopt(task).await {
+                tracing::warn!(task = %task.task, %error, "cannot give the data of a task to its slot");
+            }
+        }
         let keys = |groups: &[VolumeGroupId]| groups.iter().map(ToString::to_string).collect::<BTreeSet<_>>();
         self.data.keep_only(&keys(&duties.snapshots), &keys(&duties.copies)).await;
     }
@@ -101,8 +113,7 @@ impl DataWorker {
 
     async fn snapshot(&self, order: &VolumeOrder) -> Result<Point, String> {
         let options = PointOptions {
-            before: order.before.clone(),
-            before_in: order.backups.first().map(|place| place.volume.clone()),
+            before: commands(order),
             before_timeout: limits::BEFORE_BACKUP_MAX,
             freeze_limit: order.freeze_limit.unwrap_or(limits::FREEZE_DEFAULT),
         };
@@ -114,7 +125,8 @@ impl DataWorker {
 
     async fn copy(&self, order: &VolumeOrder, report: &mut OrderReport) -> Result<(), String> {
         let point = self.snapshot(order).await?;
-        let send = |to: &NodeId| self.send(order, *to, Source::Point(&point), Arc::default());
+        let any_done = Latest::new(false);
+        let send = |to: &NodeId| self.send(order, *to, Source::Point(&point), Arc::default(), &any_done);
         let sent = futures::future::join_all(order.to.iter().map(send)).await;
         report.failures =
             order.to.iter().zip(sent).filter_map(|(to, sent)| Some((to.to_string(), sent.err()?))).collect();
@@ -167,18 +179,19 @@ impl DataWorker {
         let (to, progress) =
             (*order.to.first().ok_or("the order names no node")?, Arc::<Progress>::default());
         let counts = || show(progress.done_bytes.load(Relaxed), progress.total_bytes.load(Relaxed));
-        watched(&self.links.env, counts, self.send(order, to, source, Arc::clone(&progress))).await
+        let alone = Latest::new(false);
+        watched(&self.links.env, counts, self.send(order, to, source, Arc::clone(&progress), &alone)).await
     }
 
     async fn promote(&self, order: &VolumeOrder) -> Result<(), String> {
         let (key, operation) = (order.group.to_string(), order.operation.to_string());
         let label = order.needs_final_copy().then_some(operation.as_str());
-        let promoted = self.data.promote(&key, &order.volumes, label, &operation, &order.suffix).await;
+        let promoted = self.data.promote(&key, &all_bound(order), label, &operation, &order.suffix).await;
         promoted.map(drop).map_err(|error| error.to_string())
     }
 
     async fn set_aside(&self, order: &VolumeOrder) -> Result<(), String> {
-        for volume in &order.volumes {
+        for volume in &all_bound(order) {
             self.data.set_aside(volume, &order.suffix).await.map_err(|error| error.to_string())?;
         }
         Ok(())
@@ -202,7 +215,8 @@ impl DataWorker {
         let chosen =
             if order.backups.iter().any(is_missing) { self.choose(order).await? } else { Vec::new() };
         for (place, snapshot) in order.backups.iter().zip(chosen).filter(|(place, _)| is_missing(place)) {
-            let staging = self.data.staging(&place.volume).await.map_err(|error| error.to_string())?;
+            let staging =
+                self.data.staging(&bound(order, &place.volume)).await.map_err(|error| error.to_string())?;
             tokio::select! {
                 biased;
                 read = self.download(order, place, snapshot.id, staging.path().to_owned(), show) => read?,
@@ -215,7 +229,8 @@ impl DataWorker {
         report.data_at = times.max().unwrap_or_default();
         for place in open().filter(|_| order.step == VolumeStep::Install) {
             let (staging, _) = self.downloads().remove(&key(place)).ok_or("the restore was cancelled")?;
-            let installed = self.data.install(staging, &place.volume, &operation, &order.suffix).await;
+            let installed =
+                self.data.install(staging, &bound(order, &place.volume), &operation, &order.suffix).await;
             installed.map_err(|error| error.to_string())?;
         }
         Ok(())
@@ -225,12 +240,30 @@ impl DataWorker {
     async fn until_full(&self, staging: &Staging) {
         while staging.check_room().is_ok() {
             self.links.env.sleep(ROOM_LOOK).await;
+            self.data.make_room().await;
         }
     }
 
     fn downloads(&self) -> MutexGuard<'_, Downloads> {
         self.downloads.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// What an order says about the data of a volume.
+fn bound(order: &VolumeOrder, name: &str) -> BoundVolume {
+    let known = order.data.iter().find(|volume| volume.name == name).cloned();
+    known.unwrap_or_else(|| BoundVolume { name: name.to_owned(), ..BoundVolume::default() })
+}
+
+fn all_bound(order: &VolumeOrder) -> Vec<BoundVolume> {
+    order.volumes.iter().map(|name| bound(order, name)).collect()
+}
+
+/// The commands before an order's snapshot, each with the volume that its container must mount.
+fn commands(order: &VolumeOrder) -> Vec<(Vec<String>, Option<String>)> {
+    let first = (order.before.clone(), order.backups.first().map(|place| place.volume.clone()));
+    let others = order.backups.iter().map(|place| (place.before.clone(), Some(place.volume.clone())));
+    std::iter::once(first).chain(others).collect()
 }
 
 /// Awaits the work, and calls `show` now and then meanwhile.

@@ -166,6 +166,10 @@ impl Host for Node {
         volume::create(self, request).await
     }
 
+    async fn volume_rename(&self, name: &str, new: &str) -> Result<(), HostError> {
+        volume::rename(self, name, new).await
+    }
+
     async fn volume_remove(&self, name: &str, force: bool) -> Result<(), HostError> {
         volume::remove(self, name, force).await
     }

@@ -55,6 +55,11 @@ pub(super) async fn remove(node: &Node, name: &str, force: bool) -> Result<(), H
     through(node, async move { engine.volumes.remove(&name, force).await }).await
 }
 
+pub(super) async fn rename(node: &Node, name: &str, new: &str) -> Result<(), HostError> {
+    let (engine, name, new) = (engine(node).await?, name.to_owned(), new.to_owned());
+    through(node, async move { engine.volumes.rename(&name, &new).await }).await
+}
+
 /// Removes those of these volumes that no container uses.
 pub(super) async fn prune(node: &Node, wanted: Vec<String>) -> Result<(Vec<String>, u64), HostError> {
     let Some(engine) = node.engine() else { return Ok((Vec::new(), 0)) };

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use crate::{
-    Content, GenericResource, Labels, NetworkId, NodeId, ServiceId, ServiceSpec, TaskId, TaskState,
+    Content, GenericResource, Labels, NetworkId, NodeId, ServiceId, ServiceSpec, TaskData, TaskId, TaskState,
     TaskStatus,
 };
 
@@ -41,6 +41,7 @@ pub struct TaskAssignment {
     /// Registry login for pulling the image ([`crate::Service::registry_login`]). The node keeps it in memory
     /// only.
     pub registry_login: Content,
+    pub data: TaskData,
 }
 
 impl TaskAssignment {

@@ -44,8 +44,10 @@ impl HostFacts {
             ipv6: false,
             generic: Vec::new(),
             volumes: Vec::new(),
+            data: None,
             disk_full: false,
             ranges: None,
+            host_id: 0,
             data_path_address: data_path.map(|address| address.to_string()).unwrap_or_default(),
         }
     }

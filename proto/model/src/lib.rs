@@ -10,6 +10,7 @@ mod attachment_request;
 mod backend_changes;
 mod budget;
 mod change;
+mod data;
 pub mod deadlines;
 mod detach_keys;
 mod doctor;
@@ -50,6 +51,9 @@ pub use attachment_request::AttachmentRequest;
 pub use backend_changes::{BackendChanges, KnownServices};
 pub use budget::{Budget, OverBudget};
 pub use change::{Change, Transaction};
+pub use data::{
+    AdoptedTask, BoundVolume, DataId, NodeData, NodeVolume, SlotPath, TaskData, directory_volume,
+};
 pub use detach_keys::DetachKeys;
 pub use doctor::{
     Check, Checkup, Diagnosis, Finding, Inquiry, ManagerReport, NodeReport, PathReport, Severity,
@@ -72,14 +76,15 @@ pub use local_image::{FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder
 pub use node_call::{CallPiece, ExecSpec, LogQuery, NodeCall, Reach, RelayedCall};
 pub use object::{
     AcmeOrder, AttachedNetwork, Attachment, AuditClass, AuditEntry, AuditResult, BackupState, BackupTarget,
-    CanaryState, CertIssuer, Certificate, CertificateRequest, Cluster, Config, ContainerStatus, Content,
-    ContentObject, ContentVersion, Credential, CredentialKind, Dismissal, Grant, GrantKind, GroupVolume,
-    HttpKeys, JobHistory, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus, Meta, Network, Node,
-    NodeCertificate, NodeDescription, NodeRole, NodeState, NodeStatus, Object, ObjectKey, OperationKind,
-    Period, PreStart, RecordedNetwork, RecordedService, RestartHistory, RevisionCause, RevisionOutcome,
-    RootCa, RootRotation, RunRecord, RunResult, Secret, Service, ServiceEndpoint, ServiceRevision, Stack,
-    StackAccess, StackRecord, StackRevision, Task, TaskNetwork, TaskRecord, TaskStatus, UnlockKey,
-    UpdateFailure, UpdateState, UpdateStatus, Volume, VolumeCopy, VolumeGroup, VolumeOperation,
+    CanaryState, CertIssuer, Certificate, CertificateRequest, ClonedHost, Cluster, Config, ContainerStatus,
+    Content, ContentObject, ContentVersion, Credential, CredentialKind, Dismissal, Grant, GrantKind,
+    GroupVolume, HttpKeys, JobHistory, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus, MergedGroup, Meta,
+    Network, Node, NodeCertificate, NodeDescription, NodeRole, NodeState, NodeStatus, Object, ObjectKey,
+    OperationKind, Period, PreStart, RecordedNetwork, RecordedService, RestartHistory, RevisionCause,
+    RevisionOutcome, RootCa, RootRotation, RunRecord, RunResult, Secret, Service, ServiceEndpoint,
+    ServiceRevision, Stack, StackAccess, StackRecord, StackRevision, Task, TaskNetwork, TaskRecord,
+    TaskStatus, UnlockKey, UpdateFailure, UpdateState, UpdateStatus, Volume, VolumeCopy, VolumeGroup,
+    VolumeOperation,
 };
 pub use pattern::{Pattern, PatternError, clean_path};
 pub use proxy::{
@@ -89,18 +94,18 @@ pub use proxy::{
 pub use slot_volume::SlotVolume;
 pub use spec::{
     Availability, BALANCE_LABEL, BackupPolicy, Balance, Canary, ClusterSpec, ConfigReference, Constraint,
-    ContainerSpec, ContentReference, ContentSpec, Dependency, DependencyCondition, Device, DeviceKind,
-    DeviceRule, DiskLimit, DiskLimitKind, DnsConfig, EndpointMode, EndpointSpec, FailureAction, FileTarget,
-    GenericCount, GenericResource, GenericValue, HealthCheck, HealthTest, Hook, HostSettings, ImageCommand,
-    ImageMount, LOG_DRIVERS, Labels, Limits, LogDriver, LogFiles, Mount, MountKind, NamedNetwork,
-    NamespaceMode, Neighbours, NetworkMode, NetworkSpec, NetworkTarget, NodeSpec, PREFER_LOCAL_LABEL,
-    Placement, Platform, PortConfig, PortMode, Propagation, Protocol, PullPolicy, Recursion, ReleasePolicy,
-    RequestedNetwork, Reservations, Resources, RestartCondition, RestartMode, RestartPolicy, Retention,
-    Rights, Role, Route, RunOverlap, STACK_LABEL, STOPPED_LABEL, Schedule, SeccompMode, SecretReference,
-    ServiceMode, ServiceNetwork, ServiceSpec, SharedMemory, Shares, StackContent, StackSpec,
-    StandaloneNetwork, StandaloneSpec, Step, Subject, TaskSpec, Ulimit, UpdateConfig, UpdateOrder,
-    VendorDevice, VolumeMount, VolumePolicy, VolumesFrom, address_range, host_matches, is_private_name,
-    name_matches, parse_size,
+    ContainerSpec, ContentReference, ContentSpec, DataMount, Dependency, DependencyCondition, Device,
+    DeviceKind, DeviceRule, DiskLimit, DiskLimitKind, DnsConfig, EndpointMode, EndpointSpec, FailureAction,
+    FileTarget, GenericCount, GenericResource, GenericValue, HealthCheck, HealthTest, Hook, HostSettings,
+    ImageCommand, ImageMount, KEEP_DATA_LABEL, LOG_DRIVERS, Labels, Limits, LogDriver, LogFiles, Mount,
+    MountKind, NamedNetwork, NamespaceMode, Neighbours, NetworkMode, NetworkSpec, NetworkTarget, NodeSpec,
+    PREFER_LOCAL_LABEL, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL, Placement, Platform, PortConfig, PortMode,
+    Propagation, Protocol, PullPolicy, Recursion, ReleasePolicy, RequestedNetwork, Reservations, Resources,
+    RestartCondition, RestartMode, RestartPolicy, Retention, Rights, Role, Route, RunOverlap, STACK_LABEL,
+    STOPPED_LABEL, Schedule, SeccompMode, SecretReference, ServiceMode, ServiceNetwork, ServiceSpec,
+    SharedMemory, Shares, StackContent, StackSpec, StandaloneNetwork, StandaloneSpec, Step, Subject,
+    TaskSpec, Tie, Ulimit, UpdateConfig, UpdateOrder, VendorDevice, VolumeMount, VolumePolicy, VolumesFrom,
+    address_range, host_matches, is_private_name, name_matches, parse_size,
 };
 pub use subnet6::Subnet6;
 pub use swarm_view::SwarmView;

@@ -45,7 +45,7 @@ impl ServiceSpec {
     }
 
     /// A volume's name with its templates filled in; none if that takes the node or the task.
-    pub(crate) fn slot_name(&self, service: ServiceId, slot: u32, name: &str) -> Option<String> {
+    pub fn slot_name(&self, service: ServiceId, slot: u32, name: &str) -> Option<String> {
         let value = |term: &Term<'_>| match term {
             Term::Field(".Service.ID") => Some(service.to_string()),
             Term::Field(".Service.Name") => Some(self.name.clone()),

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::{Labels, NodeId, Retention, Timestamp, VolumeGroupId};
+use crate::{AdoptedTask, BoundVolume, DataId, Labels, NodeId, Retention, Timestamp, VolumeGroupId};
 
 /// One step of work on a group of volumes. A node may carry it out any number of times.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -16,6 +16,8 @@ pub struct VolumeOrder {
     /// When it was given.
     pub since: Timestamp,
     pub volumes: Vec<String>,
+    /// The data that the volumes must have to be read, as far as it is known. `Promote` and `Install` give them these ids.
+    pub data: Vec<BoundVolume>,
     /// The nodes to send to.
     pub to: Vec<NodeId>,
     /// The repositories to write or read.
@@ -68,6 +70,18 @@ pub struct BackupPlace {
     pub repository: String,
     /// What to keep after a scheduled backup. None for a manual one, which is outside the retention.
     pub keep: Option<Retention>,
+    /// A command that runs before the snapshot, after that of the order, in a container that mounts this volume.
+    pub before: Vec<String>,
+    /// Whether it is the backup that follows the first deployment.
+    pub is_first: bool,
+    /// A restore reads the last backup of this history up to `until`.
+    pub history: u64,
+    /// Never means that any history will do.
+    pub until: Timestamp,
+    /// The data that a recovery brings back. Its later backups count too: a restored swarm does not know them.
+    pub lost: DataId,
+    /// The only file or directory to restore, relative to the volume; all if empty.
+    pub path: String,
 }
 
 /// How far a node is with an order.
@@ -98,6 +112,7 @@ pub struct VolumeDuties {
     pub copies: Vec<VolumeGroupId>,
     /// The operations whose downloads it keeps.
     pub operations: Vec<u64>,
+    pub adopted: Vec<AdoptedTask>,
 }
 
 /// The permission for one node to renew a copy.
@@ -107,6 +122,22 @@ pub struct InboundVolumes {
     pub group: VolumeGroupId,
     pub from: NodeId,
     pub volumes: Vec<String>,
+    /// The sources of the tasks' bind mounts. A move is refused if one is missing.
+    pub paths: Vec<String>,
+}
+
+impl BackupPlace {
+    /// How well a backup of this data suits a restore, the higher the better; none if it must not be used.
+    pub fn rank(&self, data: DataId, time: Timestamp) -> Option<(Timestamp, bool)> {
+        let is_own = data.history == self.history;
+        let is_extra = match self.lost.is_known() {
+            true => data == self.lost || data.supersedes(self.lost),
+            // It is from the same snapshot as the backup that the user has chosen.
+            false => time == self.until,
+        };
+        let is_in_time = time <= self.until && (is_own || !data.is_known());
+        (self.until == Timestamp::NEVER || is_in_time || is_extra).then_some((time, is_own))
+    }
 }
 
 impl VolumeOrder {
@@ -121,6 +152,7 @@ impl VolumeOrder {
             node,
             since,
             volumes,
+            data: Vec::new(),
             to,
             backups,
             before,

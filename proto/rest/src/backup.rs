@@ -16,6 +16,10 @@ pub struct BackupTarget {
     pub paused: bool,
     /// The backups of the swarm's own state.
     pub swarm: BackupStatus,
+    /// How often it is verified: `daily`, `weekly`, `monthly` or `off`.
+    pub verify: String,
+    /// How that has gone.
+    pub verified: BackupStatus,
 }
 
 /// The body of `POST /backups/targets`.
@@ -24,14 +28,20 @@ pub struct BackupTarget {
 pub struct BackupTargetCreate {
     /// `default` if empty.
     pub name: String,
-    /// `s3://HOST/BUCKET[/PREFIX]`, the same with `s3+http://`, or an absolute path.
+    /// `s3://HOST/BUCKET[/PREFIX]`, the same with `s3+http://` or `s3+virtual://`, or an absolute path.
     #[serde(rename = "URL")]
     pub url: String,
     pub region: String,
     pub access_key: String,
     pub secret_key: String,
+    /// Only for temporary credentials.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub session_token: String,
     /// The key of a target that has been used before.
     pub key: String,
+    /// As in [`BackupTarget::verify`]. If empty, it stays as it is.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub verify: String,
 }
 
 /// The answer to `POST /backups/targets` and `GET /backups/targets/{name}/key`.
@@ -44,6 +54,9 @@ pub struct BackupKey {
     /// Whether it was added paused, because it holds the backups of another swarm.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub foreign: bool,
+    /// What is damaged, if it was added paused because it does not show whose backups it holds.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub damage: String,
 }
 
 /// How the backups of a volume, or of the swarm's state, have gone.
@@ -103,6 +116,21 @@ pub struct Backup {
     /// The swarm whose state or images it holds, if that is known.
     #[serde(rename = "SwarmID")]
     pub swarm_id: String,
+    /// The id of the volume's data, `HISTORY.BRANCH`, if that is known.
+    #[serde(rename = "DataID")]
+    pub data_id: String,
+    /// Whether it was made right after the volume's first deployment.
+    pub first: bool,
+}
+
+impl Backup {
+    /// The history of its data, or 0, and its time.
+    pub fn origin(&self) -> (u64, skep_model::Timestamp) {
+        (
+            self.data_id.parse::<skep_model::DataId>().map_or(0, |id| id.history),
+            crate::from_rfc3339(&self.time),
+        )
+    }
 }
 
 impl From<&skep_model::BackupState> for BackupStatus {

@@ -102,9 +102,18 @@ pub struct SwarmVolume {
     pub node_state: String,
     /// The name of the service.
     pub service: String,
-    /// Whether that service still exists.
+    /// Whether that service still has the slot and mounts the volume.
     pub in_use: bool,
     pub slot: u32,
+    /// The identity of the data; empty while it is unknown.
+    #[serde(rename = "DataID", skip_serializing_if = "String::is_empty")]
+    pub data_id: String,
+    /// The host's directory that has the files, unless they are in the node's data directory.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub directory: String,
+    /// The path in the container, if the volume is anonymous.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub target: String,
     /// The last task that was given the volume.
     #[serde(rename = "TaskID")]
     pub task_id: String,

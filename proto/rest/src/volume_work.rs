@@ -67,6 +67,9 @@ pub struct VolumeOperation {
 pub struct VolumeRequest {
     /// The replica, if several have a volume of this name.
     pub slot: Option<u32>,
+    /// The name or id of the node that has the volume, if name and slot do not tell.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub from: String,
     /// The node that gets the data. A restore takes one only for a volume that does not exist.
     pub node: String,
     /// Whether a failover may lose more than `max_loss`.
@@ -80,4 +83,7 @@ pub struct VolumeRequest {
     /// The name of a new volume to restore into.
     #[serde(rename = "As")]
     pub new_name: String,
+    /// The only file or directory to restore into it.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub path: String,
 }

@@ -12,11 +12,11 @@ use skep_model::{
 
 /// The newest format that this version reads and writes. Increase it when adding the first field or message
 /// that released versions do not know, and extend [`needed`] accordingly.
-pub const FORMAT: u32 = 8;
+pub const FORMAT: u32 = 9;
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS == 906,
+    STORED_FIELDS == 952,
     "a stored field was added: raise FORMAT if it is released, let `of_object` name the field, then correct this number"
 );
 /// The first format with the addresses and routes of hosts, unreachable nodes, and pools that can be changed.
@@ -53,6 +53,8 @@ fn objects(transaction: &Transaction) -> impl Iterator<Item = &Object> {
     })
 }
 
+const IDENTITY: (u32, &str) = (Cluster::FORMAT_IDENTITY, "the identity of a volume's data");
+
 fn of_object(object: &Object) -> (u32, &'static str) {
     match object {
         Object::Service(service) => {
@@ -69,6 +71,13 @@ fn of_object(object: &Object) -> (u32, &'static str) {
             ];
             needs.into_iter().find_map(|(format, what)| Some((format, what?))).unwrap_or((1, ""))
         }
+        Object::Node(node) if node.description.data.is_some() => IDENTITY,
+        Object::Volume(record)
+            if record.data.is_known() || !(record.directory.is_empty() && record.target.is_empty()) =>
+        {
+            IDENTITY
+        }
+        Object::VolumeGroup(group) if (**group).clone().without_identities() != **group => IDENTITY,
         Object::Credential(_) => (Cluster::FORMAT_ACCESS, "a user or token"),
         Object::StackAccess(_) => (Cluster::FORMAT_ACCESS, "a grant for a stack"),
         Object::AuditEntry(_) => (Cluster::FORMAT_ACCESS, "the audit log"),
@@ -76,7 +85,12 @@ fn of_object(object: &Object) -> (u32, &'static str) {
             (Cluster::FORMAT_ACCESS, "the user of a revision")
         }
         Object::VolumeGroup(_) => (Cluster::FORMAT_DATA, "moving, saving or restoring a volume"),
-        Object::BackupTarget(_) => (Cluster::FORMAT_DATA, "a backup target"),
+        Object::BackupTarget(target) => target
+            .newer_setting()
+            .map_or((Cluster::FORMAT_DATA, "a backup target"), |what| (Cluster::FORMAT_IDENTITY, what)),
+        Object::Node(node) if node.description.host_id != 0 || !node.status.clones.is_empty() => {
+            (Cluster::FORMAT_IDENTITY, "the id of a host")
+        }
         Object::Node(node) if node.status.lease_expired => (Cluster::FORMAT_DATA, "a node's lease"),
         Object::Node(node) if node.status.given_up => (Cluster::FORMAT_VOLUMES, "giving up a node's volumes"),
         Object::Node(node) if node.description.ranges.is_some() => (FORMAT_RANGES, "a node's routes"),

@@ -209,7 +209,7 @@ async fn a_member_that_missed_it_comes_back_by_its_key_alone() {
     let stranger = Swarm::start().await;
     for _ in 0..2 {
         // The member is away during the rotation.
-        client::leave(&member.identity, &swarm.address).await.unwrap_or_default();
+        client::leave(&member.identity, &swarm.address, 0).await.unwrap_or_default();
         swarm.rotate(None).await;
         swarm.as_member().renew(&swarm).await.unwrap();
         swarm.ended().await;

@@ -3,6 +3,8 @@
 #[cfg(test)]
 mod backups;
 #[cfg(test)]
+mod clones;
+#[cfg(test)]
 mod disaster;
 #[cfg(test)]
 mod failover;
@@ -10,3 +12,7 @@ mod failover;
 mod journal;
 #[cfg(test)]
 mod moves;
+#[cfg(test)]
+mod names;
+#[cfg(test)]
+mod places;

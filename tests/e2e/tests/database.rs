@@ -164,7 +164,7 @@ done
         eventually(|| if rows(host) > restored { Ok(()) } else { Err("the clerk does not write".into()) });
         assert!(host.skep(&["backup", "now", "ledger_db"]).failed().contains("paused"));
         let saved = skep(host, "backup ls -q ledger_db");
-        assert!(host.skep(&["backup", "rm", saved.trim()]).failed().contains("paused"));
+        assert!(host.skep(&["backup", "rm", saved.lines().last().unwrap()]).failed().contains("paused"));
         let listed = bucket.restic(key.trim(), "swarm", &host.path(""), &["ls", "latest"]).ok();
         assert!(listed.contains("/swarm/state"), "{listed}");
     }

@@ -45,15 +45,13 @@ struct Node {
 
 impl Agents {
     /// Creates agents that are not started yet.
-    pub(crate) fn new(count: usize, chance: Chance, protects_volumes: bool) -> Self {
+    pub(crate) fn new(count: usize, chance: Chance) -> Self {
         let node = |index: usize| {
             let life = Life::new(0);
             life.kill();
             let machine = FakeExecutor::watched();
-            machine.set_hostname(format!("host{index}"));
-            if protects_volumes {
-                machine.protect_volumes(Env::new(Arc::new(SkewedClock::new()), Random::seeded(0)));
-            }
+            machine.set_host(index as u64);
+            machine.protect_volumes(Env::new(Arc::new(SkewedClock::new()), Random::seeded(0)));
             Node {
                 id: NodeId::new(0xA000 + index as u128),
                 earlier: Vec::new(),
@@ -167,7 +165,7 @@ pub(crate) fn start(world: &Arc<World>, index: usize) {
     };
     let env = Env::new(Arc::new(clock), Random::seeded(world.agents.chance.number()));
     let agent = Agent::new(AgentOptions {
-        volumes: world.scenario.has_data().then(|| volumes(world, &env, &machine)),
+        volumes: Some(volumes(world, &env, &machine)),
         env,
         executor: Arc::new(machine),
         storage: Arc::new(FaultyStorage::new(kept, life.clone(), Arc::clone(&world.faults))),

@@ -100,7 +100,8 @@ pub(crate) fn volume(name: &str, plant: Option<Plant>) -> Mount {
     let mut volume = VolumeMount { name: name.into(), ..VolumeMount::default() };
     if plant == Some(Plant::UnboundVolume) {
         volume.options.extend(
-            [("type", "none"), ("o", "bind"), ("device", "/srv")].map(|it| (it.0.into(), it.1.into())),
+            [("type", "nfs"), ("o", "addr=192.0.2.9"), ("device", ":/srv")]
+                .map(|it| (it.0.into(), it.1.into())),
         );
     }
     Mount { target: "/data".into(), kind: MountKind::Volume(volume), read_only: false }

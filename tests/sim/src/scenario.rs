@@ -48,7 +48,7 @@ impl Scenario {
         matches!(self, Self::Commands | Self::Operator)
     }
 
-    /// Whether containers write data, and nodes can move it.
+    /// Whether containers write data.
     pub(crate) fn has_data(self) -> bool {
         self.has_moves() || self.has_operator()
     }

@@ -11,7 +11,8 @@ use crate::outcome::Outcome;
 use crate::plant::Plant;
 use crate::run::run;
 use crate::scenario::Scenario::{
-    self, Elections, Moves, Releases, Restarts, Services, Sessions, Tokens, Upgrades, Volumes,
+    self, Commands, Elections, Moves, Operator, Releases, Restarts, Services, Sessions, Tokens, Upgrades,
+    Volumes,
 };
 use crate::search::search;
 use crate::tier::Tier::{self, Messages, Wire};
@@ -179,6 +180,22 @@ fn fixed_seeds_hold_with_moves_and_failovers() {
 #[test]
 fn fixed_seeds_hold_with_tokens_that_are_removed() {
     all_hold(Tokens, Messages, 100..=105);
+}
+
+#[test]
+fn the_random_operator_loses_no_data() {
+    for (seed, scenario) in (1..=16).zip([Commands, Operator].into_iter().cycle()) {
+        holds(&Options { steps: 4_000, ..options(scenario, Messages, seed) });
+    }
+}
+
+#[test]
+fn the_operator_finds_a_planted_bug_and_shrinks_its_commands() {
+    let planted = |seed| Options { plant: Some(Plant::NoLastPass), ..options(Commands, Messages, seed) };
+    let mut runs = (1..=20).map(|seed| (planted(seed), run(&planted(seed)).unwrap()));
+    let (options, whole) = runs.find(|(_, it)| it.violation.is_some() && it.commands.len() > 8).unwrap();
+    let short = crate::operator::shrink(&options, &whole).unwrap().1;
+    assert!(short.violation.is_some() && short.commands.len() <= 4, "{:#?}", short.commands);
 }
 
 #[test]

@@ -132,7 +132,7 @@ impl Manager for Upstream {
         .await
     }
 
-    async fn restarting(&self) -> Result<(), SessionError> {
+    async fn restarting(&self, _host_id: u64) -> Result<(), SessionError> {
         let agent = self.agent;
         self.ask(move |world, _, dispatcher| async move {
             dispatcher.restarting(world.agents.node(agent)).await.map_err(session_error)
@@ -226,7 +226,7 @@ fn unreachable(reason: &str) -> SessionError {
 fn session_error(error: DispatchError) -> SessionError {
     let text = error.to_string();
     match error {
-        DispatchError::UnknownNode(_) => SessionError::Refused(text),
+        DispatchError::UnknownNode(_) | DispatchError::Cloned(_) => SessionError::Refused(text),
         DispatchError::NoSession(_) => SessionError::NoSession(text),
         DispatchError::Busy => SessionError::Busy,
         DispatchError::Write(_) | DispatchError::Stopped => SessionError::Unreachable(text),

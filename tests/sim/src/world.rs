@@ -86,7 +86,7 @@ impl World {
             network: Network::new(stream(Stream::Network)),
             faults: Arc::new(Faults::new(stream(Stream::Faults))),
             managers: Managers::new(options.managers, stream(Stream::ManagerLives)),
-            agents: Agents::new(options.agents, stream(Stream::AgentLives), options.scenario.has_data()),
+            agents: Agents::new(options.agents, stream(Stream::AgentLives)),
             sessions: Sessions::default(),
             ledger: Ledger::default(),
             histories: Histories::default(),

@@ -180,6 +180,7 @@ fn assignment(id: u128, desired: TaskState) -> TaskAssignment {
         networks: Vec::new(),
         egress: true,
         network_of: None,
+        data: Default::default(),
         generic: Vec::new(),
         registry_login: Content::default(),
     }

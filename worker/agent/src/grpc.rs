@@ -98,8 +98,8 @@ impl Manager for GrpcManager {
         period.and_then(Duration::from_wire).map_err(malformed)
     }
 
-    async fn restarting(&self) -> Result<(), SessionError> {
-        match self.client.clone().restarting(v1::RestartingRequest {}).await {
+    async fn restarting(&self, host_id: u64) -> Result<(), SessionError> {
+        match self.client.clone().restarting(v1::RestartingRequest { host_id }).await {
             Err(status) if status.code() == Code::Unimplemented => {
                 Err(SessionError::Refused("its version does not wait for restarts".into()))
             }

@@ -82,7 +82,7 @@ pub trait Manager: Send + Sync {
     async fn heartbeat(&self, session: SessionId, endpoints_version: u64) -> Result<Duration, SessionError>;
 
     /// Says that the daemon stops while its containers keep running. Returns once the manager has stored it.
-    async fn restarting(&self) -> Result<(), SessionError> {
+    async fn restarting(&self, _host_id: u64) -> Result<(), SessionError> {
         Err(SessionError::Refused("this manager does not wait for restarts".into()))
     }
 

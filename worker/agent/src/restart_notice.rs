@@ -66,8 +66,8 @@ impl RestartNotice {
 
     async fn attempt(&self, manager: Option<Arc<dyn Manager>>) -> Result<(), SessionError> {
         match manager {
-            Some(manager) => manager.restarting().await,
-            None => self.managers.pick().await?.restarting().await,
+            Some(manager) => manager.restarting(self.executor.host_id()).await,
+            None => self.managers.pick().await?.restarting(self.executor.host_id()).await,
         }
     }
 }

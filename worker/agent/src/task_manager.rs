@@ -159,7 +159,9 @@ impl TaskManager {
     async fn until_volumes_are_free(&self) {
         let task = self.assignment.get();
         // After a restart of the daemon, the container may be running already.
-        if task.spec.has_named_volumes() && self.controller.status().await.is_none_or(|it| it.pid.is_none()) {
+        if !crate::writers::written(&task).is_empty()
+            && self.controller.status().await.is_none_or(|it| it.pid.is_none())
+        {
             let report = |why: String| TaskStatus { message: why.into(), ..self.status.clone() };
             self.shared.stopping.until_free(&task, |why| self.shared.outbox.put(task.id, report(why))).await;
         }

@@ -13,8 +13,9 @@ use skep_runtime::Latest;
 #[derive(Clone, Debug)]
 pub(crate) struct Stopping(Latest<Arc<BTreeMap<TaskId, Vec<String>>>>);
 
-fn written(task: &TaskAssignment) -> Vec<String> {
-    task.spec.written_volumes(task.service, task.slot)
+pub(crate) fn written(task: &TaskAssignment) -> Vec<String> {
+    let anonymous = task.data.volumes.iter().filter(|it| !it.target.is_empty()).map(|it| it.name.clone());
+    task.spec.written_volumes(task.service, task.slot).into_iter().chain(anonymous).collect()
 }
 
 impl Stopping {
@@ -24,7 +25,7 @@ impl Stopping {
 
     /// Notes that the task has to stop.
     pub(crate) fn add(&self, task: &TaskAssignment) {
-        if task.spec.has_named_volumes() {
+        if !written(task).is_empty() {
             self.0.update(|all| drop(Arc::make_mut(all).insert(task.id, written(task))));
         }
     }
@@ -75,6 +76,7 @@ mod tests {
             networks: Vec::new(),
             egress: false,
             network_of: None,
+            data: Default::default(),
             generic: Vec::new(),
             registry_login: Content::default(),
         }

@@ -50,6 +50,11 @@ impl DiskSpace {
         self.has_less(1)
     }
 
+    /// Whether caches should go. That is well before copies and restores are refused for lack of room.
+    pub(crate) fn is_short(&self) -> bool {
+        self.bytes_free < (self.bytes / 20).min(2 << 30) || self.has_less(6)
+    }
+
     /// Whether managers should hear that it is full, who heard `before` that it was or was not. There must be
     /// clearly more room before they hear of it: what is written near the limit would else change their mind
     /// every few seconds.
@@ -94,6 +99,7 @@ mod tests {
         assert!(DiskSpace { inodes_free: 3, ..room }.is_full());
         let near = DiskSpace { bytes_free: 9 << 20, ..room };
         assert_eq!((near.counts_as_full(false), near.counts_as_full(true)), (false, true));
+        assert!(room.is_short() && !DiskSpace { bytes: 10 << 30, ..room }.is_short());
         let here = DiskSpace::of(Path::new("/")).unwrap();
         assert!(here.bytes >= here.bytes_free && here.bytes > 0);
     }

@@ -71,6 +71,8 @@ pub struct Engine {
     pub volumes: Arc<Volumes>,
     /// Its own networks, and those of the swarm that it knows.
     pub networks: Arc<Networks>,
+    /// Tells this host from its copies.
+    pub host_id: u64,
     volume_data: VolumeData,
     pub(crate) env: Env,
     pub(crate) data_root: PathBuf,
@@ -100,8 +102,10 @@ impl Engine {
         let containers = Containers::open(&options, parts).await?;
         let volume_data =
             VolumeData::open(volumes.clone(), containers.table.clone(), containers.clone()).await?;
+        volumes.start_watching().await;
         let EngineOptions { env, data_root, exec_root, labels, generic, api_calls, .. } = options;
         let engine = Arc::new(Self {
+            host_id: crate::host_id::read_host_id(&data_root.join("volumes")),
             containers,
             images,
             volumes,

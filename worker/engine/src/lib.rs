@@ -30,6 +30,7 @@ mod engine;
 mod error;
 mod event;
 mod host_facts;
+mod host_id;
 mod images;
 mod keeper;
 mod lease;

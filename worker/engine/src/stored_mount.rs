@@ -29,3 +29,13 @@ pub struct StoredMount {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub image_id: String,
 }
+
+impl StoredMount {
+    /// The name of its volume, or of the one that stands for its source if that is a project's directory.
+    pub(crate) fn volume(&self) -> Option<String> {
+        match self.kind.as_str() {
+            "bind" => Some(skep_model::directory_volume(&self.source)),
+            _ => Some(self.name.clone()).filter(|name| !name.is_empty()),
+        }
+    }
+}

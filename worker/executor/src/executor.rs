@@ -18,6 +18,11 @@ pub trait Executor: Send + Sync {
     /// Describes the machine: its resources, platform and capabilities.
     async fn describe(&self) -> Result<NodeDescription, ControllerError>;
 
+    /// As in [`NodeDescription::host_id`].
+    fn host_id(&self) -> u64 {
+        0
+    }
+
     /// Waits until the last description is outdated in a way that managers must learn about soon.
     async fn description_changed(&self) {
         std::future::pending().await

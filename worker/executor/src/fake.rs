@@ -1,6 +1,5 @@
 //! An executor for tests. It has no containers: tasks "run" until a test ends them.
 
-use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -11,7 +10,8 @@ use skep_model::{
 };
 use skep_runtime::{Env, Latest};
 
-use crate::fake_volumes::{Disk, FakeData};
+use crate::fake_disk::Disk;
+use crate::fake_volumes::FakeData;
 use crate::{Controller, ControllerError, Executor};
 
 /// The state of a fake container.
@@ -36,7 +36,6 @@ pub enum FakeEvent {
 
 #[derive(Debug, Default)]
 struct Machine {
-    hostname: Option<String>,
     containers: BTreeMap<TaskId, Latest<FakeContainer>>,
     missing_images: BTreeSet<String>,
     /// The output of containers.
@@ -80,18 +79,24 @@ impl FakeExecutor {
         self.lock().lease = Some((env, Duration::ZERO));
     }
 
-    pub fn set_hostname(&self, hostname: String) {
-        self.lock().hostname = Some(hostname);
+    /// Makes it the host with this number, which reports its own identity and those of its volumes.
+    pub fn set_host(&self, number: u64) {
+        self.lock().disk.host = Some(number);
     }
 
     /// Creates an empty volume, unless there is one with this name.
     pub fn create_volume(&self, name: &str) {
-        self.with_disk(|disk| _ = disk.volumes.entry(name.to_owned()).or_default());
+        self.with_disk(|disk| disk.create(name));
     }
 
     /// Removes a volume that no container needs, and returns its data.
     pub fn remove_volume(&self, name: &str) -> Option<FakeData> {
-        (!self.uses(&[name.to_owned()])).then(|| self.with_disk(|disk| disk.volumes.remove(name)))?
+        (!self.uses(&[name.to_owned()])).then(|| self.with_disk(|disk| disk.remove(name)))?
+    }
+
+    /// Renames a volume that no container needs, if the new name is free.
+    pub fn rename_volume(&self, name: &str, new: &str) -> bool {
+        !self.uses(&[name.to_owned()]) && self.with_disk(|disk| disk.rename(name, new))
     }
 
     /// Lets each running container write to its volumes, and with `enforces`, kills those whose lease has expired.
@@ -103,14 +108,14 @@ impl FakeExecutor {
                 continue;
             }
             for name in task.spec.written_volumes(task.service, task.slot) {
-                *self.lock().disk.volumes.entry(name).or_default().entry(task.id).or_default() += 1;
+                self.lock().disk.volumes.entry(name).and_modify(|it| *it.1.entry(task.id).or_default() += 1);
             }
         }
     }
 
     /// All volumes with their data.
     pub fn volumes(&self) -> BTreeMap<String, FakeData> {
-        self.lock().disk.volumes.clone()
+        self.lock().disk.volumes.iter().map(|(name, volume)| (name.clone(), volume.1.clone())).collect()
     }
 
     /// Works on the disk. Managers hear of volumes that come or go.
@@ -207,7 +212,7 @@ impl Executor for FakeExecutor {
         self.descriptions.update(|descriptions| *descriptions = 0);
         let machine = self.lock();
         Ok(NodeDescription {
-            hostname: machine.hostname.clone().unwrap_or_else(|| "fake".into()),
+            hostname: machine.disk.host.map_or_else(|| "fake".into(), |number| format!("host{number}")),
             architecture: "x86_64".into(),
             os: "linux".into(),
             nano_cpus: 4_000_000_000,
@@ -221,7 +226,13 @@ impl Executor for FakeExecutor {
             volumes: machine.disk.volumes.keys().cloned().collect(),
             disk_full: false,
             ranges: None,
+            host_id: machine.disk.host_id(),
+            data: machine.disk.report(),
         })
+    }
+
+    fn host_id(&self) -> u64 {
+        self.lock().disk.host_id()
     }
 
     async fn description_changed(&self) {
@@ -279,10 +290,13 @@ impl Controller for FakeController {
         if machine.missing_images.contains(image) {
             return Err(ControllerError::Rejected(format!("No such image: {image}")));
         }
+        let is_made = machine.containers.contains_key(&self.task.id);
+        if let Some(other) = self.task.data.volumes.iter().find(|it| !is_made && !machine.disk.admits(it)) {
+            return Err(ControllerError::Rejected(format!("volume {} has other data", other.name)));
+        }
         for volume in self.task.spec.slot_volumes(self.task.service, self.task.slot) {
             machine.mounting.insert(self.task.id, self.task.clone());
-            if let Entry::Vacant(new) = machine.disk.volumes.entry(volume.name) {
-                new.insert(FakeData::new());
+            if !is_made && machine.disk.create(&volume.name) {
                 self.executor.descriptions.update(|descriptions| *descriptions += 1);
             }
         }

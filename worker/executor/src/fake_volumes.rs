@@ -5,13 +5,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use skep_model::{
-    InboundVolumes, NodeId, OrderReport, TaskId, Timestamp, VolumeDuties, VolumeGroupId, VolumeOrder,
-    VolumeStep,
-};
+use skep_model::{DataId, NodeId, OrderReport, TaskId, Timestamp, VolumeDuties, VolumeOrder, VolumeStep};
 use skep_runtime::Env;
 
 use crate::fake::FakeExecutor;
+use crate::fake_disk::Volumes;
 use crate::{ShowProgress, VolumeWorker};
 
 /// The content of a volume: how much each task has written to it.
@@ -22,23 +20,13 @@ pub type FakeLinks = Arc<dyn Fn(NodeId) -> Option<FakeExecutor> + Send + Sync>;
 /// How long each order takes.
 const WORK: Duration = Duration::from_millis(300);
 
-/// What a machine has on its disk.
-#[derive(Debug, Default)]
-pub(crate) struct Disk {
-    pub(crate) volumes: BTreeMap<String, FakeData>,
-    /// Each with the operation that sent it last; 0 for none.
-    copies: BTreeMap<VolumeGroupId, (u64, BTreeMap<String, FakeData>)>,
-    inbound: Vec<InboundVolumes>,
-    /// The operations whose copy has become volumes.
-    promoted: Vec<u64>,
-}
-
 /// One volume as a copy or backup shows it.
 #[derive(Clone, Debug)]
 pub struct FakeSnapshot {
     pub volume: String,
     /// Empty for a copy.
     pub repository: String,
+    pub id: DataId,
     pub time: Timestamp,
     pub data: FakeData,
 }
@@ -52,11 +40,17 @@ impl FakeArchive {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn add(&self, order: &VolumeOrder, volumes: &BTreeMap<String, FakeData>) {
-        self.snapshots().extend(volumes.iter().map(|(volume, data)| {
+    fn add(&self, order: &VolumeOrder, volumes: &Volumes) {
+        self.snapshots().extend(volumes.iter().map(|(volume, (id, data))| {
             let place = order.backups.iter().find(|place| place.volume == *volume);
             let repository = place.map(|place| place.repository.clone()).unwrap_or_default();
-            FakeSnapshot { volume: volume.clone(), repository, time: order.since, data: data.clone() }
+            FakeSnapshot {
+                volume: volume.clone(),
+                repository,
+                id: *id,
+                time: order.since,
+                data: data.clone(),
+            }
         }));
     }
 
@@ -66,7 +60,8 @@ impl FakeArchive {
         let in_time =
             || all.iter().filter(|it| order.data_at == Timestamp::NEVER || it.time <= order.data_at);
         let chosen = order.backups.iter().map(|place| {
-            let best = in_time().filter(|it| it.repository == place.repository).max_by_key(|it| it.time)?;
+            let own = in_time().filter(|it| it.repository == place.repository);
+            let best = own.filter_map(|it| Some((place.rank(it.id, it.time)?, it))).max_by_key(|it| it.0)?.1;
             Some(FakeSnapshot { volume: place.volume.clone(), ..best.clone() })
         });
         chosen.collect()
@@ -94,13 +89,7 @@ impl std::fmt::Debug for FakeVolumes {
 impl VolumeWorker for FakeVolumes {
     async fn carry_out(&self, order: &VolumeOrder, progress: ShowProgress<'_>) -> OrderReport {
         progress(0, 1);
-        let data = self.machine.with_disk(|disk| {
-            order
-                .volumes
-                .iter()
-                .map(|name| Some((name.clone(), disk.volumes.get(name)?.clone())))
-                .collect::<Option<_>>()
-        });
+        let data = self.machine.with_disk(|disk| disk.read(order));
         let is_used = self.machine.uses(&order.volumes);
         self.env.sleep(WORK).await;
         let done = match (order.step, data) {
@@ -151,7 +140,7 @@ impl FakeVolumes {
         OrderReport { data_at, ..OrderReport::ended("") }
     }
 
-    fn send(&self, order: &VolumeOrder, to: NodeId, data: &BTreeMap<String, FakeData>) -> Result<(), String> {
+    fn send(&self, order: &VolumeOrder, to: NodeId, data: &Volumes) -> Result<(), String> {
         (self.links)(to).ok_or("it cannot be reached")?.with_disk(|disk| {
             let is_allowed =
                 disk.inbound.iter().any(|own| own.group == order.group && own.from == order.node);
@@ -162,34 +151,5 @@ impl FakeVolumes {
                 .then(|| drop(disk.copies.insert(order.group, (operation, data))))
                 .ok_or("it refuses".into())
         })
-    }
-}
-
-impl Disk {
-    fn promote(&mut self, order: &VolumeOrder) -> Result<(), String> {
-        if !self.promoted.contains(&order.operation) {
-            let is_right = |copy: &&(u64, _)| !order.needs_final_copy() || copy.0 == order.operation;
-            let data = self.copies.get(&order.group).filter(is_right).ok_or("it has no such copy")?.1.clone();
-            if !data.keys().eq(&order.volumes) {
-                return Err("its copy is one of other volumes".into());
-            }
-            self.copies.remove(&order.group);
-            self.install(order, data);
-        }
-        Ok(())
-    }
-
-    fn install(&mut self, order: &VolumeOrder, volumes: BTreeMap<String, FakeData>) {
-        if !self.promoted.contains(&order.operation) {
-            volumes.keys().for_each(|name| self.set_aside(order, name));
-            self.volumes.extend(volumes);
-            self.promoted.push(order.operation);
-        }
-    }
-
-    fn set_aside(&mut self, order: &VolumeOrder, name: &str) {
-        if let Some(data) = self.volumes.remove(name) {
-            self.volumes.insert(format!("{name}{}-{}", order.suffix, order.id), data);
-        }
     }
 }

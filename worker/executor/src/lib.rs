@@ -11,6 +11,8 @@ mod executor;
 #[cfg(feature = "testing")]
 pub mod fake;
 #[cfg(feature = "testing")]
+mod fake_disk;
+#[cfg(feature = "testing")]
 pub mod fake_volumes;
 mod step;
 mod volume_worker;

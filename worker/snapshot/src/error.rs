@@ -6,6 +6,9 @@ use std::io;
 /// The result of this crate's calls.
 pub type Result<T> = std::result::Result<T, Error>;
 
+/// How a receiver of any version refuses another list of trees than it expects.
+pub(crate) const OTHER_TREES: &str = "it should have exactly the volumes";
+
 /// Why a copy was not made.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
@@ -43,6 +46,11 @@ pub enum Error {
 }
 
 impl Error {
+    /// Whether the receiver expected other trees than it was offered.
+    pub fn expects_other_trees(&self) -> bool {
+        matches!(self, Self::Peer(text) if text.contains(OTHER_TREES))
+    }
+
     pub(crate) fn protocol(text: impl Display) -> Self {
         Self::Protocol(text.to_string())
     }

@@ -23,18 +23,8 @@ pub(super) fn volumes(
 /// Warns where a mount does less than it would with Compose.
 fn warn_of_difference(item: &Field<'_>, dialect: Dialect, out: &mut Findings) {
     let creates = item.node.get("bind").and_then(|bind| bind.text_at("create_host_path")) == Some("true");
-    let is_anonymous = item.node.text_at("type") == Some("volume") && item.node.text_at("source").is_none();
-    match dialect {
-        Dialect::Stack if creates => {
-            item.warn(out, "create_host_path has no effect: only 'skep up' creates directories");
-        }
-        Dialect::Compose if is_anonymous => {
-            item.warn(
-                out,
-                "is anonymous, so each new task starts with a new volume: give it a name to keep its data",
-            );
-        }
-        Dialect::Stack | Dialect::Compose => {}
+    if creates && dialect == Dialect::Stack {
+        item.warn(out, "create_host_path has no effect: only 'skep up' creates directories");
     }
 }
 

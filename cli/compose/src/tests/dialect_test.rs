@@ -55,7 +55,6 @@ fn an_empty_entrypoint_removes_that_of_the_image() {
 fn what_compose_does_and_skep_does_not_is_named() {
     let world = World::default();
     for (keys, words) in [
-        ("volumes: [/data]", "volumes[0]: is anonymous"),
         ("entrypoint: []", "entrypoint: has no effect without 'command'"),
         ("volumes: ['/a:/b', '/c:/b/']", "volumes: has no effect: the item in line 1 replaces it"),
     ] {

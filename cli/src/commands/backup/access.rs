@@ -56,18 +56,14 @@ impl TargetAccess {
         {
             return Ok(address);
         }
-        if variable("AWS_SESSION_TOKEN").is_some() {
-            return Err(Failure::Invalid(
-                "AWS_SESSION_TOKEN is set, but backups need credentials that do not expire".into(),
-            ));
-        }
+        let session_token = variable("AWS_SESSION_TOKEN").unwrap_or_default();
         let missing = || {
             let text = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to the bucket's credentials (sudo keeps them with -E)";
             Failure::Invalid(text.into())
         };
         let (access_key, secret_key) =
             variable("AWS_ACCESS_KEY_ID").zip(variable("AWS_SECRET_ACCESS_KEY")).ok_or_else(missing)?;
-        Ok(Address { access_key, secret_key, ..address })
+        Ok(Address { access_key, secret_key, session_token, ..address })
     }
 
     /// The key, if one is given. With `is_needed`, it is asked for otherwise.

@@ -58,6 +58,7 @@ impl Ls {
             ("AGE", "Age"),
             ("SIZE", "Size"),
             ("TARGET", "Target"),
+            ("HISTORY", "History"),
         ];
         Listing { columns, rows: rows.collect(), identity: "ID" }.print(&self.listing)?;
         faults(&all)
@@ -103,6 +104,8 @@ fn row(repository: &BackupRepository, backup: &Backup) -> Row {
         ("Size", decimal_size(backup.size)),
         ("Files", backup.files.to_string()),
         ("Manual", backup.manual.to_string()),
+        ("First", backup.first.to_string()),
+        ("History", backup.data_id.get(..8).unwrap_or("unknown").to_owned()),
         ("SwarmID", backup.swarm_id.clone()),
         ("Node", backup.hostname.clone()),
         ("Target", repository.target.clone()),

@@ -32,29 +32,40 @@ pub(crate) struct Now {
 }
 
 /// A volume by its name and slot; the slot is 0 if no service has used it.
-type Chosen = (String, u32);
+/// The id of its node follows, if those two do not tell.
+type Chosen = (String, u32, Option<String>);
+
+fn is_chosen(own: &SwarmVolume, (name, slot, node): &Chosen) -> bool {
+    own.name == *name
+        && (*slot == 0 || own.slot == *slot)
+        && node.as_ref().is_none_or(|id| *id == own.node_id)
+}
 
 impl Now {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let (mut errors, mut asked) = (Vec::new(), BTreeSet::new());
         let (volumes, mut groups) = (self.settled_volumes(client).await?, BTreeSet::new());
-        for (name, slot) in self.chosen(&volumes) {
+        for chosen in self.chosen(&volumes) {
             // One request saves all volumes of a group that have a schedule.
-            let found = volumes
-                .iter()
-                .find(|it| it.name == name && it.slot == slot)
-                .and_then(|it| it.protection.as_ref());
+            let found =
+                volumes.iter().find(|it| is_chosen(it, &chosen)).and_then(|it| it.protection.as_ref());
             let group = found.filter(|own| !own.schedule.is_empty()).map(|own| &own.group_id);
-            if group.is_some_and(|group| groups.contains(group)) && is_asked(client, &name, slot).await? {
-                asked.insert((name, slot));
+            if group.is_some_and(|group| groups.contains(group)) && is_asked(client, &chosen).await? {
+                asked.insert(chosen);
                 continue;
             }
             groups.extend(group);
+            let (name, slot, node) = chosen.clone();
             let (target, own) =
                 (self.target.clone().unwrap_or_default(), Some(slot).filter(|slot| *slot > 0));
-            let request = VolumeRequest { slot: own, target, ..VolumeRequest::default() };
+            let request = VolumeRequest {
+                slot: own,
+                from: node.unwrap_or_default(),
+                target,
+                ..VolumeRequest::default()
+            };
             match client.post::<VolumeOperation>(&path(&name, "backup"), &request).await {
-                Ok(_) => drop(asked.insert((name, slot))),
+                Ok(_) => drop(asked.insert(chosen)),
                 Err(Failure::Daemon { message, .. }) => errors.push(message),
                 Err(other) => return Err(other),
             }
@@ -103,18 +114,21 @@ impl Now {
             true => own.pending || own.protection.as_ref().is_some_and(|it| !it.schedule.is_empty()),
             false => self.volumes.contains(&own.name) && self.slot.is_none_or(|slot| slot == own.slot),
         };
-        let mut lowest = BTreeMap::new();
+        let mut lowest = BTreeMap::<(&String, &String), u32>::new();
         for own in all.iter().filter(is_wanted).filter(|own| own.in_use && own.slot > 0) {
             lowest
                 .entry((&own.name, &own.node_id))
                 .and_modify(|slot: &mut u32| *slot = own.slot.min(*slot))
                 .or_insert(own.slot);
         }
-        let mut chosen: BTreeSet<Chosen> =
-            lowest.into_iter().map(|(key, slot)| (key.0.clone(), slot)).collect();
+        let mut chosen = BTreeSet::<Chosen>::new();
+        for ((name, node), slot) in lowest {
+            let has_twin = all.iter().any(|it| it.name == *name && it.slot == slot && it.node_id != *node);
+            chosen.insert((name.clone(), slot, has_twin.then(|| node.clone())));
+        }
         let others: Vec<_> =
             self.volumes.iter().filter(|name| !chosen.iter().any(|own| own.0 == **name)).collect();
-        chosen.extend(others.into_iter().map(|name| (name.clone(), self.slot.unwrap_or(0))));
+        chosen.extend(others.into_iter().map(|name| (name.clone(), self.slot.unwrap_or(0), None)));
         chosen
     }
 
@@ -153,8 +167,11 @@ impl Now {
 
 /// The state of each volume that was asked for. One that is gone has failed.
 fn statuses(all: Vec<SwarmVolume>, asked: &BTreeSet<Chosen>) -> BTreeMap<String, BackupStatus> {
-    let status = |(name, slot): &Chosen| {
-        let found = all.iter().filter(|own| own.name == *name && (*slot == 0 || own.slot == *slot));
+    let status = |chosen: &Chosen| {
+        let (name, slot, node) = chosen;
+        let found = all.iter().filter(|own| is_chosen(own, chosen));
+        let host = all.iter().find(|own| Some(&own.node_id) == node.as_ref());
+        let name = host.map_or_else(|| name.clone(), |own| format!("{name} on {}", own.hostname));
         let gone = || BackupStatus {
             failed: true,
             error: "the volume was removed".into(),
@@ -163,13 +180,33 @@ fn statuses(all: Vec<SwarmVolume>, asked: &BTreeSet<Chosen>) -> BTreeMap<String,
         let statuses = found.filter_map(|own| Some(&own.protection.as_ref()?.backup));
         let status =
             statuses.max_by_key(|own| (own.in_progress, &own.last_attempt)).cloned().unwrap_or_else(gone);
-        (if *slot > 1 { format!("{name} (slot {slot})") } else { name.clone() }, status)
+        (if *slot > 1 { format!("{name} (slot {slot})") } else { name }, status)
     };
     asked.iter().map(status).collect()
 }
 
 /// Whether a backup of the volume is requested or running.
-async fn is_asked(client: &Client, name: &str, slot: u32) -> Result<bool, Failure> {
-    let statuses = statuses(swarm_volumes(client).await?, &[(name.to_owned(), slot)].into());
+async fn is_asked(client: &Client, chosen: &Chosen) -> Result<bool, Failure> {
+    let statuses = statuses(swarm_volumes(client).await?, &[chosen.clone()].into());
     Ok(statuses.values().all(|status| status.in_progress))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_node_is_named_only_where_name_and_slot_do_not_tell() {
+        let volume = |(slot, node): (u32, &str)| SwarmVolume {
+            name: "up".into(),
+            slot,
+            node_id: node.into(),
+            in_use: true,
+            ..SwarmVolume::default()
+        };
+        let now = Now { target: None, slot: None, quiet: true, volumes: vec!["up".into()] };
+        let chosen = now.chosen(&[(1, "a"), (1, "b"), (2, "c")].map(volume));
+        let nodes: Vec<_> = chosen.iter().map(|own| own.2.as_deref()).collect();
+        assert_eq!(nodes, [Some("a"), Some("b"), None]);
+    }
 }

@@ -2,7 +2,7 @@
 
 use clap::Args;
 
-use crate::client::{Client, Nothing, Query};
+use crate::client::{Client, Query};
 use crate::commands::each;
 use crate::failure::Failure;
 use crate::output;
@@ -18,7 +18,11 @@ pub(crate) struct Rm {
 impl Rm {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         each(&self.ids, async |id| {
-            let _: Nothing = client.delete(&format!("/backups/{}", Query::segment(id))).await?;
+            let answer: serde_json::Value =
+                client.delete(&format!("/backups/{}", Query::segment(id))).await?;
+            if let Some(warning) = answer["Warning"].as_str() {
+                output::warning(&format!("WARNING: {warning}"));
+            }
             output::line(id)
         })
         .await

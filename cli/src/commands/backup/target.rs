@@ -72,15 +72,26 @@ async fn list(client: &Client, listing: &ListingFlags) -> Result<(), Failure> {
     let mut targets: Vec<BackupTarget> = client.get("/backups/targets").await?;
     targets
         .sort_by(|one, other| other.default.cmp(&one.default).then_with(|| natural(&one.name, &other.name)));
-    let columns = &[("NAME", "Name"), ("URL", "URL"), ("SWARM SAVED", "SwarmSaved"), ("STATUS", "Status")];
+    let columns = &[
+        ("NAME", "Name"),
+        ("URL", "URL"),
+        ("SWARM SAVED", "SwarmSaved"),
+        ("STATUS", "Status"),
+        ("VERIFIED", "Verified"),
+    ];
     Listing { columns, rows: targets.into_iter().map(row).collect(), identity: "Name" }.print(listing)
 }
 
-fn row(BackupTarget { name, url, default, paused, swarm }: BackupTarget) -> Row {
+fn row(BackupTarget { name, url, default, paused, swarm, verify, verified }: BackupTarget) -> Row {
     let status = match (paused, swarm.failed) {
         (true, _) => "paused".into(),
         (false, true) => format!("failed: {}", swarm.error),
         (false, false) => "active".into(),
+    };
+    let outcome = match verified.last_attempt.as_str() {
+        "" => "never".into(),
+        at if verified.failed => format!("{} (failed)", ago(at)),
+        at => ago(at),
     };
     vec![
         ("Name", name),
@@ -89,5 +100,8 @@ fn row(BackupTarget { name, url, default, paused, swarm }: BackupTarget) -> Row 
         ("SwarmSaved", if swarm.last_success.is_empty() { "never".into() } else { ago(&swarm.last_success) }),
         ("SwarmSavedAt", swarm.last_success),
         ("Status", status),
+        ("Verify", verify),
+        ("Verified", outcome),
+        ("VerifiedAt", verified.last_attempt),
     ]
 }

@@ -12,14 +12,19 @@ use crate::output;
 
 /// Test and add a backup target, and print its key. To change the credentials of a target, add it again.
 #[derive(Debug, Args)]
-#[command(after_help = "A bucket's credentials are read from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")]
+#[command(
+    after_help = "A bucket's credentials are read from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN."
+)]
 pub(crate) struct Add {
     /// The name by which stack files choose it.
     #[arg(long, value_name = "NAME", default_value = "default")]
     name: String,
+    /// Have the leader download and check all backups this often; off for a new target.
+    #[arg(long, value_name = "SCHEDULE", value_parser = ["daily", "weekly", "monthly", "off"])]
+    verify: Option<String>,
     #[command(flatten)]
     access: TargetAccess,
-    /// s3://HOST/BUCKET[/PREFIX], the same with s3+http://, or the path of a directory that all nodes have mounted.
+    /// s3://HOST/BUCKET[/PREFIX], the same with s3+http:// or s3+virtual://, or the path of a directory that all nodes have mounted.
     url: String,
 }
 
@@ -27,24 +32,29 @@ impl Add {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let (address, key) = (self.access.address(&self.url)?, self.access.key(false).await?);
         let is_key_given = !key.is_empty();
-        let BackupKey { name, key, foreign } = add(client, self.name, address, key).await?;
-        if foreign {
+        let BackupKey { name, key, foreign, damage } =
+            add(client, self.name, address, key, self.verify.unwrap_or_default()).await?;
+        if foreign || !damage.is_empty() {
+            let reason = match foreign {
+                true => "it holds the backups of another swarm".to_owned(),
+                false => format!("the swarm's state in it is damaged ({damage})"),
+            };
             output::warning(&format!(
-                "WARNING: it holds the backups of another swarm, so this one writes nothing to it. You can restore volumes from \
-                 it. If the other swarm is gone for good, run: skep backup target resume {name}"
+                "WARNING: the backup target {name} is added, but paused: {reason}. You can restore volumes from it. \
+                 If no other swarm needs it, run: skep backup target resume {name}"
             ));
-            return output::line(format!("The backup target {name} is added, but paused."));
+            return Ok(());
         }
         if key.is_empty() {
             let all: Vec<BackupTarget> = client.get("/backups/targets").await?;
             let is_paused = all.iter().any(|own| own.name == name && own.paused);
             let status =
                 format!("The backup target {name} is {}.", if is_paused { "still paused" } else { "ready" });
+            output::warning(&status);
             if is_key_given {
-                return output::line(status);
+                return Ok(());
             }
             // The same command as the first time, and probably redirected to the same file.
-            output::warning(&status);
             return output::line(client.get::<BackupKey>(&format!("{}/key", path(&name))).await?.key);
         }
         output::warning(&format!(
@@ -59,9 +69,18 @@ pub(in crate::commands) async fn add(
     name: String,
     address: Address,
     key: String,
+    verify: String,
 ) -> Result<BackupKey, Failure> {
-    let Address { url, region, access_key, secret_key } = address;
+    let Address { url, region, access_key, secret_key, session_token } = address;
+    if !session_token.is_empty() {
+        output::warning(
+            "WARNING: AWS_SESSION_TOKEN expires. Add the target again with a new one before then.",
+        );
+    }
     client
-        .post("/backups/targets", &BackupTargetCreate { name, url, region, access_key, secret_key, key })
+        .post(
+            "/backups/targets",
+            &BackupTargetCreate { name, url, region, access_key, secret_key, session_token, key, verify },
+        )
         .await
 }

@@ -1,9 +1,10 @@
 //! `skep node drain`.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
 
 use clap::Args;
-use skep_rest::{Node, SwarmVolume, Task};
+use skep_rest::{Node, SwarmVolume, Task, from_rfc3339};
 
 use super::change::{change, resolve};
 use super::volumes;
@@ -17,8 +18,10 @@ use crate::progress::{ProgressDisplay, get_patiently};
 const LIVE: [&str; 6] = ["assigned", "accepted", "preparing", "ready", "starting", "running"];
 /// How many looks in a row may find a volume that is not leaving, before that counts. The leader needs a moment.
 const LOOKS_PATIENT: u32 = 25;
+/// How long a task may take to start on its volume's new node.
+const START_WAIT: Duration = Duration::from_secs(300);
 
-/// Drain a node, and wait until its tasks have stopped and its services' volumes have moved to other nodes.
+/// Drain a node, and wait until its tasks have stopped and those with volumes run on other nodes.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Exit code: 0 if the node is empty, 1 if a volume cannot leave it. The node then stays drained, and \
@@ -33,19 +36,30 @@ pub(crate) struct Drain {
 }
 
 impl Drain {
-    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let id = resolve(client, &self.node).await?;
-        let held = volumes::on(client, &id).await;
-        let lost: Vec<String> =
-            held.iter().filter(|it| it.node_state == "down" && it.slot > 0).map(way_out).collect();
+    /// Refuses before anything stops, if data cannot leave the node.
+    fn check(&self, held: &[SwarmVolume]) -> Result<(), Failure> {
+        let (node, mut used) = (&self.node, held.iter().filter(|it| it.in_use && it.slot > 0));
+        let lost: Vec<String> = used.clone().filter(|it| it.node_state == "down").map(way_out).collect();
         if !lost.is_empty() {
             return Err(Failure::Invalid(format!(
-                "{0} is down, so its volumes cannot be moved. Bring it back, or:\n{1}\nTo give up the node and all its data at \
-                 once: skep node update --availability drain {0}",
-                self.node,
+                "{node} is down, so its volumes cannot be moved. Bring it back, or:\n{}\nTo give up the node and all its data at \
+                 once: skep node update --availability drain {node}",
                 lost.join("\n")
             )));
         }
+        used.find(|it| !it.directory.is_empty()).map_or(Ok(()), |SwarmVolume { service, slot, directory, .. }| {
+            Err(Failure::Invalid(format!(
+                "{service}.{slot} keeps data in the directory {directory} of {node}, and Skep does not move those: see \
+                 \"Directories of the host\" in docs/volumes.md. Nothing was changed.\nTo stop that task until the node is \
+                 active again: skep node update --availability drain {node}"
+            )))
+        })
+    }
+
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let id = resolve(client, &self.node).await?;
+        let held = volumes::on(client, &id).await;
+        self.check(&held)?;
         // The results of earlier operations say nothing about this drain.
         let earlier: BTreeSet<String> =
             held.into_iter().filter_map(|it| Some(it.protection?.operation?.id)).collect();
@@ -81,6 +95,12 @@ impl Drain {
                     .collect(),
             )?;
             if left.is_empty() && tasks == 0 {
+                let moved =
+                    all.iter().filter(|it| it.in_use && lines.contains_key(&(it.name.clone(), it.slot)));
+                for volume in moved {
+                    until_running(client, volume).await?;
+                }
+                volumes::warn(&volumes::on(client, &id).await, false);
                 return output::line(format!("Node {} is drained", self.node));
             }
             stuck =
@@ -90,6 +110,35 @@ impl Drain {
             }
             tokio::time::sleep(VOLUME_POLL).await;
         }
+    }
+}
+
+/// Waits for the task of a volume that has moved.
+async fn until_running(client: &Client, volume: &SwarmVolume) -> Result<(), Failure> {
+    let (SwarmVolume { service, slot, hostname, .. }, end) = (volume, Instant::now() + START_WAIT);
+    let query = Query::new("/tasks")
+        .with_some("filters", Filters::default().with("service", service).json().as_deref());
+    let began =
+        volume.protection.as_ref().and_then(|it| Some(from_rfc3339(&it.operation.as_ref()?.started_at)));
+    loop {
+        let mut tasks = get_patiently::<Option<Vec<Task>>>(client, query.as_str()).await?.unwrap_or_default();
+        tasks.retain(|task| task.slot == *slot && Some(from_rfc3339(&task.created_at)) >= began);
+        let is_wanted = |task: &&Task| ["ready", "running"].contains(&task.desired_state.as_str());
+        let Some(waiting) = tasks
+            .iter()
+            .filter(is_wanted)
+            .find(|it| !["running", "complete"].contains(&it.status.state.as_str()))
+        else {
+            return Ok(());
+        };
+        let rejected = tasks.iter().find(|task| task.status.state == "rejected");
+        if let Some(task) = rejected.or((Instant::now() > end).then_some(waiting)) {
+            return Err(Failure::Invalid(format!(
+                "volume {} has moved to {hostname}, but {service}.{slot} is {} there: see \"skep why {service}\"",
+                volume.name, task.status.state
+            )));
+        }
+        tokio::time::sleep(VOLUME_POLL).await;
     }
 }
 

@@ -5,23 +5,34 @@ use skep_rest::SwarmVolume;
 use crate::client::Client;
 use crate::output;
 
-/// The volumes that services have on a node, given by id.
+/// The volumes that services have, or had, on a node, given by id.
 pub(super) async fn on(client: &Client, node: &str) -> Vec<SwarmVolume> {
     // An older daemon has no such call.
     let all: Vec<SwarmVolume> = client.get("/swarm/volumes").await.unwrap_or_default();
-    all.into_iter().filter(|volume| volume.in_use && volume.node_id == node).collect()
+    all.into_iter().filter(|volume| !volume.service.is_empty() && volume.node_id == node).collect()
 }
 
 /// Warns of each volume of a node that was drained or, with `removed`, removed.
 pub(super) fn warn(volumes: &[SwarmVolume], removed: bool) {
-    for SwarmVolume { name, hostname, node_state, service, slot, protection, .. } in volumes {
+    for SwarmVolume { name, hostname, node_state, service, slot, protection, in_use, directory, .. } in
+        volumes
+    {
         let protection = protection.clone().unwrap_or_default();
-        let has_copy =
-            protection.copies_wanted > 0 && protection.copies.iter().any(|copy| !copy.time.is_empty());
-        let has_backup = !protection.schedule.is_empty() && !protection.backup.last_success.is_empty();
+        let has_copy = protection.copies.iter().any(|copy| !copy.time.is_empty());
+        let has_backup = !protection.backup.last_success.is_empty();
         let outcome = match (removed || node_state == "down", slot) {
             (true, 0) => format!("the global service {service} loses this data"),
             (false, 0) => continue,
+            (true, _) if !in_use && (has_copy || has_backup) => {
+                "only its copies and backups are left".to_owned()
+            }
+            (true, _) if !in_use => "a service that mounts it again starts WITHOUT this data".to_owned(),
+            (false, _) if !in_use => format!(
+                "it stays there, as no task uses it. To move it: skep volume move --from {hostname} {name}"
+            ),
+            (false, _) if !directory.is_empty() => format!(
+                "{service}.{slot} stops until {hostname} is active again: Skep does not move the directory {directory}"
+            ),
             (true, _) if has_copy => {
                 format!("{service}.{slot} starts from its newest copy or backup, WITHOUT the writes since")
             }

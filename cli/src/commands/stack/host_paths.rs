@@ -53,7 +53,12 @@ pub(super) async fn create(
             continue;
         }
         make(path, quiet)?;
-        if !constraints.iter().any(|it| it.equal && matches!(it.subject, Subject::Id | Subject::Hostname)) {
+        let mut own =
+            spec.services.iter().filter(|own| own.name == *service && own.mode.replicas() == Some(1));
+        let starts_here = own.any(|own| own.project_node().is_some_and(|id| id.to_string() == node.id));
+        if !starts_here
+            && !constraints.iter().any(|it| it.equal && matches!(it.subject, Subject::Id | Subject::Hostname))
+        {
             output::warning(&format!(
                 "WARNING: {shown} is created only on {host}. Tasks of {service} fail on nodes that do not have it: \
                  add the constraint node.hostname == {host}, or use a volume."

@@ -1,5 +1,6 @@
-//! Warns of the volumes that images declare. Compose hands them on to a service's next container; a task gets new ones.
+//! Warns of anonymous volumes, also those that images declare, where a service does not keep them as Compose would.
 
+use skep_model::MountKind;
 use skep_rest::ImageInspect;
 
 use super::deployed;
@@ -7,21 +8,32 @@ use crate::client::{Client, Query};
 use crate::failure::Failure;
 use crate::output;
 
-/// Names each such path at which a service mounts nothing. Only images on this node can be looked at.
+/// Only images on this node can be looked at.
 pub(crate) async fn warn_of_image_volumes(client: &Client, stack: &str) -> Result<(), Failure> {
-    for (name, spec) in deployed::specs(client, stack).await? {
+    for (name, spec) in
+        deployed::specs(client, stack).await?.into_iter().filter(|it| !it.1.keeps_anonymous_volumes())
+    {
         let container = spec.task.container;
         let path = format!("/images/{}/json", Query::segment(&container.image));
-        let Ok(image) = client.get::<ImageInspect>(&path).await else { continue };
+        let declared = client
+            .get::<ImageInspect>(&path)
+            .await
+            .ok()
+            .and_then(|image| image.config.volumes)
+            .unwrap_or_default();
+        let unnamed = container
+            .mounts
+            .iter()
+            .filter(|it| matches!(&it.kind, MountKind::Volume(own) if own.name.is_empty()));
         let is_mounted = |path: &str| {
             container
                 .mounts
                 .iter()
                 .any(|mount| mount.target.trim_end_matches('/') == path.trim_end_matches('/'))
         };
-        for path in image.config.volumes.unwrap_or_default().keys().filter(|path| !is_mounted(path)) {
+        for path in declared.keys().filter(|path| !is_mounted(path)).chain(unnamed.map(|it| &it.target)) {
             output::warning(&format!(
-                "WARNING: the image of {name} has an anonymous volume at {path}, and each new task starts with a new \
+                "WARNING: service {name} has an anonymous volume at {path}, and each new task starts with a new \
                  one: mount a named volume there to keep its data."
             ));
         }

@@ -17,6 +17,7 @@ mod host_paths;
 mod image_volumes;
 mod images;
 mod import;
+mod kept_data;
 mod ls;
 mod plan;
 mod project;

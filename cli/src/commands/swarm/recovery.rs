@@ -65,7 +65,7 @@ impl Recovery {
         }
         let own = restore_state(client, &saved.state, &self.advertise).await?;
         // The URL and the credentials may have changed since.
-        add(client, saved.target.clone(), self.address, self.key).await?;
+        add(client, saved.target.clone(), self.address, self.key, String::new()).await?;
         drop(saved);
         tell_of_paused_targets(client).await?;
         if self.keep_nodes {
@@ -114,11 +114,7 @@ impl Recovery {
 /// Waits until each volume that has a backup is back, or cannot be. `earlier` are the operations of the old swarm.
 async fn volumes_restored(client: &Client, earlier: &BTreeSet<String>) -> Result<(), Failure> {
     let is_saved = |volume: &SwarmVolume| {
-        volume.in_use
-            && volume
-                .protection
-                .as_ref()
-                .is_some_and(|own| !own.schedule.is_empty() && !own.backup.last_success.is_empty())
+        volume.in_use && volume.protection.as_ref().is_some_and(|own| !own.backup.last_success.is_empty())
     };
     let (mut display, mut idle) = (ProgressDisplay::new(false), 0);
     loop {
@@ -154,7 +150,7 @@ fn warn_of_missing(SwarmVolume { name, service, slot, in_use, protection, .. }: 
         true if is_scheduled => {
             format!("its first backup had not been made, so {service}.{slot} starts with an empty one")
         }
-        true => format!("it has no scheduled backup, so {service}.{slot} starts with an empty one"),
+        true => format!("it has no backup, so {service}.{slot} starts with an empty one"),
         false => "no service uses it".to_owned(),
     };
     output::warning(&format!(

@@ -14,13 +14,20 @@ pub(crate) struct Cancel {
     /// The replica whose volume is meant, if several have one of this name.
     #[arg(long, value_name = "NUMBER")]
     slot: Option<u32>,
+    /// The node whose volume is meant, if several have one of this name.
+    #[arg(long, value_name = "NODE")]
+    from: Option<String>,
     /// Name of the volume.
     volume: String,
 }
 
 impl Cancel {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let request = VolumeRequest { slot: self.slot, ..VolumeRequest::default() };
+        let request = VolumeRequest {
+            slot: self.slot,
+            from: self.from.clone().unwrap_or_default(),
+            ..VolumeRequest::default()
+        };
         let _: VolumeOperation = client.post(&path(&self.volume, "cancel"), &request).await?;
         output::line(self.volume)
     }

@@ -2,7 +2,7 @@
 
 use clap::Subcommand;
 
-use super::{cancel, create, failover, inspect, ls, move_to, prune, restore, rm};
+use super::{cancel, create, failover, inspect, ls, move_to, prune, rename, restore, rm};
 use crate::client::Client;
 use crate::failure::Failure;
 
@@ -24,6 +24,8 @@ pub(crate) enum Command {
     Move(move_to::Move),
     /// Remove unused anonymous volumes.
     Prune(prune::Prune),
+    /// Rename a volume.
+    Rename(rename::Rename),
     /// Restore a volume from a backup.
     Restore(restore::Restore),
     /// Remove one or more volumes.
@@ -42,6 +44,7 @@ impl Command {
             Self::Inspect(inspect) => inspect.run(client).await,
             Self::Ls(ls) => ls.run(client).await,
             Self::Prune(prune) => prune.run(client).await,
+            Self::Rename(rename) => rename.run(client).await,
             Self::Rm(rm) => rm.run(client).await,
         }
     }

@@ -92,6 +92,9 @@ impl Ls {
             let user = match (volume.service.is_empty(), volume.in_use) {
                 (true, _) => String::new(),
                 (false, true) if volume.slot == 0 => volume.service,
+                (false, true) if !volume.target.is_empty() => {
+                    format!("{}.{}:{}", volume.service, volume.slot, volume.target)
+                }
                 (false, true) => format!("{}.{}", volume.service, volume.slot),
                 (false, false) => format!("{}.{} (removed)", volume.service, volume.slot),
             };
@@ -101,6 +104,8 @@ impl Ls {
                 ("Status", volume.node_state),
                 ("UsedBy", user),
                 ("Task", volume.task_id),
+                ("DataID", volume.data_id),
+                ("Directory", volume.directory),
             ];
             row.extend(protection);
             row
@@ -136,7 +141,9 @@ fn protection_fields(protection: Option<&VolumeProtection>, warning: &str) -> Ro
         (0, 0) => String::new(),
         (0, wanted) => format!("0/{wanted}"),
         (count, wanted) => {
-            format!("{count}/{wanted} on {}, {}", hosts.join(", "), ago(&newest).to_lowercase())
+            let failing = made.iter().filter(|copy| !copy.error.is_empty()).count();
+            let failing = if failing > 0 { format!(", {failing} not renewed") } else { String::new() };
+            format!("{count}/{wanted} on {}, {}{failing}", hosts.join(", "), ago(&newest).to_lowercase())
         }
     };
     let doing = active(&own).map(|operation| operation.message.as_str());

@@ -9,6 +9,7 @@ mod ls;
 mod move_to;
 pub(super) mod operation;
 mod prune;
+mod rename;
 mod restore;
 mod rm;
 

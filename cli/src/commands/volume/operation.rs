@@ -14,6 +14,9 @@ pub(crate) struct OperationFlags {
     /// The replica whose volume is meant, if several have one of this name.
     #[arg(long, value_name = "NUMBER")]
     slot: Option<u32>,
+    /// The node whose volume is meant, if several have one of this name.
+    #[arg(long, value_name = "NODE")]
+    from: Option<String>,
     /// Return at once. The operation goes on without this command in any case.
     #[arg(short, long)]
     detach: bool,
@@ -36,7 +39,8 @@ impl OperationFlags {
         verb: &str,
         request: VolumeRequest,
     ) -> Result<(), Failure> {
-        let request = VolumeRequest { slot: self.slot, ..request };
+        let request =
+            VolumeRequest { slot: self.slot, from: self.from.clone().unwrap_or_default(), ..request };
         let name = if request.new_name.is_empty() { volume } else { &request.new_name };
         let before = crate::progress::volume::swarm_volumes(client).await?;
         let begun: VolumeOperation = client.post(&path(volume, verb), &request).await?;
@@ -45,13 +49,17 @@ impl OperationFlags {
         }
         let VolumeOperation { from, kept_suffix, .. } =
             operation_ended(client, name, &begun.id, self.quiet).await?;
-        let had_data =
-            before.iter().any(|own| own.name == name && own.hostname == from && own.node_state != "removed");
-        if self.quiet || !had_data {
-            return Ok(());
+        let old =
+            before.iter().find(|own| own.name == name && own.hostname == from && own.node_state != "removed");
+        match old.filter(|_| !self.quiet) {
+            None => Ok(()),
+            Some(old) if old.directory.is_empty() => output::line(format!(
+                "The previous data stays on {from}. To delete it: skep volume rm --node {from} {name}{kept_suffix}"
+            )),
+            Some(old) => {
+                let suffix = if old.node_state == "down" { "" } else { &kept_suffix };
+                output::line(format!("The previous data stays on {from}, in {}{suffix}.", old.directory))
+            }
         }
-        output::line(format!(
-            "The previous data stays on {from} as the volume {name}{kept_suffix}, until you remove it there."
-        ))
     }
 }

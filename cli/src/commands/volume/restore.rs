@@ -25,6 +25,9 @@ pub(crate) struct Restore {
     /// Restore into a new volume of this name, and leave the volume and its tasks alone.
     #[arg(long = "as", value_name = "NAME")]
     new_name: Option<String>,
+    /// With --as: restore only this file or directory, given from the top of the volume.
+    #[arg(long, value_name = "PATH", requires = "new_name")]
+    path: Option<String>,
     /// The node for a volume that does not exist yet.
     #[arg(long, value_name = "NODE")]
     node: Option<String>,
@@ -40,15 +43,22 @@ pub(crate) struct Restore {
 
 impl Restore {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let [at, new_name, node, target] =
-            [self.at, self.new_name, self.node, self.target].map(Option::unwrap_or_default);
+        let [at, new_name, path, node, target] =
+            [self.at, self.new_name, self.path, self.node, self.target].map(Option::unwrap_or_default);
         if new_name.is_empty() {
             let all = swarm_volumes(client).await?;
             warn_of_others(&all, &self.volume, &self.others);
             cut_off_warning(&all, &self.volume).iter().for_each(|text| output::warning(text));
         }
-        let request =
-            VolumeRequest { at, new_name, node, target, others: self.others, ..VolumeRequest::default() };
+        let request = VolumeRequest {
+            at,
+            new_name,
+            path,
+            node,
+            target,
+            others: self.others,
+            ..VolumeRequest::default()
+        };
         self.flags.carry_out(client, &self.volume, "restore", request).await
     }
 }
@@ -66,7 +76,10 @@ fn warn_of_others(all: &[SwarmVolume], volume: &str, chosen: &[String]) {
             (false, true) => return None,
             (false, false) => "is not restored; name it too if they belong together",
             (true, false) => "is restored too, because its node is down",
-            (true, true) => "has no backup and its node is down, so the task starts with an EMPTY one",
+            (true, true) if other.node_state == "down" => {
+                "has no backup, so the task waits until its node is back or removed"
+            }
+            (true, true) => "has no backup and its node was removed, so the task starts with an EMPTY one",
         };
         Some(format!("WARNING: volume {} of the same task {outcome}", other.name))
     });

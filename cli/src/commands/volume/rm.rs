@@ -11,9 +11,12 @@ use crate::output;
 /// Remove one or more volumes and their data. A volume that a container uses is not removed.
 #[derive(Debug, Args)]
 pub(crate) struct Rm {
-    /// Do not error if the volume does not exist.
+    /// Do not error if the volume does not exist. With --node: also if a service needs it, or its node is down.
     #[arg(short, long)]
     force: bool,
+    /// Remove it from this node of the swarm. Needs a manager.
+    #[arg(long, value_name = "NODE", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    node: Option<String>,
     /// Names.
     #[arg(required = true)]
     volumes: Vec<String>,
@@ -21,6 +24,14 @@ pub(crate) struct Rm {
 
 impl Rm {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        if let Some(node) = &self.node {
+            return each(&self.volumes, async |name| {
+                let query = Query::new(format!("/swarm/volumes/{}", Query::segment(name))).with("node", node);
+                client.delete::<Nothing>(query.with_flag("force", self.force).as_str()).await?;
+                output::line(name)
+            })
+            .await;
+        }
         let dangling = Filters::default().with("dangling", "false").json();
         let query = Query::new("/volumes").with_some("filters", dangling.as_deref());
         let in_use = client.get::<Volumes>(query.as_str()).await.ok().and_then(|list| list.volumes);

@@ -142,7 +142,11 @@ impl Rollback<'_> {
         networks: &BTreeMap<NetworkId, NetworkId>,
     ) -> Result<(), String> {
         let (view, now) = (self.view, self.new.at);
-        let mut spec = recorded_spec(view, recorded).ok_or("its spec is no longer stored")?;
+        let spec = recorded_spec(view, recorded).ok_or("its spec is no longer stored")?;
+        let mut spec = view
+            .stack_services(&self.target.name)
+            .iter()
+            .fold(spec, |spec, it| spec.protected_like(&it.spec));
         spec.labels.remove(STOPPED_LABEL);
         for joined in &mut spec.task.networks {
             joined.target = joined

@@ -131,6 +131,11 @@ impl Group {
         })
     }
 
+    /// Notes that a task goes to a node that the tree did not choose.
+    pub(super) fn forget_tree(&mut self) {
+        self.tree = None;
+    }
+
     /// Builds the tree of nodes from their current state.
     pub(super) fn tree(&self, nodes: &mut NodeSet<'_>) -> Branch {
         let (view, requirements) = (nodes.view, &self.requirements);

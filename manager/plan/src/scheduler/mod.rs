@@ -1,5 +1,6 @@
 //! The scheduler: gives each waiting task a node and addresses, or reports why it cannot.
 
+mod binding;
 mod branch;
 #[cfg(test)]
 mod constraint_test;
@@ -13,6 +14,7 @@ pub(crate) mod fixture;
 mod generic;
 mod group;
 mod node_set;
+mod partners;
 mod planner;
 mod refusal;
 mod refusals;

@@ -22,7 +22,15 @@ impl Reconciler for Scheduler {
     }
 
     fn watches(&self) -> &'static [Kind] {
-        &[Kind::Task, Kind::Node, Kind::Service, Kind::Network, Kind::Attachment, Kind::VolumeGroup]
+        &[
+            Kind::Task,
+            Kind::Node,
+            Kind::Service,
+            Kind::Network,
+            Kind::Attachment,
+            Kind::Volume,
+            Kind::VolumeGroup,
+        ]
     }
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {

@@ -1,8 +1,6 @@
 //! Collects the decisions of one run of the scheduler.
 
 use std::borrow::Cow;
-use std::cell::OnceCell;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use skep_model::{
@@ -11,6 +9,7 @@ use skep_model::{
 };
 use skep_store::View;
 
+use super::binding::{Binder, Bound};
 use super::dependencies;
 use super::group::{Group, Text};
 use super::node_set::{Counted, NodeSet};
@@ -18,7 +17,6 @@ use super::shared_network::{owner_of, with_sharers};
 use crate::allocator::Addresses;
 use crate::reconciler::Plan;
 use crate::reconciler::ROUND_OBJECTS_MAX;
-use crate::volumes::groups::Holds;
 use crate::volumes::stopping_writer;
 
 /// One version of a service's spec for which tasks are waiting.
@@ -33,12 +31,10 @@ pub(super) struct Round<'v> {
     nodes: NodeSet<'v>,
     addresses: Addresses<'v>,
     now: Timestamp,
-    placed: Vec<Change>,
+    /// Each assignment with the records of its volumes.
+    placed: Vec<Vec<Change>>,
     refused: Vec<Change>,
-    /// The volumes of the tasks in `placed`.
-    volumes: BTreeSet<String>,
-    /// Computed when the first task with a volume is placed.
-    holds: OnceCell<Holds>,
+    binder: Binder<'v>,
     /// Holds the time of the next plan.
     plan: Plan,
 }
@@ -51,8 +47,7 @@ impl<'v> Round<'v> {
             now,
             placed: Vec::new(),
             refused: Vec::new(),
-            volumes: BTreeSet::new(),
-            holds: OnceCell::new(),
+            binder: Binder::new(view, now),
             plan: Plan::default(),
         }
     }
@@ -72,22 +67,16 @@ impl<'v> Round<'v> {
         let networks = networks_of(view, waiting.spec);
         let marks = view.waiting_marks(waiting.service, waiting.version);
         let of_mark = |mark| view.waiting_for(waiting.service, waiting.version, mark);
-        if (group.requirements.holds_to_nodes() || shares_network) && group.blocked().is_none() {
-            // The next round has the record of where a shared volume is.
-            if group.requirements.volumes.iter().any(|name| self.volumes.contains(name)) {
-                return;
-            }
+        let may_have_data = waiting.spec.has_named_volumes()
+            || view.owner(waiting.service).is_some_and(|it| it.spec.keeps_data());
+        if (may_have_data || shares_network) && group.blocked().is_none() {
             // Tasks whose volume already exists on a node come first, so that no other task takes their
             // place. Each has its own reason for waiting.
-            let (homed, new): (Vec<&Arc<Task>>, Vec<&Arc<Task>>) = marks
-                .flat_map(of_mark)
-                .partition(|task| group.home(&self.nodes, task, &volumes_of(view, task), self.now).is_some());
-            let before = self.placed.len();
-            self.place_all(&mut group, &networks, None, homed.into_iter().chain(new));
-            if self.placed.len() > before {
-                self.volumes.extend(group.requirements.volumes);
-            }
-            return;
+            let (homed, new): (Vec<&Arc<Task>>, Vec<&Arc<Task>>) =
+                marks.flat_map(of_mark).partition(|task| {
+                    Bound::of(view, task).is_some_and(|it| it.home(view, task, self.now) != Ok(None))
+                });
+            return self.place_all(&mut group, &networks, None, homed.into_iter().chain(new));
         }
         marks.for_each(|mark| self.place_all(&mut group, &networks, Some(mark), of_mark(mark)));
     }
@@ -105,37 +94,47 @@ impl<'v> Round<'v> {
             if self.is_full() {
                 return;
             }
-            match self.place(group, networks, task) {
+            let bound = Bound::of(self.nodes.view, task);
+            if bound.as_ref().is_some_and(|bound| self.binder.is_early(task, bound)) {
+                continue;
+            }
+            match self.place(group, networks, task, bound.as_ref()) {
                 Ok(placed) => self.placed.push(placed),
                 Err(text) if task.node.is_none() && mark == Some(text.mark()) => return,
                 Err(_) if self.refused.len() >= ROUND_OBJECTS_MAX => return,
-                Err(text) => self.refused.extend(refused(task, &text)),
+                Err(text) => {
+                    self.refused.extend(bound.into_iter().flat_map(Bound::claims).chain(refused(task, &text)))
+                }
             }
         }
     }
 
-    fn place(&mut self, group: &mut Group, networks: &[NetworkId], task: &Task) -> Result<Change, Text> {
+    fn place(
+        &mut self,
+        group: &mut Group,
+        networks: &[NetworkId],
+        task: &Task,
+        bound: Option<&Bound<'v>>,
+    ) -> Result<Vec<Change>, Text> {
         if let Some(text) = group.blocked() {
             return Err(text.clone());
         }
         let view = self.nodes.view;
-        if let Some(reason) = self.holds(task).and_then(|holds| holds.of_slot(view, task)) {
-            return Err(reason.clone().into());
-        }
-        let owner = owner_of(self.nodes.view, task)?;
-        let position = match owner {
-            Some(owner) if task.node.is_none() => group.follow(&mut self.nodes, task, owner, self.now)?,
-            _ => self.position(group, task)?,
+        let home = bound.map(|bound| self.binder.home(task, bound)).transpose()?.flatten();
+        let owner = owner_of(view, task)?;
+        let position = match (task.node, owner, home) {
+            (Some(node), _, Some((home, name))) if home != node => {
+                return Err(format!("volume {name} is on another node").into());
+            }
+            (Some(node), ..) => group.check(&mut self.nodes, node)?,
+            (None, Some(owner), home) => group.follow(&mut self.nodes, owner, home)?,
+            (None, None, Some(home)) => group.send_home(&mut self.nodes, home)?,
+            (None, None, None) => self.position(group, task, bound)?,
         };
-        let chosen = self.nodes.all.get(position).map(|counted| counted.id);
-        if let Some(reason) =
-            self.holds(task).zip(chosen).and_then(|(holds, node)| holds.on(view, task, node))
-        {
-            return Err(reason.clone().into());
-        }
+        let chosen = self.nodes.all.get(position).ok_or_else(Text::default)?.node;
         // A task that is only to get ready is held back by the restart supervisor.
-        let node = self.nodes.all.get(position).filter(|_| task.desired > TaskState::Ready);
-        if let Some(reason) = node.and_then(|node| stopping_writer(self.nodes.view, task, node.id)) {
+        let writer = || (task.desired > TaskState::Ready).then(|| stopping_writer(view, task, chosen.id))?;
+        if let Some(reason) = bound.and_then(|bound| self.binder.obstacle(bound, chosen).or_else(writer)) {
             return Err(reason.into());
         }
         // Older managers allocated addresses before there was a node. Such a task keeps its addresses.
@@ -147,15 +146,9 @@ impl<'v> Round<'v> {
         let (node, generic) = group.take(&mut self.nodes, position).ok_or_else(Text::default)?;
         let network_of = owner.map(|owner| Box::new(owner.id));
         let placed = Task { network_of, ..assigned(task, node, generic, places, self.now) };
-        Ok(Change::Update(placed.into()))
-    }
-
-    /// The volumes that no task may get; none if the task has no volume.
-    fn holds(&self, task: &Task) -> Option<&Holds> {
-        let view = self.nodes.view;
-        view.task_spec(task)?
-            .has_named_volumes()
-            .then(|| self.holds.get_or_init(|| Holds::of(view, self.now)))
+        let mut changes = vec![Change::Update(placed.into())];
+        changes.extend(bound.into_iter().flat_map(|bound| self.binder.bind(task, bound, chosen)));
+        Ok(changes)
     }
 
     /// Whether the task goes without an address on the ingress network, whose last addresses are kept for
@@ -167,23 +160,16 @@ impl<'v> Round<'v> {
             && self.nodes.all.get(position).is_some_and(is_able)
     }
 
-    fn position(&mut self, group: &mut Group, task: &Task) -> Result<usize, Text> {
-        if let Some(node) = task.node {
-            return group.check(&mut self.nodes, node);
-        }
-        if group.requirements.holds_to_nodes() {
-            let volumes = volumes_of(self.nodes.view, task);
-            let home = group.home(&self.nodes, task, &volumes, self.now);
-            if let Some(node) =
-                home.map(|home| home.node).or_else(|| group.next_copy(&mut self.nodes, &volumes, self.now))
-            {
-                let wake =
-                    |_: &Text| home.and_then(|home| home.until).into_iter().for_each(|at| self.plan.wake(at));
-                return group.send_home(&mut self.nodes, node, &volumes).inspect_err(wake);
-            }
-        }
-        if let Some((node, volumes)) = group.home_of_sharers(&mut self.nodes, task, self.now) {
-            return group.send_home(&mut self.nodes, node, &volumes);
+    /// For a task that is bound to no node.
+    fn position(&mut self, group: &mut Group, task: &Task, bound: Option<&Bound<'v>>) -> Result<usize, Text> {
+        let fixed = match (group.home_of_sharers(&mut self.nodes, task, self.now), bound) {
+            (Some(home), _) => Some(group.send_home(&mut self.nodes, home)?),
+            (None, Some(bound)) => self.binder.first_position((group, &mut self.nodes), task, &bound.slot)?,
+            (None, None) => None,
+        };
+        if let Some(position) = fixed {
+            group.forget_tree();
+            return Ok(position);
         }
         // If one task without a fixed node could not be placed, the same is true for the others.
         match group.refused() {
@@ -216,17 +202,12 @@ impl<'v> Round<'v> {
     /// Returns the placements first, then the reasons, limited to what one round can write.
     pub(super) fn into_plan(self) -> Plan {
         let mut plan = self.plan;
-        let changes = self.placed.into_iter().chain(self.refused).take(ROUND_OBJECTS_MAX);
-        changes.for_each(|change| plan.group([change]));
+        let groups = self.placed.into_iter().chain(self.refused.into_iter().map(|change| vec![change]));
+        groups.take(ROUND_OBJECTS_MAX).for_each(|changes| plan.group(changes));
         // Store the address cursors, so that the next search continues there.
         plan.begin_with(self.addresses.into_changes());
         plan
     }
-}
-
-/// The volumes that hold the task's slot to a node.
-pub(super) fn volumes_of(view: &View, task: &Task) -> Vec<String> {
-    view.task_spec(task).map(|spec| spec.binding_volumes(task.service, task.slot)).unwrap_or_default()
 }
 
 /// The networks on which tasks of this spec need an address.

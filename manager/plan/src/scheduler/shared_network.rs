@@ -5,12 +5,13 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use skep_model::{NodeId, ServiceSpec, Task, Timestamp};
+use skep_model::{ServiceSpec, Task, Timestamp};
 use skep_store::View;
 
+use super::binding::Bound;
 use super::group::{Group, Text, hostname};
 use super::node_set::NodeSet;
-use super::round::volumes_of;
+use super::volumes::Home;
 use crate::shared_network::offers_network;
 
 /// The spec with the constraints of the services that share its network. It is borrowed if there are none.
@@ -58,19 +59,16 @@ impl Group {
     pub(super) fn follow(
         &self,
         nodes: &mut NodeSet<'_>,
-        task: &Task,
         owner: &Task,
-        now: Timestamp,
+        home: Option<Home>,
     ) -> Result<usize, Text> {
         let view = nodes.view;
         let name = view.task_spec(owner).map_or("", |spec| &spec.name);
         let position = owner.node.and_then(|node| nodes.position(node)).ok_or_else(Text::default)?;
         let place = format!("it shares the network of {name} on {}", hostname(nodes, position));
         let cure = format!("'skep service update --force {name}' places both again");
-        if let Some(home) =
-            self.home(nodes, task, &volumes_of(view, task), now).filter(|home| Some(home.node) != owner.node)
-        {
-            let host = view.node(home.node).map_or("", |node| &node.description.hostname);
+        if let Some((home, _)) = home.filter(|home| Some(home.0) != owner.node) {
+            let host = view.node(home).map_or("", |node| &node.description.hostname);
             return Err(format!("no suitable node ({place}, but its volume is on {host}; {cure})").into());
         }
         match self.refusal(nodes, position) {
@@ -79,24 +77,24 @@ impl Group {
         }
     }
 
-    /// The node that has the volumes of a task that is to share this one's network, with their names.
+    /// The node that has the volumes of a task that is to share this one's network.
     pub(super) fn home_of_sharers(
         &mut self,
         nodes: &mut NodeSet<'_>,
         task: &Task,
         now: Timestamp,
-    ) -> Option<(NodeId, Vec<String>)> {
+    ) -> Option<Home> {
         let view = nodes.view;
         let sharers = view.network_sharers(&view.task_spec(task)?.name);
         let mut tasks = sharers
             .filter_map(|sharer| view.slot_tasks(sharer.id, task.slot).find(|other| other.is_wanted()));
         tasks.find_map(|sharer| {
-            let volumes = volumes_of(view, sharer);
-            let home = self.home(nodes, sharer, &volumes, now).map(|home| home.node);
+            let bound = Bound::of(view, sharer)?;
             // A copy of which nothing is recorded belongs to the first slot.
-            let is_first = task.slot == 1 && !volumes.is_empty();
-            let node = home.or_else(|| is_first.then(|| self.next_copy(nodes, &volumes, now)).flatten())?;
-            Some((node, volumes))
+            bound
+                .home(view, sharer, now)
+                .ok()?
+                .or_else(|| (task.slot == 1).then(|| self.next_copy(nodes, &bound.slot.mounts))?)
         })
     }
 }

@@ -3,18 +3,17 @@
 use skep_model::{Service, Task, Timestamp};
 use skep_store::View;
 
+use super::binding::Bound;
 use super::dependencies;
 use super::generic::FreeGenericResources;
 use super::group::Group;
 use super::node_set::{Counted, NodeSet};
-use super::round::volumes_of;
 
 /// The nodes that could run tasks with the service's current spec if nothing else ran there. If there is
 /// none, stopping the old task would only interrupt the service.
 #[derive(Debug)]
 pub(crate) struct SuitableNodes<'v> {
     nodes: NodeSet<'v>,
-    group: Group,
     now: Timestamp,
     /// Whether each node is suitable, by position.
     open: Vec<bool>,
@@ -29,13 +28,16 @@ impl<'v> SuitableNodes<'v> {
             (0..nodes.all.len()).map(|position| group.may_fit(&mut nodes, position)).collect();
         let large = nodes.all.iter().map(|counted| is_large_enough(counted, &group));
         let open = large.zip(fits).map(|(large, fits)| large && fits && !waits).collect();
-        Self { nodes, group, now, open }
+        Self { nodes, now, open }
     }
 
     /// Whether there is a suitable node for this task. The task need not exist yet.
     pub(crate) fn has_one_for(&self, task: &Task) -> bool {
-        let home = || self.group.home(&self.nodes, task, &volumes_of(self.nodes.view, task), self.now);
-        let only = task.node.or_else(|| Some(home()?.node));
+        let view = self.nodes.view;
+        let Ok(home) = Bound::of(view, task).map_or(Ok(None), |it| it.home(view, task, self.now)) else {
+            return false;
+        };
+        let only = task.node.or(home.map(|home| home.0));
         let is_open = |position: usize| self.open.get(position).copied().unwrap_or(false);
         match only {
             Some(node) => self.nodes.position(node).is_some_and(is_open),

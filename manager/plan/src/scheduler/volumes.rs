@@ -1,136 +1,136 @@
 //! Sends tasks to the nodes that have their volumes (see `crate::volumes`).
 //!
-//! A slot that has never run goes to a node that has the volume but no other task of the service, first of all to where
-//! it was written last. Each such node attracts only one task: as in Docker Swarm, each replica has its own volume and
-//! never gets that of another.
+//! A slot that is bound to nothing goes to a node with a volume that nobody has claimed. Each such node attracts only one
+//! task: as in Docker Swarm, each replica has its own volume.
 
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use skep_model::{NodeId, Task, Timestamp};
+use skep_model::{DataMount, NodeId, PROJECT_PATHS_LABEL, Task, TaskState, Timestamp, limits};
+use skep_store::View;
 
 use super::group::{Group, Text, hostname};
 use super::node_set::{Counted, NodeSet};
+use super::refusal::Refusal;
 use super::refusals::Refusals;
-use crate::volumes::{Home, binds, has, holds_data, home_of};
+use crate::volumes::{Slot, binds};
+
+/// A node, and the name of a volume on it.
+pub(super) type Home = (NodeId, String);
 
 /// The nodes that may still receive a task because they have its volumes.
 #[derive(Debug, Default)]
 pub(super) struct Copies {
-    /// The positions of those with the volumes that all slots name, the best one last; none until needed.
-    shared: Option<Vec<usize>>,
+    /// The mounts that were last looked for, and the positions of the nodes that have them, the best one last.
+    found: (Vec<DataMount>, Vec<usize>),
     /// The positions of those that a task was sent to.
     claimed: BTreeSet<usize>,
 }
 
-impl Group {
-    /// The node to which the task must return because of these volumes, if any.
-    pub(super) fn home(
-        &self,
-        nodes: &NodeSet<'_>,
-        task: &Task,
-        volumes: &[String],
-        now: Timestamp,
-    ) -> Option<Home> {
-        let home = home_of(nodes.view, task, volumes, now)?;
-        let fits = |node: NodeId| nodes.view.node(node).is_some_and(|node| self.requirements.fits.node(node));
-        if fits(home.node) {
-            return Some(home);
-        }
-        // A constraint that leads to another copy is the operator's choice between them.
-        let mut copies =
-            self.copies(nodes, volumes, now).into_iter().rev().filter_map(|position| nodes.all.get(position));
-        Some(copies.find(|other| fits(other.id)).map_or(home, |other| Home { node: other.id, until: None }))
-    }
+/// Where the slot's last task has left a volume. While some managers run a version without records, nothing else is known.
+pub(super) fn from_history(view: &View, task: &Task, now: Timestamp) -> Option<Home> {
+    let earlier = view.slot_tasks(task.service, task.slot);
+    let begun = earlier.filter(|other| other.id != task.id && other.status.state > TaskState::Accepted);
+    let last = begun.max_by_key(|other| (other.meta.created_at, other.id))?;
+    let node = view.node(last.node?).filter(|node| binds(view, node))?;
+    let is_recent = last.status.at.wait_end(limits::VOLUME_REPORT_WAIT, now).is_some();
+    let mut names = view.task_spec(task)?.binding_volumes(task.service, task.slot).into_iter();
+    Some((node.id, names.find(|name| is_recent || node.has_volume(name))?))
+}
 
+impl Group {
     /// Checks the node that has the task's volumes, and returns its position.
-    pub(super) fn send_home(
-        &mut self,
-        nodes: &mut NodeSet<'_>,
-        home: NodeId,
-        volumes: &[String],
-    ) -> Result<usize, Text> {
+    pub(super) fn send_home(&mut self, nodes: &mut NodeSet<'_>, (home, volume): Home) -> Result<usize, Text> {
         let Some(position) = nodes.position(home) else { return Err(Refusals::default().into()) };
         self.with_copy.claimed.insert(position);
         let Some(refusal) = self.refusal(nodes, position) else { return Ok(position) };
-        let node = nodes.view.node(home);
-        let volume = volumes.iter().find(|name| node.is_some_and(|node| has(node, name))).or(volumes.first());
-        let (volume, host) = (volume.map_or("", String::as_str), hostname(nodes, position));
-        Err(format!("no suitable node (volume {volume} is on {host}, which {refusal})").into())
+        let is_movable =
+            nodes.view.node(home).and_then(|it| it.volume(&volume)).is_some_and(|it| it.directory.is_empty());
+        let (host, is_excluded) = (hostname(nodes, position), matches!(refusal, Refusal::Constraint(_)));
+        let cure = if is_movable && is_excluded {
+            format!("; run \"skep volume move {volume}\"")
+        } else {
+            String::new()
+        };
+        Err(format!("no suitable node (volume {volume} is on {host}, which {refusal}{cure})").into())
     }
 
-    /// The node that should get a task of a new slot because it has these volumes, if any.
-    pub(super) fn next_copy(
-        &mut self,
-        nodes: &mut NodeSet<'_>,
-        volumes: &[String],
-        now: Timestamp,
-    ) -> Option<NodeId> {
-        let is_shared = volumes == self.requirements.volumes;
-        let known = self.with_copy.shared.take_if(|_| is_shared);
-        let mut copies = known.unwrap_or_else(|| {
-            let written = self.written(nodes, volumes, now);
-            let mut copies = self.copies(nodes, volumes, now);
-            // A copy that the constraints rule out only holds the task back if there is no other.
-            let is_allowed = |counted: &Counted<'_>| self.requirements.fits.node(counted.node);
-            if nodes
-                .all
-                .iter()
-                .any(|counted| is_allowed(counted) && volumes.iter().any(|name| has(counted.node, name)))
-            {
-                copies.retain(|&position| nodes.all.get(position).is_some_and(is_allowed));
-            }
-            // Among copies of which nothing is known, those that can take the task are better.
-            copies.sort_by_cached_key(|&position| {
-                let record = nodes.all.get(position).and_then(|counted| written.get(&counted.id)).copied();
-                (record, self.refusal(nodes, position).is_none())
-            });
-            copies
-        });
-        let best =
-            std::iter::from_fn(|| copies.pop()).find(|it| !is_shared || !self.with_copy.claimed.contains(it));
-        if is_shared {
-            self.with_copy.shared = Some(copies);
+    /// The node that should get a task of a new slot because it has some of these volumes, if any.
+    pub(super) fn next_copy(&mut self, nodes: &mut NodeSet<'_>, mounts: &[DataMount]) -> Option<Home> {
+        if self.with_copy.found.0 != mounts {
+            self.with_copy.found = (mounts.to_vec(), self.copies(nodes, mounts));
         }
-        Some(nodes.all.get(best?)?.id)
+        let node = nodes.all.get(self.with_copy.found.1.pop()?)?.node;
+        Some((node.id, mounts.iter().find(|mount| node.has_volume(&mount.name))?.name.clone()))
     }
 
-    /// The positions of the free nodes that have the largest number of the volumes, the last node first.
-    fn copies(&self, nodes: &NodeSet<'_>, volumes: &[String], now: Timestamp) -> Vec<usize> {
-        let written = self.written(nodes, volumes, now);
+    /// The positions of the free nodes that have the largest number of the volumes, the best one last.
+    fn copies(&self, nodes: &mut NodeSet<'_>, mounts: &[DataMount]) -> Vec<usize> {
+        let (view, is_allowed) =
+            (nodes.view, |counted: &Counted<'_>| self.requirements.fits.node(counted.node));
+        // A copy that the constraints rule out only holds the task back if there is no other.
+        let has_other = nodes
+            .all
+            .iter()
+            .any(|it| is_allowed(it) && mounts.iter().any(|own| it.node.has_volume(&own.name)));
         let all = nodes.all.iter().zip(&self.node_loads).enumerate().rev();
-        let held = all.filter(|(_, (counted, _))| binds(nodes.view, counted.node)).map(
-            |(position, (counted, load))| {
-                let there = volumes.iter().filter(|name| has(counted.node, name));
-                // Other slots do not take a node from one whose volume has a name of its own.
-                let is_own = there.clone().any(|name| !self.requirements.volumes.contains(name));
-                let is_free = is_own || (load.active == 0 && !self.with_copy.claimed.contains(&position));
-                let count = there.count().max(usize::from(written.contains_key(&counted.id)));
-                (position, if is_free { count } else { 0 })
-            },
-        );
-        let held: Vec<(usize, usize)> = held.filter(|each| each.1 > 0).collect();
+        let all =
+            all.filter(|(_, (counted, _))| binds(view, counted.node) && (!has_other || is_allowed(counted)));
+        let held = all.filter_map(|(position, (counted, load))| {
+            let there = mounts.iter().filter(|mount| Slot::is_unclaimed(view, mount, counted.node));
+            // Other slots do not take a node from one whose volume has a name of its own.
+            let is_own = there.clone().any(|mount| !self.requirements.volumes.contains(&mount.name));
+            let is_free = is_own || (load.active == 0 && !self.with_copy.claimed.contains(&position));
+            Some((position, there.count())).filter(|each| is_free && each.1 > 0)
+        });
+        let held: Vec<(usize, usize)> = held.collect();
         let most = held.iter().map(|each| each.1).max();
-        held.into_iter().filter(|each| Some(each.1) == most).map(|each| each.0).collect()
+        let mut best: Vec<usize> =
+            held.into_iter().filter(|each| Some(each.1) == most).map(|each| each.0).collect();
+        best.sort_by_cached_key(|&position| self.refusal(nodes, position).is_none());
+        best
     }
 
-    /// The nodes that fit the placement and on which any service has written one of the volumes. The best one has the
-    /// highest value: the lowest slot, and then the latest task.
-    fn written(
+    /// The position of a node that the slot prefers, if that can take it: where it has a project's files, or anonymous
+    /// volumes that its last task may yet write while it stops.
+    ///
+    /// # Errors
+    /// If that task has to make room first.
+    pub(super) fn preferred(
         &self,
-        nodes: &NodeSet<'_>,
-        volumes: &[String],
-        now: Timestamp,
-    ) -> BTreeMap<NodeId, (Reverse<u32>, Timestamp)> {
-        let (view, mut found) = (nodes.view, BTreeMap::new());
-        for record in volumes.iter().flat_map(|name| view.volumes_named(name, None)) {
-            if view.node(record.node).is_some_and(|node| self.requirements.fits.node(node))
-                && holds_data(view, record, now)
-            {
-                let rank = (Reverse(record.slot), record.since);
-                found.entry(record.node).and_modify(|best| *best = rank.max(*best)).or_insert(rank);
+        nodes: &mut NodeSet<'_>,
+        task: &Task,
+        slot: &Slot<'_>,
+    ) -> Result<Option<usize>, Text> {
+        let (view, spec) = (nodes.view, slot.current);
+        let mut earlier: Vec<_> =
+            view.slot_tasks(task.service, task.slot).filter(|it| it.is_given()).collect();
+        earlier.sort_by_key(|it| std::cmp::Reverse(it.meta.created_at));
+        let (rejected, rest) =
+            earlier.split_at(earlier.iter().take_while(|it| it.status.state == TaskState::Rejected).count());
+        let has_files = |last: &&&Arc<Task>| {
+            let data = last.node.and_then(|id| view.node(id)?.description.data.as_ref());
+            let mut owners =
+                data.into_iter().flat_map(|data| &data.volumes).filter_map(|it| it.owner.as_ref());
+            spec.labels.contains_key(PROJECT_PATHS_LABEL)
+                || view.task_spec(last).is_some_and(|before| !before.keeps_data())
+                || owners.any(|owner| owner.service == spec.name && owner.slot == slot.number)
+        };
+        let last = rest.first().filter(has_files);
+        let project =
+            spec.project_node().filter(|_| (slot.number == 1 && rest.is_empty()) || !rejected.is_empty());
+        for node in last.and_then(|last| last.node).into_iter().chain(project) {
+            let position = nodes.position(node).filter(|_| !rejected.iter().any(|it| it.node == Some(node)));
+            let Some(position) = position.filter(|it| self.may_fit(nodes, *it)) else { continue };
+            if self.refusal(nodes, position).is_none() {
+                return Ok(Some(position));
+            }
+            if let Some(last) = last.filter(|last| !last.is_wanted() && !last.status.state.is_ended()) {
+                return Err(
+                    format!("waiting for task {} to stop on {}", last.id, hostname(nodes, position)).into()
+                );
             }
         }
-        found
+        Ok(None)
     }
 }

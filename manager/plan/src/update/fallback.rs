@@ -22,5 +22,7 @@ pub fn fallback(view: &View, service: &Service) -> Option<ServiceSpec> {
         .max_by_key(|task| task.spec_version)
         .and_then(|task| view.task_spec(task))
         .filter(|spec| !is_interchangeable(spec, &previous));
-    Some(earlier.map_or(previous, |spec| ServiceSpec::clone(spec).scaled_like(&service.spec)))
+    Some(earlier.map_or(previous, |spec| {
+        ServiceSpec::clone(spec).scaled_like(&service.spec).protected_like(&service.spec)
+    }))
 }

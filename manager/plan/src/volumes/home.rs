@@ -1,104 +1,81 @@
 //! Finds the node that has the data of a slot.
 
-use skep_model::{
-    Availability, Node, NodeId, NodeState, Task, TaskState, TaskStatus, Timestamp, Volume, VolumeOperation,
-    limits,
-};
+use skep_model::{Availability, Node, NodeId, NodeState, Volume};
 use skep_store::View;
 
-/// The node to which a slot must return.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Home {
-    pub(crate) node: NodeId,
-    /// When it stops counting, unless the node reports one of the volumes by then.
-    pub(crate) until: Option<Timestamp>,
-}
+use super::groups::is_recoverable;
 
-/// Where the task's slot last wrote these volumes; none if it never did, or that node no longer counts.
-pub(crate) fn home_of(view: &View, task: &Task, volumes: &[String], now: Timestamp) -> Option<Home> {
-    // Slot 0 means a global service, whose tasks have a fixed node anyway.
-    let service = &view.task_spec(task).filter(|_| task.slot != 0 && !volumes.is_empty())?.name;
-    let records = volumes.iter().filter_map(|name| view.slot_volume(service, task.slot, name));
-    let (node, status) = match records.filter(|own| holds_data(view, own, now)).max_by_key(|own| own.since) {
-        Some(record) => (node_of(view, record)?, last_status(view, record)),
-        None => from_history(view, task, volumes, now)?,
-    };
-    let is_reported = volumes.iter().any(|name| has(node, name));
-    let until = status.filter(|_| !is_reported).and_then(|status| report_due(status, now));
-    binds(view, node).then_some(Home { node: node.id, until })
-}
-
-/// The node with the record's data. A host that has left the swarm and joined again has another id.
-pub(crate) fn node_of<'v>(view: &'v View, record: &Volume) -> Option<&'v std::sync::Arc<Node>> {
-    view.node(record.node).or_else(|| {
-        let mut same = view.nodes().filter(|node| node.description.hostname == record.hostname);
-        same.next().filter(|node| has(node, &record.name) && same.next().is_none())
-    })
-}
-
-/// The node and status of the slot's last task, if that left data there. While some managers run a version without
-/// records, this is all that is known.
-fn from_history<'v>(
-    view: &'v View,
-    task: &Task,
-    volumes: &[String],
-    now: Timestamp,
-) -> Option<(&'v std::sync::Arc<Node>, Option<&'v TaskStatus>)> {
-    let earlier = view.slot_tasks(task.service, task.slot);
-    let begun = earlier.filter(|other| other.id != task.id && other.status.state > TaskState::Accepted);
-    let last = begun.max_by_key(|other| (other.meta.created_at, other.id))?;
-    let (node, mounted) =
-        (view.node(last.node?)?, view.task_spec(last)?.binding_volumes(last.service, last.slot));
-    let is_there = |name: &String| {
-        has(node, name) || (report_due(&last.status, now).is_some() && !has_left(view, node, name))
-    };
-    mounted.iter().any(|name| volumes.contains(name) && is_there(name)).then_some((node, Some(&last.status)))
-}
-
-/// Whether the record's node has the volume, or may have it without having said so.
-pub(crate) fn holds_data(view: &View, record: &Volume, now: Timestamp) -> bool {
-    let Some(node) = view.node(record.node).filter(|node| !has(node, &record.name)) else { return true };
-    if has_left(view, node, &record.name) {
-        return false;
-    }
-    last_status(view, record).is_some_and(|status| {
-        // A node that has yet to connect to a new leader may have started the task long ago.
-        let is_live = match node.may_be_there() {
-            true => !status.state.is_ended(),
-            false => matches!(status.state, TaskState::Starting | TaskState::Running | TaskState::Orphaned),
+/// The node with all this data; none if the list is empty.
+///
+/// # Errors
+/// Why no node has it, and what the operator can do.
+pub(crate) fn home_of(view: &View, bindings: &[Volume]) -> Result<Option<NodeId>, String> {
+    for record in bindings {
+        let (Volume { name, hostname: host, .. }, mounted) = (record, record.mounted_name());
+        if mounted != name {
+            return Err(format!(
+                "its volume {mounted} was set aside on {host}: move {name} to another node and rename it, or start empty \
+                 with \"skep volume rm --force --node {host} {name}\""
+            ));
+        }
+        let Some(node) = view.node(record.node).filter(|node| binds(view, node)) else {
+            return Err(format!(
+                "waiting for volume {name} to be recovered from a copy or a backup: see \"skep doctor\""
+            ));
         };
-        is_live || report_due(status, now).is_some()
-    })
+        if is_missing(node, record) {
+            return Err(format!(
+                "the data of volume {name} is missing on {host}: is its disk mounted? Use \"skep volume failover --force\" or \
+                 \"skep volume restore\", or give it up with \"skep volume rm --force --node {host} {name}\""
+            ));
+        }
+    }
+    let is_there = |record: &Volume| view.node(record.node).is_some_and(|node| node.may_be_there());
+    let Some(first) = bindings.iter().min_by_key(|it| (!is_there(it), it.directory.is_empty())) else {
+        return Ok(None);
+    };
+    let Some(other) = bindings.iter().find(|other| other.node != first.node) else {
+        return Ok(Some(first.node));
+    };
+    let (name, from, to) = (&other.name, &other.hostname, &first.hostname);
+    let cure = match is_there(other) && other.directory.is_empty() {
+        true => format!("run \"skep volume move --from {from} {name} {to}\""),
+        false => format!(
+            "to go on without the data of the second, run \"skep volume rm --force --node {from} {name}\""
+        ),
+    };
+    Err(format!("volume {} is on {to}, but {name} is on {from}: {cure}", first.name))
 }
 
-/// Whether the node has set the volume aside, and another one has it without a record. That is so after a move that a
-/// restored swarm does not know of.
-fn has_left(view: &View, node: &Node, name: &str) -> bool {
-    let kept = format!("{name}{}", VolumeOperation::KEPT);
-    let is_unclaimed =
-        |other: &Node| has(other, name) && view.volumes_named(name, Some(other.id)).next().is_none();
-    node.description.volumes.iter().any(|own| own.starts_with(&kept))
-        && view.nodes().any(|other| is_unclaimed(other))
+/// Whether the node reports other data under the record's name, or none.
+pub(super) fn is_missing(node: &Node, record: &Volume) -> bool {
+    record.data.is_known()
+        && node.description.data.is_some()
+        && node.volume(&record.name).is_none_or(|volume| volume.id != record.data)
 }
 
-fn last_status<'v>(view: &'v View, record: &Volume) -> Option<&'v TaskStatus> {
-    let deleted = || view.task_record(record.task).map(|task| &task.status);
-    view.task(record.task).map(|task| &task.status).or_else(deleted)
+/// Why no slot may take the node's volume of this name: its data has gone on elsewhere.
+pub(super) fn outdated(view: &View, node: &Node, name: &str) -> Option<String> {
+    let (id, host) = (node.volume(name)?.id, &node.description.hostname);
+    let newer = view.volumes_named(name, None).find(|it| it.data.supersedes(id) && is_kept(view, it))?;
+    Some(format!(
+        "{host} has an outdated copy of volume {name}, which is now on {}: rename it, or run \"skep volume rm --node {host} \
+         {name}\"",
+        newer.hostname
+    ))
 }
 
-/// Nodes report a new volume shortly after they have created it. The time by which the node of a task with this status
-/// must have done so; none if that is over.
-fn report_due(status: &TaskStatus, now: Timestamp) -> Option<Timestamp> {
-    status.at.wait_end(limits::VOLUME_REPORT_WAIT, now).filter(|_| status.state > TaskState::Accepted)
+/// Whether the record's data is on a node that counts, or can be recovered.
+pub(super) fn is_kept(view: &View, record: &Volume) -> bool {
+    view.node(record.node).is_some_and(|node| binds(view, node))
+        || view.group_of(record.node, &record.name).is_some_and(|group| {
+            group.active().is_some()
+                || group.volume(&record.name).is_some_and(|own| is_recoverable(view, group, own))
+        })
 }
 
 /// Whether volumes on the node hold tasks there. A node that was drained for maintenance and then shut down still does.
 pub(crate) fn binds(view: &View, node: &Node) -> bool {
     let is_out = node.spec.availability == Availability::Drain && node.status.state == NodeState::Down;
     !is_out || (!node.status.given_up && view.cluster().is_some_and(|cluster| cluster.records_volumes()))
-}
-
-/// Whether the node has reported a volume of this name.
-pub(crate) fn has(node: &Node, volume: &str) -> bool {
-    node.description.volumes.binary_search_by(|own| own.as_str().cmp(volume)).is_ok()
 }

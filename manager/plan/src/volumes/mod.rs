@@ -1,23 +1,27 @@
 //! Keeps tasks with their data, and the data safe.
 //!
-//! A volume exists on one node, and a task that starts elsewhere finds an empty one. So the swarm records for each slot
-//! where its volumes are, and its tasks wait for that node, whatever keeps it from taking them. Only the operator ends
-//! this: by moving the data, by removing the node or the volume, by draining the node while it is down, or by a constraint
-//! that leads to another copy. The record then says what was left behind.
+//! The write that gives a slot's first task a node also binds the slot to its volumes there. The record then gets the id
+//! that the node has drawn for the data, and follows that id. Tasks wait for it, whatever keeps them from it. Only the
+//! operator ends this: by removing the volume, or by giving up its node while there is no copy or backup.
 //!
 //! ```text
-//! home.rs      the node to which a slot must return
-//! records.rs   the planner that writes and deletes the records
-//! writers.rs   the task that must end before another one may use a volume
-//! groups/      backups, copies, moves, failover and restores
+//! slot.rs          the volumes of a slot, and the records that bind it to them
+//! home.rs          the node to which these lead, or why the slot must wait
+//! whereabouts.rs   finds data by its id in what nodes report
+//! records.rs       the planner that keeps the records up to date
+//! writers.rs       the task that must end before another one may use a volume
+//! groups/          backups, copies, moves, failover and restores
 //! ```
 
 pub mod groups;
 mod home;
 mod records;
+mod slot;
+mod whereabouts;
 mod writers;
 
-pub(crate) use home::{Home, binds, has, holds_data, home_of};
+pub(crate) use home::{binds, home_of};
 pub use records::VolumeRecords;
-pub(crate) use records::first_records;
+pub(crate) use slot::Slot;
+pub use slot::{fit_together, task_data, user_of};
 pub(crate) use writers::stopping_writer;

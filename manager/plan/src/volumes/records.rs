@@ -1,16 +1,20 @@
-//! The planner that records where each slot has its volumes.
+//! The planner that keeps the records of volumes up to date with what nodes report.
+
+use std::sync::Arc;
 
 use skep_model::{
-    Change, Kind, LeftCopy, Meta, Node, NodeState, ObjectKey, Service, Task, TaskState, Timestamp, Volume,
+    Change, DataId, Kind, Node, NodeState, NodeVolume, ObjectKey, PROJECT_PATHS_LABEL, Service, SlotPath,
+    Task, TaskId, TaskState, TaskStatus, Tie, Timestamp, Volume, limits,
 };
 use skep_store::View;
 
-use super::home::{has, holds_data, node_of};
-use crate::reconciler::{Plan, Reconciler};
-use crate::slots::wanted_tasks_by_slot;
+use super::home::{binds, is_kept};
+use super::slot::{Slot, new_record, ties, user_of};
+use super::whereabouts::{LastSeen, Whereabouts, is_aside};
+use crate::reconciler::{Plan, Reconciler, services_to_check};
 
-/// Writes the record of a volume when a task with it gets a node, also for tasks from before there were records. Deletes
-/// records that say nothing any more.
+/// Lets records follow their data, and deletes those that say nothing any more. Adds those that the scheduler could not
+/// write: for places that have just been written, and for tasks from before there were records.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct VolumeRecords;
 
@@ -32,116 +36,149 @@ impl Reconciler for VolumeRecords {
         if !view.cluster().is_some_and(|cluster| cluster.records_volumes()) {
             return plan;
         }
-        for record in view.volumes().filter(|record| is_spent(view, record, now)).take(plan.room()) {
-            plan.group([Change::Remove { key: ObjectKey::Volume(record.id), version: record.meta.version }]);
+        for record in view.volumes() {
+            let removal = Change::Remove { key: ObjectKey::Volume(record.id), version: record.meta.version };
+            match revised(view, record, now) {
+                Some(next) if next.id == record.id => {
+                    plan.group((next != **record).then(|| Change::Update(next.into())))
+                }
+                Some(next) if view.slot_volume(&next.service, next.slot, &next.name).is_none() => {
+                    plan.group([removal, Change::Create(next.into())]);
+                }
+                _ => plan.group([removal]),
+            }
         }
         // The format may just have been raised.
         let since = if view.changed_at(Kind::Cluster) > settled { 0 } else { settled };
-        let is_bound = |service: &Service| !service.spec.mode.is_global() && service.spec.has_named_volumes();
-        for service in view.services_since(since).into_iter().filter(|service| is_bound(service)) {
-            for tasks in wanted_tasks_by_slot(view, service.id).into_values() {
-                let given = tasks.into_iter().filter(|task| task.is_given());
-                if let Some(task) =
-                    given.max_by_key(|task| (task.meta.created_at, task.id)).filter(|_| !plan.is_full())
-                {
-                    plan.group(recorded(view, task, now));
-                }
-            }
+        let services: Vec<&Arc<Service>> = match services_to_check(view, since) {
+            Some(ids) => ids.into_iter().filter_map(|id| view.service(id)).collect(),
+            None => view.services().collect(),
+        };
+        for service in services
+            .iter()
+            .filter(|it| it.spec.has_named_volumes() || it.spec.labels.contains_key(PROJECT_PATHS_LABEL))
+        {
+            view.wanted_tasks(service.id)
+                .for_each(|task| plan.group(unrecorded(view, task, now).unwrap_or_default()));
+        }
+        let nodes: Vec<&Arc<Node>> = match view.nodes_changed_since(since) {
+            Some(ids) => ids.into_iter().filter_map(|id| view.node(id)).collect(),
+            None => view.nodes().collect(),
+        };
+        for node in nodes.into_iter().filter(|node| binds(view, node)) {
+            let volumes = node.description.data.iter().flat_map(|data| &data.volumes);
+            volumes.for_each(|volume| plan.group(anonymous(view, node, volume, now).unwrap_or_default()));
         }
         plan
     }
 }
 
-/// The changes that make this task the last writer of its slot's volumes.
-fn recorded(view: &View, task: &Task, now: Timestamp) -> Vec<Change> {
-    let (Some(spec), Some(node)) = (view.task_spec(task), task.node.and_then(|id| view.node(id))) else {
-        return Vec::new();
-    };
-    let change = |name: String| {
-        let known = view.slot_volume(&spec.name, task.slot, &name);
-        // Until the node reports the volume, the state of the record's task is the only evidence of data. A successor
-        // that has not started would erase it.
-        let is_evidence = |known: &Volume| {
-            known.node == node.id && task.status.state < TaskState::Starting && holds_data(view, known, now)
-        };
-        let is_unproven = task.status.state.is_ended() || known.is_some_and(|known| is_evidence(known));
-        if known.is_some_and(|known| known.task == task.id) || (is_unproven && !has(node, &name)) {
-            return None;
-        }
-        let left = match newer_copy(view, task, node, &name, now) {
-            Some(hostname) => Some(LeftCopy { hostname, at: now, found_another: has(node, &name) }),
-            None => known.and_then(|known| known.left.clone()),
-        };
-        let record = Volume {
-            id: Volume::id_of(&spec.name, task.slot, &name),
-            meta: known.map_or_else(Meta::default, |known| known.meta),
-            name,
-            service: spec.name.clone(),
-            slot: task.slot,
-            node: node.id,
-            hostname: node.description.hostname.clone(),
-            task: task.id,
-            since: now,
-            left,
-        };
-        Some(if known.is_some() { Change::Update(record.into()) } else { Change::Create(record.into()) })
-    };
-    spec.binding_volumes(task.service, task.slot).into_iter().filter_map(change).collect()
+/// The records that are missing for a task on its node.
+fn unrecorded(view: &View, task: &Task, now: Timestamp) -> Option<Vec<Change>> {
+    let node = view.node(task.node?).filter(|node| task.slot != 0 && task.is_given() && binds(view, node))?;
+    let slot = Slot::of_task(view, task)?;
+    let new = slot.mounts.iter().filter(|mount| slot.record(&mount.name).is_none() && ties(mount, node));
+    // Once a task has ended, its volume may have been moved or removed.
+    let is_unknown =
+        |name: &str| node.has_volume(name) && view.volumes_mounted(name, Some(task.slot)).next().is_none();
+    let used = new.filter(|mount| !task.status.state.is_ended() || is_unknown(&mount.name));
+    let records =
+        used.map(|mount| new_record(&slot.current.name, slot.number, &mount.name, node, task.id, now));
+    Some(records.map(|record| Change::Create(record.into())).collect())
 }
 
-/// The records for those volumes of a service's first slot that have none, and that the task of a step has mounted.
-pub(crate) fn first_records(view: &View, service: &Service, task: &Task, now: Timestamp) -> Vec<Change> {
-    let Some(node) = task.node.and_then(|id| view.node(id)).filter(|_| !service.spec.mode.is_global()) else {
-        return Vec::new();
-    };
-    let mounted = view.task_spec(task).map(|spec| spec.binding_volumes(task.service, 1)).unwrap_or_default();
-    let record = |name: String| Volume {
-        id: Volume::id_of(&service.spec.name, 1, &name),
-        meta: Meta::default(),
-        name,
-        service: service.spec.name.clone(),
-        slot: 1,
-        node: node.id,
-        hostname: node.description.hostname.clone(),
-        task: task.id,
-        since: now,
-        left: None,
-    };
-    let new = mounted.into_iter().filter(|name| view.slot_volume(&service.spec.name, 1, name).is_none());
-    new.map(|name| Change::Create(record(name).into())).collect()
-}
-
-/// The hostname of another node on which this slot, or another service, has written the volume more recently.
-fn newer_copy(view: &View, task: &Task, node: &Node, name: &str, now: Timestamp) -> Option<String> {
-    let service = &view.task_spec(task)?.name;
-    let is_here = |record: &Volume| node_of(view, record).is_some_and(|own| own.id == node.id);
-    let own = view.slot_volume(service, task.slot, name);
-    // Each replica has a copy of its own, so only services with a single one write to the same data.
-    let is_single =
-        |record: &Volume| record.slot == 1 && view.slot_volume(&record.service, 2, name).is_none();
-    let others = (task.slot == 1).then(|| view.volumes_named(name, None)).into_iter().flatten();
-    let all = own.into_iter().chain(others.filter(|record| is_single(record)));
-    let newest = all
-        .filter(|record| holds_data(view, record, now))
-        .max_by_key(|record| (record.since, is_here(record)))?;
-    let left_own = own.filter(|own| !is_here(own) && holds_data(view, own, now));
-    Some(newest).filter(|record| !is_here(record)).or(left_own).map(|record| record.hostname.clone())
-}
-
-/// Whether the volume was removed, or its slot is gone and the data is lost or has a new owner.
-fn is_spent(view: &View, record: &Volume, now: Timestamp) -> bool {
-    let owner = view.service_named(&record.service);
-    let Some(node) = view.node(record.node) else {
-        // A service that is deployed again must find the way to the copies and backups.
-        let group = view.group_of(record.node, &record.name);
-        return owner.is_none() && !group.is_some_and(|group| super::groups::is_recoverable(view, group));
-    };
-    let is_live = view.task(record.task).is_some_and(|task| task.is_wanted());
-    if !is_live && node.status.state == NodeState::Ready && !holds_data(view, record, now) {
-        return true;
+/// The record for an anonymous volume that has been written, unless its slot has gone on without it.
+fn anonymous(view: &View, node: &Node, volume: &NodeVolume, now: Timestamp) -> Option<Vec<Change>> {
+    let SlotPath { service, slot, target } = volume.owner.as_ref().filter(|_| !volume.dispensable)?;
+    let tasks = view.service_named(service).into_iter().flat_map(|it| view.slot_tasks(it.id, *slot));
+    let last = tasks.filter(|task| task.is_given()).max_by_key(|task| task.meta.created_at);
+    // One without an id stands for data that was lost or removed.
+    let known = view.anonymous_volumes(service, *slot).find(|known| known.target == *target);
+    if known.is_some_and(|known| known.data.is_known() || known.name == volume.name)
+        || last.is_some_and(|task| task.node != Some(node.id))
+    {
+        return None;
     }
-    // A stopped service keeps all its slots.
-    let has_slot = |replicas| replicas == 0 || u64::from(record.slot) <= replicas;
-    let is_owned = is_live || owner.is_some_and(|service| service.spec.mode.replicas().is_some_and(has_slot));
-    !is_owned && view.volumes_named(&record.name, Some(node.id)).any(|other| other.since > record.since)
+    let new =
+        new_record(service, *slot, &volume.name, node, last.map_or(TaskId::new(0), |task| task.id), now);
+    let new =
+        Volume { target: target.clone(), data: volume.id, left: known.and_then(|it| it.left.clone()), ..new };
+    let removal = known.map(|it| Change::Remove { key: ObjectKey::Volume(it.id), version: it.meta.version });
+    Some(removal.into_iter().chain([Change::Create(new.into())]).collect())
+}
+
+/// The record as it should be; none if it is of no use any more.
+fn revised(view: &View, record: &Volume, now: Timestamp) -> Option<Volume> {
+    if view.service_named(&record.service).is_none() && is_needless(view, record) {
+        return None;
+    }
+    let seen =
+        LastSeen { node: record.node, hostname: &record.hostname, name: &record.name, id: record.data };
+    let (node, volume) = match seen.whereabouts(view) {
+        Whereabouts::AsBefore => return Some(record.clone()),
+        Whereabouts::On(node, volume) => (node, volume),
+        Whereabouts::Removed => {
+            let live = users(view, record).find(|task| !task.status.state.is_ended()).map(|task| task.id);
+            let is_replaced = view.node(record.node).is_some_and(|node| node.has_volume(&record.name));
+            let task = live.or(is_replaced.then_some(record.task))?;
+            return Some(Volume { data: DataId::UNKNOWN, task, left: None, ..record.clone() });
+        }
+    };
+    let next = Volume { node: node.id, hostname: node.description.hostname.clone(), ..record.clone() };
+    let Some(NodeVolume { name, id: data, directory, dispensable, .. }) = volume.cloned() else {
+        let is_unmade = !record.data.is_known()
+            && node.status.state == NodeState::Ready
+            && !node.has_volume(&record.name);
+        return if is_unmade { unreported(view, node, next, now) } else { Some(next) };
+    };
+    let tie =
+        || Some(Slot::of_service(view, view.service_named(&record.service)?, record.slot).mount(&name)?.tie);
+    if dispensable && !record.data.is_known() && tie() != Some(Tie::Always) {
+        return None;
+    }
+    let id = if is_aside(&name, record.mounted_name()) {
+        record.id
+    } else {
+        Volume::id_of(&record.service, record.slot, &name)
+    };
+    Some(Volume { id, name, data, directory, ..next })
+}
+
+/// Whether the data of a removed service is lost, or has a later record that leads to it.
+fn is_needless(view: &View, record: &Volume) -> bool {
+    let is_later = |other: &Arc<Volume>| {
+        (other.node, &other.name) == (record.node, &record.name)
+            && (view.service_named(&other.service).is_some()
+                || (other.since, other.id) > (record.since, record.id))
+    };
+    (view.node(record.node).is_none() && !is_kept(view, record))
+        || (record.target.is_empty()
+            && view.volumes_mounted(record.mounted_name(), Some(record.slot)).any(is_later))
+}
+
+/// A volume that its node has not reported binds its slot for as long as a task may have written it.
+fn unreported(view: &View, node: &Node, record: Volume, now: Timestamp) -> Option<Volume> {
+    let deleted = || view.task_record(record.task).map(|task| &task.status);
+    let status = view.task(record.task).map(|task| &task.status).or_else(deleted);
+    let may_have_run = |it: &TaskStatus| {
+        it.container.is_some() || !matches!(it.state, TaskState::Rejected | TaskState::Shutdown)
+    };
+    if status.is_some_and(|status| !may_have_run(status)) {
+        let task = users(view, &record).find(|task| may_have_run(&task.status))?.id;
+        return Some(Volume { task, ..record });
+    }
+    // A node without ids does not say when a volume is removed.
+    let is_recent = |at: Timestamp| at.wait_end(limits::VOLUME_REPORT_WAIT, now).is_some();
+    let may_come = is_recent(record.since)
+        || users(view, &record)
+            .map(|task| &task.status)
+            .chain(status)
+            .any(|it| !it.state.is_ended() || is_recent(it.at));
+    (may_come || (node.description.data.is_some() && user_of(view, &record).is_some())).then_some(record)
+}
+
+/// The tasks that were given the record's volume on its node.
+fn users<'a>(view: &'a View, record: &'a Volume) -> impl Iterator<Item = &'a Arc<Task>> {
+    view.node_tasks(record.node)
+        .filter(|task| task.is_given() && Slot::names_of(view, task).contains(&record.name))
 }

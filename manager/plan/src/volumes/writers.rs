@@ -1,8 +1,9 @@
 //! Finds tasks that still write to a volume while they stop.
 
-use skep_model::{NodeId, Task};
+use skep_model::{NodeId, SlotVolume, Task, Tie};
 use skep_store::View;
 
+use super::Slot;
 use crate::slots::node_lost;
 
 /// Why the task must not start on this node yet; none if it may.
@@ -11,8 +12,7 @@ use crate::slots::node_lost;
 /// a volume with driver options, so it waits for the earlier tasks of its slot there too, unless their node is lost
 /// and they have no lease there any more.
 pub(crate) fn stopping_writer(view: &View, task: &Task, node: NodeId) -> Option<String> {
-    let spec = view.task_spec(task).filter(|spec| spec.has_named_volumes())?;
-    let own = spec.slot_volumes(task.service, task.slot);
+    let own = Some(written(view, task)).filter(|own| !own.is_empty())?;
     let in_slot = (task.slot != 0).then(|| view.slot_tasks(task.service, task.slot)).into_iter().flatten();
     let others = view
         .node_tasks(node)
@@ -22,15 +22,24 @@ pub(crate) fn stopping_writer(view: &View, task: &Task, node: NodeId) -> Option<
         others.filter(|other| other.is_given() && !other.status.state.is_ended() && is_unwanted(other));
     stopping.find_map(|other| {
         let theirs = view.task_spec(other)?;
-        let written = theirs.written_volumes(other.service, other.slot);
+        let written = written(view, other);
         let mut shared =
-            own.iter().filter(|volume| volume.writes && (!volume.binds || other.node == Some(node)));
-        let volume = &shared.find(|volume| written.contains(&volume.name))?.name;
+            own.iter().filter(|volume| !volume.binds || other.node == Some(node) || is_leased(view, other));
+        let volume = &shared.find(|volume| written.iter().any(|it| it.name == volume.name))?.name;
         Some(format!(
             "waiting for task {} of {} to stop, which writes to volume {volume}",
             other.id, theirs.name
         ))
     })
+}
+
+/// The named volumes that a task may write, and the other places that its slot has written.
+fn written(view: &View, task: &Task) -> Vec<SlotVolume> {
+    let Some((spec, slot)) = view.task_spec(task).zip(Slot::of_task(view, task)) else { return Vec::new() };
+    let others =
+        slot.mounts.iter().filter(|it| it.tie == Tie::OnceWritten && slot.record(&it.name).is_some());
+    let others = others.map(|mount| SlotVolume { name: mount.name.clone(), binds: true, writes: true });
+    spec.slot_volumes(task.service, task.slot).into_iter().filter(|it| it.writes).chain(others).collect()
 }
 
 /// Whether the task has a lease that may not have expired yet.

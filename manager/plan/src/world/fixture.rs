@@ -154,7 +154,9 @@ impl World {
         let view = self.view();
         let reported = view.tasks().filter(|task| task.is_given() && fits(task)).map(|task| {
             assert!(task.status.state.may_become(state), "{} -> {state}", task.status.state);
-            let status = TaskStatus { state, at: self.now, ..TaskStatus::default() };
+            let container =
+                (state == TaskState::Running).then(Box::default).or_else(|| task.status.container.clone());
+            let status = TaskStatus { state, at: self.now, container, ..TaskStatus::default() };
             Change::Update(Object::Task(Arc::new(Task { status, ..Task::clone(task) })))
         });
         let reported = reported.collect();

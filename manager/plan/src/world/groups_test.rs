@@ -15,11 +15,11 @@ use crate::taken_back;
 
 const MINUTE: Duration = Duration::from_secs(60);
 
-fn copies(copies: u32, auto_failover: bool) -> VolumePolicy {
+pub(super) fn copies(copies: u32, auto_failover: bool) -> VolumePolicy {
     VolumePolicy { volume: "data".into(), copies, auto_failover, ..VolumePolicy::default() }
 }
 
-fn hourly() -> VolumePolicy {
+pub(super) fn hourly() -> VolumePolicy {
     let backup = Some(Box::new(BackupPolicy { cron: "@hourly".into(), ..BackupPolicy::default() }));
     VolumePolicy { backup, ..copies(0, false) }
 }
@@ -39,52 +39,50 @@ impl World {
         world
     }
 
-    fn group(&self) -> Arc<VolumeGroup> {
-        Arc::clone(self.view().volume_groups().next().unwrap())
+    pub(super) fn group(&self) -> Arc<VolumeGroup> {
+        Arc::clone(self.view().volume_groups().max_by_key(|group| group.order.is_some()).unwrap())
     }
 
-    fn step(&self) -> Option<(VolumeStep, u128)> {
+    pub(super) fn step(&self) -> Option<(VolumeStep, u128)> {
         self.group().order.as_ref().map(|order| (order.step, order.node.value()))
     }
 
-    fn request(&mut self, request: Request) -> Result<(), String> {
-        let node = self.view().volumes().find(|record| record.name == "data").unwrap().node;
+    pub(super) fn request(&mut self, request: Request) -> Result<(), String> {
+        let node =
+            self.view().volumes().find(|record| record.name == "data" && record.slot == 1).unwrap().node;
         self.write(requested(&self.view(), self.now, node, "data", &request)?.0);
         self.settle();
         Ok(())
     }
 
     /// The node reports the end of the group's order.
-    fn order_ends(&mut self, error: &str) {
+    pub(super) fn order_ends(&mut self, error: &str) {
         let mut group = VolumeGroup::clone(&self.group());
         let order = group.order.as_mut().unwrap();
-        order.report = OrderReport::ended(error);
-        let made = matches!(order.step, VolumeStep::Promote | VolumeStep::Install)
-            .then(|| (order.node, order.volumes.clone()));
+        order.report = OrderReport { data_at: order.data_at, ..OrderReport::ended(error) };
+        let made = matches!(order.step, VolumeStep::Promote | VolumeStep::Install).then(|| order.clone());
         self.write(vec![Change::Update(group.into())]);
         match made.filter(|_| error.is_empty()) {
-            Some((node, volumes)) => {
-                self.change_node(node.value(), |node| node.description.volumes = volumes)
-            }
+            Some(order) => self.has_installed(&order),
             None => self.settle(),
         }
     }
 
     /// Goes on until the group is at this step, or has nothing to do.
-    fn go_to(&mut self, wanted: Option<VolumeStep>) {
+    pub(super) fn go_to(&mut self, wanted: Option<VolumeStep>) {
         while let Some((step, _)) = self.step().filter(|own| Some(own.0) != wanted) {
             if step == VolumeStep::Stop { self.work() } else { self.order_ends("") }
         }
     }
 
-    fn set_state(&mut self, node: u128, state: NodeState) {
+    pub(super) fn set_state(&mut self, node: u128, state: NodeState) {
         let since = self.now;
         self.change_node(node, |node| {
             (node.status.state, node.status.since, node.status.lease_expired) = (state, since, false)
         });
     }
 
-    fn remove_node(&mut self, id: u128) {
+    pub(super) fn remove_node(&mut self, id: u128) {
         let version = self.view().node(NodeId::new(id)).unwrap().meta.version;
         self.write(vec![Change::Remove { key: ObjectKey::Node(NodeId::new(id)), version }]);
         self.settle();
@@ -95,7 +93,7 @@ impl World {
         format!("{:?}", protection(&self.view(), self.now, &group, &group.volumes[0]).problems)
     }
 
-    fn holders(&self) -> Vec<u128> {
+    pub(super) fn holders(&self) -> Vec<u128> {
         self.group().whole_copies().map(|copy| copy.node.value()).collect()
     }
 }

@@ -8,6 +8,7 @@ mod fixture;
 mod global_test;
 mod groups_test;
 mod history_test;
+mod identity_test;
 mod jobs_test;
 mod property_test;
 mod reaper_test;

@@ -126,9 +126,8 @@ fn a_node_that_has_not_reported_to_a_new_leader_may_have_the_data() {
     (1..=2).for_each(|id| world.change_node(id, |node| node.spec.availability = Availability::Active));
     world.change_node(3, |node| node.spec.availability = Availability::Drain);
     assert_eq!(world.homes(), [0]);
-    // The task never began, as far as anyone can know.
     world.change_node(3, |node| node.status.state = NodeState::Down);
-    assert!(matches!(world.homes()[..], [1 | 2]), "{:?}", world.homes());
+    assert_eq!(world.homes(), [0], "the task may have written before the node could say so");
 }
 
 #[test]
@@ -162,7 +161,7 @@ fn a_task_waits_for_a_drained_node_until_that_is_given_up() {
 }
 
 #[test]
-fn a_constraint_chooses_between_copies_but_makes_no_empty_one() {
+fn a_constraint_does_not_lead_to_another_volume_of_the_same_name() {
     let mut world = World::with_data();
     let mut pinned = db("data", 1);
     pinned.task.placement.constraints = vec!["node.hostname==host2".into()];
@@ -171,12 +170,11 @@ fn a_constraint_chooses_between_copies_but_makes_no_empty_one() {
     assert!(world.waits_for("volume data is on host3, which does not meet") && world.running() == 1);
     world.has(2, "data");
     world.work();
-    assert_eq!(world.homes(), [2]);
-    assert!(world.warnings()[0].contains("with another copy of volume data"));
+    assert!(world.waits_for("volume data is on host3, which does not meet") && world.running() == 1);
 }
 
 #[test]
-fn a_volume_that_another_service_has_on_another_node_is_named() {
+fn a_task_whose_volumes_are_on_two_nodes_waits_and_its_predecessor_runs_on() {
     let mut world = World::with_data();
     let mut other = ServiceSpec { name: "other".into(), ..db("files", 1) };
     other.task.placement.constraints = vec!["node.hostname==host2".into()];
@@ -190,9 +188,7 @@ fn a_volume_that_another_service_has_on_another_node_is_named() {
         .push(Mount { target: "/files".into(), ..other.task.container.mounts[0].clone() });
     world.deploy(both);
     world.work();
-    let warning =
-        "web.1 started on host3 with an empty volume files; the data that was written last is on host2";
-    assert_eq!(world.warnings(), [warning]);
+    assert!(world.waits_for("skep volume move --from host2 files host3") && world.running() == 2);
 }
 
 #[test]

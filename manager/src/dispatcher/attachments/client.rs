@@ -63,9 +63,10 @@ pub async fn attach(contacts: &Contacts, wish: &AttachmentRequest) -> Result<Att
 pub async fn keep(
     contacts: &Contacts,
     kept: &BTreeSet<AttachmentId>,
+    host_id: u64,
 ) -> Result<Vec<AttachmentId>, AttachmentCallError> {
     let attachments: Vec<AttachmentId> = kept.iter().copied().collect();
-    let request = &|| v1::KeepAttachmentsRequest { attachments: attachments.to_wire() };
+    let request = &|| v1::KeepAttachmentsRequest { attachments: attachments.to_wire(), host_id };
     let asked = contacts.ask_leader(|channel| async move {
         settled(DispatcherClient::new(channel).keep_attachments(timed(request())).await)
     });

@@ -131,4 +131,5 @@ fn is_bound(view: &View, record: &Volume) -> bool {
         .filter(|task| !task.is_done())
         .filter_map(|task| view.task_spec(task));
     specs.any(|spec| spec.binding_volumes(service.id, record.slot).contains(&record.name))
+        || skep_manager::user_of(view, record).is_some()
 }

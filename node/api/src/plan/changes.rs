@@ -75,8 +75,7 @@ fn danger(
             Some("All tasks stop.".into())
         }
         "deploy.placement.constraints" if before.is_some() && !is_gone && after.has_named_volumes() => Some(
-            "If the node with the volume no longer fits, the task waits, or moves to another node's copy."
-                .into(),
+            "If the node with the volume no longer fits, the task waits until you move the volume.".into(),
         ),
         "privileged" | "cap_add" | "devices" | "pid" if !is_gone => {
             Some("Tasks get access to more of their node.".into())

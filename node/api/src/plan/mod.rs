@@ -20,3 +20,4 @@ mod volumes;
 pub(crate) use changes::changes;
 pub(crate) use settings::settings;
 pub(crate) use steps::{Services, between_revisions, between_views, with_names};
+pub(crate) use volumes::abandoned;

@@ -76,7 +76,7 @@ pub(crate) fn between_views(before: &View, after: &View, stack: &str, now: Times
     let changed: Vec<_> = after.services().filter(is_changed).collect();
     let waiting = unplaceable(after, &changed.iter().map(|it| it.id).collect::<Vec<ServiceId>>(), now);
     let own = [before, after].into_iter().flat_map(|view| view.stack_services(stack));
-    let mut steps = Vec::new();
+    let (mut steps, abandoned) = (Vec::new(), super::volumes::abandoned(before, after));
     for name in own.chain(changed).map(|it| &it.spec.name).collect::<BTreeSet<_>>() {
         let (old, new) = (before.service_named(name), after.service_named(name));
         let specs = (old.map(|it| with_names(before, &it.spec)), new.map(|it| with_names(after, &it.spec)));
@@ -95,6 +95,7 @@ pub(crate) fn between_views(before: &View, after: &View, stack: &str, now: Times
                 .dangers
                 .push("Its tasks stop, and it is deleted with its logs. Named volumes stay.".into()),
         }
+        step.dangers.extend(abandoned.iter().filter(|it| it.0 == *name).map(|it| it.1.clone()));
         steps.push(step);
     }
     steps.extend(contents("secret", [before, after].map(|view| view.secrets().map(|it| &**it).collect())));

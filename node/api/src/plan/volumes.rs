@@ -1,7 +1,8 @@
-//! What a plan says about the backups and copies of volumes.
+//! What a plan says about the data of services.
 
 use serde_json::Value;
-use skep_model::Service;
+use skep_manager::{fit_together, user_of};
+use skep_model::{MountKind, Service, Tie};
 use skep_rest::{PlanStep, Setting};
 use skep_store::View;
 
@@ -40,6 +41,7 @@ pub(super) fn policy(policy: &Value) -> Vec<Setting> {
 /// Notes the volumes that the service writes and that exist only once, and backups that have nowhere to go.
 pub(super) fn describe(view: &View, service: &Service, step: &mut PlanStep) {
     let spec = &service.spec;
+    step.notes.extend(places(service).into_iter().chain(separate(view, service)));
     let written = spec
         .slot_volumes(service.id, 1)
         .into_iter()
@@ -59,4 +61,71 @@ pub(super) fn describe(view: &View, service: &Service, step: &mut PlanStep) {
             ));
         }
     }
+}
+
+/// What is decided about the places for data that are no plain named volumes.
+fn places(service: &Service) -> Vec<String> {
+    let spec = &service.spec;
+    let writable =
+        spec.task.container.mounts.iter().filter(|mount| !mount.read_only && !spec.mode.is_global());
+    let notes = writable.filter_map(|mount| {
+        let what = match &mount.kind {
+            MountKind::Volume(it) if it.name.is_empty() && spec.keeps_anonymous_volumes() => {
+                "is an anonymous volume: once it is written, the task stays with it"
+            }
+            MountKind::Volume(it) if it.name.is_empty() => {
+                "is an anonymous volume: each new task starts with an empty one"
+            }
+            MountKind::Volume(it) if it.is_directory() && !spec.is_leased() => {
+                "is a directory of the host: the task stays there, unless it is on a shared file system"
+            }
+            MountKind::Bind { .. } if spec.project_path(mount).is_some() => {
+                "is in the project: once files are written there, the task stays on that host"
+            }
+            MountKind::Volume(it) if !it.is_directory() => return None,
+            MountKind::Volume(_) | MountKind::Bind { .. } => {
+                "is a path of the host: a task may leave it behind"
+            }
+            MountKind::Tmpfs { .. } => return None,
+        };
+        Some(format!("{} {what}.", mount.target))
+    });
+    notes.collect()
+}
+
+/// Notes the volumes of which several with the same name will exist.
+fn separate(view: &View, service: &Service) -> Vec<String> {
+    let mounts = |service: &Service, slot| service.spec.data_mounts(service.id, slot, &service.spec);
+    let (spec, second, mut notes) = (&service.spec, mounts(service, 2), Vec::new());
+    for mount in mounts(service, 1).into_iter().filter(|it| it.tie == Tie::Always && !spec.mode.is_global()) {
+        let name = &mount.name;
+        if spec.mode.replicas() > Some(1) && second.contains(&mount) {
+            notes.push(format!(
+                "Replicas on different nodes each get their own volume {name}: they do not share its files."
+            ));
+        }
+        let stack = view.stack_services(spec.stack().unwrap_or_default());
+        let mut others = stack.iter().filter(|it| it.id != service.id && mounts(it, 1).contains(&mount));
+        let apart = others.find(|it| !fit_together(view, &[spec, &it.spec]));
+        notes.extend(apart.map(|it| {
+            format!("No node can run it beside {}, so each gets its own volume {name}.", it.spec.name)
+        }));
+    }
+    notes
+}
+
+/// The anonymous volumes with data that a change of a stack takes from their services, by the service's name.
+pub(crate) fn abandoned(before: &View, after: &View) -> Vec<(String, String)> {
+    let anonymous = before.volumes().filter(|record| !record.target.is_empty());
+    let left =
+        anonymous.filter(|record| user_of(before, record).is_some() && user_of(after, record).is_none());
+    let said = left.map(|it| {
+        let text = format!(
+            "No task will see the data that {}.{} has in {}. It stays on {}; to use it, give it a name with \"skep volume \
+             rename {} NAME\", and mount that.",
+            it.service, it.slot, it.target, it.hostname, it.name
+        );
+        (it.service.clone(), text)
+    });
+    said.collect()
 }

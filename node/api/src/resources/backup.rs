@@ -1,18 +1,19 @@
 //! Lists and verifies backups, by reading the targets. Docker's API has no such calls.
 
-use std::time::Duration;
+use std::collections::BTreeSet;
 
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
-use skep_backup::{Address, Error, Progress, Target, TargetKey, Watched};
+use axum::response::{IntoResponse, Response};
+use skep_backup::{Address, Error, Progress, Repository, Target, TargetKey, Watched};
 use skep_manager::find_backup_target;
-use skep_model::{BackupState, BackupTarget, Timestamp, deadlines};
-use skep_rest::{Backup, BackupRepository, from_rfc3339, rfc3339};
+use skep_model::{BackupState, BackupTarget, Timestamp};
+use skep_rest::{Backup, BackupRepository};
 use skep_store::View;
 
 use crate::api::Api;
-use crate::backup_catalog::{self, SHORT_ID, backups, open};
+use crate::backup_catalog::{self, backups, has_id};
 use crate::params::Params;
 use crate::refusal::Refusal;
 
@@ -29,13 +30,21 @@ pub(crate) async fn verify(api: Api, params: Params) -> Result<Json<Vec<BackupRe
         let failed = |state: &mut BackupState| state.ended(target, Timestamp::NEVER, error, api.env.now());
         control.correct_backups(target, path, failed).await?;
     }
+    if params.get("volume").unwrap_or_default().is_empty() {
+        let targets: BTreeSet<String> = all.iter().map(|own| own.target.clone()).collect();
+        for target in targets {
+            let fault = all.iter().find(|own| own.target == target && !own.error.is_empty());
+            let error = fault.map(|own| own.error.clone()).unwrap_or_default();
+            control.note_verified(&target, &error).await?;
+        }
+    }
     Ok(Json(all))
 }
 
 /// `DELETE /backups/{id}`: removes one backup, and the data that only it had.
-pub(crate) async fn remove(api: Api, Path(id): Path<String>, params: Params) -> Result<StatusCode, Refusal> {
+pub(crate) async fn remove(api: Api, Path(id): Path<String>, params: Params) -> Result<Response, Refusal> {
     let all = repositories(&api, &params, false).await?;
-    let is_it = |backup: &Backup| id.len() >= SHORT_ID && backup.id.starts_with(&id);
+    let is_it = |backup: &Backup| has_id(backup, &id);
     let found = all.into_iter().find(|repository| repository.backups.iter().any(is_it));
     let BackupRepository { target, path, backups, .. } =
         found.ok_or_else(|| Refusal::not_found(format!("backup {id} not found")))?;
@@ -46,30 +55,38 @@ pub(crate) async fn remove(api: Api, Path(id): Path<String>, params: Params) -> 
         let text = format!("the backup target {} is paused, so nothing in it is changed", target.name);
         return Err(Refusal::new(StatusCode::CONFLICT, text));
     }
-    let newest_left = backups.iter().rfind(|backup| !is_it(backup)).map(|backup| from_rfc3339(&backup.time));
-    forget(&api, target, &path, &id).await?;
-    if backups.last().is_some_and(|last| Some(from_rfc3339(&last.time)) != newest_left) {
-        let at = newest_left.unwrap_or_default();
-        managing.control.correct_backups(&target.name, &path, |state| state.succeeded_at = at).await?;
+    let (mut gone, mut left): (Vec<Backup>, Vec<Backup>) = backups.into_iter().partition(is_it);
+    change(&api, target, &path, move |repository, progress| repository.forget(&id, progress))
+        .await?
+        .map_err(refused)?;
+    // Another call may have removed the backup to which the record goes back.
+    while !gone.is_empty() {
+        let correct = |state: &mut BackupState| state.removed(&origins(&gone), &origins(&left));
+        managing.control.correct_backups(&target.name, &path, correct).await?;
+        let listed = read_backups(&api, target, &path).await?;
+        (left, gone) = left.into_iter().partition(|backup| listed.contains(backup));
     }
-    Ok(StatusCode::NO_CONTENT)
+    let pruned = change(&api, target, &path, |repository, progress| {
+        repository.prune(&|_| BTreeSet::new(), progress).map(drop)
+    });
+    let Err(error) = pruned.await? else { return Ok(StatusCode::NO_CONTENT.into_response()) };
+    let warning = format!("the backup is removed, but its space is not freed: {error}");
+    Ok(Json(serde_json::json!({ "Warning": warning })).into_response())
 }
 
-/// Waits a while for others that use the repository.
-async fn forget(api: &Api, target: &BackupTarget, path: &str, id: &str) -> Result<(), Refusal> {
-    let end = api.env.uptime() + deadlines::CLIENT_PATIENCE;
-    loop {
-        let (key, path, id) = (key_of(target)?, path.to_owned(), id.to_owned());
-        match in_target(api, target, move |place, progress| open(place, &key, &path)?.forget(&id, progress))
-            .await?
-        {
-            // Two that lock at the same moment both give way, so they must not come back together.
-            Err(Error::Locked(_)) if api.env.uptime() < end => {
-                api.env.sleep(Duration::from_millis(200 + api.env.random().number() % 1000)).await;
-            }
-            done => return done.map_err(refused),
-        }
-    }
+/// Changes a repository. Waits a while for others that use it.
+async fn change(
+    api: &Api,
+    target: &BackupTarget,
+    path: &str,
+    work: impl Fn(&Repository, &Progress) -> Result<(), Error> + Send + 'static,
+) -> Result<Result<(), Error>, Refusal> {
+    let (key, path) = (key_of(target)?, path.to_owned());
+    in_target(api, target, move |place, progress| {
+        let repository = place.open(&key, &path)?;
+        progress.once_unlocked(|| work(&repository, progress))
+    })
+    .await
 }
 
 /// The backups in one repository, oldest first.
@@ -96,6 +113,7 @@ pub(super) async fn in_target<T: Send + 'static>(
         region: target.region.clone(),
         access_key: target.access_key.clone(),
         secret_key: String::from_utf8_lossy(&target.secret_key.0).into_owned(),
+        session_token: String::from_utf8_lossy(&target.session_token.0).into_owned(),
     };
     let (watched, runtime) = (Watched::default(), tokio::runtime::Handle::current());
     let progress = watched.progress();
@@ -142,27 +160,26 @@ fn with_missing(
     wanted: &str,
     mut found: Vec<BackupRepository>,
 ) -> Vec<BackupRepository> {
-    let volumes = view
-        .volume_groups()
-        .flat_map(|group| &group.volumes)
-        .filter(|it| wanted.is_empty() || it.name == wanted);
+    let volumes = view.volume_groups().flat_map(|group| &group.volumes).filter(|it| {
+        wanted.is_empty() || BackupTarget::volume_of(&it.repository()).is_some_and(|own| own.0 == wanted)
+    });
     for volume in
         volumes.filter(|it| it.backup.target == target.name && it.backup.succeeded_at != Timestamp::NEVER)
     {
-        let (path, at) = (BackupTarget::repository(&volume.name, volume.slot), volume.backup.succeeded_at);
+        let path = volume.repository();
         if !found.iter().any(|own| own.path == path) {
             let (volume, slot, path) = (volume.name.clone(), volume.slot, path.clone());
             found.push(BackupRepository { volume, slot, path, ..BackupRepository::default() });
         }
-        let lacks_it =
-            |own: &&mut BackupRepository| own.backups.last().is_none_or(|last| from_rfc3339(&last.time) < at);
-        if let Some(own) =
-            found.iter_mut().find(|own| own.path == path && own.error.is_empty()).filter(lacks_it)
-        {
-            own.error = format!("the backup of {} is missing: something else has deleted it", rfc3339(at));
+        if let Some(own) = found.iter_mut().find(|own| own.path == path && own.error.is_empty()) {
+            own.error = volume.backup.missing_from(&origins(&own.backups)).unwrap_or_default();
         }
     }
     found
+}
+
+fn origins(backups: &[Backup]) -> Vec<(u64, Timestamp)> {
+    backups.iter().map(Backup::origin).collect()
 }
 
 fn key_of(target: &BackupTarget) -> Result<TargetKey, Refusal> {

@@ -10,10 +10,12 @@ use skep_rest::{BackupKey, BackupTargetCreate};
 
 use super::backup::{in_target, refused};
 use crate::api::Api;
-use crate::backup_catalog::open;
 use crate::body::JsonBody;
 use crate::params::Params;
 use crate::refusal::Refusal;
+
+/// How often a target can be verified, in days.
+const SCHEDULES: [(&str, u32); 4] = [("off", 0), ("daily", 1), ("weekly", 7), ("monthly", 30)];
 
 /// `GET /backups/targets`.
 pub(crate) async fn list(api: Api) -> Result<Json<Vec<skep_rest::BackupTarget>>, Refusal> {
@@ -24,6 +26,8 @@ pub(crate) async fn list(api: Api) -> Result<Json<Vec<skep_rest::BackupTarget>>,
         default: view.backup_target("").is_some_and(|first| first.id == target.id),
         paused: target.paused,
         swarm: (&target.swarm).into(),
+        verify: SCHEDULES.iter().find(|own| own.1 == target.verify_days).map_or("", |own| own.0).to_owned(),
+        verified: (&target.verified).into(),
     });
     Ok(Json(shown.collect()))
 }
@@ -35,8 +39,13 @@ pub(crate) async fn add(
 ) -> Result<Json<BackupKey>, Refusal> {
     let managing = api.reading().await?;
     let (view, mut target) = (managing.view(), new_target(&body)?);
-    check_backup_target(&view, &target)?;
     let known = view.backup_target(&target.name);
+    target.verify_days = match SCHEDULES.iter().find(|own| own.0 == body.verify) {
+        Some((_, days)) => *days,
+        None if body.verify.is_empty() => known.map_or(0, |known| known.verify_days),
+        None => return Err(Refusal::malformed("Verify must be daily, weekly, monthly or off")),
+    };
+    check_backup_target(&view, &target)?;
     if let Some(known) = known {
         if known.url != target.url && known.key != target.key {
             let text =
@@ -54,13 +63,19 @@ pub(crate) async fn add(
         let given = given.map(|key| key.parse::<TargetKey>()).transpose()?;
         match given {
             // Its backups must be there, and a swarm that was restored for a test must not write.
-            Some(key) if is_known => place.check_key(&key).map(|()| (false, key)),
-            given => place.prepare(given.as_ref()).and_then(|key| Ok((is_foreign(place, &key, owner)?, key))),
+            Some(key) if is_known => place.check_key(&key).map(|()| (Ok(false), key)),
+            Some(key) => place.prepare(Some(&key)).map(|key| (is_foreign(place, &key, owner), key)),
+            None => place.prepare(None).map(|key| (Ok(false), key)),
         }
     });
     let (foreign, key) = tried.await?.map_err(refused)?;
+    let (foreign, damage) = match foreign {
+        // Its volumes can still be restored.
+        Err(Error::Damaged(damage)) => (false, damage),
+        other => (other.map_err(refused)?, String::new()),
+    };
     let (name, key) = (target.name.clone(), key.to_string());
-    target.paused = foreign;
+    target.paused = foreign || !damage.is_empty();
     target.key = Content(key.clone().into_bytes());
     managing.control.put_backup_target(target).await.map_err(|error| match is_new_key {
         true => Refusal::new(
@@ -69,28 +84,27 @@ pub(crate) async fn add(
         ),
         false => error.into(),
     })?;
-    Ok(Json(BackupKey { name, key: if is_new_key { key } else { String::new() }, foreign }))
+    Ok(Json(BackupKey { name, key: if is_new_key { key } else { String::new() }, foreign, damage }))
 }
 
 /// Whether another swarm has written to the target last. That one may still be running, or be about to be restored.
 fn is_foreign(place: &Target, key: &TargetKey, owner: Option<Owner>) -> Result<bool, Error> {
-    match open(place, key, BackupTarget::SWARM_REPOSITORY).and_then(|states| states.snapshots()) {
+    match place.open(key, BackupTarget::SWARM_REPOSITORY).and_then(|states| states.snapshots()) {
         Ok(states) => Ok(states.last().is_some_and(|last| owner.is_none_or(|own| !own.owns(last)))),
         Err(Error::NoRepository) => Ok(false),
-        // Its volumes can still be restored.
-        Err(Error::Damaged(_)) => Ok(true),
         Err(error) => Err(error),
     }
 }
 
 fn new_target(body: &BackupTargetCreate) -> Result<BackupTarget, Refusal> {
-    let BackupTargetCreate { url, region, access_key, secret_key, .. } = body.clone();
-    let address = Address { url, region, access_key, secret_key };
+    let BackupTargetCreate { url, region, access_key, secret_key, session_token, .. } = body.clone();
+    let address = Address { url, region, access_key, secret_key, session_token };
     let location = address.credentials().and_then(|_| address.location()).map_err(refused)?;
     Ok(BackupTarget {
         region: body.region.clone(),
         access_key: body.access_key.clone(),
         secret_key: Content(body.secret_key.clone().into_bytes()),
+        session_token: Content(body.session_token.clone().into_bytes()),
         key: Content(body.key.trim().into()),
         ..BackupTarget::new(if body.name.is_empty() { "default" } else { &body.name }, &location.to_string())
     })
@@ -100,7 +114,7 @@ fn new_target(body: &BackupTargetCreate) -> Result<BackupTarget, Refusal> {
 pub(crate) async fn key(api: Api, Path(name): Path<String>) -> Result<Json<BackupKey>, Refusal> {
     let view = api.reading().await?.view();
     let key = String::from_utf8_lossy(&find_backup_target(&view, &name)?.key.0).into_owned();
-    Ok(Json(BackupKey { name, key, foreign: false }))
+    Ok(Json(BackupKey { name, key, ..BackupKey::default() }))
 }
 
 /// `DELETE /backups/targets/{name}`.

@@ -32,6 +32,11 @@ pub(crate) async fn create(
     params.get("platform").unwrap_or_default().clone_into(&mut spec.platform);
     let id = api.host.container_create(params.get("name"), &spec).await?;
     let mut warnings = warnings.unwrap_or_default();
+    warnings.extend(
+        api.managing()
+            .into_iter()
+            .flat_map(|it| warnings::of_mounts(&it.view(), it.node, &spec.container.mounts)),
+    );
     warnings.extend(firewall_warnings(&*api.host, &spec.ports).await);
     Ok((StatusCode::CREATED, Json(ContainerCreated { id, warnings })))
 }

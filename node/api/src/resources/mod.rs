@@ -44,5 +44,6 @@ pub(crate) mod task_forward;
 pub(crate) mod unsupported;
 pub(crate) mod usage;
 pub(crate) mod volume;
+pub(crate) mod volume_names;
 pub(crate) mod volume_work;
 pub(crate) mod why;

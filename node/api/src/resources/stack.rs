@@ -47,8 +47,14 @@ pub(crate) async fn deploy(
 ) -> Result<Json<StackDeployed>, Refusal> {
     let managing = api.managing()?;
     let (prune, request) = (request.prune, model(&api, request, &name).await?);
-    let warnings = check_ports(&*api.host, &managing.control.view(), &request.spec.services).await?;
-    Ok(Json(deployed(managing.control.deploy_stack(request, prune).await?, warnings)))
+    let before = managing.control.view();
+    let mut warnings = check_ports(&*api.host, &before, &request.spec.services).await?;
+    let done = managing.control.deploy_stack(request, prune).await?;
+    let left = crate::plan::abandoned(&before, &managing.control.view()).into_iter();
+    warnings.extend(
+        left.filter(|it| done.updated.contains(&it.0) || done.removed.contains(&it.0)).map(|it| it.1),
+    );
+    Ok(Json(deployed(done, warnings)))
 }
 
 /// `POST /stacks/{name}/plan`, with the body of a deployment. It has a path of its own, because an older daemon would

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use axum::Json;
-use skep_model::{Node, TaskState, Volume};
+use skep_manager::user_of;
+use skep_model::{DataId, Node, TaskState, Volume};
 use skep_rest::SwarmVolume;
 use skep_store::View;
 
@@ -67,8 +68,14 @@ fn on(node: &Node, name: &str, global: Option<&str>) -> SwarmVolume {
         node_state: node.status.state.to_string(),
         service: global.unwrap_or_default().to_owned(),
         in_use: global.is_some(),
+        data_id: node.volume(name).map(|it| shown(it.id)).unwrap_or_default(),
+        directory: node.volume(name).map(|it| it.directory.clone()).unwrap_or_default(),
         ..SwarmVolume::default()
     }
+}
+
+fn shown(id: DataId) -> String {
+    if id.is_known() { id.to_string() } else { String::new() }
 }
 
 fn is_pending(view: &View, record: &Volume) -> bool {
@@ -91,7 +98,10 @@ fn recorded(view: &View, record: &Volume) -> SwarmVolume {
             .node(record.node)
             .map_or_else(|| "removed".into(), |node| node.status.state.to_string()),
         service: record.service.clone(),
-        in_use: view.service_named(&record.service).is_some(),
+        in_use: user_of(view, record).is_some(),
+        data_id: shown(record.data),
+        directory: record.directory.clone(),
+        target: record.target.clone(),
         slot: record.slot,
         task_id: record.task.to_string(),
         warning: record.warning().unwrap_or_default(),

@@ -66,6 +66,16 @@ pub(crate) async fn remove(
     Ok(StatusCode::NO_CONTENT)
 }
 
+/// `POST /volumes/{name}/rename?name=`. Docker's API has no such call.
+pub(crate) async fn rename(
+    api: Api,
+    Path(name): Path<String>,
+    params: Params,
+) -> Result<StatusCode, Refusal> {
+    api.host.volume_rename(&name, params.get("name").unwrap_or_default()).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
 /// `POST /volumes/prune`: removes unused anonymous volumes, and with the filter `all` also named ones that no service needs.
 pub(crate) async fn prune(api: Api, params: Params) -> Result<Json<VolumesPruned>, Refusal> {
     let filters = params.filters(PRUNE_FILTERS)?;

@@ -217,6 +217,9 @@ async fn resources_name_their_users_and_hide_their_contents() {
     deploy(&bench, container, json!({})).await;
     let task = bench.task("web", 1).await;
     let record = Volume {
+        data: Default::default(),
+        directory: String::new(),
+        target: String::new(),
         id: Volume::id_of("web", 1, "data"),
         meta: Meta::default(),
         name: "data".into(),

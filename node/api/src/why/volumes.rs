@@ -14,10 +14,12 @@ fn records<'a>(
     view: &'a View,
     service: &'a Service,
 ) -> impl Iterator<Item = (&'a Arc<Task>, &'a Arc<Volume>)> {
-    let tasks = service.spec.has_named_volumes().then(|| view.wanted_tasks(service.id)).into_iter().flatten();
-    tasks.flat_map(move |task| {
-        let names = service.spec.binding_volumes(service.id, task.slot).into_iter();
-        names.filter_map(move |name| Some((task, view.slot_volume(&service.spec.name, task.slot, &name)?)))
+    let spec = &service.spec;
+    let tasks = (spec.has_named_volumes() || spec.keeps_data()).then(|| view.wanted_tasks(service.id));
+    tasks.into_iter().flatten().flat_map(move |task| {
+        let mounts = spec.data_mounts(service.id, task.slot, spec).into_iter();
+        let named = mounts.filter_map(move |mount| view.slot_volume(&spec.name, task.slot, &mount.name));
+        named.chain(view.anonymous_volumes(&spec.name, task.slot)).map(move |record| (task, record))
     })
 }
 
@@ -41,7 +43,7 @@ pub(super) fn way_out(view: &View, service: &Service) -> Option<String> {
     records(view, service).filter(|(task, _)| !task.is_given()).find_map(|(_, record)| {
         let (node, Volume { name, hostname: host, .. }) = (view.node(record.node)?, &**record);
         let group = view.group_of(record.node, name);
-        let has_copy = group.is_some_and(|group| group.whole_copies().next().is_some());
+        let has_copy = group.is_some_and(|group| group.copies_of(name).next().is_some());
         let failed = group.filter(|it| it.draining).and_then(|it| it.operation.as_ref()).filter(|it| !it.error.is_empty());
         let is_saved = group.and_then(|group| group.volume(name)).is_some_and(|own| !own.backup.target.is_empty());
         match (node.status.state, node.spec.availability) {

@@ -12,6 +12,7 @@ use super::walk::Walker;
 use crate::format::{SnapshotRecord, Summary, TEXT_BYTES, TEXTS, Time};
 use crate::parallel::pipeline;
 use crate::repository::{Folder, Index, Lock, Packer, Snapshots, Stored};
+use crate::tags::history_in;
 use crate::{Error, Progress, Repository, Result, Snapshot};
 
 /// What a snapshot says about itself.
@@ -47,7 +48,7 @@ pub struct Saved {
 
 impl Repository {
     /// Saves a directory that does not change meanwhile. A file whose inode, size, mtime and ctime are those in the
-    /// newest snapshot is not read. Sockets are left out.
+    /// newest snapshot of its history is not read. Sockets are left out.
     ///
     /// # Errors
     /// If anything cannot be read, stored or read back. Earlier backups stay as they were.
@@ -60,7 +61,9 @@ impl Repository {
 
         let (lock, files) = (Lock::shared(self, progress)?, self.files(progress));
         let paths = vec![format!("/{}", about.name)];
-        let parent = Snapshots::load(files)?.whole.into_iter().rfind(|stored| stored.record.paths == paths);
+        let parent = Snapshots::load(files)?.whole.into_iter().rfind(|stored| {
+            stored.record.paths == paths && history_in(&stored.record.tags) == history_in(&about.tags)
+        });
         let index = Index::load(files)?;
         let packer = Packer::new(files);
         let walked = pipeline(

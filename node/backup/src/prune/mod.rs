@@ -7,4 +7,3 @@ mod sweep;
 
 pub use retention::Retention;
 pub use run::Pruned;
-pub(crate) use run::prune_locked;

@@ -22,12 +22,24 @@ pub struct Pruned {
 }
 
 impl Repository {
-    /// Prunes the snapshots that the retention does not keep. Manual ones stay, and do not count.
+    /// Prunes the snapshots of one history that the retention does not keep. Manual ones stay, and do not count.
     ///
     /// # Errors
     /// As [`Self::prune`].
-    pub fn apply_retention(&self, retention: &Retention, progress: &Progress) -> Result<Pruned> {
-        self.prune(&|all| retention.expired(all.iter().filter(|snapshot| !snapshot.is_manual())), progress)
+    pub fn apply_retention(
+        &self,
+        retention: &Retention,
+        history: Option<&str>,
+        progress: &Progress,
+    ) -> Result<Pruned> {
+        self.prune(
+            &|all| {
+                retention.expired(
+                    all.iter().filter(|snapshot| !snapshot.is_manual() && snapshot.history() == history),
+                )
+            },
+            progress,
+        )
     }
 
     /// Removes the snapshots whose ids `choose` returns, and the data that no other has. It also mends the
@@ -45,7 +57,7 @@ impl Repository {
     }
 }
 
-pub(crate) fn prune_locked(
+fn prune_locked(
     files: Files<'_>,
     lock: &Lock,
     choose: &dyn Fn(&[Snapshot]) -> BTreeSet<String>,

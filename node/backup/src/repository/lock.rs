@@ -277,4 +277,13 @@ mod tests {
             assert_eq!(lock.check(), Err(lost()));
         }
     }
+
+    #[test]
+    fn a_lock_can_be_waited_for() {
+        let (repository, progress) = (repository(), &Progress::default());
+        let mut other = Some(Lock::exclusive(&repository, progress).unwrap());
+        let attempt = || Lock::shared(&repository, progress).inspect_err(|_| drop(other.take()));
+        assert!(progress.once_unlocked(attempt).is_ok());
+        assert!(other.is_none());
+    }
 }

@@ -32,6 +32,8 @@ impl Repository {
         let files = repository.files(&progress);
         let is_new = match repository.check_config() {
             Err(Error::NoRepository) => true,
+            // Another node may have created it, and stored data, between two of our reads.
+            Err(Error::Damaged(_)) => repository.check_config().map(|()| false)?,
             other => other.map(|()| false)?,
         };
         // Only restic needs the key file, so its loss would not be noticed until then.

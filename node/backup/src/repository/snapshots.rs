@@ -1,14 +1,10 @@
 //! The snapshots of a repository.
 
-use std::collections::BTreeSet;
-
 use jiff::Timestamp;
 
 use super::{Files, Folder, Lock};
-use crate::error::unless_damaged;
 use crate::format::{Id, SnapshotRecord};
 use crate::parallel::map;
-use crate::prune::prune_locked;
 use crate::{Error, Progress, Repository, Result};
 
 /// One backup.
@@ -34,14 +30,13 @@ impl Repository {
         Ok(Snapshots::load(self.files(&Progress::default()))?.whole.iter().map(Stored::describe).collect())
     }
 
-    /// Removes one snapshot, also a damaged one, and the data that only it had. While another one is damaged, the data stays.
+    /// Removes one snapshot, also a damaged one. Its data stays until [`Self::prune`].
     ///
     /// # Errors
     /// [`Error::NoSnapshot`], [`Error::Locked`], or others if the target fails.
     pub fn forget(&self, id: &str, progress: &Progress) -> Result<()> {
-        let (lock, files) = (Lock::exclusive(self, progress)?, self.files(progress));
-        files.delete(Folder::Snapshots, Snapshots::resolve(files, id)?)?;
-        unless_damaged(prune_locked(files, &lock, &|_| BTreeSet::new())).map(drop)
+        let (_lock, files) = (Lock::exclusive(self, progress)?, self.files(progress));
+        files.delete(Folder::Snapshots, Snapshots::resolve(files, id)?)
     }
 }
 

@@ -26,39 +26,77 @@ impl Repository {
     /// # Errors
     /// If anything cannot be restored. What was restored until then is left for the caller to remove.
     pub fn restore(&self, id: &str, into: &Path, progress: &Progress) -> Result<()> {
+        self.restore_path(id, "", into, progress)
+    }
+
+    /// The same for one file or directory below the top, and the directories that lead to it.
+    ///
+    /// # Errors
+    /// Also if the snapshot has no such path. Symbolic links are not followed.
+    pub fn restore_path(&self, id: &str, path: &str, into: &Path, progress: &Progress) -> Result<()> {
+        let only: Vec<&str> = path.split('/').filter(|name| !matches!(*name, "" | ".")).collect();
         match Lock::for_reading(self, progress) {
             // Its holder may have died with the data. Every blob is checked, so a running prune can only make this fail.
-            Err(locked @ Error::Locked(_)) => match self.restore_unlocked(id, into, progress) {
+            Err(locked @ Error::Locked(_)) => match self.restore_unlocked(id, &only, into, progress) {
                 Err(error) if error.is_damage() => {
                     Err(Error::other(format!("{error}; perhaps only because {locked}")))
                 }
                 other => other,
             },
-            lock => lock.and_then(|_lock| self.restore_unlocked(id, into, progress)),
+            lock => lock.and_then(|_lock| self.restore_unlocked(id, &only, into, progress)),
         }
     }
 
-    fn restore_unlocked(&self, id: &str, into: &Path, progress: &Progress) -> Result<()> {
+    fn restore_unlocked(&self, id: &str, only: &[&str], into: &Path, progress: &Progress) -> Result<()> {
         let failure = |error: io::Error| Error::local("restore into", into.display(), error);
         let (top, cursor) = (open_empty(into).map_err(failure)?, Cursor::open(CWD, into).map_err(failure)?);
         let files = self.files(progress);
         let record: SnapshotRecord = files.read_json(Folder::Snapshots, Snapshots::resolve(files, id)?)?;
-        progress.start(record.summary.as_ref().map_or(0, |summary| summary.total_bytes_processed));
+        progress.start(
+            record
+                .summary
+                .as_ref()
+                .filter(|_| only.is_empty())
+                .map_or(0, |summary| summary.total_bytes_processed),
+        );
         let mut index = Index::load(files)?;
         adopt_packs(files, &mut index)?;
 
         let mut trees = Trees::new(files, &index);
         let node = top_directory(&mut trees, &record)?;
         let tree = node.as_ref().and_then(|node| node.subtree).unwrap_or(record.tree);
+        check_path(&mut trees, tree, only)?;
         let mut links = Links::new(&top);
         pipeline(
             |batch| fill(files, &index, batch),
-            |submit| Walker::new(trees, Filler::new(&index, submit, progress), &mut links, cursor).run(tree),
+            |submit| {
+                Walker::new(trees, Filler::new(&index, submit, progress), &mut links, cursor).run(tree, only)
+            },
         )?;
         links.finish().map_err(failure)?;
         node.map_or(Ok(()), |node| set_on_open(&top, &node)).map_err(failure)?;
         syncfs(&top).map_err(|error| failure(error.into()))
     }
+}
+
+fn check_path(trees: &mut Trees<'_>, top: Id, names: &[&str]) -> Result<()> {
+    let missing = || {
+        Error::Invalid(format!(
+            "the backup has no {} (paths start at the top of the volume)",
+            names.join("/")
+        ))
+    };
+    let mut directory = Some(top);
+    for name in names {
+        let mut tree = trees.read(directory.ok_or_else(missing)?)?;
+        directory = loop {
+            let node = tree.next()?.ok_or_else(missing)?;
+            if node.name.as_bytes() == name.as_bytes() {
+                break node.subtree;
+            }
+        };
+    }
+    Ok(())
 }
 
 fn open_empty(path: &Path) -> io::Result<Cursor> {

@@ -37,7 +37,8 @@ impl<'a, 'b> Walker<'a, 'b> {
         Self { trees, filler, links, cursor, trail: Trail::default() }
     }
 
-    pub(super) fn run(mut self, top: Id) -> Result<()> {
+    /// Leaves out what is neither on the path `only` nor below it.
+    pub(super) fn run(mut self, top: Id, only: &[&str]) -> Result<()> {
         let mut tree = self.trees.read(top)?;
         let mut held_bytes = tree.size_bytes();
         // For each directory that was entered: its node, and the rest of the tree that it is in.
@@ -45,6 +46,8 @@ impl<'a, 'b> Walker<'a, 'b> {
         loop {
             self.filler.progress.check()?;
             match tree.next()? {
+                Some(node)
+                    if only.get(above.len()).is_some_and(|name| name.as_bytes() != node.name.as_bytes()) => {}
                 Some(node) if node.kind == NodeKind::Dir => {
                     let inner = self.enter(&node)?;
                     held_bytes += inner.size_bytes();

@@ -18,6 +18,8 @@ const TOKEN_MAX: usize = 4096;
 pub struct Credentials {
     pub access_key: String,
     pub secret_key: String,
+    /// Empty unless the credentials are temporary.
+    pub session_token: String,
 }
 
 impl fmt::Debug for Credentials {
@@ -111,23 +113,26 @@ impl Signer for BucketSigner {
 
 impl Access {
     fn new(location: &Location, credentials: Option<Credentials>, root: Option<&str>) -> Result<Self> {
-        let Location::S3 { endpoint, bucket, prefix, region } = location else {
+        let Location::S3 { endpoint, bucket, prefix, region, is_virtual } = location else {
             return Err(Error::Invalid(format!("{location} is not a bucket")));
         };
         let credentials = credentials
             .ok_or_else(|| Error::Invalid(format!("{location} needs an access key and a secret key")))?;
         root.map_or(Ok(()), check_path)?;
         let base = join(prefix, root.unwrap_or_default());
+        let style = if *is_virtual { UrlStyle::VirtualHost } else { UrlStyle::Path };
         let bucket = endpoint
             .parse()
             .ok()
-            .and_then(|url| Bucket::new(url, UrlStyle::Path, bucket.clone(), region.clone()).ok())
+            .and_then(|url| Bucket::new(url, style, bucket.clone(), region.clone()).ok())
             .ok_or_else(|| Error::Invalid(format!("{endpoint} is not the address of a server")))?;
         Ok(Self { bucket, credentials, base: if base.is_empty() { base } else { base + "/" } })
     }
 
     fn credentials(&self) -> rusty_s3::Credentials {
-        rusty_s3::Credentials::new(&self.credentials.access_key, &self.credentials.secret_key)
+        let Credentials { access_key, secret_key, session_token } = &self.credentials;
+        // An empty token is left out of the URL.
+        rusty_s3::Credentials::new_with_token(access_key, secret_key, session_token)
     }
 
     /// The prefix always ends with a slash, so `db.1` never matches `db.10`.
@@ -161,7 +166,11 @@ mod tests {
     use super::*;
 
     fn signer(root: &str) -> BucketSigner {
-        let credentials = Credentials { access_key: "access".into(), secret_key: "secret".into() };
+        let credentials = Credentials {
+            access_key: "access".into(),
+            secret_key: "secret".into(),
+            session_token: String::new(),
+        };
         BucketSigner::new(&Location::parse("s3://s3.example/bucket/site", None).unwrap(), credentials, root)
     }
 
@@ -204,5 +213,17 @@ mod tests {
                 url.query_pairs().filter(|pair| pair.0 == "prefix").map(|pair| pair.1).collect();
             assert_eq!(prefixes, [signed]);
         }
+    }
+
+    #[test]
+    fn the_bucket_can_be_in_the_host_and_a_token_in_the_query() {
+        let credentials =
+            Credentials { access_key: "a".into(), secret_key: "s".into(), session_token: "t+".into() };
+        let location = Location::parse("s3+virtual://s3.example/bucket/site", None).unwrap();
+        let request = Request::Get("config".into());
+        let url = BucketSigner::new(&location, credentials, "db").sign(&request).unwrap();
+        assert!(url.starts_with("https://bucket.s3.example/site/db/config?"), "{url}");
+        assert!(url.contains("&X-Amz-Security-Token=t%2B&"), "{url}");
+        assert!(!signer("db").sign(&request).unwrap().contains("Token"));
     }
 }

@@ -9,8 +9,8 @@ use tokio::runtime::Handle;
 use super::marker::Marker;
 use super::top::Top;
 use crate::{
-    BucketSigner, Credentials, DirectoryStorage, Error, Location, Patience, Result, S3Storage, Storage,
-    TargetKey,
+    BucketSigner, Credentials, DirectoryStorage, Error, Location, Patience, Repository, Result, S3Storage,
+    Storage, TargetKey,
 };
 
 /// For the calls that a user waits for and cannot cancel.
@@ -66,6 +66,14 @@ impl Target {
     pub fn check_key(&self, key: &TargetKey) -> Result<()> {
         let top = self.top();
         Marker::read(top.storage())?.ok_or_else(|| self.no_target())?.check(key)
+    }
+
+    /// Opens the repository at this path.
+    ///
+    /// # Errors
+    /// As [`Repository::open`].
+    pub fn open(&self, key: &TargetKey, path: &str) -> Result<Repository> {
+        Repository::open(self.storage(path), &key.repository(path))
     }
 
     /// The storage of the repository at this path.

@@ -19,6 +19,7 @@ pub struct Address {
     pub region: String,
     pub access_key: String,
     pub secret_key: String,
+    pub session_token: String,
 }
 
 impl Address {
@@ -31,9 +32,11 @@ impl Address {
     /// # Errors
     /// If the URL or the credentials are not valid. The target itself is not tried.
     pub fn credentials(&self) -> Result<Option<Credentials>> {
-        let Self { access_key, secret_key, .. } = self.clone();
+        let Self { access_key, secret_key, session_token, .. } = self.clone();
         match (self.location()?, access_key.is_empty(), secret_key.is_empty()) {
-            (Location::S3 { .. }, false, false) => Ok(Some(Credentials { access_key, secret_key })),
+            (Location::S3 { .. }, false, false) => {
+                Ok(Some(Credentials { access_key, secret_key, session_token }))
+            }
             (Location::Directory(_), true, true) => Ok(None),
             (Location::S3 { .. }, ..) => {
                 Err(Error::Invalid("a bucket needs an access key and a secret key".into()))

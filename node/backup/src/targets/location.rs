@@ -8,8 +8,10 @@ use reqwest::Url;
 use crate::storage::{is_plain, join};
 use crate::{Error, Result};
 
+const VIRTUAL: &str = "s3+virtual://";
 /// How a location may start, and the scheme that it then has. The last three are restic's.
-const SCHEMES: [(&str, &str); 6] = [
+const SCHEMES: [(&str, &str); 7] = [
+    (VIRTUAL, "https"),
     ("s3://", "https"),
     ("s3+https://", "https"),
     ("s3+http://", "http"),
@@ -32,6 +34,8 @@ pub enum Location {
         /// Without slashes at its ends. It may be empty.
         prefix: String,
         region: String,
+        /// Whether requests name the bucket in the host, and not in the path.
+        is_virtual: bool,
     },
     Directory(PathBuf),
 }
@@ -71,7 +75,13 @@ impl Location {
             return Err(invalid("a region is one word, such as eu-west-1"));
         }
         let endpoint = url.origin().ascii_serialization();
-        Ok(Self::S3 { endpoint, bucket: bucket.into(), prefix: prefix.into(), region: region.into() })
+        Ok(Self::S3 {
+            endpoint,
+            bucket: bucket.into(),
+            prefix: prefix.into(),
+            region: region.into(),
+            is_virtual: text.starts_with(VIRTUAL),
+        })
     }
 
     /// What to give `restic -r` for the repository at this path.
@@ -88,10 +98,13 @@ impl Location {
 impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::S3 { endpoint, bucket, prefix, .. } => match endpoint.strip_prefix("https://") {
-                Some(host) => write!(f, "s3://{host}/{}", join(bucket, prefix)),
-                None => write!(f, "s3+{endpoint}/{}", join(bucket, prefix)),
-            },
+            Self::S3 { endpoint, bucket, prefix, is_virtual, .. } => {
+                match endpoint.strip_prefix("https://") {
+                    Some(host) if *is_virtual => write!(f, "{VIRTUAL}{host}/{}", join(bucket, prefix)),
+                    Some(host) => write!(f, "s3://{host}/{}", join(bucket, prefix)),
+                    None => write!(f, "s3+{endpoint}/{}", join(bucket, prefix)),
+                }
+            }
             Self::Directory(directory) => directory.display().fmt(f),
         }
     }
@@ -131,6 +144,7 @@ mod tests {
             ),
             ("s3:s3.example/b", "s3://s3.example/b", "s3:https://s3.example/b/swarm"),
             ("s3:http://[::1]:9000/b", "s3+http://[::1]:9000/b", "s3:http://[::1]:9000/b/swarm"),
+            ("s3+virtual://s3.example/b/", "s3+virtual://s3.example/b", "s3:https://s3.example/b/swarm"),
             ("/mnt//backups/", "/mnt/backups", "/mnt/backups/swarm"),
         ] {
             let location = Location::parse(text, None).unwrap();

@@ -89,7 +89,7 @@ impl Volume {
 
     /// Runs restic, which must succeed, and returns its output.
     pub(crate) fn restic(&self, location: &Location, arguments: &[&str]) -> String {
-        let Credentials { access_key, secret_key } = credentials();
+        let Credentials { access_key, secret_key, .. } = credentials();
         let output = program("restic")
             .env("RESTIC_PASSWORD", self.key.to_string())
             .envs([("AWS_ACCESS_KEY_ID", access_key), ("AWS_SECRET_ACCESS_KEY", secret_key)])
@@ -115,7 +115,11 @@ impl Volume {
 }
 
 pub(crate) fn credentials() -> Credentials {
-    Credentials { access_key: "test-access".into(), secret_key: "test/secret+key".into() }
+    Credentials {
+        access_key: "test-access".into(),
+        secret_key: "test/secret+key".into(),
+        session_token: String::new(),
+    }
 }
 
 pub(crate) fn program(name: &str) -> Command {

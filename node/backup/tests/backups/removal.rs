@@ -15,7 +15,7 @@ fn manual_backups_stay_and_push_out_no_others() {
         let about = About { tags: vec![tag.into()], ..volume.about() };
         repository.backup(&volume.source, &about, progress).unwrap().snapshot.id
     });
-    assert_eq!(repository.apply_retention(&NEWEST, progress).unwrap().forgotten, [expired]);
+    assert_eq!(repository.apply_retention(&NEWEST, None, progress).unwrap().forgotten, [expired]);
 }
 
 #[test]
@@ -26,6 +26,7 @@ fn the_data_goes_with_the_last_backup_that_has_it() {
     let ids = [(); 2].map(|()| volume.backup(&repository).unwrap().snapshot.id);
     let has_data = ids.map(|id| {
         repository.forget(&id, &Progress::default()).unwrap();
+        repository.prune(&|_| Default::default(), &Progress::default()).unwrap();
         repository.verify(&Progress::default()).unwrap();
         storage.files().keys().any(|path| path.starts_with("data/"))
     });
@@ -42,4 +43,19 @@ fn a_swarm_owns_what_has_its_tag_and_untagged_snapshots_of_its_lifetime() {
     };
     let all = [(4, vec![own.tag()]), (6, vec![other.tag()]), (4, vec![]), (6, vec![])];
     assert_eq!(all.map(owns), [true, false, false, true]);
+}
+
+#[test]
+fn retention_stays_within_one_history() {
+    let (volume, progress) = (Volume::new(), &Progress::default());
+    let repository = volume.open(Arc::new(MemoryStorage::default()));
+    volume.write("file", "rows");
+    let [.., expired, last] = ["old", "old", "data=b.0", "data=b.0", "data=a.0", "data=a.1"].map(|tag| {
+        let about = About { tags: vec![tag.into()], ..volume.about() };
+        repository.backup(&volume.source, &about, progress).unwrap().snapshot
+    });
+    assert_eq!(
+        repository.apply_retention(&NEWEST, last.history(), progress).unwrap().forgotten,
+        [expired.id]
+    );
 }

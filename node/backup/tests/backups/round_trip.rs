@@ -89,7 +89,7 @@ fn a_tree_deeper_than_any_path_comes_back_on_a_small_stack() {
         }
         linkat(CWD, volume.source.join("top"), &cursor, c"bottom", AtFlags::empty()).unwrap();
         let id = volume.backup(&repository).unwrap().snapshot.id;
-        repository.apply_retention(&NEWEST, &Progress::default()).unwrap();
+        repository.apply_retention(&NEWEST, None, &Progress::default()).unwrap();
         let into = volume.restore(&repository, &id).unwrap();
         let mut cursor = Cursor::open(CWD, &into).unwrap();
         (0..DEPTH).for_each(|_| cursor.enter(c"deep").unwrap());
@@ -118,7 +118,10 @@ fn an_emptied_volume_keeps_its_last_backup_with_files() {
     let full = volume.backup(&repository).unwrap().snapshot;
     fs::remove_file(volume.source.join("file")).unwrap();
     let [older, newest] = [(); 2].map(|()| volume.backup(&repository).unwrap().snapshot);
-    assert_eq!(repository.apply_retention(&NEWEST, &Progress::default()).unwrap().forgotten, [older.id]);
+    assert_eq!(
+        repository.apply_retention(&NEWEST, None, &Progress::default()).unwrap().forgotten,
+        [older.id]
+    );
     assert_eq!(volume.restored(&repository, &newest.id), listing(&volume.source));
     assert_eq!(repository.snapshots().unwrap(), [full, newest]);
 }
@@ -133,7 +136,7 @@ fn backups_can_run_side_by_side() {
             scope.spawn(move || repository.backup(source, &about, &Progress::default()).unwrap());
         }
     });
-    repository.apply_retention(&NEWEST, &Progress::default()).unwrap();
+    repository.apply_retention(&NEWEST, None, &Progress::default()).unwrap();
     assert!(repository.verify(&Progress::default()).unwrap().bytes < 510_000);
 }
 
@@ -150,4 +153,23 @@ fn wrong_arguments_are_refused() {
     assert!(matches!(repository.backup(&volume.source, &about, progress), Err(Error::Invalid(_))));
     let missing = volume.source.join("missing");
     assert!(matches!(repository.backup(&missing, &volume.about(), progress), Err(Error::Local(_))));
+}
+
+#[test]
+fn one_path_is_restored_at_its_place() {
+    let volume = Volume::new();
+    let repository = volume.open(Arc::new(MemoryStorage::default()));
+    let files = ["a/b/c", "a/d", "e"];
+    files.iter().for_each(|name| volume.write(name, "rows"));
+    let id = volume.backup(&repository).unwrap().snapshot.id;
+    let restored = |path: &str| {
+        let into = tempfile::tempdir().unwrap();
+        let done = repository.restore_path(&id, path, into.path(), &Progress::default());
+        done.map(|()| files.map(|name| into.path().join(name).exists()))
+    };
+    assert_eq!(restored("/a/"), Ok([true, true, false]));
+    assert_eq!(restored("./a/d"), Ok([false, true, false]));
+    for wrong in ["b", "e/f", "a/../e"] {
+        assert!(matches!(restored(wrong), Err(Error::Invalid(_))), "{wrong}");
+    }
 }

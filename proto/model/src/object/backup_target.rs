@@ -15,12 +15,18 @@ pub struct BackupTarget {
     pub region: String,
     pub access_key: String,
     pub secret_key: Content,
+    /// Empty unless the credentials are temporary.
+    pub session_token: Content,
     /// The password of all repositories. It never leaves the managers.
     pub key: Content,
     /// Whether nothing is written to it. A restored swarm starts like this, because the original may still be running.
     pub paused: bool,
     /// The backups of the swarm's own state.
     pub swarm: BackupState,
+    /// The days between two verifications by the leader; 0 for none.
+    pub verify_days: u32,
+    /// How they have gone.
+    pub verified: BackupState,
 }
 
 /// How the backups of one thing have gone.
@@ -39,6 +45,10 @@ pub struct BackupState {
     pub failures: u32,
     /// The target to which a user wants a backup now; empty if nobody waits.
     pub requested: String,
+    /// The [`crate::DataId::history`] of the last good backup. After a restore, that is the one that was restored.
+    pub history: u64,
+    /// Its repository, if that does not follow from the volume's name and slot.
+    pub repository: String,
 }
 
 impl BackupTarget {
@@ -60,7 +70,25 @@ impl BackupTarget {
             key,
             paused,
             swarm,
+            session_token: Content::default(),
+            verify_days: 0,
+            verified: BackupState::default(),
         }
+    }
+
+    /// The URL for nodes, in a form that version 0.4.0 reads. They only follow the addresses that the leader signs.
+    pub fn plain_url(&self) -> String {
+        self.url.replacen("s3+virtual://", "s3://", 1)
+    }
+
+    /// The setting that needs [`crate::Cluster::FORMAT_IDENTITY`], if any.
+    pub fn newer_setting(&self) -> Option<&'static str> {
+        let used = [
+            (!self.session_token.0.is_empty(), "a session token"),
+            (self.plain_url() != self.url, "a virtual-hosted bucket"),
+            (self.verify_days != 0 || self.verified != BackupState::default(), "scheduled verification"),
+        ];
+        used.into_iter().find(|(used, _)| *used).map(|(_, what)| what)
     }
 
     /// The path of the repository for the volume of one slot. Stored backups depend on the result.
@@ -86,9 +114,46 @@ impl BackupState {
         }
     }
 
+    /// What to report if the last good backup is not among these, each with its history and time.
+    pub fn missing_from(&self, backups: &[(u64, Timestamp)]) -> Option<String> {
+        let is_there = backups.iter().any(|own| self.counts(own.0) && own.1 >= self.succeeded_at);
+        let at = jiff::Timestamp::from_nanosecond(self.succeeded_at.as_nanos().into()).unwrap_or_default();
+        (self.succeeded_at != Timestamp::NEVER && !is_there)
+            .then(|| format!("the backup of {at} is missing: something else has deleted it"))
+    }
+
+    /// Goes back to an earlier backup if the last good one is among those that are `gone`.
+    pub fn removed(&mut self, gone: &[(u64, Timestamp)], left: &[(u64, Timestamp)]) {
+        if gone.iter().any(|own| self.counts(own.0) && own.1 == self.succeeded_at) {
+            let earlier = left.iter().filter(|own| self.counts(own.0) && own.1 <= self.succeeded_at);
+            self.succeeded_at = earlier.map(|own| own.1).max().unwrap_or_default();
+        }
+    }
+
+    /// Version 0.4.0 recorded no history, so its backups count for any.
+    fn counts(&self, history: u64) -> bool {
+        history == self.history || history == 0
+    }
+
     /// When a failed backup is tried again: after a minute at first, and at least once an hour.
     pub fn retry_at(&self) -> Option<Timestamp> {
         let minutes = 1_u64 << self.failures.checked_sub(1)?.min(6);
         Some(self.tried_at.plus(std::time::Duration::from_mins(minutes.min(60))))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_backup_of_other_data_does_not_replace_the_last_one() {
+        let at = Timestamp::from_nanos;
+        let mut state = BackupState { history: 7, succeeded_at: at(3), ..BackupState::default() };
+        let left = [(7, at(1)), (8, at(2)), (8, at(4))];
+        state.removed(&[(8, at(3))], &left);
+        assert!(state.missing_from(&left).is_some());
+        state.removed(&[(7, at(3))], &left);
+        assert_eq!((state.succeeded_at, state.missing_from(&left)), (at(1), None));
     }
 }

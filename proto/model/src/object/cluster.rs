@@ -57,6 +57,15 @@ impl Cluster {
     /// The first format with users, tokens, grants and the audit log.
     pub const FORMAT_ACCESS: u32 = 8;
 
+    /// The first format with the identities of data and hosts.
+    pub const FORMAT_IDENTITY: u32 = 9;
+
+    /// Whether all managers know [`crate::DataId`].
+    #[must_use]
+    pub fn has_identities(&self) -> bool {
+        self.format >= Self::FORMAT_IDENTITY
+    }
+
     /// Whether all managers know [`crate::VolumeGroup`] and [`crate::NodeStatus::lease_expired`].
     #[must_use]
     pub fn protects_volumes(&self) -> bool {

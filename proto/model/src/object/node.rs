@@ -5,8 +5,8 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
 use crate::{
-    GenericResource, HostRanges, Labels, Meta, NodeCertificate, NodeId, NodeSpec, Subnet, Timestamp,
-    TunnelKey,
+    GenericResource, HostRanges, Labels, Meta, NodeCertificate, NodeData, NodeId, NodeSpec, Subnet,
+    Timestamp, TunnelKey,
 };
 
 /// One host of the swarm.
@@ -86,6 +86,22 @@ impl Node {
         !["0.1.", "0.2.", "0.3."].iter().any(|old| self.description.engine_version.starts_with(old))
     }
 
+    /// Whether it has reported a volume of this name.
+    pub fn has_volume(&self, name: &str) -> bool {
+        self.description.volumes.binary_search_by(|own| own.as_str().cmp(name)).is_ok()
+    }
+
+    /// What it has reported about that volume.
+    pub fn volume(&self, name: &str) -> Option<&crate::NodeVolume> {
+        self.description.data.as_ref()?.volume(name)
+    }
+
+    /// Whether a caller with this host id is known not to be its host.
+    #[must_use]
+    pub fn is_other_host(&self, host_id: u64) -> bool {
+        host_id != 0 && self.description.host_id != 0 && host_id != self.description.host_id
+    }
+
     /// Whether it is the manager with this Raft id.
     #[must_use]
     pub fn is_member(&self, raft_id: u64) -> bool {
@@ -140,10 +156,30 @@ pub struct NodeDescription {
     pub generic: Vec<GenericResource>,
     /// Its named volumes, sorted by name. Tasks that mount one are placed where it is.
     pub volumes: Vec<String>,
+    /// What they hold; none while the node or a manager runs a version before 0.5.
+    pub data: Option<NodeData>,
     /// Whether its disk has no room for another container.
     pub disk_full: bool,
     /// The addresses and routes of its host; none if it has not reported them.
     pub ranges: Option<HostRanges>,
+    /// Tells its host from a copy of that host; 0 if unknown.
+    pub host_id: u64,
+}
+
+impl NodeDescription {
+    /// Notes that it has no volume of this name any more. Returns what was known of it.
+    pub fn remove_volume(&mut self, name: &str) -> Option<crate::NodeVolume> {
+        self.volumes.retain(|own| own != name);
+        self.data.as_mut()?.volumes.extract_if(.., |own| own.name == name).next()
+    }
+
+    pub fn put_volume(&mut self, volume: crate::NodeVolume) {
+        self.remove_volume(&volume.name);
+        self.volumes.insert(self.volumes.partition_point(|own| *own < volume.name), volume.name.clone());
+        if let Some(data) = &mut self.data {
+            data.volumes.insert(data.volumes.partition_point(|own| own.name < volume.name), volume);
+        }
+    }
 }
 
 /// The state of a node.
@@ -166,6 +202,21 @@ pub struct NodeStatus {
     pub given_up: bool,
     /// Whether it has been silent for so long that its tasks with a lease have surely ended. Ends when it is back.
     pub lease_expired: bool,
+    /// The last few other hosts that have claimed to be this node.
+    pub clones: Vec<ClonedHost>,
+}
+
+/// A host that was refused because it has the key of a node on another host.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct ClonedHost {
+    pub host_id: u64,
+    pub hostname: String,
+    pub address: String,
+    /// Its last attempt, to within a minute.
+    pub tried_at: Timestamp,
+    /// Whether the original was heard after its first attempt. Otherwise the node may just have moved.
+    pub confirmed: bool,
 }
 
 impl NodeStatus {

@@ -70,9 +70,13 @@ impl Service {
         only_scales.then(|| Self { spec: Arc::new(spec.clone()), update, ..self.clone() })
     }
 
-    /// The spec that a rollback returns to: the previous one, with as many replicas as now.
+    /// The spec that a rollback returns to: the previous one, with the replicas, backups and copies of now.
     pub fn rollback_spec(&self) -> Option<ServiceSpec> {
-        Some(ServiceSpec::clone(self.previous_spec.as_ref()?).scaled_like(&self.spec))
+        Some(
+            ServiceSpec::clone(self.previous_spec.as_ref()?)
+                .scaled_like(&self.spec)
+                .protected_like(&self.spec),
+        )
     }
 
     /// The service with a new spec, and the revision that its tasks will refer to. The old spec is kept as

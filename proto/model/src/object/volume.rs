@@ -1,6 +1,6 @@
 //! The record of where a slot of a service has the data of a named volume.
 
-use crate::{Meta, NodeId, TaskId, Timestamp, VolumeId};
+use crate::{DataId, Meta, NodeId, TaskId, Timestamp, VolumeId};
 
 /// Says which node holds a volume's data for one slot of a service, and which task wrote it last. It outlives tasks
 /// and services, as the data does.
@@ -26,6 +26,12 @@ pub struct Volume {
     pub since: Timestamp,
     /// The data that the slot left behind when it last changed nodes.
     pub left: Option<LeftCopy>,
+    /// The data that the slot is bound to.
+    pub data: DataId,
+    /// As in [`crate::NodeVolume::directory`].
+    pub directory: String,
+    /// The path in the container, if the volume is anonymous.
+    pub target: String,
 }
 
 /// A copy of a volume that its slot does not use any more.
@@ -46,6 +52,12 @@ impl Volume {
         // Names have no NUL byte.
         let bytes = slot.to_be_bytes().into_iter().chain(service.bytes()).chain([0]).chain(name.bytes());
         VolumeId::new(crate::ids::hashed(bytes))
+    }
+
+    /// The name that the service mounts. The volume has another if it was set aside.
+    pub fn mounted_name(&self) -> &str {
+        let earlier = self.name.rsplit_once(crate::VolumeOperation::KEPT).map(|parts| parts.0);
+        earlier.filter(|name| self.id == Self::id_of(&self.service, self.slot, name)).unwrap_or(&self.name)
     }
 
     /// Tells users that the slot runs without its latest data; none if it never changed nodes.

@@ -2,7 +2,10 @@
 
 use std::fmt;
 
-use crate::{BackupPlace, BackupState, Meta, NodeId, Timestamp, VolumeGroupId, VolumeOrder, VolumeStep};
+use crate::{
+    BackupPlace, BackupState, BackupTarget, DataId, Meta, NodeId, Timestamp, VolumeGroupId, VolumeOrder,
+    VolumeStep,
+};
 
 /// The volumes on one node that tasks mount together. Only those have a group that have a policy, or that were moved,
 /// saved or restored.
@@ -28,6 +31,16 @@ pub struct VolumeGroup {
     pub leftovers: Vec<VolumeOrder>,
     /// Whether its tasks run on although their node is drained, because the volumes can be moved.
     pub draining: bool,
+    pub merged: Vec<MergedGroup>,
+}
+
+/// A group that has become part of another. Its copies stay until those of the other one include its volumes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
+pub struct MergedGroup {
+    pub id: VolumeGroupId,
+    pub volumes: Vec<String>,
+    pub copies: Vec<VolumeCopy>,
 }
 
 /// One volume of a group.
@@ -38,6 +51,9 @@ pub struct GroupVolume {
     /// The lowest slot that uses it, or 1. Each replica has backups of its own.
     pub slot: u32,
     pub backup: BackupState,
+    pub data: DataId,
+    /// As in [`crate::NodeVolume::directory`].
+    pub directory: String,
 }
 
 /// A copy of a group on another node.
@@ -49,6 +65,8 @@ pub struct VolumeCopy {
     pub taken_at: Timestamp,
     /// Why it could not be renewed the last time.
     pub error: String,
+    /// The volumes that have joined the group, or were restored, since it was taken.
+    pub lacks: Vec<String>,
 }
 
 /// A change of the data that counts, or of its node.
@@ -86,8 +104,22 @@ pub enum OperationKind {
 impl VolumeGroup {
     /// A group with nothing to do.
     pub fn new(id: VolumeGroupId, node: NodeId, hostname: String) -> Self {
-        let (meta, volumes, copies, copied_at, order, operation, leftovers, draining) = Default::default();
-        Self { id, meta, node, hostname, volumes, copies, copied_at, order, operation, leftovers, draining }
+        let (meta, volumes, copies, copied_at, order, operation, leftovers, draining, merged) =
+            Default::default();
+        Self {
+            id,
+            meta,
+            node,
+            hostname,
+            volumes,
+            copies,
+            copied_at,
+            order,
+            operation,
+            leftovers,
+            draining,
+            merged,
+        }
     }
 
     pub fn names(&self) -> Vec<String> {
@@ -109,14 +141,66 @@ impl VolumeGroup {
 
     /// The copies from which a task could start.
     pub fn whole_copies(&self) -> impl Iterator<Item = &VolumeCopy> {
-        self.copies.iter().filter(|copy| copy.taken_at != Timestamp::NEVER)
+        self.copies.iter().filter(|copy| self.volumes.iter().any(|volume| copy.has(&volume.name)))
+    }
+
+    /// The whole copies that have this volume, also those from before a merger.
+    pub fn copies_of<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a VolumeCopy> {
+        let merged = self.merged.iter().filter(move |part| part.volumes.iter().any(|own| own == name));
+        self.copies.iter().chain(merged.flat_map(|part| &part.copies)).filter(move |copy| copy.has(name))
+    }
+
+    /// Notes that no copy has the present data of this volume.
+    pub fn outdate_copies_of(&mut self, name: &str) {
+        self.copies
+            .iter_mut()
+            .filter(|copy| copy.has(name))
+            .for_each(|copy| copy.lacks.push(name.to_owned()));
+        self.merged.iter_mut().for_each(|part| part.volumes.retain(|own| own != name));
+        self.copied_at = Timestamp::NEVER;
+    }
+
+    /// The group as managers can store it that know no [`DataId`].
+    #[must_use]
+    pub fn without_identities(mut self) -> Self {
+        for copy in self.copies.iter_mut().filter(|copy| !copy.lacks.is_empty()) {
+            (copy.taken_at, copy.lacks) = Default::default();
+        }
+        for own in &mut self.volumes {
+            (own.data, own.directory, own.backup.history, own.backup.repository) = Default::default();
+        }
+        let orders = self.order.iter_mut().chain(&mut self.leftovers).flat_map(|order| {
+            order.data.clear();
+            &mut order.backups
+        });
+        for place in orders.chain(self.operation.iter_mut().flat_map(|operation| &mut operation.backups)) {
+            (place.before, place.is_first, place.history, place.until, place.lost, place.path) =
+                Default::default();
+        }
+        Self { merged: Vec::new(), ..self }
     }
 
     /// All nodes that have something to do with it. Some may be listed twice.
     pub fn nodes(&self) -> impl Iterator<Item = NodeId> + '_ {
-        let others =
-            self.copies.iter().map(|copy| copy.node).chain(self.leftovers.iter().map(|order| order.node));
+        let copies = self.copies.iter().chain(self.merged.iter().flat_map(|part| &part.copies));
+        let others = copies.map(|copy| copy.node).chain(self.leftovers.iter().map(|order| order.node));
         others.chain([self.node]).chain(self.active().map(|operation| operation.to))
+    }
+}
+
+impl GroupVolume {
+    /// The repository with its last good backup. New ones go to that of its present name.
+    pub fn repository(&self) -> String {
+        match self.backup.repository.as_str() {
+            "" => BackupTarget::repository(&self.name, self.slot),
+            known => known.to_owned(),
+        }
+    }
+}
+
+impl VolumeCopy {
+    pub fn has(&self, volume: &str) -> bool {
+        self.taken_at != Timestamp::NEVER && !self.lacks.iter().any(|name| name == volume)
     }
 }
 

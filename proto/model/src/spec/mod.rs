@@ -12,6 +12,7 @@ mod health;
 mod hook;
 mod host_settings;
 mod isolation;
+mod kept_data;
 mod log_files;
 mod mount;
 mod neighbours;
@@ -47,6 +48,7 @@ pub use host_settings::{
     DeviceKind, DeviceRule, DiskLimit, DiskLimitKind, HostSettings, Shares, VendorDevice,
 };
 pub use isolation::{Device, NamespaceMode, NetworkMode, SeccompMode};
+pub use kept_data::{DataMount, KEEP_DATA_LABEL, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL, Tie};
 pub use log_files::{LOG_DRIVERS, LogFiles, parse_size};
 pub use mount::{Mount, MountKind, Propagation, Recursion, VolumeMount};
 pub use neighbours::{Neighbours, SharedMemory, VolumesFrom};

@@ -60,6 +60,23 @@ impl BackupPolicy {
 }
 
 impl VolumePolicy {
+    /// None if nothing else is left.
+    pub(super) fn without_lease(&self) -> Option<Self> {
+        (self.copies > 0 || self.backup.is_some()).then(|| Self { auto_failover: false, ..self.clone() })
+    }
+
+    /// Takes the other's copies and backups, where those keep more.
+    pub(super) fn raise_to(&mut self, other: &Self) {
+        if other.copies > self.copies {
+            (self.copies, self.every, self.max_loss) = (other.copies, other.every, other.max_loss);
+        }
+        match (&mut self.backup, &other.backup) {
+            (Some(own), Some(other)) if other.keep.has_more_than(&own.keep) => own.keep = other.keep,
+            (None, _) => self.backup.clone_from(&other.backup),
+            _ => {}
+        }
+    }
+
     /// The time between two copies.
     pub fn copy_period(&self) -> Duration {
         self.every.unwrap_or(limits::COPY_PERIOD_DEFAULT)

@@ -29,7 +29,9 @@ fn misuse(spec: &ServiceSpec, policy: &VolumePolicy) -> Option<String> {
         "a global service has another volume on each node, so it cannot have backups, copies or failover"
     } else if spec.slot_name(ServiceId::new(0), 1, &volume.name).is_none() {
         "its name depends on the node or the task, so it cannot have backups, copies or failover"
-    } else if !volume.options.is_empty() && is_copied {
+    } else if volume.is_directory() && (policy.copies > 0 || (is_copied && spec.is_leased())) {
+        "it is a directory of the host, so it can have no copies, and backups only without 'failover: auto'"
+    } else if !volume.options.is_empty() && !volume.is_directory() && is_copied {
         "it has driver options, so its data is not on the node: only 'failover: auto' is possible"
     } else if volume.options.is_empty() && policy.auto_failover && policy.copies == 0 {
         "'failover: auto' needs a copy to start from: add 'copies: 1'"

@@ -24,6 +24,8 @@ message!(TaskAssignment {
     registry_login
 } nested {
     spec
+} defaulted {
+    data
 });
 message!(SwarmView { role, raft_id, managers, root_pem, issuer, certificate, has_routes, volumes });
 message!(TaskReport { task } nested { status });

@@ -1,15 +1,21 @@
 //! Macros that implement conversions field by field.
 
 /// Implements the conversion of a struct whose fields have the same names on both sides. Fields that are
-/// messages are listed after `nested`. `as` names the message if its name differs from the type's.
+/// messages are listed after `nested`, or after `defaulted` if older versions leave them out.
+/// `as` names the message if its name differs from the type's.
 macro_rules! message {
-    ($type:ident as $form:ident { $($field:ident),* $(,)? } $(nested { $($nested:ident),* $(,)? })?) => {
+    (
+        $type:ident as $form:ident { $($field:ident),* $(,)? }
+        $(nested { $($nested:ident),* $(,)? })? $(defaulted { $($added:ident),* $(,)? })?
+    ) => {
         impl crate::Wire for skep_model::$type {
             type Form = crate::v1::$form;
             fn to_wire(&self) -> Self::Form {
                 crate::v1::$form {
                     $($field: crate::Wire::to_wire(&self.$field),)*
                     $($($nested: Some(crate::Wire::to_wire(&self.$nested)),)*)?
+                    $($($added: Some(crate::Wire::to_wire(&self.$added))
+                        .filter(|form| *form != Default::default()),)*)?
                 }
             }
             fn from_wire(form: Self::Form) -> Result<Self, crate::WireError> {
@@ -17,6 +23,7 @@ macro_rules! message {
                     $($field: crate::Wire::from_wire(form.$field)?,)*
                     $($($nested: $crate::convert::required(
                         form.$nested, concat!(stringify!($form), ".", stringify!($nested)))?,)*)?
+                    $($($added: crate::Wire::from_wire(form.$added.unwrap_or_default())?,)*)?
                 })
             }
         }

@@ -26,11 +26,24 @@ message!(NodeDescription {
     ipv6,
     generic,
     volumes,
+    data,
     disk_full,
     ranges,
+    host_id,
 });
 message!(HostRanges { addresses, routes });
-message!(NodeStatus { state, message, address, since, clock_ahead_ms, unreachable, given_up, lease_expired });
+message!(NodeStatus {
+    state,
+    message,
+    address,
+    since,
+    clock_ahead_ms,
+    unreachable,
+    given_up,
+    lease_expired,
+    clones
+});
+message!(ClonedHost { host_id, hostname, address, tried_at, confirmed });
 message!(ManagerStatus { raft_id, address });
 message!(Stack { id, revision, previous } nested { meta, spec });
 message!(StackRevision { revision, deployed_at } nested { spec });
@@ -63,7 +76,7 @@ message!(TaskRecord {
     id, made_at, service, service_name, spec_version, image, slot, node, node_name, desired, timeline,
     dismissed,
 } nested { meta, status });
-message!(Volume { id, name, service, slot, node, hostname, task, since, left } nested { meta });
+message!(Volume { id, name, service, slot, node, hostname, task, since, left, directory, target } nested { meta } defaulted { data });
 message!(LeftCopy { hostname, at, found_another });
 message!(RestartHistory { attempts, recent, replaces, not_before });
 

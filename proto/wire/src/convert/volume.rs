@@ -9,17 +9,27 @@ message!(VolumePolicy { volume, backup, copies, every, auto_failover, max_loss, 
 message!(BackupPolicy { cron, zone, target, before } nested { keep });
 message!(Retention { last, hourly, daily, weekly, monthly, yearly });
 message!(VolumeGroup {
-    id, node, hostname, volumes, copies, copied_at, order, operation, leftovers, draining,
+    id, node, hostname, volumes, copies, copied_at, order, operation, leftovers, draining, merged,
 } nested { meta });
-message!(GroupVolume { name, slot } nested { backup });
-message!(BackupState { target, succeeded_at, tried_at, error, failures, requested });
-message!(BackupTarget { id, name, url, region, access_key, secret_key, key, paused } nested { meta, swarm });
-message!(VolumeCopy { node, taken_at, error });
+message!(GroupVolume { name, slot, directory } nested { backup } defaulted { data });
+message!(BackupState { target, succeeded_at, tried_at, error, failures, requested, history, repository });
+message!(BackupTarget {
+    id, name, url, region, access_key, secret_key, session_token, key, paused, verify_days,
+} nested { meta, swarm } defaulted { verified });
+message!(VolumeCopy { node, taken_at, error, lacks });
 message!(VolumeOperation { id, kind, from, to, started_at, data_at, backups, automatic, ended_at, error });
 message!(VolumeOrder {
-    id, group, step, node, since, volumes, to, backups, before, freeze_limit, operation, data_at, suffix,
+    id, group, step, node, since, volumes, data, to, backups, before, freeze_limit, operation, data_at, suffix,
 } nested { report });
-message!(BackupPlace { volume, target, repository, keep });
+message!(BackupPlace { volume, target, repository, keep, before, is_first, history, until, path } defaulted { lost });
 message!(OrderReport { done, done_bytes, total_bytes, error, failures, data_at });
-message!(VolumeDuties { orders, inbound, snapshots, copies, operations });
-message!(InboundVolumes { group, from, volumes });
+message!(VolumeDuties { orders, inbound, snapshots, copies, operations, adopted });
+message!(InboundVolumes { group, from, volumes, paths });
+message!(MergedGroup { id, volumes, copies });
+message!(DataId { history, branch });
+message!(NodeData { volumes, removed });
+message!(NodeVolume { name, directory, dispensable, owner } defaulted { id });
+message!(SlotPath { service, slot, target });
+message!(BoundVolume { name, directory, target } defaulted { id });
+message!(TaskData { volumes, keeps_anonymous, directories });
+message!(AdoptedTask { task, service, slot } defaulted { data });

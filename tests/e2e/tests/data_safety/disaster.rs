@@ -4,7 +4,7 @@
 mod tests {
     use std::fs;
 
-    use skep_harness::{Bucket, Cluster};
+    use skep_harness::{Bucket, Cluster, until};
 
     use crate::data_safety::journal::Journal;
 
@@ -30,11 +30,19 @@ mod tests {
         std::thread::scope(|scope| {
             ids.lines().for_each(|id| drop(scope.spawn(move || host.skep(&["backup", "rm", id]).ok())));
         });
+        assert!(!journal.skep("backup ls shop_data").err.contains("is missing"));
         journal.skep("backup now").ok();
         ruin_images(&target);
         assert!(journal.skep("backup verify").failed().contains("(images)"));
         journal.skep("backup now").ok();
         journal.skep("backup verify").ok();
+        journal.skep(&format!("backup target add --verify weekly {target}")).ok();
+        journal.skep(&format!("backup target add {target}")).ok();
+        let shown = || journal.skep("backup target ls --format {{.Verify}}:{{.Verified}}").ok();
+        let verified = until("the leader verifies", || Some(shown()).filter(|text| !text.contains("never")));
+        assert!(verified.starts_with("weekly:") && !verified.contains("failed"), "{verified}");
+        // Adding the target has the state saved, which must not be cut short.
+        journal.skep("backup now").ok();
         drop(journal);
         ruin_images(&target);
 
@@ -45,7 +53,8 @@ mod tests {
             all.lines().filter_map(|line| line.strip_prefix("(swarm)")).map(str::to_owned).collect()
         };
         let old = states();
-        assert!(skep(&format!("backup target add {target}")).ok().contains("paused"));
+        assert_eq!(skep(&format!("backup target add {target}")).ok(), "");
+        assert!(skep("backup target ls").ok().contains("paused"));
         assert!(skep("backup now").failed().contains("no active backup target"));
         skep("backup target resume default").ok();
         // More than the retention keeps.
@@ -54,7 +63,7 @@ mod tests {
         assert!(states().starts_with(&old));
 
         let restore = |at: &str| skep(&format!("swarm restore --from {target} --at {at}")).failed();
-        assert!(restore("1h").contains("no backup that old"));
+        assert!(restore("1d").contains("no backup that old"));
         let said = restore(old.last().unwrap());
         assert!(said.contains("restored without the images"), "{said}");
         assert_eq!(skep("service ls --format {{.Name}}").ok(), "shop_db\n");

@@ -71,12 +71,13 @@ impl Always {
         programs: &Programs,
     ) -> Result<(), String> {
         self.restarts.note(programs);
-        self.writes.check(world, programs)?;
         let views = running.iter().map(|manager| manager.core.control().view());
         let is_newer =
             |view: &View| self.newest.as_ref().is_none_or(|known| known.version() < view.version());
-        let Some(view) = views.max_by_key(View::version).filter(is_newer) else { return Ok(()) };
-        self.writes.is_excused |= view.nodes().any(|node| node.status.given_up);
+        let view = views.max_by_key(View::version).filter(is_newer);
+        view.iter().for_each(|view| self.writes.note(view));
+        self.writes.check(world, programs)?;
+        let Some(view) = view else { return Ok(()) };
         self.data.check(&view)?;
         self.releases.check(&view)?;
         self.restarts.check(&view)?;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use skep_executor::fake::FakeContainer;
-use skep_model::{Availability, NodeId, NodeState, Service, ServiceMode, Task, TaskId, TaskState};
+use skep_model::{NodeId, NodeState, Service, ServiceMode, Task, TaskId, TaskState};
 use skep_store::View;
 
 use crate::world::World;
@@ -39,12 +39,6 @@ pub(crate) fn desired_equals_observed(world: &World, view: &View) -> Result<(), 
 
 fn service_runs(view: &View, service: &Service) -> Result<(), String> {
     let ServiceMode::Replicated { replicas } = service.spec.mode else { return Ok(()) };
-    let is_drained =
-        |node: NodeId| view.node(node).is_some_and(|it| it.spec.availability == Availability::Drain);
-    if view.volumes().any(|volume| volume.service == service.spec.name && is_drained(volume.node)) {
-        // It waits for its data.
-        return Ok(());
-    }
     let tasks = view.service_tasks(service.id).filter(|task| task.is_wanted());
     let running =
         tasks.filter(|task| task.desired == TaskState::Running && task.status.state == TaskState::Running);

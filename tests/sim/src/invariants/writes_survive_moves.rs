@@ -4,13 +4,13 @@
 //! - One that fails over may find less, but never nothing, and no other one runs beside it.
 //! - Whatever was written is still in some volume.
 //!
-//! The first two have one exception (docs/database.md): a slot's first task whose node is marked as down before it has
-//! reported the start.
+//! A container may find less in a volume whose node the operator has given up.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use skep_executor::fake_volumes::FakeData;
-use skep_model::{NodeState, TaskId, TaskState};
+use skep_model::NodeId;
+use skep_store::View;
 
 use crate::mover::STANDBY;
 use crate::programs::Programs;
@@ -20,18 +20,16 @@ use crate::world::World;
 #[derive(Debug, Default)]
 pub(super) struct Writes {
     written: BTreeMap<String, FakeData>,
-    /// The tasks for which the exception holds.
-    unreported: BTreeSet<TaskId>,
-    /// Whether the operator has given up a node, and data with it.
-    pub(super) is_excused: bool,
+    given_up: BTreeSet<String>,
+    /// The node that each volume was last bound to.
+    nodes: BTreeMap<String, NodeId>,
 }
 
 impl Writes {
     pub(super) fn check(&mut self, world: &World, programs: &Programs) -> Result<(), String> {
-        if !world.scenario.has_moves() || self.is_excused {
+        if !world.scenario.has_moves() {
             return Ok(());
         }
-        self.note_unreported(world);
         let disks: BTreeMap<_, _> =
             world.agents.machines().into_iter().map(|(id, it)| (id, it.volumes())).collect();
         let standbys: Vec<_> = programs.writers.values().filter(|task| task.spec.name == STANDBY).collect();
@@ -43,15 +41,12 @@ impl Writes {
                 let found =
                     disks.get(&task.node).and_then(|disk| disk.get(&name)).cloned().unwrap_or_default();
                 let written = self.written.entry(name.clone()).or_default();
-                let mut earlier = written
-                    .iter()
-                    .filter(|(writer, _)| **writer != task.id && !self.unreported.contains(*writer));
+                let mut earlier = written.iter().filter(|(writer, _)| **writer != task.id);
                 let is_whole = match task.spec.name == STANDBY {
                     true => earlier.next().is_none() || found.keys().any(|writer| *writer != task.id),
                     false => earlier.all(|(writer, count)| found.get(writer) == Some(count)),
                 };
-                // An unreported task was the first writer: what it lacks, its successor wrote on another node.
-                if !is_whole && !self.unreported.contains(&task.id) {
+                if !is_whole && !self.given_up.contains(&name) {
                     return Err(format!(
                         "task {} on {} finds {found:?} in {name}, not {written:?}",
                         task.id, task.node
@@ -69,16 +64,11 @@ impl Writes {
         }
     }
 
-    fn note_unreported(&mut self, world: &World) {
-        let Some(view) = world.managers.leader().map(|leader| leader.core.control().view()) else { return };
-        let first = self.written.values().filter(|writers| writers.len() == 1).flat_map(FakeData::keys);
-        for task in
-            first.filter_map(|id| view.task(*id)).filter(|task| task.status.state < TaskState::Starting)
-        {
-            if task.node.and_then(|id| view.node(id)).is_some_and(|node| node.status.state == NodeState::Down)
-            {
-                self.unreported.insert(task.id);
-            }
-        }
+    pub(super) fn note(&mut self, view: &View) {
+        let before =
+            std::mem::replace(&mut self.nodes, view.volumes().map(|it| (it.name.clone(), it.node)).collect());
+        let lost =
+            before.into_iter().filter(|(_, node)| view.node(*node).is_some_and(|node| node.status.given_up));
+        self.given_up.extend(lost.map(|(name, _)| name));
     }
 }

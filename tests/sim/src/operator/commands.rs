@@ -42,6 +42,7 @@ impl Command {
             Verb::Move | Verb::Failover | Verb::Restore | Verb::Backup | Verb::Cancel => {
                 self.on_data(verb).await
             }
+            Verb::Rename => self.rename().await,
             Verb::Volume => self.on_volume().await,
             _ => self.simple(verb).await,
         }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use skep_manager::groups::Request;
+use skep_manager::user_of;
 use skep_model::{
     Availability, BackupPlace, BackupTarget, Change, NodeId, NodeRole, NodeSpec, NodeState, Transaction,
     Volume,
@@ -139,17 +140,35 @@ impl Command {
     fn restore(&self, volume: &Volume) -> Option<Request> {
         let repository = BackupTarget::repository(&volume.name, volume.slot);
         let all = self.world.archive.snapshots();
-        let own: Vec<_> =
-            all.iter().filter(|it| it.repository == repository && it.volume != VOLUMES[2]).collect();
+        let own: Vec<_> = all
+            .iter()
+            .filter(|it| it.repository == repository && it.id.history == volume.data.history)
+            .collect();
         let at = self.chance.pick(&own)?.time;
-        let place =
-            BackupPlace { volume: volume.name.clone(), target: TARGET.into(), repository, keep: None };
+        let place = BackupPlace {
+            volume: volume.name.clone(),
+            target: TARGET.into(),
+            repository,
+            history: volume.data.history,
+            until: at,
+            ..BackupPlace::default()
+        };
         Some(Request::Restore { place, at, others: Vec::new() })
     }
 
     pub(super) async fn on_volume(&self) {
         let (host, name) = (self.chance.index(self.world.agents.count()), VOLUMES[self.chance.index(2)]);
-        if self.chance.below(2) == 0 {
+        let down = |it: &Arc<Volume>| {
+            view(&self.world).is_some_and(|view| view.node(it.node).is_none_or(|it| !it.may_be_there()))
+        };
+        if let Some(lost) = self.any_volume().filter(down) {
+            self.say(format_args!("volume rm --force --node {} {}", lost.hostname, lost.name));
+            self.world.desk().ledger.given_up(lost.node, &lost.name);
+            self.ask(|control| async move {
+                control.work_on_volume(lost.node, &lost.name, Request::GiveUp).await
+            })
+            .await;
+        } else if self.chance.below(2) == 0 {
             self.say(format_args!("volume create {name} on host{host}"));
             self.world.agents.machines()[host].1.create_volume(name);
         } else {
@@ -165,6 +184,44 @@ impl Command {
         }
     }
 
-    /// Gives the first command that a waiting task names.
-    pub(super) async fn follow_advice(&self) {}
+    /// Renames a volume that no service mounts. One that is deployed later may start empty.
+    pub(super) async fn rename(&self) {
+        let Some((volume, view)) = self.any_volume().zip(view(&self.world)) else { return };
+        let is_free =
+            view.volumes_named(&volume.name, Some(volume.node)).all(|it| user_of(&view, it).is_none());
+        let Some(host) = self.world.agents.of_node(volume.node).filter(|_| is_free) else { return };
+        let (machine, new) =
+            (self.world.agents.machines().swap_remove(host).1, format!("{}-old", volume.name));
+        self.say(format_args!("volume rename {} {new} on host{host}, and back", volume.name));
+        if machine.rename_volume(&volume.name, &new) {
+            self.world.desk().ledger.given_up(volume.node, &volume.name);
+            tokio::time::sleep(self.chance.millis(100, 3_000)).await;
+            machine.rename_volume(&new, &volume.name);
+        }
+    }
+
+    /// Gives the commands that waiting tasks name: to move a volume, or to remove one that is outdated or set aside.
+    pub(super) async fn follow_advice(&self) {
+        let Some(view) = view(&self.world) else { return };
+        let number = |host: &str| host.trim_start_matches("host").parse::<usize>().unwrap_or_default();
+        let errors = view.tasks().filter(|task| task.is_wanted()).map(|task| task.status.error.to_string());
+        for error in Vec::from_iter(errors) {
+            match Vec::from_iter(error.split('"').nth(1).unwrap_or_default().split(' '))[..] {
+                ["skep", "volume", "move", "--from", from, name, to] => {
+                    let ([from, to], name) =
+                        ([from, to].map(|host| self.world.agents.node(number(host))), name.to_owned());
+                    self.ask(|control| async move {
+                        control.work_on_volume(from, &name, Request::Move(Some(to))).await
+                    })
+                    .await;
+                }
+                ["skep", "volume", "rm", .., "--node", host, name]
+                    if !error.contains("--force") || error.contains("set aside") =>
+                {
+                    self.remove_volume(number(host), name)
+                }
+                _ => {}
+            }
+        }
+    }
 }

@@ -64,7 +64,7 @@ fn is_protected(view: &View, node: NodeId, name: &str) -> bool {
     view.group_of(node, name).is_some_and(|group| {
         let backup = group.volume(name).map(|it| &it.backup).filter(|it| it.succeeded_at != Timestamp::NEVER);
         backup.is_some_and(|it| view.backup_target(&it.target).is_some())
-            || group.whole_copies().any(|copy| !is_given_up(view, copy.node))
+            || group.copies_of(name).any(|copy| !is_given_up(view, copy.node))
     })
 }
 
@@ -77,6 +77,15 @@ impl DataLedger {
             if is_its_data || [slot.shown, slot.heading_for].contains(&Some(node)) {
                 slot.accept_loss();
             }
+        }
+    }
+
+    /// Notes that the operator has told the slots of a node's volume to go on without it.
+    pub(super) fn given_up(&mut self, node: NodeId, name: &str) {
+        for (_, slot) in self.slots.iter_mut().filter(|(key, slot)| key.0 == name && slot.shown == Some(node))
+        {
+            slot.abandoned.insert(node);
+            slot.accept_loss();
         }
     }
 

@@ -102,6 +102,8 @@ impl Command {
             |id| view.node(id).is_some_and(|it| it.status.state == NodeState::Ready && it.keeps_tasks());
         let away = self.world.agents.machines().into_iter().filter(|(id, _)| !is_ready(*id));
         left.extend(away.map(|(id, _)| format!("node {id} is away")));
+        let earlier = view.nodes().filter(|node| self.world.agents.has_left(node.id));
+        left.extend(earlier.map(|node| format!("node {} is not removed", node.id)));
         let busy =
             view.volume_groups().filter(|group| group.active().is_some() || !group.leftovers.is_empty());
         left.extend(busy.map(|group| format!("{:?} are busy", group.names())));

@@ -38,7 +38,8 @@ verbs! {
     Restore 6 "POST /swarm/volumes/{name}/restore";
     Backup 6 "POST /swarm/volumes/{name}/backup";
     Cancel 2 "POST /swarm/volumes/{name}/cancel";
-    Volume 5 "POST /volumes/create" "DELETE /volumes/{name}";
+    Volume 5 "POST /volumes/create" "DELETE /volumes/{name}" "DELETE /swarm/volumes/{name}";
+    Rename 2 "POST /volumes/{name}/rename" "POST /swarm/volumes/{name}/rename";
 }
 
 #[cfg(test)]

@@ -19,7 +19,7 @@ use crate::descriptors::KeeperStore;
 use crate::error::EngineError;
 
 /// Paths of Docker's socket.
-pub(super) const DOCKER: [&str; 2] = ["/var/run/docker.sock", "/run/docker.sock"];
+pub(crate) const DOCKER: [&str; 2] = ["/var/run/docker.sock", "/run/docker.sock"];
 /// Name under which the keeper holds our socket.
 const HELD_AS: &str = "api socket";
 

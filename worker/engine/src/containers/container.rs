@@ -197,7 +197,7 @@ impl Container {
 
     /// Whether it mounts a volume, or its volumes are unknown.
     pub(crate) fn may_mount(&self, volume: &str) -> bool {
-        self.info.mounts.iter().any(|mount| mount.name == volume)
+        self.info.mounts.iter().any(|mount| mount.volume().as_deref() == Some(volume))
             || self.damage.as_ref().is_some_and(|damage| damage.any_volume)
     }
 

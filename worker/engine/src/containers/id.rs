@@ -1,7 +1,7 @@
 //! The ids of containers.
 //!
 //! An id's first 12 characters are the container's default host name. The C library takes a name of digits alone for an
-//! address and does not look it up, so they always include a letter.
+//! address and does not look it up, so the host name always includes a letter.
 
 use sha2::{Digest, Sha256};
 use skep_model::TaskId;
@@ -18,13 +18,18 @@ impl ContainerTable {
     pub(crate) fn id_for(&self, task: TaskId) -> String {
         let digest = Sha256::digest(format!("task {task}"));
         let digest: String = digest.iter().map(|byte| format!("{byte:02x}")).collect();
-        // Versions up to 0.4.0 used every digest as it is.
-        if self.get(&digest).is_some() { digest } else { with_letter(digest) }
+        // Some builds after 0.4.0 put the letter into the id.
+        Some(with_letter(digest.clone())).filter(|id| self.get(id).is_some()).unwrap_or(digest)
     }
 }
 
+/// The default host name of the container with this id.
+pub(super) fn host_name(id: &str) -> String {
+    with_letter(id.chars().take(12).collect())
+}
+
 fn with_letter(mut id: String) -> String {
-    if id.bytes().take(12).all(|byte| byte.is_ascii_digit()) {
+    if !id.is_empty() && id.bytes().take(12).all(|byte| byte.is_ascii_digit()) {
         id.replace_range(..1, "a");
     }
     id
@@ -40,22 +45,23 @@ mod tests {
     fn no_host_name_is_a_number() {
         let table = ContainerTable::default();
         for id in (0..2000).map(|task| table.id_for(TaskId::new(task))).chain([from_random(1, 2)]) {
-            assert!(id.len() == 64 && id[..12].parse::<u64>().is_err(), "{id}");
+            assert!(id.len() == 64 && host_name(&id).parse::<u64>().is_err(), "{id}");
         }
     }
 
     #[test]
-    fn a_container_of_an_older_version_keeps_its_id() {
+    fn an_id_is_the_digest_unless_a_container_has_it_with_a_letter() {
         let table = ContainerTable::default();
         for task in (0..2000).map(TaskId::new) {
             let id: String =
                 Sha256::digest(format!("task {task}")).iter().map(|byte| format!("{byte:02x}")).collect();
+            assert_eq!(table.id_for(task), id);
+            let id = with_letter(id);
             table.insert(
                 ContainerInfo { id: id.clone(), ..ContainerInfo::default() },
                 ContainerState::default(),
             );
             assert_eq!(table.id_for(task), id);
         }
-        assert!(table.all().iter().any(|old| old.info.id[..12].parse::<u64>().is_ok()));
     }
 }

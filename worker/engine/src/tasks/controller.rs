@@ -1,5 +1,6 @@
 //! Drives the container of one task: create, start, watch, stop and remove it.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -10,7 +11,8 @@ use skep_keeper::FailureKind;
 use skep_keeper::config::Mount as KeeperMount;
 use skep_keeper::protocol::{LEASE_EXPIRED, LEASE_MISSING};
 use skep_model::{
-    ContainerSpec, ContainerStatus, NamedNetwork, Neighbours, NetworkId, NetworkMode, TaskAssignment, limits,
+    AdoptedTask, ContainerSpec, ContainerStatus, NamedNetwork, Neighbours, NetworkId, NetworkMode,
+    TaskAssignment, limits,
 };
 use skep_runtime::Latest;
 
@@ -20,7 +22,7 @@ use crate::containers::Containers;
 use crate::containers::container::{Container, ContainerInfo};
 use crate::containers::contents::{ContentError, ContentFile};
 use crate::containers::health::HealthStatus;
-use crate::containers::making::{Described, Launch, Order};
+use crate::containers::making::{Described, Launch, Order, with_image_volumes};
 use crate::containers::state::{ContainerState, Phase};
 use crate::disk_space::check_room;
 use crate::engine::Engine;
@@ -46,6 +48,8 @@ pub(crate) struct ContainerController {
     progress: Latest<String>,
     /// The port for routes that name none, once it is found.
     http_port: OnceLock<u16>,
+    /// Set if the container is made only at its start, because its volumes depend on what its predecessor writes last.
+    is_put_off: AtomicBool,
 }
 
 impl ContainerController {
@@ -58,6 +62,7 @@ impl ContainerController {
             id,
             progress: Latest::new(String::new()),
             http_port: OnceLock::new(),
+            is_put_off: AtomicBool::new(false),
         }
     }
 
@@ -120,10 +125,43 @@ impl ContainerController {
         )))
     }
 
+    fn in_slot(&self) -> AdoptedTask {
+        let task = &self.assignment;
+        AdoptedTask {
+            task: task.id,
+            service: task.spec.name.clone(),
+            slot: task.slot,
+            data: task.data.clone(),
+        }
+    }
+
+    /// Gets what the container needs, and makes it unless it exists.
+    async fn provide(&self, may_put_off: bool) -> Result<(), ControllerError> {
+        if self.made().is_some() {
+            return Ok(());
+        }
+        let image = self.image().await?;
+        self.until_network_owner_runs().await?;
+        self.engine.volume_data().check_task(&self.assignment.data).await.map_err(rejected)?;
+        let _turn = self.containers.making.acquire().await.map_err(|_| temporary(EngineError::Stopped))?;
+        // Another node may have room.
+        check_room(&self.engine.data_root).map_err(|error| ControllerError::Rejected(error.to_string()))?;
+        Box::pin(self.make(&image, may_put_off)).await
+    }
+
     /// Creates the container and its process, which waits to be started.
-    async fn make(&self, image: &Image) -> Result<(), ControllerError> {
+    async fn make(&self, image: &Image, may_put_off: bool) -> Result<(), ControllerError> {
         let (spec, files) = self.on_node()?;
-        let Described { info, launch, spec } = self.describe(spec, image).await.map_err(rejected)?;
+        let mut spec = with_image_volumes(spec, &image.config).map_err(|error| rejected(error.into()))?;
+        let data = self.engine.volume_data();
+        let reused = data.reused(self.in_slot(), &spec, image.id.to_string()).await.map_err(temporary)?;
+        reused.mount_in(&mut spec);
+        let Described { mut info, launch, spec } = self.describe(spec, image).await.map_err(rejected)?;
+        if reused.may_change && may_put_off {
+            self.is_put_off.store(true, Ordering::Relaxed);
+            return Ok(());
+        }
+        info.mounts.iter_mut().for_each(|mount| mount.anonymous |= reused.names.contains_key(&mount.target));
         // An earlier attempt may have left parts of the container.
         if self.container().is_some() {
             self.containers.destroy(&self.id, true).await.map_err(temporary)?;
@@ -310,15 +348,7 @@ impl ContainerController {
 #[async_trait]
 impl Controller for ContainerController {
     async fn prepare(&self) -> Result<(), ControllerError> {
-        if self.made().is_some() {
-            return Ok(());
-        }
-        let image = self.image().await?;
-        self.until_network_owner_runs().await?;
-        let _turn = self.containers.making.acquire().await.map_err(|_| temporary(EngineError::Stopped))?;
-        // Another node may have room.
-        check_room(&self.engine.data_root).map_err(|error| ControllerError::Rejected(error.to_string()))?;
-        self.make(&image).await
+        self.provide(true).await
     }
 
     async fn progress(&self, seen: u64) -> (u64, String) {
@@ -326,11 +356,18 @@ impl Controller for ContainerController {
     }
 
     async fn start(&self) -> Result<(), ControllerError> {
+        if self.is_put_off.load(Ordering::Relaxed) {
+            self.provide(false).await?;
+        }
         let Some(container) = self.made() else {
             return Err(ControllerError::Rejected("the container is gone".into()));
         };
         // One that runs or has ended is not started again.
         if container.state.get().phase <= Phase::Created {
+            let data = self.engine.volume_data();
+            // A volume may have been replaced before the container held it.
+            data.check_task(&self.assignment.data).await.map_err(rejected)?;
+            data.adopt(&self.in_slot()).await.map_err(temporary)?;
             self.containers.run_process(&container).await.map_err(|error| start_error(error, &container))?;
         }
         self.run_hooks(&container).await?;

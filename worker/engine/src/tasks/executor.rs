@@ -18,6 +18,7 @@ use crate::engine::Engine;
 use crate::error::EngineError;
 use crate::host_facts::read_host_facts;
 use crate::tasks::controller::ContainerController;
+use crate::volumes::Report;
 
 /// Delay before changed volumes are reported: they come and go together with a service's tasks, so that one
 /// report covers all.
@@ -38,7 +39,7 @@ pub struct EngineExecutor {
 struct Described {
     /// The key for encrypted networks.
     key: Option<TunnelKey>,
-    volumes: Vec<String>,
+    volumes: Report,
     labels: Labels,
     disk_full: bool,
     leaving: bool,
@@ -65,7 +66,7 @@ impl EngineExecutor {
 impl Executor for EngineExecutor {
     async fn describe(&self) -> Result<NodeDescription, ControllerError> {
         let key = *self.engine.host_network().tunnel_key().borrow();
-        let volumes = self.engine.volumes.named().get();
+        let volumes = self.engine.volumes.report().get();
         let before = self.described().disk_full;
         let disk_full = self.disk_full(before);
         let leaving = self.engine.containers.leaving.begun.get();
@@ -81,12 +82,18 @@ impl Executor for EngineExecutor {
         Ok(NodeDescription {
             tunnel_key: Some(key),
             ipv6: self.engine.has_ipv6(),
-            volumes,
+            volumes: volumes.names,
+            data: Some(volumes.data),
             disk_full,
             ranges: self.ranges().await,
             generic: self.engine.generic.clone(),
+            host_id: self.host_id(),
             ..facts
         })
+    }
+
+    fn host_id(&self) -> u64 {
+        self.engine.host_id
     }
 
     async fn renew_lease(&self, age: Duration) {
@@ -105,13 +112,14 @@ impl Executor for EngineExecutor {
             }
         };
         let other_volumes = async {
-            self.engine.volumes.named().wait_for(|names| *names != described.volumes).await;
+            self.engine.volumes.report().until(|report| *report != described.volumes).await;
             self.engine.env.sleep(VOLUMES_PAUSE).await;
         };
         let other_labels = self.engine.labels.wait_for(|labels| *labels != described.labels);
         let other_room = async {
             while self.disk_full(described.disk_full) == described.disk_full {
                 self.engine.env.sleep(DISK_PERIOD).await;
+                self.engine.volume_data().make_room().await;
             }
         };
         let leaving = self.engine.containers.leaving.begun.wait_for(|leaving| *leaving != described.leaving);

@@ -112,6 +112,7 @@ mod tests {
             networks: Vec::new(),
             egress: false,
             network_of: None,
+            data: Default::default(),
             generic: vec![
                 given("gpu", GenericValue::Named("a".into())),
                 given("gpu", GenericValue::Named("b".into())),

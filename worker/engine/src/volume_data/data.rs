@@ -1,16 +1,19 @@
 //! The handle on the data of a node's volumes, and the directories of their copies.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use skep_model::validate_volume_name;
+use futures::FutureExt;
+use skep_model::{BoundVolume, DataId, validate_volume_name};
 use skep_snapshot::{Roots, Stop};
 
 use super::writers::Writers;
+use crate::containers::api_socket::DOCKER;
 use crate::containers::container::Container;
 use crate::containers::state::Phase;
 use crate::containers::table::ContainerTable;
+use crate::disk_space::DiskSpace;
 use crate::error::EngineError;
 use crate::volumes::{Closed, Gates, Volume, Volumes};
 
@@ -24,7 +27,7 @@ pub(super) type Result<T> = std::result::Result<T, EngineError>;
 pub struct VolumeData {
     pub(super) volumes: Arc<Volumes>,
     pub(super) writers: Arc<dyn Writers>,
-    table: Arc<ContainerTable>,
+    pub(super) table: Arc<ContainerTable>,
     turns: Arc<Gates>,
 }
 
@@ -80,6 +83,42 @@ impl VolumeData {
                 }
             }
         }
+    }
+
+    /// Removes the mirrors that are not in use, if the disk is nearly full. They are only a cache.
+    pub async fn make_room(&self) {
+        if DiskSpace::of(self.volumes.root()).is_ok_and(|disk| disk.is_short())
+            && let Err(error) = self.blocking(|data, _| data.drop_idle_mirrors()).await
+        {
+            tracing::warn!(%error, "cannot remove a snapshot of volumes to make room");
+        }
+    }
+
+    /// Blocks.
+    pub(super) fn drop_idle_mirrors(&self) -> Result<()> {
+        for key in self.keys(Shelf::Mirrors) {
+            if let Some(Ok(turn)) = self.turn(Shelf::Mirrors, &key).now_or_never() {
+                self.volumes.discard(&turn.directory)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks that volumes have this data, as far as its ids are known.
+    ///
+    /// # Errors
+    /// When one is missing, or has another id.
+    pub async fn check_data(&self, wanted: Vec<BoundVolume>) -> Result<()> {
+        if wanted.is_empty() {
+            return Ok(());
+        }
+        self.blocking(move |data, _| wanted.iter().try_for_each(|one| data.volumes.store.check(one))).await
+    }
+
+    /// The first of these paths that a container of this host could not bind.
+    pub async fn missing_source(&self, paths: Vec<String>) -> Option<String> {
+        let is_missing = |path: &String| !DOCKER.contains(&path.as_str()) && !Path::new(path).exists();
+        self.blocking(move |_, _| Ok(paths.into_iter().find(is_missing))).await.ok().flatten()
     }
 
     /// Checks that stopping tasks would be enough to move the volumes, or with `replaces`, to replace their data.
@@ -150,13 +189,31 @@ impl VolumeData {
     }
 
     pub(super) fn roots(&self, names: &[String]) -> Result<Roots> {
-        names.iter().map(|name| Ok((self.source(name)?.name, self.volumes.path(name)))).collect()
+        names.iter().map(|name| Ok((name.clone(), self.root_of(name)?))).collect()
     }
 
-    /// Checks that data can become the volume with this name.
-    pub(super) fn check_target(&self, name: &str) -> Result<()> {
+    /// Where a volume's files are read.
+    fn root_of(&self, name: &str) -> Result<PathBuf> {
+        let volume = self.volumes.get(name).unwrap_or_default();
+        match volume.directory() {
+            Some(directory) if self.volumes.root().starts_with(directory) => Err(EngineError::Invalid(
+                format!("volume {name} cannot be saved: {directory} contains the node's data directory"),
+            )),
+            // With the dot, the directory itself may be a link.
+            Some(directory) => Ok(Path::new(directory).join(".")),
+            None => self.source(name).map(|_| self.volumes.path(name)),
+        }
+    }
+
+    /// The volume that data with this name would replace; an empty record if there is none.
+    pub(super) fn target(&self, name: &str) -> Result<Volume> {
         validate_volume_name("name", name).map_err(|error| EngineError::Invalid(error.reason))?;
-        self.volumes.get(name).map_or(Ok(()), |volume| volume.check_plain())
+        Ok(self.volumes.get(name).unwrap_or_default())
+    }
+
+    /// Checks that a copy can become the volume with this name.
+    pub(super) fn check_target(&self, name: &str) -> Result<()> {
+        self.target(name)?.check_plain()
     }
 
     /// The containers that mount one of the volumes, in any phase: those of tasks first, and then the oldest.
@@ -166,4 +223,9 @@ impl VolumeData {
         users.sort_by_key(|container| (container.info.task.is_none(), container.info.created_ns));
         users
     }
+}
+
+/// Whether two ids are known to be of different histories.
+pub(super) fn are_unrelated(one: DataId, other: DataId) -> bool {
+    one.is_known() && other.is_known() && one.history != other.history
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use skep_durable::Database;
 use skep_keeper::config::ProcessConfig;
-use skep_model::Labels;
+use skep_model::{BoundVolume, Labels};
 use skep_runtime::Env;
 
 use super::data::Result;
@@ -47,16 +47,16 @@ impl Writers for Calls {
     }
 }
 
-struct Node {
-    home: tempfile::TempDir,
+pub(super) struct Node {
+    pub(super) home: tempfile::TempDir,
     database: Database,
-    table: Arc<ContainerTable>,
+    pub(super) table: Arc<ContainerTable>,
     calls: Arc<Calls>,
-    data: VolumeData,
+    pub(super) data: VolumeData,
 }
 
 impl Node {
-    async fn new() -> Self {
+    pub(super) async fn new() -> Self {
         let home = tempfile::tempdir().unwrap();
         let database = Database::open(home.path().join("node")).unwrap();
         Self::open(home, database).await
@@ -70,60 +70,69 @@ impl Node {
         Self { home, database, table, calls, data }
     }
 
-    async fn restarted(self) -> Self {
+    pub(super) async fn restarted(self) -> Self {
         Self::open(self.home, self.database).await
     }
 
-    fn path(&self, below: &str) -> PathBuf {
+    pub(super) fn path(&self, below: &str) -> PathBuf {
         self.home.path().join("volumes").join(below)
     }
 
-    async fn write(&self, volume: &str, text: &str) {
+    pub(super) async fn write(&self, volume: &str, text: &str) {
         let labels = Labels::from([("first".to_owned(), text.to_owned())]);
         self.data.volumes.create(volume, labels, Labels::new()).await.unwrap();
         fs::write(self.data.volumes.path(volume).join("file"), text).unwrap();
     }
 
     /// Each volume as `name=content`.
-    fn contents(&self) -> Vec<String> {
+    pub(super) fn contents(&self) -> Vec<String> {
         let read = |name: &String| fs::read_to_string(self.data.volumes.path(name).join("file")).unwrap();
-        self.data.volumes.named().get().iter().map(|name| format!("{name}={}", read(name))).collect()
+        self.data.volumes.report().get().names.iter().map(|name| format!("{name}={}", read(name))).collect()
     }
 
-    fn label(&self, volume: &str, label: &str) -> String {
+    pub(super) fn label(&self, volume: &str, label: &str) -> String {
         self.data.volumes.get(volume).unwrap().labels[label].clone()
     }
 
-    fn container(&self, id: &str, of_task: bool, phase: Phase) {
+    pub(super) fn container(&self, id: &str, of_task: bool, phase: Phase) {
         let mounts = vec![StoredMount { name: "db".into(), ..StoredMount::default() }];
         let task = of_task.then(|| id.to_owned());
         let info = ContainerInfo { id: id.into(), name: id.into(), task, mounts, ..ContainerInfo::default() };
         self.table.insert(info, ContainerState { phase, ..ContainerState::default() });
     }
 
-    async fn send(&self, to: &Self, source: Source<'_>, label: &str) -> (Result<Sent>, Result<()>) {
+    pub(super) async fn send(
+        &self,
+        to: &Self,
+        source: Source<'_>,
+        label: &str,
+    ) -> (Result<Sent>, Result<()>) {
         let ((ours, theirs), volumes) = (UnixStream::pair().unwrap(), group());
         let sending = Sending { key: "k", volumes: &volumes, source, label };
         tokio::join!(self.data.send(sending, ours, Arc::default()), to.data.receive("k", &volumes, theirs))
     }
 }
 
+/// A volume with whatever data.
+pub(super) fn any(name: &str) -> BoundVolume {
+    BoundVolume { name: name.into(), ..BoundVolume::default() }
+}
+
 fn group() -> Vec<String> {
     vec!["db".into(), "wal".into()]
 }
 
-fn options(before: &[&str], freeze_limit: Duration) -> PointOptions {
+pub(super) fn options(before: &[&str], freeze_limit: Duration) -> PointOptions {
     PointOptions {
-        before_in: None,
-        before: before.iter().map(ToString::to_string).collect(),
+        before: before.iter().map(|word| (vec![(*word).to_owned()], None)).collect(),
         before_timeout: LONG,
         freeze_limit,
     }
 }
 
-const LONG: Duration = Duration::from_secs(600);
+pub(super) const LONG: Duration = Duration::from_secs(600);
 
-async fn with_group() -> Node {
+pub(super) async fn with_group() -> Node {
     let node = Node::new().await;
     node.write("db", "rows").await;
     node.write("wal", "log").await;
@@ -140,10 +149,10 @@ async fn a_point_in_time_freezes_all_users_and_always_thaws() {
     node.container("alone", false, Phase::Running);
     node.container("task", true, Phase::Running);
     node.container("ended", true, Phase::Exited);
-    let point = take(&["0"], LONG).await.unwrap();
+    let point = take(&["0", "0"], LONG).await.unwrap();
     node.write("db", "later").await;
     assert_eq!(fs::read_to_string(point.path("db").join("file")).unwrap(), "rows");
-    assert_eq!(calls(), ["run task", "freeze task alone", "thaw"]);
+    assert_eq!(calls(), ["run task", "run task", "freeze task alone", "thaw"]);
     drop(point);
 
     let failure = take(&["3"], LONG).await.unwrap_err().to_string();
@@ -161,7 +170,7 @@ async fn a_point_in_time_freezes_all_users_and_always_thaws() {
 
 #[tokio::test]
 async fn a_group_moves_and_the_old_data_is_kept() {
-    let (from, to, volumes) = (with_group().await, Node::new().await, group());
+    let (from, to, volumes) = (with_group().await, Node::new().await, ["db", "wal"].map(any));
     to.write("db", "old").await;
     from.container("task", true, Phase::Running);
     from.send(&to, Source::Live, "").await.0.unwrap();
@@ -185,10 +194,10 @@ async fn a_group_moves_and_the_old_data_is_kept() {
     let to = to.restarted().await;
     assert_eq!((to.label("db", "first"), to.label("db-old", KEPT_FROM)), ("rows".into(), "db".into()));
 
-    assert_eq!(from.data.set_aside("db", "-moved").await.unwrap().unwrap(), "db-moved");
-    assert_eq!(from.data.set_aside("db", "-moved").await.unwrap(), None);
+    assert_eq!(from.data.set_aside(&any("db"), "-moved").await.unwrap().unwrap(), "db-moved");
+    assert_eq!(from.data.set_aside(&any("db"), "-moved").await.unwrap(), None);
     from.write("db", "again").await;
-    assert_eq!(from.data.set_aside("db", "-moved").await.unwrap().unwrap(), "db-moved-2");
+    assert_eq!(from.data.set_aside(&any("db"), "-moved").await.unwrap().unwrap(), "db-moved-2");
     from.data.volumes.remove("db-moved", false).await.unwrap();
     assert_eq!(from.restarted().await.contents(), ["db-moved-2=again", "wal=log"]);
 }
@@ -199,21 +208,21 @@ async fn a_promotion_that_stops_halfway_is_finished_at_the_next_start() {
     let point = from.data.point_in_time("k", &group(), &options(&[], LONG)).await.unwrap();
     from.send(&to, Source::Point(&point), "p1").await.0.unwrap();
     fs::write(to.path("wal"), "in the way").unwrap();
-    assert!(to.data.promote("k", &group(), None, "o1", "-old").await.is_err());
+    assert!(to.data.promote("k", &["db", "wal"].map(any), None, "o1", "-old").await.is_err());
     assert_eq!(to.contents(), ["db=rows"]);
     fs::remove_file(to.path("wal")).unwrap();
     let to = to.restarted().await;
     assert_eq!(to.contents(), ["db=rows", "wal=log"]);
-    assert_eq!(to.data.promote("k", &group(), None, "o1", "-old").await.unwrap(), "p1");
+    assert_eq!(to.data.promote("k", &["db", "wal"].map(any), None, "o1", "-old").await.unwrap(), "p1");
 }
 
 #[tokio::test]
 async fn a_restore_replaces_a_volume_once() {
     let node = with_group().await;
     for text in ["restored", "repeated"] {
-        let staging = node.data.staging("db").await.unwrap();
+        let staging = node.data.staging(&any("db")).await.unwrap();
         fs::write(staging.path().join("file"), text).unwrap();
-        assert_eq!(node.data.install(staging, "db", "o1", "-old").await.unwrap().unwrap(), "db-old");
+        assert_eq!(node.data.install(staging, &any("db"), "o1", "-old").await.unwrap().unwrap(), "db-old");
     }
     assert_eq!(node.contents(), ["db=restored", "db-old=rows", "wal=log"]);
     assert!(
@@ -240,8 +249,8 @@ async fn volumes_with_driver_options_are_refused() {
     node.data.volumes.create("db", Labels::new(), tmpfs).await.unwrap();
     let errors = [
         node.data.point_in_time("k", &["db".into()], &options(&[], LONG)).await.unwrap_err(),
-        node.data.staging("db").await.unwrap_err(),
-        node.data.set_aside("db", "-old").await.unwrap_err(),
+        node.data.staging(&any("db")).await.unwrap_err(),
+        node.data.set_aside(&any("db"), "-old").await.unwrap_err(),
     ];
     assert!(errors.iter().all(|error| error.to_string().contains("driver options")), "{errors:?}");
 }

@@ -8,18 +8,22 @@
 //! point.rs      a point in time of running containers; writers.rs is what it needs of them
 //! transfer.rs   sends a group, and receives it
 //! promotion.rs  turns a replica into volumes
+//! slots.rs      the data that a task starts on
 //! staging.rs    restores into a volume, and sets one aside
 //! ```
 
 mod data;
 mod point;
 mod promotion;
+mod slots;
 mod staging;
 mod transfer;
 mod writers;
 
 #[cfg(test)]
 mod data_test;
+#[cfg(test)]
+mod identity_test;
 
 pub use data::VolumeData;
 pub use point::{Point, PointOptions};

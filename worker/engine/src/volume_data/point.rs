@@ -16,10 +16,9 @@ use crate::volumes::Closed;
 /// How a point in time is taken.
 #[derive(Clone, Debug)]
 pub struct PointOptions {
-    /// A command that runs first, in one running container. Empty for none.
-    pub before: Vec<String>,
-    /// The volume that this container mounts; any of them if none.
-    pub before_in: Option<String>,
+    /// Commands that run first, each in one running container that mounts the given volume, or else any of them. Empty ones
+    /// are skipped.
+    pub before: Vec<(Vec<String>, Option<String>)>,
     pub before_timeout: Duration,
     /// The longest time for which containers are frozen.
     pub freeze_limit: Duration,
@@ -66,7 +65,10 @@ impl VolumeData {
     ) -> Result<Point> {
         let turn = self.turn(Shelf::Mirrors, key).await?;
         let sources = self.roots(volumes)?;
-        self.run_before(volumes, options).await?;
+        for (command, volume) in &options.before {
+            let mounted = volume.as_ref().map_or(volumes, std::slice::from_ref);
+            self.run_before(mounted, command, options.before_timeout).await?;
+        }
         let refresh = move |_: &Self, stop: &Stop| {
             let mut mirror = Mirror::open(&turn.directory)?;
             mirror.refresh(&sources, stop)?;
@@ -83,16 +85,14 @@ impl VolumeData {
         .await
     }
 
-    async fn run_before(&self, volumes: &[String], options: &PointOptions) -> Result<()> {
-        let volumes = options.before_in.as_ref().map_or(volumes, std::slice::from_ref);
+    async fn run_before(&self, volumes: &[String], command: &[String], limit: Duration) -> Result<()> {
         let running = self.users(volumes).into_iter().find(|container| {
             container.damage.is_none()
                 && container.state.read(|state| state.phase == Phase::Running && !state.paused)
         });
-        let Some(container) = running.filter(|_| !options.before.is_empty()) else { return Ok(()) };
-        let process = ProcessConfig { args: options.before.clone(), ..container.info.programs.base.clone() };
-        let (writers, id, limit) =
-            (Arc::clone(&self.writers), container.info.id.clone(), options.before_timeout);
+        let Some(container) = running.filter(|_| !command.is_empty()) else { return Ok(()) };
+        let process = ProcessConfig { args: command.to_vec(), ..container.info.programs.base.clone() };
+        let (writers, id) = (Arc::clone(&self.writers), container.info.id.clone());
         // In a task of its own, so that the command is killed at its limit even if this future is dropped.
         let ran = tokio::spawn(async move { writers.run(&id, &process, limit).await });
         let failure = match ran.await.map_err(|_| EngineError::Stopped)? {

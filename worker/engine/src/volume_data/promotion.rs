@@ -3,18 +3,20 @@
 //! A record in the replica's directory commits the promotion for the whole group. From then on the directory is no
 //! replica any more, and whoever finds the record finishes the work.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
+use skep_model::{BoundVolume, DataId, Labels};
 use skep_snapshot::Replica;
 
 use super::VolumeData;
-use super::data::{Result, Shelf};
-use super::transfer::Note;
+use super::data::{Result, Shelf, are_unrelated};
+use super::transfer::{IDS, Note};
 use crate::error::EngineError;
-use crate::volumes::{Replacement, rename_synced, write_synced};
+use crate::volumes::{KEPT_FROM, Replacement, rename_synced, write_synced};
 
 const RECORD: &str = "promotion.json";
 
@@ -24,25 +26,38 @@ struct Promotion {
     label: String,
     aside_suffix: String,
     volumes: Note,
+    /// What each of the volumes is made of. Version 0.4.0 did not write it.
+    #[serde(default)]
+    parts: BTreeMap<String, Part>,
+}
+
+/// One tree of a copy.
+#[derive(Debug, Serialize, Deserialize)]
+struct Part {
+    tree: String,
+    #[serde(with = "crate::volumes::as_text")]
+    id: DataId,
 }
 
 impl VolumeData {
     /// Makes the replica of a key the volumes of this node, and returns its label. Volumes with these names are set
     /// aside first. With a `label`, only the copy with that label will do. Repeating an order changes nothing.
+    /// The volumes get the given ids. What else the copy has is kept as volumes that are set aside.
     ///
     /// # Errors
     /// When there is no such whole copy, or a container uses one of the volumes.
     pub async fn promote(
         &self,
         key: &str,
-        volumes: &[String],
+        wanted: &[BoundVolume],
         label: Option<&str>,
         order: &str,
         aside_suffix: &str,
     ) -> Result<String> {
         let turn = self.turn(Shelf::Replicas, key).await?;
-        let closed = self.volumes.gates.close(volumes).await;
-        let (volumes, label) = (volumes.to_vec(), label.map(str::to_owned));
+        let volumes: Vec<String> = wanted.iter().map(|volume| volume.name.clone()).collect();
+        let closed = self.volumes.gates.close(&volumes).await;
+        let (wanted, label) = (wanted.to_vec(), label.map(str::to_owned));
         let (order, aside_suffix) = (order.to_owned(), aside_suffix.to_owned());
         self.blocking(move |data, _| {
             let (turn, _closed) = (turn, closed);
@@ -53,12 +68,28 @@ impl VolumeData {
             {
                 return Ok(done.label);
             }
-            let (label, labels) = whole_copy(&turn.directory, &volumes, label.as_deref())?;
-            for name in &volumes {
-                data.check_target(name)?;
-                data.volumes.check_aside(name, &aside_suffix)?;
+            let (label, mut note, mut rest) = whole_copy(&turn.directory, &volumes, label.as_deref())?;
+            let (store, mut labels, mut parts) = (&data.volumes.store, Note::new(), BTreeMap::new());
+            for (volume, mut part) in wanted.iter().zip(take_parts(&wanted, &mut rest)?) {
+                data.check_target(&volume.name)?;
+                data.volumes.check_aside(&volume.name, &aside_suffix)?;
+                if volume.id.is_known() {
+                    part.id = volume.id;
+                } else if part.id.is_known() {
+                    part.id = store.successor(part.id);
+                }
+                labels.insert(volume.name.clone(), note.remove(&part.tree).unwrap_or_default());
+                parts.insert(volume.name.clone(), part);
             }
-            let promotion = Promotion { order, label, aside_suffix, volumes: labels };
+            for part in rest {
+                let mut name = store.free_name(&part.tree, &aside_suffix)?;
+                while name == part.tree || parts.contains_key(&name) {
+                    name = store.free_name(&name, "-copy")?;
+                }
+                labels.insert(name.clone(), Labels::from([(KEPT_FROM.to_owned(), part.tree.clone())]));
+                parts.insert(name, Part { id: store.known_or_new(part.id), ..part });
+            }
+            let promotion = Promotion { order, label, aside_suffix, volumes: labels, parts };
             write_synced(&turn.directory.join(RECORD), &promotion)?;
             data.finish_promotion(&turn.directory).map(|()| promotion.label)
         })
@@ -75,7 +106,9 @@ impl VolumeData {
                 .map_err(EngineError::file(format!("read {}", path.display())))?,
         };
         for (name, labels) in &promotion.volumes {
-            let (tree, directory) = (Replica::tree_in(replica, name), replica.join("promoted").join(name));
+            let (tree, id) =
+                promotion.parts.get(name).map_or((name, DataId::UNKNOWN), |part| (&part.tree, part.id));
+            let (tree, directory) = (Replica::tree_in(replica, tree), replica.join("promoted").join(name));
             if tree.exists() {
                 fs::create_dir_all(&directory)
                     .map_err(EngineError::file(format!("create {}", directory.display())))?;
@@ -85,6 +118,7 @@ impl VolumeData {
                 self.volumes.install(Replacement {
                     directory: &directory,
                     name,
+                    id,
                     labels: Some(labels),
                     order: &promotion.order,
                     label: &promotion.label,
@@ -96,8 +130,12 @@ impl VolumeData {
     }
 }
 
-/// The label of the whole copy in a directory, and the labels of its volumes.
-fn whole_copy(directory: &Path, volumes: &[String], wanted: Option<&str>) -> Result<(String, Note)> {
+/// The label of the whole copy in a directory, the labels of its volumes, and its trees.
+fn whole_copy(
+    directory: &Path,
+    volumes: &[String],
+    wanted: Option<&str>,
+) -> Result<(String, Note, Vec<Part>)> {
     let names = volumes.join(", ");
     let none = || EngineError::State(format!("this node has no whole copy of {names}"));
     if !directory.exists() {
@@ -111,15 +149,29 @@ fn whole_copy(directory: &Path, volumes: &[String], wanted: Option<&str>) -> Res
             whole.label
         )));
     }
-    // A copy may have more volumes than are asked for, but those would be lost.
-    if trees.len() != volumes.len() || !trees.iter().all(|tree| volumes.iter().any(|name| name == tree)) {
-        return Err(EngineError::State(format!(
-            "this node's copy is one of {}, not of {names}",
-            trees.join(", ")
-        )));
-    }
     // The note is from another node: it must not decide which volumes are replaced.
     let mut note: Note = serde_json::from_slice(&whole.note).unwrap_or_default();
-    let labels = volumes.iter().map(|name| (name.clone(), note.remove(name).unwrap_or_default()));
-    Ok((whole.label.clone(), labels.collect()))
+    let ids = note.remove(IDS).unwrap_or_default();
+    let id_of = |tree: &str| ids.get(tree).and_then(|id| id.parse::<DataId>().ok()).unwrap_or_default();
+    let parts = trees.into_iter().map(|tree| Part { tree: tree.to_owned(), id: id_of(tree) }).collect();
+    Ok((whole.label.clone(), note, parts))
+}
+
+/// Takes the tree for each volume. Its history counts before its name, because it may have been renamed.
+fn take_parts(wanted: &[BoundVolume], rest: &mut Vec<Part>) -> Result<Vec<Part>> {
+    let mut found: Vec<Option<Part>> = wanted.iter().map(|_| None).collect();
+    for (by_history, by_name) in [(true, true), (true, false), (false, true)] {
+        for (volume, own) in wanted.iter().zip(&mut found).filter(|(_, own)| own.is_none()) {
+            let fits = |part: &Part| {
+                let are_known = volume.id.is_known() && part.id.is_known();
+                let likeness = (are_known, part.tree == volume.name);
+                likeness == (by_history, by_name) && !are_unrelated(volume.id, part.id)
+            };
+            let at = rest.iter().position(fits);
+            *own = at.map(|at| rest.remove(at));
+        }
+    }
+    let lacks =
+        |name: &str| EngineError::State(format!("this node's copy does not have the data of volume {name}"));
+    wanted.iter().zip(found).map(|(volume, part)| part.ok_or_else(|| lacks(&volume.name))).collect()
 }

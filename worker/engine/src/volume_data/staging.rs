@@ -4,10 +4,12 @@ use std::fs::{self, DirBuilder, File};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
+use skep_model::BoundVolume;
+
 use super::VolumeData;
-use super::data::Result;
+use super::data::{Result, are_unrelated};
 use crate::error::EngineError;
-use crate::volumes::Replacement;
+use crate::volumes::{Replacement, Swap, discard_staging};
 
 /// An empty directory that can become a volume. Unless it does, it is removed when dropped, or at the next start.
 #[derive(Debug)]
@@ -35,7 +37,7 @@ impl Drop for Staging {
     fn drop(&mut self) {
         let directory = std::mem::take(&mut self.directory);
         let remove = move || {
-            if let Err(error) = skep_trees::remove(&directory) {
+            if let Err(error) = discard_staging(&directory) {
                 tracing::warn!(%error, "cannot remove the data of a failed restore; the next start tries again");
             }
         };
@@ -47,50 +49,65 @@ impl Drop for Staging {
 }
 
 impl VolumeData {
-    /// A directory to restore a volume's data into.
+    /// A directory to restore a volume's data into. If the volume is or will be bound to a directory, it is beside that.
     ///
     /// # Errors
-    /// When the volume has driver options, or the disk fails.
-    pub async fn staging(&self, volume: &str) -> Result<Staging> {
-        self.check_target(volume)?;
-        self.blocking(|data, _| {
+    /// When the volume has other driver options, its directory cannot be replaced, or the disk fails.
+    pub async fn staging(&self, volume: &BoundVolume) -> Result<Staging> {
+        let old = self.target(&volume.name)?;
+        old.check_savable()?;
+        let device = Some(volume.directory.as_str()).filter(|path| !path.is_empty());
+        let device = device.or(old.directory()).map(str::to_owned);
+        self.make_room().await;
+        self.blocking(move |data, _| {
             let directory = data.volumes.staging_path();
-            let staging = Staging { data: directory.join("_data"), directory };
+            let mut staging = Staging { data: directory.join("_data"), directory };
             let created = DirBuilder::new()
                 .mode(0o700)
                 .create(&staging.directory)
                 .and_then(|()| fs::create_dir(&staging.data));
             created.map_err(EngineError::file(format!("create {}", staging.data.display())))?;
+            if let Some(device) = device {
+                staging.data = Swap::stage(&staging.directory, &device)?;
+            }
             Ok(staging)
         })
         .await
     }
 
     /// Makes restored data the volume. An existing one is set aside first, and its new name is returned; the new
-    /// volume gets its labels. Repeating an order changes nothing.
+    /// volume gets its labels, and the given id. Repeating an order changes nothing.
     ///
     /// # Errors
     /// As for [`Self::set_aside`].
     pub async fn install(
         &self,
         staging: Staging,
-        volume: &str,
+        volume: &BoundVolume,
         order: &str,
         aside_suffix: &str,
     ) -> Result<Option<String>> {
-        self.check_target(volume)?;
+        self.target(&volume.name)?.check_savable()?;
+        let id = volume.id;
         let sync = move |_: &Self, _: &_| {
             let synced = File::open(staging.path()).and_then(|data| Ok(rustix::fs::syncfs(data)?));
             synced.map_err(EngineError::file("sync the restored data")).map(|()| staging)
         };
         let staging = self.blocking(sync).await?;
-        let (name, order, aside_suffix) = (volume.to_owned(), order.to_owned(), aside_suffix.to_owned());
+        let (name, order, aside_suffix) = (volume.name.clone(), order.to_owned(), aside_suffix.to_owned());
         let closed = self.volumes.gates.close(std::slice::from_ref(&name)).await;
         self.blocking(move |data, _| {
             let (staging, _closed) = (staging, closed);
             let (directory, aside_suffix) = (&staging.directory, &aside_suffix);
-            let new =
-                Replacement { directory, name: &name, labels: None, order: &order, label: "", aside_suffix };
+            let new = Replacement {
+                directory,
+                name: &name,
+                id,
+                labels: None,
+                order: &order,
+                label: "",
+                aside_suffix,
+            };
             Ok(data.volumes.install(new)?.aside)
         })
         .await
@@ -102,15 +119,20 @@ impl VolumeData {
     }
 
     /// Makes a volume an unused one named `<volume><suffix>`, whose only label is [`crate::KEPT_FROM`]. If that name is
-    /// taken, a number is added. Returns the new name; none if there is no such volume.
+    /// taken, a number is added. Returns the new name; none if there is no such volume, or it has another history.
+    /// A directory that it is bound to stays where it is.
     ///
     /// # Errors
-    /// When the volume has driver options, or a container uses it. Those of ended tasks do not count.
-    pub async fn set_aside(&self, volume: &str, suffix: &str) -> Result<Option<String>> {
-        let (name, suffix) = (volume.to_owned(), suffix.to_owned());
+    /// When the volume has other driver options, or a container uses it. Those of ended tasks do not count.
+    pub async fn set_aside(&self, volume: &BoundVolume, suffix: &str) -> Result<Option<String>> {
+        let id = volume.id;
+        let (name, suffix) = (volume.name.clone(), suffix.to_owned());
         let closed = self.volumes.gates.close(std::slice::from_ref(&name)).await;
         self.blocking(move |data, _| {
             let _closed = closed;
+            if data.volumes.get(&name).is_some_and(|own| are_unrelated(own.id, id)) {
+                return Ok(None);
+            }
             data.volumes.set_aside(&name, &suffix)
         })
         .await

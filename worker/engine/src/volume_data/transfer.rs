@@ -14,6 +14,8 @@ use crate::error::EngineError;
 
 /// What a copy carries besides the data: the labels of each volume, as JSON.
 pub(super) type Note = BTreeMap<String, Labels>;
+/// The entry of a note that has the id of each volume. No volume has this name, so version 0.4.0 ignores it.
+pub(super) const IDS: &str = ".ids";
 
 /// Where the data of a transfer is read.
 #[derive(Clone, Copy, Debug)]
@@ -69,8 +71,13 @@ impl VolumeData {
 
     /// The directories to read, and the note.
     fn prepare(&self, what: Sending<'_>) -> Result<(Roots, Vec<u8>)> {
-        let labels = what.volumes.iter().map(|name| Ok((name.clone(), self.source(name)?.labels)));
-        let note = serde_json::to_vec(&labels.collect::<Result<Note>>()?);
+        let mut note = Note::new();
+        for name in what.volumes {
+            let volume = self.source(name)?;
+            note.entry(IDS.to_owned()).or_default().insert(name.clone(), volume.id.to_string());
+            note.insert(volume.name, volume.labels);
+        }
+        let note = serde_json::to_vec(&note);
         let note = note.map_err(|error| EngineError::Invalid(error.to_string()))?;
         let running =
             self.users(what.volumes).into_iter().find(|user| user.state.get().phase == Phase::Running);

@@ -37,9 +37,9 @@ pub(crate) struct Watched(Vec<(Arc<Gate>, u64)>);
 impl Gates {
     /// Waits until the gates of a container's volumes are open.
     pub(crate) async fn pass(&self, mounts: &[StoredMount]) -> Passing {
-        let names = mounts.iter().map(|mount| mount.name.as_str()).filter(|name| !name.is_empty()).collect();
+        let names: Vec<String> = mounts.iter().filter_map(StoredMount::volume).collect();
         let mut held = Vec::new();
-        for gate in self.named(names) {
+        for gate in self.named(names.iter().map(String::as_str).collect()) {
             let guard = Arc::clone(&gate.lock).read_owned().await;
             held.push((gate, guard));
         }

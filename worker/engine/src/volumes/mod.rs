@@ -7,6 +7,9 @@
 //! ```text
 //! store.rs       the volumes, on disk and in the database
 //! mounting.rs    file systems mounted as a volume (options `type`, `device`, `o`)
+//! identity.rs    the ids of their data, and the report for managers; disks.rs: which directories are on this host
+//! watching.rs    the first write to a slot's anonymous volume or a project's directory
+//! swap.rs        restores into a directory of the host
 //! locks.rs       one operation at a time on the same volume
 //! gates.rs       no container starts on a volume that must stand still
 //! replacing.rs   sets a volume aside, and puts other data in its place; origin.rs records that
@@ -18,22 +21,28 @@
 //! volumes from its description, so that tasks return to their data.
 //!
 //! A volume is deleted only on request. An anonymous one is also deleted with the container of its task, or
-//! with one that was created with `--rm`.
+//! with one that was created with `--rm`. One that belongs to a slot stops being anonymous when it is written.
 
+mod disks;
 mod gates;
+mod identity;
 mod locks;
 mod mounting;
 mod operations;
 mod origin;
 mod replacing;
 mod store;
+mod swap;
 mod volume;
+mod watching;
 
 pub(crate) use gates::{Closed, Gates};
+pub(crate) use identity::{Report, as_text};
 pub(crate) use operations::VolumeUsers;
 pub use operations::Volumes;
 pub(crate) use origin::{rename_synced, was_installed, write_synced};
 pub use replacing::KEPT_FROM;
 pub(crate) use replacing::Replacement;
+pub(crate) use swap::{Swap, discard_staging};
 pub use volume::Volume;
-pub(crate) use volume::{data_of, volume_name};
+pub(crate) use volume::{ANONYMOUS, Owner, Unwritten, data_of, volume_name};

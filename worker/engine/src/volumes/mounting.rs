@@ -78,7 +78,7 @@ fn is_mounted(data: &Path) -> Result<bool, EngineError> {
 }
 
 /// Escapes a path as the kernel does in its lists of mounts.
-fn escaped(path: &str) -> String {
+pub(super) fn escaped(path: &str) -> String {
     path.replace('\\', "\\134").replace(' ', "\\040").replace('\t', "\\011").replace('\n', "\\012")
 }
 

@@ -10,6 +10,7 @@ use skep_model::{ContainerSpec, Labels, MountKind, validate_volume_name, validat
 use skep_runtime::{Env, Latest};
 
 use super::gates::Gates;
+use super::identity::Report;
 use super::origin::Origin;
 use super::replacing::{Replacement, STAGING};
 use super::store::{GOING, VolumeStore, delete};
@@ -33,8 +34,8 @@ pub(crate) trait VolumeUsers: fmt::Debug + Send + Sync {
 pub struct Volumes {
     env: Env,
     events: EngineEvents,
-    store: VolumeStore,
-    users: Arc<dyn VolumeUsers>,
+    pub(crate) store: VolumeStore,
+    pub(super) users: Arc<dyn VolumeUsers>,
     /// By the volume's name.
     pub(crate) gates: Gates,
 }
@@ -47,7 +48,8 @@ impl Volumes {
         (root, database): (PathBuf, Database),
         users: Arc<dyn VolumeUsers>,
     ) -> Result<Self, EngineError> {
-        let store = env.spawn_blocking("volumes", move || VolumeStore::open(root, &database)).await??;
+        let own = env.clone();
+        let store = env.spawn_blocking("volumes", move || VolumeStore::open(own, root, &database)).await??;
         Ok(Self { env: env.clone(), events: events.clone(), store, users, gates: Gates::default() })
     }
 
@@ -56,9 +58,9 @@ impl Volumes {
         self.store.root()
     }
 
-    /// The names of the volumes that are not anonymous, sorted.
-    pub(crate) fn named(&self) -> &Latest<Vec<String>> {
-        self.store.named()
+    /// What managers hear of the volumes.
+    pub(crate) fn report(&self) -> &Latest<Report> {
+        &self.store.report
     }
 
     /// The size of each volume in bytes, and the number of containers that use it, by name.
@@ -101,7 +103,7 @@ impl Volumes {
         options: Labels,
     ) -> Result<Volume, EngineError> {
         let created_ns = self.env.now().as_nanos();
-        let wanted = Volume { name: name.to_owned(), labels, options, created_ns };
+        let wanted = Volume { name: name.to_owned(), labels, options, created_ns, ..Volume::default() };
         let wanted = match name {
             "" => {
                 let random = || self.env.random().id();
@@ -119,11 +121,27 @@ impl Volumes {
     /// # Errors
     /// When there is no such volume, a container uses it, or part of it cannot be removed.
     pub async fn remove(self: &Arc<Self>, name: &str, force: bool) -> Result<(), EngineError> {
-        match self.drop_volume(name.to_owned()).await? {
+        match self.drop_volume(name.to_owned(), false).await? {
             true => Ok(()),
             false if force => Ok(()),
             false => Err(EngineError::NoVolume(name.to_owned())),
         }
+    }
+
+    /// Gives a volume another name. It keeps its id, options and labels, but is no longer anonymous or set aside.
+    ///
+    /// # Errors
+    /// When there is no such volume, the new name is taken or not valid, or a container holds the volume.
+    pub async fn rename(self: &Arc<Self>, name: &str, new: &str) -> Result<(), EngineError> {
+        let (volumes, names) = (Arc::clone(self), [name.to_owned(), new.to_owned()]);
+        let closed = self.gates.close(&names).await;
+        let renamed = skep_runtime::spawn_blocking(move || {
+            let (_closed, [name, new]) = (closed, names);
+            volumes.store.rename(&name, &new, &*volumes.users)?;
+            volumes.announce_aside(&name, Some(new.as_str()));
+            Ok::<(), EngineError>(())
+        });
+        renamed.await?
     }
 
     /// Removes the volumes that no container uses and that match `wanted`. Returns their names and the total
@@ -140,7 +158,7 @@ impl Volumes {
             let (volumes, name) = (Arc::clone(self), volume.name.clone());
             let size = skep_runtime::spawn_blocking(move || volumes.store.size_bytes(&name));
             let size = size.await?;
-            match self.drop_volume(volume.name.clone()).await {
+            match self.drop_volume(volume.name.clone(), volume.is_anonymous()).await {
                 Ok(true) => {
                     names.push(volume.name);
                     bytes += size;
@@ -162,6 +180,7 @@ impl Volumes {
                 labels: volume.labels.clone(),
                 options: volume.options.clone(),
                 created_ns,
+                ..Volume::default()
             };
             let wanted = if volume.name.is_empty() { wanted.unnamed() } else { wanted };
             self.ensure(wanted, true)?;
@@ -188,7 +207,7 @@ impl Volumes {
         for mount in mounts.iter().filter(|mount| !mount.name.is_empty()) {
             let name = mount.name.clone();
             if mount.anonymous && anonymous {
-                match self.drop_volume(name).await {
+                match self.drop_volume(name, true).await {
                     Ok(_) | Err(EngineError::VolumeInUse { .. }) => {}
                     Err(error) => return Err(error),
                 }
@@ -200,6 +219,10 @@ impl Volumes {
             released.await??;
         }
         Ok(())
+    }
+
+    pub(crate) fn now_ns(&self) -> u64 {
+        self.env.now().as_nanos()
     }
 
     pub(crate) fn get(&self, name: &str) -> Option<Volume> {
@@ -253,7 +276,7 @@ impl Volumes {
         }
     }
 
-    fn ensure(&self, wanted: Volume, use_now: bool) -> Result<Volume, EngineError> {
+    pub(super) fn ensure(&self, wanted: Volume, use_now: bool) -> Result<Volume, EngineError> {
         let invalid = |error: skep_model::Invalid| EngineError::Invalid(error.reason);
         validate_volume_name("name", &wanted.name).map_err(invalid)?;
         validate_volume_options("options", &wanted.options).map_err(invalid)?;
@@ -264,10 +287,14 @@ impl Volumes {
         Ok(volume)
     }
 
-    async fn drop_volume(self: &Arc<Self>, name: String) -> Result<bool, EngineError> {
+    async fn drop_volume(self: &Arc<Self>, name: String, if_anonymous: bool) -> Result<bool, EngineError> {
         let volumes = Arc::clone(self);
         let removed = skep_runtime::spawn_blocking(move || {
-            let removed = volumes.store.remove(&name, || volumes.users(&name))?;
+            let users = || volumes.users(&name);
+            let removed = match if_anonymous {
+                true => volumes.store.remove_anonymous(&name, users)?,
+                false => volumes.store.remove(&name, users)?,
+            };
             if removed {
                 volumes.announce("destroy", &name);
             }
@@ -313,7 +340,7 @@ mod tests {
         }
         assert!(matches!(volumes.remove("used", true).await, Err(EngineError::VolumeInUse { .. })));
         assert_eq!(volumes.prune(|_| true).await.unwrap().0, ["idle"]);
-        assert_eq!(volumes.named().get(), ["used"]);
+        assert_eq!(volumes.report().get().names, ["used"]);
         let actions: Vec<_> =
             std::iter::from_fn(|| heard.try_recv().ok()).map(|event| event.action).collect();
         assert_eq!(actions, ["create", "create", "destroy"]);

@@ -4,12 +4,14 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::Path;
 
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::Volume;
+use super::swap::Swap;
 use crate::error::EngineError;
 
-const NAME: &str = "origin.json";
+pub(super) const NAME: &str = "origin.json";
 
 /// Where a volume's data came from. It is renamed together with the data, so it is there exactly if that is.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -21,12 +23,15 @@ pub(crate) struct Origin {
     pub(crate) label: String,
     /// The new name of the volume that it replaced.
     pub(crate) aside: Option<String>,
+    /// Set if the data belongs in a directory of the host.
+    #[serde(default)]
+    pub(super) swap: Option<Swap>,
 }
 
 impl Origin {
     /// `directory` is the one that contains `_data`.
     pub(crate) fn read(directory: &Path) -> Option<Self> {
-        serde_json::from_slice(&fs::read(directory.join(NAME)).ok()?).ok()
+        read_json(&directory.join(NAME))
     }
 
     pub(super) fn write(&self, directory: &Path) -> Result<(), EngineError> {
@@ -37,6 +42,10 @@ impl Origin {
 /// Whether the volume with this data directory was restored or moved here. Then it is empty only if its original was.
 pub(crate) fn was_installed(data: &Path) -> bool {
     data.with_file_name(NAME).exists()
+}
+
+pub(super) fn read_json<T: DeserializeOwned>(path: &Path) -> Option<T> {
+    serde_json::from_slice(&fs::read(path).ok()?).ok()
 }
 
 /// Replaces a JSON file, and returns when it is on disk.

@@ -7,10 +7,12 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use skep_durable::{Database, Tree};
-use skep_runtime::Latest;
+use skep_model::DataId;
+use skep_runtime::{Env, Latest};
 
+use super::identity::{Notes, Report, read_id, write_id};
 use super::locks::VolumeLocks;
-use super::origin::Origin;
+use super::origin::{Origin, was_installed};
 use super::replacing::STAGING;
 use super::volume::Volume;
 use super::{data_of, mounting};
@@ -27,12 +29,17 @@ pub(crate) struct VolumeStore {
     pub(super) tree: Tree,
     known: Mutex<BTreeMap<String, Volume>>,
     pub(super) locks: VolumeLocks,
-    /// The names of all volumes that are not anonymous, sorted.
-    named: Latest<Vec<String>>,
+    pub(super) env: Env,
+    /// Locked before `known`.
+    pub(super) notes: Mutex<Notes>,
+    pub(super) notes_tree: Tree,
+    pub(super) report: Latest<Report>,
+    /// Whether a volume or directory waits for its first write.
+    pub(super) has_unwritten: Latest<bool>,
 }
 
 impl VolumeStore {
-    pub(crate) fn open(root: PathBuf, database: &Database) -> Result<Self, EngineError> {
+    pub(crate) fn open(env: Env, root: PathBuf, database: &Database) -> Result<Self, EngineError> {
         fs::create_dir_all(&root).map_err(EngineError::file(format!("create {}", root.display())))?;
         let tree = database.tree("volumes")?;
         let mut known = BTreeMap::new();
@@ -45,25 +52,27 @@ impl VolumeStore {
                 }
             }
         }
+        let notes_tree = database.tree("volume-notes")?;
         let volumes = Self {
             root,
             tree,
             known: Mutex::new(known),
             locks: VolumeLocks::default(),
-            named: Latest::new(Vec::new()),
+            env,
+            notes: Mutex::new(Notes::read(&notes_tree)?),
+            notes_tree,
+            report: Latest::new(Report::default()),
+            has_unwritten: Latest::new(false),
         };
         volumes.finish_renames();
         volumes.find_directories()?;
+        volumes.all().iter().for_each(|volume| volumes.identify(&volume.name));
+        volumes.publish();
         Ok(volumes)
     }
 
     pub(crate) fn root(&self) -> &Path {
         &self.root
-    }
-
-    /// The names of all volumes that are not anonymous; callers can wait for changes.
-    pub(crate) fn named(&self) -> &Latest<Vec<String>> {
-        &self.named
     }
 
     pub(crate) fn all(&self) -> Vec<Volume> {
@@ -79,19 +88,24 @@ impl VolumeStore {
     pub(crate) fn ensure(&self, wanted: Volume, use_now: bool) -> Result<(Volume, bool), EngineError> {
         let name = wanted.name.clone();
         self.locks.with(&name, || {
-            let (volume, made) = self.find_or_make(wanted)?;
+            let (mut volume, made) = self.find_or_make(wanted)?;
             let data = data_of(&self.root, &volume.name);
-            if use_now && holds_data(&volume) && !data.exists() {
+            let is_missing = holds_data(&volume) && !data.exists();
+            if is_missing && use_now {
                 return Err(EngineError::State(format!(
                     "the data of volume {name} is missing from {}: is its disk mounted? To start with an empty one: skep \
                      volume create {name}",
                     data.display()
                 )));
             }
-            fs::create_dir_all(&data).map_err(EngineError::file(format!("create {}", data.display())))?;
-            if use_now {
-                mounting::mount(&volume, &data)?;
+            if is_missing {
+                self.note_removal(volume.id);
+                volume = self.make(Volume { id: DataId::UNKNOWN, ..volume })?;
             }
+            fs::create_dir_all(&data).map_err(EngineError::file(format!("create {}", data.display())))?;
+            let mounted = if use_now { mounting::mount(&volume, &data) } else { Ok(()) };
+            self.identify(&name);
+            mounted?;
             Ok((volume, made))
         })
     }
@@ -99,6 +113,14 @@ impl VolumeStore {
     fn find_or_make(&self, wanted: Volume) -> Result<(Volume, bool), EngineError> {
         match self.get(&wanted.name) {
             Some(there) if !wanted.options.is_empty() && there.options != wanted.options => {
+                // A restore knows only the directory, and not how tasks spell the options.
+                if wanted.directory().is_some_and(|directory| there.is_bound_to(directory))
+                    && was_installed(&data_of(&self.root, &there.name))
+                {
+                    let volume = Volume { options: wanted.options, ..there };
+                    self.update(volume.clone());
+                    return Ok((volume, false));
+                }
                 Err(EngineError::State(format!(
                     "volume {} exists with other options: remove it first, or choose another name",
                     wanted.name
@@ -106,10 +128,9 @@ impl VolumeStore {
             }
             Some(there) => Ok((there, false)),
             None => {
-                self.make(&wanted)?;
-                self.lock().insert(wanted.name.clone(), wanted.clone());
-                self.note(&wanted, true);
-                Ok((wanted, true))
+                // Its disk may have been mounted since the start.
+                let id = read_id(&self.root.join(&wanted.name)).unwrap_or_default();
+                Ok((self.make(Volume { id, ..wanted })?, true))
             }
         }
     }
@@ -120,10 +141,26 @@ impl VolumeStore {
         self.locks.with(name, || self.remove_now(name, users))
     }
 
+    /// The same for a volume that is still anonymous after a last look at its files.
+    pub(crate) fn remove_anonymous(
+        &self,
+        name: &str,
+        users: impl Fn() -> Vec<String>,
+    ) -> Result<bool, EngineError> {
+        self.locks.with(name, || {
+            if !users().is_empty() {
+                return Ok(false);
+            }
+            self.look_now(name);
+            match self.get(name) {
+                Some(volume) if volume.is_anonymous() => self.remove_now(name, users),
+                _ => Ok(false),
+            }
+        })
+    }
+
     fn remove_now(&self, name: &str, users: impl Fn() -> Vec<String>) -> Result<bool, EngineError> {
-        if self.get(name).is_none() {
-            return Ok(false);
-        }
+        let Some(volume) = self.get(name) else { return Ok(false) };
         let containers = users();
         if !containers.is_empty() {
             return Err(EngineError::VolumeInUse { name: name.to_owned(), containers });
@@ -133,9 +170,12 @@ impl VolumeStore {
         // On a full disk there may be no space for another name.
         let moved = fs::rename(&dir, &going);
         delete(if moved.is_ok() { &going } else { &dir })?;
-        let removed = self.lock().remove(name);
-        if let Some(volume) = removed {
-            self.note(&volume, false);
+        if !volume.is_anonymous() {
+            self.note_removal(volume.id);
+        }
+        self.lock().remove(name);
+        if volume.is_reported() {
+            self.publish();
         }
         // The entry is removed last: on a full disk, only the deletion makes space for the change.
         if let Err(error) = self.tree.remove(name.as_bytes()) {
@@ -159,10 +199,22 @@ impl VolumeStore {
         skep_trees::size_bytes(&data_of(&self.root, name))
     }
 
-    fn make(&self, volume: &Volume) -> Result<(), EngineError> {
+    fn make(&self, mut volume: Volume) -> Result<Volume, EngineError> {
         let data = data_of(&self.root, &volume.name);
         fs::create_dir_all(&data).map_err(EngineError::file(format!("create {}", data.display())))?;
-        Ok(self.tree.put(volume.name.as_bytes(), &encoded(volume)?)?)
+        if volume.is_reported() {
+            volume.id = self.known_or_new(volume.id);
+            volume.is_elsewhere = self.is_elsewhere(&volume);
+            write_id(&self.root.join(&volume.name), volume.id)?;
+            let synced = fs::File::open(&self.root).and_then(|root| root.sync_all());
+            synced.map_err(EngineError::file(format!("sync {}", self.root.display())))?;
+        }
+        self.tree.put(volume.name.as_bytes(), &encoded(&volume)?)?;
+        self.lock().insert(volume.name.clone(), volume.clone());
+        if volume.is_reported() {
+            self.publish();
+        }
+        Ok(volume)
     }
 
     /// Finishes removals and restores that a crash interrupted, and adds directories that the database does not know.
@@ -194,27 +246,7 @@ impl VolumeStore {
                 tracing::warn!(volume = name, %error, "cannot create the missing directory of a volume");
             }
         }
-        self.list_names();
         Ok(())
-    }
-
-    /// Sets the sorted names from the known volumes.
-    pub(super) fn list_names(&self) {
-        let known = self.lock();
-        let named = known.values().filter(|volume| !volume.is_anonymous());
-        self.named.set(named.map(|volume| volume.name.clone()).collect());
-    }
-
-    /// Adds a volume to the sorted names, or removes it.
-    fn note(&self, volume: &Volume, exists: bool) {
-        if volume.is_anonymous() {
-            return;
-        }
-        self.named.update(|names| match (names.binary_search(&volume.name), exists) {
-            (Err(at), true) => names.insert(at, volume.name.clone()),
-            (Ok(at), false) => drop(names.remove(at)),
-            _ => {}
-        });
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Volume>> {
@@ -249,12 +281,12 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let database = Database::open(home.path().join("db")).unwrap();
         let root = home.path().join("volumes");
-        let volumes = VolumeStore::open(root.clone(), &database).unwrap();
+        let volumes = VolumeStore::open(Env::real(), root.clone(), &database).unwrap();
         assert!(volumes.ensure(named("data"), false).unwrap().1);
         assert!(!volumes.ensure(named("data"), true).unwrap().1, "it is there");
         volumes.ensure(named("own").unnamed(), false).unwrap();
         fs::write(data_of(&root, "data").join("file"), "12345").unwrap();
-        assert_eq!((volumes.named().get(), volumes.size_bytes("data")), (vec!["data".to_owned()], 5));
+        assert_eq!((volumes.report.get().names, volumes.size_bytes("data")), (vec!["data".to_owned()], 5));
         let other = Volume { options: [("type".to_owned(), "tmpfs".to_owned())].into(), ..named("data") };
         assert!(volumes.ensure(other, false).unwrap_err().to_string().contains("with other options"));
         drop(volumes);
@@ -262,8 +294,8 @@ mod tests {
         // A volume that the database lost, and one whose removal was interrupted.
         fs::create_dir_all(data_of(&root, "lost")).unwrap();
         fs::create_dir_all(root.join(".going-x/_data")).unwrap();
-        let volumes = VolumeStore::open(root.clone(), &database).unwrap();
-        assert_eq!(volumes.named().get(), ["data", "lost"]);
+        let volumes = VolumeStore::open(Env::real(), root.clone(), &database).unwrap();
+        assert_eq!(volumes.report.get().names, ["data", "lost"]);
         assert!(volumes.get("own").unwrap().is_anonymous() && !root.join(".going-x").exists());
         assert_eq!(volumes.get("data").unwrap().labels["a"], "b");
 
@@ -271,7 +303,7 @@ mod tests {
         assert_eq!(used.to_string(), "remove data: volume is in use - [c1, c2]");
         assert!(volumes.remove("data", Vec::new).unwrap());
         assert!(!root.join("data").exists() && !volumes.remove("data", Vec::new).unwrap());
-        assert_eq!(VolumeStore::open(root, &database).unwrap().named().get(), ["lost"]);
+        assert_eq!(VolumeStore::open(Env::real(), root, &database).unwrap().report.get().names, ["lost"]);
     }
 
     #[test]
@@ -279,11 +311,14 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let database = Database::open(home.path().join("db")).unwrap();
         let root = home.path().join("volumes");
-        VolumeStore::open(root.clone(), &database).unwrap().ensure(named("data"), false).unwrap();
+        VolumeStore::open(Env::real(), root.clone(), &database)
+            .unwrap()
+            .ensure(named("data"), false)
+            .unwrap();
         skep_trees::remove(root.join("data")).unwrap();
         for name in ["data", ".going-x"] {
             fs::write(root.join(name), "a file in place of the directory").unwrap();
         }
-        assert_eq!(VolumeStore::open(root, &database).unwrap().named().get(), ["data"]);
+        assert_eq!(VolumeStore::open(Env::real(), root, &database).unwrap().report.get().names, ["data"]);
     }
 }

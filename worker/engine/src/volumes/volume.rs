@@ -4,12 +4,12 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use skep_model::{Labels, VolumeMount};
+use skep_model::{DataId, Labels, VolumeMount};
 
 use crate::error::EngineError;
 
 /// Label of anonymous volumes, as in Docker.
-const ANONYMOUS: &str = "com.docker.volume.anonymous";
+pub(crate) const ANONYMOUS: &str = "com.docker.volume.anonymous";
 
 /// One volume of the node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,6 +20,36 @@ pub struct Volume {
     pub options: Labels,
     /// When it was made, nanoseconds since the epoch.
     pub created_ns: u64,
+    /// What the file beside its data said last.
+    #[serde(default, with = "super::identity::as_text")]
+    pub id: DataId,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) owner: Option<Owner>,
+    /// Set while it belongs to a slot and has only the image's files.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) unwritten: Option<Unwritten>,
+    /// Its previous name, which its directory may still have after a crash.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) renamed_from: Option<String>,
+    /// Whether its options lead to anything but a directory on a disk of this host.
+    #[serde(skip)]
+    pub(crate) is_elsewhere: bool,
+}
+
+/// The slot and path that an anonymous volume belongs to.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Owner {
+    pub(crate) service: String,
+    pub(crate) slot: u32,
+    pub(crate) target: String,
+}
+
+/// How a volume was filled.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Unwritten {
+    pub(crate) image_id: String,
+    /// No file from the image has a later ctime.
+    pub(crate) filled_ns: u64,
 }
 
 impl Volume {
@@ -30,13 +60,34 @@ impl Volume {
         self
     }
 
+    /// The host's directory that it is bound to, if any.
+    pub fn directory(&self) -> Option<&str> {
+        let is_bound = self.options.get("o")?.split(',').any(|word| matches!(word, "bind" | "rbind"));
+        self.options.get("device").filter(|_| is_bound).map(String::as_str)
+    }
+
+    pub(crate) fn is_bound_to(&self, directory: &str) -> bool {
+        self.directory().map(Path::new) == Some(Path::new(directory))
+    }
+
+    /// Whether it gets an id, and managers hear of it.
+    pub(super) fn is_reported(&self) -> bool {
+        !self.is_anonymous() || self.owner.is_some()
+    }
+
+    /// Fails unless its data is in the node's data directory or in a directory of the host.
+    pub(crate) fn check_savable(&self) -> Result<(), EngineError> {
+        if self.directory().is_some() { Ok(()) } else { self.check_plain() }
+    }
+
     /// Fails for a volume whose data is on a file system of its own.
     pub(crate) fn check_plain(&self) -> Result<(), EngineError> {
         if self.options.is_empty() {
             return Ok(());
         }
         Err(EngineError::Invalid(format!(
-            "volume {} has driver options: only volumes in the node's data directory can be copied, moved or restored",
+            "volume {} has driver options: only volumes in the node's data directory can be copied or moved, \
+             and only those and bound directories can be saved or restored",
             self.name
         )))
     }
@@ -45,6 +96,13 @@ impl Volume {
     pub fn is_anonymous(&self) -> bool {
         self.labels.contains_key(ANONYMOUS)
     }
+}
+
+/// The options of a volume that is bound to a directory.
+pub(crate) fn bind_options(directory: &str) -> Labels {
+    [("type", "none"), ("o", "bind"), ("device", directory)]
+        .map(|(key, value)| (key.to_owned(), value.to_owned()))
+        .into()
 }
 
 /// The directory with a volume's data.

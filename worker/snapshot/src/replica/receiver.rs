@@ -7,6 +7,7 @@ use super::incoming::Incoming;
 use super::store::State;
 use super::survey::Survey;
 use super::{Replica, Whole};
+use crate::error::OTHER_TREES;
 use crate::sync::{Hello, Link, Message, VERSION, listings};
 use crate::tree::{Listing, Plan};
 use crate::{Error, Result, Stop};
@@ -98,6 +99,6 @@ fn check_trees(listing: &Listing, wanted: &[String]) -> Result<()> {
     let is_wanted = |name: &&str| wanted.iter().any(|one| one == name);
     match offered.iter().all(is_wanted) && wanted.iter().all(|one| offered.contains(&one.as_str())) {
         true => Ok(()),
-        false => Err(Error::protocol(format!("it should have exactly the volumes {}", wanted.join(", ")))),
+        false => Err(Error::protocol(format!("{OTHER_TREES} {}", wanted.join(", ")))),
     }
 }

@@ -2,10 +2,13 @@
 
 use std::time::Duration;
 
-use skep_model::{Availability, Node, NodeState, OperationKind, Timestamp, VolumeOperation};
+use skep_model::{
+    Availability, BackupPlace, GroupVolume, Node, NodeState, OperationKind, Timestamp, VolumeOperation,
+};
 
 use super::health::rounded;
 use super::members::tasks_using;
+use super::planner::{is_recoverable, is_saved};
 use super::tending::Tending;
 
 /// The pause after such an operation has failed.
@@ -21,8 +24,9 @@ impl Tending<'_> {
     pub(super) fn needed_operation(&mut self) -> Option<VolumeOperation> {
         let failed = self.group.operation.clone().filter(|last| !last.error.is_empty());
         let is_drained = self.is_drained();
-        let destination =
-            is_drained.then(|| self.best_destination(failed.as_ref().map(|it| it.to))).flatten();
+        let destination = (is_drained && self.unmovable().is_none())
+            .then(|| self.best_destination(failed.as_ref().map(|it| it.to)))
+            .flatten();
         // A node that only connects to a new leader is no reason to stop the tasks.
         let is_unsettled =
             is_drained && self.view.nodes().any(|node| node.status.state == NodeState::Unknown);
@@ -48,35 +52,36 @@ impl Tending<'_> {
 
     /// Whether the node with the data was given up, and the tasks can have something better than empty volumes.
     pub(super) fn needs_recovery(&self) -> bool {
-        self.is_given_up() && (self.has_copy_left() || !self.wanted_backups().is_empty())
+        self.is_given_up() && self.used().any(|volume| is_recoverable(self.view, &self.group, volume))
     }
 
-    fn has_copy_left(&self) -> bool {
-        let is_left = |node| self.view.node(node).is_some_and(|node| crate::volumes::binds(self.view, node));
-        self.members.policy().copies > 0 && self.group.whole_copies().any(|copy| is_left(copy.node))
+    pub(super) fn used(&self) -> impl Iterator<Item = &GroupVolume> {
+        self.group.volumes.iter().filter(|volume| self.members.used.contains(&volume.name))
     }
 
-    fn wanted_backups(&self) -> Vec<skep_model::BackupPlace> {
-        let mut backups = self.last_backups();
-        backups.retain(|it| {
-            self.members.backup(&it.volume).is_some() && self.view.backup_target(&it.target).is_some()
-        });
-        backups
-    }
-
-    /// Takes whichever is newer. It waits for a node with a newer copy, even if that is down.
+    /// Takes whichever is newer, and waits for a node with a newer copy even if that is down. A volume that is not in it
+    /// gets an operation of its own afterwards.
     fn recovery(&self) -> Option<VolumeOperation> {
-        let is_whole = self.wanted_backups().len() == self.group.volumes.len();
-        let saved_at = self.group.volumes.iter().map(|it| it.backup.succeeded_at).min().filter(|_| is_whole);
-        if self.has_copy_left() && self.group.whole_copies().map(|copy| copy.taken_at).max() >= saved_at {
+        let is_left = |node| self.view.node(node).is_some_and(|node| crate::volumes::binds(self.view, node));
+        let has_newer_copy = |volume: &GroupVolume| {
+            let saved_at = is_saved(self.view, volume).then_some(volume.backup.succeeded_at);
+            self.group
+                .copies_of(&volume.name)
+                .any(|copy| is_left(copy.node) && Some(copy.taken_at) >= saved_at)
+        };
+        if self.used().any(has_newer_copy) {
             let (data_at, to) = self.newest_copy()?;
             return Some(VolumeOperation { data_at, ..self.operation(OperationKind::Failover, to) });
         }
-        let (backups, to) = (self.wanted_backups(), self.best_destination(None)?);
+        let last = |volume: &GroupVolume| BackupPlace {
+            until: if volume.data.is_known() { volume.backup.succeeded_at } else { Timestamp::NEVER },
+            lost: volume.data,
+            ..super::begin::backups_of(volume)
+        };
+        let backups = self.used().filter(|volume| is_saved(self.view, volume)).map(last).collect();
         Some(VolumeOperation {
             backups,
-            data_at: Timestamp::NEVER,
-            ..self.operation(OperationKind::Restore, to)
+            ..self.operation(OperationKind::Restore, self.best_destination(None)?)
         })
     }
 
@@ -95,6 +100,11 @@ impl Tending<'_> {
             return Err(format!("a task of {} has no lease, so it may still be running", spec.name));
         }
         let (data_at, to) = self.newest_copy().ok_or("no node with a copy can run the task")?;
+        if let Some(volume) =
+            self.used().find(|it| !self.group.copies_of(&it.name).any(|copy| copy.node == to))
+        {
+            return Err(format!("the newest copy does not have volume {}", volume.name));
+        }
         if let Some(limit) = policy.max_loss.filter(|limit| self.loss(data_at) > *limit) {
             let (loss, limit) = (rounded(self.loss(data_at)), rounded(limit));
             return Err(format!(

@@ -3,16 +3,16 @@
 use std::collections::BTreeSet;
 
 use skep_model::{
-    BackupPlace, BackupTarget, Change, GroupVolume, NodeId, OperationKind, Timestamp, VolumeOperation,
+    BackupPlace, Change, GroupVolume, Node, NodeId, ObjectKey, OperationKind, Timestamp, VolumeOperation,
     VolumeOrder, VolumeStep,
 };
 use skep_store::View;
 
 use super::health::rounded;
 use super::members::tasks_using;
-use super::planner::new_group;
+use super::planner::{is_saved, new_group};
 use super::tending::Tending;
-use crate::volumes::has;
+use crate::volumes::home::is_missing;
 
 /// What a user wants done with a volume.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,6 +36,8 @@ pub enum Request {
     Backup(String),
     /// Gives up the operation in progress.
     Cancel,
+    /// Lets the slots go on without data that is missing or out of reach.
+    GiveUp,
 }
 
 /// The changes that begin the work on this volume of this node, and the id of the operation; 0 for a backup.
@@ -62,15 +64,36 @@ pub fn requested(
         let (host, version) = (&old.description.hostname, &old.description.engine_version);
         return Err(format!("volume {volume} is on {host}, whose Skep {version} cannot do this: upgrade it"));
     }
+    let is_arriving = |it: &skep_model::VolumeGroup| {
+        it.node != node
+            && it.active().is_some_and(|it| it.to == node)
+            && own.group.volumes.iter().any(|own| it.volume(&own.name).is_some())
+    };
+    if *request != Request::Cancel && view.volume_groups().any(|it| is_arriving(it)) {
+        return Err(format!("another volume {volume} is on its way to {}: wait for it", own.group.hostname));
+    }
     match request {
         Request::Move(to) => own.asked_to_move(volume, *to)?,
         Request::Failover { to, force } => own.asked_to_fail_over(volume, *to, *force)?,
         Request::Restore { place, at, others } => own.asked_to_restore(place, *at, others)?,
         Request::Backup(target) => own.asked_to_back_up(volume, target)?,
+        Request::GiveUp => own.asked_to_give_up(volume)?,
         Request::Cancel => own.asked_to_cancel(volume)?,
     }
     let id = own.group.active().map_or(0, |operation| operation.id);
     Ok((own.into_changes(), id))
+}
+
+/// Where the volume's last good backup is.
+pub(super) fn backups_of(volume: &GroupVolume) -> BackupPlace {
+    let (target, history) = (volume.backup.target.clone(), volume.backup.history);
+    BackupPlace {
+        volume: volume.name.clone(),
+        target,
+        repository: volume.repository(),
+        history,
+        ..BackupPlace::default()
+    }
 }
 
 impl Tending<'_> {
@@ -118,21 +141,43 @@ impl Tending<'_> {
             .since(taken_at)
     }
 
-    /// The repositories with the last good backups of the volumes.
-    pub(super) fn last_backups(&self) -> Vec<BackupPlace> {
-        let saved = self.group.volumes.iter().filter(|volume| volume.backup.succeeded_at != Timestamp::NEVER);
-        let place = |volume: &GroupVolume| BackupPlace {
-            volume: volume.name.clone(),
-            target: volume.backup.target.clone(),
-            repository: BackupTarget::repository(&volume.name, volume.slot),
-            keep: None,
-        };
-        saved.map(place).collect()
+    /// Says so if the tasks keep data in a directory of their host. Other programs may use that, so it stays.
+    pub(super) fn unmovable(&self) -> Option<String> {
+        let is_wanted = |it: &&GroupVolume| self.members.used.contains(&it.name) || self.carried().is_empty();
+        let GroupVolume { name, directory, .. } =
+            self.group.volumes.iter().filter(|it| !it.directory.is_empty()).find(is_wanted)?;
+        Some(format!(
+            "volume {name} is the directory {directory} of {}, and Skep does not move those: see \"Directories of the host\" in \
+             docs/volumes.md",
+            self.group.hostname
+        ))
+    }
+
+    fn asked_to_give_up(&mut self, volume: &str) -> Result<(), String> {
+        let records: Vec<_> = self.view.volumes_named(volume, Some(self.group.node)).collect();
+        if let Some(home) = self.home() {
+            let is_lost = records.iter().any(|record| is_missing(home, record)) || !home.has_volume(volume);
+            if home.may_be_there() && !is_lost {
+                return Err(format!("volume {volume} is on {}, which is not down", self.group.hostname));
+            }
+            // Otherwise it would still attract tasks.
+            let mut node = Node::clone(home);
+            node.description.remove_volume(volume);
+            self.changes.extend((!home.may_be_there()).then(|| Change::Update(node.into())));
+        }
+        self.changes.extend(
+            records
+                .iter()
+                .map(|it| Change::Remove { key: ObjectKey::Volume(it.id), version: it.meta.version }),
+        );
+        self.group.volumes.retain(|own| own.name != volume);
+        Ok(())
     }
 
     fn asked_to_move(&mut self, volume: &str, to: Option<NodeId>) -> Result<(), String> {
         let host = self.group.hostname.clone();
         self.check_present(volume)?;
+        self.unmovable().map_or(Ok(()), Err)?;
         if to == Some(self.group.node) {
             return Err(format!("volume {volume} is on {host} already"));
         }
@@ -161,13 +206,15 @@ impl Tending<'_> {
                  If its data there is lost, add --force"
             ));
         }
-        let Some(any) = self.group.whole_copies().max_by_key(|copy| copy.taken_at) else {
+        let Some(any) =
+            self.group.copies.iter().filter(|copy| copy.has(volume)).max_by_key(|copy| copy.taken_at)
+        else {
             return Err(format!(
                 "volume {volume} has no copy on another node; if it has a backup, run \"skep volume restore {volume}\""
             ));
         };
         let to = self.checked(to.or_else(|| Some(self.newest_copy()?.1)).unwrap_or(any.node))?;
-        let copy = self.group.whole_copies().find(|copy| copy.node == to);
+        let copy = self.group.whole_copies().find(|copy| copy.node == to && copy.has(volume));
         let data_at =
             copy.ok_or_else(|| format!("{} has no copy of volume {volume}", self.hostname(to)))?.taken_at;
         if let Some(limit) =
@@ -197,13 +244,12 @@ impl Tending<'_> {
         if is_lost {
             to = self.best_destination(None).ok_or_else(|| self.nowhere(&place.volume))?;
         }
-        for GroupVolume { name, slot, backup } in
-            self.group.volumes.iter().filter(|it| it.name != place.volume)
-        {
-            if others.remove(name) || (is_lost && backup.succeeded_at != Timestamp::NEVER) {
-                let target = if backup.target.is_empty() { &place.target } else { &backup.target }.clone();
-                let repository = BackupTarget::repository(name, *slot);
-                backups.push(BackupPlace { volume: name.clone(), target, repository, keep: None });
+        for own in self.group.volumes.iter().filter(|it| it.name != place.volume) {
+            let is_needed = is_lost && self.members.used.contains(&own.name) && is_saved(self.view, own);
+            if others.remove(&own.name) || is_needed {
+                let target =
+                    if own.backup.target.is_empty() { &place.target } else { &own.backup.target }.clone();
+                backups.push(BackupPlace { target, until: place.until, ..backups_of(own) });
             }
         }
         if let Some(other) = others.first() {
@@ -226,7 +272,7 @@ impl Tending<'_> {
             let policy = self.members.backup(&own.name);
             if own.name == volume
                 || policy.is_some()
-                || own.backup != Default::default()
+                || (own.backup != Default::default() && self.members.used.contains(&own.name))
                 || is_running(&own.name)
             {
                 let wanted =
@@ -264,7 +310,7 @@ impl Tending<'_> {
     fn check_present(&self, volume: &str) -> Result<(), String> {
         let host = &self.group.hostname;
         match self.home().filter(|home| home.may_be_there()) {
-            Some(home) if has(home, volume) => Ok(()),
+            Some(home) if home.has_volume(volume) => Ok(()),
             Some(_) => Err(format!("volume {volume} does not exist on {host} yet")),
             None => Err(format!(
                 "volume {volume} is on {host}, which is down: \"skep volume failover\" uses a copy, and \"skep volume restore\" a backup"

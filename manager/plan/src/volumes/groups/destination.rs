@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use skep_model::{Availability, Node, NodeId, NodeState, OperationKind, Timestamp, VolumeCopy, VolumeGroup};
 
-use super::members::user_of;
 use super::tending::Tending;
 use crate::node_matcher::NodeMatcher;
 use crate::scheduler::explain;
+use crate::volumes::user_of;
 
 impl Tending<'_> {
     /// For each other node: its rank, the lower the better, or why the tasks could not start there with this data. The
@@ -37,10 +37,13 @@ impl Tending<'_> {
         fit.into_iter().map(|(_, node)| node).collect()
     }
 
-    /// The destination of a move. One with a copy needs only what has changed since.
+    /// The destination of a move. One with the tasks' other volumes comes first. One with a copy needs only what has changed since.
     pub(super) fn best_destination(&self, avoided: Option<NodeId>) -> Option<NodeId> {
         let lacks_copy = |node: NodeId| !self.group.whole_copies().any(|copy| copy.node == node);
-        self.destinations().into_iter().min_by_key(|node| (Some(*node) == avoided, lacks_copy(*node)))
+        let is_apart = |node: &NodeId| !self.members.elsewhere.contains(node);
+        self.destinations()
+            .into_iter()
+            .min_by_key(|node| (is_apart(node), Some(*node) == avoided, lacks_copy(*node)))
     }
 
     /// The newest copy from which the tasks can start, with its time. One that has just failed comes last.
@@ -62,9 +65,7 @@ impl Tending<'_> {
             && node.status.since.wait_end(skep_model::limits::COPY_NODE_WAIT, self.now).is_none();
         let fits =
             self.members.services.iter().all(|it| NodeMatcher::new(&it.spec.task.placement).node(node));
-        fits && !is_lost
-            && node.spec.availability != Availability::Drain
-            && self.taken_name(node.id).is_none()
+        fits && !is_lost && node.spec.availability != Availability::Drain && self.taken_name(node).is_none()
     }
 
     fn judge(&self, node: &Node, others: &[&VolumeGroup]) -> Result<usize, String> {
@@ -79,11 +80,21 @@ impl Tending<'_> {
             "has a full disk".into()
         } else if !node.protects_volumes() {
             format!("runs Skep {}, which cannot receive volumes: upgrade it", node.description.engine_version)
-        } else if let Some(reason) = self.taken_name(node.id) {
+        } else if let Some(reason) = self.taken_name(node) {
             reason
         } else if all().flat_map(|it| &it.leftovers).any(|it| it.node == node.id && shares_name(&it.volumes))
         {
             "has not set aside its old volume of this name yet".into()
+        } else if others
+            .iter()
+            .any(|it| it.node == node.id && it.active().is_some() && shares_name(&it.names()))
+        {
+            "is busy with another volume of this name".into()
+        } else if node.description.data.is_none() && self.used().any(|it| !it.directory.is_empty()) {
+            format!(
+                "runs Skep {}, which cannot restore directories: upgrade it",
+                node.description.engine_version
+            )
         } else if arriving().any(|other| shares_name(&other.names())) {
             "is receiving another volume of this name".into()
         } else {
@@ -94,9 +105,17 @@ impl Tending<'_> {
     }
 
     /// Says so if another slot uses a volume of the same name on this node.
-    fn taken_name(&self, node: NodeId) -> Option<String> {
-        let mut records =
-            self.group.volumes.iter().flat_map(|it| self.view.volumes_named(&it.name, Some(node)));
+    fn taken_name(&self, node: &Node) -> Option<String> {
+        let mut records = self.group.volumes.iter().flat_map(|own| {
+            // The records of a host that has just joined again still name its old node.
+            let id = node.volume(&own.name).map(|it| it.id);
+            let is_claimed = self.view.volumes_named(&own.name, Some(node.id)).next().is_some();
+            let all =
+                self.view.volumes_named(&own.name, Some(node.id).filter(|_| is_claimed || id.is_none()));
+            all.filter(move |it| {
+                it.node == node.id || (Some(it.data) == id && self.view.node(it.node).is_some())
+            })
+        });
         let taken = records.find(|record| user_of(self.view, record).is_some())?;
         Some(format!("has another volume {}, that of {}.{}", taken.name, taken.service, taken.slot))
     }

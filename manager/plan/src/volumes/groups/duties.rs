@@ -1,13 +1,17 @@
 //! Collects what one node has to do for all groups.
 
-use skep_model::{InboundVolumes, NodeId, OperationKind, OrderReport, VolumeDuties, VolumeOrder, VolumeStep};
+use skep_model::{
+    AdoptedTask, InboundVolumes, MountKind, NodeId, OperationKind, OrderReport, VolumeDuties, VolumeOrder,
+    VolumeStep,
+};
 use skep_store::View;
 
 use super::members::Members;
+use crate::volumes::task_data;
 
 /// The node's orders, and what it has to keep.
 pub fn duties(view: &View, node: NodeId) -> VolumeDuties {
-    let mut duties = VolumeDuties::default();
+    let mut duties = VolumeDuties { adopted: adopted(view, node), ..VolumeDuties::default() };
     for group in view.volume_groups().filter(|group| group.nodes().any(|own| own == node)) {
         let orders = group.order.iter().chain(&group.leftovers);
         let open =
@@ -23,6 +27,8 @@ pub fn duties(view: &View, node: NodeId) -> VolumeDuties {
             duties.snapshots.push(group.id);
         }
         duties.operations.extend(operation.filter(|own| own.to == node).map(|own| own.id));
+        let merged = group.merged.iter().filter(|part| part.copies.iter().any(|copy| copy.node == node));
+        duties.copies.extend(merged.map(|part| part.id));
         let is_destination =
             operation.is_some_and(|own| own.to == node && own.kind != OperationKind::Restore);
         if !is_destination && !group.copies.iter().any(|copy| copy.node == node) {
@@ -36,11 +42,48 @@ pub fn duties(view: &View, node: NodeId) -> VolumeDuties {
             }
             None => true,
         };
+        let sending =
+            group.order.as_ref().filter(|order| order.to.contains(&node)).map(|order| order.volumes.clone());
+        let plain = group.volumes.iter().filter(|volume| volume.directory.is_empty());
         duties.inbound.extend(accepts.then(|| InboundVolumes {
             group: group.id,
             from: group.node,
-            volumes: group.names(),
+            volumes: sending.unwrap_or_else(|| plain.map(|volume| volume.name.clone()).collect()),
+            paths: if is_destination {
+                bind_sources(&Members::of(view, group.node, group.names()))
+            } else {
+                Vec::new()
+            },
         }));
     }
     duties
+}
+
+fn bind_sources(members: &Members<'_>) -> Vec<String> {
+    let mounts = members.services.iter().flat_map(|service| &service.spec.task.container.mounts);
+    let sources = mounts.filter_map(|mount| match &mount.kind {
+        MountKind::Bind { source, .. } => Some(source),
+        MountKind::Volume(volume) => volume.options.get("device").filter(|_| volume.is_directory()),
+        MountKind::Tmpfs { .. } => None,
+    });
+    sources.filter(|source| !source.contains("{{")).cloned().collect()
+}
+
+/// The node's tasks whose service has begun to keep data since they were made.
+fn adopted(view: &View, node: NodeId) -> Vec<AdoptedTask> {
+    let mut all = Vec::new();
+    for (id, version, _) in view.specs_on_node(node) {
+        let Some(service) = view.service(id).filter(|service| service.spec.keeps_data()) else { continue };
+        if view.revision(id, version).is_some_and(|revision| !revision.spec.keeps_data()) {
+            let tasks =
+                view.node_tasks(node).filter(|task| (task.service, task.spec_version) == (id, version));
+            all.extend(tasks.filter(|task| !task.status.state.is_ended()).map(|task| AdoptedTask {
+                task: task.id,
+                service: service.spec.name.clone(),
+                slot: task.slot,
+                data: task_data(view, task),
+            }));
+        }
+    }
+    all
 }

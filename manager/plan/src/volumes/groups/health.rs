@@ -66,7 +66,12 @@ pub fn describe_operation(view: &View, group: &VolumeGroup, operation: &VolumeOp
         (Some(VolumeStep::Stop), OperationKind::Failover) if awaits_lease() => {
             format!("waiting for the lease of {from} to expire")
         }
-        (Some(VolumeStep::Stop), _) => "stopping its tasks".into(),
+        (Some(VolumeStep::Stop), _) => {
+            match Tending::new(view, operation.started_at, group.clone()).running_job() {
+                Some(job) => format!("waiting for {job} to finish"),
+                None => "stopping its tasks".into(),
+            }
+        }
         (Some(VolumeStep::Send), _) => format!("copying the last changes to {to}"),
         (Some(_), _) => format!("putting it in place on {to}"),
         (None, OperationKind::Move) => format!("moved from {from} to {to}"),
@@ -123,7 +128,11 @@ impl Tending<'_> {
                 format!("upgrade Skep on {host}"),
             )
         } else if self.is_drained() {
-            let cause = if self.group.draining { error? } else { self.nowhere(name) };
+            let cause = if self.group.draining {
+                error?
+            } else {
+                self.unmovable().unwrap_or_else(|| self.nowhere(name))
+            };
             let fix = format!("remove the cause, or run \"skep node update --availability active {host}\"");
             (format!("volume {name} cannot leave the drained node {host}"), cause, fix)
         } else if self.needs_recovery() {
@@ -136,7 +145,7 @@ impl Tending<'_> {
                 None => error.or_else(|| self.destinations().is_empty().then(|| self.nowhere(name)))?,
             };
             let fix = format!(
-                "remove the cause, run \"skep volume restore {name}\", or deploy without its x-skep key to start with an empty volume"
+                "remove the cause, run \"skep volume restore {name}\", or start empty with \"skep volume rm --force --node {host} {name}\""
             );
             (format!("volume {name} was lost with {host}, and is not recovered yet"), cause, fix)
         } else {
@@ -172,6 +181,19 @@ impl Tending<'_> {
 
     fn copy_problem(&self, name: &str) -> Option<Finding> {
         let policy = self.members.policy();
+        if let Some(own) =
+            self.used().find(|own| own.name == name && !own.directory.is_empty() && policy.copies > 0)
+        {
+            let finding = Finding::warning(
+                Check::Services,
+                format!("volume {name} has no copies, so its task cannot fail over"),
+            );
+            return Some(
+                finding
+                    .cause(format!("it is the directory {}", own.directory))
+                    .fix("use a named volume in its place"),
+            );
+        }
         let (wanted, limit) = (policy.copies as usize, policy.copy_period().saturating_mul(2) + COPY_GRACE);
         let is_fresh = |copy: &&skep_model::VolumeCopy| {
             self.now.since(copy.taken_at) <= limit && self.is_there(copy.node)

@@ -4,8 +4,10 @@ use std::time::Duration;
 
 use skep_model::{NodeId, VolumeOrder, VolumeStep};
 
-use super::members::{tasks_using, user_of};
+use super::members::tasks_using;
 use super::tending::Tending;
+use crate::volumes::user_of;
+use crate::volumes::whereabouts::present_node;
 
 /// The pause after a node could not do it, for example because a standalone container uses the volume.
 const RETRY: Duration = Duration::from_secs(30);
@@ -26,6 +28,7 @@ impl Tending<'_> {
     pub(super) fn tend_leftovers(&mut self) {
         let view = self.view;
         for mut order in std::mem::take(&mut self.group.leftovers) {
+            order.node = present_node(view, order.node).map_or(order.node, |node| node.id);
             let is_used = |name: &String| {
                 view.volumes_named(name, Some(order.node)).any(|it| user_of(view, it).is_some())
             };

@@ -1,17 +1,23 @@
 //! Finds what belongs to a group of volumes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_model::{BackupPolicy, NodeId, Service, Task, Volume, VolumePolicy};
+use skep_model::{BackupPolicy, NodeId, Service, Task, VolumePolicy};
 use skep_store::View;
+
+use crate::volumes::{Slot, user_of};
 
 /// The services that use some volumes of one node.
 #[derive(Debug, Default)]
 pub(super) struct Members<'v> {
     /// These volumes and all that are mounted together with them, each with its lowest slot.
     pub(super) volumes: BTreeMap<String, u32>,
+    /// Those of them that a service uses.
+    pub(super) used: BTreeSet<String>,
+    /// The other nodes on which these slots have volumes.
+    pub(super) elsewhere: BTreeSet<NodeId>,
     pub(super) services: Vec<&'v Arc<Service>>,
     /// By the name of the volume.
     policies: Vec<(String, &'v VolumePolicy)>,
@@ -26,12 +32,13 @@ impl<'v> Members<'v> {
             }
             for record in view.volumes_named(&name, Some(node)) {
                 let Some(service) = user_of(view, record) else { continue };
-                let is_here = |other: &String| {
-                    view.slot_volume(&record.service, record.slot, other).is_some_and(|it| it.node == node)
-                };
-                open.extend(
-                    service.spec.binding_volumes(service.id, record.slot).into_iter().filter(is_here),
-                );
+                for other in Slot::of_service(view, service, record.slot).records() {
+                    match other.node == node {
+                        true => open.push(other.name.clone()),
+                        false => _ = members.elsewhere.insert(other.node),
+                    }
+                }
+                members.used.insert(name.clone());
                 let policy = service.spec.volume_policy(service.id, record.slot, &name);
                 members.policies.extend(policy.map(|policy| (name.clone(), policy)));
                 members.services.push(service);
@@ -46,6 +53,17 @@ impl<'v> Members<'v> {
 
     pub(super) fn has_policy(&self) -> bool {
         !self.policies.is_empty()
+    }
+
+    /// Whether the last change of a service has taken the copies from a volume that it still mounts.
+    pub(super) fn has_ended_copies(&self) -> bool {
+        self.policy().copies == 0
+            && self.services.iter().any(|service| {
+                let mut before = service.previous_spec.iter().flat_map(|spec| &spec.volume_policies);
+                before.any(|it| {
+                    it.copies > 0 && service.spec.named_volumes().any(|own| own.1.name == it.volume)
+                })
+            })
     }
 
     pub(super) fn backup(&self, volume: &str) -> Option<&'v BackupPolicy> {
@@ -67,20 +85,8 @@ impl<'v> Members<'v> {
     }
 }
 
-/// The record's service, if that exists and still mounts the volume.
-pub(super) fn user_of<'v>(view: &'v View, record: &Volume) -> Option<&'v Arc<Service>> {
-    let mounts = |service: &&Arc<Service>| {
-        service.spec.binding_volumes(service.id, record.slot).contains(&record.name)
-    };
-    view.service_named(&record.service).filter(mounts)
-}
-
 /// The tasks on the node that mount one of the volumes and have not ended.
 pub(super) fn tasks_using<'v>(view: &'v View, node: NodeId, volumes: &[String]) -> Vec<&'v Arc<Task>> {
     let live = view.node_tasks(node).filter(|task| task.is_given() && !task.status.state.is_ended());
-    live.filter(|task| volumes_of(view, task).iter().any(|name| volumes.contains(name))).collect()
-}
-
-pub(super) fn volumes_of(view: &View, task: &Task) -> Vec<String> {
-    view.task_spec(task).map(|spec| spec.binding_volumes(task.service, task.slot)).unwrap_or_default()
+    live.filter(|task| Slot::names_of(view, task).iter().any(|name| volumes.contains(name))).collect()
 }

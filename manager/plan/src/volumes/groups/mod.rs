@@ -14,11 +14,11 @@
 //!
 //! ```text
 //! planner.rs       creates groups, and looks at each
-//! members.rs       which volumes, services and tasks belong to a group
+//! members.rs       which volumes, services and tasks belong to a group; regroup.rs: when that changes
 //! destination.rs   which nodes can take it
 //! routine.rs       scheduled copies and backups
 //! begin.rs         starts operations; automatic.rs: those that nobody has to ask for
-//! operation.rs     takes them from step to step; leftovers.rs: what remains on other nodes
+//! operation.rs     takes them from step to step; completion.rs: the last write; leftovers.rs: what remains on other nodes
 //! holds.rs         keeps tasks off data that is being moved or replaced
 //! duties.rs        what each node is told
 //! health.rs        what users are told
@@ -26,6 +26,7 @@
 
 mod automatic;
 mod begin;
+mod completion;
 mod destination;
 mod duties;
 mod health;
@@ -34,6 +35,7 @@ mod leftovers;
 mod members;
 mod operation;
 mod planner;
+mod regroup;
 mod routine;
 mod tending;
 

@@ -3,15 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use skep_model::{
-    Change, OperationKind, Task, TaskState, Timestamp, Volume, VolumeOperation, VolumeOrder, VolumeStep,
-};
+use skep_model::{OperationKind, Task, TaskState, VolumeOperation, VolumeOrder, VolumeStep};
 
 use super::members::tasks_using;
 use super::tending::Tending;
 use crate::enforcer::moved;
 use crate::new_task::dismiss;
-use crate::volumes::has;
 
 impl Tending<'_> {
     /// Goes on with the current operation as far as the reports allow.
@@ -63,6 +60,16 @@ impl Tending<'_> {
             {
                 Some(format!("node {} is no longer drained", self.group.hostname))
             }
+            OperationKind::Move if matches!(order.step, VolumeStep::Presend | VolumeStep::Stop) => {
+                let is_new = |name: &&String| {
+                    self.group.volume(name).is_none() && self.home().is_some_and(|it| it.has_volume(name))
+                };
+                self.members
+                    .used
+                    .iter()
+                    .find(is_new)
+                    .map(|name| format!("its tasks now mount {name} too: try again"))
+            }
             OperationKind::Failover if has_returned && !is_placing => {
                 Some(format!("node {} came back, with all its data", self.group.hostname))
             }
@@ -77,14 +84,14 @@ impl Tending<'_> {
     /// Replaces the tasks that use the volumes; their successors wait. Returns whether none is left that could write.
     fn stop_tasks(&mut self, operation: &VolumeOperation) -> bool {
         let (view, now) = (self.view, self.now);
-        let names = match operation.kind {
-            OperationKind::Restore if operation.to == self.group.node => self.placed(operation),
-            _ => self.group.names(),
-        };
-        let mut users = tasks_using(view, self.group.node, &names);
+        if self.running_job().is_some() {
+            return false;
+        }
+        let mut users = tasks_using(view, self.group.node, &self.stopped());
         users.sort_by_key(|task| std::cmp::Reverse((task.meta.created_at, task.id)));
         let (mut slots, why) = (BTreeSet::new(), format!("its volume is part of a {}", operation.kind));
-        for task in users.iter().filter(|task| task.is_wanted()) {
+        // The planners of jobs decide what becomes of a run on a lost node.
+        for task in users.iter().filter(|task| task.desired < TaskState::Complete) {
             let is_other = |other: &&Arc<Task>| !users.iter().any(|user| user.id == other.id);
             let has_successor = view.wanted_in_slot(task.service, task.slot).find(is_other).is_some();
             match view
@@ -106,40 +113,22 @@ impl Tending<'_> {
         }
     }
 
-    /// The volumes that the operation puts on its destination.
-    fn placed(&self, operation: &VolumeOperation) -> Vec<String> {
-        match operation.kind {
-            OperationKind::Restore => operation.backups.iter().map(|place| place.volume.clone()).collect(),
-            OperationKind::Move | OperationKind::Failover => self.group.names(),
-        }
+    /// The name of a job or step that works on the volumes. To stop it would leave its work half done, or have it done twice.
+    pub(super) fn running_job(&self) -> Option<&str> {
+        let users = tasks_using(self.view, self.group.node, &self.stopped());
+        let job = users
+            .into_iter()
+            .find(|task| task.desired == TaskState::Complete && self.is_there(self.group.node))?;
+        Some(&self.view.task_spec(job)?.name)
     }
 
-    /// Makes the new data the one that counts.
-    fn complete(&mut self, operation: &VolumeOperation) {
-        let (from, placed) = (self.group.node, self.placed(operation));
-        // A record of a volume that its node has not reported would count as outdated.
-        let Some(to) = self.view.node(operation.to).filter(|to| placed.iter().all(|name| has(to, name)))
-        else {
-            return;
-        };
-        let hostname = &to.description.hostname;
-        for record in placed.iter().flat_map(|name| self.view.volumes_named(name, Some(from))) {
-            let (hostname, since) = (hostname.clone(), self.now);
-            let next = Volume { node: to.id, hostname, since, left: None, ..Volume::clone(record) };
-            self.changes.push(Change::Update(next.into()));
+    /// The volumes whose tasks the current operation stops.
+    fn stopped(&self) -> Vec<String> {
+        if self.group.active().is_some_and(|it| it.to == self.group.node) {
+            self.carried()
+        } else {
+            self.group.names()
         }
-        if to.id != from {
-            self.leave_behind(from, placed.clone());
-            self.group.volumes.retain(|volume| placed.contains(&volume.name));
-        }
-        self.group.copies.retain(|copy| copy.node != to.id);
-        if operation.kind == OperationKind::Restore {
-            // They hold what was to be replaced.
-            self.group.copies.iter_mut().for_each(|copy| copy.taken_at = Timestamp::NEVER);
-        }
-        (self.group.node, self.group.hostname) = (to.id, hostname.clone());
-        (self.group.copied_at, self.group.draining) = (Timestamp::NEVER, false);
-        self.end_operation(String::new());
     }
 
     fn give_up(&mut self, operation: &VolumeOperation, order: &VolumeOrder, error: String) {
@@ -147,7 +136,7 @@ impl Tending<'_> {
         {
             // A node that did not answer may have used up its copy, and have volumes that must not be taken for the data.
             if order.report.error.is_empty() {
-                self.leave_behind(operation.to, self.placed(operation));
+                self.leave_behind(operation.to, self.carried());
                 self.group.copies.retain(|copy| copy.node != operation.to);
             }
         }

@@ -1,14 +1,21 @@
 //! Orders copies and backups when they are due, and notes how they went.
 
+use std::time::Duration;
+
 use skep_model::{
-    BackupPlace, BackupPolicy, BackupTarget, GroupVolume, NodeId, NodeState, OrderReport, Ticks, Timestamp,
-    VolumeCopy, VolumeOrder, VolumePolicy, VolumeStep, limits,
+    BackupPlace, BackupPolicy, BackupTarget, GroupVolume, NodeId, NodeState, OrderReport, TaskState, Ticks,
+    Timestamp, VolumeCopy, VolumeOrder, VolumePolicy, VolumeStep, limits,
 };
 
+use super::members::tasks_using;
 use super::tending::Tending;
 
 /// The least time between two rounds of copies, when there is a new node for one.
-const COPY_SOON: std::time::Duration = std::time::Duration::from_secs(1);
+const COPY_SOON: Duration = Duration::from_secs(1);
+/// How long a task runs before the first backup of its volume, so that a database has made its files.
+const FIRST_BACKUP: Duration = Duration::from_secs(15);
+/// For how long after its deployment a volume is taken to hold nothing of value.
+const FRESH: Duration = Duration::from_secs(300);
 
 impl Tending<'_> {
     /// Looks after a group without an operation.
@@ -24,12 +31,12 @@ impl Tending<'_> {
             return;
         }
         let policy = self.members.policy();
-        // Like its volumes, the copies of a removed service stay.
-        if policy.copies == 0 && !self.members.services.is_empty() {
-            self.group.copies.clear();
+        // The copies of a volume that is no longer mounted stay, as it does itself.
+        if self.members.has_ended_copies() {
+            (self.group.copies, self.group.merged) = Default::default();
         }
         // Whichever has been due for longer comes first, so that neither keeps the other waiting forever.
-        let copy = (policy.copies > 0).then(|| self.next_copy(&policy));
+        let copy = (policy.copies > 0 && !self.carried().is_empty()).then(|| self.next_copy(&policy));
         let backups = self.group.volumes.iter().filter_map(|volume| Some(self.next_backup(volume)?.0));
         let due = copy.flatten().map(|at| (at, false)).into_iter().chain(backups.map(|at| (at, true))).min();
         match due {
@@ -44,6 +51,8 @@ impl Tending<'_> {
     pub(super) fn end_routine(&mut self, error: &str) {
         let Some(order) = self.group.order.take() else { return };
         let report = if order.report.done { order.report.clone() } else { OrderReport::ended(error) };
+        let lacks: Vec<String> =
+            self.group.names().into_iter().filter(|name| !order.volumes.contains(name)).collect();
         for copy in self.group.copies.iter_mut().filter(|copy| order.to.contains(&copy.node)) {
             let host = self.view.node(copy.node).map_or("", |node| &node.description.hostname);
             copy.error = match report.failures.get(&copy.node.to_string()) {
@@ -52,7 +61,10 @@ impl Tending<'_> {
                 None => format!("the snapshot on {} failed: {}", self.group.hostname, report.error),
             };
             if copy.error.is_empty() {
-                copy.taken_at = order.since;
+                (copy.taken_at, copy.lacks) = (order.since, lacks.clone());
+                self.group.merged.retain(|part| {
+                    !part.volumes.is_empty() && !part.volumes.iter().any(|it| order.volumes.contains(it))
+                });
             }
         }
         for place in &order.backups {
@@ -60,6 +72,10 @@ impl Tending<'_> {
                 continue;
             };
             volume.backup.ended(&place.target, order.since, report.error_of(&place.volume), self.now);
+            if volume.backup.failures == 0 {
+                let tagged = order.data.iter().find(|it| it.name == place.volume).map(|it| it.id.history);
+                (volume.backup.history, volume.backup.repository) = (tagged.unwrap_or(0), String::new());
+            }
             // The backup counts even if older ones could not be removed.
             if let Some(error) = report.failures.get(&place.repository) {
                 volume.backup.error.clone_from(error);
@@ -87,9 +103,21 @@ impl Tending<'_> {
 
     /// When the schedule wants the volume's next backup.
     pub(super) fn scheduled(&self, volume: &GroupVolume, policy: &BackupPolicy) -> Option<Timestamp> {
-        let last = volume.backup.succeeded_at;
-        let last = if last == Timestamp::NEVER { self.group.meta.created_at } else { last };
-        self.due(last, |at| Ticks::of(&policy.schedule()).ok()?.after(at))
+        let state = &volume.backup;
+        let tick_after = |last| self.due(last, |at| Ticks::of(&policy.schedule()).ok()?.after(at));
+        if state.succeeded_at != Timestamp::NEVER {
+            // A restore makes an old backup the last one. A new one at once could push out what is to be tried next.
+            return tick_after(if state.failures == 0 {
+                state.tried_at.max(state.succeeded_at)
+            } else {
+                state.succeeded_at
+            });
+        }
+        let users = tasks_using(self.view, self.group.node, std::slice::from_ref(&volume.name));
+        let running =
+            users.iter().filter(|task| task.status.state == TaskState::Running && volume.data.is_known());
+        let first = running.map(|task| task.status.at.plus(FIRST_BACKUP).max(self.group.meta.created_at));
+        first.chain(tick_after(self.group.meta.created_at)).min()
     }
 
     /// The time after `last`. A leader whose clock was ahead must not put things off for long.
@@ -112,17 +140,22 @@ impl Tending<'_> {
         } else {
             (self.now, &state.requested)
         };
+        let mut records = self.view.volumes_named(&volume.name, Some(self.group.node));
         let place = BackupPlace {
             volume: volume.name.clone(),
             target: self.view.backup_target(target).filter(|target| !target.paused)?.name.clone(),
             repository: BackupTarget::repository(&volume.name, volume.slot),
             keep: policy.filter(|_| state.requested.is_empty()).map(|policy| policy.keep),
+            is_first: state.succeeded_at == Timestamp::NEVER
+                && state.requested.is_empty()
+                && records.all(|record| self.now.since(record.meta.created_at) < FRESH),
+            ..BackupPlace::default()
         };
         Some((at, place))
     }
 
-    /// Orders backups of all volumes from one snapshot, also of those that are not due, so that they fit together. Only one
-    /// that needs another command before it waits for an order of its own.
+    /// Orders backups of all volumes from one snapshot, also of those that are not due, so that they fit together. A node
+    /// before 0.5 runs only one command first, so a volume that needs another waits for an order of its own there.
     fn order_backup(&mut self) {
         let mut next: Vec<_> =
             self.group.volumes.iter().filter_map(|volume| self.next_backup(volume)).collect();
@@ -131,7 +164,15 @@ impl Tending<'_> {
         let command =
             |place: &BackupPlace| self.members.backup(&place.volume).map_or(&[][..], |it| &it.before);
         let before = backups.iter().map(command).find(|words| !words.is_empty()).unwrap_or_default().to_vec();
-        backups.retain(|place| command(place).is_empty() || command(place) == before);
+        let runs_all = self.home().is_some_and(|home| home.description.data.is_some());
+        backups.retain(|place| runs_all || command(place).is_empty() || command(place) == before);
+        let mut commands = vec![&before[..]];
+        for place in &mut backups {
+            if !commands.contains(&command(place)) {
+                commands.push(command(place));
+                place.before = command(place).to_vec();
+            }
+        }
         // The command runs where the first volume is mounted.
         backups.sort_by_key(|place| command(place).is_empty());
         for volume in
@@ -139,8 +180,12 @@ impl Tending<'_> {
         {
             volume.backup.requested.clear();
         }
-        self.group.order =
-            Some(VolumeOrder { backups, before, ..self.order(VolumeStep::Backup, self.group.node) });
+        let mut order = self.order(VolumeStep::Backup, self.group.node);
+        order
+            .data
+            .retain(|it| it.directory.is_empty() || backups.iter().any(|place| place.volume == it.name));
+        order.volumes = order.data.iter().map(|it| it.name.clone()).collect();
+        self.group.order = Some(VolumeOrder { backups, before, ..order });
     }
 
     fn order_copy(&mut self, wanted: usize) {
@@ -158,6 +203,7 @@ impl Tending<'_> {
                 node,
                 taken_at: Timestamp::NEVER,
                 error: String::new(),
+                lacks: Vec::new(),
             }));
         }
         let to: Vec<_> = good.iter().map(|copy| copy.node).filter(|node| self.is_there(*node)).collect();

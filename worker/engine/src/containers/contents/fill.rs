@@ -170,6 +170,7 @@ mod tests {
             networks: Vec::new(),
             egress: false,
             network_of: None,
+            data: Default::default(),
             generic: Vec::new(),
             registry_login: Content::default(),
         };

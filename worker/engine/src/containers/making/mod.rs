@@ -27,5 +27,6 @@ pub(super) mod recipe;
 mod settings;
 
 pub use host_settings::StoredHostSettings;
+pub(crate) use image_volumes::with_image_volumes;
 pub(crate) use launch::Launch;
 pub(crate) use order::{Described, Order};

@@ -16,6 +16,7 @@ use super::{mounts, settings};
 use crate::containers::apparmor;
 use crate::containers::container::ContainerInfo;
 use crate::containers::directory::Directory;
+use crate::containers::id::host_name;
 use crate::networks::StoredDns;
 
 /// The word that stands for the node's address in a container's additional hosts, as in Docker.
@@ -40,8 +41,7 @@ pub(crate) struct RequestedContainer<'a> {
 pub(super) fn made_of(id: String, requested: RequestedContainer<'_>, image: &Image) -> ContainerInfo {
     let (spec, used) = (requested.container, &requested.resources.limits);
     let settings = settings::merged(spec, &image.config);
-    let hostname =
-        if spec.hostname.is_empty() { id.chars().take(12).collect() } else { spec.hostname.clone() };
+    let hostname = if spec.hostname.is_empty() { host_name(&id) } else { spec.hostname.clone() };
     let info = ContainerInfo {
         image: spec.image.clone(),
         image_id: image.id.to_string(),

@@ -1,0 +1,138 @@
+//! Chooses the node for a task that may have data, and binds its slot to that.
+
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+
+use skep_model::{Change, Node, ServiceId, Task, Timestamp, Volume};
+use skep_store::View;
+
+use super::group::{Group, Text};
+use super::node_set::NodeSet;
+use super::partners::Mounters;
+use super::volumes::{Home, from_history};
+use crate::volumes::groups::Holds;
+use crate::volumes::{Slot, home_of};
+
+/// What one run of the scheduler knows about data. Nothing is computed before a task needs it.
+#[derive(Debug)]
+pub(super) struct Binder<'v> {
+    view: &'v View,
+    now: Timestamp,
+    holds: OnceCell<Holds>,
+    mounters: OnceCell<Mounters<'v>>,
+    /// The volumes that got their first record in this run, each with the service and spec version that it is for.
+    new: BTreeMap<String, (ServiceId, u64)>,
+}
+
+/// A slot with the data that it must have.
+#[derive(Debug)]
+pub(super) struct Bound<'v> {
+    pub(super) slot: Slot<'v>,
+    pub(super) data: Vec<Volume>,
+}
+
+impl<'v> Bound<'v> {
+    pub(super) fn of(view: &'v View, task: &Task) -> Option<Self> {
+        Slot::of_task(view, task).map(|slot| Self { data: slot.bindings(), slot })
+    }
+
+    /// The node to which the task must go, if any.
+    ///
+    /// # Errors
+    /// Why it has to wait.
+    pub(super) fn home(&self, view: &View, task: &Task, now: Timestamp) -> Result<Option<Home>, String> {
+        if task.slot != 0 && !view.cluster().is_some_and(|cluster| cluster.records_volumes()) {
+            return Ok(from_history(view, task, now));
+        }
+        Ok(home_of(view, &self.data)?.zip(self.data.first().map(|first| first.name.clone())))
+    }
+
+    /// The records that a waiting task takes over from other services, so that the data is recovered for it.
+    pub(super) fn claims(self) -> Vec<Change> {
+        self.data.into_iter().filter_map(|record| self.slot.stored(record)).collect()
+    }
+
+    fn unbound(&self) -> impl Iterator<Item = &String> {
+        let names = self.slot.mounts.iter().map(|mount| &mount.name);
+        names.filter(|name| self.slot.number != 0 && !self.data.iter().any(|it| it.mounted_name() == *name))
+    }
+}
+
+impl<'v> Binder<'v> {
+    pub(super) fn new(view: &'v View, now: Timestamp) -> Self {
+        Self { view, now, holds: OnceCell::new(), mounters: OnceCell::new(), new: BTreeMap::new() }
+    }
+
+    fn holds(&self) -> &Holds {
+        self.holds.get_or_init(|| Holds::of(self.view))
+    }
+
+    fn partners(&self, slot: &Slot<'v>) -> Vec<&'v std::sync::Arc<skep_model::Service>> {
+        let mounters =
+            slot.current.has_named_volumes().then(|| self.mounters.get_or_init(|| Mounters::of(self.view)));
+        mounters.map(|all| all.partners(self.view, slot.current, slot.number)).unwrap_or_default()
+    }
+
+    /// Whether the task's place depends on a record that only the next run can see.
+    pub(super) fn is_early(&self, task: &Task, bound: &Bound<'v>) -> bool {
+        let is_new =
+            |name: &String| self.new.get(name).is_some_and(|own| *own != (task.service, task.spec_version));
+        let of_partners = || {
+            let partners = self.partners(&bound.slot).into_iter();
+            partners
+                .flat_map(|it| it.spec.binding_volumes(it.id, bound.slot.number))
+                .any(|name| is_new(&name))
+        };
+        !self.new.is_empty() && (bound.unbound().any(is_new) || (bound.data.is_empty() && of_partners()))
+    }
+
+    /// Like [`Bound::home`], but also waits for operations.
+    pub(super) fn home(&self, task: &Task, bound: &Bound<'_>) -> Result<Option<Home>, String> {
+        match bound.data.iter().find_map(|record| self.holds().get(record.node, &record.name)) {
+            Some(reason) => Err(reason.clone()),
+            None => bound.home(self.view, task, self.now),
+        }
+    }
+
+    /// The position for a slot that is bound to nothing; none if any node will do.
+    pub(super) fn first_position(
+        &self,
+        (group, nodes): (&mut Group, &mut NodeSet<'_>),
+        task: &Task,
+        slot: &Slot<'v>,
+    ) -> Result<Option<usize>, Text> {
+        let (view, partners) = (self.view, self.partners(slot));
+        let home = group.next_copy(nodes, &slot.mounts).or_else(|| {
+            let mut theirs =
+                partners.iter().flat_map(|it| Slot::of_service(view, it, slot.number).bindings());
+            let near = theirs
+                .find(|it| view.node(it.node).is_some_and(|node| group.requirements.fits.node(node)))?;
+            Some((near.node, near.name))
+        });
+        if let Some(home) = home {
+            return group.send_home(nodes, home).map(Some);
+        }
+        let preferred = if slot.current.keeps_data() { group.preferred(nodes, task, slot)? } else { None };
+        let suits_all = |position: &usize| {
+            let fits = |node| {
+                partners
+                    .iter()
+                    .all(|it| crate::node_matcher::NodeMatcher::new(&it.spec.task.placement).node(node))
+            };
+            nodes.all.get(*position).is_some_and(|counted| fits(counted.node))
+        };
+        Ok(preferred.filter(suits_all).or_else(|| group.choose_with(nodes, task, &partners, self.now)))
+    }
+
+    /// Why the task cannot have its volumes on this node.
+    pub(super) fn obstacle(&self, bound: &Bound<'_>, node: &Node) -> Option<String> {
+        let held = bound.slot.mounts.iter().find_map(|mount| self.holds().get(node.id, &mount.name)).cloned();
+        held.or_else(|| bound.unbound().find_map(|name| bound.slot.obstacle(node, name)))
+    }
+
+    /// The changes that go with the task's assignment.
+    pub(super) fn bind(&mut self, task: &Task, bound: &Bound<'_>, node: &Node) -> Vec<Change> {
+        self.new.extend(bound.unbound().map(|name| (name.clone(), (task.service, task.spec_version))));
+        bound.slot.bind(&bound.data, task.id, node, self.now)
+    }
+}

@@ -1,0 +1,85 @@
+//! The write that ends an operation, and makes the new data the one that counts.
+
+use skep_model::{
+    BackupPlace, BackupTarget, Change, GroupVolume, Node, ObjectKey, Timestamp, Volume, VolumeOperation,
+};
+
+use super::tending::Tending;
+
+impl Tending<'_> {
+    pub(super) fn complete(&mut self, operation: &VolumeOperation) {
+        let (from, placed) = (self.group.node, self.carried());
+        // Without an id, a volume that its node has not reported would count as removed.
+        let is_ready =
+            |to: &Node| to.description.data.is_some() || placed.iter().all(|name| to.has_volume(name));
+        let Some(to) = self.view.node(operation.to).filter(|to| is_ready(to)) else { return };
+        let mut volumes = self.group.volumes.clone();
+        for volume in volumes.iter_mut().filter(|volume| placed.contains(&volume.name)) {
+            // The node's version may have changed since the order.
+            let mut ordered = self.group.order.iter().flat_map(|order| &order.data);
+            let data =
+                ordered.find(|it| it.name == volume.name && to.description.data.is_some()).map(|it| it.id);
+            if let Some(place) = operation.backups.iter().find(|place| place.volume == volume.name) {
+                note_restore(volume, place, operation, self.now);
+                self.group.outdate_copies_of(&volume.name);
+            }
+            volume.data = data.unwrap_or_default();
+            self.rebind(volume, to);
+        }
+        self.group.volumes = volumes;
+        if to.id != from {
+            self.leave_rest(operation, &placed);
+            self.leave_behind(from, placed);
+        }
+        self.group.copies.retain(|copy| copy.node != to.id);
+        self.group.merged.iter_mut().for_each(|part| part.copies.retain(|copy| copy.node != to.id));
+        (self.group.node, self.group.hostname) = (to.id, to.description.hostname.clone());
+        (self.group.copied_at, self.group.draining) = (Timestamp::NEVER, false);
+        self.end_operation(String::new());
+    }
+
+    fn rebind(&mut self, volume: &GroupVolume, to: &Node) {
+        let (view, from) = (self.view, self.group.node);
+        // The node has set these aside. Those with an id follow their data.
+        let displaced =
+            view.volumes_named(&volume.name, Some(to.id)).filter(|it| to.id != from && !it.data.is_known());
+        self.changes.extend(
+            displaced.map(|it| Change::Remove { key: ObjectKey::Volume(it.id), version: it.meta.version }),
+        );
+        for record in view.volumes_named(&volume.name, Some(from)) {
+            let (hostname, since, data) = (to.description.hostname.clone(), self.now, volume.data);
+            let next = Volume { node: to.id, hostname, since, data, left: None, ..Volume::clone(record) };
+            self.changes.push(Change::Update(next.into()));
+        }
+    }
+
+    /// The volumes that were not placed stay a group on the old node, with its id and so with its copies.
+    fn leave_rest(&mut self, operation: &VolumeOperation, placed: &[String]) {
+        if placed.len() == self.group.volumes.len() {
+            return;
+        }
+        let part = self.part(placed);
+        let mut rest = std::mem::replace(&mut self.group, part);
+        (self.group.operation, rest.order, rest.draining) = (rest.operation.take(), None, false);
+        rest.copies.retain(|copy| copy.node != operation.to || !operation.backups.is_empty());
+        self.store(rest);
+    }
+}
+
+/// What was restored is the last good backup from now on, so that a recovery does not undo the restore.
+fn note_restore(volume: &mut GroupVolume, place: &BackupPlace, operation: &VolumeOperation, now: Timestamp) {
+    let is_own = place.repository == volume.repository()
+        || BackupTarget::volume_of(&place.repository).is_some_and(|it| it.0 == volume.name);
+    let state = &mut volume.backup;
+    if operation.automatic {
+        // A restored swarm may have found later backups than it knew of.
+        if operation.backups.iter().all(|other| other.until == place.until)
+            && operation.data_at > state.succeeded_at
+        {
+            (state.succeeded_at, state.history) = (operation.data_at, volume.data.history);
+        }
+    } else if is_own && place.path.is_empty() {
+        state.ended(&place.target, operation.data_at, "", now);
+        (state.history, state.repository) = (place.history, place.repository.clone());
+    }
+}

@@ -1,0 +1,173 @@
+//! Keeps the list of a group's volumes up to date, without losing a copy or a backup of any.
+
+use skep_model::{
+    Change, GroupVolume, MergedGroup, Node, NodeState, ObjectKey, VolumeGroup, VolumeGroupId, VolumeStep,
+};
+
+use super::members::Members;
+use super::tending::Tending;
+use crate::new_task::derived;
+use crate::volumes::fit_together;
+use crate::volumes::whereabouts::{LastSeen, Whereabouts};
+
+const CHANGED: &str = "the task's volumes were changed meanwhile";
+
+impl Tending<'_> {
+    pub(super) fn regroup(&mut self) {
+        let before = (self.group.node, self.group.names());
+        self.follow_data();
+        if before != (self.group.node, self.group.names()) {
+            self.end_routine(CHANGED);
+            self.find_members();
+        }
+        match self.home() {
+            Some(home) if home.status.state == NodeState::Ready => {
+                self.split();
+                self.gather(home);
+            }
+            Some(home) if home.may_be_there() => {}
+            // Each part fails over to its own copies.
+            _ => {
+                while let Some(MergedGroup { id, volumes, copies }) = self.group.merged.pop() {
+                    let part = self.part(&volumes);
+                    self.store(VolumeGroup { id, copies, ..part });
+                }
+            }
+        }
+    }
+
+    fn find_members(&mut self) {
+        self.members = Members::of(self.view, self.group.node, self.group.names());
+    }
+
+    /// Takes these volumes out, as a new group without copies.
+    pub(super) fn part(&mut self, names: &[String]) -> VolumeGroup {
+        let id = VolumeGroupId::new(derived(self.view, self.now, &[self.group.id.value()]));
+        let volumes = self.group.volumes.extract_if(.., |volume| names.contains(&volume.name)).collect();
+        self.find_members();
+        VolumeGroup {
+            volumes,
+            meta: self.group.meta,
+            ..VolumeGroup::new(id, self.group.node, self.group.hostname.clone())
+        }
+    }
+
+    fn follow_data(&mut self) {
+        let (node, hostname) = (self.group.node, self.group.hostname.clone());
+        for mut own in std::mem::take(&mut self.group.volumes) {
+            match (LastSeen { node, hostname: &hostname, name: &own.name, id: own.data })
+                .whereabouts(self.view)
+            {
+                Whereabouts::AsBefore => {}
+                Whereabouts::Removed => continue,
+                Whereabouts::On(home, None) if is_gone(home, &own) => continue,
+                Whereabouts::On(home, found) => {
+                    if home.id != node {
+                        (self.group.node, self.group.hostname) = (home.id, home.description.hostname.clone());
+                    }
+                    if let Some(found) = found {
+                        if found.id.supersedes(own.data) && home.id == node {
+                            self.group.outdate_copies_of(&own.name);
+                        }
+                        self.rename(&mut own, &found.name);
+                        (own.data, own.directory) = (found.id, found.directory.clone());
+                    }
+                }
+            }
+            self.group.volumes.push(own);
+        }
+        self.group.volumes.sort_by(|one, other| one.name.cmp(&other.name));
+        let (home, is_empty) = (self.group.node, self.group.volumes.is_empty());
+        self.group.copies.retain(|copy| copy.node != home && !is_empty);
+    }
+
+    /// Nodes find a volume in a copy by its id.
+    fn rename(&mut self, volume: &mut GroupVolume, name: &str) {
+        if volume.name == name {
+            return;
+        }
+        if !volume.backup.target.is_empty() {
+            volume.backup.repository = volume.repository();
+        }
+        let merged = self.group.merged.iter_mut().flat_map(|part| {
+            part.copies.iter_mut().flat_map(|copy| &mut copy.lacks).chain(&mut part.volumes)
+        });
+        let listed = self.group.copies.iter_mut().flat_map(|copy| &mut copy.lacks).chain(merged);
+        listed.filter(|listed| **listed == volume.name).for_each(|listed| name.clone_into(listed));
+        name.clone_into(&mut volume.name);
+    }
+
+    /// Volumes that are no longer mounted together part, unless they would lose their copies by that.
+    fn split(&mut self) {
+        let first = self.members.used.iter().find(|name| self.group.volume(name).is_some());
+        let Some(first) = first.filter(|_| self.group.volumes.len() > 1 && self.group.order.is_none()) else {
+            return;
+        };
+        let together = Members::of(self.view, self.group.node, vec![first.clone()]).volumes;
+        let others: Vec<String> =
+            self.group.names().into_iter().filter(|name| !together.contains_key(name)).collect();
+        let specs: Vec<_> = self.members.services.iter().map(|service| &*service.spec).collect();
+        let must_part =
+            || !fit_together(self.view, &specs) && specs.iter().all(|it| fit_together(self.view, &[it]));
+        let has_copies = others.iter().any(|name| self.group.copies_of(name).next().is_some());
+        if !others.is_empty() && (!has_copies || must_part()) {
+            let part = self.part(&others);
+            self.store(part);
+        }
+    }
+
+    /// Adds the volumes that are mounted together with its own, and their groups.
+    fn gather(&mut self, home: &Node) {
+        let (view, count) = (self.view, self.group.volumes.len());
+        for (name, slot) in self.members.volumes.clone() {
+            if self.group.volume(&name).is_some() || !home.has_volume(&name) {
+                continue;
+            }
+            let Some(other) = view.group_of(home.id, &name).filter(|other| other.id != self.group.id) else {
+                self.group.outdate_copies_of(&name);
+                self.group.volumes.push(super::planner::group_volume(view, home.id, name, slot));
+                continue;
+            };
+            let has_more =
+                other.whole_copies().next().is_some() && self.group.whole_copies().next().is_none();
+            if !has_more && other.step().is_none_or(|step| step == VolumeStep::Copy) {
+                self.absorb(other);
+            }
+        }
+        if self.group.volumes.len() > count {
+            self.group.volumes.sort_by(|one, other| one.name.cmp(&other.name));
+            self.find_members();
+        }
+    }
+
+    fn absorb(&mut self, other: &VolumeGroup) {
+        let group = &mut self.group;
+        let new: Vec<GroupVolume> =
+            other.volumes.iter().filter(|it| group.volume(&it.name).is_none()).cloned().collect();
+        new.iter().for_each(|volume| group.outdate_copies_of(&volume.name));
+        group.volumes.extend(new);
+        let copies: Vec<_> = other.whole_copies().cloned().collect();
+        group.merged.extend((!copies.is_empty()).then(|| MergedGroup {
+            id: other.id,
+            volumes: other.names(),
+            copies,
+        }));
+        group.merged.extend_from_slice(&other.merged);
+        group.leftovers.extend(other.leftovers.iter().map(|it| skep_model::VolumeOrder {
+            group: group.id,
+            id: !it.id,
+            ..it.clone()
+        }));
+        // A command may be waiting for the result.
+        group.operation =
+            group.operation.take().into_iter().chain(other.operation.clone()).max_by_key(|it| it.ended_at);
+        self.changes
+            .push(Change::Remove { key: ObjectKey::VolumeGroup(other.id), version: other.meta.version });
+    }
+}
+
+/// Without an id, a volume that is not reported counts as removed.
+fn is_gone(home: &Node, volume: &GroupVolume) -> bool {
+    let has_id = volume.data.is_known() && home.description.data.is_some();
+    !has_id && home.status.state == NodeState::Ready && !home.has_volume(&volume.name)
+}

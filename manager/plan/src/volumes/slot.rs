@@ -1,0 +1,287 @@
+//! The volumes of a slot, and the records that bind it to them.
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+use skep_model::{
+    BoundVolume, Change, DataId, DataMount, LeftCopy, Meta, Mount, MountKind, Node, ObjectKey, STOPPED_LABEL,
+    Service, ServiceId, ServiceSpec, Task, TaskData, TaskId, Tie, Timestamp, Volume, clean_path,
+};
+use skep_store::View;
+
+use super::home::{is_kept, outdated};
+use crate::node_matcher::NodeMatcher;
+
+/// One slot of a service, with one of its specs.
+#[derive(Debug)]
+pub(crate) struct Slot<'v> {
+    view: &'v View,
+    service: ServiceId,
+    /// The service's present spec, or the task's if the service was removed.
+    pub(crate) current: &'v ServiceSpec,
+    /// 0 for a global service, whose tasks never change nodes and need no records.
+    pub(crate) number: u32,
+    pub(crate) mounts: Vec<DataMount>,
+}
+
+impl<'v> Slot<'v> {
+    /// None if it can have no data. A `pre_start` step works in the first slot.
+    pub(crate) fn of_task(view: &'v View, task: &Task) -> Option<Self> {
+        let (spec, owner) = (view.task_spec(task)?, view.owner(task.service));
+        let (service, current) = owner.map_or((task.service, spec), |owner| (owner.id, &owner.spec));
+        let number = if service == task.service { task.slot } else { u32::from(!current.mode.is_global()) };
+        (spec.has_named_volumes() || current.keeps_data())
+            .then(|| Self::new(view, service, number, spec, current))
+    }
+
+    pub(crate) fn of_service(view: &'v View, service: &'v Service, number: u32) -> Self {
+        Self::new(view, service.id, number, &service.spec, &service.spec)
+    }
+
+    fn new(
+        view: &'v View,
+        service: ServiceId,
+        number: u32,
+        spec: &ServiceSpec,
+        current: &'v ServiceSpec,
+    ) -> Self {
+        let mut mounts = spec.data_mounts(service, number, current);
+        let hides = |mount: &Mount, target: &str| {
+            clean_path(&mount.target) == clean_path(target)
+                && !matches!(&mount.kind, MountKind::Volume(volume) if volume.name.is_empty())
+        };
+        let anonymous =
+            current.keeps_data().then(|| view.anonymous_volumes(&current.name, number)).into_iter().flatten();
+        let visible =
+            anonymous.filter(|it| !spec.task.container.mounts.iter().any(|mount| hides(mount, &it.target)));
+        mounts.extend(
+            visible.map(|it| DataMount { name: it.mounted_name().to_owned(), tie: Tie::OnceWritten }),
+        );
+        Self { view, service, current, number, mounts }
+    }
+
+    /// The names of the volumes that a task uses.
+    pub(crate) fn names_of(view: &View, task: &Task) -> Vec<String> {
+        Slot::of_task(view, task).into_iter().flat_map(|slot| slot.mounts).map(|mount| mount.name).collect()
+    }
+
+    pub(crate) fn mount(&self, name: &str) -> Option<&DataMount> {
+        self.mounts.iter().find(|mount| mount.name == name)
+    }
+
+    /// The stored record for a volume, even if its data is lost.
+    pub(crate) fn record(&self, name: &str) -> Option<&'v Arc<Volume>> {
+        self.view.slot_volume(&self.current.name, self.number, name)
+    }
+
+    pub(crate) fn records(&self) -> impl Iterator<Item = &'v Arc<Volume>> {
+        self.mounts.iter().filter_map(|mount| self.record(&mount.name))
+    }
+
+    /// The data that the slot must have: its own, or else what another service has, or had, under the same name.
+    pub(crate) fn bindings(&self) -> Vec<Volume> {
+        let binding = |DataMount { name, .. }: &DataMount| {
+            let own = self.record(name).filter(|own| is_kept(self.view, own));
+            own.map(|own| Volume::clone(own)).or_else(|| {
+                let shared = self.shared(name, |record| is_kept(self.view, record))?;
+                Some(self.as_own(name, Volume { target: String::new(), ..Volume::clone(shared) }))
+            })
+        };
+        self.mounts.iter().filter(|_| self.number != 0).filter_map(binding).collect()
+    }
+
+    /// A slot shares with the same slot of other services. If they number their slots in another way, the leading ones share.
+    fn shared(&self, name: &str, counts: impl Fn(&Volume) -> bool) -> Option<&'v Arc<Volume>> {
+        let view = self.view;
+        let slot = Some(self.number)
+            .filter(|own| view.volumes_mounted(name, Some(*own)).next().is_some() || !self.leads(name));
+        let is_offered = |it: &Volume| match user_of(view, it) {
+            _ if it.slot == self.number => it.service != self.current.name,
+            Some(other) => other.id != self.service && Slot::of_service(view, other, it.slot).leads(name),
+            None => it.name == name,
+        };
+        let fits = |it: &Volume| {
+            view.node(it.node).is_some_and(|node| NodeMatcher::new(&self.current.task.placement).node(node))
+        };
+        let others = view
+            .volumes_mounted(name, slot)
+            .filter(|it| counts(it) && is_offered(it) && !self.is_apart_from(it));
+        others.max_by_key(|it| (fits(it), Reverse(it.slot), it.since))
+    }
+
+    /// Whether no lower slot of the service mounts this name.
+    fn leads(&self, name: &str) -> bool {
+        let (is_job, first) = (self.current.mode.is_job(), self.view.wanted_slots(self.service, 1).next());
+        first.filter(|_| !is_job).unwrap_or(1) >= self.number
+            || !self
+                .current
+                .data_mounts(self.service, u32::MAX, self.current)
+                .iter()
+                .any(|it| it.name == name)
+                && self
+                    .current
+                    .data_mounts(self.service, self.number, self.current)
+                    .iter()
+                    .any(|it| it.name == name)
+    }
+
+    /// Why the slot must not begin to use the node's volume of this name.
+    pub(crate) fn obstacle(&self, node: &Node, name: &str) -> Option<String> {
+        let (host, mut there) = (&node.description.hostname, self.view.volumes_named(name, Some(node.id)));
+        let other = there.find(|it| it.slot == self.number && self.is_apart_from(it));
+        let said = other.map(|it| {
+            format!(
+                "volume {name} on {host} is that of {}: run \"skep volume move --from {host} {name}\"",
+                it.service
+            )
+        });
+        said.or_else(|| outdated(self.view, node, name))
+    }
+
+    /// Services whose constraints exclude each other have a volume each, as in Docker Swarm.
+    fn is_apart_from(&self, record: &Volume) -> bool {
+        user_of(self.view, record).is_some_and(|other| {
+            fit_together(self.view, &[&other.spec]) && !fit_together(self.view, &[&other.spec, self.current])
+        })
+    }
+
+    fn as_own(&self, name: &str, record: Volume) -> Volume {
+        let (service, meta) =
+            (self.current.name.clone(), self.record(name).map(|own| own.meta).unwrap_or_default());
+        Volume { id: Volume::id_of(&service, self.number, name), meta, service, slot: self.number, ..record }
+    }
+
+    /// The change that stores a record of this slot; none if it is stored already.
+    pub(crate) fn stored(&self, record: Volume) -> Option<Change> {
+        match self.record(record.mounted_name()) {
+            Some(known) => (**known != record).then(|| Change::Update(record.into())),
+            None => Some(Change::Create(record.into())),
+        }
+    }
+
+    /// The changes that go with the assignment of a task.
+    pub(crate) fn bind(&self, bindings: &[Volume], task: TaskId, node: &Node, now: Timestamp) -> Vec<Change> {
+        let mut changes = Vec::new();
+        let is_recorded =
+            self.number != 0 && self.view.cluster().is_some_and(|cluster| cluster.records_volumes());
+        for mount in self.mounts.iter().filter(|_| is_recorded) {
+            let (name, is_there) = (&mount.name, node.has_volume(&mount.name));
+            if let Some(bound) = bindings.iter().find(|bound| bound.name == *name).cloned() {
+                // Until the node reports the volume, the record's task is the only evidence of data.
+                changes.extend(self.stored(if is_there {
+                    Volume { task, since: now, ..bound }
+                } else {
+                    bound
+                }));
+                continue;
+            }
+            let lost = self.record(name).or_else(|| self.shared(name, |_| true));
+            // Should their node come back, those that shared the lost data must not return to it alone.
+            let sharers = self.view.volumes_mounted(name, Some(self.number));
+            let sharers = sharers.filter(|it| lost.is_some_and(|lost| lost.node == it.node));
+            changes.extend(
+                sharers.map(|it| Change::Remove { key: ObjectKey::Volume(it.id), version: it.meta.version }),
+            );
+            if ties(mount, node) || (lost.is_some() && mount.tie == Tie::OnceWritten) {
+                let left = lost.map(|lost| LeftCopy {
+                    hostname: lost.hostname.clone(),
+                    at: now,
+                    found_another: is_there,
+                });
+                let target = self.record(name).map(|own| own.target.clone()).unwrap_or_default();
+                let new = Volume {
+                    left,
+                    target,
+                    ..new_record(&self.current.name, self.number, name, node, task, now)
+                };
+                changes.push(Change::Create(new.into()));
+            }
+        }
+        changes
+    }
+
+    /// Whether the node has data for this mount that no slot is bound to, for example from another swarm.
+    pub(crate) fn is_unclaimed(view: &View, mount: &DataMount, node: &Node) -> bool {
+        node.has_volume(&mount.name)
+            && ties(mount, node)
+            && view.volumes_named(&mount.name, Some(node.id)).next().is_none()
+    }
+}
+
+/// Whether a task on this node binds its slot to the volume there.
+pub(super) fn ties(mount: &DataMount, node: &Node) -> bool {
+    let is_data = node.volume(&mount.name).map(|volume| !volume.dispensable);
+    match mount.tie {
+        Tie::Always => true,
+        Tie::IfLocal => is_data.unwrap_or(node.description.data.is_some()),
+        Tie::OnceWritten => is_data == Some(true),
+        Tie::WithWriter => false,
+    }
+}
+
+/// It gets the id of its data from the planner of records.
+pub(super) fn new_record(
+    service: &str,
+    slot: u32,
+    name: &str,
+    node: &Node,
+    task: TaskId,
+    now: Timestamp,
+) -> Volume {
+    Volume {
+        id: Volume::id_of(service, slot, name),
+        meta: Meta::default(),
+        name: name.to_owned(),
+        service: service.to_owned(),
+        slot,
+        node: node.id,
+        hostname: node.description.hostname.clone(),
+        task,
+        since: now,
+        left: None,
+        data: DataId::UNKNOWN,
+        directory: String::new(),
+        target: String::new(),
+    }
+}
+
+/// Whether some node meets the constraints of all. One that has not described itself yet would meet every `!=`.
+pub fn fit_together(view: &View, specs: &[&ServiceSpec]) -> bool {
+    let matchers: Vec<_> = specs.iter().map(|spec| NodeMatcher::new(&spec.task.placement)).collect();
+    view.nodes()
+        .filter(|node| !node.description.hostname.is_empty())
+        .any(|node| matchers.iter().all(|matcher| matcher.node(node)))
+}
+
+/// The record's service, if that still has the slot and mounts the volume. A stopped service keeps its slots.
+pub fn user_of<'v>(view: &'v View, record: &Volume) -> Option<&'v Arc<Service>> {
+    let service = view.service_named(&record.service)?;
+    let replicas = match service.spec.mode.replicas() {
+        Some(0) => service.spec.labels.get(STOPPED_LABEL).and_then(|count| count.parse().ok()),
+        replicas => replicas,
+    };
+    let has_slot = replicas.is_none_or(|replicas| u64::from(record.slot) <= replicas)
+        || view.wanted_in_slot(service.id, record.slot).next().is_some();
+    (has_slot && Slot::of_service(view, service, record.slot).mount(&record.name).is_some())
+        .then_some(service)
+}
+
+/// What the task's node is told about its data.
+pub fn task_data(view: &View, task: &Task) -> TaskData {
+    let slot =
+        Slot::of_task(view, task).filter(|_| view.cluster().is_some_and(|cluster| cluster.has_identities()));
+    let Some((slot, spec)) = slot.zip(view.task_spec(task)) else { return TaskData::default() };
+    let bound = |record: &Arc<Volume>| BoundVolume {
+        name: record.mounted_name().to_owned(),
+        id: record.data,
+        directory: record.directory.clone(),
+        target: record.target.clone(),
+    };
+    let writable = spec.task.container.mounts.iter().filter(|mount| !mount.read_only);
+    let path = |mount| spec.slot_name(slot.service, slot.number, slot.current.project_path(mount)?);
+    TaskData {
+        volumes: slot.records().map(bound).collect(),
+        keeps_anonymous: slot.service == task.service && slot.current.keeps_anonymous_volumes(),
+        directories: writable.filter_map(path).collect(),
+    }
+}

@@ -1,0 +1,270 @@
+//! Tests that slots follow the identity of their data, whatever happens to names and specs.
+
+use std::time::Duration;
+
+use skep_model::{
+    Availability, BackupPlace, BackupTarget, Change, Cluster, DataId, KEEP_DATA_LABEL, Mount, MountKind,
+    Node, NodeData, NodeId, NodeState, NodeVolume, ServiceMode, ServiceSpec, SlotPath, TaskState,
+    VolumeOrder, VolumePolicy, VolumeStep,
+};
+
+use super::fixture::{World, spec};
+use super::groups_test::{copies, hourly};
+use super::volumes_test::db;
+use crate::groups::Request;
+use crate::task_data;
+
+const MINUTE: Duration = Duration::from_secs(60);
+
+fn volume(name: &str, history: u64) -> NodeVolume {
+    NodeVolume { name: name.into(), id: DataId { history, branch: 0 }, ..NodeVolume::default() }
+}
+
+fn mounting(name: &str, volumes: &[&str], policy: Option<VolumePolicy>) -> ServiceSpec {
+    let mut spec =
+        ServiceSpec { name: name.into(), volume_policies: policy.into_iter().collect(), ..spec(1) };
+    let mount =
+        |name: &&str| Mount { target: format!("/{name}"), ..db(name, 1).task.container.mounts.remove(0) };
+    spec.task.container.mounts = volumes.iter().map(mount).collect();
+    spec
+}
+
+impl World {
+    /// Three nodes that report identities.
+    fn identified() -> Self {
+        let mut world = Self::new(3);
+        let cluster =
+            Cluster { format: Cluster::FORMAT_IDENTITY, ..Cluster::clone(world.view().cluster().unwrap()) };
+        world.write(vec![
+            Change::Update(cluster.into()),
+            Change::Create(BackupTarget::new("s3", "/backups").into()),
+        ]);
+        for id in 1..=3 {
+            world.change_node(id.into(), |it| {
+                (it.description.data, it.description.host_id) = (Some(NodeData::default()), id)
+            });
+        }
+        world
+    }
+
+    /// The service runs on the first node, which has reported these volumes.
+    fn running_on(volumes: &[&str], policy: Option<VolumePolicy>) -> Self {
+        let mut world = Self::identified();
+        world.deploy(mounting("web", volumes, policy));
+        world.work();
+        world.change_node(1, |it| {
+            volumes.iter().zip(1..).for_each(|(name, id)| it.description.put_volume(volume(name, id)))
+        });
+        world
+    }
+
+    fn reports(&mut self, node: u128, volume: NodeVolume) {
+        self.change_node(node, |node| node.description.put_volume(volume));
+    }
+
+    pub(super) fn has_installed(&mut self, order: &VolumeOrder) {
+        self.change_node(order.node.value(), |node| {
+            for name in &order.volumes {
+                if let Some(old) = node.description.remove_volume(name) {
+                    node.description
+                        .put_volume(NodeVolume { name: format!("{name}{}", order.suffix), ..old });
+                }
+                let id = order.data.iter().find(|it| it.name == *name).map(|it| it.id).unwrap_or_default();
+                node.description.put_volume(NodeVolume { id, ..volume(name, 0) });
+            }
+        });
+    }
+
+    fn crash(&mut self) {
+        self.report(TaskState::Failed, |task| task.status.state == TaskState::Running);
+    }
+
+    fn assert_recovered(&mut self) {
+        self.go_to(None);
+        self.work();
+        assert!(matches!(self.homes()[..], [2 | 3]) && self.warnings().is_empty(), "{:?}", self.group());
+        assert_eq!(self.view().volumes_named("data", None).next().unwrap().data.history, 1);
+    }
+}
+
+#[test]
+fn a_slot_starts_on_other_data_only_after_its_own_was_removed() {
+    let mut world = World::running_on(&["data"], None);
+    let view = world.view();
+    assert_eq!(task_data(&view, view.tasks().next().unwrap()).volumes[0].id.history, 1);
+    world.reports(1, volume("data", 9));
+    world.crash();
+    assert!(world.waits_for("the data of volume data is missing on host1"));
+    world.change_node(1, |it| it.description.data.as_mut().unwrap().removed.push(volume("", 1).id));
+    assert_eq!((world.homes(), world.view().volumes().next().unwrap().data.history), (vec![1], 9));
+}
+
+#[test]
+fn a_first_task_that_was_rejected_binds_nothing() {
+    let mut world = World::identified();
+    world.deploy(db("data", 1));
+    world.change_node(1, |node| node.spec.availability = Availability::Pause);
+    world.report(TaskState::Rejected, |_| true);
+    assert_eq!(world.homes(), [2]);
+}
+
+#[test]
+fn a_copy_serves_after_a_mount_was_removed_and_the_service_was_renamed_without_its_policy() {
+    let mut world = World::running_on(&["data", "up"], Some(copies(1, false)));
+    world.go_to(None);
+    world.deploy(mounting("web", &["data"], Some(copies(1, false))));
+    world.work();
+    world.set_state(1, NodeState::Down);
+    world.remove_service();
+    world.remove_node(1);
+    world.deploy_as(78, mounting("renamed", &["data"], None));
+    world.assert_recovered();
+}
+
+#[test]
+fn a_new_mount_leaves_the_copy_usable_for_the_old_one() {
+    let mut world = World::running_on(&["data"], Some(copies(1, false)));
+    world.go_to(None);
+    world.deploy(mounting("web", &["data", "up"], Some(copies(1, false))));
+    world.work();
+    world.reports(1, volume("up", 2));
+    world.remove_node(1);
+    world.go_to(None);
+    assert!(
+        matches!(&world.warnings()[..], [only] if only.contains("an empty volume up")),
+        "{:?}",
+        world.warnings()
+    );
+}
+
+#[test]
+fn the_volume_of_a_slot_that_is_gone_makes_way_and_is_not_forgotten() {
+    let mut world = World::running_on(&["data"], None);
+    world.deploy(db("data", 3));
+    world.work();
+    (2..=3).for_each(|node| world.reports(node.into(), volume("data", node)));
+    world.deploy(db("data", 1));
+    world.work();
+    world.request(Request::Move(Some(NodeId::new(2)))).unwrap();
+    world.assert_recovered();
+    world.deploy(db("data", 3));
+    assert!(world.waits_for("its volume data was set aside on host2"));
+}
+
+#[test]
+fn the_first_backup_follows_the_deployment_and_a_recovery_does_not_undo_a_restore() {
+    let mut world = World::running_on(&["data"], Some(hourly()));
+    world.wait(MINUTE);
+    let (first, good) = (world.group().order.clone().unwrap().backups.remove(0), world.now);
+    assert!(first.is_first);
+    world.go_to(None);
+    world.wait(60 * MINUTE);
+    let (ruined, old) = (world.now, world.group().volumes[0].data);
+    world.go_to(None);
+    let place = BackupPlace { history: 1, until: good, ..first };
+    world.request(Request::Restore { place, at: good, others: Vec::new() }).unwrap();
+    world.go_to(None);
+    world.remove_node(1);
+    let place = world.group().order.clone().unwrap().backups.remove(0);
+    let stranger = DataId { history: 2, ..old };
+    let usable =
+        [(old, good), (old, ruined), (stranger, good)].map(|(id, time)| place.rank(id, time).is_some());
+    assert_eq!(usable, [true, false, false]);
+    world.assert_recovered();
+}
+
+#[test]
+fn a_move_waits_for_a_job() {
+    let mut world = World::running_on(&["data"], None);
+    let mode = ServiceMode::ReplicatedJob { max_concurrent: 1, total_completions: 1 };
+    world.deploy_as(78, ServiceSpec { mode, ..mounting("job", &["data"], None) }.normalized());
+    world.work();
+    world.request(Request::Move(None)).unwrap();
+    world.order_ends("");
+    world.work();
+    assert_eq!((world.step(), world.running()), (Some((VolumeStep::Stop, 1)), 2));
+    world.report(TaskState::Complete, |task| task.service.value() == 78);
+    world.go_to(None);
+    assert_eq!(world.count(|task| task.service.value() == 78), 1);
+}
+
+#[test]
+fn services_that_a_third_connects_get_one_node_that_fits_all() {
+    let mut world = World::identified();
+    (1..=3).for_each(|id| world.change_node(id, |node| node.spec.availability = Availability::Pause));
+    let mut nginx = mounting("nginx", &["media", "dist"], None);
+    nginx.task.placement.constraints = vec!["node.hostname==host3".into()];
+    for (id, spec) in
+        [(1, mounting("backend", &["media"], None)), (2, mounting("frontend", &["dist"], None)), (3, nginx)]
+    {
+        world.deploy_as(id, spec);
+    }
+    let active = Vec::from_iter(
+        world.view().nodes().map(|node| Node { spec: Default::default(), ..Node::clone(node) }),
+    );
+    world.write(active.into_iter().map(|node| Change::Update(node.into())).collect());
+    world.settle();
+    assert_eq!(world.homes(), [3, 3, 3]);
+}
+
+#[test]
+fn services_whose_constraints_exclude_each_other_have_a_volume_each() {
+    let mut world = World::identified();
+    for id in 1..=2 {
+        let mut spec = mounting(&format!("etcd{id}"), &["data"], None);
+        spec.task.placement.constraints = vec![format!("node.hostname==host{id}")];
+        world.deploy_as(id.into(), spec);
+        world.reports(id.into(), volume("data", id));
+    }
+    assert_eq!(world.homes(), [1, 2]);
+}
+
+#[test]
+fn a_host_that_joins_again_is_recognised_but_its_clone_is_not() {
+    for (host_id, home) in [(1, 4), (9, 0)] {
+        let mut world = World::running_on(&["data"], None);
+        let mut again = crate::scheduler::fixture::node(4);
+        again.description = world.view().node(NodeId::new(1)).unwrap().description.clone();
+        again.description.host_id = host_id;
+        world.wait(MINUTE);
+        world.write(vec![Change::Create(again.into())]);
+        world.set_state(1, NodeState::Down);
+        assert_eq!(world.homes(), [home]);
+    }
+}
+
+#[test]
+fn an_anonymous_volume_or_a_directory_holds_its_task_unless_it_is_dispensable() {
+    let anonymous = ServiceSpec { labels: [(KEEP_DATA_LABEL.into(), "true".into())].into(), ..spec(1) };
+    let mut bound = db("data", 1);
+    let MountKind::Volume(mount) = &mut bound.task.container.mounts[0].kind else { panic!("a volume") };
+    mount.options.insert("o".into(), "bind".into());
+    let owner = SlotPath { service: "web".into(), slot: 1, target: "/data".into() };
+    for (spec, owner) in [(anonymous, Some(owner)), (bound, None)] {
+        for (dispensable, home) in [(true, 2), (false, 0)] {
+            let mut world = World::identified();
+            world.deploy(spec.clone());
+            world.work();
+            world.reports(1, NodeVolume { dispensable, owner: owner.clone(), ..volume("data", 1) });
+            world.set_state(1, NodeState::Down);
+            assert_eq!(world.homes(), [home], "{owner:?}");
+        }
+    }
+}
+
+#[test]
+fn a_renamed_volume_keeps_its_copy() {
+    let mut world =
+        World::running_on(&["old"], Some(VolumePolicy { volume: "old".into(), ..copies(1, false) }));
+    world.go_to(None);
+    world.remove_service();
+    world.work();
+    world.change_node(1, |node| {
+        node.description.remove_volume("old");
+        node.description.put_volume(volume("data", 1));
+    });
+    assert_eq!((world.group().names(), world.holders().len()), (vec!["data".into()], 1));
+    world.remove_node(1);
+    world.deploy_as(78, db("data", 1));
+    world.assert_recovered();
+}

@@ -1,0 +1,92 @@
+//! Verifies the targets that have a schedule for it.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use skep_model::{BackupState, BackupTarget, Timestamp};
+use skep_runtime::Env;
+use skep_store::{StoreWriter, View};
+
+use super::swarm::changed;
+use super::{Vault, Verification};
+use crate::controlapi::{ControlApi, ControlError};
+
+const DAY: Duration = Duration::from_secs(24 * 3600);
+/// The longest time between two looks at the clock.
+const PAUSE: Duration = Duration::from_secs(300);
+
+/// Runs until it is dropped. Only the leader runs it.
+pub(crate) async fn keep_verifying(env: &Env, writer: &StoreWriter, vault: &dyn Vault) {
+    loop {
+        let view = writer.view();
+        let (next, seen) =
+            (view.backup_targets().find(|own| is_due(own, env.now())).cloned(), view.version());
+        drop(view);
+        let Some(target) = next else {
+            let _ = env.timeout(PAUSE, changed(writer, seen)).await;
+            continue;
+        };
+        if let Err(error) = Box::pin(verify(env, writer, vault, &target)).await {
+            tracing::warn!(%error, "the result of a verification could not be written");
+            env.sleep(PAUSE).await;
+        }
+    }
+}
+
+/// One that has failed is repeated after a day.
+fn is_due(target: &BackupTarget, now: Timestamp) -> bool {
+    let days = if target.verified.failures > 0 { 1 } else { target.verify_days };
+    target.verify_days > 0 && !target.paused && now.since(target.verified.tried_at) >= DAY * days
+}
+
+async fn verify(
+    env: &Env,
+    writer: &StoreWriter,
+    vault: &dyn Vault,
+    target: &BackupTarget,
+) -> Result<(), ControlError> {
+    let (control, name, began) = (ControlApi::new(env.clone(), writer.clone()), &target.name, env.now());
+    let faults = match vault.verify(target).await {
+        Ok(found) => faults(&writer.view(), name, began, &found),
+        Err(error) => return control.note_verified(name, &error).await,
+    };
+    for (path, error) in &faults {
+        let failed = |state: &mut BackupState| state.ended(name, Timestamp::NEVER, error, env.now());
+        control.correct_backups(name, path, failed).await?;
+    }
+    let first = faults.first_key_value().map(|(path, error)| format!("{path}: {error}"));
+    control.note_verified(name, &first.unwrap_or_default()).await
+}
+
+/// What is damaged or missing, by repository. Backups that were made since it `began` need not have been found.
+fn faults(view: &View, target: &str, began: Timestamp, found: &Verification) -> BTreeMap<String, String> {
+    let volumes = view.volume_groups().flat_map(|group| &group.volumes);
+    let saved = volumes.filter(|it| it.backup.target == target && it.backup.tried_at < began);
+    let missing = saved.filter_map(|volume| {
+        let path = volume.repository();
+        let backups = found.get(&path).cloned().unwrap_or(Ok(Vec::new())).ok()?;
+        Some((path, volume.backup.missing_from(&backups)?))
+    });
+    found.iter().filter_map(|(path, own)| Some((path.clone(), own.clone().err()?))).chain(missing).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_verification_follows_its_schedule_and_comes_sooner_after_a_failure() {
+        let day = |number: u32| Timestamp::NEVER.plus(DAY * number);
+        let next = |target: &BackupTarget| (100..200).find(|number| is_due(target, day(*number)));
+        let mut target = BackupTarget::new("s3", "/backups");
+        assert_eq!(next(&target), None);
+        target.verify_days = 7;
+        assert_eq!(next(&target), Some(100));
+        for (error, wanted) in [("", 107), ("damaged", 101)] {
+            target.verified.ended("s3", day(100), error, day(100));
+            assert_eq!(next(&target), Some(wanted));
+        }
+        target.paused = true;
+        assert_eq!(next(&target), None);
+    }
+}

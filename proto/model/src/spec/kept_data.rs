@@ -1,0 +1,169 @@
+//! The places in which a service keeps data, and which of them hold its tasks to a node.
+
+use crate::{Mount, MountKind, NodeId, ServiceId, ServiceSpec, UpdateOrder, VolumeMount, directory_volume};
+
+/// With the value `true`, a service's anonymous volumes and project directories count as data. `skep up` sets it.
+pub const KEEP_DATA_LABEL: &str = "skep.keep-data";
+/// The targets of the bind mounts whose sources are in the project's directory, separated by colons.
+pub const PROJECT_PATHS_LABEL: &str = "skep.project-paths";
+/// The id of a node that has the project's directory.
+pub const PROJECT_NODE_LABEL: &str = "skep.project-node";
+
+/// A volume that a slot uses.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DataMount {
+    pub name: String,
+    pub tie: Tie,
+}
+
+/// When a mount binds its slot to the data on a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Tie {
+    /// A plain named volume.
+    Always,
+    /// A volume that is bound to a directory: unless the node finds that on a shared file system.
+    IfLocal,
+    /// An anonymous volume or a directory of the project.
+    OnceWritten,
+    /// A directory that is only read: while another service writes there.
+    WithWriter,
+}
+
+impl VolumeMount {
+    /// Whether its options bind it to a directory of the host.
+    pub fn is_directory(&self) -> bool {
+        self.options.get("o").is_some_and(|all| all.split(',').any(|word| matches!(word, "bind" | "rbind")))
+    }
+}
+
+impl ServiceSpec {
+    /// See [`KEEP_DATA_LABEL`].
+    pub fn keeps_data(&self) -> bool {
+        !self.mode.is_global() && self.labels.get(KEEP_DATA_LABEL).is_some_and(|value| value == "true")
+    }
+
+    /// Not in a job, whose runs start afresh, and not if an old and a new task would write to them at once.
+    pub fn keeps_anonymous_volumes(&self) -> bool {
+        self.keeps_data()
+            && !self.mode.is_job()
+            && self.update.is_none_or(|it| it.order == UpdateOrder::StopFirst)
+    }
+
+    pub fn project_node(&self) -> Option<NodeId> {
+        self.labels.get(PROJECT_NODE_LABEL)?.parse().ok()
+    }
+
+    /// The source of a mount that is in the project's directory. A service that fails over by itself leaves those behind.
+    pub fn project_path<'m>(&self, mount: &'m Mount) -> Option<&'m str> {
+        let MountKind::Bind { source, .. } = &mount.kind else { return None };
+        let mut targets = self.labels.get(PROJECT_PATHS_LABEL)?.split(':');
+        (self.keeps_data() && !self.is_leased() && targets.any(|own| own == mount.target)).then_some(source)
+    }
+
+    /// The named volumes and project directories of a slot. `current` is the service's spec, which may be newer.
+    pub fn data_mounts(&self, service: ServiceId, slot: u32, current: &Self) -> Vec<DataMount> {
+        let of_mount = |mount: &Mount| {
+            let if_writable = |tie| if mount.read_only { Tie::WithWriter } else { tie };
+            let MountKind::Volume(volume) = &mount.kind else {
+                let path = self.slot_name(service, slot, current.project_path(mount)?)?;
+                return Some(DataMount { name: directory_volume(&path), tie: if_writable(Tie::OnceWritten) });
+            };
+            let tie = match volume.options.is_empty() {
+                true => Tie::Always,
+                false => {
+                    (volume.is_directory() && !current.is_leased()).then(|| if_writable(Tie::IfLocal))?
+                }
+            };
+            Some(DataMount {
+                name: self.slot_name(service, slot, &volume.name).filter(|it| !it.is_empty())?,
+                tie,
+            })
+        };
+        let mut mounts: Vec<DataMount> = self.task.container.mounts.iter().filter_map(of_mount).collect();
+        mounts.sort_by(|one, other| (&one.name, one.tie).cmp(&(&other.name, other.tie)));
+        mounts.dedup_by(|one, other| one.name == other.name);
+        mounts
+    }
+
+    /// The spec, with the backups and copies that `other` gives its volumes. A rollback must not end those.
+    #[must_use]
+    pub fn protected_like(mut self, other: &Self) -> Self {
+        for policy in &other.volume_policies {
+            let options = |spec: &Self| {
+                Some(spec.named_volumes().find(|it| it.1.name == policy.volume)?.1.options.clone())
+            };
+            if self.mode.is_global() || options(&self) != options(other) {
+                continue;
+            }
+            match self.volume_policies.iter_mut().find(|own| own.volume == policy.volume) {
+                Some(own) => own.raise_to(policy),
+                None => self.volume_policies.extend(policy.without_lease()),
+            }
+        }
+        if self.name == other.name {
+            self.keep_data_like(other);
+        }
+        self
+    }
+
+    /// Takes the labels about kept data from `other`, as far as it has none of its own.
+    pub fn keep_data_like(&mut self, other: &Self) {
+        for key in [KEEP_DATA_LABEL, PROJECT_PATHS_LABEL, PROJECT_NODE_LABEL]
+            .into_iter()
+            .filter(|_| other.keeps_data())
+        {
+            if let Some(value) = other.labels.get(key) {
+                self.labels.entry(key.into()).or_insert_with(|| value.clone());
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::VolumePolicy;
+
+    fn spec() -> ServiceSpec {
+        let volume = |name: &str, o: Option<&str>| {
+            let options = o.map(|o| ("o".to_owned(), o.to_owned())).into_iter().collect();
+            MountKind::Volume(VolumeMount { name: name.into(), options, ..VolumeMount::default() })
+        };
+        let mut spec = ServiceSpec::default();
+        for (target, kind, read_only) in [
+            ("/a", volume("a", None), true),
+            ("/b", volume("b", Some("rw,bind")), false),
+            ("/c", volume("c", Some("bind")), true),
+            ("/d", MountKind::bind("/shop/data"), false),
+            ("/nfs", volume("nfs", Some("addr=192.0.2.9")), false),
+            ("/etc/localtime", MountKind::bind("/etc/localtime"), false),
+        ] {
+            spec.task.container.mounts.push(Mount { target: target.into(), kind, read_only });
+        }
+        spec
+    }
+
+    #[test]
+    fn only_volumes_and_directories_of_the_project_tie_a_slot() {
+        let (old, mut new) = (spec(), spec());
+        new.labels = [(KEEP_DATA_LABEL, "true"), (PROJECT_PATHS_LABEL, "/x:/d")]
+            .map(|it| (it.0.into(), it.1.into()))
+            .into();
+        let ties =
+            |current| Vec::from_iter(old.data_mounts(ServiceId::new(1), 1, current).iter().map(|it| it.tie));
+        assert_eq!(ties(&old), [Tie::Always, Tie::IfLocal, Tie::WithWriter]);
+        assert_eq!(ties(&new), [Tie::Always, Tie::IfLocal, Tie::WithWriter, Tie::OnceWritten]);
+        assert_eq!(spec().protected_like(&new), new);
+    }
+
+    #[test]
+    fn a_rollback_keeps_copies_and_backups_but_not_the_lease() {
+        let with = |policy: &VolumePolicy| ServiceSpec { volume_policies: vec![policy.clone()], ..spec() };
+        let copies = VolumePolicy { volume: "a".into(), copies: 2, ..VolumePolicy::default() };
+        let backup = VolumePolicy { backup: Some(Box::default()), copies: 0, ..copies.clone() };
+        let leased = with(&VolumePolicy { auto_failover: true, ..copies.clone() });
+        assert_eq!(spec().protected_like(&leased), with(&copies));
+        assert_eq!(with(&backup).protected_like(&leased), with(&VolumePolicy { copies: 2, ..backup }));
+        assert_eq!(ServiceSpec::default().protected_like(&leased), ServiceSpec::default());
+    }
+}

@@ -1,0 +1,33 @@
+//! Tests a host that has a copy of a node's data directory.
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use skep_harness::{Cluster, Host, until};
+
+    use crate::data_safety::journal::{Journal, on};
+
+    #[test]
+    fn a_clone_is_refused_and_reported_and_the_original_goes_on() {
+        let mut cluster = Cluster::new(1, 1);
+        let mut clone = Host::on(cluster.switch(), 2);
+        cluster.host_mut(1).stop_daemon();
+        let paths = [cluster.host(1).path("data"), clone.path("data")];
+        assert!(Command::new("cp").arg("-aT").args(paths).status().unwrap().success());
+        cluster.host_mut(1).start();
+        cluster.until_ready();
+        let journal = Journal::start(cluster, 1, "");
+
+        clone.start();
+        until("the clone says why", || clone.daemon_log().contains("a copy of the node host1").then_some(()));
+        until("it is reported", || journal.skep("doctor").out.contains("is a copy of host1").then_some(()));
+        assert_eq!(on(&clone, "ps -q").ok(), "");
+        clone.stop_daemon();
+        clone.start();
+        on(&clone, "swarm leave").ok();
+        assert_eq!(journal.skep("node ls --format {{.Status}}").ok(), "Ready\nReady\n");
+        journal.assert_nothing_lost();
+        assert_eq!(journal.tasks(), 1);
+    }
+}

@@ -1,0 +1,147 @@
+//! The data of tasks: each starts only on that of its slot, which includes anonymous volumes and project directories.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use skep_model::{AdoptedTask, ContainerSpec, MountKind, TaskData};
+
+use super::VolumeData;
+use super::data::Result;
+use crate::containers::container::Container;
+use crate::containers::state::Phase;
+use crate::stored_mount::StoredMount;
+use crate::volumes::{ANONYMOUS, Owner, Unwritten, Volume};
+
+const SERVICE_LABEL: &str = "com.docker.swarm.service.name";
+
+/// The existing volumes that a task mounts in place of anonymous ones.
+#[derive(Debug, Default)]
+pub(crate) struct Reused {
+    /// By the path in the container.
+    pub(crate) names: BTreeMap<String, String>,
+    /// Whether one was passed over as unwritten, although a running container can still write it.
+    pub(crate) may_change: bool,
+}
+
+impl Reused {
+    pub(crate) fn mount_in(&self, spec: &mut ContainerSpec) {
+        for mount in &mut spec.mounts {
+            if let (MountKind::Volume(volume), Some(name)) = (&mut mount.kind, self.names.get(&mount.target))
+            {
+                volume.name.clone_from(name);
+                // An unwritten one may go with its last container meanwhile, and is then created again.
+                volume.labels.insert(ANONYMOUS.to_owned(), String::new());
+            }
+        }
+    }
+}
+
+impl VolumeData {
+    /// Gives the anonymous volumes of a task's container to its slot, and watches its directories. Repeating it changes
+    /// nothing.
+    ///
+    /// # Errors
+    /// If the daemon is shutting down.
+    pub async fn adopt(&self, task: &AdoptedTask) -> Result<()> {
+        let Some(container) = self.table.get(&self.table.id_for(task.task)) else { return Ok(()) };
+        let is_kept = |mount: &&StoredMount| mount.anonymous && task.data.keeps_anonymous;
+        let mounts: Vec<StoredMount> = container.info.mounts.iter().filter(is_kept).cloned().collect();
+        if container.state.get().phase == Phase::Making
+            || (mounts.is_empty() && task.data.directories.is_empty())
+        {
+            return Ok(());
+        }
+        let task = task.clone();
+        self.blocking(move |data, _| {
+            for mount in &mounts {
+                data.volumes.store.claim(&mount.name, owner(&task, &mount.target), data.filling(&container));
+            }
+            for path in &task.data.directories {
+                data.volumes.store.watch_directory(path, container.info.created_ns);
+            }
+            Ok(())
+        })
+        .await
+    }
+
+    /// Fails unless this node has a task's data, apart from what users have removed.
+    pub(crate) async fn check_task(&self, data: &TaskData) -> Result<()> {
+        let mut wanted = data.volumes.clone();
+        self.volumes
+            .report()
+            .read(|report| wanted.retain(|volume| !report.data.removed.contains(&volume.id)));
+        self.check_data(wanted).await
+    }
+
+    /// Chooses the volumes for a spec that includes those of its image.
+    pub(crate) async fn reused(
+        &self,
+        task: AdoptedTask,
+        spec: &ContainerSpec,
+        image_id: String,
+    ) -> Result<Reused> {
+        let anonymous = spec.mounts.iter().filter(|mount| {
+            matches!(&mount.kind, MountKind::Volume(volume) if volume.name.is_empty() && volume.options.is_empty())
+        });
+        let targets: Vec<String> = anonymous.map(|mount| mount.target.clone()).collect();
+        if targets.is_empty() {
+            return Ok(Reused::default());
+        }
+        self.blocking(move |data, _| {
+            let mut reused = Reused::default();
+            for target in targets {
+                let mut bound =
+                    task.data.volumes.iter().filter(|own| Path::new(&own.target) == Path::new(&target));
+                if let Some(volume) = bound.find_map(|own| data.volumes.get(&own.name)) {
+                    reused.names.insert(target, volume.name);
+                } else if let Some(volume) = data.of_slot(&task, &target) {
+                    if volume.unwritten.is_none_or(|filled| filled.image_id == image_id) {
+                        reused.names.insert(target, volume.name);
+                    } else {
+                        let users = data.users(&[volume.name]);
+                        reused.may_change |=
+                            users.iter().any(|user| user.state.get().phase == Phase::Running);
+                    }
+                }
+            }
+            Ok(reused)
+        })
+        .await
+    }
+
+    /// The slot's volume at a path. If it has none, it gets that of its last container. Blocks.
+    fn of_slot(&self, task: &AdoptedTask, target: &str) -> Option<Volume> {
+        if !task.data.keeps_anonymous {
+            return None;
+        }
+        let (store, owner) = (&self.volumes.store, owner(task, target));
+        store.owned_by(&owner).or_else(|| {
+            let earlier = self.table.all().into_iter().filter(|container| has_run_in_slot(container, task));
+            let last = earlier.max_by_key(|container| container.info.created_ns)?;
+            let is_it =
+                |mount: &&StoredMount| mount.anonymous && Path::new(&mount.target) == Path::new(target);
+            store.claim(&last.info.mounts.iter().find(is_it)?.name, owner.clone(), self.filling(&last));
+            store.owned_by(&owner)
+        })
+    }
+
+    /// The keeper fills volumes before the start. If a power cut has lost the time of that, every file counts as written.
+    fn filling(&self, container: &Container) -> Unwritten {
+        let state = container.state.get();
+        let filled_ns = if state.phase == Phase::Created { self.volumes.now_ns() } else { state.started_ns };
+        Unwritten { image_id: container.info.image_id.clone(), filled_ns }
+    }
+}
+
+fn owner(task: &AdoptedTask, target: &str) -> Owner {
+    let target: PathBuf = Path::new(target).components().collect();
+    Owner { service: task.service.clone(), slot: task.slot, target: target.display().to_string() }
+}
+
+fn has_run_in_slot(container: &Container, task: &AdoptedTask) -> bool {
+    let (info, state) = (&container.info, container.state.get());
+    info.task.is_some()
+        && info.labels.get(SERVICE_LABEL) == Some(&task.service)
+        && (task.slot == 0 || info.name.starts_with(&format!("{}.{}.", task.service, task.slot)))
+        && (state.started_ns != 0 || state.killed_with_host)
+}

@@ -1,0 +1,188 @@
+//! The ids of the volumes' data, and what managers hear of them.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::{MutexGuard, PoisonError};
+
+use serde::{Deserialize, Serialize};
+use skep_durable::Tree;
+use skep_model::{BoundVolume, DataId, NodeData, NodeVolume, SlotPath};
+
+use super::disks::is_on_disk;
+use super::origin::{read_json, write_synced};
+use super::store::{VolumeStore, encoded};
+use super::{Owner, Volume, data_of};
+use crate::error::EngineError;
+
+/// The file beside `_data`.
+const ID_FILE: &str = "id.json";
+const NOTES_KEY: &[u8] = b"notes";
+const REMOVED_MAX: usize = 256;
+const REMOVED_FOR_NS: u64 = 7 * 24 * 3600 * 1_000_000_000;
+
+/// The volumes at one moment.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Report {
+    /// Those that are not anonymous, sorted.
+    pub(crate) names: Vec<String>,
+    pub(crate) data: NodeData,
+}
+
+/// What is stored about data that has no volume.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Notes {
+    /// The ids that users have removed, and when; the newest last.
+    removed: Vec<(String, u64)>,
+    /// The directories that become volumes once they are written, and when their first and last containers were made.
+    pub(super) directories: BTreeMap<String, (u64, u64)>,
+}
+
+impl Notes {
+    pub(super) fn read(tree: &Tree) -> Result<Self, EngineError> {
+        Ok(tree.get(NOTES_KEY)?.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default())
+    }
+}
+
+/// Stores an id in its text form.
+pub(crate) mod as_text {
+    use serde::{Deserialize, Deserializer, Serializer};
+    use skep_model::DataId;
+
+    pub(crate) fn serialize<S: Serializer>(id: &DataId, out: S) -> Result<S::Ok, S::Error> {
+        out.collect_str(id)
+    }
+
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<DataId, D::Error> {
+        Ok(String::deserialize(from)?.parse::<DataId>().unwrap_or_default())
+    }
+}
+
+/// `directory` is the one that contains `_data`.
+pub(super) fn read_id(directory: &Path) -> Option<DataId> {
+    read_json::<String>(&directory.join(ID_FILE))?.parse::<DataId>().ok().filter(|id| id.is_known())
+}
+
+pub(super) fn write_id(directory: &Path, id: DataId) -> Result<(), EngineError> {
+    write_synced(&directory.join(ID_FILE), &id.to_string())
+}
+
+impl VolumeStore {
+    /// The id if it is known, or else the start of a new history.
+    pub(crate) fn known_or_new(&self, id: DataId) -> DataId {
+        if id.is_known() { id } else { DataId { history: self.env.random().number().max(1), branch: 0 } }
+    }
+
+    /// An id that supersedes this one.
+    pub(crate) fn successor(&self, id: DataId) -> DataId {
+        DataId { branch: self.env.now().as_nanos().max(id.branch.saturating_add(1)), ..self.known_or_new(id) }
+    }
+
+    /// Fails unless the volume has this data, if that is known.
+    pub(crate) fn check(&self, wanted: &BoundVolume) -> Result<(), EngineError> {
+        let BoundVolume { name, id, .. } = wanted;
+        if !id.is_known() {
+            return Ok(());
+        }
+        self.locks.with(name, || self.identify(name));
+        Err(EngineError::State(match self.get(name).map(|volume| volume.id) {
+            Some(found) if found == *id => return Ok(()),
+            Some(found) => {
+                format!("volume {name} on this node has other data than expected: {found}, not {id}")
+            }
+            None => format!("volume {name} is missing on this node, and nobody has removed its data ({id})"),
+        }))
+    }
+
+    /// Updates a volume's record from the disk, and writes its id there if it is missing. The caller has its lock.
+    pub(super) fn identify(&self, name: &str) {
+        let Some(old) = self.get(name).filter(Volume::is_reported) else { return };
+        let (directory, mut id) = (self.root().join(name), old.id);
+        if let Some(found) = read_id(&directory) {
+            id = found;
+        } else if old.options.is_empty() && !data_of(self.root(), name).exists() {
+            return;
+        } else {
+            let new = self.known_or_new(id);
+            match write_id(&directory, new) {
+                Ok(()) => id = new,
+                Err(error) => tracing::warn!(volume = name, %error, "cannot store the id of a volume"),
+            }
+        }
+        let is_elsewhere = self.is_elsewhere(&old);
+        if (id, is_elsewhere) != (old.id, old.is_elsewhere) {
+            self.update(Volume { id, is_elsewhere, ..old });
+        }
+    }
+
+    pub(super) fn is_elsewhere(&self, volume: &Volume) -> bool {
+        volume
+            .directory()
+            .map_or(!volume.options.is_empty(), |path| !is_on_disk(Path::new(path), self.root()))
+    }
+
+    /// Replaces a record; on a full disk only in memory. The caller has the volume's lock.
+    pub(super) fn update(&self, volume: Volume) {
+        let put = |bytes: Vec<u8>| self.tree.put(volume.name.as_bytes(), &bytes).map_err(EngineError::from);
+        if let Err(error) = encoded(&volume).and_then(put) {
+            tracing::warn!(volume = volume.name, %error, "cannot record a change of a volume");
+        }
+        self.lock().insert(volume.name.clone(), volume);
+        self.publish();
+    }
+
+    /// Notes that a user removes this data. That is reported once no volume has it.
+    pub(super) fn note_removal(&self, id: DataId) {
+        if id.is_known() {
+            let id = id.to_string();
+            self.change_notes(|notes| {
+                notes.removed.retain(|(other, _)| *other != id);
+                notes.removed.push((id, self.env.now().as_nanos()));
+                if notes.removed.len() > REMOVED_MAX {
+                    notes.removed.remove(0);
+                }
+            });
+        }
+    }
+
+    pub(super) fn change_notes(&self, change: impl FnOnce(&mut Notes)) {
+        let mut notes = self.notes();
+        let before = Notes::clone(&notes);
+        change(&mut notes);
+        if *notes != before
+            && let Ok(bytes) = serde_json::to_vec(&*notes)
+            && let Err(error) = self.notes_tree.put(NOTES_KEY, &bytes)
+        {
+            tracing::warn!(%error, "cannot record removed volumes and watched directories");
+        }
+    }
+
+    pub(super) fn notes(&self) -> MutexGuard<'_, Notes> {
+        self.notes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Renews the report, and wakes the watcher if it has work.
+    pub(super) fn publish(&self) {
+        let (notes, known) = (self.notes(), self.lock());
+        let volumes: Vec<NodeVolume> =
+            known.values().filter(|volume| volume.is_reported()).map(reported).collect();
+        let oldest = self.env.now().as_nanos().saturating_sub(REMOVED_FOR_NS);
+        let recent = notes.removed.iter().filter(|(_, at)| *at >= oldest);
+        let ids = recent.filter_map(|(id, _)| id.parse::<DataId>().ok());
+        let removed = ids.filter(|id| volumes.iter().all(|volume| volume.id != *id)).collect();
+        let named = known.values().filter(|volume| !volume.is_anonymous());
+        let names = named.map(|volume| volume.name.clone()).collect();
+        self.report.set(Report { names, data: NodeData { volumes, removed } });
+        self.has_unwritten
+            .set(!notes.directories.is_empty() || known.values().any(|volume| volume.unwritten.is_some()));
+    }
+}
+
+fn reported(volume: &Volume) -> NodeVolume {
+    NodeVolume {
+        name: volume.name.clone(),
+        id: volume.id,
+        directory: volume.directory().unwrap_or_default().to_owned(),
+        dispensable: volume.is_elsewhere || volume.unwritten.is_some(),
+        owner: volume.owner.clone().map(|Owner { service, slot, target }| SlotPath { service, slot, target }),
+    }
+}
