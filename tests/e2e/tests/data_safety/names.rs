@@ -3,6 +3,7 @@
 #[cfg(test)]
 mod tests {
     use std::path::PathBuf;
+    use std::process::Command;
 
     use skep_harness::{Cluster, skep_binary, until};
 
@@ -38,6 +39,38 @@ mod tests {
         });
         journal.skep(&format!("volume rm --node host1 {kept}")).ok();
         assert_eq!(on(journal.cluster.host(1), "volume ls -q").ok(), "");
+    }
+
+    #[test]
+    fn the_mount_point_of_a_missing_disk_is_not_the_data() {
+        let journal = Journal::start(Cluster::new(1, 1), 1, "copies: 1, every: 1s");
+        let host = journal.cluster.host(1);
+        let (disk, point) = (host.path("disk"), host.path("data/volumes/shop_data/_data"));
+        let attach =
+            || assert!(Command::new("mount").arg("--bind").args([&disk, &point]).status().unwrap().success());
+        let detach = || assert!(Command::new("umount").arg("-l").arg(&point).status().unwrap().success());
+        journal.skep("stop shop_db").ok();
+        std::fs::rename(&point, &disk).unwrap();
+        std::fs::create_dir(&point).unwrap();
+        attach();
+        journal.skep("start shop_db").ok();
+        until("it writes to the disk", || (journal.tasks() == 2).then_some(()));
+        journal.skep("stop shop_db").ok();
+        detach();
+        journal.skep("service scale -d shop_db=1").ok();
+        until("it says why", || {
+            journal.skep("why shop_db").out.contains("nothing is mounted at").then_some(())
+        });
+        until("copying has failed", || {
+            journal.volume(0)?["Protection"]["Copies"][0]["Error"]
+                .as_str()?
+                .contains("nothing is mounted at")
+                .then_some(())
+        });
+        attach();
+        until("the task is back", || (journal.tasks() == 3).then_some(()));
+        journal.assert_nothing_lost();
+        detach();
     }
 
     /// As in `upgrade.rs`, the version is another one only if `SKEP_TEST_OLDER_BINARY` is set.

@@ -124,7 +124,7 @@ impl VolumeData {
     /// Checks that stopping tasks would be enough to move the volumes, or with `replaces`, to replace their data.
     ///
     /// # Errors
-    /// When a standalone container is in the way.
+    /// When a standalone container is in the way, or one that reaches the data by another name.
     pub fn check_only_tasks(&self, volumes: &[String], replaces: bool) -> Result<()> {
         let mut others = self.users(volumes).into_iter().filter(|container| container.info.task.is_none());
         match others.find(|container| replaces || container.state.get().phase != Phase::Exited) {
@@ -133,8 +133,35 @@ impl VolumeData {
                 other.info.name,
                 volumes.iter().find(|name| other.may_mount(name)).map_or("", String::as_str)
             ))),
+            None if replaces => {
+                volumes.iter().try_for_each(|name| self.check_not_bound_within(name, volumes))
+            }
             None => Ok(()),
         }
+    }
+
+    /// A container that binds a path in a volume's directory would go on writing to the replaced one, unless it is stopped
+    /// as a user of one of the `stopped` volumes.
+    fn check_not_bound_within(&self, name: &str, stopped: &[String]) -> Result<()> {
+        let directory_of = |name: &str| Some(PathBuf::from(self.volumes.get(name)?.directory()?));
+        let Some(directory) = directory_of(name) else { return Ok(()) };
+        let goes_on = |container: &Arc<Container>| {
+            container.state.get().phase != Phase::Exited
+                && !stopped.iter().any(|own| container.may_mount(own))
+        };
+        for container in self.table.all().into_iter().filter(goes_on) {
+            let mounts = container.info.mounts.iter();
+            let mut paths =
+                mounts.map(|it| directory_of(&it.name).unwrap_or_else(|| PathBuf::from(&it.source)));
+            if let Some(path) = paths.find(|path| path.starts_with(&directory)) {
+                return Err(EngineError::State(format!(
+                    "the container {} mounts {}, which is part of {name}: stop it, or its service, first",
+                    container.info.name,
+                    path.display()
+                )));
+            }
+        }
+        Ok(())
     }
 
     async fn remove(&self, shelf: Shelf, key: &str) -> Result<()> {
@@ -185,6 +212,7 @@ impl VolumeData {
                 "the data of volume {name} is missing: is its disk mounted?"
             )));
         }
+        self.volumes.store.check_mounted(name)?;
         volume.check_plain().map(|()| volume)
     }
 
@@ -200,7 +228,9 @@ impl VolumeData {
                 format!("volume {name} cannot be saved: {directory} contains the node's data directory"),
             )),
             // With the dot, the directory itself may be a link.
-            Some(directory) => Ok(Path::new(directory).join(".")),
+            Some(directory) => {
+                self.volumes.store.check_mounted(name).map(|()| Path::new(directory).join("."))
+            }
             None => self.source(name).map(|_| self.volumes.path(name)),
         }
     }

@@ -208,6 +208,14 @@ async fn a_directory_is_restored_and_saved_and_its_content_is_kept() {
     assert_eq!([read(point.path("db")), read(&path)], ["o2", "o2"]);
     let around = BoundVolume { directory: node.home.path().display().to_string(), ..any("all") };
     assert!(node.data.staging(&around).await.unwrap_err().to_string().contains("--as"));
+    node.start(StoredMount {
+        kind: "bind".into(),
+        source: format!("{path}-old/sub"),
+        ..StoredMount::default()
+    });
+    let may_replace = |name: &str| node.data.check_only_tasks(&[name.to_owned()], true);
+    assert!(may_replace("db-old").unwrap_err().to_string().contains("db.1.x mounts"));
+    may_replace("db-gone").unwrap();
 }
 
 #[tokio::test]

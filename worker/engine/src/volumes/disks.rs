@@ -25,6 +25,19 @@ pub(super) fn has_mounts(path: &Path) -> bool {
     mount_table().lines().filter_map(mount).any(|(point, _)| Path::new(point).starts_with(&path))
 }
 
+/// The mount point of the local disk that has `path`, unless the node's `own` directory is on it too.
+pub(super) fn other_disk(path: &Path, own: &Path) -> Option<String> {
+    let table = mount_table();
+    let point = |path| Some(mount_of(&table, &resolved(&table, path)?).0);
+    point(path).filter(|found| Some(*found) != point(own)).map(str::to_owned)
+}
+
+/// Whether nothing is mounted at `point` any more, and no files have been put at `path` in another way.
+pub(super) fn is_unmounted(point: &str, path: &Path) -> bool {
+    mount_table().lines().filter_map(mount).all(|(other, _)| other != point)
+        && !path.read_dir().is_ok_and(|mut entries| entries.next().is_some())
+}
+
 fn is_on_disk_with(table: &str, path: &Path, own: &Path) -> bool {
     let Some(real) = resolved(table, path) else { return false };
     let found = mount_of(table, &real);

@@ -1,14 +1,14 @@
 //! The ids of the volumes' data, and what managers hear of them.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{MutexGuard, PoisonError};
 
 use serde::{Deserialize, Serialize};
 use skep_durable::Tree;
 use skep_model::{BoundVolume, DataId, NodeData, NodeVolume, SlotPath};
 
-use super::disks::is_on_disk;
+use super::disks::{is_on_disk, is_unmounted, other_disk};
 use super::origin::{read_json, write_synced};
 use super::store::{VolumeStore, encoded};
 use super::{Owner, Volume, data_of};
@@ -85,7 +85,7 @@ impl VolumeStore {
         }
         self.locks.with(name, || self.identify(name));
         Err(EngineError::State(match self.get(name).map(|volume| volume.id) {
-            Some(found) if found == *id => return Ok(()),
+            Some(found) if found == *id => return self.check_mounted(name),
             Some(found) => {
                 format!("volume {name} on this node has other data than expected: {found}, not {id}")
             }
@@ -93,9 +93,29 @@ impl VolumeStore {
         }))
     }
 
+    /// Fails if a volume's files are on a disk that is no longer mounted: the empty mount point is not its data.
+    pub(crate) fn check_mounted(&self, name: &str) -> Result<(), EngineError> {
+        match self.get(name).and_then(|volume| Some((self.files_of(&volume)?, volume.disk?))) {
+            Some((files, disk)) if is_unmounted(&disk, &files) => Err(EngineError::State(format!(
+                "the data of volume {name} is missing, because nothing is mounted at {disk}. To start with an empty one: \
+                 skep volume create {name}"
+            ))),
+            _ => Ok(()),
+        }
+    }
+
+    /// None for a file system that Skep mounts itself.
+    fn files_of(&self, volume: &Volume) -> Option<PathBuf> {
+        let plain = || volume.options.is_empty().then(|| data_of(self.root(), &volume.name));
+        volume.directory().map(PathBuf::from).or_else(plain)
+    }
+
     /// Updates a volume's record from the disk, and writes its id there if it is missing. The caller has its lock.
     pub(super) fn identify(&self, name: &str) {
         let Some(old) = self.get(name).filter(Volume::is_reported) else { return };
+        if self.check_mounted(name).is_err() {
+            return;
+        }
         let (directory, mut id) = (self.root().join(name), old.id);
         if let Some(found) = read_id(&directory) {
             id = found;
@@ -109,8 +129,10 @@ impl VolumeStore {
             }
         }
         let is_elsewhere = self.is_elsewhere(&old);
-        if (id, is_elsewhere) != (old.id, old.is_elsewhere) {
-            self.update(Volume { id, is_elsewhere, ..old });
+        let disk =
+            self.files_of(&old).filter(|_| !is_elsewhere).and_then(|files| other_disk(&files, self.root()));
+        if (id, is_elsewhere, &disk) != (old.id, old.is_elsewhere, &old.disk) {
+            self.update(Volume { id, is_elsewhere, disk, ..old });
         }
     }
 

@@ -98,9 +98,12 @@ impl VolumeStore {
                     data.display()
                 )));
             }
-            if is_missing {
+            if use_now {
+                self.check_mounted(&name)?;
+            }
+            if is_missing || self.check_mounted(&name).is_err() {
                 self.note_removal(volume.id);
-                volume = self.make(Volume { id: DataId::UNKNOWN, ..volume })?;
+                volume = self.make(Volume { id: DataId::UNKNOWN, disk: None, ..volume })?;
             }
             fs::create_dir_all(&data).map_err(EngineError::file(format!("create {}", data.display())))?;
             let mounted = if use_now { mounting::mount(&volume, &data) } else { Ok(()) };

@@ -31,6 +31,9 @@ pub struct Volume {
     /// Its previous name, which its directory may still have after a crash.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) renamed_from: Option<String>,
+    /// The mount point of the disk where its files were last seen, unless that is the disk of the data directory.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) disk: Option<String>,
     /// Whether its options lead to anything but a directory on a disk of this host.
     #[serde(skip)]
     pub(crate) is_elsewhere: bool,
