@@ -100,6 +100,16 @@ impl Histories {
         let chosen = classes.values().map(|class| choose(class, at, now).cloned());
         chosen.reduce(Result::or).unwrap_or_else(|| Err("no backup".into()))
     }
+
+    /// Warns if the chosen backup has other data than the volume, although that has a backup of its own.
+    pub(crate) fn warning(&self, backups: &[Backup], chosen: &Backup) -> Option<String> {
+        let is_own = |backup: &&Backup| self.own.contains(&backup.origin().0);
+        let own = backups.iter().rfind(is_own).filter(|_| !is_own(&chosen) && !chosen.data_id.is_empty())?;
+        Some(format!(
+            "backup {:.SHORT_ID$} is of another volume that had this name. For this volume's own backup, use --at {:.SHORT_ID$}",
+            chosen.id, own.id
+        ))
+    }
 }
 
 /// The backup that a user means by an id, a time or an age; the newest if `at` is empty.
@@ -166,5 +176,7 @@ mod tests {
             assert_eq!(chosen(from, at).unwrap(), all[wanted]);
         }
         assert!(chosen(4, "").is_err());
+        assert!(histories.warning(&all, &all[2]).unwrap().ends_with("--at 1.11.11."));
+        assert_eq!([0, 1].map(|index| histories.warning(&all, &all[index])), [None, None]);
     }
 }

@@ -27,6 +27,7 @@ pub(super) fn warn(volumes: &[SwarmVolume], removed: bool) {
                 "only its copies and backups are left".to_owned()
             }
             (true, _) if !in_use => "a service that mounts it again starts WITHOUT this data".to_owned(),
+            (false, _) if !in_use && !directory.is_empty() => format!("it stays there, in {directory}"),
             (false, _) if !in_use => format!(
                 "it stays there, as no task uses it. To move it: skep volume move --from {hostname} {name}"
             ),

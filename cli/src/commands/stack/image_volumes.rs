@@ -13,6 +13,12 @@ pub(crate) async fn warn_of_image_volumes(client: &Client, stack: &str) -> Resul
     for (name, spec) in
         deployed::specs(client, stack).await?.into_iter().filter(|it| !it.1.keeps_anonymous_volumes())
     {
+        let overlap = match spec.keeps_data() && !spec.mode.is_job() {
+            true => {
+                " One that it kept before it became start-first stays, and old and new tasks write to it at the same time."
+            }
+            false => "",
+        };
         let container = spec.task.container;
         let path = format!("/images/{}/json", Query::segment(&container.image));
         let declared = client
@@ -34,7 +40,7 @@ pub(crate) async fn warn_of_image_volumes(client: &Client, stack: &str) -> Resul
         for path in declared.keys().filter(|path| !is_mounted(path)).chain(unnamed.map(|it| &it.target)) {
             output::warning(&format!(
                 "WARNING: service {name} has an anonymous volume at {path}, and each new task starts with a new \
-                 one: mount a named volume there to keep its data."
+                 one: mount a named volume there to keep its data.{overlap}"
             ));
         }
     }

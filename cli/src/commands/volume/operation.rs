@@ -44,6 +44,9 @@ impl OperationFlags {
         let name = if request.new_name.is_empty() { volume } else { &request.new_name };
         let before = crate::progress::volume::swarm_volumes(client).await?;
         let begun: VolumeOperation = client.post(&path(volume, verb), &request).await?;
+        if !begun.message.is_empty() {
+            output::warning(&format!("WARNING: {}", begun.message));
+        }
         if self.detach {
             return output::line(name);
         }

@@ -80,7 +80,7 @@ fn places(service: &Service) -> Vec<String> {
                 "is a directory of the host: the task stays there, unless it is on a shared file system"
             }
             MountKind::Bind { .. } if spec.project_path(mount).is_some() => {
-                "is in the project: once files are written there, the task stays on that host"
+                "is in the project: if it is a directory, the task stays on the host where it writes to it"
             }
             MountKind::Volume(it) if !it.is_directory() => return None,
             MountKind::Volume(_) | MountKind::Bind { .. } => {

@@ -134,11 +134,17 @@ async fn repositories(api: &Api, params: &Params, verifies: bool) -> Result<Vec<
     let (named, volume) =
         (params.get("target").unwrap_or_default(), params.get("volume").unwrap_or_default());
     find_backup_target(&view, named)?;
+    // Until its next backup, a renamed volume's backups are under its former name.
+    let known = view.volume_groups().filter_map(|group| group.volume(volume));
+    let former = known.filter_map(|it| Some(BackupTarget::volume_of(&it.repository())?.0.to_owned()));
+    let names: BTreeSet<String> = former.chain([volume.to_owned()]).collect();
     let mut all = Vec::new();
     for target in view.backup_targets().filter(|target| named.is_empty() || target.name == named) {
-        let (key, name) = (key_of(target)?, volume.to_owned());
+        let (key, names) = (key_of(target)?, names.clone());
         let found = in_target(api, target, move |place, progress| {
-            backup_catalog::repositories(place, &key, &name, verifies.then_some(progress))
+            let of =
+                |name: &String| backup_catalog::repositories(place, &key, name, verifies.then_some(progress));
+            Ok(names.iter().map(of).collect::<Result<Vec<_>, Error>>()?.concat())
         });
         let unreadable =
             |error: Error| vec![BackupRepository { error: error.to_string(), ..BackupRepository::default() }];

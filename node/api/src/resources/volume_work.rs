@@ -102,26 +102,24 @@ pub(crate) async fn restore(
     if !body.path.is_empty() && view.node(node).is_none_or(|own| own.description.data.is_none()) {
         return Err(Refusal::malformed("--path needs a newer version of Skep on the node and all managers"));
     }
-    let mut place = BackupPlace {
-        volume: into.clone(),
-        path: body.path.clone(),
-        ..source(&api, &view, &name, home, &body).await?
-    };
+    let (place, message) = source(&api, &view, &name, home, &body).await?;
+    let mut place = BackupPlace { volume: into.clone(), path: body.path.clone(), ..place };
     let at = place.until;
     if !view.cluster().is_some_and(|cluster| cluster.has_identities()) {
         (place.history, place.until) = (0, Timestamp::NEVER);
     }
-    begin(&managing, node, into, Request::Restore { place, at, others: body.others }).await
+    let begun = begin(&managing, node, into, Request::Restore { place, at, others: body.others }).await?;
+    Ok(Json(VolumeOperation { message, ..begun.0 }))
 }
 
-/// The backup that a restore reads.
+/// The backup that a restore reads, and what the user must know about the choice.
 async fn source(
     api: &Api,
     view: &View,
     name: &str,
     home: Option<NodeId>,
     body: &VolumeRequest,
-) -> Result<BackupPlace, Refusal> {
+) -> Result<(BackupPlace, String), Refusal> {
     let known = home.and_then(|home| view.group_of(home, name)?.volume(name));
     let recorded = home.and_then(|home| view.volumes_named(name, Some(home)).map(|record| record.slot).min());
     let usual =
@@ -150,7 +148,9 @@ async fn source(
     })?;
     let repository = former.filter(|_| in_former.contains(&chosen)).unwrap_or(usual);
     let (history, until) = chosen.origin();
-    Ok(BackupPlace { target: target.name.clone(), repository, history, until, ..BackupPlace::default() })
+    let place =
+        BackupPlace { target: target.name.clone(), repository, history, until, ..BackupPlace::default() };
+    Ok((place, histories.warning(&backups, &chosen).unwrap_or_default()))
 }
 
 fn histories(view: &View, name: &str, home: Option<NodeId>) -> Histories {
