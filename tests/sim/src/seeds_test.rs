@@ -31,6 +31,8 @@ const FOUND: &[(Scenario, u64, u64)] = &[
     (Services, 95, 2_500),
     (Services, 96, 2_000),
     (Services, 124, 1_000),
+    (Operator, 13, 4_000),
+    (Operator, 67, 4_000),
     (Tokens, 1_795_654_575_349_129, 2_000),
     (Tokens, 1_795_658_311_935_604, 2_000),
     (Tokens, 1_795_658_311_936_354, 2_000),
@@ -191,7 +193,8 @@ fn the_random_operator_loses_no_data() {
 
 #[test]
 fn the_operator_finds_a_planted_bug_and_shrinks_its_commands() {
-    let planted = |seed| Options { plant: Some(Plant::NoLastPass), ..options(Commands, Messages, seed) };
+    let planted =
+        |seed| Options { steps: 2_000, plant: Some(Plant::NoLastPass), ..options(Commands, Messages, seed) };
     let mut runs = (1..=20).map(|seed| (planted(seed), run(&planted(seed)).unwrap()));
     let (options, whole) = runs.find(|(_, it)| it.violation.is_some() && it.commands.len() > 8).unwrap();
     let short = crate::operator::shrink(&options, &whole).unwrap().1;
