@@ -38,7 +38,7 @@ impl Reconciler for VolumeRecords {
         }
         for record in view.volumes() {
             let removal = Change::Remove { key: ObjectKey::Volume(record.id), version: record.meta.version };
-            match revised(view, record, now) {
+            match revised(view, record, now, &mut plan) {
                 Some(next) if next.id == record.id => {
                     plan.group((next != **record).then(|| Change::Update(next.into())))
                 }
@@ -108,7 +108,7 @@ fn anonymous(view: &View, node: &Node, volume: &NodeVolume, now: Timestamp) -> O
 }
 
 /// The record as it should be; none if it is of no use any more.
-fn revised(view: &View, record: &Volume, now: Timestamp) -> Option<Volume> {
+fn revised(view: &View, record: &Volume, now: Timestamp, plan: &mut Plan) -> Option<Volume> {
     if view.service_named(&record.service).is_none() && is_needless(view, record) {
         return None;
     }
@@ -129,7 +129,7 @@ fn revised(view: &View, record: &Volume, now: Timestamp) -> Option<Volume> {
         let is_unmade = !record.data.is_known()
             && node.status.state == NodeState::Ready
             && !node.has_volume(&record.name);
-        return if is_unmade { unreported(view, node, next, now) } else { Some(next) };
+        return if is_unmade { unreported(view, next, now, plan) } else { Some(next) };
     };
     let tie =
         || Some(Slot::of_service(view, view.service_named(&record.service)?, record.slot).mount(&name)?.tie);
@@ -157,7 +157,7 @@ fn is_needless(view: &View, record: &Volume) -> bool {
 }
 
 /// A volume that its node has not reported binds its slot for as long as a task may have written it.
-fn unreported(view: &View, node: &Node, record: Volume, now: Timestamp) -> Option<Volume> {
+fn unreported(view: &View, record: Volume, now: Timestamp, plan: &mut Plan) -> Option<Volume> {
     let deleted = || view.task_record(record.task).map(|task| &task.status);
     let status = view.task(record.task).map(|task| &task.status).or_else(deleted);
     let may_have_run = |it: &TaskStatus| {
@@ -167,14 +167,16 @@ fn unreported(view: &View, node: &Node, record: Volume, now: Timestamp) -> Optio
         let task = users(view, &record).find(|task| may_have_run(&task.status))?.id;
         return Some(Volume { task, ..record });
     }
-    // A node without ids does not say when a volume is removed.
-    let is_recent = |at: Timestamp| at.wait_end(limits::VOLUME_REPORT_WAIT, now).is_some();
-    let may_come = is_recent(record.since)
-        || users(view, &record)
-            .map(|task| &task.status)
-            .chain(status)
-            .any(|it| !it.state.is_ended() || is_recent(it.at));
-    (may_come || (node.description.data.is_some() && user_of(view, &record).is_some())).then_some(record)
+    let statuses = || users(view, &record).map(|task| &task.status).chain(status);
+    // An anonymous volume's record only says that its data was lost, until the next one is written.
+    if statuses().any(|it| !it.state.is_ended())
+        || (!record.target.is_empty() && user_of(view, &record).is_some())
+    {
+        return Some(record);
+    }
+    let times = statuses().map(|it| it.at).chain([record.since]);
+    plan.wake(times.filter_map(|at| at.wait_end(limits::VOLUME_REPORT_WAIT, now)).max()?);
+    Some(record)
 }
 
 /// The tasks that were given the record's volume on its node.
