@@ -54,7 +54,7 @@ impl Always {
         if world.members_settled() {
             committed_is_on_a_majority::check(&running, world.managers.count())?;
         }
-        one_writer::check(programs)?;
+        one_writer::check(programs, world.scenario.has_operator())?;
         if world.scenario.has_operator() {
             let views = running.iter().map(|manager| manager.core.control().view());
             self.newest = views.chain(self.newest.take()).max_by_key(View::version);
