@@ -216,6 +216,7 @@ const DATA: &[Route] = routes! {
     GET "/backups" => backup::list, Admin All Read "backup ls";
     DELETE "/backups/{id}" => backup::remove, Admin All Access "backup rm";
     POST "/backups/verify" => backup::verify, Admin All Read "backup verify";
+    POST "/backups/unlock" => backup::unlock, Admin All Access "backup unlock";
     GET "/backups/targets" => backup_target::list, Admin All Read "backup target ls";
     POST "/backups/targets" => backup_target::add, Admin All Change "backup target add";
     DELETE "/backups/targets/{name}" => backup_target::remove, Admin All Change "backup target rm";

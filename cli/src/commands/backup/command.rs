@@ -2,7 +2,7 @@
 
 use clap::Subcommand;
 
-use super::{ls, now, rm, target, verify};
+use super::{ls, now, rm, target, unlock, verify};
 use crate::client::Client;
 use crate::failure::Failure;
 
@@ -20,6 +20,8 @@ pub(crate) enum Command {
     /// Manage the buckets and directories that backups go to.
     #[command(subcommand)]
     Target(target::Command),
+    /// Remove the locks that a dead host has left.
+    Unlock(unlock::Unlock),
     /// Read all backups and check that they are intact.
     Verify(verify::Verify),
 }
@@ -31,6 +33,7 @@ impl Command {
             Self::Now(now) => now.run(client).await,
             Self::Rm(rm) => rm.run(client).await,
             Self::Target(command) => command.run(client).await,
+            Self::Unlock(unlock) => unlock.run(client).await,
             Self::Verify(verify) => verify.run(client).await,
         }
     }

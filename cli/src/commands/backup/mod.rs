@@ -7,6 +7,7 @@ mod now;
 mod rm;
 mod target;
 pub(super) mod target_add;
+mod unlock;
 mod verify;
 
 pub(crate) use command::Command;

@@ -17,6 +17,8 @@ use crate::backup_catalog::{self, backups, has_id};
 use crate::params::Params;
 use crate::refusal::Refusal;
 
+const PAUSED: &str = "the backup target is paused, so nothing in it is changed";
+
 /// `GET /backups`.
 pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<BackupRepository>>, Refusal> {
     repositories(&api, &params, false).await.map(Json)
@@ -41,6 +43,29 @@ pub(crate) async fn verify(api: Api, params: Params) -> Result<Json<Vec<BackupRe
     Ok(Json(all))
 }
 
+/// `POST /backups/unlock`: removes the locks of repositories, and lists those that had one or cannot be read.
+pub(crate) async fn unlock(api: Api, params: Params) -> Result<Json<Vec<BackupRepository>>, Refusal> {
+    let (view, mut unlocked) = (api.managing()?.view(), Vec::new());
+    for mut repository in repositories(&api, &params, false).await? {
+        let target = find_backup_target(&view, &repository.target)?;
+        let (key, path) = (key_of(target)?, repository.path.clone());
+        // The locks in a paused target may be those of another swarm.
+        if target.paused {
+            repository.error = PAUSED.into();
+        } else if !path.is_empty() {
+            match in_target(&api, target, move |place, progress| place.open(&key, &path)?.unlock(progress))
+                .await?
+            {
+                Ok(0) => continue,
+                Ok(_) => repository.error.clear(),
+                Err(error) => repository.error = error.to_string(),
+            }
+        }
+        unlocked.push(BackupRepository { backups: Vec::new(), ..repository });
+    }
+    Ok(Json(unlocked))
+}
+
 /// `DELETE /backups/{id}`: removes one backup, and the data that only it had.
 pub(crate) async fn remove(api: Api, Path(id): Path<String>, params: Params) -> Result<Response, Refusal> {
     let all = repositories(&api, &params, false).await?;
@@ -52,8 +77,7 @@ pub(crate) async fn remove(api: Api, Path(id): Path<String>, params: Params) -> 
     let view = managing.view();
     let target = find_backup_target(&view, &target)?;
     if target.paused {
-        let text = format!("the backup target {} is paused, so nothing in it is changed", target.name);
-        return Err(Refusal::new(StatusCode::CONFLICT, text));
+        return Err(Refusal::new(StatusCode::CONFLICT, format!("target {}: {PAUSED}", target.name)));
     }
     let (mut gone, mut left): (Vec<Backup>, Vec<Backup>) = backups.into_iter().partition(is_it);
     change(&api, target, &path, move |repository, progress| repository.forget(&id, progress))

@@ -53,7 +53,7 @@ impl LockRecord {
         let (pid, time, minutes) = (self.pid, self.time.0, STALE.as_mins());
         format!(
             "process {pid} on {host:?} {doing}; if it has died, its lock ends {minutes} minutes after {time:.0}, or with \
-             \"restic unlock --remove-all\""
+             \"skep backup unlock\""
         )
     }
 }

@@ -97,6 +97,18 @@ impl Lock {
     }
 }
 
+impl Repository {
+    /// Removes all locks, and returns how many there were. A holder that is still alive notices that, and gives up.
+    ///
+    /// # Errors
+    /// If the target fails.
+    pub fn unlock(&self, progress: &Progress) -> Result<usize> {
+        let files = self.files(progress);
+        let locks = files.ids(Folder::Locks)?;
+        locks.iter().try_for_each(|id| files.delete(Folder::Locks, *id)).map(|()| locks.len())
+    }
+}
+
 impl Drop for Lock {
     fn drop(&mut self) {
         let _ = self.stop.send(());
@@ -220,6 +232,15 @@ mod tests {
             repository.files(progress).write_json(Folder::Locks, &record).unwrap();
             assert_eq!(Lock::shared(&repository, progress).is_ok(), is_free);
         }
+    }
+
+    #[test]
+    fn unlocking_frees_the_repository_and_a_live_holder_notices() {
+        let (repository, progress) = (repository(), &Progress::default());
+        let other = Lock::exclusive(&repository, progress).unwrap();
+        assert_eq!(repository.unlock(progress), Ok(1));
+        assert!(Lock::shared(&repository, progress).is_ok());
+        assert_eq!(other.confirm(repository.files(progress)), Err(lost()));
     }
 
     #[test]

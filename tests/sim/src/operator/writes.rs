@@ -79,7 +79,10 @@ mod tests {
             "needs a proxy and certificates",
             &["POST /routes/pause", "POST /routes/resume", "POST /routes/renew"],
         ),
-        ("works on real repositories", &["DELETE /backups/{id}", "POST /backups/verify"]),
+        (
+            "works on real repositories",
+            &["DELETE /backups/{id}", "POST /backups/verify", "POST /backups/unlock"],
+        ),
         (
             "is carried out by the real engine",
             &[

@@ -1,0 +1,30 @@
+//! `skep backup unlock`.
+
+use clap::Args;
+use skep_rest::BackupRepository;
+
+use super::ls::{Choice, faults, title};
+use crate::client::Client;
+use crate::failure::Failure;
+use crate::output;
+
+/// Remove the locks that a dead host has left on backups. Work that is still in progress there fails.
+#[derive(Debug, Args)]
+pub(crate) struct Unlock {
+    #[command(flatten)]
+    choice: Choice,
+}
+
+impl Unlock {
+    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let all: Vec<BackupRepository> =
+            client.post(self.choice.query("/backups/unlock").as_str(), &()).await?;
+        if all.is_empty() {
+            return output::line("Nothing was locked");
+        }
+        for own in all.iter().filter(|own| own.error.is_empty()) {
+            output::line(format!("{} in target {}: unlocked", title(own), own.target))?;
+        }
+        faults(&all)
+    }
+}
