@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use skep_identity::{Peer, TlsPeer};
-use skep_model::{ClusterId, NodeRole, Timestamp};
+use skep_model::{ClusterId, Node, NodeRole, Timestamp};
 use skep_runtime::Env;
 use skep_store::Store;
 use tonic::{Request, Status};
@@ -74,6 +74,18 @@ impl Authorizer {
         }
     }
 
+    /// Fails if the caller is at the address of a host that has run beside the node whose key it has.
+    pub(crate) fn refuse_clone<T>(&self, request: &Request<T>, peer: Peer) -> Result<(), Status> {
+        let view = self.store.view();
+        let is_cloned = |node: &&Arc<Node>| {
+            node.status.clones.iter().any(|own| own.confirmed) && is_clone(node, 0, &caller_address(request))
+        };
+        match view.node(peer.node).filter(is_cloned) {
+            Some(node) => Err(DispatchError::Cloned(node.description.hostname.clone()).into()),
+            None => Ok(()),
+        }
+    }
+
     /// The caller's Raft id, if it is a manager.
     pub(crate) fn raft_id<T>(&self, request: &Request<T>) -> Option<u64> {
         let peer = self.certified(request).ok()?;
@@ -112,7 +124,7 @@ pub(crate) fn caller_address<T>(request: &Request<T>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use skep_model::{Change, Meta, Node, NodeDescription, NodeId, NodeSpec, NodeStatus, Transaction};
+    use skep_model::{Change, ClonedHost, Meta, NodeDescription, NodeId, NodeSpec, NodeStatus, Transaction};
 
     fn known(id: u128, role: NodeRole) -> Change {
         let node = Node {
@@ -128,6 +140,24 @@ mod tests {
             number: 0,
         };
         Change::Create(node.into())
+    }
+
+    #[test]
+    fn a_clone_of_a_manager_is_known_by_its_address() {
+        let (store, cluster) = (Arc::new(Store::default()), ClusterId::new(7));
+        let Change::Create(skep_model::Object::Node(node)) = known(1, NodeRole::Manager) else { panic!() };
+        let mut node = Node::clone(&node);
+        let (hostname, address, tried_at) = ("copy".into(), "192.0.2.2".into(), Timestamp::NEVER);
+        node.status.clones.push(ClonedHost { host_id: 2, hostname, address, tried_at, confirmed: true });
+        let peer = Peer { node: node.id, role: NodeRole::Manager, cluster, not_after: Timestamp::NEVER };
+        let changes = vec![Change::Create(node.into())];
+        store.apply(1, Timestamp::from_nanos(1), Transaction { changes }).unwrap();
+        let authorizer = Authorizer::new(cluster, Env::real(), store);
+        for (address, is_accepted) in [("192.0.2.1", true), ("192.0.2.2", false)] {
+            let mut request = Request::new(());
+            request.extensions_mut().insert(TlsPeer { peer: Some(peer), address: address.parse().ok() });
+            assert_eq!(authorizer.refuse_clone(&request, peer).is_ok(), is_accepted);
+        }
     }
 
     #[test]

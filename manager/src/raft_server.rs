@@ -42,7 +42,7 @@ impl RaftServer {
             false => self.authorizer.manager(request)?,
         };
         match peer.role {
-            NodeRole::Manager => Ok(()),
+            NodeRole::Manager => self.authorizer.refuse_clone(request, peer),
             NodeRole::Worker => Err(Status::permission_denied("only managers take part in Raft")),
         }
     }

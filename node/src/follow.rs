@@ -112,6 +112,10 @@ async fn settle(node: &Node, view: Option<SwarmView>, due: bool) -> Result<(), F
         membership.managers.clone_from(&view.managers);
         keep(node, &membership)?;
     }
+    if membership.is_clone && view.is_some() {
+        membership.is_clone = false;
+        keep(node, &membership)?;
+    }
     if node.member(Member::lost_its_disk).unwrap_or(false) && !membership.lost {
         membership.lost = true;
         keep(node, &membership)?;

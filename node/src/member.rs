@@ -7,6 +7,7 @@ use std::sync::{Arc, Weak};
 use skep_data::{DataWorker, Links, SwarmVault};
 use skep_engine::{Engine, EngineError, EngineOptions, SwarmImages};
 use skep_identity::{IdentityError, LiveIdentity};
+use skep_manager::ca::client;
 use skep_manager::{Contacts, Manager, ManagerError, ManagerOptions, raft_directory};
 use skep_model::{ClusterId, NodeId, SwarmView, deadlines};
 use skep_runtime::{Env, Latest, Task};
@@ -119,6 +120,7 @@ impl Member {
     ) -> Result<Self, MemberError> {
         let identity = LiveIdentity::new(membership.identity(&setup.keys.secrets()?))?;
         let mut membership = membership;
+        membership.is_clone |= runs_elsewhere(&setup.engine.env, &membership, &identity, ids.1).await;
         let manager = match membership.manages() {
             Some(_) => started_or_lost(&mut membership, ids.0, &identity, setup).await?,
             None => None,
@@ -277,8 +279,28 @@ impl Member {
 /// loopback address, which works even if the node's address changes.
 pub(crate) fn reached(membership: &Membership) -> Vec<String> {
     let own = membership.manages().map(|_| local(membership.listen).to_string());
-    let others = membership.managers.iter().filter(|address| **address != membership.advertise.to_string());
+    let is_other = |address: &&String| membership.is_clone || **address != membership.advertise.to_string();
+    let others = membership.managers.iter().filter(is_other);
     own.into_iter().chain(others.cloned()).collect()
+}
+
+/// Whether another host answers as this manager at its advertised address. Two of them would break Raft, run each task
+/// twice, and prune each other's backups.
+async fn runs_elsewhere(env: &Env, membership: &Membership, identity: &LiveIdentity, node: NodeId) -> bool {
+    let advertised = membership.advertise;
+    if membership.manages().is_none()
+        || !address::is_foreign(&advertised.ip().to_string(), &address::of_host())
+    {
+        return false;
+    }
+    let asked = client::answers_as(identity, node, advertised.to_string());
+    let answers = env.timeout(deadlines::ORIGINAL_ANSWERS, asked).await.unwrap_or(false);
+    if answers {
+        tracing::error!(
+            "this host is a copy of the manager at {advertised}, so its own manager is not started"
+        );
+    }
+    answers
 }
 
 /// The interface that the operator named may have a new address since the last run. Other nodes learn it in

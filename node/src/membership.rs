@@ -33,6 +33,9 @@ pub(crate) struct Membership {
     /// Whether its manager has lost acknowledged data. Then it does not run until it has a new id.
     #[serde(default)]
     pub(crate) lost: bool,
+    /// Whether it has found another host running as this manager. Then its own does not run until managers accept this host.
+    #[serde(default)]
+    pub(crate) is_clone: bool,
     pub(crate) certificate_pem: String,
     pub(crate) root_pem: String,
     /// When the certificate was signed, nanoseconds since the epoch.
@@ -76,6 +79,7 @@ impl Membership {
             raft_id: certified.raft_id,
             begun: false,
             lost: false,
+            is_clone: false,
             certificate_pem: certified.certificate_pem,
             root_pem: certified.root_pem,
             certified_at_ns: certified.at.as_nanos(),
@@ -97,7 +101,8 @@ impl Membership {
 
     /// Makes it the swarm's only manager from this epoch on.
     pub(crate) fn recovered(self, epoch: u64, (listen, advertise): (SocketAddr, SocketAddr)) -> Self {
-        Self { epoch, lost: false, listen, advertise, managers: vec![advertise.to_string()], ..self }
+        let managers = vec![advertise.to_string()];
+        Self { epoch, lost: false, is_clone: false, listen, advertise, managers, ..self }
     }
 
     /// Updates it after a renewal of the certificate.
@@ -118,7 +123,7 @@ impl Membership {
 
     /// The Raft id of its manager, if it may run one.
     pub(crate) fn manages(&self) -> Option<u64> {
-        self.raft_id.filter(|_| !self.lost)
+        self.raft_id.filter(|_| !self.lost && !self.is_clone)
     }
 
     /// The Raft id of its manager, if that one has lost its data.

@@ -224,6 +224,12 @@ impl Node {
 
     /// Makes the node a member.
     pub(crate) fn enter(&self, mut member: Member) {
+        // A clone must know what it is even if it next starts while the original is down.
+        if member.membership.is_clone
+            && let Err(error) = self.records.keep(&member.membership)
+        {
+            tracing::warn!(%error, "cannot record that this host is a copy of a manager");
+        }
         let following = follow::follow(Weak::clone(&self.own), self.env.clone());
         member.following = Some(self.env.spawn("membership", following));
         self.set_local_state(LocalNodeState::Active(Arc::new(Mutex::new(Some(member)))));

@@ -3,7 +3,8 @@
 use std::net::IpAddr;
 
 use skep_identity::{
-    IdentityError, LiveIdentity, client_channel, is_unknown_root, joiner_channel, root_fits_token,
+    IdentityError, LiveIdentity, client_channel, is_unknown_root, joiner_channel, node_channel,
+    root_fits_token,
 };
 use skep_model::{ClusterId, NodeCertificate, NodeId, deadlines, limits};
 use skep_wire::v1::ca_client::CaClient;
@@ -214,6 +215,11 @@ pub async fn report(
 pub async fn leave(identity: &LiveIdentity, address: &str, host_id: u64) -> Result<(), CaCallError> {
     let left = member(identity, address).leave(timed(v1::LeaveRequest { host_id })).await;
     left.map(drop).map_err(|status| refused(address, status))
+}
+
+/// Whether a manager with the key of this node answers at the address.
+pub async fn answers_as(identity: &LiveIdentity, node: NodeId, address: String) -> bool {
+    CaClient::new(node_channel(identity, node, address)).root(v1::RootRequest::default()).await.is_ok()
 }
 
 fn member(identity: &LiveIdentity, address: &str) -> CaClient<Channel> {

@@ -17,13 +17,22 @@ pub(super) fn state(node: &Node) -> SwarmState {
         LocalNodeState::Starting(id) => SwarmState::Starting(id),
         LocalNodeState::Locked(..) => SwarmState::Locked,
         LocalNodeState::Error(id, reason) => SwarmState::Error(id, reason),
-        LocalNodeState::Active(_) => {
-            match node.member(|inside| (inside.removed, inside.node, member(inside))) {
-                Some((true, id, _)) => SwarmState::Error(id, REMOVED.to_owned()),
-                Some((false, _, member)) => SwarmState::Member(Box::new(member)),
-                None => SwarmState::Inactive,
-            }
-        }
+        LocalNodeState::Active(_) => node.member(of_member).unwrap_or(SwarmState::Inactive),
+    }
+}
+
+fn of_member(inside: &Member) -> SwarmState {
+    if inside.removed {
+        SwarmState::Error(inside.node, REMOVED.to_owned())
+    } else if inside.membership.is_clone {
+        let reason = format!(
+            "this host is a copy of the manager at {}. Run \"skep swarm leave --force\" here, and join again. If that manager \
+             is lost for good, run \"skep swarm init --force-new-cluster --advertise-addr ADDRESS\"",
+            inside.membership.advertise
+        );
+        SwarmState::Error(inside.node, reason)
+    } else {
+        SwarmState::Member(Box::new(member(inside)))
     }
 }
 

@@ -26,6 +26,8 @@ pub const MANAGERS_LISTED: Duration = Duration::from_secs(8);
 pub const MANAGERS_ASKED_AGAIN: Duration = Duration::from_millis(250);
 /// How long a leaving node waits for a manager to confirm. After that the node leaves anyway.
 pub const LEAVE_NOTICE: Duration = Duration::from_secs(5);
+/// How long a manager that starts behind NAT, or on a cloned host, waits for an answer at its advertised address.
+pub const ORIGINAL_ANSWERS: Duration = Duration::from_secs(2);
 
 // A manager that waits for the leader's confirmation must not give up before the leader does.
 const _: () = assert!(LEADER_CONFIRMED.as_millis() <= LEADER_WAIT.as_millis());

@@ -30,4 +30,30 @@ mod tests {
         journal.assert_nothing_lost();
         assert_eq!(journal.tasks(), 1);
     }
+
+    #[test]
+    fn a_clone_of_the_only_manager_runs_neither_a_manager_nor_tasks() {
+        let mut journal = Journal::start(Cluster::new(1, 0), 0, "");
+        let mut clone = Host::on(journal.cluster.switch(), 1);
+        journal.cluster.host_mut(0).stop_daemon();
+        let paths = [journal.cluster.host(0).path("data"), clone.path("data")];
+        assert!(Command::new("cp").arg("-aT").args(paths).status().unwrap().success());
+        journal.cluster.host_mut(0).start();
+        journal.cluster.until_ready();
+
+        clone.start();
+        until("it is reported", || journal.skep("doctor").out.contains("is a copy of host0").then_some(()));
+        assert!(on(&clone, "service ls").failed().contains("copy"));
+        // It remembers that while the original is away.
+        clone.stop_daemon();
+        journal.cluster.host_mut(0).stop_daemon();
+        clone.start();
+        assert!(on(&clone, "service ls").failed().contains("copy"));
+        assert_eq!(on(&clone, "ps -q").ok(), "");
+        journal.cluster.host_mut(0).start();
+        on(&clone, "swarm leave --force").ok();
+        journal.cluster.until_ready();
+        journal.assert_nothing_lost();
+        assert_eq!(journal.tasks(), 1);
+    }
 }
