@@ -1,11 +1,11 @@
 //! Tells a host from its copies.
 
 use std::fs;
-use std::os::unix::fs::MetadataExt;
 use std::path::Path;
-use std::time::UNIX_EPOCH;
 
 use sha2::{Digest, Sha256};
+
+use crate::volumes::inode_of;
 
 /// A cloned virtual machine differs in at least the second.
 const MACHINE: [&str; 2] = ["/etc/machine-id", "/sys/class/dmi/id/product_uuid"];
@@ -13,10 +13,9 @@ const MACHINE: [&str; 2] = ["/etc/machine-id", "/sys/class/dmi/id/product_uuid"]
 /// A hash of the machine and of a directory that lasts; 0 without the directory. Managers store the result, so the way
 /// to it must not change. The number of the device is left out, because it can change with a reboot.
 pub(crate) fn read_host_id(directory: &Path) -> u64 {
-    let Ok(found) = fs::metadata(directory) else { return 0 };
-    let born = found.created().ok().and_then(|at| at.duration_since(UNIX_EPOCH).ok()).unwrap_or_default();
+    let Some((inode, born)) = inode_of(directory) else { return 0 };
     let [machine, product] = MACHINE.map(|path| fs::read_to_string(path).unwrap_or_default().to_lowercase());
-    let text = format!("{} {} {} {}", machine.trim(), product.trim(), found.ino(), born.as_nanos());
+    let text = format!("{} {} {inode} {born}", machine.trim(), product.trim());
     Sha256::digest(text).iter().take(8).fold(0, |id, byte| (id << 8) | u64::from(*byte))
 }
 

@@ -189,6 +189,29 @@ async fn a_written_directory_becomes_a_volume_even_after_a_restart() {
 }
 
 #[tokio::test]
+async fn an_empty_directory_in_the_place_of_the_data_begins_a_new_history() {
+    let node = Node::new().await;
+    let directory = node.home.path().join("data");
+    let replace = |kept: &str| {
+        fs::rename(&directory, directory.with_extension(kept)).unwrap();
+        fs::create_dir(&directory).unwrap();
+    };
+    fs::create_dir(&directory).unwrap();
+    let options = crate::volumes::bind_options(&directory.display().to_string());
+    node.data.volumes.create("db", Labels::new(), options).await.unwrap();
+    let first = node.bound("db");
+    let data = TaskData { volumes: vec![first.clone()], ..TaskData::default() };
+    replace("1");
+    fs::write(directory.join("file"), "copied back by hand").unwrap();
+    node.data.check_task(&data).await.unwrap();
+    assert_eq!(node.bound("db"), first);
+    replace("2");
+    assert!(node.data.check_data(vec![first.clone()]).await.is_err(), "no backup takes it for the old data");
+    node.data.check_task(&data).await.unwrap();
+    assert!(node.bound("db").id.history != first.id.history && node.reported().removed == [first.id]);
+}
+
+#[tokio::test]
 async fn a_directory_is_restored_and_saved_and_its_content_is_kept() {
     let node = Node::new().await;
     let path = node.home.path().canonicalize().unwrap().join("shop/data").display().to_string();

@@ -66,11 +66,14 @@ impl VolumeData {
 
     /// Fails unless this node has a task's data, apart from what users have removed.
     pub(crate) async fn check_task(&self, data: &TaskData) -> Result<()> {
-        let mut wanted = data.volumes.clone();
-        self.volumes
-            .report()
-            .read(|report| wanted.retain(|volume| !report.data.removed.contains(&volume.id)));
-        self.check_data(wanted).await
+        if data.volumes.is_empty() {
+            return Ok(());
+        }
+        let wanted = data.volumes.clone();
+        self.blocking(move |data, _| {
+            wanted.iter().try_for_each(|it| data.volumes.store.check_unless_removed(it))
+        })
+        .await
     }
 
     /// Chooses the volumes for a spec that includes those of its image.

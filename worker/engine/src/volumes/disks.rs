@@ -1,7 +1,9 @@
 //! Tells whether a directory is on a disk of this host, without touching a file server, which may hang.
 
 use std::fs;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Component, Path, PathBuf};
+use std::time::UNIX_EPOCH;
 
 use super::mounting::escaped;
 
@@ -34,8 +36,18 @@ pub(super) fn other_disk(path: &Path, own: &Path) -> Option<String> {
 
 /// Whether nothing is mounted at `point` any more, and no files have been put at `path` in another way.
 pub(super) fn is_unmounted(point: &str, path: &Path) -> bool {
-    mount_table().lines().filter_map(mount).all(|(other, _)| other != point)
-        && !path.read_dir().is_ok_and(|mut entries| entries.next().is_some())
+    mount_table().lines().filter_map(mount).all(|(other, _)| other != point) && is_empty(path)
+}
+
+pub(super) fn is_empty(path: &Path) -> bool {
+    !path.read_dir().is_ok_and(|mut entries| entries.next().is_some())
+}
+
+/// The number of a file's inode and its birth time in nanoseconds, since file systems use the numbers again.
+pub(crate) fn inode_of(path: &Path) -> Option<(u64, u64)> {
+    let found = fs::metadata(path).ok()?;
+    let born = found.created().ok().and_then(|at| at.duration_since(UNIX_EPOCH).ok()).unwrap_or_default();
+    Some((found.ino(), u64::try_from(born.as_nanos()).unwrap_or_default()))
 }
 
 fn is_on_disk_with(table: &str, path: &Path, own: &Path) -> bool {

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use skep_durable::Tree;
 use skep_model::{BoundVolume, DataId, NodeData, NodeVolume, SlotPath};
 
-use super::disks::{is_on_disk, is_unmounted, other_disk};
+use super::disks::{inode_of, is_empty, is_on_disk, is_unmounted, other_disk};
 use super::origin::{read_json, write_synced};
 use super::store::{VolumeStore, encoded};
 use super::{Owner, Volume, data_of};
@@ -93,6 +93,12 @@ impl VolumeStore {
         }))
     }
 
+    /// As [`Self::check`], but data that a user has removed is not missed.
+    pub(crate) fn check_unless_removed(&self, wanted: &BoundVolume) -> Result<(), EngineError> {
+        let checked = self.check(wanted);
+        if self.report.read(|report| report.data.removed.contains(&wanted.id)) { Ok(()) } else { checked }
+    }
+
     /// Fails if a volume's files are on a disk that is no longer mounted: the empty mount point is not its data.
     pub(crate) fn check_mounted(&self, name: &str) -> Result<(), EngineError> {
         match self.get(name).and_then(|volume| Some((self.files_of(&volume)?, volume.disk?))) {
@@ -116,23 +122,30 @@ impl VolumeStore {
         if self.check_mounted(name).is_err() {
             return;
         }
-        let (directory, mut id) = (self.root().join(name), old.id);
-        if let Some(found) = read_id(&directory) {
+        let (directory, mut id, is_elsewhere) = (self.root().join(name), old.id, self.is_elsewhere(&old));
+        let bound = old.directory().map(Path::new).filter(|_| !is_elsewhere);
+        let inode = bound.and_then(inode_of).or(old.inode);
+        // Somebody has put an empty directory in the place of the data. That begins a new history.
+        let is_reset = old.inode.is_some() && inode != old.inode && bound.is_some_and(is_empty);
+        if let Some(found) = read_id(&directory).filter(|_| !is_reset) {
             id = found;
         } else if old.options.is_empty() && !data_of(self.root(), name).exists() {
             return;
         } else {
-            let new = self.known_or_new(id);
-            match write_id(&directory, new) {
-                Ok(()) => id = new,
-                Err(error) => tracing::warn!(volume = name, %error, "cannot store the id of a volume"),
+            id = self.known_or_new(if is_reset { DataId::UNKNOWN } else { id });
+            if let Err(error) = write_id(&directory, id) {
+                tracing::warn!(volume = name, %error, "cannot store the id of a volume");
+                return;
             }
         }
-        let is_elsewhere = self.is_elsewhere(&old);
+        if is_reset {
+            self.note_removal(old.id);
+        }
         let disk =
             self.files_of(&old).filter(|_| !is_elsewhere).and_then(|files| other_disk(&files, self.root()));
-        if (id, is_elsewhere, &disk) != (old.id, old.is_elsewhere, &old.disk) {
-            self.update(Volume { id, is_elsewhere, disk, ..old });
+        let new = Volume { id, is_elsewhere, disk, inode, ..old.clone() };
+        if new != old {
+            self.update(new);
         }
     }
 

@@ -36,6 +36,7 @@ mod swap;
 mod volume;
 mod watching;
 
+pub(crate) use disks::inode_of;
 pub(crate) use gates::{Closed, Gates};
 pub(crate) use identity::{Report, as_text};
 pub(crate) use operations::VolumeUsers;
@@ -45,4 +46,6 @@ pub use replacing::KEPT_FROM;
 pub(crate) use replacing::Replacement;
 pub(crate) use swap::{Swap, discard_staging};
 pub use volume::Volume;
+#[cfg(test)]
+pub(crate) use volume::bind_options;
 pub(crate) use volume::{ANONYMOUS, Owner, Unwritten, data_of, volume_name};

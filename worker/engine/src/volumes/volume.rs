@@ -34,6 +34,9 @@ pub struct Volume {
     /// The mount point of the disk where its files were last seen, unless that is the disk of the data directory.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) disk: Option<String>,
+    /// The inode and birth time of the host's directory that it is bound to, as last seen.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) inode: Option<(u64, u64)>,
     /// Whether its options lead to anything but a directory on a disk of this host.
     #[serde(skip)]
     pub(crate) is_elsewhere: bool,
