@@ -76,7 +76,9 @@ pub(crate) fn between_views(before: &View, after: &View, stack: &str, now: Times
     let changed: Vec<_> = after.services().filter(is_changed).collect();
     let waiting = unplaceable(after, &changed.iter().map(|it| it.id).collect::<Vec<ServiceId>>(), now);
     let own = [before, after].into_iter().flat_map(|view| view.stack_services(stack));
-    let (mut steps, abandoned) = (Vec::new(), super::volumes::abandoned(before, after));
+    // For the others, the changed mount is a danger already.
+    let abandoned = super::volumes::abandoned(before, after, |record| !record.target.is_empty());
+    let mut steps = Vec::new();
     for name in own.chain(changed).map(|it| &it.spec.name).collect::<BTreeSet<_>>() {
         let (old, new) = (before.service_named(name), after.service_named(name));
         let specs = (old.map(|it| with_names(before, &it.spec)), new.map(|it| with_names(after, &it.spec)));

@@ -1,8 +1,10 @@
 //! What a plan says about the data of services.
 
+use std::sync::Arc;
+
 use serde_json::Value;
 use skep_manager::{fit_together, user_of};
-use skep_model::{MountKind, Service, Tie};
+use skep_model::{MountKind, Service, Tie, Volume};
 use skep_rest::{PlanStep, Setting};
 use skep_store::View;
 
@@ -114,18 +116,36 @@ fn separate(view: &View, service: &Service) -> Vec<String> {
     notes
 }
 
-/// The anonymous volumes with data that a change of a stack takes from their services, by the service's name.
-pub(crate) fn abandoned(before: &View, after: &View) -> Vec<(String, String)> {
-    let anonymous = before.volumes().filter(|record| !record.target.is_empty());
-    let left =
-        anonymous.filter(|record| user_of(before, record).is_some() && user_of(after, record).is_none());
-    let said = left.map(|it| {
+/// The data that a change of a stack takes from its tasks, by the service's name. A named volume needs no word if its service
+/// is removed or scaled down: the name leads back to it.
+pub(crate) fn abandoned(before: &View, after: &View, counts: fn(&Volume) -> bool) -> Vec<(String, String)> {
+    let is_left = |record: &&Arc<Volume>| {
+        let is_mounted = || {
+            let mounts = |it: &Arc<Service>| it.spec.data_mounts(it.id, record.slot, &it.spec);
+            after.services().flat_map(mounts).any(|mount| mount.name == record.name)
+        };
+        counts(record)
+            && user_of(before, record).is_some()
+            && user_of(after, record).is_none()
+            && (!record.target.is_empty()
+                || (after.service_named(&record.service).is_some() && !is_mounted()))
+    };
+    let said = before.volumes().filter(is_left).map(|it| {
+        let Volume { service, slot, name, hostname, directory, target, .. } = &**it;
+        let (place, advice) = match (target.is_empty(), directory.is_empty()) {
+            (false, _) => (
+                target.clone(),
+                format!(
+                    "; to use it, give it a name with \"skep volume rename {name} NAME\", and mount that"
+                ),
+            ),
+            (true, false) => (directory.clone(), String::new()),
+            (true, true) => (format!("volume {name}"), String::new()),
+        };
         let text = format!(
-            "No task will see the data that {}.{} has in {}. It stays on {}; to use it, give it a name with \"skep volume \
-             rename {} NAME\", and mount that.",
-            it.service, it.slot, it.target, it.hostname, it.name
+            "No task will see the data that {service}.{slot} has in {place}. It stays on {hostname}{advice}."
         );
-        (it.service.clone(), text)
+        (service.clone(), text)
     });
     said.collect()
 }

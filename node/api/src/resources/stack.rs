@@ -50,7 +50,7 @@ pub(crate) async fn deploy(
     let before = managing.control.view();
     let mut warnings = check_ports(&*api.host, &before, &request.spec.services).await?;
     let done = managing.control.deploy_stack(request, prune).await?;
-    let left = crate::plan::abandoned(&before, &managing.control.view()).into_iter();
+    let left = crate::plan::abandoned(&before, &managing.control.view(), |_| true).into_iter();
     warnings.extend(
         left.filter(|it| done.updated.contains(&it.0) || done.removed.contains(&it.0)).map(|it| it.1),
     );
