@@ -47,9 +47,14 @@ impl<'v> Bound<'v> {
         Ok(home_of(view, &self.data)?.zip(self.data.first().map(|first| first.name.clone())))
     }
 
-    /// The records that a waiting task takes over from other services, so that the data is recovered for it.
-    pub(super) fn claims(self) -> Vec<Change> {
-        self.data.into_iter().filter_map(|record| self.slot.stored(record)).collect()
+    /// The volumes for which the slot gets a record: new ones, and those that it takes over from other services.
+    fn unrecorded(&self) -> impl Iterator<Item = &String> {
+        self.unbound().chain(self.taken_over())
+    }
+
+    fn taken_over(&self) -> impl Iterator<Item = &String> {
+        let is_new = |it: &&Volume| self.slot.record(it.mounted_name()).is_none_or(|own| **own != **it);
+        self.data.iter().filter(is_new).map(|it| &it.name)
     }
 
     fn unbound(&self) -> impl Iterator<Item = &String> {
@@ -83,7 +88,7 @@ impl<'v> Binder<'v> {
                 .flat_map(|it| it.spec.binding_volumes(it.id, bound.slot.number))
                 .any(|name| is_new(&name))
         };
-        !self.new.is_empty() && (bound.unbound().any(is_new) || (bound.data.is_empty() && of_partners()))
+        !self.new.is_empty() && (bound.unrecorded().any(is_new) || (bound.data.is_empty() && of_partners()))
     }
 
     /// Like [`Bound::home`], but also waits for operations.
@@ -132,7 +137,17 @@ impl<'v> Binder<'v> {
 
     /// The changes that go with the task's assignment.
     pub(super) fn bind(&mut self, task: &Task, bound: &Bound<'_>, node: &Node) -> Vec<Change> {
-        self.new.extend(bound.unbound().map(|name| (name.clone(), (task.service, task.spec_version))));
+        self.note(task, bound.unrecorded());
         bound.slot.bind(&bound.data, task.id, node, self.now)
+    }
+
+    /// The records that a waiting task takes over from other services, so that the data is recovered for it.
+    pub(super) fn claim(&mut self, task: &Task, bound: &Bound<'_>) -> Vec<Change> {
+        self.note(task, bound.taken_over());
+        bound.data.iter().filter_map(|record| bound.slot.stored(record.clone())).collect()
+    }
+
+    fn note<'a>(&mut self, task: &Task, names: impl Iterator<Item = &'a String>) {
+        self.new.extend(names.map(|name| (name.clone(), (task.service, task.spec_version))));
     }
 }

@@ -103,7 +103,8 @@ impl<'v> Round<'v> {
                 Err(text) if task.node.is_none() && mark == Some(text.mark()) => return,
                 Err(_) if self.refused.len() >= ROUND_OBJECTS_MAX => return,
                 Err(text) => {
-                    self.refused.extend(bound.into_iter().flat_map(Bound::claims).chain(refused(task, &text)))
+                    let claims = bound.map(|bound| self.binder.claim(task, &bound)).unwrap_or_default();
+                    self.refused.extend(claims.into_iter().chain(refused(task, &text)));
                 }
             }
         }

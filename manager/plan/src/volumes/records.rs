@@ -42,7 +42,7 @@ impl Reconciler for VolumeRecords {
                 Some(next) if next.id == record.id => {
                     plan.group((next != **record).then(|| Change::Update(next.into())))
                 }
-                Some(next) if view.slot_volume(&next.service, next.slot, &next.name).is_none() => {
+                Some(next) if !is_name_taken(view, &next) => {
                     plan.group([removal, Change::Create(next.into())]);
                 }
                 _ => plan.group([removal]),
@@ -71,6 +71,12 @@ impl Reconciler for VolumeRecords {
         }
         plan
     }
+}
+
+/// Whether the slot of a renamed volume has other data under the new name, in any service. That stays the slot's.
+fn is_name_taken(view: &View, renamed: &Volume) -> bool {
+    let mut namesakes = view.volumes_mounted(&renamed.name, Some(renamed.slot));
+    namesakes.any(|it| it.service == renamed.service || (it.data != renamed.data && is_kept(view, it)))
 }
 
 /// The records that are missing for a task on its node.

@@ -3,15 +3,15 @@
 use std::time::Duration;
 
 use skep_model::{
-    Availability, BackupPlace, BackupTarget, Change, Cluster, DataId, KEEP_DATA_LABEL, Mount, MountKind,
-    Node, NodeData, NodeId, NodeState, NodeVolume, ServiceMode, ServiceSpec, SlotPath, TaskState,
-    VolumeOrder, VolumePolicy, VolumeStep,
+    Availability, BackupPlace, BackupTarget, Change, Cluster, DataId, GroupVolume, KEEP_DATA_LABEL, Mount,
+    MountKind, Node, NodeData, NodeId, NodeState, NodeVolume, Service, ServiceId, ServiceMode, ServiceSpec,
+    SlotPath, TaskState, VolumeGroup, VolumeGroupId, VolumeOrder, VolumePolicy, VolumeStep,
 };
 
 use super::fixture::{World, spec};
 use super::groups_test::{copies, hourly};
 use super::volumes_test::db;
-use crate::groups::Request;
+use crate::groups::{Request, duties};
 use crate::task_data;
 
 const MINUTE: Duration = Duration::from_secs(60);
@@ -73,6 +73,15 @@ impl World {
                 node.description.put_volume(NodeVolume { id, ..volume(name, 0) });
             }
         });
+    }
+
+    /// A host with the disk of this node joins as the fourth.
+    fn join_again(&mut self, node: u128, host_id: u64) {
+        let mut again = crate::scheduler::fixture::node(4);
+        again.description = self.view().node(NodeId::new(node)).unwrap().description.clone();
+        again.description.host_id = host_id;
+        self.wait(MINUTE);
+        self.write(vec![Change::Create(again.into())]);
     }
 
     fn crash(&mut self) {
@@ -223,14 +232,25 @@ fn services_whose_constraints_exclude_each_other_have_a_volume_each() {
 fn a_host_that_joins_again_is_recognised_but_its_clone_is_not() {
     for (host_id, home) in [(1, 4), (9, 0)] {
         let mut world = World::running_on(&["data"], None);
-        let mut again = crate::scheduler::fixture::node(4);
-        again.description = world.view().node(NodeId::new(1)).unwrap().description.clone();
-        again.description.host_id = host_id;
-        world.wait(MINUTE);
-        world.write(vec![Change::Create(again.into())]);
+        world.join_again(1, host_id);
         world.set_state(1, NodeState::Down);
         assert_eq!(world.homes(), [home]);
     }
+}
+
+#[test]
+fn a_host_that_joins_again_keeps_the_last_copy() {
+    let mut world = World::running_on(&["data"], Some(copies(1, false)));
+    world.go_to(None);
+    let holder = world.holders()[0];
+    world.set_state(1, NodeState::Down);
+    world.join_again(holder, holder as u64);
+    assert_eq!(duties(&world.view(), NodeId::new(4)).copies, [world.group().id]);
+    world.set_state(holder, NodeState::Down);
+    world.remove_node(holder);
+    world.remove_node(1);
+    world.go_to(None);
+    assert_eq!((world.homes(), world.warnings()), (vec![4], vec![]));
 }
 
 #[test]
@@ -267,4 +287,59 @@ fn a_renamed_volume_keeps_its_copy() {
     world.remove_node(1);
     world.deploy_as(78, db("data", 1));
     world.assert_recovered();
+}
+
+#[test]
+fn services_that_take_over_a_volume_at_once_take_the_same() {
+    let mut world = World::running_on(&["other"], None);
+    world.deploy(db("data", 3));
+    world.work();
+    (1..=3).for_each(|node| world.reports(node.into(), volume("data", 10 + node)));
+    world.remove_service();
+    world.work();
+    world.remove_node(1);
+    let mut constrained = mounting("db", &["data"], None);
+    let second = world.view().volumes().find(|it| it.slot == 2).unwrap().hostname.clone();
+    constrained.task.placement.constraints = vec![format!("node.hostname!={second}")];
+    let stack = [(78, constrained), (79, mounting("sidecar", &["data"], None))].map(|(id, spec)| {
+        let (service, revision) = Service::new(ServiceId::new(id), spec.into(), world.now);
+        [Change::Create(service.into()), Change::Create(revision.into())]
+    });
+    world.write(stack.concat());
+    world.settle();
+    let view = world.view();
+    let homes = Vec::from_iter(view.volumes_mounted("data", Some(1)).map(|it| it.node));
+    assert!(matches!(homes[..], [one, other] if one == other), "{homes:?}");
+}
+
+#[test]
+fn a_volume_that_is_renamed_does_not_become_a_second_one_of_its_slot() {
+    let mut world = World::running_on(&["old"], None);
+    world.remove_service();
+    world.work();
+    let mut elsewhere = mounting("db", &["data"], None);
+    elsewhere.task.placement.constraints = vec!["node.hostname==host2".into()];
+    world.deploy_as(78, elsewhere);
+    world.reports(2, volume("data", 2));
+    world.change_node(1, |node| {
+        node.description.remove_volume("old");
+        node.description.put_volume(volume("data", 1));
+    });
+    world.deploy(mounting("web", &["data"], None));
+    assert_eq!(world.homes(), [2, 2]);
+}
+
+#[test]
+fn a_volume_has_one_group_after_its_host_has_joined_again() {
+    let mut world = World::running_on(&["data"], Some(hourly()));
+    world.wait(MINUTE);
+    world.go_to(None);
+    let old = world.group();
+    world.join_again(1, 1);
+    let mut twin = VolumeGroup::new(VolumeGroupId::new(5), NodeId::new(4), old.hostname.clone());
+    twin.volumes.push(GroupVolume { backup: Default::default(), ..old.volumes[0].clone() });
+    world.write(vec![Change::Create(twin.into())]);
+    world.set_state(1, NodeState::Down);
+    assert_eq!((world.view().volume_groups().count(), world.homes()), (1, vec![4]));
+    assert_eq!(world.group().volumes[0].backup, old.volumes[0].backup);
 }

@@ -200,28 +200,38 @@ impl Command {
         }
     }
 
-    /// Gives the commands that waiting tasks name: to move a volume, or to remove one that is outdated or set aside.
+    /// Gives the commands that waiting tasks name, and those that their refusals name.
     pub(super) async fn follow_advice(&self) {
         let Some(view) = view(&self.world) else { return };
-        let number = |host: &str| host.trim_start_matches("host").parse::<usize>().unwrap_or_default();
         let errors = view.tasks().filter(|task| task.is_wanted()).map(|task| task.status.error.to_string());
         for error in Vec::from_iter(errors) {
-            match Vec::from_iter(error.split('"').nth(1).unwrap_or_default().split(' '))[..] {
-                ["skep", "volume", "move", "--from", from, name, to] => {
-                    let ([from, to], name) =
-                        ([from, to].map(|host| self.world.agents.node(number(host))), name.to_owned());
-                    self.ask(|control| async move {
-                        control.work_on_volume(from, &name, Request::Move(Some(to))).await
-                    })
-                    .await;
-                }
-                ["skep", "volume", "rm", .., "--node", host, name]
-                    if !error.contains("--force") || error.contains("set aside") =>
-                {
-                    self.remove_volume(number(host), name)
-                }
-                _ => {}
+            if let Some(refusal) = self.follow(&error).await {
+                self.follow(&refusal).await;
             }
         }
+    }
+
+    /// Moves a volume, or removes one that is outdated, unused or set aside. Returns why that was refused.
+    async fn follow(&self, error: &str) -> Option<String> {
+        let number = |host: &str| host.trim_start_matches("host").parse::<usize>().unwrap_or_default();
+        match Vec::from_iter(error.split('"').nth(1)?.split(' '))[..] {
+            ["skep", "volume", "move", "--from", from, name, to] => {
+                let ([from, to], name) =
+                    ([from, to].map(|host| self.world.agents.node(number(host))), name.to_owned());
+                let refusal = self.ask(|control| async move {
+                    Ok(control.work_on_volume(from, &name, Request::Move(Some(to))).await.err())
+                });
+                let refusal = refusal.await??.to_string();
+                self.world.events.note(format_args!("operator: the advised move is refused: {refusal}"));
+                return Some(refusal);
+            }
+            ["skep", "volume", "rm", .., "--node", host, name]
+                if !error.contains("--force") || error.contains("set aside") =>
+            {
+                self.remove_volume(number(host), name)
+            }
+            _ => {}
+        }
+        None
     }
 }

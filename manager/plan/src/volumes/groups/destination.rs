@@ -117,6 +117,17 @@ impl Tending<'_> {
             })
         });
         let taken = records.find(|record| user_of(self.view, record).is_some())?;
-        Some(format!("has another volume {}, that of {}.{}", taken.name, taken.service, taken.slot))
+        let (name, host) = (&taken.name, &self.group.hostname);
+        let advice = (!self.members.used.contains(name)).then(|| {
+            format!(
+                " (the one on {host} is unused: rename it, or run \"skep volume rm --node {host} {name}\")"
+            )
+        });
+        Some(format!(
+            "has another volume {name}, that of {}.{}{}",
+            taken.service,
+            taken.slot,
+            advice.unwrap_or_default()
+        ))
     }
 }

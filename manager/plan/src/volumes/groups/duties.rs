@@ -1,8 +1,8 @@
 //! Collects what one node has to do for all groups.
 
 use skep_model::{
-    AdoptedTask, InboundVolumes, MountKind, NodeId, OperationKind, OrderReport, VolumeDuties, VolumeOrder,
-    VolumeStep,
+    AdoptedTask, InboundVolumes, MountKind, NodeId, OperationKind, OrderReport, VolumeCopy, VolumeDuties,
+    VolumeGroupId, VolumeOrder, VolumeStep,
 };
 use skep_store::View;
 
@@ -12,6 +12,7 @@ use crate::volumes::task_data;
 /// The node's orders, and what it has to keep.
 pub fn duties(view: &View, node: NodeId) -> VolumeDuties {
     let mut duties = VolumeDuties { adopted: adopted(view, node), ..VolumeDuties::default() };
+    duties.copies.extend(inherited_copies(view, node));
     for group in view.volume_groups().filter(|group| group.nodes().any(|own| own == node)) {
         let orders = group.order.iter().chain(&group.leftovers);
         let open =
@@ -57,6 +58,17 @@ pub fn duties(view: &View, node: NodeId) -> VolumeDuties {
         }));
     }
     duties
+}
+
+/// The copies that the node's host got before it left the swarm, until the planner has counted them for the new node.
+fn inherited_copies(view: &View, node: NodeId) -> impl Iterator<Item = VolumeGroupId> {
+    let host = move |id| view.node(id).map(|it| it.description.host_id).filter(|host| *host != 0);
+    let is_inherited =
+        move |copy: &VolumeCopy| copy.node != node && host(node).is_some() && host(copy.node) == host(node);
+    let parts = view.volume_groups().flat_map(|group| {
+        group.merged.iter().map(|part| (part.id, &part.copies)).chain([(group.id, &group.copies)])
+    });
+    parts.filter(move |(_, copies)| copies.iter().any(is_inherited)).map(|(id, _)| id)
 }
 
 fn bind_sources(members: &Members<'_>) -> Vec<String> {

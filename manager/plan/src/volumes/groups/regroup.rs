@@ -1,5 +1,7 @@
 //! Keeps the list of a group's volumes up to date, without losing a copy or a backup of any.
 
+use std::cmp::Reverse;
+
 use skep_model::{
     Change, GroupVolume, MergedGroup, Node, NodeState, ObjectKey, VolumeGroup, VolumeGroupId, VolumeStep,
 };
@@ -8,13 +10,14 @@ use super::members::Members;
 use super::tending::Tending;
 use crate::new_task::derived;
 use crate::volumes::fit_together;
-use crate::volumes::whereabouts::{LastSeen, Whereabouts};
+use crate::volumes::whereabouts::{LastSeen, Whereabouts, present_node};
 
 const CHANGED: &str = "the task's volumes were changed meanwhile";
 
 impl Tending<'_> {
     pub(super) fn regroup(&mut self) {
         let before = (self.group.node, self.group.names());
+        self.follow_copies();
         self.follow_data();
         if before != (self.group.node, self.group.names()) {
             self.end_routine(CHANGED);
@@ -22,6 +25,7 @@ impl Tending<'_> {
         }
         match self.home() {
             Some(home) if home.status.state == NodeState::Ready => {
+                self.unite();
                 self.split();
                 self.gather(home);
             }
@@ -49,6 +53,21 @@ impl Tending<'_> {
             volumes,
             meta: self.group.meta,
             ..VolumeGroup::new(id, self.group.node, self.group.hostname.clone())
+        }
+    }
+
+    /// A host that has joined again still has its copies.
+    fn follow_copies(&mut self) {
+        let merged = self.group.merged.iter_mut().map(|part| &mut part.copies);
+        for copies in merged.chain([&mut self.group.copies]) {
+            let before = Vec::from_iter(copies.iter().map(|copy| copy.node));
+            for copy in copies.iter_mut() {
+                copy.node = present_node(self.view, copy.node).map_or(copy.node, |node| node.id);
+            }
+            if !copies.iter().map(|copy| copy.node).eq(before) {
+                copies.sort_by_key(|copy| (copy.node, Reverse(copy.taken_at)));
+                copies.dedup_by_key(|copy| copy.node);
+            }
         }
     }
 
@@ -95,6 +114,27 @@ impl Tending<'_> {
         let listed = self.group.copies.iter_mut().flat_map(|copy| &mut copy.lacks).chain(merged);
         listed.filter(|listed| **listed == volume.name).for_each(|listed| name.clone_into(listed));
         name.clone_into(&mut volume.name);
+    }
+
+    /// A host that joins again may get a group for a volume before the old one has followed it there.
+    fn unite(&mut self) {
+        let (view, node, id) = (self.view, self.group.node, self.group.id);
+        let is_same = |other: &VolumeGroup, own: &GroupVolume| {
+            other.volume(&own.name).is_some_and(|it| it.data == own.data)
+        };
+        let twin = self.group.volumes.iter().find_map(|own| {
+            view.group_of(node, &own.name).filter(|other| other.id != id && is_same(other, own))
+        });
+        let Some(twin) = twin.filter(|it| it.step().is_none_or(|step| step == VolumeStep::Copy)) else {
+            return;
+        };
+        for own in &mut self.group.volumes {
+            let later = twin.volume(&own.name).filter(|it| it.backup.succeeded_at > own.backup.succeeded_at);
+            later.into_iter().for_each(|it| own.backup.clone_from(&it.backup));
+        }
+        self.absorb(twin);
+        self.group.volumes.sort_by(|one, other| one.name.cmp(&other.name));
+        self.find_members();
     }
 
     /// Volumes that are no longer mounted together part, unless they would lose their copies by that.
