@@ -13,10 +13,17 @@ use crate::releaser::FINITE;
 
 pub(super) const STACK: &str = "app";
 pub(super) const JOB: &str = "app_job";
+const DATABASE: &str = "app_db";
+const RENAMED: &str = "app_store";
 /// The first two are shared. Two services whose constraints exclude each other have one of the last name each.
 pub(super) const VOLUMES: [&str; 3] = ["rows", "files", "split"];
 const MOUNTS: [&[usize]; 4] = [&[0], &[0, 1], &[1], &[]];
 const POLICIES: [&str; 5] = ["none", "copies", "backup", "copies backup", "copies auto"];
+
+/// The name that a service had before it was renamed.
+pub(crate) fn first_name(service: &str) -> &str {
+    if service == RENAMED { DATABASE } else { service }
+}
 
 /// What the file says at the moment.
 #[derive(Clone, Debug, Default)]
@@ -82,7 +89,7 @@ impl File {
     }
 
     pub(super) fn database(&self) -> &'static str {
-        if self.is_renamed { "app_store" } else { "app_db" }
+        if self.is_renamed { RENAMED } else { DATABASE }
     }
 
     pub(super) fn spec(&self) -> StackSpec {

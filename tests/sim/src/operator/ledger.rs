@@ -17,6 +17,7 @@ use skep_model::{NodeId, OperationKind, ServiceId, TaskAssignment, TaskId, Times
 use skep_store::View;
 
 use super::file::JOB;
+use super::listing::Listing;
 use crate::programs::Programs;
 use crate::world::World;
 
@@ -30,6 +31,7 @@ pub(crate) struct DataLedger {
     written: BTreeMap<(TaskId, String), u64>,
     runs: BTreeSet<(ServiceId, u64)>,
     version: u64,
+    listing: Listing,
 }
 
 #[derive(Debug, Default)]
@@ -93,6 +95,7 @@ impl DataLedger {
     pub(crate) fn check(&mut self, world: &World, programs: &Programs, view: &View) -> Result<(), String> {
         let is_new = std::mem::replace(&mut self.version, view.version()) != view.version();
         if is_new {
+            self.listing.log_changes(view, &world.events);
             self.read(view, &world.archive.snapshots())?;
         }
         let machines = world.agents.machines();
@@ -174,14 +177,15 @@ impl DataLedger {
         shown.keys().for_each(|key| _ = self.slots.entry(key.clone()).or_default());
         for (key, slot) in &mut self.slots {
             let (name, now) = (&key.0, shown.get(key).copied().or(slot.shown));
-            let before = std::mem::replace(&mut slot.shown, now).filter(|_| slot.heading_for != now);
+            let operation = now.and_then(|node| view.group_of(node, name)?.operation.as_ref());
+            let has_arrived = slot.heading_for == now && operation.is_some_and(|it| it.error.is_empty());
+            let before = std::mem::replace(&mut slot.shown, now).filter(|_| !has_arrived);
             for node in [before, now].into_iter().flatten().filter(|node| is_given_up(view, *node)) {
                 slot.abandoned.insert(node);
                 if !is_protected(view, node, name) {
                     slot.accept_loss();
                 }
             }
-            let operation = now.and_then(|node| view.group_of(node, name)?.operation.as_ref());
             let was_active = slot.heading_for.take().is_some();
             match operation {
                 Some(active) if active.ended_at == Timestamp::NEVER => {

@@ -14,11 +14,13 @@ mod commands;
 mod data;
 mod file;
 mod ledger;
+mod listing;
 mod overlaps;
 mod script;
 mod shrink;
 mod writes;
 
+pub(crate) use file::first_name;
 pub(crate) use overlaps::Overlaps;
 pub(crate) use script::{Desk, operate};
 pub(crate) use shrink::shrink;
