@@ -65,8 +65,9 @@ impl DataBefore {
 }
 
 async fn warnings(client: &Client, services: &[Service]) -> BTreeSet<String> {
-    let names: BTreeSet<&String> =
-        services.iter().filter(|own| has_volume(own)).map(|own| &own.spec.name).collect();
+    let has_mounts =
+        |own: &&Service| own.spec.task_template.container_spec.mounts.iter().flatten().next().is_some();
+    let names: BTreeSet<&String> = services.iter().filter(has_mounts).map(|own| &own.spec.name).collect();
     if names.is_empty() {
         return BTreeSet::new();
     }

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Change, DataId, Kind, Node, NodeState, NodeVolume, ObjectKey, PROJECT_PATHS_LABEL, Service, SlotPath,
-    Task, TaskId, TaskState, TaskStatus, Tie, Timestamp, Volume, limits,
+    Change, DataId, Kind, LeftCopy, Node, NodeState, NodeVolume, ObjectKey, PROJECT_PATHS_LABEL, Service,
+    SlotPath, Task, TaskId, TaskState, TaskStatus, Tie, Timestamp, Volume, limits,
 };
 use skep_store::View;
 
@@ -118,8 +118,13 @@ fn revised(view: &View, record: &Volume, now: Timestamp, plan: &mut Plan) -> Opt
     if view.service_named(&record.service).is_none() && is_needless(view, record) {
         return None;
     }
-    let seen =
-        LastSeen { node: record.node, hostname: &record.hostname, name: &record.name, id: record.data };
+    let seen = LastSeen {
+        node: record.node,
+        hostname: &record.hostname,
+        name: &record.name,
+        id: record.data,
+        since: record.since,
+    };
     let (node, volume) = match seen.whereabouts(view) {
         Whereabouts::AsBefore => return Some(record.clone()),
         Whereabouts::On(node, volume) => (node, volume),
@@ -127,7 +132,13 @@ fn revised(view: &View, record: &Volume, now: Timestamp, plan: &mut Plan) -> Opt
             let live = users(view, record).find(|task| !task.status.state.is_ended()).map(|task| task.id);
             let is_replaced = view.node(record.node).is_some_and(|node| node.has_volume(&record.name));
             let task = live.or(is_replaced.then_some(record.task))?;
-            return Some(Volume { data: DataId::UNKNOWN, task, left: None, ..record.clone() });
+            // No command has told the swarm of a directory that was replaced.
+            let left = (is_replaced && !record.directory.is_empty()).then(|| LeftCopy {
+                hostname: record.hostname.clone(),
+                at: now,
+                found_another: true,
+            });
+            return Some(Volume { data: DataId::UNKNOWN, task, left, ..record.clone() });
         }
     };
     let next = Volume { node: node.id, hostname: node.description.hostname.clone(), ..record.clone() };

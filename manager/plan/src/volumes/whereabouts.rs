@@ -14,6 +14,8 @@ pub(super) struct LastSeen<'a> {
     pub(super) hostname: &'a str,
     pub(super) name: &'a str,
     pub(super) id: DataId,
+    /// When it was last put there.
+    pub(super) since: Timestamp,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -72,11 +74,11 @@ impl LastSeen<'_> {
             None if is_lost => {
                 node.description.hostname == self.hostname && outdated(view, node, name).is_none()
             }
-            // With ids, the volume may just be too new to be reported.
+            // With ids, the volume may just be too new to be reported. Only a later move can have taken it elsewhere.
             None => {
                 let is_new = |it: &Arc<skep_model::Volume>| it.data.is_known() || it.node == node.id;
                 !view.volumes_named(name, None).any(is_new)
-                    && node.volume(name).is_none_or(|it| it.id.branch > 0)
+                    && node.volume(name).is_none_or(|it| Timestamp::from_nanos(it.id.branch) > self.since)
             }
         };
         let is_leftover = |node: NodeId| {

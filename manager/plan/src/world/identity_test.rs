@@ -343,3 +343,50 @@ fn a_volume_has_one_group_after_its_host_has_joined_again() {
     assert_eq!((world.view().volume_groups().count(), world.homes()), (1, vec![4]));
     assert_eq!(world.group().volumes[0].backup, old.volumes[0].backup);
 }
+
+#[test]
+fn what_a_clone_has_of_a_volume_is_in_the_way_of_no_move() {
+    let mut world = World::running_on(&["data"], None);
+    world.reports(2, volume("data", 1));
+    world.request(Request::Move(Some(NodeId::new(2)))).unwrap();
+    world.assert_recovered();
+    assert_eq!(
+        world.view().node(NodeId::new(2)).unwrap().description.data.as_ref().unwrap().volumes.len(),
+        2
+    );
+}
+
+#[test]
+fn a_directory_that_was_replaced_is_reported() {
+    let mut world = World::running_on(&["data"], None);
+    let directory = |history| NodeVolume { directory: "/srv/data".into(), ..volume("data", history) };
+    world.reports(1, directory(1));
+    world.change_node(1, |node| {
+        node.description.put_volume(directory(9));
+        node.description.data.as_mut().unwrap().removed.push(volume("", 1).id);
+    });
+    assert_eq!(world.warnings(), ["web.1 no longer has its data: /srv/data on host1 was replaced"]);
+}
+
+#[test]
+fn a_volume_that_is_too_new_to_be_reported_is_not_looked_for_elsewhere() {
+    let mut world = World::identified();
+    world.wait(MINUTE);
+    world.reports(1, volume(&format!("data{}move-1", skep_model::VolumeOperation::KEPT), 7));
+    world.deploy(db("data", 1));
+    world.work();
+    world.reports(2, NodeVolume { id: DataId { history: 7, branch: 1 }, ..volume("data", 0) });
+    assert_eq!(world.view().volumes().map(|it| it.node.value()).collect::<Vec<_>>(), [1]);
+}
+
+#[test]
+fn a_host_that_joins_again_keeps_a_name_for_data_that_it_had_not_reported() {
+    let mut world = World::running_on(&["data"], None);
+    world.deploy(db("data", 2));
+    world.work();
+    let second = world.homes()[1];
+    world.join_again(second, second as u64);
+    world.reports(4, volume("data", 9));
+    let refusal = world.request(Request::Move(Some(NodeId::new(4)))).unwrap_err();
+    assert!(refusal.contains("has another volume data, that of web.2"), "{refusal}");
+}

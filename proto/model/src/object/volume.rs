@@ -63,6 +63,12 @@ impl Volume {
     /// Tells users that the slot runs without its latest data; none if it never changed nodes.
     pub fn warning(&self) -> Option<String> {
         let (Self { name, service, slot, hostname, .. }, left) = (self, self.left.as_ref()?);
+        if left.found_another && left.hostname == *hostname && !self.directory.is_empty() {
+            let directory = &self.directory;
+            return Some(format!(
+                "{service}.{slot} no longer has its data: {directory} on {hostname} was replaced"
+            ));
+        }
         let what = if left.found_another { "another copy of" } else { "an empty" };
         Some(format!(
             "{service}.{slot} started on {hostname} with {what} volume {name}; the data that was written last is on {}",

@@ -44,6 +44,8 @@ struct Slot {
     /// The node that the swarm shows for it, and the destination of an operation in progress.
     shown: Option<NodeId>,
     heading_for: Option<NodeId>,
+    /// All nodes that were ever shown for it. One that is removed just as a first task starts there never is.
+    ever_shown: BTreeSet<NodeId>,
     /// The nodes that were declared lost.
     abandoned: BTreeSet<NodeId>,
     /// The times of the backups that its last restore has undone.
@@ -180,7 +182,9 @@ impl DataLedger {
             let operation = now.and_then(|node| view.group_of(node, name)?.operation.as_ref());
             let has_arrived = slot.heading_for == now && operation.is_some_and(|it| it.error.is_empty());
             let before = std::mem::replace(&mut slot.shown, now).filter(|_| !has_arrived);
-            for node in [before, now].into_iter().flatten().filter(|node| is_given_up(view, *node)) {
+            slot.ever_shown.extend(now);
+            let unseen = slot.node.filter(|node| !slot.ever_shown.contains(node));
+            for node in [before, now, unseen].into_iter().flatten().filter(|node| is_given_up(view, *node)) {
                 slot.abandoned.insert(node);
                 if !is_protected(view, node, name) {
                     slot.accept_loss();

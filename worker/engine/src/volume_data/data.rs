@@ -107,12 +107,25 @@ impl VolumeData {
     /// Checks that volumes have this data, as far as its ids are known.
     ///
     /// # Errors
-    /// When one is missing, or has another id.
+    /// When one is missing or has another id, or a container still uses the directory that was in its place.
     pub async fn check_data(&self, wanted: Vec<BoundVolume>) -> Result<()> {
         if wanted.is_empty() {
             return Ok(());
         }
-        self.blocking(move |data, _| wanted.iter().try_for_each(|one| data.volumes.store.check(one))).await
+        let check = |data: &Self, one: &BoundVolume| {
+            let is_in_use = || {
+                data.users(std::slice::from_ref(&one.name))
+                    .iter()
+                    .any(|it| it.state.get().phase == Phase::Running)
+            };
+            match data.volumes.store.replaced_directory(&one.name).filter(|_| is_in_use()) {
+                Some(directory) => Err(EngineError::State(format!(
+                    "{directory} was replaced while a container uses it: put the old directory back, or restart the service"
+                ))),
+                None => data.volumes.store.check(one),
+            }
+        };
+        self.blocking(move |data, _| wanted.iter().try_for_each(|one| check(data, one))).await
     }
 
     /// The first of these paths that a container of this host could not bind.

@@ -189,7 +189,7 @@ async fn a_written_directory_becomes_a_volume_even_after_a_restart() {
 }
 
 #[tokio::test]
-async fn an_empty_directory_in_the_place_of_the_data_begins_a_new_history() {
+async fn another_directory_in_the_place_of_the_data_begins_a_new_history() {
     let node = Node::new().await;
     let directory = node.home.path().join("data");
     let replace = |kept: &str| {
@@ -202,10 +202,11 @@ async fn an_empty_directory_in_the_place_of_the_data_begins_a_new_history() {
     let first = node.bound("db");
     let data = TaskData { volumes: vec![first.clone()], ..TaskData::default() };
     replace("1");
-    fs::write(directory.join("file"), "copied back by hand").unwrap();
-    node.data.check_task(&data).await.unwrap();
-    assert_eq!(node.bound("db"), first);
-    replace("2");
+    fs::write(directory.join("file"), "other rows").unwrap();
+    node.start(StoredMount { name: "db".into(), ..StoredMount::default() });
+    let refusal = node.data.check_data(vec![first.clone()]).await.unwrap_err().to_string();
+    assert!(refusal.contains("while a container uses it") && node.bound("db") == first, "{refusal}");
+    node.table.remove(&node.table.id_for(TaskId::new(1)));
     assert!(node.data.check_data(vec![first.clone()]).await.is_err(), "no backup takes it for the old data");
     node.data.check_task(&data).await.unwrap();
     assert!(node.bound("db").id.history != first.id.history && node.reported().removed == [first.id]);

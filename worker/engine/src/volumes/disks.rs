@@ -39,7 +39,7 @@ pub(super) fn is_unmounted(point: &str, path: &Path) -> bool {
     mount_table().lines().filter_map(mount).all(|(other, _)| other != point) && is_empty(path)
 }
 
-pub(super) fn is_empty(path: &Path) -> bool {
+fn is_empty(path: &Path) -> bool {
     !path.read_dir().is_ok_and(|mut entries| entries.next().is_some())
 }
 

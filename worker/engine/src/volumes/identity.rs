@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use skep_durable::Tree;
 use skep_model::{BoundVolume, DataId, NodeData, NodeVolume, SlotPath};
 
-use super::disks::{inode_of, is_empty, is_on_disk, is_unmounted, other_disk};
+use super::disks::{inode_of, is_on_disk, is_unmounted, other_disk};
 use super::origin::{read_json, write_synced};
 use super::store::{VolumeStore, encoded};
 use super::{Owner, Volume, data_of};
@@ -103,11 +103,18 @@ impl VolumeStore {
     pub(crate) fn check_mounted(&self, name: &str) -> Result<(), EngineError> {
         match self.get(name).and_then(|volume| Some((self.files_of(&volume)?, volume.disk?))) {
             Some((files, disk)) if is_unmounted(&disk, &files) => Err(EngineError::State(format!(
-                "the data of volume {name} is missing, because nothing is mounted at {disk}. To start with an empty one: \
-                 skep volume create {name}"
+                "the data of volume {name} is missing, because nothing is mounted at {disk}. Mount its disk. To start \
+                 with an empty one: skep volume create {name}"
             ))),
             _ => Ok(()),
         }
+    }
+
+    /// The directory to which a volume is bound, if another one has been put in its place.
+    pub(crate) fn replaced_directory(&self, name: &str) -> Option<String> {
+        let volume = self.get(name).filter(|volume| volume.inode.is_some() && !self.is_elsewhere(volume))?;
+        let directory = volume.directory()?;
+        (inode_of(Path::new(directory)) != volume.inode).then(|| directory.to_owned())
     }
 
     /// None for a file system that Skep mounts itself.
@@ -125,8 +132,8 @@ impl VolumeStore {
         let (directory, mut id, is_elsewhere) = (self.root().join(name), old.id, self.is_elsewhere(&old));
         let bound = old.directory().map(Path::new).filter(|_| !is_elsewhere);
         let inode = bound.and_then(inode_of).or(old.inode);
-        // Somebody has put an empty directory in the place of the data. That begins a new history.
-        let is_reset = old.inode.is_some() && inode != old.inode && bound.is_some_and(is_empty);
+        // Another directory is other data, so its backups must not push out those of the old one.
+        let is_reset = old.inode.is_some() && inode != old.inode;
         if let Some(found) = read_id(&directory).filter(|_| !is_reset) {
             id = found;
         } else if old.options.is_empty() && !data_of(self.root(), name).exists() {

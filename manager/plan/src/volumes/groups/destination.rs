@@ -112,8 +112,15 @@ impl Tending<'_> {
             let is_claimed = self.view.volumes_named(&own.name, Some(node.id)).next().is_some();
             let all =
                 self.view.volumes_named(&own.name, Some(node.id).filter(|_| is_claimed || id.is_none()));
+            // A clone has the same data, but is another host. The data of a first task may have no id yet.
+            let host = node.description.host_id;
+            let is_same_host = move |other: &Node, data| match host == 0 || other.description.host_id == 0 {
+                true => Some(data) == id,
+                false => other.description.host_id == host,
+            };
             all.filter(move |it| {
-                it.node == node.id || (Some(it.data) == id && self.view.node(it.node).is_some())
+                it.node == node.id
+                    || self.view.node(it.node).is_some_and(|other| is_same_host(other, it.data))
             })
         });
         let taken = records.find(|record| user_of(self.view, record).is_some())?;

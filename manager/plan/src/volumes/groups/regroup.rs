@@ -3,7 +3,8 @@
 use std::cmp::Reverse;
 
 use skep_model::{
-    Change, GroupVolume, MergedGroup, Node, NodeState, ObjectKey, VolumeGroup, VolumeGroupId, VolumeStep,
+    Change, GroupVolume, MergedGroup, Node, NodeState, ObjectKey, Timestamp, VolumeGroup, VolumeGroupId,
+    VolumeStep,
 };
 
 use super::members::Members;
@@ -74,8 +75,14 @@ impl Tending<'_> {
     fn follow_data(&mut self) {
         let (node, hostname) = (self.group.node, self.group.hostname.clone());
         for mut own in std::mem::take(&mut self.group.volumes) {
-            match (LastSeen { node, hostname: &hostname, name: &own.name, id: own.data })
-                .whereabouts(self.view)
+            match (LastSeen {
+                node,
+                hostname: &hostname,
+                name: &own.name,
+                id: own.data,
+                since: Timestamp::NEVER,
+            })
+            .whereabouts(self.view)
             {
                 Whereabouts::AsBefore => {}
                 Whereabouts::Removed => continue,
