@@ -281,6 +281,7 @@ impl Dispatcher {
                 let was_cut_off = known.status.message == liveness::SILENT && !arrival.leaving;
                 let mut changes =
                     if was_cut_off { skep_plan::taken_back(view, known, now) } else { Vec::new() };
+                changes.extend(super::identities::paused_targets(view, known, arrival.description.host_id));
                 changes.extend((next != **known).then(|| Change::Update(next.into())));
                 Ok((Transaction { changes }, ()))
             })

@@ -8,7 +8,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use skep_model::{Change, ClonedHost, Node, NodeData, NodeId, NodeState, Transaction};
+use skep_model::{BackupTarget, Change, ClonedHost, Node, NodeData, NodeId, NodeState, Transaction};
 use skep_store::{StoreWriter, View, WriteError};
 
 use super::host_notes::WRITTEN_AT_ONCE;
@@ -32,6 +32,18 @@ pub(crate) fn is_clone(node: &Node, host_id: u64, address: &str) -> bool {
         0 => address != node.status.address && node.status.clones.iter().any(|own| own.address == address),
         _ => node.is_other_host(host_id),
     }
+}
+
+/// The changes that pause the backup targets when the only manager runs on another host. Like a restored swarm, it cannot know
+/// whether the original still runs, whose backups it would replace.
+pub(super) fn paused_targets(view: &View, known: &Node, host_id: u64) -> Vec<Change> {
+    let is_moved = known.is_other_host(host_id)
+        && known.manager.is_some()
+        && view.nodes().all(|other| other.id == known.id || other.manager.is_none());
+    let active = view.backup_targets().filter(|target| is_moved && !target.paused);
+    active
+        .map(|target| Change::Update(BackupTarget { paused: true, ..BackupTarget::clone(target) }.into()))
+        .collect()
 }
 
 fn are_storable(view: &View) -> bool {

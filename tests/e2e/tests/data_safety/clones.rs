@@ -56,4 +56,19 @@ mod tests {
         journal.assert_nothing_lost();
         assert_eq!(journal.tasks(), 1);
     }
+
+    #[test]
+    fn a_clone_that_starts_while_the_only_manager_is_off_writes_no_backups() {
+        let mut cluster = Cluster::new(1, 0);
+        let (target, mut clone) = (tempfile::tempdir().unwrap(), Host::on(cluster.switch(), 1));
+        on(cluster.host(0), &format!("backup target add {}", target.path().display())).ok();
+        cluster.host_mut(0).stop_daemon();
+        let paths = [cluster.host(0).path("data"), clone.path("data")];
+        assert!(Command::new("cp").arg("-aT").args(paths).status().unwrap().success());
+        clone.start();
+        until("it is paused", || on(&clone, "backup target ls").out.contains("paused").then_some(()));
+        cluster.host_mut(0).start();
+        cluster.until_ready();
+        assert!(!on(cluster.host(0), "backup target ls").ok().contains("paused"));
+    }
 }
