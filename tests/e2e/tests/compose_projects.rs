@@ -91,6 +91,25 @@ mod tests {
     }
 
     #[test]
+    fn up_says_when_a_new_image_leaves_the_data_of_its_volume_behind() {
+        let host = host();
+        let up = |path: &str| {
+            let build = format!("build: {{dockerfile_inline: \"FROM busybox\\nVOLUME {path}\"}}");
+            let rest =
+                format!("command: [sh, -c, 'date > {path}/rows; exec sleep 1000'], stop_grace_period: 1s");
+            let quick = "deploy: {update_config: {monitor: 1ms}}";
+            let file = format!("services: {{db: {{{build}, {rest}, {quick}}}}}");
+            host.skep(&["up", &write(&host.path("app"), "compose.yml", &file)]).err
+        };
+        assert!(!up("/old").contains("no longer has"));
+        skep_harness::until("it is data", || {
+            host.skep(&["volume", "ls", "--swarm"]).ok().contains("/old").then_some(())
+        });
+        let said = up("/new");
+        assert!(said.contains("app_db.1 no longer has a volume at /old") && !said.contains("/new"), "{said}");
+    }
+
+    #[test]
     fn shared_volumes_and_directories_are_on_one_node() {
         let cluster = Cluster::new(1, 1);
         let (manager, worker) = (cluster.host(0), cluster.host(1));

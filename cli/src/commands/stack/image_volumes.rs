@@ -1,7 +1,8 @@
-//! Warns of anonymous volumes, also those that images declare, where a service does not keep them as Compose would.
+//! Warns of anonymous volumes, also those that images declare, where a service does not keep them as Compose would, or has
+//! left their data behind.
 
-use skep_model::MountKind;
-use skep_rest::ImageInspect;
+use skep_model::{ContainerSpec, MountKind};
+use skep_rest::{ImageInspect, SwarmVolume};
 
 use super::deployed;
 use crate::client::{Client, Query};
@@ -10,34 +11,35 @@ use crate::output;
 
 /// Only images on this node can be looked at.
 pub(crate) async fn warn_of_image_volumes(client: &Client, stack: &str) -> Result<(), Failure> {
-    for (name, spec) in
-        deployed::specs(client, stack).await?.into_iter().filter(|it| !it.1.keeps_anonymous_volumes())
-    {
+    // An older daemon has no such call.
+    let volumes: Vec<SwarmVolume> = client.get("/swarm/volumes").await.unwrap_or_default();
+    for (name, spec) in deployed::specs(client, stack).await? {
+        let kept = Vec::from_iter(
+            volumes.iter().filter(|it| it.service == name && it.in_use && !it.target.is_empty()),
+        );
+        if spec.keeps_anonymous_volumes() && kept.is_empty() {
+            continue;
+        }
+        let container = &spec.task.container;
+        let image =
+            client.get::<ImageInspect>(&format!("/images/{}/json", Query::segment(&container.image))).await;
+        let is_known = image.is_ok();
+        let paths =
+            anonymous(container, image.ok().and_then(|it| it.config.volumes).unwrap_or_default().into_keys());
+        for left in kept.iter().filter(|it| is_known && !paths.iter().any(|path| is_same(path, &it.target))) {
+            let SwarmVolume { name: volume, hostname, slot, target, .. } = left;
+            output::warning(&format!(
+                "WARNING: {name}.{slot} no longer has a volume at {target}. Its data stays on {hostname}, and holds the task \
+                 there: give it a name with \"skep volume rename {volume} NAME\", or remove it."
+            ));
+        }
         let overlap = match spec.keeps_data() && !spec.mode.is_job() {
             true => {
                 " One that it kept before it became start-first stays, and old and new tasks write to it at the same time."
             }
             false => "",
         };
-        let container = spec.task.container;
-        let path = format!("/images/{}/json", Query::segment(&container.image));
-        let declared = client
-            .get::<ImageInspect>(&path)
-            .await
-            .ok()
-            .and_then(|image| image.config.volumes)
-            .unwrap_or_default();
-        let unnamed = container
-            .mounts
-            .iter()
-            .filter(|it| matches!(&it.kind, MountKind::Volume(own) if own.name.is_empty()));
-        let is_mounted = |path: &str| {
-            container
-                .mounts
-                .iter()
-                .any(|mount| mount.target.trim_end_matches('/') == path.trim_end_matches('/'))
-        };
-        for path in declared.keys().filter(|path| !is_mounted(path)).chain(unnamed.map(|it| &it.target)) {
+        for path in paths.iter().filter(|_| !spec.keeps_anonymous_volumes()) {
             output::warning(&format!(
                 "WARNING: service {name} has an anonymous volume at {path}, and each new task starts with a new \
                  one: mount a named volume there to keep its data.{overlap}"
@@ -45,4 +47,19 @@ pub(crate) async fn warn_of_image_volumes(client: &Client, stack: &str) -> Resul
         }
     }
     Ok(())
+}
+
+/// The paths of a container's anonymous volumes, with those that its image declares.
+fn anonymous(container: &ContainerSpec, declared: impl Iterator<Item = String>) -> Vec<String> {
+    let unnamed = container
+        .mounts
+        .iter()
+        .filter(|it| matches!(&it.kind, MountKind::Volume(own) if own.name.is_empty()));
+    let unmounted =
+        declared.filter(|path| !container.mounts.iter().any(|mount| is_same(&mount.target, path)));
+    unmounted.chain(unnamed.map(|it| it.target.clone())).collect()
+}
+
+fn is_same(path: &str, other: &str) -> bool {
+    path.trim_end_matches('/') == other.trim_end_matches('/')
 }

@@ -58,14 +58,15 @@ fn danger(
                 |name: &&str| view.nodes().any(|node| node.description.volumes.iter().any(|own| own == name));
             let empty =
                 name.filter(|name| !exists(name)).map(|name| format!(" Volume {name} would start empty."));
-            (new.as_ref() != Some(&old))
+            let mounts = &after.task.container.mounts;
+            (!mounts.iter().any(|it| data(after, &it.target).as_ref() == Some(&old)))
                 .then(|| format!("Tasks no longer see the data in {old}.{}", empty.unwrap_or_default()))
         }
         "x-skep.backup" if is_gone => Some(format!("Volume {item} gets no more backups.")),
         "x-skep.backup.keep" if keep(before?, item)?.has_more_than(&keep(after, item)?) => {
             Some(format!("The next backup of volume {item} may remove older ones that are kept now."))
         }
-        "x-skep.copies" if is_gone => {
+        "x-skep.copies" if is_gone && after.named_volumes().any(|it| it.1.name == *item) => {
             Some(format!("The copies of volume {item} on other nodes are deleted."))
         }
         "x-skep.failover" if !is_gone => Some("Tasks stop when their node cannot reach the managers.".into()),

@@ -55,6 +55,21 @@ fn with_volume(options: &[(&str, &str)], read_only: bool) -> ServiceSpec {
 }
 
 #[test]
+fn a_volume_at_another_path_is_still_seen_and_one_without_a_mount_keeps_its_copies() {
+    let mut before = with_volume(&[], false);
+    before.volume_policies.push(skep_model::VolumePolicy {
+        volume: "data".into(),
+        copies: 1,
+        ..Default::default()
+    });
+    let mut moved = before.clone();
+    moved.task.container.mounts[0].target = "/other".into();
+    assert!(!differences(&before, &moved).concat().contains("no longer see"));
+    assert!(!differences(&before, &ServiceSpec::default()).concat().contains("are deleted"));
+    assert!(differences(&before, &with_volume(&[], false)).concat().contains("are deleted"));
+}
+
+#[test]
 fn stopping_and_closing_are_dangers_and_a_volume_that_stays_is_none() {
     let mut before = with_volume(&[], false);
     let (protocol, mode) = (Protocol::Tcp, PortMode::Ingress);

@@ -42,6 +42,18 @@ mod tests {
     }
 
     #[test]
+    fn a_deployment_that_leaves_data_behind_says_so() {
+        let journal = Journal::start(Cluster::new(1, 0), 0, "");
+        let file = "{services: {db: {image: 'bb:1', volumes: ['other:/data']}}, volumes: {other: {}}}";
+        let deploy = ["stack", "deploy", "-d", "--resolve-image", "never", "-c", "-", "shop"];
+        let said = journal.cluster.host(0).skep_with_input(&deploy, file).err;
+        assert!(
+            said.contains("the data that shop_db.1 has in volume shop_data. It stays on host0"),
+            "{said}"
+        );
+    }
+
+    #[test]
     fn the_mount_point_of_a_missing_disk_is_not_the_data() {
         let journal = Journal::start(Cluster::new(1, 1), 1, "copies: 1, every: 1s");
         let host = journal.cluster.host(1);
