@@ -44,7 +44,7 @@ pub struct StackBuild {
 
 /// The image's name if the file gives it none. It is Compose's.
 pub(super) fn image_name(caller: Caller<'_>, service: &str) -> String {
-    format!("{}-{service}", caller.project)
+    format!("{}-{service}", caller.project).to_ascii_lowercase()
 }
 
 /// Reads `build` of a service; none if it has none. `secrets` is the top-level section.

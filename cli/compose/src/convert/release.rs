@@ -33,9 +33,14 @@ pub(super) fn release(entries: &[Field<'_>], spec: &mut ServiceSpec, caller: Cal
         }
         spec.pre_start = field.items(out).iter().map(|item| step(item, caller, out)).collect();
     }
-    let Some(field) = own.iter().find(|entry| entry.key == "schedule" && !entry.node.is_null()) else {
+    let Some(field) = own.iter().find(|entry| entry.key == "schedule") else { return };
+    if field.node.is_null() {
+        let text = "is empty, so the job would run at once: give it a time, or remove the key";
+        if spec.mode.is_job() {
+            field.refuse_key(out, text);
+        }
         return;
-    };
+    }
     if !spec.mode.is_job() {
         return field
             .refuse_key(out, "is only for jobs: add 'deploy: {mode: replicated-job}' to the service");
@@ -46,6 +51,11 @@ pub(super) fn release(entries: &[Field<'_>], spec: &mut ServiceSpec, caller: Cal
         // As with cron, a run that fails is over. Otherwise it would be tried forever, and keep all later ones from running.
         spec.task.restart.condition = RestartCondition::None;
         restart(find("restart"), &mut spec.task.restart, &mut Findings::default());
+        let is_endless =
+            spec.task.restart.condition != RestartCondition::None && spec.task.restart.attempts_max == 0;
+        if let Some(field) = find("restart").filter(|_| is_endless) {
+            field.warn(out, "repeats a run that fails until it succeeds, and later runs are skipped: use 'no' or 'on-failure:3'");
+        }
     }
 }
 

@@ -27,6 +27,12 @@ pub(crate) fn check(node: &Node, keys: &'static [Key], path: &str, out: &mut Fin
                             &path,
                             "cannot stand here: write it at the top of the file, or directly in a service",
                         );
+                    } else if let Some(inner) = entry.key.strip_prefix("x-skep.").filter(|_| !is_own) {
+                        out.refuse(
+                            entry.at,
+                            &path,
+                            format!("must be nested: write '{EXTENSION}: {{{inner}: ...}}'"),
+                        );
                     } else if !entry.key.starts_with("x-") || is_own {
                         out.refuse(entry.at, &path, unknown(&entry.key, keys));
                     } else if nearest(&entry.key, &[EXTENSION]).is_some() && entry.key.starts_with("x-sk") {

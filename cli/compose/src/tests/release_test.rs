@@ -39,6 +39,8 @@ fn mistakes_get_their_line_and_the_nearest_right_form() {
         (job("{schedule: '0 0 30 2 *'}"), "a day that does not exist"),
         (job("{shedule: '@daily'}"), "did you mean 'schedule'?"),
         (job("{x-mine: 1}"), "known here: "),
+        (job("{schedule: }"), "would run at once"),
+        (job("'@daily'").replace("x-skep", "x-skep.schedule"), "write 'x-skep: {schedule: ...}'"),
         (job("{pre_start: [{command: a, per_replica: true}]}"), "once for the service"),
         (job("{schedule: '@daily'}").replace("replicated-job", "global"), "is only for jobs"),
     ] {
@@ -47,4 +49,16 @@ fn mistakes_get_their_line_and_the_nearest_right_form() {
     }
     let misplaced = World::default().load(&["services: {a: {image: a, deploy: {x-skep: {}}}}"]).unwrap_err();
     assert!(misplaced.contains("directly in a service"), "{misplaced}");
+}
+
+#[test]
+fn a_schedule_whose_failures_are_repeated_for_ever_gets_a_warning() {
+    for (restart, is_endless) in
+        [("unless-stopped", true), ("on-failure", true), ("on-failure:3", false), ("'no'", false)]
+    {
+        let text =
+            job("{schedule: '@daily'}").replace("    x-skep", &format!("    restart: {restart}\n    x-skep"));
+        let warnings = super::world::warnings(&World::default().load(&[&text]).unwrap());
+        assert_eq!(warnings.contains("repeats a run that fails"), is_endless, "{text}: {warnings}");
+    }
 }
