@@ -24,6 +24,8 @@ pub(crate) struct Exec {
 impl Exec {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let Some((name, command)) = self.words.split_first() else { return Ok(()) };
+        let command =
+            command.strip_prefix(&["--".to_owned()]).filter(|rest| !rest.is_empty()).unwrap_or(command);
         let task = running_task(client, &one(client, name).await?, self.slot).await?;
         self.flags.run(client, &format!("/tasks/{task}"), command).await
     }

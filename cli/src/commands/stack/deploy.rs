@@ -103,7 +103,12 @@ impl Deploy {
         let spec = file.spec(&self.stack)?;
         // An image that has a name may have been built and pushed before.
         let mut builds = file.builds(&self.stack)?;
-        builds.retain(|build| self.build || !build.is_named);
+        for skipped in builds.extract_if(.., |build| build.is_named && !self.build) {
+            let name = &skipped.service;
+            output::warning(&format!(
+                "WARNING: service {name} names its image, so it is not built: --build builds it"
+            ));
+        }
         let Self { prune, detach, quiet, timeout, resolve_image, with_registry_auth, release, .. } = self;
         let announce = !quiet;
         let deployment = Deployment {
