@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use skep_model::{AuditResult, Change, Transaction};
+use skep_model::{AuditResult, Change, Transaction, limits};
 use skep_runtime::Env;
-use skep_store::{Decide, StoreWriter, View};
+use skep_store::{Decide, StoreWriter, View, WriteError};
 
 use super::{Call, audit, guard, takeover};
 use crate::controlapi::ControlError;
@@ -67,6 +67,11 @@ impl UserWriter {
             false => guard::admit(view, &transaction.changes, call).map_err(ControlError::Denied)?,
         };
         takeover::check(view, &transaction.changes).map_err(ControlError::Precondition)?;
+        // The store refuses this too, but a plan never gets there. One more change is the audit entry.
+        let count = transaction.changes.len() + claims.len() + usize::from(audit::is_kept(view));
+        if count > limits::TRANSACTION_CHANGES_MAX {
+            return Err(WriteError::TooMany { count }.into());
+        }
         Ok(claims)
     }
 

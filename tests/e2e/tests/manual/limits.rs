@@ -115,7 +115,11 @@ fn contents() -> Rows {
             format!("at most {}", size(own::REQUEST_BYTES_MAX)),
         ),
         ("all changes of one deployment", format!("at most {}", size(own::TRANSACTION_BYTES_MAX))),
-        ("earlier revisions kept for each stack", own::STACK_REVISIONS_KEPT.to_string()),
+        (
+            "objects that one deployment changes; a service counts as two",
+            format!("at most {}", number(own::TRANSACTION_CHANGES_MAX)),
+        ),
+        ("earlier revisions of each kind kept for a stack", own::STACK_REVISIONS_KEPT.to_string()),
         ("body of an API request in JSON", format!("at most {}", size(own::REQUEST_BYTES_MAX))),
     ]
 }
