@@ -42,6 +42,9 @@ pub(crate) struct ServiceProgress {
 /// include its status (query parameter `status`).
 pub(crate) fn assess(service: &Service, tasks: &[Task], baseline: &Baseline) -> ServiceProgress {
     let mine: Vec<&Task> = tasks.iter().filter(|task| task.service_id == service.id).collect();
+    if let Some(proven) = baseline.is_scaling.then(|| proven(service, &mine)).flatten() {
+        return assess(&proven, tasks, baseline);
+    }
     let fresh = |task: &&Task| !baseline.tasks.contains(&task.id) && is_current(service, task);
     let new: Vec<&Task> = mine.iter().copied().filter(fresh).collect();
     let count = Count::of(service, &mine);
@@ -84,6 +87,20 @@ pub(crate) fn assess(service: &Service, tasks: &[Task], baseline: &Baseline) -> 
         no_node,
         ending,
     }
+}
+
+/// The service as its previous release, if that runs because the steps of the current one have failed.
+fn proven(service: &Service, mine: &[&Task]) -> Option<Service> {
+    service.pre_start_status.as_ref().filter(|steps| steps.state == "failed")?;
+    let mut template = service.previous_spec.as_ref()?.task_template.clone();
+    let held = |task: &&&Task| task.spec == service.spec.task_template;
+    // With failed steps that hold no task, the current release runs.
+    if mine.iter().filter(held).any(|task| task.status.known_state() == "running") {
+        template.clone_from(&service.spec.task_template);
+    }
+    let mut proven = Service { pre_start_status: None, update_status: None, ..service.clone() };
+    proven.spec.task_template = template;
+    Some(proven)
 }
 
 /// A job with a schedule is as requested whatever its runs do.

@@ -15,6 +15,8 @@ pub(crate) struct Baseline {
     pub(crate) updates: BTreeMap<String, UpdateStatus>,
     /// Whether the command itself is a rollback, so that a completed rollback is a success.
     pub(crate) is_rollback: bool,
+    /// Whether the command only changes the number of tasks.
+    pub(crate) is_scaling: bool,
     pub(super) data: DataBefore,
 }
 

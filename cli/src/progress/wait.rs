@@ -107,6 +107,13 @@ impl Goal {
         self
     }
 
+    /// Waits for the tasks of the release that runs, even if a newer one has failed its steps.
+    #[must_use]
+    pub(crate) fn scaling(mut self) -> Self {
+        self.baseline.is_scaling = true;
+        self
+    }
+
     async fn of(
         client: &Client,
         services: Filters,

@@ -7,6 +7,7 @@ use crate::new_task::{dismiss, new_task};
 use crate::reconciler::{Plan, Reconciler};
 use crate::restart::gave_up;
 use crate::slots::{SlotKey, free_slots};
+use crate::update::{Staleness, is_possible};
 
 /// Dismisses the tasks of a job's earlier runs. For a replicated job, also creates tasks until there are as
 /// many slots as completions are wanted, while limiting how many run at the same time. The tasks of global
@@ -36,8 +37,12 @@ impl Reconciler for Jobs {
             }
             if service.is_between_runs() {
                 stop_ended_run(view, now, service, &mut plan);
-            } else if let ServiceMode::ReplicatedJob { max_concurrent, total_completions } = service.spec.mode
-            {
+                continue;
+            }
+            if service.spec.schedule.is_some() && is_possible(view, service) {
+                renew_waiting(view, now, service, &mut plan);
+            }
+            if let ServiceMode::ReplicatedJob { max_concurrent, total_completions } = service.spec.mode {
                 let job = Run { view, now, service, max_concurrent, total_completions, since };
                 job.plan(&mut plan);
             }
@@ -59,6 +64,15 @@ fn dismiss_earlier(view: &View, now: Timestamp, service: &Service, since: u64, p
     let desired = if is_kept { TaskState::Shutdown } else { TaskState::Remove };
     for task in wanted.chain(retired).filter(|task| task.spec_version < since).take(plan.room()) {
         plan.group(dismiss(task, desired, now, "the job was started again"));
+    }
+}
+
+/// Tasks that have not begun get the job's new spec: it may be the old one that keeps them from a node.
+fn renew_waiting(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
+    let staleness = Staleness::new(view, service);
+    let waiting = view.wanted_tasks(service.id).filter(|task| !task.is_given() && staleness.is_stale(task));
+    for task in waiting.take(plan.room()) {
+        plan.group(dismiss(task, TaskState::Remove, now, "the job was changed before this task began"));
     }
 }
 

@@ -75,7 +75,7 @@ pub use forecast::unplaceable;
 pub use global::Global;
 pub use history::{
     NewRevision, RolledBack, StackHistory, StackState, closed_history, current_revision, keeps_history,
-    last_good, record, recorded_spec, roll_back, stack_state,
+    last_good, original, record, recorded_spec, roll_back, stack_state,
 };
 pub use jobs::Jobs;
 pub use node_matcher::NodeMatcher;
@@ -92,7 +92,7 @@ pub use root_rotation::RootRotations;
 pub use runs::{Schedules, current_run, started};
 pub use scheduler::{Filter, MissingResource, NodeUsage, Refusal, Refusals, Scheduler, Verdict, explain};
 pub use shared_network::SharedNetworks;
-pub use steps::Steps;
+pub use steps::{Steps, cancelled_step};
 pub use take_back::taken_back;
 pub use update::{Staleness, Updater, fallback, judge_canary};
 pub use volumes::{VolumeRecords, fit_together, groups, task_data, user_of};

@@ -8,8 +8,10 @@ use skep_model::{
 use skep_store::View;
 
 use crate::slots::SlotKey;
+use crate::update::{proven_version, version_for_new_slots};
 
-/// A new task for this slot of a service. It has the service's current spec, unless that is on trial, and may start at once.
+/// A new task for this slot of a service. It may start at once, and has the service's current spec, unless that waits for
+/// its steps or is on trial.
 pub(crate) fn new_task(view: &View, now: Timestamp, service: &Service, slot_key: SlotKey) -> Task {
     Task {
         meta: Meta { created_at: now, updated_at: now, ..Meta::default() },
@@ -19,7 +21,7 @@ pub(crate) fn new_task(view: &View, now: Timestamp, service: &Service, slot_key:
         ..Task::new(
             derive_id(view, now, service, slot_key, None),
             service.id,
-            crate::update::version_for_new_slots(view, service),
+            proven_version(view, service).unwrap_or_else(|| version_for_new_slots(view, service)),
             slot_key.slot,
         )
     }

@@ -2,7 +2,7 @@
 //!
 //! The task of a step belongs to no service: it has the id `ServiceId::steps` and a spec of its own. So it gets no traffic,
 //! counts as no replica, and nothing restarts or moves it. A step that has begun is not stopped for a rollback or a newer
-//! version, because half a migration is worse than a whole one; the next step waits for it.
+//! version, because half a migration is worse than a whole one; the next step waits for it. Only a user or its timeout ends it.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -43,7 +43,7 @@ impl Reconciler for Steps {
         for service in owners.into_iter().filter_map(|id| view.service(id)) {
             let steps = service.pre_start.as_deref().filter(|steps| steps.is_running());
             match (view.wanted_tasks(service.id.steps()).next(), steps) {
-                (Some(task), steps) => watch(view, now, service, steps, task, &mut plan),
+                (Some(task), _) => watch(view, now, service, task, &mut plan),
                 (None, Some(steps)) => begin(view, now, service, steps, &mut plan),
                 (None, None) => {}
             }
@@ -69,24 +69,26 @@ fn begin(view: &View, now: Timestamp, service: &Service, steps: &PreStart, plan:
     plan.group([Change::Create(revision.into()), Change::Create(task.into())]);
 }
 
-/// `steps` are those that are still to run, if there are any.
-fn watch(
-    view: &View,
-    now: Timestamp,
-    service: &Service,
-    steps: Option<&PreStart>,
-    task: &Arc<Task>,
-    plan: &mut Plan,
-) {
-    let steps = steps.filter(|steps| steps.version_of(steps.done) == task.spec_version);
+fn watch(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan: &mut Plan) {
     if !task.is_given() {
         let is_lost = task.node.is_some_and(|node| view.node(node).is_none());
-        if steps.is_none() || is_lost {
+        if running_as(service, task).is_none() || is_lost {
             plan.group(dismiss(task, TaskState::Remove, now, "the step is no longer to run there"));
         }
         return;
     }
     let Some(result) = result(view, now, service, task, plan) else { return };
+    plan.group(ended(service, task, result, now));
+}
+
+/// The changes that stop the step of this service that is running, of whichever release; none if there is none.
+pub fn cancelled_step(view: &View, service: &Service, now: Timestamp) -> Option<Vec<Change>> {
+    let task = view.wanted_tasks(service.id.steps()).find(|task| !task.status.state.is_ended())?;
+    Some(ended(service, task, Err("it was stopped by hand".into()), now))
+}
+
+fn ended(service: &Service, task: &Arc<Task>, result: Result<(), String>, now: Timestamp) -> Vec<Change> {
+    let steps = running_as(service, task);
     let why = result.as_ref().map_or_else(|error| error.clone(), |()| "the step has succeeded".into());
     let next = steps.map(|steps| match result {
         Ok(()) => PreStart { done: steps.done + 1, ..steps.clone() },
@@ -100,7 +102,13 @@ fn watch(
     });
     let noted = next
         .map(|next| Change::Update(Service { pre_start: Some(Box::new(next)), ..service.clone() }.into()));
-    plan.group(dismiss(task, TaskState::Shutdown, now, &why).into_iter().chain(noted));
+    dismiss(task, TaskState::Shutdown, now, &why).into_iter().chain(noted).collect()
+}
+
+/// The service's steps, if this task runs the next of them.
+fn running_as<'s>(service: &'s Service, task: &Task) -> Option<&'s PreStart> {
+    let steps = service.pre_start.as_deref();
+    steps.filter(|steps| steps.is_running() && steps.version_of(steps.done) == task.spec_version)
 }
 
 /// None while the step goes on.

@@ -183,6 +183,13 @@ fn deployed(
     caller: &Caller,
 ) -> Result<Option<String>, String> {
     let Some(object) = old.or(new) else { return Ok(None) };
+    // A step that is stopped counts as its service, with nothing changed.
+    if let (Some(Object::Task(step)), Some(Object::Task(new))) = (old, new)
+        && let Some(owner) = view.service(step.service.steps()).filter(|_| !new.is_wanted())
+    {
+        let owner = Object::Service(owner.clone());
+        return deployed(view, Some(&owner), Some(&owner), caller);
+    }
     let role = match (old, new, object) {
         (_, _, Object::Credential(credential)) => {
             return delegate(view, credential, old.is_none(), caller).map(|()| None);

@@ -1,7 +1,7 @@
 //! Runs jobs by hand.
 
 use skep_model::{Change, RunResult, Service, Timestamp, Transaction};
-use skep_plan::{current_run, started};
+use skep_plan::{cancelled_step, current_run, started};
 
 use super::{ControlApi, ControlError};
 
@@ -39,7 +39,8 @@ impl ControlApi {
             .await
     }
 
-    /// Stops the current run of a job, which has then failed. Returns the run's number.
+    /// Stops the `pre_start` step of a service, or else the current run of a job. That has then failed. Returns the run's
+    /// number; 0 for a step.
     ///
     /// # Errors
     /// If the service does not exist or has no run.
@@ -48,6 +49,9 @@ impl ControlApi {
         self.writer
             .change(|view| {
                 let service = view.find_service(reference)?;
+                if let Some(changes) = cancelled_step(view, service, now) {
+                    return Ok((Transaction { changes }, 0));
+                }
                 let mut runs = service.runs.clone().unwrap_or_default();
                 current_run(view, service).into_iter().for_each(|run| runs.add(run));
                 let none = || {

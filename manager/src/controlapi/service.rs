@@ -106,6 +106,7 @@ impl ControlApi {
                         None => (spec, registry_login.as_ref()),
                     };
                 check_ports(view, Some(service.id), &spec)?;
+                check_restart(service, &spec)?;
                 let changes = updated_with_login(service, spec, login, now);
                 Ok((Transaction { changes }, ()))
             })
@@ -134,7 +135,7 @@ impl ControlApi {
                 }
                 let scale_before = || service.previous_spec.as_deref().cloned();
                 let Some(before) = skep_plan::fallback(view, service)
-                    .filter(|_| has_other_version(service))
+                    .filter(|_| service.has_earlier_release())
                     .or_else(scale_before)
                 else {
                     let text = format!("service {} does not have a previous spec", service.spec.name);
@@ -245,6 +246,18 @@ pub(super) fn check_mode(service: &Service, spec: &ServiceSpec) -> Result<(), Co
     )))
 }
 
+/// A restart runs no steps, and the tasks of a release cannot start without them.
+fn check_restart(service: &Service, spec: &ServiceSpec) -> Result<(), ControlError> {
+    let is_restart =
+        spec.task.force_update != service.spec.task.force_update && spec.is_same_release(&service.spec);
+    let Some(steps) = service.failed_steps().filter(|_| is_restart) else { return Ok(()) };
+    Err(ControlError::Precondition(format!(
+        "service {0} cannot be restarted, because its {steps}. Deploy it again to retry that, or roll it back. \
+         \"skep stop {0}\" and \"skep start {0}\" restart the release that runs",
+        spec.name
+    )))
+}
+
 /// The mode with another number of replicas or completions.
 fn scaled(mode: ServiceMode, replicas: u64) -> Result<ServiceMode, ControlError> {
     match mode {
@@ -271,17 +284,12 @@ pub(super) fn created_with_login(
     vec![Change::Create(service.into()), Change::Create(revision.into())]
 }
 
-/// Whether a rollback changes more than the number of replicas. If not, it undoes the last scaling, as scripts for Docker
-/// expect.
-fn has_other_version(service: &Service) -> bool {
-    service.rollback_spec().is_some_and(|before| before != *service.spec)
-}
-
 /// The changes that give a service a new spec. None if the spec stays the same, unless there is a paused
 /// update, which then continues, or a failed `pre_start` step, which runs again.
 pub(super) fn updated(service: &Service, spec: ServiceSpec, now: Timestamp) -> Vec<Change> {
     if let Some(mut scaled) = service.scaled_to(&spec) {
-        if !has_other_version(service) && service.spec.mode.replicas() != Some(0) {
+        let is_only_release = !service.has_earlier_release() && service.awaited_steps().is_none();
+        if is_only_release && service.spec.mode.replicas() != Some(0) {
             scaled.previous_spec = Some(Arc::clone(&service.spec));
         }
         return vec![Change::Update(scaled.into())];

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use skep_model::{
     Change, ConfigId, Content, Dependency, DependencyCondition, Meta, Network, NetworkId, NetworkTarget,
-    ObjectKey, RunResult, SecretId, Service, ServiceId, ServiceSpec, Stack, StackId, StackRevision,
-    StackSpec, Timestamp, Transaction, limits, validate_stack,
+    ObjectKey, RunResult, SUSPENDED_LABEL, SecretId, Service, ServiceId, ServiceSpec, Stack, StackId,
+    StackRevision, StackSpec, Timestamp, Transaction, limits, validate_stack,
 };
 use skep_plan::{NewRevision, closed_history, current_revision, has_failed_for_good, keeps_history, record};
 use skep_store::{Scratch, View};
@@ -293,6 +293,9 @@ impl<'a> Deploy<'a> {
                 let mut spec = spec;
                 spec.task.force_update = service.spec.task.force_update;
                 spec.task.force_update += u64::from(is_step && has_failed(self.view, service));
+                if spec.schedule.is_some() && !spec.labels.contains_key(SUSPENDED_LABEL) {
+                    spec.copy_label(SUSPENDED_LABEL, &service.spec);
+                }
                 keep_spelling(&mut spec, &service.spec);
                 updated_with_login(service, spec, login, self.now)
             }

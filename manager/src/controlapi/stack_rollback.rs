@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use skep_model::{Invalid, RevisionCause, StackRecord, Timestamp, Transaction, limits};
-use skep_plan::{NewRevision, RolledBack, current_revision, last_good, roll_back};
+use skep_plan::{NewRevision, RolledBack, current_revision, last_good, original, roll_back};
 use skep_store::{Scratch, View};
 
 use super::{ControlApi, ControlError};
@@ -132,8 +132,8 @@ fn decide(
 fn default_target<'v>(view: &'v View, name: &str) -> Result<&'v Arc<StackRecord>, ControlError> {
     let current = current_revision(view, name);
     // After an automatic rollback, the stack runs an earlier revision already.
-    let restored = view.stack_record(name, current).filter(|it| it.cause == RevisionCause::AutomaticRollback);
-    match last_good(view, name, restored.map_or(current, |it| it.restores)) {
+    let running = view.stack_record(name, current).map_or(current, |it| original(view, it).revision);
+    match last_good(view, name, running) {
         Some(target) => Ok(target),
         None => find_revision(view, name, current).and_then(|_| {
             Err(ControlError::Precondition(format!(

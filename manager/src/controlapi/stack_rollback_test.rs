@@ -125,3 +125,39 @@ async fn what_was_not_planned_is_refused() {
     back_to(&api, 6).await;
     assert_eq!(api.view().service_named("app_web").unwrap().spec.task.container.user, "ann");
 }
+
+#[tokio::test]
+async fn a_suspension_outlasts_deployments_and_rollbacks_but_a_stop_does_not() {
+    for (label, lasts) in [(skep_model::SUSPENDED_LABEL, true), (skep_model::STOPPED_LABEL, false)] {
+        let api = ControlApi::new(Env::real(), DirectProposer::writer(Env::real()));
+        let deploy = async |number| {
+            let mut stack = release(number);
+            stack.services[1].mode = skep_model::ServiceMode::GlobalJob;
+            stack.services[1].schedule =
+                Some(skep_model::Schedule { cron: "@daily".into(), ..Default::default() }.into());
+            api.deploy_stack(stack, true).await.unwrap().revision
+        };
+        let job = || ServiceSpec::clone(&api.view().service_named("app_web").unwrap().spec);
+        assert_eq!([deploy(1).await, deploy(2).await], [1, 2]);
+        let mut suspended = job();
+        suspended.labels.insert(label.into(), "1".into());
+        api.update_service("app_web", None, suspended).await.unwrap();
+        assert_eq!((back_to(&api, 1).await.revision, job().is_suspended()), (3, true));
+        assert_eq!((deploy(3).await, job().is_suspended()), (4, lasts));
+        api.run_job("app_web").await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn an_automatic_rollback_keeps_a_rotated_secret() {
+    let api = five_releases().await;
+    api.rotate_content::<SecretId>("app_key", None, Content(vec![9])).await.unwrap();
+    let view = api.view();
+    let cause = skep_model::RevisionCause::AutomaticRollback;
+    let new = skep_plan::NewRevision { cause, ..Default::default() };
+    let mut after = skep_store::Scratch::new(view.clone());
+    after.apply(skep_plan::roll_back(&view, view.stack_record("app", 4).unwrap(), new).unwrap().changes);
+    let [now, then] =
+        [view, after.view()].map(|it| it.service_named("app_web").unwrap().spec.task.container.clone());
+    assert_eq!((then.image.as_str(), &then.secrets), ("web:4", &now.secrets));
+}

@@ -102,10 +102,10 @@ pub use spec::{
     PREFER_LOCAL_LABEL, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL, Placement, Platform, PortConfig, PortMode,
     Propagation, Protocol, PullPolicy, Recursion, ReleasePolicy, RequestedNetwork, Reservations, Resources,
     RestartCondition, RestartMode, RestartPolicy, Retention, Rights, Role, Route, RunOverlap, STACK_LABEL,
-    STOPPED_LABEL, Schedule, SeccompMode, SecretReference, ServiceMode, ServiceNetwork, ServiceSpec,
-    SharedMemory, Shares, StackContent, StackSpec, StandaloneNetwork, StandaloneSpec, Step, Subject,
-    TaskSpec, Tie, Ulimit, UpdateConfig, UpdateOrder, VendorDevice, VolumeMount, VolumePolicy, VolumesFrom,
-    address_range, host_matches, is_private_name, name_matches, parse_size,
+    STOPPED_LABEL, SUSPENDED_LABEL, Schedule, SeccompMode, SecretReference, ServiceMode, ServiceNetwork,
+    ServiceSpec, SharedMemory, Shares, StackContent, StackSpec, StandaloneNetwork, StandaloneSpec, Step,
+    Subject, TaskSpec, Tie, Ulimit, UpdateConfig, UpdateOrder, VendorDevice, VolumeMount, VolumePolicy,
+    VolumesFrom, address_range, host_matches, is_private_name, name_matches, parse_size,
 };
 pub use subnet6::Subnet6;
 pub use swarm_view::SwarmView;

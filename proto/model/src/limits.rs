@@ -68,7 +68,7 @@ pub const IMAGE_INDEX_DEPTH_MAX: usize = 4;
 pub const DIRECTORY_DEPTH_MAX: usize = 500;
 /// Number of ended tasks kept per slot as history.
 pub const TASK_HISTORY_PER_SLOT_DEFAULT: u64 = 5;
-/// Number of earlier revisions kept per stack.
+/// Number of earlier revisions kept per stack, of each kind: releases, failed attempts, and changes of single services.
 pub const STACK_REVISIONS_KEPT: usize = 10;
 /// Most services of a stack that has a history. One revision must fit into a transaction.
 pub const RECORDED_SERVICES_MAX: usize = 2_000;

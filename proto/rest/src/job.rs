@@ -17,6 +17,8 @@ pub struct Job {
     pub schedule: String,
     /// When it is to run next; empty without a schedule.
     pub next_run: String,
+    /// Whether its scheduled times are skipped, because it is suspended, stopped or scaled to 0.
+    pub suspended: bool,
     /// Newest first.
     pub runs: Vec<Run>,
 }

@@ -178,4 +178,62 @@ mod tests {
         until("the run to fail", || history().contains("it was stopped, because").then_some(()));
         assert!(host.skep(&["job", "run", "cron_job"]).failed().contains("scaled to 0"));
     }
+
+    #[test]
+    fn whoever_is_on_call_can_work_after_a_failed_or_hung_migration() {
+        let host = Host::started();
+        host.import_busybox("busybox");
+        host.skep(&["swarm", "init"]).ok();
+        let skep = |line: &str| host.skep(&Vec::from_iter(line.split(' ')));
+        let deploy = |version: u32, step: &str, detach: &str| {
+            let own = format!(
+                "image: busybox, command: [sleep, '600'], stop_grace_period: 1s, init: true, environment: {{V: '{version}'}}"
+            );
+            let job = "image: busybox, command: ['true'], deploy: {mode: replicated-job}";
+            let quick = "deploy: {update_config: {monitor: 1ms}}";
+            let file = format!(
+                "services:\n  web: {{{own}, {quick}, pre_start: [{{command: {step}}}]}}\n  worker: {{{own}, {quick}, depends_on: [web]}}\n  \
+                 seed: {{{job}}}\n  report: {{{job}, x-skep: {{schedule: '@yearly'}}}}\n"
+            );
+            host.skep_with_input(&["stack", "deploy", detach, "-c", "-", "shop"], &file)
+        };
+        let version = |name: &str| skep(&format!("service exec {name} -- sh -c env")).ok().contains("V=1");
+        let next_run = || skep("job ls --format {{.Name}}={{.NextRun}}").ok();
+        deploy(1, "['true']", "--detach=false").ok();
+        skep("job suspend shop_report").ok();
+        assert!(deploy(2, "['false']", "--detach=false").failed().contains("pre_start step 1 of 1 failed"));
+        assert!(version("shop_worker") && next_run().contains("shop_report=suspended"));
+        skep("job run shop_report").ok();
+        skep("job resume shop_report").ok();
+
+        assert!(skep("restart shop_web").failed().contains("skep stop shop_web"));
+        for line in ["service scale shop_web=2", "stop shop_web", "start shop_web"] {
+            skep(line).ok();
+        }
+        assert_eq!(skep("service ls -f name=shop_web --format {{.Replicas}}").ok(), "2/2\n");
+        assert!(version("shop_web"));
+        skep("service rollback shop_web").ok();
+        assert!(skep("service rollback shop_web").failed().contains("does not have a previous"));
+
+        deploy(3, "[sleep, '600']", "--detach=true").ok();
+        until("the step hangs", || {
+            skep("stack ps shop --format {{.Name}}{{.CurrentState}}")
+                .ok()
+                .lines()
+                .find(|it| it.contains("pre") && it.contains("Running"))
+                .map(drop)
+        });
+        deploy(4, "['true']", "--detach=true").ok();
+        until("it is named", || skep("why shop_web").out.contains("skep job stop shop_web").then_some(()));
+        skep("job stop shop_web").ok();
+        deploy(4, "['true']", "--detach=false").ok();
+        assert!(!version("shop_worker"));
+
+        let seeds = skep("service ps -q shop_seed").ok();
+        skep("restart shop").ok();
+        skep("stop shop").ok();
+        assert!(next_run().contains("shop_report=suspended"));
+        skep("start shop").ok();
+        assert!(!next_run().contains("suspended") && skep("service ps -q shop_seed").ok() == seeds);
+    }
 }

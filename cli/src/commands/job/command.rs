@@ -2,7 +2,7 @@
 
 use clap::Subcommand;
 
-use super::{history, logs, ls, run, stop};
+use super::{history, logs, ls, run, stop, suspend};
 use crate::client::{Client, Query};
 use crate::failure::Failure;
 
@@ -16,10 +16,14 @@ pub(crate) enum Command {
     /// List jobs with their last result and next run.
     #[command(alias = "list")]
     Ls(ls::Ls),
+    /// Let the schedules of one or more jobs start runs again.
+    Resume(suspend::Jobs),
     /// Run a job now.
     Run(run::Run),
-    /// Stop the current run of a job.
+    /// Stop the current run of a job, or a service's pre-start step.
     Stop(stop::Stop),
+    /// Skip the scheduled runs of one or more jobs until they are resumed.
+    Suspend(suspend::Jobs),
 }
 
 impl Command {
@@ -28,6 +32,8 @@ impl Command {
             Self::History(history) => history.run(client).await,
             Self::Logs(logs) => logs.run(client).await,
             Self::Ls(ls) => ls.run(client).await,
+            Self::Resume(jobs) => jobs.suspend(client, false).await,
+            Self::Suspend(jobs) => jobs.suspend(client, true).await,
             Self::Run(run) => run.run(client).await,
             Self::Stop(stop) => stop.run(client).await,
         }

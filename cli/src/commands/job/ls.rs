@@ -46,7 +46,7 @@ fn row(job: Job) -> Row {
         ("LastRunAt", last.started_at),
         ("_Result", results.join(", then ")),
         ("Result", last.result),
-        ("NextRun", shown(&job.next_run, from_now)),
+        ("NextRun", if job.suspended { "suspended".into() } else { shown(&job.next_run, from_now) }),
         ("NextRunAt", job.next_run),
     ]
 }

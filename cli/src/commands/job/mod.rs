@@ -6,5 +6,7 @@ mod logs;
 mod ls;
 mod run;
 mod stop;
+mod suspend;
 
 pub(crate) use command::Command;
+pub(super) use suspend::check as check_schedule;

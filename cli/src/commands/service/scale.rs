@@ -53,7 +53,7 @@ async fn scale(client: &Client, name: &str, replicas: u64, timeout: Duration) ->
     let path = Query::new(format!("/services/{}/update", service.id));
     let path = path.with("version", service.version.index.to_string());
     let _: ServiceUpdated = client.post(path.as_str(), &spec).await?;
-    Ok(goal)
+    Ok(goal.scaling())
 }
 
 /// Sets the number of tasks of a service, or of completions of a job.

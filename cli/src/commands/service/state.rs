@@ -3,11 +3,12 @@
 
 use std::time::Duration;
 
-use skep_model::STOPPED_LABEL;
+use skep_model::{STOPPED_LABEL, SUSPENDED_LABEL};
 use skep_rest::{Service, ServiceSpec, ServiceUpdated};
 
 use super::flags::Waiting;
 use crate::client::{Client, Query};
+use crate::commands::job;
 use crate::commands::names::{self, Named};
 use crate::failure::Failure;
 use crate::output;
@@ -48,7 +49,7 @@ pub(crate) async fn change(
     let waiting = Waiting { detach: false, quiet: true, timeout: TIMEOUT };
     let mut goals = Vec::new();
     for service in services {
-        goals.extend(begin(client, service, change, &waiting).await?);
+        goals.extend(Box::pin(begin(client, service, change, &waiting)).await?);
         if let Some(goal) = goals.pop_if(|_| change == Change::Restart) {
             converge(client, &goal).await?;
         }
@@ -81,6 +82,14 @@ async fn begin(
 ) -> Result<Option<Goal>, Failure> {
     let mut spec = service.spec;
     let is_changed = apply(&mut spec, change)?;
+    let is_schedule = spec.schedule.is_some() && change != Change::Restart;
+    if is_schedule && change == Change::Start && spec.labels.iter().any(|it| it.contains_key(SUSPENDED_LABEL))
+    {
+        output::warning(&format!(
+            "WARNING: job {0} stays suspended until \"skep job resume {0}\"",
+            spec.name
+        ));
+    }
     // The programs of a service that is stopped already may not have ended yet.
     if !is_changed && change != Change::Stop {
         return Ok(None);
@@ -91,16 +100,20 @@ async fn begin(
         let path = path.with("version", service.version.index.to_string());
         let _: ServiceUpdated = client.post(path.as_str(), &spec).await?;
     }
-    Ok(Some(goal))
+    if is_schedule && change == Change::Stop {
+        Box::pin(job::check_schedule(client, &spec.name, true)).await?;
+    }
+    Ok(Some(if change == Change::Restart { goal } else { goal.scaling() }).filter(|_| !is_schedule))
 }
 
-/// Whether a service is changed with its stack. Jobs end by themselves, and a global service has no replicas.
+/// Whether a service is changed with its stack. A job is not run again, and a global service has no replicas.
 fn takes_part(service: &Service, change: Change) -> bool {
     let mode = service.spec.mode.clone().unwrap_or_default();
     if mode.global.is_some() && change == Change::Stop {
         output::warning(&format!("WARNING: service {} is global, so it keeps running", service.spec.name));
     }
-    change == Change::Restart || mode.replicated.is_some()
+    mode.replicated.is_some()
+        || if change == Change::Restart { mode.global.is_some() } else { service.spec.schedule.is_some() }
 }
 
 /// Changes the spec; returns false if the service is already as it should be.
@@ -110,6 +123,11 @@ fn apply(spec: &mut ServiceSpec, change: Change) -> Result<bool, Failure> {
         return Ok(true);
     }
     let labels = spec.labels.get_or_insert_default();
+    match (&spec.schedule, change) {
+        (Some(_), Change::Stop) => return Ok(labels.insert(STOPPED_LABEL.into(), "1".into()).is_none()),
+        (Some(_), _) => return Ok(labels.remove(STOPPED_LABEL).is_some()),
+        (None, _) => {}
+    }
     let replicated = spec.mode.get_or_insert_default().replicated.as_mut();
     let Some(replicated) = replicated else {
         return Err(Failure::Invalid(format!(

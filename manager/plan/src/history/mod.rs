@@ -19,5 +19,5 @@ mod state;
 
 pub use planner::StackHistory;
 pub use record::{NewRevision, closed_history, current_revision, keeps_history, record, recorded_spec};
-pub use rollback::{RolledBack, last_good, roll_back};
+pub use rollback::{RolledBack, last_good, original, roll_back};
 pub use state::{StackState, stack_state};

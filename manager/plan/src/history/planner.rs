@@ -7,7 +7,7 @@ use skep_store::{Scratch, View};
 
 use super::outcome::{Progress, ended, progress};
 use super::record::{NewRevision, is_unrecorded, removal, service_changes};
-use super::rollback::{last_good, roll_back};
+use super::rollback::{last_good, original, roll_back};
 use crate::reconciler::{Plan, Reconciler};
 
 /// Gives revisions their outcome, records changes of single services, and deletes the history of stacks that are gone.
@@ -125,7 +125,7 @@ fn taken_back(view: &View, failed: &StackRecord, error: &str, now: Timestamp) ->
     let message = format!("revision {} failed", failed.revision);
     let new =
         NewRevision { cause: RevisionCause::AutomaticRollback, message, at: now, ..NewRevision::default() };
-    scratch.apply(roll_back(&scratch.view(), target, new)?.changes);
+    scratch.apply(roll_back(&scratch.view(), original(view, target), new)?.changes);
     Ok(scratch.into_transaction().changes)
 }
 

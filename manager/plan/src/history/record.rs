@@ -188,11 +188,8 @@ pub(super) fn suspended_like(mut spec: ServiceSpec, other: &ServiceSpec) -> Serv
 /// Scaling and restarts are no part of the history.
 fn differs(view: &View, recorded: &RecordedService, service: &Service) -> bool {
     (recorded.id, recorded.spec_version) != (service.id, service.spec_version)
-        && recorded_spec(view, recorded).is_none_or(|spec| {
-            let mut spec = suspended_like(spec.scaled_like(&service.spec), &service.spec);
-            spec.task.force_update = service.spec.task.force_update;
-            spec != *service.spec
-        })
+        && recorded_spec(view, recorded)
+            .is_none_or(|spec| !suspended_like(spec, &service.spec).is_same_release(&service.spec))
 }
 
 fn snapshot(view: &View, name: &str, revision: u64, new: NewRevision) -> StackRecord {
@@ -230,8 +227,27 @@ fn snapshot(view: &View, name: &str, revision: u64, new: NewRevision) -> StackRe
     }
 }
 
-/// Changes of single services are counted apart, so that they never push deployments out. The last revision that has
-/// succeeded always stays.
+/// The kinds of revisions. Each is counted apart, so that only releases push releases out of the history.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Class {
+    Release,
+    /// With the rollback that has followed it.
+    FailedAttempt,
+    ServiceChange,
+}
+
+impl Class {
+    fn of(record: &StackRecord) -> Self {
+        match (record.cause, record.outcome) {
+            (cause, _) if !cause.is_whole() => Self::ServiceChange,
+            (RevisionCause::AutomaticRollback, _) => Self::FailedAttempt,
+            (_, RevisionOutcome::Succeeded | RevisionOutcome::InProgress) => Self::Release,
+            _ => Self::FailedAttempt,
+        }
+    }
+}
+
+/// The last revision that has succeeded always stays.
 fn with_oldest_dropped(view: &View, new: StackRecord, replaced: Option<&Arc<StackRecord>>) -> Vec<Change> {
     let all = || {
         view.stack_records(&new.name)
@@ -239,8 +255,13 @@ fn with_oldest_dropped(view: &View, new: StackRecord, replaced: Option<&Arc<Stac
             .filter(|it| replaced.is_none_or(|replaced| replaced.revision != it.revision))
     };
     let good = all().find(|it| it.outcome == RevisionOutcome::Succeeded).map(|it| it.revision);
-    let alike = all().filter(|it| it.cause.is_whole() == new.cause.is_whole());
-    let dropped = alike.skip(limits::STACK_REVISIONS_KEPT).filter(|it| Some(it.revision) != good);
+    let oldest = |class| all().filter(move |it| Class::of(it) == class).skip(limits::STACK_REVISIONS_KEPT);
+    let classes = if new.cause.is_whole() {
+        &[Class::Release, Class::FailedAttempt][..]
+    } else {
+        &[Class::ServiceChange]
+    };
+    let dropped = classes.iter().copied().flat_map(oldest).filter(|it| Some(it.revision) != good);
     let mut changes: Vec<Change> = dropped.chain(replaced).map(|it| removal(it)).collect();
     changes.push(Change::Create(new.into()));
     changes

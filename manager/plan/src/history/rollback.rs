@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use skep_model::{
     Change, ContentObject, ContentReference, Network, NetworkId, NetworkTarget, ObjectKey, RecordedNetwork,
-    RecordedService, RevisionCause, RevisionOutcome, STACK_LABEL, STOPPED_LABEL, Service, ServiceId,
-    ServiceSpec, StackRecord, limits, validate_no_overlap,
+    RecordedService, RevisionCause, RevisionOutcome, STACK_LABEL, STOPPED_LABEL, SUSPENDED_LABEL, Service,
+    ServiceId, ServiceSpec, StackRecord, limits, validate_no_overlap,
 };
 use skep_store::{Scratch, View};
 
@@ -24,25 +24,35 @@ pub struct RolledBack {
     pub warnings: Vec<String>,
 }
 
-/// The revision before this one to which a rollback returns: the last that has succeeded, or else the last that has not
-/// failed. What a failed deployment has left behind is none.
+/// The revision before this one to which a rollback returns: the last proven one, or else the last that has not failed.
 pub fn last_good<'v>(view: &'v View, name: &str, before: u64) -> Option<&'v Arc<StackRecord>> {
-    let follows_failure = |record: &StackRecord| {
-        let whole =
-            view.stack_records(name).rfind(|it| it.cause.is_whole() && it.revision <= record.revision);
-        whole.is_some_and(|it| it.outcome == RevisionOutcome::Failed)
-    };
     let earlier = || {
-        view.stack_records(name)
-            .rev()
-            .filter(|it| it.revision < before && it.cause != RevisionCause::ServiceRollback)
-            .filter(|it| !follows_failure(it))
+        let all = view.stack_records(name).rev().filter(|it| it.revision < before && !it.services.is_empty());
+        all.filter(|it| it.cause != RevisionCause::ServiceRollback)
     };
-    let with = |outcomes: &[RevisionOutcome]| {
-        earlier().find(|it| outcomes.contains(&it.outcome) && !it.services.is_empty())
-    };
-    with(&[RevisionOutcome::Succeeded])
-        .or_else(|| with(&[RevisionOutcome::Superseded, RevisionOutcome::InProgress]))
+    let has_failed =
+        |it: &StackRecord| matches!(it.outcome, RevisionOutcome::Failed | RevisionOutcome::RolledBack);
+    let is_open =
+        |it: &&Arc<StackRecord>| !has_failed(it) && !basis(view, it).is_some_and(|it| has_failed(it));
+    earlier().find(|it| is_proven(view, it)).or_else(|| earlier().find(is_open))
+}
+
+/// The revision that an automatic rollback has restored; any other is its own.
+pub fn original<'v>(view: &'v View, record: &'v Arc<StackRecord>) -> &'v Arc<StackRecord> {
+    let is_repeat = record.cause == RevisionCause::AutomaticRollback && record.restores < record.revision;
+    let restored = view.stack_record(&record.name, record.restores).filter(|_| is_repeat);
+    restored.map_or(record, |it| original(view, it))
+}
+
+/// Whether all its services have worked. A change of one service says nothing about the others.
+fn is_proven(view: &View, record: &StackRecord) -> bool {
+    let has_succeeded = |it: &StackRecord| it.outcome == RevisionOutcome::Succeeded;
+    has_succeeded(record) && basis(view, record).is_none_or(|it| has_succeeded(it))
+}
+
+/// The deployment or rollback that a revision is, or builds on.
+fn basis<'v>(view: &'v View, record: &StackRecord) -> Option<&'v Arc<StackRecord>> {
+    view.stack_records(&record.name).rfind(|it| it.cause.is_whole() && it.revision <= record.revision)
 }
 
 /// The changes that make `target` the stack's new revision.
@@ -54,23 +64,19 @@ pub fn roll_back(view: &View, target: &StackRecord, new: NewRevision) -> Result<
     let mut way =
         Rollback { view, target, new: &new, scratch: Scratch::new(view.clone()), warnings: Vec::new() };
     let networks = way.networks()?;
-    for service in view.stack_services(name).into_iter().filter(|it| target.service(&it.spec.name).is_none())
-    {
+    let is_undone =
+        |service: &str| new.cause != RevisionCause::AutomaticRollback || was_released(view, target, service);
+    let added = view.stack_services(name).into_iter().filter(|it| target.service(&it.spec.name).is_none());
+    for service in added.filter(|it| is_undone(&it.spec.name)) {
         way.scratch
             .apply([Change::Remove { key: ObjectKey::Service(service.id), version: service.meta.version }]);
     }
-    for recorded in &target.services {
+    for recorded in target.services.iter().filter(|it| is_undone(&it.name)) {
         way.service(recorded, &networks).map_err(|error| format!("service {}: {error}", recorded.name))?;
     }
     let Rollback { mut scratch, mut warnings, .. } = way;
     if matches!(target.outcome, RevisionOutcome::Failed | RevisionOutcome::RolledBack) {
-        warnings.insert(
-            0,
-            format!(
-                "revision {} has failed, and a rollback runs no pre_start steps: {}",
-                target.revision, target.error
-            ),
-        );
+        warnings.insert(0, format!("revision {} has failed: {}", target.revision, target.error));
     }
     let after = scratch.view();
     if let Some(taken) =
@@ -93,6 +99,13 @@ pub fn roll_back(view: &View, target: &StackRecord, new: NewRevision) -> Result<
         return Err("it changes too many services for one transaction".into());
     }
     Ok(RolledBack { changes: scratch.into_transaction().changes, revision: revision + 1, warnings })
+}
+
+/// Whether a deployment or rollback since the target has added, changed or removed this service.
+fn was_released(view: &View, target: &StackRecord, service: &str) -> bool {
+    let mut later =
+        view.stack_records(&target.name).filter(|it| it.cause.is_whole() && it.revision > target.revision);
+    later.any(|record| record.service(service).map_or(target.service(service).is_some(), |it| it.watched))
 }
 
 struct Rollback<'a> {
@@ -147,7 +160,10 @@ impl Rollback<'_> {
             .stack_services(&self.target.name)
             .iter()
             .fold(spec, |spec, it| spec.protected_like(&it.spec));
-        spec.labels.remove(STOPPED_LABEL);
+        spec.labels.retain(|key, _| key != STOPPED_LABEL && key != SUSPENDED_LABEL);
+        if self.new.cause == RevisionCause::AutomaticRollback {
+            self.keep_rotations(&mut spec);
+        }
         for joined in &mut spec.task.networks {
             joined.target = joined
                 .target
@@ -165,6 +181,7 @@ impl Rollback<'_> {
             .iter_mut()
             .try_for_each(|it| self.content("config", view.config_named(&it.name), it))?;
         let Some(service) = view.service_named(&recorded.name) else {
+            let runs_steps = self.runs_steps(&spec);
             let (new, revision) =
                 Service::new(ServiceId::new(derived(view, now, &[recorded.id.value()])), Arc::new(spec), now);
             let logins = view
@@ -172,8 +189,9 @@ impl Rollback<'_> {
                 .filter_map(|it| it.service(&recorded.name))
                 .map(|it| &it.registry_login);
             let registry_login = logins.rev().find(|login| !login.0.is_empty()).cloned().unwrap_or_default();
+            let pre_start = new.pre_start.clone().filter(|_| runs_steps);
             self.scratch.apply([
-                Change::Create(Service { registry_login, pre_start: None, ..new }.into()),
+                Change::Create(Service { registry_login, pre_start, ..new }.into()),
                 Change::Create(revision.into()),
             ]);
             return Ok(());
@@ -185,11 +203,59 @@ impl Rollback<'_> {
         Ok(())
     }
 
+    /// Whether the spec has `pre_start` steps that are not known to have succeeded.
+    fn runs_steps(&self, spec: &ServiceSpec) -> bool {
+        let view = self.view;
+        let Some(own) = self.target.service(&spec.name).and_then(|it| recorded_spec(view, it)) else {
+            return false;
+        };
+        let is_same = |other: &ServiceSpec| {
+            (&other.task.container, &other.pre_start) == (&own.task.container, &own.pre_start)
+        };
+        let service = view.service_named(&spec.name);
+        let current = service.filter(|it| it.awaited_steps().is_none()).map(|it| &it.spec);
+        let proven = view.stack_records(&self.target.name).filter(|it| is_proven(view, it));
+        let mut proven = proven.filter_map(|it| recorded_spec(view, it.service(&spec.name)?));
+        !spec.pre_start.is_empty()
+            && !current
+                .into_iter()
+                .chain(service.and_then(|it| it.previous_spec.as_ref()))
+                .any(|it| is_same(it))
+            && !proven.any(|it| is_same(&it))
+    }
+
+    /// Keeps the contents that somebody has given to the service's secrets and configs since the last deployment.
+    fn keep_rotations(&self, spec: &mut ServiceSpec) {
+        fn keep<I: Copy + PartialEq>(
+            own: &mut [ContentReference<I>],
+            deployed: &[ContentReference<I>],
+            now: &[ContentReference<I>],
+        ) {
+            for rotated in now
+                .iter()
+                .filter(|it| deployed.iter().any(|old| old.id == it.id && old.version != it.version))
+            {
+                own.iter_mut().filter(|it| it.id == rotated.id).for_each(|it| it.version = rotated.version);
+            }
+        }
+        let last = self.view.stack_records(&self.target.name).rfind(|it| it.cause.is_whole());
+        let deployed = last.and_then(|it| recorded_spec(self.view, it.service(&spec.name)?));
+        if let Some((deployed, now)) = deployed.zip(self.view.service_named(&spec.name)) {
+            let (own, deployed, now) =
+                (&mut spec.task.container, &deployed.task.container, &now.spec.task.container);
+            keep(&mut own.secrets, &deployed.secrets, &now.secrets);
+            keep(&mut own.configs, &deployed.configs, &now.configs);
+        }
+    }
+
     fn update(&mut self, service: &Service, mut spec: ServiceSpec) {
         let last =
             self.view.stack_records(&self.target.name).next_back().and_then(|last| last.service(&spec.name));
         let replicas = service.spec.mode.replicas();
-        if spec.mode.replicas() == replicas || last.is_some_and(|last| last.replicas != replicas) {
+        if spec.schedule.is_some()
+            || spec.mode.replicas() == replicas
+            || last.is_some_and(|last| last.replicas != replicas)
+        {
             spec = spec.scaled_like(&service.spec);
         }
         // A schedule stays suspended or resumed, unless the deployment that is undone made it so.
@@ -217,7 +283,10 @@ impl Rollback<'_> {
             self.warnings.push(format!("what the pre_start steps of {name} have done since is not undone"));
         }
         let message = format!("the stack is rolled back to revision {}", self.target.revision);
-        let (mut next, revision) = service.rolled_back_to(spec, message, self.new.at);
+        let (mut next, revision) = match self.runs_steps(&spec) {
+            true => service.with_spec(Arc::new(spec), self.new.at),
+            false => service.rolled_back_to(spec, message, self.new.at),
+        };
         if self.new.cause == RevisionCause::AutomaticRollback {
             next.previous_spec = None;
         }

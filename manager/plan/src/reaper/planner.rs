@@ -7,6 +7,7 @@ use skep_store::{Hold, View};
 
 use super::{records, tasks};
 use crate::reconciler::{Plan, Reconciler};
+use crate::update::proven_version;
 
 /// Deletes:
 /// - ended tasks that were to be removed
@@ -60,7 +61,12 @@ fn reap_revisions(view: &View, settled: u64, plan: &mut Plan) {
     for revision in revisions {
         let (service, version) = (revision.service, revision.spec_version);
         let current = view.service(service).is_some_and(|service| service.spec_version == version);
-        if !current && !view.names_version(service, version) && !view.is_recorded(service, version) {
+        let is_proven = || view.service(service).and_then(|it| proven_version(view, it)) == Some(version);
+        if !current
+            && !view.names_version(service, version)
+            && !view.is_recorded(service, version)
+            && !is_proven()
+        {
             let key = ObjectKey::ServiceRevision((service, version));
             plan.group([Change::Remove { key, version: revision.meta.version }]);
         }

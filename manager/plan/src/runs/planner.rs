@@ -93,9 +93,14 @@ fn advance(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
     let is_stopping = || view.service_tasks(service.id).any(|task| may_run(view, task));
     let tick =
         service.spec.schedule.as_ref().and_then(|schedule| next_run(schedule, &mut runs, now, is_stopping));
-    let is_suspended = service.spec.mode.is_suspended_job();
+    let is_suspended = service.spec.is_suspended();
     if let Some(tick) = tick.filter(|_| is_suspended) {
-        runs.add(without_run(RunResult::Skipped, tick, 1, "the job is scaled to 0", now));
+        let why = if service.spec.mode.is_suspended_job() {
+            "the job is scaled to 0"
+        } else {
+            "the job is suspended"
+        };
+        runs.add(without_run(RunResult::Skipped, tick, 1, why, now));
     }
     if service.spec.schedule.is_some() && runs.next_at > now {
         plan.wake(runs.next_at);

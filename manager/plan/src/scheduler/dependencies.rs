@@ -3,11 +3,13 @@
 
 use std::sync::Arc;
 
-use skep_model::{Dependency, DependencyCondition, ServiceId, ServiceMode, ServiceSpec, Task, TaskState};
+use skep_model::{
+    Dependency, DependencyCondition, PreStart, Service, ServiceId, ServiceMode, ServiceSpec, Task, TaskState,
+};
 use skep_store::View;
 
 use super::group::Text;
-use crate::update::{Staleness, is_interchangeable};
+use crate::update::{Staleness, is_interchangeable, is_possible};
 
 /// The reason why tasks of this spec must not start yet; none if they may.
 ///
@@ -15,9 +17,10 @@ use crate::update::{Staleness, is_interchangeable};
 /// because of another service that has a problem at that moment, and one failure could spread to all
 /// dependent services.
 pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &ServiceSpec) -> Option<Text> {
-    let steps = view.service(service).and_then(|service| service.pre_start.as_deref());
-    if let Some(steps) = steps.filter(|it| it.holds_tasks && !it.has_succeeded() && version >= it.version) {
-        return Some(steps.to_string().into());
+    if let Some(own) = view.service(service)
+        && let Some(steps) = own.awaited_steps().filter(|steps| version >= steps.version)
+    {
+        return Some(awaited(view, own, steps).into());
     }
     if spec.depends_on.is_empty() {
         return None;
@@ -30,37 +33,76 @@ pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &Servic
     if view.service_tasks(service).any(|task| alike.contains(&task.spec_version) && has_run(task)) {
         return None;
     }
-    let text = spec.depends_on.iter().find_map(|dependency| missing(view, dependency))?;
+    let restarted = view.service_revisions(service).filter(|other| other.spec.is_same_release(spec));
+    let restarted: Vec<u64> = restarted.map(|other| other.spec_version).collect();
+    // A deployment retries a service that has failed in the same way as a restart.
+    let has_served = |task: &Task| has_run(task) && task.status.state != TaskState::Failed;
+    if view.service_tasks(service).any(|task| restarted.contains(&task.spec_version) && has_served(task)) {
+        return None;
+    }
+    let updated_at = updated_at(view, service);
+    let text = spec.depends_on.iter().find_map(|dependency| missing(view, dependency, updated_at))?;
     Some(text.into())
 }
 
-/// The message for a dependency that is not ready; none if it is ready.
-fn missing(view: &View, dependency: &Dependency) -> Option<String> {
+/// The store's version at which the service, or the one whose step it is, was last deployed. None if it has no older tasks
+/// that serve meanwhile: then any release of its dependencies will do, as it must after a stop.
+fn updated_at(view: &View, service: ServiceId) -> Option<u64> {
+    let own = view.owner(service).filter(|it| it.spec.mode.is_job() || is_possible(view, it))?;
+    let stack = own.spec.stack().and_then(|name| view.stack_named(name)).map(|it| it.meta.version);
+    Some(written_at(view, own).max(stack.unwrap_or_default()))
+}
+
+/// The store's version at which the service got its spec. One of this round is not written yet.
+fn written_at(view: &View, service: &Service) -> u64 {
+    let revision = view.revision(service.id, service.spec_version);
+    revision.map(|it| it.meta.version).filter(|version| *version != 0).unwrap_or(u64::MAX)
+}
+
+fn awaited(view: &View, service: &Service, steps: &PreStart) -> String {
+    let mut running = view.wanted_tasks(service.id.steps()).filter(|task| task.is_given());
+    match running.find(|task| steps.is_running() && task.spec_version != steps.version_of(steps.done)) {
+        None => steps.to_string(),
+        Some(earlier) => format!(
+            "{steps}, which waits for task {}, a step of an earlier release: to end that, run \"skep job stop {}\"",
+            earlier.id, service.spec.name
+        ),
+    }
+}
+
+/// The message for a dependency that is not ready; none if it is. An update waits for its current release.
+fn missing(view: &View, dependency: &Dependency, updated_at: Option<u64>) -> Option<String> {
     let name = &dependency.service;
     let Some(service) = view.service_named(name) else {
         return dependency.required.then(|| format!("waiting for service {name}, which does not exist"));
     };
-    let counts = view.task_counts(service.id);
+    let is_back = service.update.as_ref().is_some_and(|it| it.state.is_rollback());
+    if is_back && updated_at.is_some_and(|own| written_at(view, service) > own) {
+        return Some(format!("waiting for another deployment, because service {name} was rolled back"));
+    }
+    let (counts, staleness) = (view.task_counts(service.id), Staleness::new(view, service));
+    let is_current = |task: &&Arc<Task>| !service.is_on_trial() && !staleness.is_stale(task);
+    let mut current = view.service_tasks(service.id).filter(|task| updated_at.is_none() || is_current(task));
     let (ready, what) = match dependency.condition {
-        DependencyCondition::Started => {
-            (view.service_tasks(service.id).any(|task| has_started(task)), "start")
-        }
+        DependencyCondition::Started => (current.any(|task| has_started(task)), "start"),
         // A task with a health check counts as running only after its first success.
-        DependencyCondition::Healthy => (counts.running > 0, "be healthy"),
+        DependencyCondition::Healthy => {
+            (current.any(|task| task.is_wanted() && task.status.state == TaskState::Running), "be healthy")
+        }
         DependencyCondition::CompletedSuccessfully => {
             let wanted = match service.spec.mode {
                 ServiceMode::ReplicatedJob { total_completions, .. } => total_completions,
                 _ => u64::from(counts.slots).max(1),
             };
-            // What a task of the version before has completed is not what is awaited.
-            let staleness = Staleness::new(view, service);
             let is_done =
                 |task: &&Arc<Task>| task.status.state == TaskState::Complete && !staleness.is_stale(task);
             let done = || view.wanted_tasks(service.id).filter(is_done).count() as u64;
             (u64::from(counts.complete) >= wanted && done() >= wanted, "complete successfully")
         }
     };
-    (!ready).then(|| format!("waiting for service {name} to {what}"))
+    let has_older = || view.wanted_tasks(service.id).any(|task| has_run(task) && staleness.is_stale(task));
+    let which = || if has_older() { "the new release of service" } else { "service" };
+    (!ready).then(|| format!("waiting for {} {name} to {what}", which()))
 }
 
 fn has_started(task: &Task) -> bool {

@@ -28,6 +28,7 @@ mod verdict;
 pub use canary::judge_canary;
 pub(crate) use canary::version_for_new_slots;
 pub use fallback::fallback;
+pub(crate) use fallback::proven_version;
 pub use planner::Updater;
 pub use staleness::Staleness;
 pub(crate) use staleness::{holds_spec, is_interchangeable, is_possible};

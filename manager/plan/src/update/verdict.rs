@@ -7,7 +7,7 @@ use skep_model::{
 
 use skep_store::View;
 
-use super::fallback::fallback;
+use super::fallback::before_update;
 use super::slot_result::SlotResult;
 use crate::obstacles::{missing, taken_port};
 
@@ -52,7 +52,7 @@ pub(super) fn act(
 ) -> Vec<Change> {
     // A rollback is never rolled back.
     let back = config.failure_action == FailureAction::Rollback && !status.state.is_rollback();
-    let previous = back.then(|| fallback(view, service)).flatten();
+    let previous = back.then(|| before_update(view, service)).flatten();
     let obstacle = previous
         .as_ref()
         .and_then(|spec| missing(view, spec).or_else(|| taken_port(view, Some(service.id), spec)));
@@ -63,7 +63,7 @@ pub(super) fn act(
         // This is the reason for the rollback. A failure during the rollback replaces it.
         next.update.iter_mut().for_each(|update| update.first_failure.clone_from(&status.first_failure));
         // There is no previous spec any more, because the failed one is not worth going back to.
-        next.previous_spec = None;
+        next.previous_spec.take_if(|_| !next.spec.is_same_release(&service.spec));
         return vec![Change::Update(next.into()), Change::Create(revision.into())];
     }
     let (state, what) = match status.state.is_rollback() {

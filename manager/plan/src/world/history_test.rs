@@ -5,12 +5,15 @@ use std::time::Duration;
 
 use skep_model::{
     Change, FailureAction, ReleasePolicy, RevisionCause, RevisionOutcome, STACK_LABEL, Service, ServiceId,
-    ServiceSpec, Task, TaskState, UpdateConfig, UpdateOrder, UpdateState, UpdateStatus,
+    ServiceSpec, Step, Task, TaskState, UpdateConfig, UpdateOrder, UpdateState, UpdateStatus,
 };
 use skep_store::Scratch;
 
 use super::fixture::{World, spec};
-use crate::{NewRevision, StackState, closed_history, current_revision, record, stack_state, unplaceable};
+use crate::{
+    NewRevision, StackState, closed_history, current_revision, last_good, original, record, roll_back,
+    stack_state, unplaceable,
+};
 
 const ALL_OR_NOTHING: ReleasePolicy = ReleasePolicy { rolls_back: true, timeout: None };
 
@@ -159,4 +162,79 @@ fn a_paused_update_replaces_no_further_task_and_is_no_version_to_go_back_to() {
     hold(&mut world, false);
     assert_eq!(world.update().state, UpdateState::Completed);
     assert_eq!(world.service().rollback_spec().unwrap().task.container.image, "web:1");
+}
+
+fn migrating(tag: u32) -> ServiceSpec {
+    ServiceSpec {
+        pre_start: vec![Step { command: vec!["migrate".into()], ..Step::default() }],
+        ..service(1, tag)
+    }
+}
+
+fn end_step(world: &mut World, state: TaskState) {
+    world.work();
+    world.report(state, |task| {
+        task.service == ServiceId::new(1).steps() && task.status.state == TaskState::Running
+    });
+}
+
+#[test]
+fn a_change_of_another_service_proves_no_release() {
+    let mut world = first_release();
+    deploy(&mut world, vec![migrating(2), service(2, 1)], ALL_OR_NOTHING);
+    world.deploy_as(2, service(2, 7));
+    world.finish();
+    assert_eq!(history(&world)[2], (3, RevisionCause::ServiceChange, RevisionOutcome::Succeeded));
+    deploy(&mut world, vec![migrating(3), service(2, 1)], ALL_OR_NOTHING);
+    (0..2).for_each(|_| end_step(&mut world, TaskState::Failed));
+    world.finish();
+    assert_eq!(images(&world), ["web:1"; 4]);
+}
+
+#[test]
+fn an_automatic_rollback_undoes_only_what_the_release_has_changed() {
+    let mut world = first_release();
+    deploy(&mut world, vec![migrating(2)], ALL_OR_NOTHING);
+    world.deploy_as(2, service(2, 7));
+    world.deploy_as(3, service(3, 7));
+    world.finish();
+    end_step(&mut world, TaskState::Failed);
+    world.finish();
+    let mut images = images(&world);
+    images.sort();
+    assert_eq!(images, ["web:1", "web:1", "web:7", "web:7", "web:7", "web:7"]);
+}
+
+#[test]
+fn a_rollback_to_a_revision_whose_steps_have_failed_runs_them() {
+    let mut world = first_release();
+    deploy(&mut world, vec![migrating(2)], ALL_OR_NOTHING);
+    end_step(&mut world, TaskState::Failed);
+    world.finish();
+    let view = world.view();
+    let new = NewRevision { cause: RevisionCause::Rollback, at: world.now, ..NewRevision::default() };
+    world.write(roll_back(&view, view.stack_record("shop", 2).unwrap(), new).unwrap().changes);
+    world.settle();
+    end_step(&mut world, TaskState::Failed);
+    world.finish();
+    assert_eq!(
+        (images(&world), history(&world)[3].2),
+        (vec!["web:1".to_owned(); 4], RevisionOutcome::Failed)
+    );
+}
+
+#[test]
+fn failed_releases_change_neither_the_way_back_nor_the_releases_that_are_kept() {
+    let mut world = first_release();
+    deploy(&mut world, vec![service(1, 2)], ALL_OR_NOTHING);
+    world.finish();
+    for tag in 3..15 {
+        deploy(&mut world, vec![migrating(tag)], ALL_OR_NOTHING);
+        end_step(&mut world, TaskState::Failed);
+        world.finish();
+        let view = world.view();
+        let running = original(&view, view.stack_records("shop").next_back().unwrap()).revision;
+        assert_eq!((running, last_good(&view, "shop", running).unwrap().revision), (2, 1));
+    }
+    assert!(history(&world).len() <= 14, "{:?}", history(&world));
 }

@@ -204,3 +204,25 @@ fn a_task_serves_while_its_daemon_is_away_and_is_updated_afterwards() {
         assert_eq!((old(&world), world.update().state), (0, UpdateState::Completed));
     }
 }
+
+#[test]
+fn a_restart_is_no_release_to_go_back_from() {
+    let mut world = World::new(2);
+    let stop_first =
+        Some(UpdateConfig { failure_action: FailureAction::Rollback, ..UpdateConfig::default() });
+    let mut second = ServiceSpec { update: stop_first, ..version(2, FailureAction::Rollback) };
+    for spec in [version(1, FailureAction::Rollback), second.clone()] {
+        world.deploy(spec);
+        world.finish();
+    }
+    let image = |spec: &ServiceSpec| spec.task.container.image.clone();
+    let back = |world: &World| image(&crate::fallback(&world.view(), &world.service()).unwrap());
+    second.task.force_update = 1;
+    world.deploy(second);
+    assert_eq!(back(&world), "web:1");
+    world.work();
+    world.report(TaskState::Failed, serves);
+    world.finish();
+    assert_eq!(world.update().state, UpdateState::RollbackCompleted);
+    assert_eq!((image(&world.service().spec), back(&world)), ("web:2".into(), "web:1".into()));
+}

@@ -129,3 +129,27 @@ fn a_change_of_a_scheduled_job_starts_no_run_and_stops_none() {
     let plan = Schedules.plan(&world.view(), world.now);
     assert!(plan.groups.is_empty() && plan.wake_at.is_some());
 }
+
+#[test]
+fn a_run_that_finds_no_node_takes_the_corrected_spec() {
+    let mut nowhere = job(|_| ());
+    nowhere.task.placement.constraints.push("node.hostname==none".into());
+    let mut world = running(nowhere);
+    assert_eq!(world.running(), 0);
+    world.deploy(job(|_| ()));
+    world.work();
+    world.report(TaskState::Complete, runs);
+    assert_eq!(results(&world), [(RunResult::Succeeded, 0)]);
+}
+
+#[test]
+fn a_suspended_schedule_lets_its_run_finish_and_starts_no_other() {
+    let mut world = running(job(|_| ()));
+    let suspended =
+        ServiceSpec { labels: [(skep_model::SUSPENDED_LABEL.into(), "true".into())].into(), ..job(|_| ()) };
+    world.write(vec![skep_model::Change::Update(world.service().scaled_to(&suspended).unwrap().into())]);
+    world.settle();
+    world.report(TaskState::Complete, runs);
+    world.wait(10 * MINUTE);
+    assert_eq!(results(&world), [(RunResult::Succeeded, 0), (RunResult::Skipped, 1)]);
+}

@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use skep_model::{
-    FailureAction, Mount, MountKind, NodeState, ServiceId, ServiceSpec, Step, Task, TaskState, UpdateConfig,
-    UpdateState, VolumeMount,
+    Change, Dependency, DependencyCondition, FailureAction, Mount, MountKind, NodeState, ServiceId,
+    ServiceSpec, Step, Task, TaskState, UpdateConfig, UpdateState, VolumeMount,
 };
 
 use super::fixture::{World, spec};
+use crate::{cancelled_step, fallback};
 
 const WEB: ServiceId = ServiceId::new(77);
 
@@ -119,4 +120,112 @@ fn steps_and_the_first_slot_share_their_volume() {
     assert!(view.service_tasks(WEB.steps()).all(|task| task.node == home));
     let step = view.wanted_tasks(WEB.steps()).next().unwrap();
     assert_eq!(view.task_spec(step).unwrap().binding_volumes(WEB.steps(), 1), ["web-1"]);
+}
+
+fn after_failed_step(spec: ServiceSpec) -> World {
+    let mut world = deployed(version(1));
+    world.deploy(spec);
+    world.work();
+    world.report(TaskState::Failed, is_step);
+    world.finish();
+    world
+}
+
+#[test]
+fn after_a_failed_step_scaling_stop_and_start_act_on_the_old_release() {
+    let mut world = after_failed_step(version(2));
+    let mut cluster = skep_model::Cluster::clone(world.view().cluster().unwrap());
+    cluster.spec.task_history_per_slot = 0;
+    world.write(vec![Change::Update(cluster.into())]);
+    for replicas in [4, 0, 3] {
+        let scaled = ServiceSpec { mode: spec(replicas).mode, ..version(2) };
+        world.write(vec![Change::Update(world.service().scaled_to(&scaled).unwrap().into())]);
+        world.finish();
+        assert_eq!((serving(&world, 1), world.running()), (replicas as usize, replicas as usize));
+    }
+    world.deploy(ServiceSpec { mode: spec(3).mode, ..version(3) });
+    pass_steps(&mut world);
+    assert_eq!((serving(&world, 3), world.running()), (3, 3));
+}
+
+#[test]
+fn no_rollback_leads_to_a_release_whose_steps_have_not_succeeded() {
+    let mut world = after_failed_step(version(2));
+    for tag in 3..=4 {
+        world.deploy(version(tag));
+        world.work();
+    }
+    let good = fallback(&world.view(), &world.service()).unwrap();
+    assert_eq!(good.task.container.image, "web:1");
+    let back = world.service().rolled_back_to(good, String::new(), world.now).0;
+    assert_eq!((back.previous_spec, back.pre_start), (None, None));
+}
+
+#[test]
+fn a_hung_step_of_an_earlier_release_is_named_and_can_be_stopped() {
+    let mut world = deployed(version(1));
+    for tag in 2..=3 {
+        world.deploy(version(tag));
+        world.work();
+    }
+    assert!(world.waits_for("a step of an earlier release: to end that, run \"skep job stop web\""));
+    world.write(cancelled_step(&world.view(), &world.service(), world.now).unwrap());
+    world.settle();
+    world.work();
+    pass_steps(&mut world);
+    assert_eq!(serving(&world, 3), 2);
+
+    world.deploy(version(4));
+    world.work();
+    world.write(cancelled_step(&world.view(), &world.service(), world.now).unwrap());
+    world.finish();
+    assert!(world.service().failed_steps().unwrap().to_string().ends_with("it was stopped by hand"));
+    assert_eq!((world.running(), cancelled_step(&world.view(), &world.service(), world.now)), (2, None));
+}
+
+#[test]
+fn dependants_wait_for_the_new_release_also_through_others_but_not_for_a_restart() {
+    let dependant = |name: &str, on: &str, condition, tag: u32| {
+        let depends_on = vec![Dependency { service: on.into(), condition, required: true }];
+        ServiceSpec { name: name.into(), pre_start: Vec::new(), depends_on, ..version(tag) }
+    };
+    let images = |world: &World| {
+        let view = world.view();
+        let running = view.tasks().filter(|task| task.status.state == TaskState::Running);
+        Vec::from_iter(running.map(|task| view.task_spec(task).unwrap().task.container.image.clone()))
+    };
+    for failure_action in [FailureAction::Pause, FailureAction::Rollback] {
+        let mut world = World::new(3);
+        let release = |world: &mut World, tag| {
+            let update = Some(UpdateConfig { failure_action, ..UpdateConfig::default() });
+            world.deploy(ServiceSpec { update, ..version(tag) });
+            world.deploy_as(78, dependant("worker", "web", DependencyCondition::Healthy, tag));
+            world.deploy_as(79, dependant("mailer", "worker", DependencyCondition::Started, tag));
+            world.work();
+        };
+        release(&mut world, 1);
+        pass_steps(&mut world);
+        release(&mut world, 2);
+        world.report(TaskState::Failed, is_step);
+        world.finish();
+        assert_eq!(images(&world), ["web:1"; 6], "{failure_action}");
+        release(&mut world, 3);
+        pass_steps(&mut world);
+        assert_eq!(images(&world), ["web:3"; 6], "{failure_action}");
+
+        world.deploy(version(4));
+        let mut restarted = dependant("worker", "web", DependencyCondition::Healthy, 3);
+        restarted.task.force_update = 1;
+        world.deploy_as(78, restarted);
+        world.finish();
+        let update = world.view().service(ServiceId::new(78)).unwrap().update.clone().unwrap();
+        assert_eq!(update.state, UpdateState::Completed);
+        for replicas in [0, 2] {
+            let worker = world.view().service(ServiceId::new(78)).cloned().unwrap();
+            let scaled = ServiceSpec { mode: spec(replicas).mode, ..ServiceSpec::clone(&worker.spec) };
+            world.write(vec![Change::Update(worker.scaled_to(&scaled).unwrap().into())]);
+            world.finish();
+        }
+        assert_eq!(images(&world).iter().filter(|it| *it == "web:3").count(), 6, "a stop is no update");
+    }
 }

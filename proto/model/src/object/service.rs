@@ -18,6 +18,7 @@ pub struct Service {
     pub spec: Arc<ServiceSpec>,
     /// Number of the current spec. It grows by one with each change but of the replicas, and tasks refer to it.
     pub spec_version: u64,
+    /// The release before the current one. One whose `pre_start` steps have not succeeded never gets here.
     pub previous_spec: Option<Arc<ServiceSpec>>,
     /// The allocated ports and virtual addresses.
     pub endpoint: ServiceEndpoint,
@@ -72,11 +73,19 @@ impl Service {
 
     /// The spec that a rollback returns to: the previous one, with the replicas, backups and copies of now.
     pub fn rollback_spec(&self) -> Option<ServiceSpec> {
-        Some(
-            ServiceSpec::clone(self.previous_spec.as_ref()?)
-                .scaled_like(&self.spec)
-                .protected_like(&self.spec),
-        )
+        let mut spec = ServiceSpec::clone(self.previous_spec.as_ref()?);
+        spec.task.force_update = self.spec.task.force_update;
+        Some(spec.scaled_like(&self.spec).protected_like(&self.spec))
+    }
+
+    /// Whether a rollback changes the release. If not, it undoes the last scaling or restart, as scripts for Docker expect.
+    pub fn has_earlier_release(&self) -> bool {
+        self.rollback_spec().is_some_and(|before| before != *self.spec)
+    }
+
+    /// The `pre_start` steps for which the tasks of its release wait, if they have not succeeded.
+    pub fn awaited_steps(&self) -> Option<&PreStart> {
+        self.pre_start.as_deref().filter(|steps| steps.holds_tasks && !steps.has_succeeded())
     }
 
     /// The service with a new spec, and the revision that its tasks will refer to. The old spec is kept as
@@ -95,17 +104,7 @@ impl Service {
         if spec.schedule != self.spec.schedule {
             runs.get_or_insert_default().next_at = Timestamp::NEVER;
         }
-        // A version whose update has failed or was paused, or that is on trial, is not one to go back to.
-        let has_failed = self
-            .update
-            .as_ref()
-            .is_some_and(|update| update.shown_state() == UpdateState::Paused || update.is_trial());
-        let is_retry = has_failed && self.rollback_spec().is_some_and(|good| good != *spec);
-        let previous_spec = if is_retry || *spec == *self.spec {
-            self.previous_spec.clone()
-        } else {
-            Some(Arc::clone(&self.spec))
-        };
+        let previous_spec = self.previous_after(&spec);
         let pre_start = self.steps_for(&spec);
         let mut paused_routes = self.paused_routes.clone();
         paused_routes.retain(|name| spec.routes.iter().any(|route| route.name() == *name));
@@ -137,7 +136,10 @@ impl Service {
         let rollback = UpdateStatus { state, started_at: now, message, ..UpdateStatus::default() };
         // Jobs are neither updated nor rolled back in steps.
         let update = Some(Box::new(rollback)).filter(|_| !self.spec.mode.is_job());
-        (Self { update, pre_start: None, ..next }, revision)
+        // Undoing a scaling is no way round the steps, and neither is a second rollback.
+        let pre_start = self.pre_start.clone().filter(|_| next.spec.is_same_release(&self.spec));
+        let previous_spec = next.previous_spec.clone().filter(|_| self.awaited_steps().is_none());
+        (Self { update, pre_start, previous_spec, ..next }, revision)
     }
 
     /// The job with another run of the same spec. A run is known by its spec version, so this makes a new one.
@@ -165,6 +167,21 @@ impl Service {
         self.pre_start.as_deref().filter(|steps| steps.failure.is_some())
     }
 
+    /// The previous spec once this one is the current one.
+    fn previous_after(&self, spec: &ServiceSpec) -> Option<Arc<ServiceSpec>> {
+        // A release whose update has failed or was paused, or that is on trial, is not one to go back to.
+        let has_failed = self
+            .update
+            .as_ref()
+            .is_some_and(|update| update.shown_state() == UpdateState::Paused || update.is_trial());
+        let is_retry = has_failed && self.rollback_spec().is_some_and(|good| !good.is_same_release(spec));
+        let is_restart = spec.is_same_release(&self.spec) && self.has_earlier_release();
+        match is_retry || is_restart || *spec == *self.spec || self.awaited_steps().is_some() {
+            true => self.previous_spec.clone(),
+            false => Some(Arc::clone(&self.spec)),
+        }
+    }
+
     fn next_run(&self, now: Timestamp) -> JobRun {
         let iteration = self.job.map_or(0, |run| run.iteration + 1);
         JobRun { iteration, since_spec_version: self.spec_version + 1, started_at: now }
@@ -177,8 +194,7 @@ impl Service {
         if !is_other && spec.pre_start == self.spec.pre_start && self.failed_steps().is_none() {
             return self.pre_start.clone();
         }
-        let was_held =
-            self.pre_start.as_ref().is_some_and(|steps| steps.holds_tasks && !steps.has_succeeded());
+        let was_held = self.awaited_steps().is_some();
         steps_of(spec, self.spec_version + 1, is_other || was_held || spec.task != self.spec.task)
     }
 

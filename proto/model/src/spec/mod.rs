@@ -62,7 +62,7 @@ pub use restart::{RestartCondition, RestartPolicy};
 pub use rights::{Rights, Role, name_matches};
 pub use route::{Canary, Route, address_range, host_matches, is_private_name};
 pub use schedule::{RunOverlap, Schedule};
-pub use service::{STOPPED_LABEL, ServiceSpec, TaskSpec};
+pub use service::{STOPPED_LABEL, SUSPENDED_LABEL, ServiceSpec, TaskSpec};
 pub use service_mode::ServiceMode;
 pub use stack::{ReleasePolicy, STACK_LABEL, StackContent, StackSpec};
 pub use standalone::{

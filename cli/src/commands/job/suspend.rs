@@ -1,0 +1,58 @@
+//! `skep job suspend` and `skep job resume`.
+
+use clap::Args;
+use skep_model::{STOPPED_LABEL, SUSPENDED_LABEL};
+use skep_rest::{Job, ServiceUpdated};
+
+use super::command::path;
+use crate::client::{Client, Query};
+use crate::commands::{each, service};
+use crate::failure::Failure;
+use crate::output;
+
+#[derive(Debug, Args)]
+pub(crate) struct Jobs {
+    /// Names or ids.
+    #[arg(required = true, value_name = "JOB")]
+    jobs: Vec<String>,
+}
+
+impl Jobs {
+    pub(crate) async fn suspend(self, client: &Client, is_suspended: bool) -> Result<(), Failure> {
+        each(&self.jobs, async |name| {
+            change(client, name, is_suspended).await?;
+            output::line(name)
+        })
+        .await
+    }
+}
+
+async fn change(client: &Client, name: &str, is_suspended: bool) -> Result<(), Failure> {
+    let mut job = service::one(client, name).await?;
+    if job.spec.schedule.is_none() {
+        return Err(Failure::Invalid(format!("service {name} has no schedule")));
+    }
+    let labels = job.spec.labels.get_or_insert_default();
+    if is_suspended {
+        labels.insert(SUSPENDED_LABEL.into(), "true".into());
+    } else {
+        labels.retain(|key, _| key != SUSPENDED_LABEL && key != STOPPED_LABEL);
+    }
+    let update =
+        Query::new(format!("/services/{}/update", job.id)).with("version", job.version.index.to_string());
+    let _: ServiceUpdated = client.post(update.as_str(), &job.spec).await?;
+    check(client, name, is_suspended).await
+}
+
+/// Whether the job's schedule is as it was asked to be.
+pub(crate) async fn check(client: &Client, name: &str, is_suspended: bool) -> Result<(), Failure> {
+    match (client.get::<Job>(&path(name)).await?.suspended, is_suspended) {
+        (false, true) => Err(Failure::Invalid(format!(
+            "job {name} still runs on its schedule: suspending needs managers with Skep 0.5 or later"
+        ))),
+        (true, false) => {
+            Err(Failure::Invalid(format!("job {name} is scaled to 0: run skep service scale {name}=1")))
+        }
+        _ => Ok(()),
+    }
+}
