@@ -387,6 +387,9 @@ fn a_host_that_joins_again_keeps_a_name_for_data_that_it_had_not_reported() {
     let second = world.homes()[1];
     world.join_again(second, second as u64);
     world.reports(4, volume("data", 9));
-    let refusal = world.request(Request::Move(Some(NodeId::new(4)))).unwrap_err();
-    assert!(refusal.contains("has another volume data, that of web.2"), "{refusal}");
+    for replicas in [2, 1] {
+        world.deploy(db("data", replicas));
+        let refusal = world.request(Request::Move(Some(NodeId::new(4)))).unwrap_err();
+        assert!(refusal.contains("has another volume data, that of web.2"), "{refusal}");
+    }
 }

@@ -6,6 +6,7 @@
 //! file.rs       the stack file that the operator edits
 //! commands.rs   what each command does; data.rs: those about volumes and hosts
 //! ledger.rs     the promises of the manual
+//! listing.rs    logs where the volumes are
 //! overlaps.rs   which commands met
 //! shrink.rs     leaves out the commands that a failure does not need
 //! ```

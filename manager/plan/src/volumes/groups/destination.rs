@@ -123,7 +123,9 @@ impl Tending<'_> {
                     || self.view.node(it.node).is_some_and(|other| is_same_host(other, it.data))
             })
         });
-        let taken = records.find(|record| user_of(self.view, record).is_some())?;
+        // Unused data makes way, but only with an id can its record find it again.
+        let taken = records
+            .find(|it| user_of(self.view, it).is_some() || (it.node != node.id && !it.data.is_known()))?;
         let (name, host) = (&taken.name, &self.group.hostname);
         let advice = (!self.members.used.contains(name)).then(|| {
             format!(
