@@ -357,6 +357,23 @@ fn what_a_clone_has_of_a_volume_is_in_the_way_of_no_move() {
 }
 
 #[test]
+fn a_refused_move_does_not_advise_removing_the_volume_that_was_to_move() {
+    let mut world = World::running_on(&["data"], None);
+    world.deploy(db("data", 2));
+    world.work();
+    let other = world.homes()[1];
+    world.reports(other, volume("data", 2));
+    let view = world.view();
+    let first = view.slot_volume("web", 1, "data").unwrap();
+    let unused = skep_model::Volume { service: "gone".into(), ..skep_model::Volume::clone(first) };
+    let mut after = skep_store::Scratch::new(view.clone());
+    after.apply([Change::Update(unused.into())]);
+    let to = Request::Move(Some(NodeId::new(other)));
+    let refusal = crate::groups::requested(&after.view(), world.now, first.node, "data", &to).unwrap_err();
+    assert!(refusal.ends_with("that of web.2"), "{refusal}");
+}
+
+#[test]
 fn a_directory_that_was_replaced_is_reported() {
     let mut world = World::running_on(&["data"], None);
     let directory = |history| NodeVolume { directory: "/srv/data".into(), ..volume("data", history) };

@@ -127,7 +127,8 @@ impl Tending<'_> {
         let taken = records
             .find(|it| user_of(self.view, it).is_some() || (it.node != node.id && !it.data.is_known()))?;
         let (name, host) = (&taken.name, &self.group.hostname);
-        let advice = (!self.members.used.contains(name)).then(|| {
+        // If none is used, this may be the very volume that the user wants to keep.
+        let advice = (!self.members.used.is_empty() && !self.members.used.contains(name)).then(|| {
             format!(
                 " (the one on {host} is unused: rename it, or run \"skep volume rm --node {host} {name}\")"
             )
