@@ -12,7 +12,7 @@ use super::{
     isolation::{namespace, shared},
     nanos,
 };
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// The container that a task runs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use skep_model as model;
 
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// A service that must be ready before the tasks of another one start.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use skep_model as model;
 
 use super::filled;
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// How clients reach a service.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

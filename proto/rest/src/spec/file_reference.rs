@@ -5,7 +5,7 @@ use skep_model as model;
 use skep_model::limits;
 
 use super::is_zero;
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// Path, owner and mode of the file through which a container reads a secret or config.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

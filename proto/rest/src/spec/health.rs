@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use skep_model as model;
 
 use super::{filled, is_zero, nanos};
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// A container's health check.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

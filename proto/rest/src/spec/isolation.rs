@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use skep_model::{self as model, NamespaceMode, SeccompMode};
 
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// A device of the node that a container may use.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

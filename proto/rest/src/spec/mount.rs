@@ -5,7 +5,7 @@ use skep_model as model;
 
 use super::filled;
 use super::mount_options::{BindOptions, ImageOptions, TmpfsOptions, VolumeOptions};
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// One mount.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use skep_model as model;
 
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// Options of a bind mount.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use skep_model as model;
 
 use super::filled;
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// Where tasks may run and how they are spread.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

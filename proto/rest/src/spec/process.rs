@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use skep_model as model;
 
 use super::{AppArmor, Seccomp, filled};
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// A resource limit for each process.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use skep_model as model;
 
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// See [`model::ProjectFile`].
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use skep_model as model;
 
 use super::nanos;
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// When a job runs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use skep_model as model;
 
 use super::{filled, is_zero};
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// Limits and reservations.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

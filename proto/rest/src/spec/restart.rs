@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use skep_model as model;
 
 use super::nanos;
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// When and how an ended task is replaced.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

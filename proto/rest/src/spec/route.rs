@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use skep_model as model;
 
 use super::nanos;
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// Requests for a host name and a path. The fields are those of `x-skep.http` in a stack file.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

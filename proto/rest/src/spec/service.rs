@@ -9,7 +9,7 @@ use super::{
     Canary, Dependency, EndpointSpec, Route, Schedule, ServiceMode, Step, TaskSpec, UpdateConfig,
     VolumePolicy, filled,
 };
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// The settings of a service.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use skep_model as model;
 use skep_model::limits;
 
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// How many tasks a service has, and whether it is a job. At most one field is set; if none is, the service
 /// is replicated.

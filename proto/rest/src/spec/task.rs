@@ -5,7 +5,7 @@ use skep_model as model;
 use skep_model::{NetworkMode, NetworkTarget};
 
 use super::{ContainerSpec, Placement, ResourceRequirements, RestartPolicy, TaskLogDriver, filled};
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// The name by which Docker's clients request the node's own network.
 const HOST: &str = "host";

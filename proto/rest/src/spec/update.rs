@@ -7,7 +7,7 @@ use skep_model as model;
 use skep_model::limits;
 
 use super::{is_zero, nanos};
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// Parts per million in a whole.
 const PPM: f64 = 1_000_000.0;

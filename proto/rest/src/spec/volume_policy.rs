@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use skep_model as model;
 
 use super::nanos;
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// The protection of one volume. Durations are in nanoseconds.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

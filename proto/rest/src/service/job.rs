@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use skep_model::{RunRecord, Timestamp};
 
-use crate::time::known;
+use crate::known_time;
 
 /// An entry of `GET /jobs`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -56,10 +56,10 @@ impl From<&RunRecord> for Run {
             run: record.run,
             result: record.result.to_string(),
             message: record.message.clone(),
-            due_at: known(record.due_at),
+            due_at: known_time(record.due_at),
             count: record.ticks,
-            started_at: known(record.started_at),
-            ended_at: known(record.ended_at),
+            started_at: known_time(record.started_at),
+            ended_at: known_time(record.ended_at),
             tasks: Vec::new(),
         }
     }
@@ -68,5 +68,5 @@ impl From<&RunRecord> for Run {
 /// The next tick of a job in RFC 3339; empty if it has none, or the leader has not computed it yet.
 pub fn next_run(service: &skep_model::Service) -> String {
     let runs = service.runs.as_ref().filter(|_| service.spec.schedule.is_some());
-    known(runs.map_or(Timestamp::NEVER, |runs| runs.next_at))
+    known_time(runs.map_or(Timestamp::NEVER, |runs| runs.next_at))
 }

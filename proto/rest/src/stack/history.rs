@@ -87,7 +87,7 @@ impl From<&skep_model::StackRecord> for HistoryEntry {
             user: record.user.clone(),
             outcome: record.outcome.to_string(),
             error: record.error.clone(),
-            ended_at: crate::time::known(record.ended_at),
+            ended_at: crate::known_time(record.ended_at),
             services: record.services.len() as u64,
             steps: None,
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// A volume on a node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -6,7 +6,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 use skep_model::{Labels, LinkOptions, NamedNetwork, StandaloneNetwork};
 
-use crate::error::Unsupported;
+use crate::Unsupported;
 
 /// How the hardware addresses of containers begin (`worker/network`).
 const OWN_MAC_PREFIX: &str = "02:6b:";

@@ -6,18 +6,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use skep_model::{Availability, Cluster, Subnet};
 
-use crate::swarm_settings::{
+use super::settings::{
     CaSettings, DispatcherSettings, EncryptionSettings, OrchestrationSettings, RaftSettings,
 };
-use crate::{ClusterInfo, Unsupported, rfc3339};
-
-/// An object's version. Clients send it back when they update the object.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "PascalCase", default)]
-pub struct Version {
-    /// The index of the log entry that last changed it.
-    pub index: u64,
-}
+use crate::{Unsupported, Version, rfc3339};
 
 /// The answer to `GET /swarm`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -28,6 +20,32 @@ pub struct Swarm {
     pub cluster: ClusterInfo,
     /// The tokens with which new nodes join; secret.
     pub join_tokens: JoinTokens,
+}
+
+/// A swarm's settings, without its secrets.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct ClusterInfo {
+    #[serde(rename = "ID")]
+    pub id: String,
+    pub version: Version,
+    /// When it was created.
+    pub created_at: String,
+    /// When its settings last changed.
+    pub updated_at: String,
+    /// Its settings.
+    pub spec: SwarmSpec,
+    /// Address pools for subnets.
+    pub default_addr_pool: Vec<String>,
+    /// Prefix length of a subnet.
+    pub subnet_size: u32,
+    /// The UDP port for traffic between containers on different hosts.
+    pub data_path_port: u32,
+    /// True while the root certificate is being replaced.
+    pub root_rotation_in_progress: bool,
+    /// The root certificate and the issuer of new certificates.
+    #[serde(rename = "TLSInfo")]
+    pub tls_info: crate::TlsInfo,
 }
 
 /// Join tokens; secret.

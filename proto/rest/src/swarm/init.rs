@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use skep_model::{Availability, ClusterSpec, Subnet, limits};
 
-use crate::swarm::availability;
+use super::inspect::availability;
 use crate::{SwarmInit, SwarmSpec, Unsupported};
 
 /// Accepted prefix lengths for the subnets of a pool, as in Docker.

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use skep_model::NetworkSpec;
 
-use crate::network::ConfigReference;
-use crate::network_addresses::{addresses, asked};
+use super::addresses::{addresses, asked};
+use super::inspect::{ConfigReference, options};
 use crate::{Ipam, Unsupported};
 
 /// The supported driver options.
@@ -178,15 +178,6 @@ impl NetworkCreate {
         }
         Ok(())
     }
-}
-
-/// The options of a network, including `encrypted` if it is encrypted.
-pub(crate) fn options(spec: &NetworkSpec) -> BTreeMap<String, String> {
-    let mut options = spec.options.clone();
-    if spec.encrypted {
-        options.entry("encrypted".into()).or_insert_with(|| "true".into());
-    }
-    options
 }
 
 /// Whether the options request encryption. Returns an error for unknown options.

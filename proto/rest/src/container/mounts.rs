@@ -2,8 +2,8 @@
 
 use skep_model::{self as model, ImageMount, MountKind, StandaloneSpec};
 
-use crate::container_host::HostConfig;
-use crate::error::Unsupported;
+use crate::HostConfig;
+use crate::Unsupported;
 
 /// Options of the short form that concern SELinux or macOS. They have no effect.
 const WITHOUT_EFFECT: [&str; 5] = ["z", "Z", "consistent", "cached", "delegated"];

@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 use skep_model::{Resources, RestartMode, Shares};
 
-use crate::container_host::HostConfig;
-use crate::error::Unsupported;
+use crate::HostConfig;
+use crate::Unsupported;
 
 /// The answer to `POST /containers/{id}/update`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -60,7 +60,7 @@ impl HostConfig {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::container_host::RestartPolicyName;
+    use crate::RestartPolicyName;
 
     #[test]
     fn what_an_update_leaves_out_stays() {

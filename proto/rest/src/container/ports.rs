@@ -6,8 +6,8 @@ use std::ops::RangeInclusive;
 
 use skep_model::{PortConfig, PortMode, StandaloneSpec, UnknownWord};
 
-use crate::container_host::{HostConfig, PortBinding};
-use crate::error::Unsupported;
+use crate::Unsupported;
+use crate::{HostConfig, PortBinding};
 
 const BINDINGS: &str = "HostConfig.PortBindings";
 

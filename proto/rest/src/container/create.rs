@@ -6,9 +6,9 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use skep_model::{self as model, ImageCommand, StandaloneSpec, limits};
 
-use crate::container_host::HostConfig;
-use crate::container_networks::{NetworkingConfig, network};
-use crate::error::Unsupported;
+use super::networks::{NetworkingConfig, network};
+use crate::HostConfig;
+use crate::Unsupported;
 use crate::spec::HealthConfig;
 
 /// The body of `POST /containers/create`.

@@ -202,7 +202,7 @@ pub struct SwarmInfo {
     pub managers: u64,
     /// The swarm's settings. Only set on managers.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub cluster: Option<ClusterInfo>,
+    pub cluster: Option<crate::ClusterInfo>,
 }
 
 fn is_zero(number: &u64) -> bool {
@@ -217,30 +217,4 @@ pub struct Peer {
     pub node_id: String,
     /// `address:port`.
     pub addr: String,
-}
-
-/// A swarm's settings, without its secrets.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(rename_all = "PascalCase", default)]
-pub struct ClusterInfo {
-    #[serde(rename = "ID")]
-    pub id: String,
-    pub version: crate::Version,
-    /// When it was created.
-    pub created_at: String,
-    /// When its settings last changed.
-    pub updated_at: String,
-    /// Its settings.
-    pub spec: crate::SwarmSpec,
-    /// Address pools for subnets.
-    pub default_addr_pool: Vec<String>,
-    /// Prefix length of a subnet.
-    pub subnet_size: u32,
-    /// The UDP port for traffic between containers on different hosts.
-    pub data_path_port: u32,
-    /// True while the root certificate is being replaced.
-    pub root_rotation_in_progress: bool,
-    /// The root certificate and the issuer of new certificates.
-    #[serde(rename = "TLSInfo")]
-    pub tls_info: crate::TlsInfo,
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::container_health::{Health, HealthSummary};
+use super::health::{Health, HealthSummary};
 
 /// An entry of `GET /containers/json`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::time::known;
+use crate::known_time;
 
 /// An entry of `GET /backups/targets`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -137,8 +137,8 @@ impl From<&skep_model::BackupState> for BackupStatus {
     fn from(state: &skep_model::BackupState) -> Self {
         Self {
             target: state.target.clone(),
-            last_success: known(state.succeeded_at),
-            last_attempt: known(state.tried_at),
+            last_success: known_time(state.succeeded_at),
+            last_attempt: known_time(state.tried_at),
             failed: state.failures > 0,
             error: state.error.clone(),
             in_progress: !state.requested.is_empty(),

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::network_create::options;
 use crate::rfc3339;
 
 /// The answer to `GET /networks/{id}`.
@@ -189,4 +188,13 @@ impl From<&skep_model::Network> for Network {
             ..Self::default()
         }
     }
+}
+
+/// The options of a network, including `encrypted` if it is encrypted.
+pub(super) fn options(spec: &skep_model::NetworkSpec) -> BTreeMap<String, String> {
+    let mut options = spec.options.clone();
+    if spec.encrypted {
+        options.entry("encrypted".into()).or_insert_with(|| "true".into());
+    }
+    options
 }

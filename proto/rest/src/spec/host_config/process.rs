@@ -4,8 +4,8 @@ use std::net::IpAddr;
 
 use skep_model::{self as model, NamespaceMode, RestartMode, SeccompMode, Shares};
 
-use crate::container_host::HostConfig;
-use crate::error::Unsupported;
+use super::fields::HostConfig;
+use crate::Unsupported;
 use crate::spec::namespace;
 
 /// The kernel's usual period for limits on CPU time, in microseconds.

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use skep_model as model;
 
-use crate::container_host_settings::{DeviceRequest, ThrottleDevice, WeightDevice};
-use crate::error::Unsupported;
+use super::devices::{DeviceRequest, ThrottleDevice, WeightDevice};
+use crate::Unsupported;
 use crate::spec::{Device, Mount, Ulimit};
 
 /// Settings of a standalone container that concern its node (Docker's `HostConfig`).

@@ -1,0 +1,12 @@
+//! Stacks, their history and their plans. Docker's API does not have them.
+
+mod deploy;
+mod history;
+mod plan;
+
+pub use deploy::{
+    ContentsDeployed, StackDeploy, StackDeployed, StackInspect, StackPlan, StackRemoved, StackRevision,
+    StackSummary, StackTicket,
+};
+pub use history::{HistoryEntry, StackDiff, StackRollback, StackRolledBack, UpdatesChanged};
+pub use plan::{PlanStep, Setting, SettingChange};
