@@ -155,7 +155,7 @@ async fn assemble(
 /// Removes the logs and snapshots of previous swarms.
 pub(crate) fn remove_raft(setup: &MemberSetup) -> Result<(), HostError> {
     let failed = |what: &str, error| internal(format!("{what} {}: {error}", setup.raft.display()));
-    skep_trees::remove(&setup.raft).map_err(|error| failed("remove", error))?;
+    skep_files::remove(&setup.raft).map_err(|error| failed("remove", error))?;
     fs::create_dir_all(&setup.raft).map_err(|error| failed("create", error))
 }
 

@@ -108,7 +108,7 @@ async fn wipe(node: &Node, engine: &Arc<Engine>) -> Result<(), HostError> {
 /// Removes the records of the swarm. The engine goes on if it has other containers.
 async fn forget(node: &Node, engine: Option<Arc<Engine>>) -> Result<(), HostError> {
     node.setup.proxy.remove().await;
-    skep_trees::remove(node.directories.proxy()).map_err(internal)?;
+    skep_files::remove(node.directories.proxy()).map_err(internal)?;
     remove_raft(&node.setup)?;
     node.records.forget().map_err(internal)?;
     node.setup.keys.forget().map_err(internal)?;

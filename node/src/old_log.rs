@@ -15,7 +15,7 @@ pub(crate) fn remove(node: &Node, membership: &Membership, raft_id: u64) {
     if membership.lost_raft_id() == Some(raft_id) {
         return;
     }
-    if let Err(error) = skep_trees::remove(raft_directory(&node.setup.raft, raft_id)) {
+    if let Err(error) = skep_files::remove(raft_directory(&node.setup.raft, raft_id)) {
         tracing::warn!(%error, "cannot remove the log of this node's former manager");
     }
 }
@@ -25,7 +25,7 @@ pub(crate) fn remove(node: &Node, membership: &Membership, raft_id: u64) {
 pub(crate) fn set_aside(node: &Node, raft_id: u64) {
     let lost = node.setup.raft.join("lost");
     let moved =
-        skep_trees::remove(&lost).and_then(|()| fs::rename(raft_directory(&node.setup.raft, raft_id), &lost));
+        skep_files::remove(&lost).and_then(|()| fs::rename(raft_directory(&node.setup.raft, raft_id), &lost));
     match moved {
         Ok(()) => {
             tracing::warn!(kept = %lost.display(), "this node has joined again as a new manager; its old log is kept")

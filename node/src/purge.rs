@@ -84,7 +84,7 @@ async fn end_containers(options: &DaemonOptions, directories: Directories) -> Re
 /// Removes a directory with all mounts in it.
 pub(crate) fn remove(directory: &Path) -> Result<(), DaemonError> {
     unmount(directory)
-        .and_then(|()| skep_trees::remove(directory))
+        .and_then(|()| skep_files::remove(directory))
         .map_err(DaemonError::file("remove", directory))
 }
 

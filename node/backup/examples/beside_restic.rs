@@ -68,7 +68,7 @@ fn compare(name: &str, make: &dyn Fn(&Path, u64) -> Result) -> Result {
     make(&top.join("source"), 0)?;
     let mut results: [[Vec<Vec<f64>>; 2]; 2] = Default::default();
     for round in 1..=ROUNDS {
-        skep_trees::remove(top.join("target"))?;
+        skep_files::remove(top.join("target"))?;
         fs::create_dir(top.join("target"))?;
         fs::write(top.join("target/skep-target.json"), "")?;
         for (step, results) in results.iter_mut().enumerate() {
@@ -110,7 +110,7 @@ fn measure(program: &str, top: &Path) -> Result {
     let (wall, usage) = (start.elapsed().as_secs_f64(), getrusage(UsageWho::RUSAGE_CHILDREN)?);
     let cpu = usage.user_time() + usage.system_time();
     let cpu = cpu.tv_sec() as f64 + cpu.tv_usec() as f64 / 1e6;
-    let size = skep_trees::size_bytes(&top.join("target").join(program)) / MB as u64;
+    let size = skep_files::size_bytes(&top.join("target").join(program)) / MB as u64;
     println!("{wall} {cpu} {} {size}", usage.max_rss() / 1024);
     Ok(())
 }

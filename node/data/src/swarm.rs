@@ -135,7 +135,7 @@ impl SwarmBackup {
             Error::Local(format!("cannot write to {}: {error}", self.scratch.display()))
         };
         // What a crash has left.
-        drop(skep_trees::remove(&self.scratch));
+        drop(skep_files::remove(&self.scratch));
         DirBuilder::new().recursive(true).mode(0o700).create(&self.scratch).map_err(local)?;
         let directory = tempfile::tempdir_in(&self.scratch).map_err(local)?;
         let mut file = BufWriter::new(File::create(directory.path().join(name)).map_err(local)?);

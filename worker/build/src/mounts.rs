@@ -233,7 +233,7 @@ async fn fill(
             if dir.exists() { Ok(()) } else { renamed.map_err(BuildError::file("make", &dir)) }
         });
         // Nothing is left there if all went well.
-        let _ = skep_trees::remove(&new);
+        let _ = skep_files::remove(&new);
         done
     })
     .await

@@ -44,7 +44,7 @@ impl Scratch {
 impl Drop for Scratch {
     fn drop(&mut self) {
         // What can't be removed is only in the way.
-        let remove = || drop(skep_trees::remove(&self.dir));
+        let remove = || drop(skep_files::remove(&self.dir));
         // Commands may have left many files, so the runtime's other tasks move to another thread meanwhile.
         match Handle::try_current().map(|runtime| runtime.runtime_flavor()) {
             Ok(RuntimeFlavor::MultiThread) => tokio::task::block_in_place(remove),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use futures::{StreamExt, TryStreamExt, stream};
-use skep_trees::size_bytes;
+use skep_files::size_bytes;
 
 use crate::error::EngineError;
 

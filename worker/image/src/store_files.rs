@@ -179,7 +179,7 @@ fn keep_only(root: &Path, dir: &str, names: &BTreeSet<String>) -> Result<(), Err
 
 /// What cannot be removed does not keep the store from opening. The next start tries again.
 fn remove_leftover(path: &Path) {
-    if let Err(error) = skep_trees::remove(path) {
+    if let Err(error) = skep_files::remove(path) {
         tracing::warn!(%error, path = %path.display(), "cannot remove leftover files of the image store");
     }
 }

@@ -46,6 +46,6 @@ impl TemporaryDirectory {
 impl Drop for TemporaryDirectory {
     fn drop(&mut self) {
         // What cannot be removed now is removed when the store is opened again.
-        let _ = skep_trees::remove(&self.path);
+        let _ = skep_files::remove(&self.path);
     }
 }

@@ -65,7 +65,7 @@ fn layers_of_record(root: &Path, record: &Path) -> Option<Vec<Layer>> {
 
 fn there(root: &Path, name: String) -> Option<Layer> {
     let path = store_files::layer(root, &name);
-    path.is_dir().then(|| Layer { name, bytes: skep_trees::size_bytes(&path) })
+    path.is_dir().then(|| Layer { name, bytes: skep_files::size_bytes(&path) })
 }
 
 impl ImageStore {

@@ -37,7 +37,7 @@ pub(crate) fn read<T: DeserializeOwned>(path: &Path) -> Result<Option<T>> {
 
 /// Removes a record, or a directory with all that is in it.
 pub(crate) fn remove(path: &Path) -> Result<()> {
-    skep_trees::remove(path).doing(|| format!("remove {}", path.display()))
+    skep_files::remove(path).doing(|| format!("remove {}", path.display()))
 }
 
 /// Creates a directory that only root can enter, with its parents.

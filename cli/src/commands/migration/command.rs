@@ -273,7 +273,7 @@ fn show(plan: &MovePlan, title: &str) -> Result<(), Failure> {
     for copy in plan.volumes.values() {
         let aside =
             if copy.replaces { ", and keep the data that it replaces under another name" } else { "" };
-        output::line(match copy.files.as_ref().map(|files| skep_trees::size_bytes(files.as_ref())) {
+        output::line(match copy.files.as_ref().map(|files| skep_files::size_bytes(files.as_ref())) {
             Some(bytes) => format!("  copy volume {} ({}){aside}", copy.shown, output::decimal_size(bytes)),
             None => format!("  use volume {} in place, with the same options", copy.shown),
         })?;

@@ -36,7 +36,7 @@ impl<'a> Staging<'a> {
         directory
             .try_lock()
             .map_err(|error| Failure::operation("another command is moving this project", error))?;
-        skep_trees::remove(Path::new(&volume.mountpoint).join(MIRROR)).map_err(failed)?;
+        skep_files::remove(Path::new(&volume.mountpoint).join(MIRROR)).map_err(failed)?;
         Ok(Self { engine, volume, directory })
     }
 

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use jiff::Timestamp;
 use rustix::fs::{AtFlags, CWD, FileType, statat};
-use skep_trees::{Cursor, Step, Walk};
+use skep_files::{Cursor, Walk, WalkEvent};
 
 use super::saver::{Saver, store};
 use super::walk::Walker;
@@ -105,7 +105,7 @@ fn measure(cursor: Cursor, progress: &Progress) -> Result<u64> {
     let mut bytes = 0u64;
     while let Ok(Some(step)) = walk.step() {
         progress.check()?;
-        if let Step::File(name) = step
+        if let WalkEvent::File(name) = step
             && let Ok(found) = statat(walk.here(), &name, AtFlags::SYMLINK_NOFOLLOW)
             && FileType::from_raw_mode(found.st_mode) == FileType::RegularFile
         {

@@ -6,7 +6,7 @@ use std::fs::File;
 use std::io;
 
 use rustix::fs::{AtFlags, Dir, Mode, OFlags, fstat, openat, readlinkat, statat};
-use skep_trees::Cursor;
+use skep_files::Cursor;
 
 use super::chunker::{Chunk, Chunker};
 use super::describe;

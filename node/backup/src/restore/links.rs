@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::io;
 
 use rustix::fs::{AtFlags, Mode, RenameFlags, linkat, mkdirat, renameat_with};
-use skep_trees::{Cursor, remove_at};
+use skep_files::{Cursor, remove_at};
 
 use crate::format::{Id, Node, random};
 

@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use rustix::fs::{CWD, Dir, syncfs};
-use skep_trees::Cursor;
+use skep_files::Cursor;
 
 use super::attributes::set_on_open;
 use super::content::{Filler, fill};

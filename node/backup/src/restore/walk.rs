@@ -5,7 +5,7 @@ use std::io;
 use std::os::fd::AsFd;
 
 use rustix::fs::{FileType, Mode, OFlags, mkdirat, mknodat, openat, symlinkat};
-use skep_trees::Cursor;
+use skep_files::Cursor;
 
 use super::attributes::{set_at, set_on_open};
 use super::content::{Filler, Output};

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use rustix::fs::{AtFlags, CWD, Mode, XattrFlags, inotify, linkat, lsetxattr, mkdirat, statat};
 use skep_backup::{Error, MemoryStorage, Progress, Repository};
-use skep_trees::Cursor;
+use skep_files::Cursor;
 
 use crate::fixture::{NEWEST, Volume};
 use crate::samples::{listing, noise, text, variety};
@@ -96,7 +96,7 @@ fn a_tree_deeper_than_any_path_comes_back_on_a_small_stack() {
         let bottom = statat(&cursor, c"bottom", AtFlags::empty()).unwrap();
         assert_eq!((bottom.st_ino, bottom.st_nlink), (fs::metadata(into.join("top")).unwrap().ino(), 2));
         drop(cursor);
-        skep_trees::remove(volume.directory.path()).unwrap();
+        skep_files::remove(volume.directory.path()).unwrap();
     };
     std::thread::Builder::new().stack_size(256 << 10).spawn(test).unwrap().join().unwrap();
 }

@@ -4,8 +4,8 @@ use std::fs;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use skep_files::size_bytes;
 use skep_image::{Image, Removed};
-use skep_trees::size_bytes;
 
 use super::machine::{caches, steps};
 use crate::engine::Engine;
@@ -47,7 +47,7 @@ fn empty(dir: &PathBuf) -> Result<Vec<(String, u64)>, EngineError> {
     for entry in fs::read_dir(dir).into_iter().flatten().flatten() {
         let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
         let size = size_bytes(&path);
-        skep_trees::remove(&path).map_err(EngineError::file(format!("remove {}", path.display())))?;
+        skep_files::remove(&path).map_err(EngineError::file(format!("remove {}", path.display())))?;
         removed.push((name, size));
     }
     Ok(removed)

@@ -150,7 +150,7 @@ impl Directory {
     /// Removes a marker.
     pub(crate) fn unmark(&self, name: &str) -> Result<(), EngineError> {
         let path = self.path(name);
-        skep_trees::remove(&path).map_err(EngineError::file(format!("remove {}", path.display())))
+        skep_files::remove(&path).map_err(EngineError::file(format!("remove {}", path.display())))
     }
 
     /// Whether a daemon left this marker.
@@ -278,7 +278,7 @@ impl LeftFiles {
 fn remove_all(path: &Path) -> io::Result<()> {
     let mut tries = 1;
     loop {
-        match skep_trees::remove(path) {
+        match skep_files::remove(path) {
             // The container's final record was written at the same time.
             Err(error) if error.kind() == io::ErrorKind::DirectoryNotEmpty && tries < REMOVE_TRIES => {
                 tries += 1

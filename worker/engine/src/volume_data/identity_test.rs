@@ -84,7 +84,7 @@ fn read(directory: impl AsRef<Path>) -> String {
 async fn an_id_outlives_its_directory_and_the_file_wins() {
     let node = with_group().await;
     let db = node.bound("db");
-    skep_trees::remove(node.path("db")).unwrap();
+    skep_files::remove(node.path("db")).unwrap();
     fs::write(node.path("wal/id.json"), r#""7.1""#).unwrap();
     fs::create_dir_all(node.path("older/_data")).unwrap();
     let node = node.restarted().await;

@@ -199,7 +199,7 @@ impl VolumeStore {
 
     /// Size of a volume's data directory in bytes. A file system that is not mounted does not count.
     pub(crate) fn size_bytes(&self, name: &str) -> u64 {
-        skep_trees::size_bytes(&data_of(&self.root, name))
+        skep_files::size_bytes(&data_of(&self.root, name))
     }
 
     fn make(&self, mut volume: Volume) -> Result<Volume, EngineError> {
@@ -268,7 +268,7 @@ fn holds_data(volume: &Volume) -> bool {
 }
 
 pub(super) fn delete(path: &Path) -> Result<(), EngineError> {
-    skep_trees::remove(path).map_err(EngineError::file(format!("remove {}", path.display())))
+    skep_files::remove(path).map_err(EngineError::file(format!("remove {}", path.display())))
 }
 
 #[cfg(test)]
@@ -318,7 +318,7 @@ mod tests {
             .unwrap()
             .ensure(named("data"), false)
             .unwrap();
-        skep_trees::remove(root.join("data")).unwrap();
+        skep_files::remove(root.join("data")).unwrap();
         for name in ["data", ".going-x"] {
             fs::write(root.join(name), "a file in place of the directory").unwrap();
         }

@@ -12,8 +12,8 @@ use std::time::{Duration, Instant};
 use nix::time::ClockId;
 use rustix::fs::{AtFlags, CWD, FileType, fstat, statat};
 use rustix::io::Errno;
+use skep_files::{Cursor, Walk, WalkEvent};
 use skep_model::{SlotPath, directory_volume};
-use skep_trees::{Cursor, Step, Walk};
 
 use super::disks::is_on_disk;
 use super::identity::write_id;
@@ -188,7 +188,7 @@ fn find_written(directory: &Path, changed_ns: i128, modified_ns: i128) -> io::Re
     let device = fstat(walk.here())?.st_dev;
     while let Some(step) = walk.step()? {
         match step {
-            Step::File(name) => {
+            WalkEvent::File(name) => {
                 let found = match statat(walk.here(), &name, AtFlags::SYMLINK_NOFOLLOW) {
                     Err(Errno::NOENT) => continue,
                     found => found?,
@@ -200,8 +200,8 @@ fn find_written(directory: &Path, changed_ns: i128, modified_ns: i128) -> io::Re
                     return Ok(true);
                 }
             }
-            Step::Entered(_) if fstat(walk.here())?.st_dev != device => walk.skip(),
-            Step::Entered(_) | Step::Left(_) => {}
+            WalkEvent::Entered(_) if fstat(walk.here())?.st_dev != device => walk.skip(),
+            WalkEvent::Entered(_) | WalkEvent::Left(_) => {}
         }
     }
     Ok(false)

@@ -9,7 +9,7 @@ use std::os::unix::ffi::OsStrExt;
 
 use rustix::fs::{AtFlags, FileType, Mode, OFlags, ResolveFlags, Stat, mkdirat, openat, openat2, statat};
 use rustix::io::{Errno, Result};
-use skep_trees::{Cursor, Step, Walk};
+use skep_files::{Cursor, Walk, WalkEvent};
 
 /// The kernel gives up resolving a path if anything is renamed meanwhile. This is the number of attempts.
 const RESOLVE_TRIES: usize = 1000;
@@ -128,7 +128,7 @@ pub(super) fn has_mounts(dir: &OwnedFd, name: &OsStr) -> io::Result<bool> {
     }
     let mut walk = Walk::new(Cursor::open(dir.as_fd(), std::path::Path::new(name))?)?;
     while let Some(step) = walk.step()? {
-        if let Step::File(name) | Step::Left(name) = step
+        if let WalkEvent::File(name) | WalkEvent::Left(name) = step
             && is_mount_point(walk.here().as_fd(), name)
         {
             return Ok(true);
@@ -139,7 +139,7 @@ pub(super) fn has_mounts(dir: &OwnedFd, name: &OsStr) -> io::Result<bool> {
 
 /// Removes this name with everything below it.
 pub(super) fn remove(dir: impl AsFd, name: &OsStr) -> Result<()> {
-    skep_trees::remove_at(dir, name).map_err(|error| Errno::from_io_error(&error).unwrap_or(Errno::IO))
+    skep_files::remove_at(dir, name).map_err(|error| Errno::from_io_error(&error).unwrap_or(Errno::IO))
 }
 
 /// The parts of an archive's path. As usual in archives, a leading slash means the root.

@@ -12,7 +12,7 @@ use rustix::fs::{
     readlinkat,
 };
 use rustix::io::Errno;
-use skep_trees::{Cursor, Step, Walk};
+use skep_files::{Cursor, Walk, WalkEvent};
 use tar::{Builder, EntryType, Header};
 
 use super::FoundFile;
@@ -78,7 +78,7 @@ pub fn check_packable(file: impl AsFd) -> io::Result<()> {
     // Packing reports what cannot be read.
     let Ok(mut walk) = Cursor::open(file, ".").and_then(Walk::new) else { return Ok(()) };
     while let Some(step) = walk.step().transpose() {
-        let Ok(Step::Entered(_)) = step else { continue };
+        let Ok(WalkEvent::Entered(_)) = step else { continue };
         if is_made_up(walk.here())? {
             walk.skip();
         } else if walk.here().depth() > DEPTH_MAX {

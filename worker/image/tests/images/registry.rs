@@ -184,7 +184,7 @@ fn a_layer_without_its_outline_gets_a_new_archive() {
     let sending = store.send("web").unwrap();
     assert!(!sending.is_original() && sending.layers()[0].diff_id == digest(&base));
     // A store from an older version has no archives.
-    skep_trees::remove(directory.path().join("archives")).unwrap();
+    skep_files::remove(directory.path().join("archives")).unwrap();
     drop(sending);
     let store = ImageStore::open(directory.path()).unwrap();
     let sending = store.send("web").unwrap();

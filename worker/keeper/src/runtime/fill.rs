@@ -16,7 +16,7 @@ use rustix::fs::{
     mknodat, openat, readlinkat, renameat, statat, symlinkat, syncfs, utimensat,
 };
 use rustix::io::Errno;
-use skep_trees::{Cursor, Step, Walk};
+use skep_files::{Cursor, Walk, WalkEvent};
 
 use super::root::Root;
 
@@ -39,7 +39,7 @@ pub(super) fn fill(root: &Root, target: &Path, tree: &OwnedFd) -> io::Result<()>
     };
     flock(&to, FlockOperation::LockExclusive)?;
     if directory(&to, COPYING).is_ok() {
-        skep_trees::remove_at(&to, COPYING)?;
+        skep_files::remove_at(&to, COPYING)?;
     }
     if let Ok(copied) = directory(&to, COPIED) {
         return move_up(&copied, &to);
@@ -53,7 +53,7 @@ pub(super) fn fill(root: &Root, target: &Path, tree: &OwnedFd) -> io::Result<()>
     }
     if entries(&from)?.next().is_some() {
         // The error of the copy says more than one of the cleanup.
-        copy_aside(&from, &to).inspect_err(|_| drop(skep_trees::remove_at(&to, COPYING)))?;
+        copy_aside(&from, &to).inspect_err(|_| drop(skep_files::remove_at(&to, COPYING)))?;
         move_up(&directory(&to, COPIED)?, &to)?;
     }
     like(&from, &to)
@@ -66,7 +66,7 @@ fn copy_aside(from: &OwnedFd, to: &OwnedFd) -> io::Result<()> {
     mkdirat(&copying, LINKED, Mode::RWXU)?;
     let linked = directory(&copying, LINKED)?;
     copy_tree(Walk::new(Cursor::open(from, ".")?)?, Cursor::open(to, COPYING)?, &linked)?;
-    skep_trees::remove_at(&copying, LINKED)?;
+    skep_files::remove_at(&copying, LINKED)?;
     like(from, to)?;
     syncfs(to)?;
     renameat(to, COPYING, to, COPIED)?;
@@ -80,19 +80,19 @@ fn move_up(copied: &OwnedFd, to: &OwnedFd) -> io::Result<()> {
             renameat(copied, &name, to, &name)?;
         }
     }
-    skep_trees::remove_at(to, COPIED)?;
+    skep_files::remove_at(to, COPIED)?;
     Ok(fsync(to)?)
 }
 
 fn copy_tree(mut from: Walk, mut to: Cursor, linked: &OwnedFd) -> io::Result<()> {
     while let Some(step) = from.step()? {
         match step {
-            Step::File(name) => copy_or_link(from.here(), &to, &name, linked)?,
-            Step::Entered(name) => {
+            WalkEvent::File(name) => copy_or_link(from.here(), &to, &name, linked)?,
+            WalkEvent::Entered(name) => {
                 mkdirat(&to, &name, Mode::RWXU)?;
                 to.enter(&name)?;
             }
-            Step::Left(name) => {
+            WalkEvent::Left(name) => {
                 like(directory(from.here(), &name)?, &to)?;
                 to.leave()?;
             }

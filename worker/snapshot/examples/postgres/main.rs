@@ -58,7 +58,7 @@ fn prove(kind: &str, points: usize) -> bool {
     freezes.sort();
     let [median, longest] = [freezes[points / 2], freezes[points - 1]].map(|time: Duration| time.as_millis());
     let (megabytes, transactions) =
-        (skep_trees::size_bytes(&data) / 1_000_000, server.query(TRANSACTIONS).unwrap());
+        (skep_files::size_bytes(&data) / 1_000_000, server.query(TRANSACTIONS).unwrap());
     println!("{kind}: {good} of {points} good; frozen for {median} ms (median), {longest} ms (longest)");
     println!("{kind}: {megabytes} MB, {transactions} transactions, reflinks: {}", mirror.has_reflinks());
 

@@ -9,7 +9,7 @@ use std::path::Path;
 
 use rustix::fs::{AtFlags, CWD, FileType, Mode, linkat, mkdirat, statat};
 use rustix::io::Errno;
-use skep_trees::Cursor;
+use skep_files::Cursor;
 
 use super::scan::names_in;
 use super::{Changes, Directory, Flush, Listing, Navigator, Pool};
@@ -80,5 +80,5 @@ fn link_files(cursor: &Cursor, directory: &Directory, changes: &Changes, pool: &
 }
 
 fn remove(cursor: &Cursor, name: &CStr) -> io::Result<()> {
-    skep_trees::remove_at(cursor, OsStr::from_bytes(name.to_bytes()))
+    skep_files::remove_at(cursor, OsStr::from_bytes(name.to_bytes()))
 }

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use rustix::fs::CWD;
 use rustix::io::Errno;
-use skep_trees::Cursor;
+use skep_files::Cursor;
 
 use super::Directory;
 

@@ -10,7 +10,7 @@ use std::os::fd::{AsFd, BorrowedFd};
 use std::path::Path;
 
 use rustix::fs::{AtFlags, CWD, Mode, OFlags, linkat, mknodat, openat, symlinkat};
-use skep_trees::Cursor;
+use skep_files::Cursor;
 
 use super::{Changes, Flush, Kind, Listing, Navigator, Plan};
 use crate::error::Doing;

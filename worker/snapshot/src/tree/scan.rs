@@ -7,7 +7,7 @@ use std::os::fd::AsFd;
 
 use rustix::fs::{AtFlags, CWD, Dir, FileType, Stat, fstat, readlinkat, statat};
 use rustix::io::Errno;
-use skep_trees::Cursor;
+use skep_files::Cursor;
 
 use super::listing::Place;
 use super::navigator::is_gone;

@@ -5,8 +5,8 @@ use std::os::unix::fs::{FileExt, MetadataExt};
 use std::time::Instant;
 
 use rustix::fs::{CWD, Mode, OFlags, mkdirat, openat};
+use skep_files::Cursor;
 use skep_snapshot::{Error, Mirror, Stop};
-use skep_trees::Cursor;
 
 use crate::disk::{Disk, free_bytes};
 use crate::world::{World, assert_same, describe, noise, roots, settle};
@@ -87,7 +87,7 @@ fn holes_and_deep_trees_reach_mirror_and_replica() {
         assert!((2048..2200).contains(&found.blocks()), "{}", found.blocks());
         descend(&copy["wal"], false);
     }
-    skep_trees::remove(world.home.path()).unwrap();
+    skep_files::remove(world.home.path()).unwrap();
 }
 
 #[test]

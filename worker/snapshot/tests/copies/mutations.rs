@@ -82,7 +82,7 @@ fn change_attributes(path: &Path, random: &mut SmallRng) -> io::Result<()> {
 
 fn change_names(existing: &Path, name: &Path, random: &mut SmallRng) -> io::Result<()> {
     if random.random_ratio(1, 6) {
-        skep_trees::remove(name)?;
+        skep_files::remove(name)?;
     }
     match random.random_range(0..12) {
         0..3 => {
@@ -99,7 +99,7 @@ fn change_names(existing: &Path, name: &Path, random: &mut SmallRng) -> io::Resu
             let device = rustix::fs::makedev(240, random.random_range(0..3));
             Ok(mknodat(CWD, name, *kinds.choose(random).unwrap(), Mode::RUSR, device)?)
         }
-        _ => skep_trees::remove(existing),
+        _ => skep_files::remove(existing),
     }
 }
 
@@ -181,7 +181,7 @@ fn a_garbled_stream_does_no_harm_outside_the_replica() {
     for _ in 0..seeds().end * 40 {
         let fault = Fault::Flip(random.random_range(0..1500), 1 << random.random_range(0..8));
         let _ = world.transfer(&world.sources, Some("x"), fault);
-        skep_trees::remove(&world.replica).unwrap();
+        skep_files::remove(&world.replica).unwrap();
         assert_eq!(fs::read_dir(world.home.path()).unwrap().count(), TREES.len(), "{fault:?}");
     }
     assert_same(&describe(&world.sources), &wanted, "sources");

@@ -137,7 +137,7 @@ fn a_damaged_replica_is_not_whole_until_the_next_transfer() {
     fs::write(world.path("db/directory/file"), noise(1, 400_000)).unwrap();
     world.send(Some("1"));
     for part in ["trees/db/directory", "hashes", "state"] {
-        skep_trees::remove(world.replica.join(part)).unwrap();
+        skep_files::remove(world.replica.join(part)).unwrap();
         let is_whole = matches!(Replica::open(&world.replica).unwrap().whole(), Ok(Some(_)));
         assert_eq!(is_whole, part == "hashes");
         world.send(Some(part));

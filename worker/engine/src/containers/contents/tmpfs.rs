@@ -40,7 +40,7 @@ pub(super) fn remove(dir: &Path) -> Result<(), EngineError> {
         Ok(()) | Err(nix::errno::Errno::EINVAL | nix::errno::Errno::ENOENT) => {}
         Err(errno) => return Err(failed()(errno.into())),
     }
-    skep_trees::remove(dir).map_err(failed())
+    skep_files::remove(dir).map_err(failed())
 }
 
 fn mounted(dir: &Path, files: &[ContentFile]) -> io::Result<()> {

@@ -153,7 +153,7 @@ impl Containers {
         ["hosts", "hostname", "resolv.conf"].into_iter().try_for_each(|name| {
             let link = own.path(name);
             let linked =
-                skep_trees::remove(&link).and_then(|()| std::fs::hard_link(theirs.path(name), &link));
+                skep_files::remove(&link).and_then(|()| std::fs::hard_link(theirs.path(name), &link));
             linked.map_err(EngineError::file(format!("create {}", link.display())))
         })
     }

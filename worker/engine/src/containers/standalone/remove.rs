@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_trees::size_bytes;
+use skep_files::size_bytes;
 
 use crate::containers::Containers;
 use crate::containers::container::Container;

@@ -7,7 +7,7 @@ mod tests {
 
     use rustix::fs::{CWD, Mode, OFlags, mkdirat, openat};
 
-    use crate::{Cursor, Step, Walk, remove, size_bytes};
+    use crate::{Cursor, Walk, WalkEvent, remove, size_bytes};
 
     #[test]
     fn a_tree_deeper_than_any_stack_is_measured_and_removed() {
@@ -57,7 +57,7 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         fs::create_dir_all(home.path().join("top/a")).unwrap();
         let mut walk = Walk::new(Cursor::open(CWD, home.path().join("top")).unwrap()).unwrap();
-        assert_eq!(walk.step().unwrap(), Some(Step::Entered(c"a".into())));
+        assert_eq!(walk.step().unwrap(), Some(WalkEvent::Entered(c"a".into())));
         fs::rename(home.path().join("top/a"), home.path().join("a")).unwrap();
         assert!(walk.step().unwrap_err().to_string().contains("was moved"));
         assert_eq!(walk.step().unwrap(), None);

@@ -7,7 +7,7 @@ use std::path::Path;
 use rustix::fs::{AtFlags, CWD, unlinkat};
 use rustix::io::Errno;
 
-use crate::{Cursor, Step, Walk};
+use crate::{Cursor, Walk, WalkEvent};
 
 /// Removes a file, or a directory with everything below it. It is no error if there is nothing.
 ///
@@ -38,9 +38,9 @@ fn empty(mut walk: Walk) -> io::Result<()> {
     let mut first = Ok(());
     while let Some(step) = walk.step().transpose() {
         let removed = step.and_then(|step| match step {
-            Step::File(name) => unlink(walk.here().as_fd(), name, AtFlags::empty()),
-            Step::Entered(_) => Ok(()),
-            Step::Left(name) => unlink(walk.here().as_fd(), name, AtFlags::REMOVEDIR),
+            WalkEvent::File(name) => unlink(walk.here().as_fd(), name, AtFlags::empty()),
+            WalkEvent::Entered(_) => Ok(()),
+            WalkEvent::Left(name) => unlink(walk.here().as_fd(), name, AtFlags::REMOVEDIR),
         });
         first = first.and(removed);
     }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use rustix::fs::{AtFlags, CWD, statat};
 
-use crate::{Cursor, Step, Walk};
+use crate::{Cursor, Walk, WalkEvent};
 
 /// The size of the files below a directory, in bytes. A file with several names counts once, and what cannot be read
 /// does not count.
@@ -14,7 +14,7 @@ pub fn size_bytes(directory: &Path) -> u64 {
     let Ok(mut walk) = Cursor::open(CWD, directory.join(".")).and_then(Walk::new) else { return 0 };
     let (mut bytes, mut counted) = (0_u64, BTreeSet::new());
     while let Some(step) = walk.step().transpose() {
-        if let Ok(Step::File(name)) = step
+        if let Ok(WalkEvent::File(name)) = step
             && let Ok(found) = statat(walk.here(), &name, AtFlags::SYMLINK_NOFOLLOW)
             && (found.st_nlink < 2 || counted.insert((found.st_dev, found.st_ino)))
         {

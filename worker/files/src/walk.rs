@@ -19,7 +19,7 @@ pub struct Walk {
 
 /// What a walk has come to.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Step {
+pub enum WalkEvent {
     /// Anything but a directory, with its name in the current directory.
     File(CString),
     /// The subdirectory with this name is now the current directory.
@@ -51,9 +51,9 @@ impl Walk {
     ///
     /// # Errors
     /// If a directory cannot be read. Further calls go on with the rest, as far as it can be reached.
-    pub fn step(&mut self) -> io::Result<Option<Step>> {
+    pub fn step(&mut self) -> io::Result<Option<WalkEvent>> {
         if let Some(name) = self.next_file()? {
-            return Ok(Some(Step::File(name)));
+            return Ok(Some(WalkEvent::File(name)));
         }
         while let Some(name) = self.levels.last_mut().and_then(|(_, waiting)| waiting.pop()) {
             match self.cursor.enter(&name) {
@@ -62,11 +62,11 @@ impl Walk {
             }
             self.levels.push((name.clone(), Vec::new()));
             self.unread = Some(Dir::read_from(&self.cursor)?);
-            return Ok(Some(Step::Entered(name)));
+            return Ok(Some(WalkEvent::Entered(name)));
         }
         let Some((name, _)) = self.levels.pop().filter(|_| !self.levels.is_empty()) else { return Ok(None) };
         self.cursor.leave().inspect_err(|_| self.levels.clear())?;
-        Ok(Some(Step::Left(name)))
+        Ok(Some(WalkEvent::Left(name)))
     }
 
     /// Reads on to the next file, and notes the subdirectories on the way.

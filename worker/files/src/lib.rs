@@ -16,4 +16,4 @@ mod trees_test;
 pub use cursor::Cursor;
 pub use remove::{remove, remove_at};
 pub use size::size_bytes;
-pub use walk::{Step, Walk};
+pub use walk::{Walk, WalkEvent};
