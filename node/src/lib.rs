@@ -1,72 +1,39 @@
 //! The daemon: a worker and, if that is its role, a manager, with the API's socket.
 //!
+//! Each directory uses only those below it:
+//!
 //! ```text
-//! daemon.rs        starts and stops the node: sockets, signals, shutdown
-//!   ├─ pidfile.rs, sockets.rs, directories.rs   the daemon's files on its host
-//!   ├─ process.rs   blocked signals and the allocator
-//!   ├─ signals.rs, reload.rs   ends the daemon, or applies changed settings
-//!   ├─ purge.rs     removes everything from the host
-//!   ├─ service_manager.rs   tells systemd how the daemon is
-//!   ├─ restart.rs   replaces the daemon by the installed program
-//!   ├─ tls_ports.rs   the API for clients on other hosts
-//!   └─ node.rs     the node, outside a swarm or as a member
-//!        ├─ membership.rs   a member's records on disk; keys/ its secrets, and their lock
-//!        ├─ member.rs       a member's engine, manager and worker, started and stopped together
-//!        ├─ alone.rs        the engine outside a swarm
-//!        ├─ init.rs, join.rs, leave.rs   start, join and leave a swarm
-//!        ├─ follow.rs, certificate.rs   renew the certificate, change the role
-//!        ├─ recover.rs, restore.rs   continue without the other managers, or from a backup
-//!        ├─ address.rs      the node's own addresses
-//!        ├─ private_images.rs keeps images whose registry login may expire
-//!        ├─ image_budget.rs limits the disk space of images
-//!        └─ host/           the node's interface for the API
+//! daemon/         the process: start, sockets, signals, systemd, reload, purge
+//! api/            implements the API's traits for this node
+//! housekeeping/   limits the disk space of images, and records usage
+//! membership/     starts, joins and leaves swarms; follows changes of role and certificate
+//! state/          the node: its place in a swarm, and its one engine
+//! member/         what runs while the node is in a swarm, and its record on disk
+//! images/         images that the swarm has in place of a registry
+//! proxy/, acme/   the proxy for routes, and its certificates
+//! keys/           a member's secrets on disk, and autolock
+//! config/         options and directories
 //! ```
 
 mod acme;
-mod address;
-mod alone;
-mod attachments;
-mod audit_syslog;
-mod certificate;
+mod api;
+mod config;
 mod daemon;
-mod directories;
 mod error;
-mod firewall_mode;
-mod follow;
-mod host;
-mod image_budget;
-mod init;
-mod join;
+mod housekeeping;
+mod images;
 mod keys;
-mod leave;
 mod member;
 mod membership;
-mod node;
-mod old_log;
-mod options;
-mod pidfile;
-mod private_images;
-mod process;
 mod proxy;
-mod purge;
-mod recover;
-mod reload;
-mod removed;
-mod restart;
-mod restore;
-mod service_manager;
-mod signals;
-mod sockets;
-mod swarm_images;
-mod tls_ports;
-mod usage;
+mod state;
 
-pub use daemon::run;
+pub use config::options::DaemonOptions;
+pub use daemon::purge::purge;
+pub use daemon::run::run;
+pub use daemon::tls_ports::TlsFiles;
 pub use error::DaemonError;
-pub use options::DaemonOptions;
-pub use purge::purge;
 pub use skep_engine::FirewallMode;
 pub use skep_exchange::PORT as IMAGE_PORT;
 pub use skep_registry::Settings as RegistrySettings;
 pub use skep_transfer::TransferSettings;
-pub use tls_ports::TlsFiles;

@@ -13,7 +13,7 @@ const READERS: [&str; 3] = ["params.get(", "params.all(", "params.flag("];
 pub(super) fn read() -> Surface {
     let mut all = Surface::new();
     for (name, text) in files("../node/api/src") {
-        if name == "router" {
+        if name == "server router" {
             calls(&text, &mut all);
         }
         let text = text.split("#[cfg(test)]").next().unwrap_or_default();

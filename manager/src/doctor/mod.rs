@@ -2,7 +2,7 @@
 //! measurements into a list of problems.
 //!
 //! The leader sends a checkup to every node in its session. The node's agent asks the engine
-//! (`worker/engine/src/checkup.rs`), which checks the host and probes the other nodes, and reports the
+//! (`worker/engine/src/doctor/checkup.rs`), which checks the host and probes the other nodes, and reports the
 //! result. Between checkups, nodes probe their paths in the background and report changes. The leader keeps
 //! these reports in memory only.
 //!

@@ -6,7 +6,7 @@ use skep_backup::{Error, Progress, Snapshot, Target, TargetKey};
 use skep_model::{BackupTarget, Timestamp};
 use skep_rest::{Backup, BackupRepository, from_rfc3339};
 
-use crate::time_parameter::parse_time;
+use crate::http::time_parameter::parse_time;
 
 /// The shortest beginning of a backup's id that is accepted, as restic shows it.
 const SHORT_ID: usize = 8;

@@ -25,10 +25,10 @@ use skep_runtime::Duplex;
 use tokio::sync::broadcast;
 use tokio_stream::wrappers::BroadcastStream;
 
-use crate::daemon_facts::DaemonFacts;
-use crate::error::{HostError, HostErrorKind};
-use crate::host::{Console, Download, Host, LogStream, SwarmState, Upload};
-use crate::log_line::{LogLine, LogOptions, LogOrigin};
+use crate::host::daemon_facts::DaemonFacts;
+use crate::host::error::{HostError, HostErrorKind};
+use crate::host::log_line::{LogLine, LogOptions, LogOrigin};
+use crate::host::traits::{Console, Download, Host, LogStream, SwarmState, Upload};
 
 #[cfg(test)]
 pub(crate) use swarm::node;

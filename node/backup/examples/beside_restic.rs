@@ -25,7 +25,7 @@ type Result<T = ()> = std::result::Result<T, Box<dyn Error>>;
 
 const ROUNDS: usize = 3;
 const PROGRAMS: [&str; 2] = ["skep", "restic"];
-/// The daemon's settings (node/src/process.rs).
+/// The daemon's settings (node/src/daemon/process.rs).
 const ALLOCATOR: [(&str, &str); 2] = [("MALLOC_MMAP_THRESHOLD_", "65536"), ("MALLOC_ARENA_MAX", "2")];
 const MB: usize = 1_000_000;
 

@@ -20,19 +20,17 @@
 //!
 //! The node's private key never changes, because it proves the node's identity when the node comes back.
 
-mod follow;
+pub(crate) mod autolock;
 mod key_file;
 mod key_store;
 mod secrets;
 mod stored;
-mod unlock;
 
 #[cfg(test)]
 mod crash_test;
 #[cfg(test)]
 mod key_store_test;
 
-pub(crate) use follow::follow;
+pub(crate) use autolock::follow;
 pub(crate) use key_store::{KeyError, KeyStore};
 pub(crate) use secrets::Secrets;
-pub(crate) use unlock::{refuse_locked, unlock};

@@ -12,7 +12,7 @@ use skep_runtime::{Backoff, Env, Latest, Task};
 use super::ProxySetup;
 use super::process::Process;
 use super::served::Served;
-use crate::member::Member;
+use crate::member::running::Member;
 
 const RETRY_FIRST: Duration = Duration::from_millis(200);
 const RETRY_LONGEST: Duration = Duration::from_secs(3);

@@ -10,16 +10,16 @@ use skep_runtime::{Env, Latest};
 use skep_transfer::Transfers;
 use tokio::sync::RwLock;
 
-use crate::build_host;
-use crate::containers::api_socket::ApiListeners;
-use crate::containers::apparmor::AppArmor;
-use crate::containers::container::Container;
-use crate::containers::standalone::StandaloneRecord;
-use crate::containers::state::Phase;
-use crate::containers::table::ContainerTable;
+use crate::build;
+use crate::containers::model::container::Container;
+use crate::containers::model::standalone::StandaloneRecord;
+use crate::containers::model::state::Phase;
+use crate::containers::mounts::api_socket::ApiListeners;
+use crate::containers::store::table::ContainerTable;
 use crate::containers::{Containers, Parts};
 use crate::error::EngineError;
 use crate::event::EngineEvents;
+use crate::host::apparmor::AppArmor;
 use crate::images::Images;
 use crate::networks::Networks;
 use crate::tasks::ApiCalls;
@@ -105,7 +105,7 @@ impl Engine {
         volumes.start_watching().await;
         let EngineOptions { env, data_root, exec_root, labels, generic, api_calls, .. } = options;
         let engine = Arc::new(Self {
-            host_id: crate::host_id::read_host_id(&data_root.join("volumes")),
+            host_id: crate::host::id::read_host_id(&data_root.join("volumes")),
             containers,
             images,
             volumes,
@@ -119,7 +119,7 @@ impl Engine {
             api_calls,
             builds: Arc::default(),
         });
-        build_host::remove_left(&engine).await;
+        build::remove_left(&engine).await;
         Ok(engine)
     }
 

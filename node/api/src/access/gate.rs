@@ -11,10 +11,10 @@ use skep_model::AuditResult;
 use skep_store::View;
 
 use super::{Audit, Peer, Rule, Scope};
-use crate::api::Api;
-use crate::incoming::Incoming;
-use crate::refusal::Refusal;
-use crate::resources::task::find_task;
+use crate::context::api::Api;
+use crate::http::incoming::Incoming;
+use crate::http::refusal::Refusal;
+use crate::resources::tasks::list::find_task;
 
 pub(crate) async fn gate(
     State((api, rule)): State<(Arc<Api>, &'static Rule)>,

@@ -7,9 +7,9 @@ use skep_manager::access::{check_image_name, holds_names, is_own_image_name, nee
 use skep_model::{ImageName, Role, ServiceSpec, StackAccess};
 use skep_rest::AuthConfig;
 
-use crate::api::Api;
-use crate::builds::ImageBuild;
-use crate::refusal::Refusal;
+use crate::context::api::Api;
+use crate::host::builds::ImageBuild;
+use crate::http::refusal::Refusal;
 
 /// Number of images for which registries are asked at the same time.
 const AT_ONCE: usize = 8;

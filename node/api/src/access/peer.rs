@@ -9,8 +9,8 @@ use skep_manager::access::Caller;
 use skep_model::Rights;
 
 use super::Session;
-use crate::api::Api;
-use crate::refusal::Refusal;
+use crate::context::api::Api;
+use crate::http::refusal::Refusal;
 
 #[derive(Debug)]
 pub(crate) enum Peer {

@@ -11,9 +11,9 @@ use skep_manager::access::{Call, Caller};
 use skep_model::{AuditResult, Rights};
 
 use super::Audit;
-use crate::api::Api;
-use crate::refusal::Refusal;
-use crate::reports::unavailable;
+use crate::context::api::Api;
+use crate::http::refusal::Refusal;
+use crate::relay::reports::unavailable;
 
 /// How long a request waits for an entry that it can do without.
 pub(super) const PATIENCE: Duration = Duration::from_secs(1);

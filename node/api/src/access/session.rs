@@ -13,10 +13,10 @@ use skep_rest::rfc3339;
 use skep_runtime::Latest;
 use tokio::sync::Mutex;
 
-use crate::api::Api;
-use crate::majority::is_led;
-use crate::refusal::Refusal;
-use crate::reports::unavailable;
+use crate::context::api::Api;
+use crate::context::majority::is_led;
+use crate::http::refusal::Refusal;
+use crate::relay::reports::unavailable;
 
 /// How long a client may take to say who it is.
 const PROOF_TIMEOUT: Duration = Duration::from_secs(10);

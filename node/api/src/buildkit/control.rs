@@ -25,8 +25,8 @@ use super::messages::{
 use super::options::{Wanted, unsupported};
 use super::progress::Vertices;
 use super::{solve, tunnel};
-use crate::api::Api;
-use crate::builds::BuildEvent;
+use crate::context::api::Api;
+use crate::host::builds::BuildEvent;
 
 /// The header that says to which build a call of `LLBBridge` belongs.
 const BUILD_HEADER: &str = "buildkit-controlapi-buildid";

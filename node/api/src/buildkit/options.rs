@@ -6,7 +6,7 @@ use tonic::Status;
 
 use super::messages::Build;
 use super::solve::Source;
-use crate::builds::ImageBuild;
+use crate::host::builds::ImageBuild;
 
 /// How the URL of a context begins that the client reads from its standard input.
 const OFFERED: &str = "http://buildkit-session";

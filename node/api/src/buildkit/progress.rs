@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use skep_runtime::Env;
 
 use super::messages::{Progress, Timestamp, Vertex, VertexLog, VertexStatus, VertexWarning};
-use crate::builds::BuildEvent;
+use crate::host::builds::BuildEvent;
 
 /// The builder numbers its steps from 1.
 const LOADING: usize = 0;

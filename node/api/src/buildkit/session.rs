@@ -17,8 +17,8 @@ use tonic::{Request, Status, Streaming};
 use tonic_prost::ProstCodec;
 
 use super::messages::{Data, Login, Name};
-use crate::builds::BuildKeys;
-use crate::host::Upload;
+use crate::host::builds::BuildKeys;
+use crate::host::traits::Upload;
 
 /// A client's session.
 #[derive(Clone, Debug)]

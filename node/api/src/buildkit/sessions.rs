@@ -10,7 +10,7 @@ use skep_runtime::{Env, Latest};
 use tonic::Status;
 
 use super::session::Session;
-use crate::taken_over::Connection;
+use crate::http::hijack::Connection;
 
 /// The header with the id by which builds name a session.
 const SESSION_HEADER: &str = "x-docker-expose-session-uuid";

@@ -9,9 +9,9 @@ use tonic::Status;
 
 use super::session::Session;
 use super::transfer::Transfer;
-use crate::api::Api;
-use crate::builds::{BuildEvents, BuildFile, ImageBuild};
-use crate::host::Upload;
+use crate::context::api::Api;
+use crate::host::builds::{BuildEvents, BuildFile, ImageBuild};
+use crate::host::traits::Upload;
 
 const IGNORE: &str = ".dockerignore";
 

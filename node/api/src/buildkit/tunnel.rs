@@ -14,7 +14,7 @@ use tonic_prost::ProstCodec;
 
 use super::messages::Data;
 use super::sessions::Sessions;
-use crate::api::Api;
+use crate::context::api::Api;
 
 /// How many bytes may wait for the client. The daemon sends only requests.
 const BUFFER_BYTES: usize = 16 << 10;

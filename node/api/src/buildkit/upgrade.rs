@@ -12,9 +12,9 @@ use hyper_util::rt::{TokioExecutor, TokioIo};
 
 use super::control::Control;
 use super::sessions::Sessions;
-use crate::api::Api;
-use crate::refusal::Refusal;
-use crate::taken_over::{Connection, switching, taken_over};
+use crate::context::api::Api;
+use crate::http::hijack::{Connection, switching, taken_over};
+use crate::http::refusal::Refusal;
 
 type Ended = Result<(), Box<dyn Error + Send + Sync>>;
 

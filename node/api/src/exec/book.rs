@@ -9,10 +9,10 @@ use skep_rest::ExecCreate;
 use skep_runtime::Duplex;
 use tokio::sync::mpsc;
 
-use crate::api::Api;
-use crate::error::HostError;
-use crate::refusal::Refusal;
-use crate::taken_over::detach_keys;
+use crate::context::api::Api;
+use crate::host::error::HostError;
+use crate::http::hijack::detach_keys;
+use crate::http::refusal::Refusal;
 
 /// Maximum number of commands to remember. The oldest one that is not running is dropped first.
 const KEPT_MAX: usize = 256;
@@ -185,7 +185,7 @@ fn not_run(error: &HostError) -> i32 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::error::HostErrorKind;
+    use crate::host::error::HostErrorKind;
 
     #[test]
     fn the_exit_code_comes_from_the_kind_of_error_and_not_from_its_text() {

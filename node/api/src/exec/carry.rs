@@ -10,9 +10,9 @@ use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::sync::mpsc;
 
 use super::Exec;
-use crate::log_line::LogOrigin;
+use crate::host::log_line::LogOrigin;
+use crate::http::hijack::{Typed, type_in};
 use crate::logs::framed;
-use crate::taken_over::{Typed, type_in};
 
 /// Exit code if the connection to the command was lost, so that the real one is unknown.
 pub(super) const LOST: i32 = 255;

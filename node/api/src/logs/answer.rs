@@ -9,11 +9,11 @@ use futures::{Stream, StreamExt};
 use super::frame::{failure, framed, prefixed};
 use super::merge::Merge;
 use super::request::LogRequest;
-use crate::api::Api;
-use crate::body::streamed;
-use crate::error::HostError;
-use crate::log_line::LogLine;
-use crate::version::ApiVersion;
+use crate::context::api::Api;
+use crate::host::error::HostError;
+use crate::host::log_line::LogLine;
+use crate::http::body::streamed;
+use crate::http::version::ApiVersion;
 
 const RAW: &str = "application/vnd.docker.raw-stream";
 const MULTIPLEXED: &str = "application/vnd.docker.multiplexed-stream";

@@ -16,14 +16,14 @@ use super::answer::LogForm;
 use super::frame::{failure, framed};
 use super::merge::{Merge, Source};
 use super::request::LogRequest;
-use crate::api::Api;
-use crate::body::streamed;
-use crate::host::Console;
-use crate::log_line::LogOptions;
-use crate::params::Params;
-use crate::refusal::Refusal;
-use crate::taken_over::{Typed, detach_keys, switching, taken_over, type_in};
-use crate::version::ApiVersion;
+use crate::context::api::Api;
+use crate::host::log_line::LogOptions;
+use crate::host::traits::Console;
+use crate::http::body::streamed;
+use crate::http::hijack::{Typed, detach_keys, switching, taken_over, type_in};
+use crate::http::params::Params;
+use crate::http::refusal::Refusal;
+use crate::http::version::ApiVersion;
 
 /// Takes a container's input.
 type Input = Sender<Vec<u8>>;

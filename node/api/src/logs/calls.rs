@@ -10,11 +10,11 @@ use super::answer::LogForm;
 use super::merge::{Merge, Source};
 use super::request::LogRequest;
 use super::task_logs::{self, TaskLogs};
-use crate::api::Api;
-use crate::params::Params;
-use crate::refusal::Refusal;
-use crate::resources::task::find_task;
-use crate::version::ApiVersion;
+use crate::context::api::Api;
+use crate::http::params::Params;
+use crate::http::refusal::Refusal;
+use crate::http::version::ApiVersion;
+use crate::resources::tasks::list::find_task;
 
 /// `GET /containers/{id}/logs`.
 pub(crate) async fn container(

@@ -5,8 +5,8 @@ use skep_model::Timestamp;
 use skep_rest::rfc3339;
 
 use super::request::LogRequest;
-use crate::error::HostError;
-use crate::log_line::{LogLine, LogOrigin};
+use crate::host::error::HostError;
+use crate::host::log_line::{LogLine, LogOrigin};
 
 const STDOUT: u8 = 1;
 const STDERR: u8 = 2;

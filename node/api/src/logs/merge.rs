@@ -7,9 +7,9 @@ use std::task::{Context, Poll, ready};
 use futures::stream::BoxStream;
 use futures::{Stream, StreamExt};
 
-use crate::error::HostError;
-use crate::host::LogStream;
-use crate::log_line::LogLine;
+use crate::host::error::HostError;
+use crate::host::log_line::LogLine;
+use crate::host::traits::LogStream;
 
 /// Longest line that is put together from its pieces.
 const WHOLE_LINE_BYTES_MAX: usize = 1024 * 1024;

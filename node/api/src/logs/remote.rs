@@ -5,10 +5,10 @@ use futures::stream::{self, StreamExt};
 use skep_model::{CallPiece, LogQuery, NodeCall, NodeState, Task, TaskState};
 use skep_store::View;
 
-use crate::api::Api;
-use crate::error::{HostError, HostErrorKind};
-use crate::host::LogStream;
-use crate::log_line::{LogLine, LogOptions, LogOrigin};
+use crate::context::api::Api;
+use crate::host::error::{HostError, HostErrorKind};
+use crate::host::log_line::{LogLine, LogOptions, LogOrigin};
+use crate::host::traits::LogStream;
 
 /// Opens the log of a task's container on another node. Returns `None` if it has no container (yet).
 pub(super) fn open(api: &Api, view: &View, task: &Task, options: LogOptions) -> Option<LogStream> {

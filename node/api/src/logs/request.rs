@@ -3,10 +3,10 @@
 use axum::http::StatusCode;
 use skep_model::Timestamp;
 
-use crate::log_line::{LogLine, LogOptions, LogOrigin};
-use crate::params::Params;
-use crate::refusal::Refusal;
-use crate::time_parameter::parse_time;
+use crate::host::log_line::{LogLine, LogOptions, LogOrigin};
+use crate::http::params::Params;
+use crate::http::refusal::Refusal;
+use crate::http::time_parameter::parse_time;
 
 /// Which log lines a client wants, and what to put in front of them.
 #[derive(Clone, Copy, Debug)]

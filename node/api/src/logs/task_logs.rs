@@ -10,10 +10,10 @@ use skep_store::{Commit, View, Watch};
 use super::calls::attributes;
 use super::merge::Source;
 use super::remote;
-use crate::api::Api;
-use crate::error::HostErrorKind;
-use crate::host::SwarmState;
-use crate::log_line::LogOptions;
+use crate::context::api::Api;
+use crate::host::error::HostErrorKind;
+use crate::host::log_line::LogOptions;
+use crate::host::traits::SwarmState;
 
 /// Opens the logs of a service's tasks on all nodes.
 pub(crate) struct TaskLogs {

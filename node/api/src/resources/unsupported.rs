@@ -3,7 +3,7 @@
 use axum::extract::Path;
 use axum::http::Method;
 
-use crate::refusal::Refusal;
+use crate::http::refusal::Refusal;
 
 /// Methods, path, and what the call would do. `{}` matches one part of a path, and a final `*` matches the
 /// rest.

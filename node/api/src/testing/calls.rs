@@ -11,14 +11,14 @@ use tokio::net::TcpStream;
 
 use super::{FakeHost, missing, read};
 use crate::HostCheck;
-use crate::builds::{BuildHost, ImageBuild};
-use crate::container_calls::{ContainerCalls, ContainerCommit, Processes};
-use crate::container_files::{ContainerFiles, DiskUse, FilesUpload};
-use crate::daemon_calls::DaemonCalls;
-use crate::error::{HostError, HostErrorKind};
-use crate::host::{Download, Host, Upload};
-use crate::networks::NetworkHost;
-use crate::registries::{ImagePull, ImagePush, RegistryHost, TransferLines};
+use crate::host::builds::{BuildHost, ImageBuild};
+use crate::host::container_calls::{ContainerCalls, ContainerCommit, Processes};
+use crate::host::container_files::{ContainerFiles, DiskUse, FilesUpload};
+use crate::host::daemon_calls::DaemonCalls;
+use crate::host::error::{HostError, HostErrorKind};
+use crate::host::networks::NetworkHost;
+use crate::host::registries::{ImagePull, ImagePush, RegistryHost, TransferLines};
+use crate::host::traits::{Download, Host, Upload};
 use skep_model::{Check, Finding, Protocol};
 
 #[boxed_async]

@@ -13,10 +13,10 @@ use skep_runtime::{Env, Shutdown};
 use skep_store::{StoreWriter, WriteError};
 
 use super::FakeHost;
-use crate::api::Api;
-use crate::events::EventHistory;
-use crate::host::{Host, Member, SwarmState};
-use crate::router::router;
+use crate::context::api::Api;
+use crate::events::history::EventHistory;
+use crate::host::traits::{Host, Member, SwarmState};
+use crate::server::router::router;
 
 /// The fake node's id in its swarm.
 pub const NODE: NodeId = NodeId::new(7);

@@ -13,7 +13,7 @@ use skep_model::{AuditClass, Change, Cluster, Role, STACK_LABEL, TaskId};
 
 use super::bench::{Bench, update};
 use crate::access::{Audit, Peer, Scope, Session};
-use crate::router::{Route, all_routes};
+use crate::server::router::{Route, all_routes};
 
 const MARK: &str = "<!-- The rest is made by a test of node/api. -->\n";
 const STACKS: [&str; 2] = ["shop", "blog"];

@@ -14,10 +14,10 @@ use skep_store::StoreWriter;
 use skep_store::testing::DirectProposer;
 use tower::ServiceExt;
 
-use crate::api::Api;
-use crate::events::EventHistory;
-use crate::host::Host;
-use crate::router::router;
+use crate::context::api::Api;
+use crate::events::history::EventHistory;
+use crate::host::traits::Host;
+use crate::server::router::router;
 use crate::testing::FakeHost;
 pub(super) use crate::testing::{NODE, node};
 

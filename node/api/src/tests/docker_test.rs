@@ -6,7 +6,7 @@ use tokio::net::UnixListener;
 use tokio::process::Command;
 
 use super::bench::Bench;
-use crate::log_line::{LogLine, LogOrigin};
+use crate::host::log_line::{LogLine, LogOrigin};
 
 /// Runs the client. Returns whether it succeeded, and its output from both streams.
 async fn docker(directory: &Path, words: &str) -> std::io::Result<(bool, String)> {

@@ -1,8 +1,8 @@
 //! Tests the unlock key and locked nodes.
 
 use super::bench::Bench;
-use crate::api::SWARM_LOCKED;
-use crate::host::SwarmState;
+use crate::context::api::SWARM_LOCKED;
+use crate::host::traits::SwarmState;
 
 async fn update(bench: &Bench, parameters: &str, autolock: bool) -> u16 {
     let swarm = bench.get("/swarm").await.json();

@@ -8,7 +8,7 @@ use skep_model::{CallPiece, NodeId, NodeState};
 use skep_rest::ContainerSummary;
 
 use super::bench::{Bench, NODE};
-use crate::log_line::{LogLine, LogOrigin};
+use crate::host::log_line::{LogLine, LogOrigin};
 
 const SECOND_NS: u64 = 1_000_000_000;
 

@@ -12,7 +12,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, UnixListener, UnixStream};
 
 use super::bench::{Bench, NODE, update};
-use crate::reach::Call;
+use crate::relay::reach::Call;
 
 const OTHER: NodeId = NodeId::new(101);
 

@@ -4,7 +4,7 @@ use skep_model::{CallPiece, Change, Node, NodeId};
 use skep_runtime::Duplex;
 
 use super::bench::{Bench, NODE};
-use crate::reports;
+use crate::relay::reports;
 
 /// What this node sends to a manager that asks for a path.
 async fn answer(bench: &Bench, path: &str) -> Vec<CallPiece> {

@@ -26,7 +26,7 @@ impl Role {
         let log = directory.join(format!("{name}.log"));
         let mut child = Command::new(std::env::current_exe()?)
             .args(arguments)
-            // As the daemon sets up its allocator (node/src/process.rs).
+            // As the daemon sets up its allocator (node/src/daemon/process.rs).
             .env("GLIBC_TUNABLES", "glibc.malloc.arena_max=2:glibc.malloc.mmap_threshold=65536")
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

@@ -107,7 +107,7 @@ mod tests {
 
     #[test]
     fn each_write_of_the_api_is_drawn_or_listed_with_a_reason() {
-        let routes = include_str!("../../../../node/api/src/router.rs").lines().filter_map(|line| {
+        let routes = include_str!("../../../../node/api/src/server/router.rs").lines().filter_map(|line| {
             let (method, path) = line.trim().split_once("\" => ")?.0.split_once(" \"")?;
             let is_write =
                 !["GET", "HEAD"].contains(&method) && !LOCAL.iter().any(|start| path.starts_with(start));

@@ -7,11 +7,11 @@ use skep_keeper::protocol::{Record, Status};
 use skep_network::namespace_of;
 
 use crate::containers::Containers;
-use crate::containers::container::{Container, ContainerInfo};
-use crate::containers::damage::{Damage, rescue};
-use crate::containers::directory::{FoundContainer, StoredContainer};
-use crate::containers::network_connections;
-use crate::containers::state::{ContainerState, Phase};
+use crate::containers::model::container::{Container, ContainerInfo};
+use crate::containers::model::damage::{Damage, rescue};
+use crate::containers::model::sandbox;
+use crate::containers::model::state::{ContainerState, Phase};
+use crate::containers::store::directory::{FoundContainer, StoredContainer};
 use crate::error::EngineError;
 
 impl Containers {
@@ -94,7 +94,7 @@ impl Containers {
         if !container.info.has_own_network() {
             return Ok(());
         }
-        let sandbox = network_connections::sandbox(&container.info, namespace_of(pid)?);
+        let sandbox = sandbox::sandbox(&container.info, namespace_of(pid)?);
         self.links.readopt(sandbox).await
     }
 }
@@ -135,8 +135,8 @@ mod tests {
     use skep_keeper::config::{ContainerConfig, LogConfig, ProcessConfig, RootFs};
 
     use super::*;
-    use crate::containers::making::StoredHostSettings;
-    use crate::containers::standalone::{StandaloneRecord, StoredNetwork};
+    use crate::containers::creation::StoredHostSettings;
+    use crate::containers::model::standalone::{StandaloneRecord, StoredNetwork};
 
     fn info(started: Option<bool>) -> ContainerInfo {
         let none = PathBuf::new;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use skep_model::{CallPiece, ExecSpec, LogQuery, NodeCall, TaskId};
 use skep_runtime::Duplex;
 
-use crate::containers::logs::LogRequest;
+use crate::containers::logs::read::LogRequest;
 use crate::engine::Engine;
 use crate::error::EngineError;
 

@@ -13,10 +13,10 @@ use skep_model::{
 };
 use skep_runtime::Duplex;
 
-use crate::disk_space::DiskSpace;
 use crate::engine::Engine;
 use crate::error::EngineError;
-use crate::host_facts::read_host_facts;
+use crate::host::disk_space::DiskSpace;
+use crate::host::facts::read_host_facts;
 use crate::tasks::controller::ContainerController;
 use crate::volumes::Report;
 

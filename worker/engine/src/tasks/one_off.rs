@@ -4,9 +4,9 @@ use skep_keeper::log::Stream;
 use skep_model::{CallPiece, TaskId};
 use skep_runtime::Duplex;
 
-use crate::containers::exec::END_OF_INPUT;
-use crate::containers::standalone::Console;
-use crate::containers::state::Phase;
+use crate::containers::exec::console::Console;
+use crate::containers::exec::interactive::END_OF_INPUT;
+use crate::containers::model::state::Phase;
 use crate::engine::Engine;
 use crate::error::EngineError;
 

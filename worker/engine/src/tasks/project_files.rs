@@ -7,7 +7,7 @@ use skep_model::{ImageMount, ProjectFile, TaskAssignment};
 use skep_runtime::Latest;
 
 use crate::containers::Containers;
-use crate::containers::making::Described;
+use crate::containers::creation::Described;
 use crate::containers::standalone::mount_image;
 use crate::error::EngineError;
 use crate::images::Images;

@@ -9,7 +9,7 @@ use skep_model::limits::INGRESS_NAME;
 use skep_model::{ExpectedPorts, Protocol, ServiceSpec, TaskAssignment};
 use skep_network::Listener;
 
-use crate::containers::container::ContainerInfo;
+use crate::containers::model::container::ContainerInfo;
 use crate::engine::Engine;
 
 /// How long a port that may be unused is waited for, if there is no other.

@@ -9,12 +9,12 @@ use skep_model::{BoundVolume, DataId, validate_volume_name};
 use skep_snapshot::{Roots, Stop};
 
 use super::writers::Writers;
-use crate::containers::api_socket::DOCKER;
-use crate::containers::container::Container;
-use crate::containers::state::Phase;
-use crate::containers::table::ContainerTable;
-use crate::disk_space::DiskSpace;
+use crate::containers::model::container::Container;
+use crate::containers::model::state::Phase;
+use crate::containers::mounts::api_socket::DOCKER;
+use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
+use crate::host::disk_space::DiskSpace;
 use crate::volumes::{Closed, Gates, Volume, Volumes};
 
 pub(super) type Result<T> = std::result::Result<T, EngineError>;

@@ -16,10 +16,10 @@ use skep_runtime::Env;
 use super::data::Result;
 use super::writers::Writers;
 use super::{PointOptions, Sending, Sent, Source, VolumeData};
-use crate::containers::container::ContainerInfo;
-use crate::containers::run_program::Ended;
-use crate::containers::state::{ContainerState, Phase};
-use crate::containers::table::ContainerTable;
+use crate::containers::exec::run_program::Ended;
+use crate::containers::model::container::ContainerInfo;
+use crate::containers::model::state::{ContainerState, Phase};
+use crate::containers::store::table::ContainerTable;
 use crate::volumes::{KEPT_FROM, Volumes};
 use crate::{EngineEvents, StoredMount};
 

@@ -12,8 +12,8 @@ use skep_model::{
 use super::Source;
 use super::data_test::{LONG, Node, any, options, with_group};
 use crate::StoredMount;
-use crate::containers::container::ContainerInfo;
-use crate::containers::state::{ContainerState, Phase};
+use crate::containers::model::container::ContainerInfo;
+use crate::containers::model::state::{ContainerState, Phase};
 use crate::volumes::{KEPT_FROM, volume_name};
 
 impl Node {

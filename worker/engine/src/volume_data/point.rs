@@ -9,7 +9,7 @@ use skep_snapshot::{Mirror, Roots, Stop};
 
 use super::VolumeData;
 use super::data::{Result, Shelf, Turn};
-use crate::containers::state::Phase;
+use crate::containers::model::state::Phase;
 use crate::error::EngineError;
 use crate::volumes::Closed;
 

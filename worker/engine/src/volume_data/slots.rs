@@ -7,9 +7,9 @@ use skep_model::{AdoptedTask, ContainerSpec, MountKind, TaskData};
 
 use super::VolumeData;
 use super::data::Result;
-use crate::containers::container::Container;
-use crate::containers::state::Phase;
-use crate::stored_mount::StoredMount;
+use crate::containers::model::container::Container;
+use crate::containers::model::state::Phase;
+use crate::volumes::stored_mount::StoredMount;
 use crate::volumes::{ANONYMOUS, Owner, Unwritten, Volume};
 
 const SERVICE_LABEL: &str = "com.docker.swarm.service.name";

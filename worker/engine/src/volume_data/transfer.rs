@@ -9,7 +9,7 @@ use skep_snapshot::{Offer, Progress, Replica, Roots, Sent, refuse};
 
 use super::data::{Result, Shelf};
 use super::{Point, VolumeData};
-use crate::containers::state::Phase;
+use crate::containers::model::state::Phase;
 use crate::error::EngineError;
 
 /// What a copy carries besides the data: the labels of each volume, as JSON.

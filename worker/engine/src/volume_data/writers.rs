@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use skep_keeper::config::ProcessConfig;
 
 use crate::containers::Containers;
-use crate::containers::run_program::Ended;
+use crate::containers::exec::run_program::Ended;
 use crate::error::EngineError;
 
 #[async_trait]

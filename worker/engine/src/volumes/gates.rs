@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use tokio::sync::{OwnedRwLockReadGuard, OwnedRwLockWriteGuard, RwLock};
 
-use crate::stored_mount::StoredMount;
+use crate::volumes::stored_mount::StoredMount;
 
 /// A lock for each name. Many may pass at once, or one closes it. Several are always taken in the order of their names.
 #[derive(Debug, Default)]

@@ -17,8 +17,8 @@ use super::store::{GOING, VolumeStore, delete};
 use super::volume::{Volume, volume_name};
 use crate::error::EngineError;
 use crate::event::{EngineEvent, EngineEvents};
-use crate::sizes::measured;
-use crate::stored_mount::StoredMount;
+use crate::volumes::sizes::measured;
+use crate::volumes::stored_mount::StoredMount;
 
 /// Knows which containers use a volume.
 pub(crate) trait VolumeUsers: fmt::Debug + Send + Sync {

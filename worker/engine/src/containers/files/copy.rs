@@ -10,8 +10,8 @@ use skep_image::{Owners, Rules};
 use skep_keeper::runtime::FileView;
 
 use crate::containers::Containers;
-use crate::containers::container::Container;
-use crate::containers::state::Phase;
+use crate::containers::model::container::Container;
+use crate::containers::model::state::Phase;
 use crate::error::EngineError;
 
 /// A file or directory in a container.

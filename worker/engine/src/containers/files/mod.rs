@@ -10,6 +10,7 @@
 //! A container may change its files and links meanwhile. The kernel resolves every path inside its root, so that no link
 //! leads to files of the node.
 
+pub(crate) mod commit;
 mod copy;
 mod sizes;
 mod view;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::containers::Containers;
 use crate::error::EngineError;
-use crate::sizes::measured;
+use crate::volumes::sizes::measured;
 
 impl Containers {
     /// The size in bytes of what each container has written, by id. Volumes do not count.

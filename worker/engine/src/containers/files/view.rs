@@ -7,7 +7,7 @@ use skep_keeper::config::{Bind, Mount, RootFs};
 use skep_keeper::runtime::FileView;
 
 use crate::containers::Containers;
-use crate::containers::container::{Container, ContainerInfo};
+use crate::containers::model::container::{Container, ContainerInfo};
 use crate::error::EngineError;
 
 impl Containers {

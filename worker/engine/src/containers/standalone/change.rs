@@ -5,8 +5,8 @@ use std::sync::Arc;
 use skep_model::validate_container_name;
 
 use crate::containers::Containers;
-use crate::containers::container::ContainerInfo;
-use crate::containers::state::Phase;
+use crate::containers::model::container::ContainerInfo;
+use crate::containers::model::state::Phase;
 use crate::error::EngineError;
 
 impl Containers {

@@ -7,10 +7,11 @@ use skep_network::namespace_of;
 use tokio::sync::OwnedMutexGuard;
 
 use crate::containers::Containers;
-use crate::containers::container::{Container, ContainerInfo};
-use crate::containers::network_connections;
-use crate::containers::standalone::{Attachments, StandaloneRecord, StoredNetwork};
-use crate::containers::state::Phase;
+use crate::containers::model::container::{Container, ContainerInfo};
+use crate::containers::model::sandbox;
+use crate::containers::model::standalone::{StandaloneRecord, StoredNetwork};
+use crate::containers::model::state::Phase;
+use crate::containers::standalone::Attachments;
 use crate::error::EngineError;
 use crate::networks::connection::NetworkConnection;
 
@@ -165,9 +166,9 @@ impl Containers {
         let state = container.state.get();
         let pid = state.pid.and_then(|pid| i32::try_from(pid).ok());
         if let Some(pid) = pid.filter(|_| state.phase == Phase::Running && info.has_own_network()) {
-            let change = network_connections::sandbox(&info, namespace_of(pid)?);
+            let change = sandbox::sandbox(&info, namespace_of(pid)?);
             if let Err(error) = self.links.change(change).await {
-                let before = network_connections::sandbox(&container.info, namespace_of(pid)?);
+                let before = sandbox::sandbox(&container.info, namespace_of(pid)?);
                 if let Err(error) = self.links.change(before).await {
                     tracing::warn!(container = info.id, %error, "a container's networks are incomplete until it is restarted");
                 }

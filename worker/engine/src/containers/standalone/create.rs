@@ -7,13 +7,13 @@ use skep_image::Image;
 use skep_model::{StandaloneNetwork, StandaloneSpec, validate_container_name, validate_standalone};
 
 use super::platform::check_platform;
-use super::recipe;
 use super::restart::StoredMode;
+use super::settings;
 use crate::containers::Containers;
-use crate::containers::container::{Container, ContainerInfo};
-use crate::containers::directory::Durability;
-use crate::containers::making::{Described, Order};
-use crate::containers::state::{ContainerState, Phase};
+use crate::containers::creation::{Described, Order};
+use crate::containers::model::container::{Container, ContainerInfo};
+use crate::containers::model::state::{ContainerState, Phase};
+use crate::containers::store::directory::Durability;
 use crate::error::EngineError;
 
 fn check(name: Option<&str>, spec: &StandaloneSpec) -> Result<(), EngineError> {
@@ -60,7 +60,7 @@ impl Containers {
     ) -> Result<String, EngineError> {
         check(name, spec)?;
         check_platform(spec, image)?;
-        let image = recipe::adjusted(image, spec);
+        let image = settings::adjusted(image, spec);
         let mut spec = spec.clone();
         if let StandaloneNetwork::Container(other) = &mut spec.network {
             // It keeps the other container even if that gets another name, and has its host name, too.
@@ -71,7 +71,7 @@ impl Containers {
         let Described { info, launch, spec: whole } =
             self.describe_standalone(name, &spec, (&image, layers)).await?;
         // Reserves the name. Others see the container only once its files exist.
-        let info = complete(recipe::record(info, launch, &spec, &image.config.exposed_ports));
+        let info = complete(settings::record(info, launch, &spec, &image.config.exposed_ports));
         let container = self.table.insert_named(info)?;
         let id = container.info.id.clone();
         if let Err(error) = self.write_new(container.info.clone(), whole).await {
@@ -93,7 +93,7 @@ impl Containers {
         let random = || self.env.random().id();
         let free = || skep_model::free_name(random(), |name| self.table.has_name(name));
         let mut described = self.describe(Order {
-            id: crate::containers::id::from_random(random(), random()),
+            id: crate::containers::store::id::from_random(random(), random()),
             name: name.map_or_else(free, str::to_owned),
             spec: self.with_volumes_from(spec.container.clone(), &spec.neighbours.volumes_from)?,
             resources: &spec.resources,
@@ -107,7 +107,7 @@ impl Containers {
         for mount in &spec.image_mounts {
             let image = self.images.find(&mount.image).await?;
             let layers = self.images.layers(&image).await?;
-            recipe::mount_image(&mut described, &directory, mount, (image, layers));
+            settings::mount_image(&mut described, &directory, mount, (image, layers));
         }
         Ok(described)
     }

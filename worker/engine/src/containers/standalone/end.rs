@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use super::attachments::Attachments;
 use crate::containers::Containers;
-use crate::containers::container::{Container, ContainerInfo};
-use crate::containers::process::{KILL_WAIT, signal_number, stuck};
-use crate::containers::state::Phase;
+use crate::containers::lifecycle::process::{KILL_WAIT, signal_number, stuck};
+use crate::containers::model::container::{Container, ContainerInfo};
+use crate::containers::model::state::Phase;
 use crate::error::EngineError;
 
 impl Containers {
@@ -132,7 +132,7 @@ impl Containers {
         let (containers, name) = (Arc::clone(self), id.clone());
         let deleted = self.env.spawn("delete", async move {
             let deleted = containers.keeper.call(move |client| client.delete(&name, false)).await;
-            if let Err(error) = crate::keeper::ignore_missing(deleted) {
+            if let Err(error) = crate::keeper::client::ignore_missing(deleted) {
                 tracing::warn!(%error, "cannot remove an ended container from the keeper");
             }
         });
@@ -154,7 +154,7 @@ impl Containers {
         let (id, state) = (container.info.id.clone(), container.state.get());
         let name = id.clone();
         let deleted = self.keeper.call(move |client| client.delete(&name, true)).await;
-        if let Err(error) = crate::keeper::ignore_missing(deleted) {
+        if let Err(error) = crate::keeper::client::ignore_missing(deleted) {
             tracing::warn!(container = id, %error, "cannot remove an ended container from the keeper");
         }
         let standalone = container.info.standalone.as_ref();
@@ -195,7 +195,7 @@ async fn wait_for(container: &Container, condition: WaitCondition, before_ns: u6
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::containers::state::ContainerState;
+    use crate::containers::model::state::ContainerState;
 
     fn container(phase: Phase, finished_ns: u64, exit_code: i32) -> Container {
         let state =

@@ -17,30 +17,25 @@
 //! remove.rs   one, or all that do not run
 //! ```
 //!
-//! For addresses on networks of the swarm, the node asks the leader first (`node/src/attachments.rs`,
+//! For addresses on networks of the swarm, the node asks the leader first (`node/src/member/attachments.rs`,
 //! `manager/src/dispatcher/attachments`). It gives them back when the container ends.
 
 mod attachments;
 mod change;
 mod connect;
-mod console;
 mod create;
 mod end;
 mod platform;
-mod recipe;
-mod record;
 mod remove;
-mod restart;
+pub(crate) mod restart;
+pub(crate) mod settings;
 mod start;
 mod update;
 mod volumes_from;
 
 pub use attachments::{AssignedAddresses, AttachError, Attachments};
-pub use console::Console;
-pub(crate) use console::Waiting;
 pub(crate) use create::of_run;
-pub(crate) use recipe::mount_image;
-pub use record::{StandaloneRecord, StoredNetwork};
 pub(crate) use restart::RestartQueue;
 pub use restart::{Restarts, StoredMode};
+pub(crate) use settings::mount_image;
 pub use update::LimitsUpdate;

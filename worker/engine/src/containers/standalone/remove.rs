@@ -6,8 +6,8 @@ use std::time::Duration;
 use skep_files::size_bytes;
 
 use crate::containers::Containers;
-use crate::containers::container::Container;
-use crate::containers::state::Phase;
+use crate::containers::model::container::Container;
+use crate::containers::model::state::Phase;
 use crate::error::EngineError;
 
 impl Containers {

@@ -10,10 +10,10 @@ use skep_model::RestartMode;
 use tokio::sync::Notify;
 
 use super::attachments::Attachments;
-use super::record::StandaloneRecord;
 use crate::containers::Containers;
-use crate::containers::container::Container;
-use crate::containers::state::{ContainerState, Phase};
+use crate::containers::model::container::Container;
+use crate::containers::model::standalone::StandaloneRecord;
+use crate::containers::model::state::{ContainerState, Phase};
 
 /// Delay before the first start; each further one doubles it.
 const DELAY_FIRST: Duration = Duration::from_millis(100);
@@ -170,7 +170,7 @@ impl Containers {
             return;
         }
         let standalone = StandaloneRecord { restarts, ..*standalone.clone() };
-        let info = crate::containers::container::ContainerInfo {
+        let info = crate::containers::model::container::ContainerInfo {
             standalone: Some(Box::new(standalone)),
             ..container.info.clone()
         };

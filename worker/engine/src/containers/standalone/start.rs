@@ -5,14 +5,14 @@ use std::sync::{Arc, PoisonError};
 use skep_model::{AttachmentRequest, NamedNetwork};
 
 use super::attachments::{AssignedAddresses, Attachments};
-use super::record::StandaloneRecord;
 use super::restart::Restarts;
 use crate::containers::Containers;
-use crate::containers::container::{Container, ContainerInfo};
-use crate::containers::state::{ContainerState, Phase};
-use crate::disk_space::check_room;
+use crate::containers::model::container::{Container, ContainerInfo};
+use crate::containers::model::standalone::StandaloneRecord;
+use crate::containers::model::state::{ContainerState, Phase};
 use crate::error::EngineError;
-use crate::keeper::ignore_missing;
+use crate::host::disk_space::check_room;
+use crate::keeper::client::ignore_missing;
 use crate::networks::connection::{HostPort, NetworkConnection};
 use crate::networks::ports::chosen;
 

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use skep_keeper::config::{ContainerConfig, Resources};
 use skep_model::{Resources as ModelResources, RestartMode, Shares};
 
-use super::record::StandaloneRecord;
 use super::restart::{Restarts, StoredMode};
 use crate::containers::Containers;
-use crate::containers::container::ContainerInfo;
-use crate::containers::making::recipe::bounds;
-use crate::containers::state::Phase;
+use crate::containers::creation::keeper_config::bounds;
+use crate::containers::model::container::ContainerInfo;
+use crate::containers::model::standalone::StandaloneRecord;
+use crate::containers::model::state::Phase;
 use crate::error::EngineError;
 
 /// All limits of a container after a change.

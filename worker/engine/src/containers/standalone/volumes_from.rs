@@ -6,9 +6,9 @@ use skep_keeper::config::{Bind, Mount as KeeperMount};
 use skep_model::{ContainerSpec, Mount, MountKind, VolumeMount, VolumesFrom};
 
 use crate::containers::Containers;
-use crate::containers::container::ContainerInfo;
+use crate::containers::model::container::ContainerInfo;
 use crate::error::EngineError;
-use crate::stored_mount::StoredMount;
+use crate::volumes::stored_mount::StoredMount;
 
 impl Containers {
     /// Adds the volumes and host directories of other containers, where the container itself has no mount.

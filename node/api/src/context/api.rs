@@ -1,0 +1,150 @@
+//! The state that all API calls share, and this node's role as a manager.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use axum::extract::FromRequestParts;
+use axum::http::StatusCode;
+use axum::http::request::Parts;
+use skep_manager::ControlApi;
+use skep_manager::access::{Call, Caller};
+use skep_model::NodeId;
+use skep_runtime::{Env, Shutdown};
+use skep_store::View;
+
+use crate::access::{CatchUp, Recorder};
+use crate::buildkit::Sessions;
+use crate::events::history::EventHistory;
+use crate::exec::ExecBook;
+use crate::host::traits::{Host, SwarmState};
+use crate::http::refusal::Refusal;
+
+/// The error for calls on the swarm while this node is locked. The text is Docker's, with our command names.
+pub const SWARM_LOCKED: &str = "Swarm is encrypted and needs to be unlocked before it can be used. Please use \"skep swarm \
+    unlock\" to unlock it.";
+
+/// The state that every call can use.
+#[derive(Clone, Debug)]
+pub(crate) struct Api {
+    pub(crate) host: Arc<dyn Host>,
+    pub(crate) env: Env,
+    /// Ends open streams when the daemon shuts down.
+    pub(crate) shutdown: Shutdown,
+    /// The latest events.
+    pub(crate) events: EventHistory,
+    /// Commands that clients run in containers with `exec`.
+    pub(crate) execs: ExecBook,
+    /// The sessions in which clients offer what their builds need.
+    pub(crate) sessions: Sessions,
+    pub(crate) hostname: Arc<str>,
+    pub(crate) recorder: Recorder,
+    pub(crate) catch_up: CatchUp,
+    /// The request that is being answered; none for local reads and the daemon's own calls.
+    pub(crate) call: Option<Arc<Call>>,
+    /// Whether it has come over the network.
+    pub(crate) is_remote: bool,
+    /// Whether this manager has caught up with the leader since it came.
+    pub(crate) is_fresh: bool,
+}
+
+/// Only the gate of a route provides it.
+impl<S: Sync> FromRequestParts<S> for Api {
+    type Rejection = Refusal;
+
+    async fn from_request_parts(parts: &mut Parts, _state: &S) -> Result<Self, Refusal> {
+        parts.extensions.remove().ok_or_else(|| Refusal::denied("this call has no rule that allows it"))
+    }
+}
+
+/// What API calls need of this node as a manager.
+#[derive(Clone, Debug)]
+pub(crate) struct Managing {
+    /// Validates and carries out changes to the swarm.
+    pub(crate) control: ControlApi,
+    /// This node's id.
+    pub(crate) node: NodeId,
+    /// The id of the manager that leads, if known.
+    pub(crate) leader: Option<NodeId>,
+    /// Raft ids of the managers that can vote.
+    pub(crate) voters: BTreeSet<u64>,
+}
+
+impl Managing {
+    /// The current state of the swarm, as far as the caller may see it.
+    pub(crate) fn view(&self) -> View {
+        self.control.visible()
+    }
+}
+
+impl Api {
+    pub(crate) fn new(host: Arc<dyn Host>, env: Env, shutdown: Shutdown, events: EventHistory) -> Self {
+        let (execs, sessions, recorder, catch_up, call, is_remote, is_fresh) = Default::default();
+        let hostname = host.facts().host.hostname.into();
+        Self {
+            host,
+            env,
+            shutdown,
+            events,
+            execs,
+            sessions,
+            hostname,
+            recorder,
+            catch_up,
+            call,
+            is_remote,
+            is_fresh,
+        }
+    }
+
+    pub(crate) fn call_of(&self, caller: Caller, action: &'static str) -> Call {
+        Call::new(caller, self.hostname.to_string(), action)
+    }
+
+    /// The request, if its caller has less than all rights.
+    pub(crate) fn confined(&self) -> Option<&Call> {
+        self.call.as_deref().filter(|call| !call.caller.rights.is_root())
+    }
+
+    /// Whether the caller may see what belongs to this stack.
+    pub(crate) fn sees(&self, stack: Option<&str>) -> bool {
+        self.confined().is_none_or(|call| call.caller.rights.covers(stack))
+    }
+
+    /// This node as a manager, for calls that change something. Fails if it is not one.
+    pub(crate) fn managing(&self) -> Result<Managing, Refusal> {
+        let unavailable = |text: &str| Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, text));
+        match self.host.swarm() {
+            SwarmState::Inactive => unavailable(
+                "This node is not a swarm manager. Use \"skep swarm init\" to make it the first manager of a swarm and \
+                 try again.",
+            ),
+            SwarmState::Starting(_) => unavailable(
+                "Manager is being prepared or has trouble connecting to the cluster. Try again in a moment.",
+            ),
+            SwarmState::Locked => unavailable(SWARM_LOCKED),
+            SwarmState::Error(_, reason) => {
+                unavailable(&format!("This node cannot work as a member of its swarm: {reason}"))
+            }
+            SwarmState::Member(member) => match member.control {
+                Some(control) => {
+                    let (node, leader, voters) = (member.node, member.leader, member.voters);
+                    Ok(Managing { control: control.on_behalf_of(self.call.clone()), node, leader, voters })
+                }
+                None => unavailable(
+                    "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state. \
+                     Please run this command on a manager node.",
+                ),
+            },
+        }
+    }
+
+    /// This node as a manager whose state includes everything that was acknowledged before this call.
+    pub(crate) async fn reading(&self) -> Result<Managing, Refusal> {
+        self.managing()?;
+        if !self.is_fresh {
+            self.host.read_barrier().await?;
+        }
+        // The leader may have changed during the wait.
+        self.managing()
+    }
+}

@@ -1,0 +1,4 @@
+//! What every call gets: its caller, and this node's place in the swarm.
+
+pub(crate) mod api;
+pub(crate) mod majority;

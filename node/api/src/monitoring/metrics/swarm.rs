@@ -1,0 +1,100 @@
+//! The metrics of the swarm. Every manager reports them from its own copy of the state.
+
+use skep_manager::{Delays, RaftMetrics};
+use skep_model::{NodeState, STACK_LABEL, Service, TaskState};
+use skep_store::View;
+
+use super::sheet::{Sheet, Values, labels};
+use crate::host::traits::{Host, SwarmState};
+use crate::monitoring::overview::counts;
+
+/// `led` says whether a leader with a majority answers.
+pub(super) fn all(sheet: &mut Sheet, host: &dyn Host, led: bool, now: skep_model::Timestamp) {
+    let member = if let SwarmState::Member(member) = host.swarm() { Some(member) } else { None };
+    let view = member.as_ref().and_then(|member| Some(member.control.as_ref()?.view()));
+    let leads = led && member.is_some_and(|member| member.leader == Some(member.node));
+    sheet.gauge("swarm_node_manager", "1 on a manager.", view.is_some().into());
+    sheet.gauge("swarm_manager_leader", "1 on the leader.", leads.into());
+    let Some(view) = view else { return };
+    sheet.gauge("skep_raft_has_leader", "1 if this manager reaches a leader with a majority.", led.into());
+    objects(sheet, &view);
+    services(sheet, &view);
+    super::releases::all(sheet, &view);
+    super::volumes::all(sheet, &view, now);
+    super::routes::states(sheet, &view, now);
+    let Some((state, delays)) = host.manager_figures() else { return };
+    raft(sheet, &view, &state);
+    if let Some(Delays { sum, counts }) = delays {
+        let values = Values::Histogram(sum.as_secs_f64(), Delays::BOUNDS.into_iter().zip(counts).collect());
+        sheet.add(
+            "skep_planner_delay_seconds",
+            "From the start of a round of planning to its commit.",
+            values,
+        );
+    }
+}
+
+fn objects(sheet: &mut Sheet, view: &View) {
+    let states = [NodeState::Ready, NodeState::Down, NodeState::Disconnected, NodeState::Unknown];
+    let nodes = |state| view.nodes().filter(|node| node.status.state == state).count() as u64;
+    let nodes = states.map(|state| (labels([("state", &state.to_string())]), nodes(state)));
+    sheet.gauges("swarm_manager_nodes", "Nodes by state.", nodes);
+    let mut tasks = vec![0; TaskState::all().len()];
+    view.tasks().for_each(|task| tasks[usize::from(task.status.state.index())] += 1);
+    let states = TaskState::all().iter().map(|state| labels([("state", state.word())]));
+    sheet.gauges("swarm_manager_tasks_total", "Tasks by state.", states.zip(tasks));
+    sheet.gauge("swarm_manager_services_total", "Services.", view.services().count() as u64);
+    sheet.gauge("swarm_manager_networks_total", "Networks.", view.networks().count() as u64);
+    sheet.gauge("swarm_manager_secrets_total", "Secrets.", view.secrets().count() as u64);
+    sheet.gauge("swarm_manager_configs_total", "Configs.", view.configs().count() as u64);
+    let ready = view.nodes().map(|node| {
+        let named = labels([
+            ("node", &node.description.hostname),
+            ("node_id", &node.id.to_string()),
+            ("role", &node.role.to_string()),
+        ]);
+        (named, (node.status.state == NodeState::Ready).into())
+    });
+    sheet.gauges("skep_swarm_node_ready", "1 if the node answers the leader.", ready);
+}
+
+fn services(sheet: &mut Sheet, view: &View) {
+    let counted: Vec<_> = view.services().map(|service| (service, counts(view, service))).collect();
+    let mut add = |name: &str, help, read: &dyn Fn(&Service, (u64, u64)) -> u64| {
+        let values = counted.iter().map(|(service, counts)| {
+            let spec = &service.spec;
+            let stack = spec.labels.get(STACK_LABEL).map_or("", String::as_str);
+            (
+                labels([("service", &spec.name), ("stack", stack), ("mode", spec.mode.word())]),
+                read(service, *counts),
+            )
+        });
+        sheet.gauges(name, help, values);
+    };
+    add("skep_service_running_tasks", "Tasks that run; of a job, complete ones.", &|_, counts| counts.0);
+    add("skep_service_desired_tasks", "Tasks that should run, or complete.", &|_, counts| counts.1);
+    add("skep_service_unplaced_tasks", "Tasks that wait for a node.", &|service, _| {
+        view.task_counts(service.id).unplaced.into()
+    });
+    add("skep_service_update_running", "1 during an update or rollback.", &|service, _| {
+        service.update.as_ref().is_some_and(|update| update.shown_state().is_running()).into()
+    });
+    add("skep_service_update_paused", "1 if an update or rollback is paused.", &|service, _| {
+        service.update.as_ref().is_some_and(|update| update.shown_state().is_paused()).into()
+    });
+}
+
+fn raft(sheet: &mut Sheet, view: &View, raft: &RaftMetrics) {
+    let voters = raft.members.values().filter(|member| member.voter).count();
+    sheet.gauge("skep_raft_term", "Grows with each election.", raft.term);
+    sheet.gauge("skep_raft_voters", "Managers that can vote.", voters as u64);
+    sheet.gauge("skep_raft_committed_index", "The last committed entry.", raft.committed.unwrap_or(0));
+    sheet.gauge("skep_raft_applied_index", "The last applied entry.", raft.applied.unwrap_or(0));
+    sheet.gauge("skep_raft_snapshot_index", "The last entry in a snapshot.", raft.snapshot.unwrap_or(0));
+    let behind = raft.members.iter().filter_map(|(id, member)| {
+        let node = view.member(*id)?;
+        let named = labels([("node", &node.description.hostname), ("node_id", &node.id.to_string())]);
+        Some((named, raft.last_log?.saturating_sub(member.matched?)))
+    });
+    sheet.gauges("skep_raft_lag_entries", "Entries of the leader that a manager lacks.", behind);
+}

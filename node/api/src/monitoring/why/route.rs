@@ -1,0 +1,85 @@
+//! Explains what becomes of a request for a URL.
+
+use std::collections::BTreeSet;
+
+use skep_manager::routes::{route_for, route_state};
+use skep_model::Route;
+use skep_rest::{Why, WhyLink, rfc3339};
+use skep_store::View;
+
+use super::service;
+use crate::context::api::Api;
+use crate::http::refusal::Refusal;
+use crate::resources::services::routes::shown;
+
+/// None if the reference is no URL, nor a host that has a route.
+pub(crate) async fn explain_url(api: &Api, view: &View, reference: &str) -> Option<Result<Why, Refusal>> {
+    let asked = Route::at(reference.split(['?', '#']).next()?).ok()?;
+    let host = asked.host.split(':').next()?;
+    let Some((service, route)) = route_for(view, host, &asked.path) else {
+        let paths: Vec<String> = view.routes_of(host).iter().map(|(_, route)| route.url()).collect();
+        let others = if paths.is_empty() {
+            "see skep route ls".to_owned()
+        } else {
+            format!("this host has only {}", paths.join(", "))
+        };
+        let is_url = reference.contains("://") || !paths.is_empty();
+        return is_url.then(|| Err(Refusal::not_found(format!("no route matches {reference}: {others}"))));
+    };
+    let (proxies, now) = (api.host.proxy_status().await.unwrap_or_default(), api.env.now());
+    let state = route_state(view, service, route, &proxies.problems, now);
+    let traffic = proxies.traffic.iter().find(|it| it.route == route.name()).map(|it| &it.traffic);
+    let status = shown(service, route, &state, traffic, &proxies);
+    let ports: Vec<String> = BTreeSet::from_iter(&state.ports).iter().map(ToString::to_string).collect();
+    let target = match route.forwards() {
+        true => format!(
+            "requests go to {} of the tasks of {}, on port {}",
+            status.tasks,
+            status.service,
+            ports.join(" or ")
+        ),
+        false => format!("it redirects to {}", route.redirect),
+    };
+    let facts = [
+        ("dns", !status.addresses.is_empty(), format!("{host} resolves to {}", status.addresses.join(", "))),
+        (
+            "certificate",
+            !status.issuer.is_empty(),
+            format!("from {}, valid until {}", status.issuer, status.expires_at.get(..10).unwrap_or("?")),
+        ),
+        ("proxy", route.plain, "it is served on port 80 only, without TLS".to_owned()),
+        (
+            "proxy",
+            !route.allow.is_empty(),
+            format!("only {} may use it; others get 403", route.allow.join(", ")),
+        ),
+        ("proxy", route.basic_auth.is_some(), "it asks for a password".to_owned()),
+        ("proxy", route.strip, format!("{} is removed from the path", route.path)),
+        ("proxy", true, format!("in the last minute: {}", status.traffic())),
+    ];
+    let facts = facts.into_iter().filter(|fact| fact.1).map(|(by, _, what)| (by, what));
+    let problems =
+        state.findings.iter().map(|finding| ("doctor", format!("{}: {}", finding.failed, finding.cause)));
+    let chain = facts.chain(problems).map(|(by, what)| WhyLink { at: rfc3339(now), by: by.into(), what });
+    let next = match status.state.as_str() {
+        "paused" => format!("nothing, until you run: skep route resume {}", route.name()),
+        _ => state
+            .findings
+            .iter()
+            .min_by_key(|finding| finding.severity)
+            .map(|finding| finding.fix.clone())
+            .unwrap_or_default(),
+    };
+    let parts =
+        route.forwards().then(|| service::explain(view, service, now)).filter(|why| why.state != "ok");
+    Some(Ok(Why {
+        kind: "route".into(),
+        name: status.url.clone(),
+        state: status.state.clone(),
+        reason: if status.reason.is_empty() { target } else { status.reason.clone() },
+        chain: chain.collect(),
+        next,
+        parts: parts.into_iter().collect(),
+        ..Why::default()
+    }))
+}

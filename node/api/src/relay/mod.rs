@@ -1,0 +1,4 @@
+//! Calls to the API of another node, through the leader's relay: the node's reports, and the ports and files of its tasks.
+
+pub(crate) mod reach;
+pub(crate) mod reports;

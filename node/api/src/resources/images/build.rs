@@ -1,0 +1,135 @@
+//! Builds images.
+
+use std::sync::Arc;
+
+use axum::Json;
+use axum::body::Body;
+use axum::http::HeaderMap;
+use axum::response::Response;
+use futures::{StreamExt, stream};
+use serde::de::DeserializeOwned;
+use skep_rest::BuildPruned;
+
+use super::build_keys::SentKeys;
+use super::build_lines::Lines;
+use crate::access::confine_build;
+use crate::buildkit::{self, Source, Vertices};
+use crate::context::api::Api;
+use crate::host::builds::{BuildEvents, ImageBuild};
+use crate::host::traits::Upload;
+use crate::http::body::streamed;
+use crate::http::incoming::Incoming;
+use crate::http::params::Params;
+use crate::http::refusal::Refusal;
+
+/// The value of `remote` with which a client says that its session has the files.
+const IN_SESSION: &str = "client-session";
+
+/// `POST /build`. With `version=2` the client speaks BuildKit's protocol, as Docker's did before buildx.
+pub(crate) async fn build(
+    api: Api,
+    params: Params,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Response, Refusal> {
+    let body = Incoming::new(body);
+    let started = start(&api, &params, &headers, body.upload()).await;
+    let (mut lines, events) = body.settle(started).await?;
+    let first = stream::iter(lines.first());
+    Ok(streamed("application/json", first.chain(events.flat_map(move |event| stream::iter(lines.of(event))))))
+}
+
+/// `POST /build/prune`. All of it goes, so `all` and the sizes to keep make no difference.
+pub(crate) async fn prune(api: Api, params: Params) -> Result<Json<BuildPruned>, Refusal> {
+    if params.get("filters").is_some_and(|filters| !matches!(filters, "" | "{}")) {
+        return Err(Refusal::unsupported("choosing what to remove of the build cache (filters=)"));
+    }
+    let (deleted, space_reclaimed) = api.host.builds_prune().await?;
+    Ok(Json(BuildPruned { caches_deleted: Some(deleted), space_reclaimed }))
+}
+
+async fn start(
+    api: &Api,
+    params: &Params,
+    headers: &HeaderMap,
+    body: Upload,
+) -> Result<(Lines, BuildEvents), Refusal> {
+    let (mut build, is_buildkit) = (request(params, headers)?, params.get("version") == Some("2"));
+    if api.confined().is_some() && params.get("ssh").is_some() {
+        return Err(Refusal::denied(
+            "permission denied: the node's SSH agents need role admin for all stacks",
+        ));
+    }
+    confine_build(api, &mut build).await?;
+    let stack = build.confined.as_ref().map(|access| access.stack.as_str()).or(params.get("stack"));
+    build.quota = stack.and_then(|stack| api.managing().ok()?.control.view().quota_of(stack).cloned());
+    // A plan is refused for the same names as its deployment, but moves none.
+    if params.flag("dryrun") {
+        build.names.clear();
+    }
+    // A session belongs to whoever opened it.
+    if build.confined.is_some() && params.get("session").is_some() && is_buildkit {
+        return Err(Refusal::denied(
+            "permission denied: BuildKit needs role admin for all stacks: use skep build",
+        ));
+    }
+    let lines = match (is_buildkit, params.flag("q")) {
+        (true, _) => Lines::Traces(Vertices::new(&api.env, &build.names)),
+        (false, true) => Lines::Quiet,
+        (false, false) => Lines::Text(build.names.clone()),
+    };
+    let session = params.get("session").filter(|_| is_buildkit);
+    let source = match session.filter(|_| params.get("remote") == Some(IN_SESSION)) {
+        Some(id) => Source::Directories(id.to_owned(), id.to_owned()),
+        None => params
+            .refuse("remote", "a build context that the daemon fetches (remote=)")
+            .map(|()| Source::Body(body))?,
+    };
+    let events = match (session, source) {
+        (None, Source::Body(body)) => api.host.image_build(build, body).await?,
+        (id, source) => {
+            let started = buildkit::start(api, id.unwrap_or_default(), build, source).await;
+            started.map_err(|status| Refusal::malformed(status.message()))?
+        }
+    };
+    Ok((lines, events))
+}
+
+fn request(params: &Params, headers: &HeaderMap) -> Result<ImageBuild, Refusal> {
+    params.refuse("squash", "squashing the layers of a build (squash=)")?;
+    if params.get("outputs").is_some_and(|outputs| !matches!(outputs, "null" | "[]")) {
+        params.refuse("outputs", "other outputs of a build than an image (outputs=)")?;
+    }
+    Ok(ImageBuild {
+        names: params.all("t").filter(|name| !name.is_empty()).map(str::to_owned).collect(),
+        bases: params.all("base").map(str::to_owned).collect(),
+        dockerfile: params.get("dockerfile").unwrap_or("Dockerfile").to_owned(),
+        target: params.get("target").map(str::to_owned),
+        args: json(params, "buildargs")?,
+        labels: json(params, "labels")?,
+        no_cache: params.flag("nocache"),
+        cache_from: json(params, "cachefrom")?,
+        inline_cache: false,
+        contexts: json(params, "contexts")?,
+        pull: params.flag("pull"),
+        network: params.get("networkmode").unwrap_or("default").to_owned(),
+        extra_hosts: params
+            .all("extrahosts")
+            .flat_map(|hosts| hosts.split(','))
+            .filter(|host| !host.is_empty())
+            .map(str::to_owned)
+            .collect(),
+        file: None,
+        confined: None,
+        quota: None,
+        platform: params.get("platform").map(str::to_owned),
+        keys: Some(Arc::new(SentKeys::read(headers, json(params, "ssh")?)?)),
+    })
+}
+
+fn json<T: DeserializeOwned + Default>(params: &Params, key: &str) -> Result<T, Refusal> {
+    let Some(text) = params.get(key) else { return Ok(T::default()) };
+    let read: Option<T> =
+        serde_json::from_str(text).map_err(|error| Refusal::malformed(format!("{key}: {error}")))?;
+    Ok(read.unwrap_or_default())
+}

@@ -1,0 +1,73 @@
+//! The secrets and logins that come in the headers of a request to build.
+
+use std::collections::BTreeMap;
+
+use async_trait::async_trait;
+use axum::http::HeaderMap;
+use base64::Engine as _;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use serde_json::Value;
+use skep_rest::{AuthConfig, read_request};
+use tokio::net::UnixStream;
+
+use crate::host::builds::BuildKeys;
+use crate::http::refusal::Refusal;
+
+/// The header with secrets: a JSON object of ids and contents, each in base64, itself in base64. Docker has none.
+const SECRETS_HEADER: &str = "x-skep-build-secrets";
+/// Docker's header with logins: a JSON object of registries and logins, in base64.
+const LOGINS_HEADER: &str = "x-registry-config";
+
+/// What a client has sent.
+pub(crate) struct SentKeys {
+    secrets: BTreeMap<String, Vec<u8>>,
+    logins: BTreeMap<String, Value>,
+    /// The sockets of SSH agents on this host, by their ids.
+    agents: BTreeMap<String, String>,
+}
+
+impl SentKeys {
+    pub(crate) fn read(headers: &HeaderMap, agents: BTreeMap<String, String>) -> Result<Self, Refusal> {
+        let wrong = || Refusal::malformed("the header with the build's secrets cannot be read");
+        let secret = |(id, content): (String, Value)| Some((id, STANDARD.decode(content.as_str()?).ok()?));
+        let secrets = object(headers, SECRETS_HEADER).and_then(|all| all.into_iter().map(secret).collect());
+        // Docker's daemon builds without logins if it cannot read them.
+        Ok(Self {
+            agents,
+            secrets: secrets.ok_or_else(wrong)?,
+            logins: object(headers, LOGINS_HEADER).unwrap_or_default(),
+        })
+    }
+}
+
+#[async_trait]
+impl BuildKeys for SentKeys {
+    async fn has_agent(&self, id: &str) -> bool {
+        self.agents.contains_key(id)
+    }
+
+    async fn forward_agent(&self, id: &str, mut command: UnixStream) -> std::io::Result<()> {
+        let mut agent = UnixStream::connect(self.agents.get(id).ok_or(std::io::ErrorKind::NotFound)?).await?;
+        tokio::io::copy_bidirectional(&mut command, &mut agent).await.map(drop)
+    }
+
+    async fn secret(&self, id: &str) -> Option<Vec<u8>> {
+        self.secrets.get(id).cloned()
+    }
+
+    async fn login(&self, registry: &str) -> Option<AuthConfig> {
+        let is_for = |address: &str| {
+            let host = address.split_once("://").map_or(address, |(_, rest)| rest).split('/').next();
+            host == Some(registry) || (registry == "docker.io" && host == Some("index.docker.io"))
+        };
+        let (_, login) = self.logins.iter().find(|(address, _)| is_for(address))?;
+        read_request(login.to_string().as_bytes()).ok()
+    }
+}
+
+/// A header with a JSON object in either kind of base64; none if it cannot be read.
+fn object(headers: &HeaderMap, name: &str) -> Option<BTreeMap<String, Value>> {
+    let Some(header) = headers.get(name) else { return Some(BTreeMap::new()) };
+    let text = header.to_str().ok()?.trim_end_matches('=').replace('+', "-").replace('/', "_");
+    serde_json::from_slice(&URL_SAFE_NO_PAD.decode(text).ok()?).ok()
+}

@@ -1,0 +1,118 @@
+//! Creates, updates and removes services.
+
+use std::slice;
+
+use axum::Json;
+use axum::extract::Path;
+use axum::http::{HeaderMap, StatusCode, header};
+use skep_manager::ServiceRequest;
+use skep_model::{Content, SUSPENDED_LABEL};
+use skep_rest::{AuthConfig, ServiceCreated, ServiceSpec, ServiceUpdated};
+
+use crate::access::prove_images;
+use crate::context::api::Api;
+use crate::http::body::JsonBody;
+use crate::http::params::Params;
+use crate::http::refusal::Refusal;
+use crate::resources::images::registries::RegistryLogin;
+use crate::resources::published_ports::check_ports;
+
+/// `POST /services/create`.
+pub(crate) async fn create(
+    api: Api,
+    RegistryLogin(login): RegistryLogin,
+    JsonBody(spec): JsonBody<ServiceSpec>,
+) -> Result<(StatusCode, Json<ServiceCreated>), Refusal> {
+    let managing = api.managing()?;
+    let spec = skep_model::ServiceSpec::try_from(spec)?;
+    prove_images(&api, slice::from_ref(&spec), |_| login.as_ref()).await?;
+    let warnings = check_ports(&*api.host, &managing.control.view(), slice::from_ref(&spec)).await?;
+    let request = ServiceRequest { spec, registry_login: login.as_ref().map(content) };
+    let id = managing.control.create_service(request).await?;
+    Ok((StatusCode::CREATED, Json(ServiceCreated { id: id.to_string(), warnings })))
+}
+
+/// `POST /services/{id}/update?version=`. `rollback=previous` uses the previous spec instead of the one in
+/// the body, and `restart=1` restarts the release that runs.
+pub(crate) async fn update(
+    api: Api,
+    Path(reference): Path<String>,
+    params: Params,
+    headers: HeaderMap,
+    RegistryLogin(login): RegistryLogin,
+    JsonBody(spec): JsonBody<ServiceSpec>,
+) -> Result<Json<ServiceUpdated>, Refusal> {
+    let managing = api.reading().await?;
+    let version = version(&params, "service")?;
+    // The gate has checked whose the service is, and nothing of it is shown.
+    let view = managing.control.view();
+    let service = view.find_service(&reference)?;
+    let id = service.id.to_string();
+    let warnings = match params.get("rollback") {
+        None if params.flag("restart") => {
+            managing.control.restart_service(&id).await?;
+            Vec::new()
+        }
+        None | Some("none") => {
+            let spec = match has_dockers_types(&headers) {
+                // As the caller has read them, which may be with hidden values.
+                true => {
+                    spec.with_extensions_of(&ServiceSpec::from(&*managing.view().find_service(&id)?.spec))
+                }
+                false => spec,
+            };
+            let mut spec = skep_model::ServiceSpec::try_from(spec)?;
+            // `docker stack deploy` sends only the labels of the file.
+            if has_dockers_types(&headers)
+                && spec.schedule.is_some()
+                && !spec.labels.contains_key(SUSPENDED_LABEL)
+            {
+                spec.copy_label(SUSPENDED_LABEL, &service.spec);
+            }
+            prove_images(&api, slice::from_ref(&spec), |_| login.as_ref()).await?;
+            let warnings = check_ports(&*api.host, &view, slice::from_ref(&spec)).await?;
+            let request = ServiceRequest { spec, registry_login: login.as_ref().map(content) };
+            managing.control.update_service(&id, Some(version), request).await?;
+            warnings
+        }
+        Some("previous") => {
+            let previous = service.previous_spec.as_deref().map_or(&[][..], slice::from_ref);
+            let warnings = check_ports(&*api.host, &view, previous).await?;
+            managing.control.rollback_service(&id, Some(version)).await?;
+            warnings
+        }
+        Some(other) => {
+            return Err(Refusal::malformed(format!(
+                "invalid value '{other}' for rollback: use previous or none"
+            )));
+        }
+    };
+    Ok(Json(ServiceUpdated { warnings }))
+}
+
+/// Whether the client is Docker's, or built on its Go library. Others pass on the JSON that they have read.
+fn has_dockers_types(headers: &HeaderMap) -> bool {
+    let agent = headers.get(header::USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
+    ["Docker-Client/", "Go-http-client/", "moby-client/"].iter().any(|name| agent.contains(name))
+}
+
+/// A registry login in the form that managers store.
+pub(crate) fn content(login: &AuthConfig) -> Content {
+    Content(serde_json::to_vec(login).unwrap_or_default())
+}
+
+/// `DELETE /services/{id}`.
+pub(crate) async fn remove(api: Api, Path(reference): Path<String>) -> Result<StatusCode, Refusal> {
+    api.reading().await?.control.remove_service(&reference).await?;
+    Ok(StatusCode::OK)
+}
+
+/// The parameter `version`: the version of the object that the client has read.
+pub(crate) fn version(params: &Params, object: &str) -> Result<u64, Refusal> {
+    let text = params.get("version").unwrap_or_default();
+    text.parse().map_err(|_| {
+        Refusal::malformed(format!(
+            "invalid {object} version '{text}': read the {object} and send its Version.Index as ?version="
+        ))
+    })
+}

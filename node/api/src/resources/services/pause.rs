@@ -1,0 +1,32 @@
+//! Pauses and resumes updates. Docker's API has no such calls.
+
+use axum::Json;
+use axum::extract::Path;
+use skep_manager::Updates;
+use skep_rest::UpdatesChanged;
+
+use crate::context::api::Api;
+use crate::http::refusal::Refusal;
+
+/// `POST /services/{id}/pause` and `POST /services/{id}/resume`.
+pub(crate) async fn service<const PAUSE: bool>(
+    api: Api,
+    Path(name): Path<String>,
+) -> Result<Json<UpdatesChanged>, Refusal> {
+    change(&api, Updates::OfService(&name), PAUSE).await
+}
+
+/// `POST /stacks/{name}/pause` and `POST /stacks/{name}/resume`.
+pub(crate) async fn stack<const PAUSE: bool>(
+    api: Api,
+    Path(name): Path<String>,
+) -> Result<Json<UpdatesChanged>, Refusal> {
+    change(&api, Updates::OfStack(&name), PAUSE).await
+}
+
+async fn change(api: &Api, updates: Updates<'_>, pause: bool) -> Result<Json<UpdatesChanged>, Refusal> {
+    let control = api.reading().await?.control;
+    let services =
+        if pause { control.pause_updates(updates).await? } else { control.resume_updates(updates).await? };
+    Ok(Json(UpdatesChanged { services }))
+}

@@ -1,0 +1,187 @@
+//! Lists, plans, deploys and removes stacks. Docker's API has no such calls.
+
+use axum::Json;
+use axum::extract::Path;
+use skep_manager::controlapi::Ticket;
+use skep_manager::{RevisionRequest, StackRequest, current_revision, stack_state};
+use skep_model::Timestamp;
+use skep_rest::{
+    ContentsDeployed, PlanStep, SettingChange, StackDeploy, StackDeployed, StackInspect, StackPlan,
+    StackRemoved, StackSummary, StackTicket,
+};
+use skep_store::View;
+
+use crate::access::prove_images;
+use crate::context::api::Api;
+use crate::http::body::JsonBody;
+use crate::http::params::Params;
+use crate::http::refusal::Refusal;
+use crate::monitoring::overview::spec_change;
+use crate::monitoring::why::differences;
+use crate::plan::between_views;
+use crate::resources::published_ports::check_ports;
+use crate::resources::services::change::content;
+
+/// `GET /stacks`.
+pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<StackSummary>>, Refusal> {
+    let filters = params.filters(&["name"])?;
+    let view = api.reading().await?.view();
+    let is_gone = |name: &str| view.is_removed_stack(name) && view.stack_networks(name).is_empty();
+    let names = view.stack_names().into_iter().filter(|name| filters.prefix("name", name) && !is_gone(name));
+    Ok(Json(names.map(|name| summary(&view, name)).collect()))
+}
+
+/// `GET /stacks/{name}`.
+pub(crate) async fn inspect(api: Api, Path(name): Path<String>) -> Result<Json<StackInspect>, Refusal> {
+    let view = api.reading().await?.view();
+    let stack = view.stack_named(&name);
+    if stack.is_none() && !view.stack_names().contains(&name) {
+        return Err(Refusal::not_found(format!("nothing found in stack: {name}")));
+    }
+    let summary = summary(&view, name);
+    Ok(Json(StackInspect::new(summary, stack.map(|stack| &**stack))))
+}
+
+/// `GET /stacks/{name}/ticket`. The stack need not exist.
+pub(crate) async fn ticket(api: Api, Path(name): Path<String>) -> Result<Json<StackTicket>, Refusal> {
+    let Ticket { revision, at } = Ticket::new(&api.reading().await?.control.view(), &name, api.env.now());
+    Ok(Json(StackTicket { revision, time_nano: at.as_nanos() }))
+}
+
+/// `PUT /stacks/{name}`.
+pub(crate) async fn deploy(
+    api: Api,
+    Path(name): Path<String>,
+    JsonBody(request): JsonBody<StackDeploy>,
+) -> Result<Json<StackDeployed>, Refusal> {
+    let managing = api.managing()?;
+    let (prune, request) = (request.prune, model(&api, request, &name).await?);
+    let before = managing.control.view();
+    let mut warnings = check_ports(&*api.host, &before, &request.spec.services).await?;
+    let done = managing.control.deploy_stack(request, prune).await?;
+    let left = crate::plan::abandoned(&before, &managing.control.view(), |_| true).into_iter();
+    warnings.extend(
+        left.filter(|it| done.updated.contains(&it.0) || done.removed.contains(&it.0)).map(|it| it.1),
+    );
+    Ok(Json(deployed(done, warnings)))
+}
+
+/// `POST /stacks/{name}/plan`, with the body of a deployment. It has a path of its own, because an older daemon would
+/// ignore a parameter and deploy.
+pub(crate) async fn plan(
+    api: Api,
+    Path(name): Path<String>,
+    JsonBody(request): JsonBody<StackDeploy>,
+) -> Result<Json<StackPlan>, Refusal> {
+    let managing = api.reading().await?;
+    // Ports, names and the room on nodes depend on all stacks. Only this one's steps are shown.
+    let (before, prune) = (managing.control.view(), request.prune);
+    let request = model(&api, request, &name).await?;
+    let warnings = check_ports(&*api.host, &before, &request.spec.services).await?;
+    let (done, after) = managing.control.plan_stack(&before, request, prune)?;
+    let mut steps = between_views(&before, &after, &name, managing.control.now());
+    for step in
+        steps.iter_mut().filter(|step| step.kind == "service" && done.kept.binary_search(&step.name).is_ok())
+    {
+        step.notes.push("It is not in the file; pruning would remove it.".into());
+    }
+    steps.extend(policy_step(&before, &after, &name));
+    let changed = |name: &String| {
+        Some((name.clone(), differences(&before.service_named(name)?.spec, &after.service_named(name)?.spec)))
+    };
+    let touched = done.created.iter().chain(&done.updated).chain(&done.removed);
+    Ok(Json(StackPlan {
+        specs: touched.map(|name| (name.clone(), spec_change(&before, &after, name))).collect(),
+        changes: done.updated.iter().filter_map(changed).collect(),
+        base_revision: current_revision(&before, &name),
+        steps,
+        result: deployed(done, warnings),
+    }))
+}
+
+/// The change of the `x-skep` at the top of the file.
+fn policy_step(before: &View, after: &View, name: &str) -> Option<PlanStep> {
+    let [old, new] = [before.stack_named(name)?, after.stack_named(name)?].map(|stack| {
+        let policy = stack.spec.release.unwrap_or_default();
+        [
+            Some(if policy.rolls_back { "rollback" } else { "pause" }.to_owned()),
+            policy.timeout.map(|limit| format!("{limit:?}")),
+        ]
+    });
+    let pairs = ["x-skep.on_failure", "x-skep.timeout"]
+        .into_iter()
+        .zip(old.into_iter().zip(new))
+        .filter(|(_, (old, new))| old != new);
+    let changes: Vec<_> = pairs
+        .map(|(field, (before, after))| SettingChange {
+            field: field.into(),
+            before,
+            after,
+            ..SettingChange::default()
+        })
+        .collect();
+    (!changes.is_empty()).then(|| PlanStep {
+        action: "update".into(),
+        kind: "stack".into(),
+        name: name.into(),
+        changes,
+        ..PlanStep::default()
+    })
+}
+
+async fn model(api: &Api, request: StackDeploy, name: &str) -> Result<StackRequest, Refusal> {
+    let logins = request.registry_logins.clone();
+    let ticket =
+        request.ticket.map(|it| Ticket { revision: it.revision, at: Timestamp::from_nanos(it.time_nano) });
+    let revision =
+        RevisionRequest { message: request.message.clone(), if_revision: request.if_revision, ticket };
+    let recreate = request.recreate.clone();
+    let spec = request.into_spec(name)?;
+    if let Some(other) = recreate.iter().find(|name| spec.services.iter().all(|it| it.name != **name)) {
+        return Err(Refusal::malformed(format!("Recreate: the request has no service {other}")));
+    }
+    prove_images(api, &spec.services, |service| logins.get(&service.name)).await?;
+    let registry_logins = logins.iter().map(|(service, login)| (service.clone(), content(login))).collect();
+    Ok(StackRequest { registry_logins, revision, recreate, spec })
+}
+
+fn deployed(done: skep_manager::StackDeployed, warnings: Vec<String>) -> StackDeployed {
+    StackDeployed {
+        revision: done.revision,
+        created: done.created,
+        updated: done.updated,
+        unchanged: done.unchanged,
+        removed: done.removed,
+        kept: done.kept,
+        networks: done.networks,
+        secrets: contents(done.secrets),
+        configs: contents(done.configs),
+        warnings,
+    }
+}
+
+fn contents(done: skep_manager::ContentsDeployed) -> ContentsDeployed {
+    ContentsDeployed { created: done.created, updated: done.updated, removed: done.removed }
+}
+
+/// `DELETE /stacks/{name}`.
+pub(crate) async fn remove(api: Api, Path(name): Path<String>) -> Result<Json<StackRemoved>, Refusal> {
+    let gone = api.reading().await?.control.remove_stack(&name).await?;
+    Ok(Json(StackRemoved {
+        services: gone.services,
+        networks: gone.networks,
+        secrets: gone.secrets,
+        configs: gone.configs,
+    }))
+}
+
+fn summary(view: &View, name: String) -> StackSummary {
+    let state = stack_state(view, &name);
+    StackSummary {
+        status: state.to_string(),
+        reason: state.reason().into(),
+        services: u64::try_from(view.stack_services(&name).len()).unwrap_or(u64::MAX),
+        revision: current_revision(view, &name),
+        name,
+    }
+}

@@ -1,0 +1,100 @@
+//! Shows the history of a stack, compares its revisions and returns to one. Docker's API has no such calls.
+
+use axum::Json;
+use axum::extract::Path;
+use skep_manager::{RevisionRequest, current_revision, find_revision};
+use skep_model::Role;
+use skep_rest::{HistoryEntry, PlanStep, StackDiff, StackRollback, StackRolledBack};
+
+use crate::context::api::Api;
+use crate::http::body::JsonBody;
+use crate::http::params::Params;
+use crate::http::refusal::Refusal;
+use crate::plan::{Services, between_revisions, between_views};
+
+/// `GET /stacks/{name}/history?changes=`: newest first.
+pub(crate) async fn history(
+    api: Api,
+    Path(name): Path<String>,
+    params: Params,
+) -> Result<Json<Vec<HistoryEntry>>, Refusal> {
+    let managing = api.reading().await?;
+    let (visible, view) = (managing.view(), managing.control.view());
+    if !visible.has_stack(&name) {
+        return Err(Refusal::not_found(format!("nothing found in stack: {name}")));
+    }
+    let (mut entries, mut before) = (Vec::new(), None);
+    for record in visible.stack_records(&name) {
+        let mut entry = HistoryEntry::from(&**record);
+        if params.flag("changes") {
+            let services = Services::of(&view, record);
+            let from =
+                before.or_else(|| (record.revision == view.removed_revision(&name) + 1).then(Services::none));
+            entry.steps = from.map(|from| shown(&api, between_revisions(&view, &from, &services)));
+            before = Some(services);
+        }
+        entries.push(entry);
+    }
+    entries.reverse();
+    Ok(Json(entries))
+}
+
+/// `GET /stacks/{name}/diff?from=&to=`. Without `to`, it is what runs now; without `from`, the revision before that.
+pub(crate) async fn diff(
+    api: Api,
+    Path(name): Path<String>,
+    params: Params,
+) -> Result<Json<StackDiff>, Refusal> {
+    let view = api.reading().await?.control.view();
+    let number = |key: &str| {
+        let wrong = |text| Refusal::malformed(format!("'{text}' is not the number of a revision"));
+        params.get(key).map(|text| text.parse::<u64>().map_err(|_| wrong(text))).transpose()
+    };
+    let to = number("to")?;
+    let last = to.unwrap_or_else(|| current_revision(&view, &name));
+    let before =
+        || view.stack_records(&name).map(|record| record.revision).rfind(|revision| *revision < last);
+    let from = number("from")?.or_else(before).unwrap_or(last);
+    let of = |revision| find_revision(&view, &name, revision).map(|record| Services::of(&view, record));
+    let new = to.map_or_else(|| Ok(Services::running(&view, &name)), of)?;
+    Ok(Json(StackDiff { from, to, steps: shown(&api, between_revisions(&view, &of(from)?, &new)) }))
+}
+
+/// Hides the values that the caller may not read. Specs are compared before that, in the whole view, or a new password would
+/// look like no change. The gate has checked that the caller may see the stack.
+fn shown(api: &Api, mut steps: Vec<PlanStep>) -> Vec<PlanStep> {
+    if api.confined().is_some_and(|call| call.caller.rights.role < Role::Deploy) {
+        steps.iter_mut().for_each(PlanStep::hide_values);
+    }
+    steps
+}
+
+/// `POST /stacks/{name}/rollback`.
+pub(crate) async fn rollback(
+    api: Api,
+    Path(name): Path<String>,
+    JsonBody(request): JsonBody<StackRollback>,
+) -> Result<Json<StackRolledBack>, Refusal> {
+    let managing = api.reading().await?;
+    let StackRollback { revision, message, if_revision, dry_run } = request;
+    if let Some(call) = api.call.as_ref().filter(|_| dry_run) {
+        call.mark_recorded();
+    }
+    let done = match dry_run {
+        true => managing.control.plan_rollback(&managing.control.view(), &name, revision)?,
+        false => {
+            managing
+                .control
+                .rollback_stack(&name, revision, &RevisionRequest { message, if_revision, ticket: None })
+                .await?
+        }
+    };
+    let (before, after) = &done.views;
+    Ok(Json(StackRolledBack {
+        base_revision: current_revision(before, &name),
+        revision: done.revision,
+        restores: done.restores,
+        steps: between_views(before, after, &name, managing.control.now()),
+        warnings: done.warnings,
+    }))
+}

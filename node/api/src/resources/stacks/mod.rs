@@ -1,0 +1,6 @@
+//! The calls for stacks: deployments, history, project files, and the volumes of removed ones.
+
+pub(crate) mod deploy;
+pub(crate) mod history;
+pub(crate) mod project_files;
+pub(crate) mod volumes;

@@ -1,0 +1,25 @@
+//! Receives the files of a project. Docker's API has no such call.
+
+use axum::Json;
+use axum::body::Body;
+use axum::extract::Path;
+use skep_model::{ProjectFile, validate_stack_name};
+
+use crate::context::api::Api;
+use crate::http::incoming::Incoming;
+use crate::http::refusal::Refusal;
+
+/// `POST /stacks/{name}/files`: takes a tar archive, and returns the `Image` for an entry of `ProjectFiles`.
+pub(crate) async fn upload(api: Api, Path(stack): Path<String>, body: Body) -> Result<Json<String>, Refusal> {
+    let body = Incoming::new(body);
+    let imported = import(&api, &stack, &body).await;
+    Ok(Json(format!("{}@{}", ProjectFile::REPOSITORY, body.settle(imported).await?)))
+}
+
+async fn import(api: &Api, stack: &str, body: &Incoming) -> Result<String, Refusal> {
+    validate_stack_name(stack).map_err(Refusal::malformed)?;
+    if !api.reading().await?.view().cluster().is_some_and(|cluster| cluster.has_identities()) {
+        return Err(Refusal::unsupported("sending project files while a manager runs an older version"));
+    }
+    Ok(api.host.files_import(body.upload(), stack).await?)
+}

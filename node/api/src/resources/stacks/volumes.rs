@@ -1,0 +1,78 @@
+//! Deletes the volumes of a removed stack on all nodes. Docker's API has no such calls.
+
+use std::time::Duration;
+
+use axum::Json;
+use axum::extract::Path;
+use axum::http::StatusCode;
+use skep_manager::access::{Disposal, StackVolume};
+use skep_model::{NodeId, limits};
+use skep_rest::{StackVolumes, SwarmVolume};
+
+use crate::context::api::Api;
+use crate::http::body::JsonBody;
+use crate::http::refusal::Refusal;
+use crate::relay::reports::{command, unavailable};
+
+const PAUSE: Duration = Duration::from_millis(200);
+
+/// `POST /stacks/{name}/volumes/remove`, and `/plan`, which says what that would do once the services are gone.
+pub(crate) async fn remove<const IS_PLAN: bool>(
+    api: Api,
+    Path(stack): Path<String>,
+    JsonBody(StackVolumes { names, services }): JsonBody<StackVolumes>,
+) -> Result<Json<Vec<SwarmVolume>>, Refusal> {
+    // Services of other stacks keep a volume too.
+    let view = api.reading().await?.control.view();
+    let disposal =
+        Disposal { stack: &stack, names: &names, services: &services, is_confined: api.confined().is_some() };
+    let mut listed = Vec::new();
+    for StackVolume { name, node: id, kept } in disposal.volumes(&view, IS_PLAN).map_err(Refusal::denied)? {
+        let Some(node) = view.node(id) else { continue };
+        let hostname = node.description.hostname.clone();
+        let operation = view.group_of(id, &name).and_then(|group| group.active());
+        let obstacle = match operation {
+            _ if !node.may_be_there() => Some("the node is down".to_owned()),
+            operation => operation.map(|it| format!("a {} is in progress", it.kind)),
+        };
+        if let Some(obstacle) = obstacle.filter(|_| kept.is_none()) {
+            let text = format!("volume {name} on {hostname} cannot be deleted now: {obstacle}");
+            return Err(Refusal::new(StatusCode::CONFLICT, text));
+        }
+        let warning = kept.unwrap_or_default();
+        listed.push((
+            id,
+            SwarmVolume { name, node_id: id.to_string(), hostname, warning, ..SwarmVolume::default() },
+        ));
+    }
+    for (node, volume) in &mut listed {
+        if !IS_PLAN
+            && volume.warning.is_empty()
+            && let Err(refusal) = delete(&api, *node, &volume.name).await
+        {
+            volume.warning = refusal.message;
+        }
+    }
+    Ok(Json(listed.into_iter().map(|(_, volume)| volume).collect()))
+}
+
+/// Returns when the swarm has heard of it, so that the next deployment does not look for the data.
+async fn delete(api: &Api, node: NodeId, name: &str) -> Result<(), Refusal> {
+    skep_model::validate_volume_name("name", name).map_err(Refusal::malformed)?;
+    let end = api.env.uptime() + limits::VOLUME_REPORT_WAIT;
+    while let Err(refusal) = command(api, node, &format!("DELETE /volumes/{name}?force=1")).await {
+        // A node removes the containers of a service a moment after their tasks have ended, and reconnects after each
+        // deletion.
+        if api.env.uptime() > end {
+            return Err(refusal);
+        }
+        api.env.sleep(PAUSE).await;
+    }
+    while api.managing()?.control.view().node(node).is_some_and(|node| node.has_volume(name)) {
+        if api.env.uptime() > end {
+            return Err(unavailable("the node has not confirmed the deletion"));
+        }
+        api.env.sleep(PAUSE).await;
+    }
+    Ok(())
+}

@@ -1,0 +1,99 @@
+//! Lists, changes and removes nodes.
+
+use std::collections::BTreeMap;
+
+use axum::Json;
+use axum::extract::Path;
+use axum::http::StatusCode;
+use skep_model::NodeState;
+use skep_rest::{ManagerStatus, Node, NodeSpec};
+
+use crate::context::api::{Api, Managing};
+use crate::http::body::JsonBody;
+use crate::http::params::Params;
+use crate::http::refusal::Refusal;
+use crate::resources::services::change::version;
+
+const FILTERS: &[&str] = &["id", "name", "label", "node.label", "role", "membership"];
+
+/// `GET /nodes`.
+pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<Node>>, Refusal> {
+    let filters = params.filters(FILTERS)?.with_words("role", &["manager", "worker"])?;
+    let filters = filters.with_words("membership", &["accepted", "pending"])?;
+    let managing = api.reading().await?;
+    let view = managing.view();
+    let fits = |node: &&std::sync::Arc<skep_model::Node>| {
+        filters.prefix("id", &node.id.to_string())
+            && filters.prefix("name", &node.description.hostname)
+            && filters.labels("label", &node.description.engine_labels)
+            && filters.labels("node.label", &node.spec.labels)
+            && filters.any("role", |role| role == node.spec.role.to_string())
+            && filters.any("membership", |membership| membership == "accepted")
+    };
+    Ok(Json(view.nodes().filter(fits).map(|node| shown(&managing, node)).collect()))
+}
+
+/// `GET /nodes/{id}`.
+pub(crate) async fn inspect(api: Api, Path(reference): Path<String>) -> Result<Json<Node>, Refusal> {
+    let managing = api.reading().await?;
+    let view = managing.view();
+    Ok(Json(shown(&managing, view.find_node(&reference)?)))
+}
+
+/// `GET /nodes/{id}/stranded`: by the names of services, why a drain would leave them without a task.
+pub(crate) async fn stranded(
+    api: Api,
+    Path(reference): Path<String>,
+) -> Result<Json<BTreeMap<String, String>>, Refusal> {
+    let view = api.reading().await?.view();
+    let stranded = skep_manager::stranded_by_drain(&view, view.find_node(&reference)?, api.env.now());
+    Ok(Json(
+        stranded
+            .into_iter()
+            .filter_map(|(id, why)| Some((view.service(id)?.spec.name.clone(), why)))
+            .collect(),
+    ))
+}
+
+/// `POST /nodes/{id}/update?version=`.
+pub(crate) async fn update(
+    api: Api,
+    Path(reference): Path<String>,
+    params: Params,
+    JsonBody(spec): JsonBody<NodeSpec>,
+) -> Result<StatusCode, Refusal> {
+    let managing = api.reading().await?;
+    let version = version(&params, "node")?;
+    managing.control.update_node(&reference, version, spec.try_into()?).await?;
+    Ok(StatusCode::OK)
+}
+
+/// `DELETE /nodes/{id}?force=`.
+pub(crate) async fn remove(
+    api: Api,
+    Path(reference): Path<String>,
+    params: Params,
+) -> Result<StatusCode, Refusal> {
+    api.reading().await?.control.remove_node(&reference, params.flag("force")).await?;
+    Ok(StatusCode::OK)
+}
+
+fn shown(managing: &Managing, node: &skep_model::Node) -> Node {
+    let leader = managing.leader == Some(node.id);
+    let manager_status = node.manager.as_ref().map(|manager| ManagerStatus {
+        leader,
+        reachability: match node.status.state {
+            // The leader is reachable, because a majority follows it, even if its agent does not report.
+            _ if leader => "reachable",
+            // The manager is still joining Raft and cannot vote. It must not look like a reachable manager
+            // yet: losing another one could cost the majority.
+            NodeState::Ready if !managing.voters.contains(&manager.raft_id) => "unknown",
+            NodeState::Ready => "reachable",
+            NodeState::Down | NodeState::Disconnected => "unreachable",
+            NodeState::Unknown => "unknown",
+        }
+        .to_owned(),
+        addr: manager.address.clone(),
+    });
+    Node { manager_status, ..Node::from(node) }
+}

@@ -1,0 +1,74 @@
+//! Reports how much disk space is used.
+
+use axum::Json;
+use skep_model::Timestamp;
+use skep_rest::{BuildCacheEntry, ContainerSummary, DiskUsage, ImageSummary, Volume, VolumeUsage, rfc3339};
+
+use crate::context::api::Api;
+use crate::host::container_files::DiskUse;
+use crate::http::params::Params;
+use crate::http::refusal::Refusal;
+use crate::resources::images::store::BUILD_LABEL;
+
+/// What the parameter `type` may ask for.
+const KINDS: [&str; 4] = ["container", "image", "volume", "build-cache"];
+
+/// `GET /system/df?type=`.
+pub(crate) async fn df(api: Api, params: Params) -> Result<Json<DiskUsage>, Refusal> {
+    if let Some(other) = params.all("type").find(|kind| !KINDS.contains(kind)) {
+        return Err(Refusal::malformed(format!("unknown object type '{other}': use {}", KINDS.join(", "))));
+    }
+    let wants = |kind: &str| params.get("type").is_none() || params.all("type").any(|one| one == kind);
+    let used = api.host.disk_use(wants("container"), wants("volume")).await?;
+    let images = api.host.images().await?;
+    let containers = wants("container").then(|| sized(api.host.containers(), &images, &used));
+    let volumes = match wants("volume") {
+        true => {
+            Some(api.host.volumes().await.into_iter().map(|(volume, _)| measured(volume, &used)).collect())
+        }
+        false => None,
+    };
+    let (cached, images): (Vec<_>, Vec<_>) = images.into_iter().partition(is_cached);
+    Ok(Json(DiskUsage {
+        layers_size: if wants("image") { used.layers_bytes } else { 0 },
+        images: wants("image").then_some(images),
+        containers,
+        volumes,
+        build_cache: wants("build-cache").then(|| cached.iter().map(entry).collect()),
+    }))
+}
+
+/// Containers with the size of what they have written, and with that of their whole root file system.
+pub(crate) fn sized(
+    containers: Vec<ContainerSummary>,
+    images: &[ImageSummary],
+    used: &DiskUse,
+) -> Vec<ContainerSummary> {
+    let with_size = |container: ContainerSummary| {
+        let own = used.containers.get(&container.id).copied().unwrap_or_default();
+        let image = images.iter().find(|image| image.id == container.image_id).map_or(0, |image| image.size);
+        ContainerSummary { size_rw: Some(own), size_root_fs: Some(own + image), ..container }
+    };
+    containers.into_iter().map(with_size).collect()
+}
+
+fn measured(volume: Volume, used: &DiskUse) -> Volume {
+    let (size, ref_count) = used.volumes.get(&volume.name).copied().unwrap_or_default();
+    Volume { usage_data: Some(VolumeUsage { size, ref_count }), ..volume }
+}
+
+fn is_cached(image: &ImageSummary) -> bool {
+    image.labels.as_ref().is_some_and(|labels| labels.contains_key(BUILD_LABEL))
+}
+
+fn entry(image: &ImageSummary) -> BuildCacheEntry {
+    BuildCacheEntry {
+        id: image.id.clone(),
+        kind: "regular".into(),
+        in_use: image.containers > 0,
+        shared: image.shared_size > 0,
+        size: image.size,
+        created_at: rfc3339(Timestamp::from_nanos(image.created_ns)),
+        ..BuildCacheEntry::default()
+    }
+}

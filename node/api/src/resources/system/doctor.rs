@@ -1,0 +1,72 @@
+//! Checks the swarm for problems. Docker has no such calls.
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+
+use axum::Json;
+use axum::extract::Path;
+use axum::http::StatusCode;
+use skep_model::{Inquiry, PortConfig, Protocol};
+use skep_rest::{Diagnosis, Finding};
+
+use crate::context::api::Api;
+use crate::host::host_check::HostCheck;
+use crate::http::params::Params;
+use crate::http::refusal::Refusal;
+
+/// `GET /doctor`: has all nodes check themselves and their connections, which takes up to ten seconds. On a
+/// worker or outside a swarm it checks this host only. With `recall=1` it runs no checks, and returns at once
+/// what the nodes have recorded about their connections; with `overlaps=1` as well, only the networks that overlap
+/// addresses or routes of nodes.
+pub(crate) async fn check(api: Api, params: Params) -> Result<Json<Diagnosis>, Refusal> {
+    let inquiry = match (params.flag("recall"), params.flag("overlaps")) {
+        (true, true) => Inquiry::Overlaps,
+        (true, false) => Inquiry::Recall,
+        (false, _) => Inquiry::Look,
+    };
+    Ok(Json(api.host.doctor(inquiry).await?.into()))
+}
+
+/// `POST /doctor`: like `GET`, but every node also repairs its own network where it can. Only on managers.
+pub(crate) async fn repair(api: Api) -> Result<Json<Diagnosis>, Refusal> {
+    Ok(Json(api.host.doctor(Inquiry::Repair).await?.into()))
+}
+
+/// `GET /doctor/host`: the checks of this host that take less than a second. With `tcp=` or `udp=`, which can be
+/// repeated, it only checks whether the firewall lets other nodes reach these ports. `udp=data-path` stands for the
+/// swarm's data path port, which a worker's clients cannot ask for.
+pub(crate) async fn host(api: Api, params: Params) -> Result<Json<Vec<Finding>>, Refusal> {
+    let mut ports = Vec::new();
+    for (key, protocol) in [("tcp", Protocol::Tcp), ("udp", Protocol::Udp)] {
+        for port in params.all(key) {
+            let is_data_path = protocol == Protocol::Udp && port == "data-path";
+            ports.push((protocol, if is_data_path { 0 } else { number(port)? }));
+        }
+    }
+    Ok(run(&api, if ports.is_empty() { HostCheck::Basics } else { HostCheck::NodePorts(ports) }).await)
+}
+
+/// `GET /doctor/ports/{port}`: connects to a published TCP port of this manager. No finding means that it answers.
+pub(crate) async fn port(api: Api, Path(port): Path<String>) -> Result<Json<Vec<Finding>>, Refusal> {
+    let (published, view) = (number(&port)?, api.managing()?.view());
+    let is_it = |port: &&PortConfig| port.protocol == Protocol::Tcp && port.published == published;
+    let found =
+        view.services().find_map(|service| Some((service, service.endpoint.ports.iter().find(is_it)?)));
+    let unknown =
+        || Refusal::new(StatusCode::NOT_FOUND, format!("no service publishes port {published}/tcp"));
+    let (service, port) = found.ok_or_else(unknown)?;
+    let address: IpAddr = match port.address {
+        Some(address) if !address.is_unspecified() => address,
+        Some(IpAddr::V6(_)) => Ipv6Addr::LOCALHOST.into(),
+        _ => Ipv4Addr::LOCALHOST.into(),
+    };
+    let (service, address) = (service.spec.name.clone(), SocketAddr::new(address, published));
+    Ok(run(&api, HostCheck::Answer { service, address, target: port.target }).await)
+}
+
+async fn run(api: &Api, check: HostCheck) -> Json<Vec<Finding>> {
+    Json(api.host.check_host(check).await.into_iter().map(Finding::from).collect())
+}
+
+fn number(port: &str) -> Result<u16, Refusal> {
+    port.parse().map_err(|_| Refusal::malformed(format!("'{port}' is not a port number")))
+}

@@ -1,0 +1,110 @@
+//! Lists the volumes of all nodes.
+
+use std::collections::BTreeMap;
+
+use axum::Json;
+use skep_manager::user_of;
+use skep_model::{DataId, Node, TaskState, Volume};
+use skep_rest::SwarmVolume;
+use skep_store::View;
+
+use crate::context::api::Api;
+use crate::http::params::Params;
+use crate::http::refusal::Refusal;
+use crate::views::protection;
+
+/// `GET /swarm/volumes`: the named volumes that nodes have reported, and who has written them. With `node=self`, only
+/// those of this node, without waiting for a leader.
+pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<SwarmVolume>>, Refusal> {
+    let is_own = params.get("node") == Some("self");
+    let managing = if is_own { api.managing()? } else { api.reading().await? };
+    let (view, now) = (managing.view(), api.env.now());
+    let reported =
+        view.nodes().flat_map(|node| node.description.volumes.iter().map(move |name| (node, name)));
+    let unrecorded = reported.filter(|(node, name)| view.volumes_named(name, Some(node.id)).next().is_none());
+    let global = view.services().filter(|service| service.spec.mode.is_global());
+    let global: BTreeMap<String, &str> = global
+        .flat_map(|own| {
+            own.spec.binding_volumes(own.id, 0).into_iter().map(|name| (name, &own.spec.name[..]))
+        })
+        .collect();
+    let protected = |node, name: &str, volume| SwarmVolume {
+        protection: protection::shown(&view, now, node, name),
+        ..volume
+    };
+    let mut all: Vec<_> =
+        view.volumes().map(|record| protected(record.node, &record.name, recorded(&view, record))).collect();
+    all.extend(
+        unrecorded.map(|(node, name)| protected(node.id, name, on(node, name, global.get(name).copied()))),
+    );
+    // Those that are being restored, and those of which only copies are left.
+    for (group, volume) in
+        view.volume_groups().flat_map(|group| group.volumes.iter().map(move |it| (group, &it.name)))
+    {
+        let home = view.node(group.node);
+        let is_reported = home.is_some_and(|node| node.description.volumes.contains(volume));
+        if !is_reported && view.volumes_named(volume, Some(group.node)).next().is_none() {
+            let lost = SwarmVolume {
+                name: volume.clone(),
+                node_id: group.node.to_string(),
+                hostname: group.hostname.clone(),
+                node_state: "removed".into(),
+                ..SwarmVolume::default()
+            };
+            all.push(protected(group.node, volume, home.map_or(lost, |node| on(node, volume, None))));
+        }
+    }
+    let own = managing.node.to_string();
+    all.retain(|volume| !is_own || volume.node_id == own);
+    Ok(Json(all))
+}
+
+/// A volume without a record. Global services need none, because their tasks never change nodes.
+fn on(node: &Node, name: &str, global: Option<&str>) -> SwarmVolume {
+    SwarmVolume {
+        name: name.to_owned(),
+        node_id: node.id.to_string(),
+        hostname: node.description.hostname.clone(),
+        node_state: node.status.state.to_string(),
+        service: global.unwrap_or_default().to_owned(),
+        in_use: global.is_some(),
+        data_id: node.volume(name).map(|it| shown(it.id)).unwrap_or_default(),
+        directory: node.volume(name).map(|it| it.directory.clone()).unwrap_or_default(),
+        ..SwarmVolume::default()
+    }
+}
+
+fn shown(id: DataId) -> String {
+    if id.is_known() { id.to_string() } else { String::new() }
+}
+
+fn is_pending(view: &View, record: &Volume) -> bool {
+    let service = view.service_named(&record.service);
+    let policy = service.and_then(|own| own.spec.volume_policy(own.id, record.slot, &record.name));
+    policy.is_some_and(|policy| policy.backup.is_some())
+        && view
+            .task(record.task)
+            .is_some_and(|task| task.is_wanted() && task.status.state == TaskState::Running)
+        && view.group_of(record.node, &record.name).is_none()
+}
+
+fn recorded(view: &View, record: &Volume) -> SwarmVolume {
+    SwarmVolume {
+        pending: is_pending(view, record),
+        name: record.name.clone(),
+        node_id: record.node.to_string(),
+        hostname: record.hostname.clone(),
+        node_state: view
+            .node(record.node)
+            .map_or_else(|| "removed".into(), |node| node.status.state.to_string()),
+        service: record.service.clone(),
+        in_use: user_of(view, record).is_some(),
+        data_id: shown(record.data),
+        directory: record.directory.clone(),
+        target: record.target.clone(),
+        slot: record.slot,
+        task_id: record.task.to_string(),
+        warning: record.warning().unwrap_or_default(),
+        protection: None,
+    }
+}

@@ -1,0 +1,8 @@
+//! The calls for the volumes of this node and of the cluster, and for their backups.
+
+pub(crate) mod backup_targets;
+pub(crate) mod backups;
+pub(crate) mod cluster;
+pub(crate) mod local;
+pub(crate) mod names;
+pub(crate) mod operations;

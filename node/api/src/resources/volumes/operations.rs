@@ -1,0 +1,217 @@
+//! Moves, fails over, restores and saves volumes. Docker's API has no such calls.
+
+use std::collections::BTreeSet;
+
+use axum::Json;
+use axum::extract::Path;
+use skep_manager::groups::Request;
+use skep_manager::{find_backup_target, find_volume};
+use skep_model::{BackupPlace, BackupTarget, NodeId, Timestamp, validate_volume_name};
+use skep_rest::{VolumeOperation, VolumeRequest};
+use skep_store::View;
+
+use super::backups::read_backups;
+use crate::backup_catalog::Histories;
+use crate::context::api::{Api, Managing};
+use crate::http::body::JsonBody;
+use crate::http::refusal::Refusal;
+use crate::views::protection::operation_id;
+
+type Begun = Result<Json<VolumeOperation>, Refusal>;
+
+/// `POST /swarm/volumes/{name}/move`.
+pub(crate) async fn move_to(
+    api: Api,
+    Path(name): Path<String>,
+    JsonBody(body): JsonBody<VolumeRequest>,
+) -> Begun {
+    let managing = api.reading().await?;
+    let view = managing.view();
+    begin(&managing, home(&view, &name, &body)?, &name, Request::Move(node(&view, &body)?)).await
+}
+
+/// `POST /swarm/volumes/{name}/failover`.
+pub(crate) async fn fail_over(
+    api: Api,
+    Path(name): Path<String>,
+    JsonBody(body): JsonBody<VolumeRequest>,
+) -> Begun {
+    let managing = api.reading().await?;
+    let view = managing.view();
+    let request = Request::Failover { to: node(&view, &body)?, force: body.force };
+    begin(&managing, home(&view, &name, &body)?, &name, request).await
+}
+
+/// `POST /swarm/volumes/{name}/backup`.
+pub(crate) async fn back_up(
+    api: Api,
+    Path(name): Path<String>,
+    JsonBody(body): JsonBody<VolumeRequest>,
+) -> Begun {
+    let managing = api.reading().await?;
+    begin(&managing, home(&managing.view(), &name, &body)?, &name, Request::Backup(body.target)).await
+}
+
+/// `POST /swarm/volumes/{name}/cancel`.
+pub(crate) async fn cancel(
+    api: Api,
+    Path(name): Path<String>,
+    JsonBody(body): JsonBody<VolumeRequest>,
+) -> Begun {
+    let managing = api.reading().await?;
+    let view = managing.view();
+    // A volume that is being restored may not exist yet.
+    let new = view.volume_groups().find(|group| group.active().is_some() && group.volume(&name).is_some());
+    let node = home(&view, &name, &body).or_else(|missing| new.map(|group| group.node).ok_or(missing))?;
+    begin(&managing, node, &name, Request::Cancel).await
+}
+
+/// `POST /swarm/volumes/{name}/restore`.
+pub(crate) async fn restore(
+    api: Api,
+    Path(name): Path<String>,
+    JsonBody(body): JsonBody<VolumeRequest>,
+) -> Begun {
+    let managing = api.reading().await?;
+    let view = managing.view();
+    let into = if body.new_name.is_empty() { &name } else { &body.new_name };
+    [&name, into]
+        .into_iter()
+        .try_for_each(|own| validate_volume_name("name", own).map_err(Refusal::malformed))?;
+    let (home, chosen) = (find(&view, &name, &body)?, node(&view, &body)?);
+    let node = match (home, chosen) {
+        _ if !body.new_name.is_empty() => {
+            if !matches!(find_volume(&view, into, None, None), Ok(None)) {
+                return Err(Refusal::malformed(format!(
+                    "the swarm has a volume {into} already: choose another name"
+                )));
+            }
+            let is_there = |id: &NodeId| view.node(*id).is_some_and(|node| node.may_be_there());
+            chosen.or(home.filter(is_there)).unwrap_or(managing.node)
+        }
+        (Some(home), Some(chosen)) if home != chosen => {
+            return Err(Refusal::malformed(format!(
+                "volume {name} is on another node: restore it there and move it, or use --as"
+            )));
+        }
+        _ => home.or(chosen).unwrap_or(managing.node),
+    };
+    if !body.path.is_empty() && body.new_name.is_empty() {
+        return Err(Refusal::malformed("one path can only be restored into a new volume: use --as"));
+    }
+    if !body.path.is_empty() && view.node(node).is_none_or(|own| own.description.data.is_none()) {
+        return Err(Refusal::malformed("--path needs a newer version of Skep on the node and all managers"));
+    }
+    let (place, message) = source(&api, &view, &name, home, &body).await?;
+    let mut place = BackupPlace { volume: into.clone(), path: body.path.clone(), ..place };
+    let at = place.until;
+    if !view.cluster().is_some_and(|cluster| cluster.has_identities()) {
+        (place.history, place.until) = (0, Timestamp::NEVER);
+    }
+    let begun = begin(&managing, node, into, Request::Restore { place, at, others: body.others }).await?;
+    Ok(Json(VolumeOperation { message, ..begun.0 }))
+}
+
+/// The backup that a restore reads, and what the user must know about the choice.
+async fn source(
+    api: &Api,
+    view: &View,
+    name: &str,
+    home: Option<NodeId>,
+    body: &VolumeRequest,
+) -> Result<(BackupPlace, String), Refusal> {
+    let known = home.and_then(|home| view.group_of(home, name)?.volume(name));
+    let recorded = home.and_then(|home| view.volumes_named(name, Some(home)).map(|record| record.slot).min());
+    let usual =
+        BackupTarget::repository(name, known.map(|it| it.slot).or(recorded).or(body.slot).unwrap_or(1));
+    let former = known.map(|it| it.repository()).filter(|path| *path != usual);
+    let target = [
+        body.target.clone(),
+        known.map(|it| it.backup.target.clone()).unwrap_or_default(),
+        policy_target(view, name),
+    ];
+    let target =
+        find_backup_target(view, target.iter().find(|name| !name.is_empty()).map_or("", |name| name))?;
+    let in_former = match &former {
+        Some(path) => read_backups(api, target, path).await?,
+        None => Vec::new(),
+    };
+    let mut backups = read_backups(api, target, &usual).await?;
+    backups.extend_from_slice(&in_former);
+    backups.sort_by_key(|backup| backup.origin().1);
+    let mut histories = histories(view, name, home);
+    histories
+        .own
+        .extend(known.filter(|it| it.backup.succeeded_at != Timestamp::NEVER).map(|it| it.backup.history));
+    let chosen = histories.choose(&backups, &body.at, api.env.now()).map_err(|reason| {
+        Refusal::not_found(format!("volume {name} has {reason} in the target {}", target.name))
+    })?;
+    let repository = former.filter(|_| in_former.contains(&chosen)).unwrap_or(usual);
+    let (history, until) = chosen.origin();
+    let place =
+        BackupPlace { target: target.name.clone(), repository, history, until, ..BackupPlace::default() };
+    Ok((place, histories.warning(&backups, &chosen).unwrap_or_default()))
+}
+
+fn histories(view: &View, name: &str, home: Option<NodeId>) -> Histories {
+    let recorded = view.volumes().map(|it| (it.node, &it.name, it.data));
+    let grouped = view
+        .volume_groups()
+        .flat_map(|group| group.volumes.iter().map(move |it| (group.node, &it.name, it.data)));
+    let mut all = Histories::default();
+    for (node, volume, data) in recorded.chain(grouped).filter(|it| it.2.is_known()) {
+        let list = if Some(node) == home && volume == name { &mut all.own } else { &mut all.others };
+        list.push(data.history);
+    }
+    all
+}
+
+async fn begin(managing: &Managing, node: NodeId, name: &str, request: Request) -> Begun {
+    let id = managing.control.work_on_volume(node, name, request).await?;
+    Ok(Json(VolumeOperation {
+        id: if id == 0 { String::new() } else { operation_id(id) },
+        ..VolumeOperation::default()
+    }))
+}
+
+/// The node that a user names as having a volume; none if the text is empty. Records also know those that were removed.
+pub(crate) fn holder(view: &View, name: &str, node: &str) -> Result<Option<NodeId>, Refusal> {
+    let records = view
+        .volumes_named(name, None)
+        .filter(|it| it.hostname == node || node.parse::<NodeId>().is_ok_and(|id| id == it.node));
+    let recorded: BTreeSet<NodeId> = records.map(|it| it.node).collect();
+    match recorded.first() {
+        _ if node.is_empty() => Ok(None),
+        Some(only) if recorded.len() == 1 => Ok(Some(*only)),
+        _ => Ok(Some(view.find_node(node)?.id)),
+    }
+}
+
+/// The node of the volume that a request means.
+fn find(view: &View, name: &str, body: &VolumeRequest) -> Result<Option<NodeId>, Refusal> {
+    let Some(on) = holder(view, name, &body.from)? else {
+        return Ok(find_volume(view, name, body.slot, None)?);
+    };
+    let missing = || Refusal::not_found(format!("node {} has no such volume: {name}", body.from));
+    find_volume(view, name, body.slot, Some(on))?.ok_or_else(missing).map(Some)
+}
+
+fn home(view: &View, name: &str, body: &VolumeRequest) -> Result<NodeId, Refusal> {
+    let slot_text = body.slot.map(|slot| format!(" in slot {slot}")).unwrap_or_default();
+    find(view, name, body)?
+        .ok_or_else(|| Refusal::not_found(format!("no node has a volume {name}{slot_text}")))
+}
+
+fn node(view: &View, body: &VolumeRequest) -> Result<Option<NodeId>, Refusal> {
+    Ok(Some(&body.node)
+        .filter(|name| !name.is_empty())
+        .map(|name| view.find_node(name))
+        .transpose()?
+        .map(|node| node.id))
+}
+
+/// The target that a service names for the volume; empty if none does.
+fn policy_target(view: &View, name: &str) -> String {
+    let mut policies = view.services().filter_map(|service| service.spec.volume_policy(service.id, 1, name));
+    policies.find_map(|policy| Some(policy.backup.as_ref()?.target.clone())).unwrap_or_default()
+}

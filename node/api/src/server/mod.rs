@@ -1,0 +1,6 @@
+//! Accepts connections on Unix sockets and from other hosts, and routes their requests and those that managers relay.
+
+pub(crate) mod relayed;
+pub(crate) mod remote;
+pub(crate) mod router;
+pub(crate) mod sockets;

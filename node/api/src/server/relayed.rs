@@ -1,0 +1,19 @@
+//! Answers the calls that managers make to this node's API through the relay.
+
+use futures::{StreamExt, stream};
+use skep_model::NodeCall;
+
+use crate::context::api::Api;
+use crate::relay::{reach, reports};
+
+/// Runs until it is dropped.
+pub(crate) async fn serve(api: Api) {
+    let calls = stream::unfold((), |()| async { Some((api.host.next_relayed_call().await?, ())) });
+    let answer = async |(call, line)| match call {
+        NodeCall::Report(path) => reports::answer(&api, path, line).await,
+        NodeCall::Reach(task, what) => reach::answer(&api, task, what, line),
+        // The engine answers these itself.
+        NodeCall::Logs(..) | NodeCall::Exec(..) => {}
+    };
+    calls.for_each_concurrent(None, answer).await;
+}

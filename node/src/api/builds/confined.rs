@@ -1,0 +1,128 @@
+//! Keeps the build of somebody without all rights within its stack.
+
+use std::io::Read;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Weak};
+
+use async_trait::async_trait;
+use skep_api::{BuildKeys, RegistryHost};
+use skep_build::{
+    Base, BuildError, BuildHost, Download, LayerId, Network, NewImage, RunRequest, StepOutput, View,
+};
+use skep_engine::BuildMachine;
+use skep_model::{Grant, GrantKind, ImageName, StackAccess};
+
+use crate::state::node::Node;
+
+/// A machine without the host's network, other stacks' images, or their caches.
+pub(crate) struct Confined<'m> {
+    pub(crate) machine: &'m BuildMachine,
+    pub(crate) access: StackAccess,
+    pub(crate) node: Weak<Node>,
+    pub(crate) keys: Option<Arc<dyn BuildKeys>>,
+}
+
+impl Confined<'_> {
+    fn need(&self, what: &str, grant: &Grant) -> Result<(), BuildError> {
+        let stack = &self.access.stack;
+        match self.access.allows(grant) {
+            true => Ok(()),
+            false => Err(BuildError::Refused(format!(
+                "permission denied: {what}. An admin for all stacks can allow it: skep stack allow {stack} {grant}"
+            ))),
+        }
+    }
+
+    /// A step's key leaves out secrets, so another stack's result may hold what this one must not read.
+    fn own(&self, key: &str) -> String {
+        format!("{}\0{key}", self.access.stack)
+    }
+}
+
+#[async_trait]
+impl BuildHost for Confined<'_> {
+    async fn base(&self, written: &str, fresh: bool, output: &StepOutput<'_>) -> Result<Base, BuildError> {
+        let name = self.machine.base_name(written);
+        let grant = Grant::new(GrantKind::Image, name);
+        if !self.access.allows(&grant) {
+            let login = match &self.keys {
+                Some(keys) => {
+                    keys.login(ImageName::split(name).full_registry()).await.filter(|it| !it.is_empty())
+                }
+                None => None,
+            };
+            let node = self.node.upgrade().ok_or_else(|| BuildError::build_host("the daemon is stopping"))?;
+            if !node.image_origin(name, login).await.is_open_to(&self.access.stack) {
+                self.need(
+                    &format!(
+                        "image {name} was not built for the stack, and its registry does not give it to you"
+                    ),
+                    &grant,
+                )?;
+            }
+        }
+        self.machine.base(written, fresh, output).await
+    }
+
+    async fn view(&self, layers: &[LayerId]) -> Result<Box<dyn View>, BuildError> {
+        self.machine.view(layers).await
+    }
+
+    async fn run(
+        &self,
+        layers: &[LayerId],
+        command: RunRequest,
+        output: &StepOutput<'_>,
+    ) -> Result<Option<LayerId>, BuildError> {
+        if !matches!(command.network, Network::Default | Network::None) {
+            self.need("the build uses the host's network", &Grant::new(GrantKind::Setting, "build.network"))?;
+        }
+        if let Some(network) = &self.machine.network {
+            self.need(
+                &format!("the build uses the network {network}"),
+                &Grant::new(GrantKind::Setting, "build.network"),
+            )?;
+        }
+        self.machine.run(layers, command, output).await
+    }
+
+    async fn download(
+        &self,
+        url: &str,
+        etag: Option<&str>,
+        to: &Path,
+        output: &StepOutput<'_>,
+    ) -> Result<Option<Download>, BuildError> {
+        let what = "ADD downloads through the host's network; download in a RUN step instead";
+        self.need(what, &Grant::new(GrantKind::Setting, "build.network"))?;
+        self.machine.download(url, etag, to, output).await
+    }
+
+    async fn store(&self, archive: Box<dyn Read + Send>) -> Result<LayerId, BuildError> {
+        self.machine.store(archive).await
+    }
+
+    async fn has(&self, layers: &[LayerId]) -> bool {
+        self.machine.has(layers).await
+    }
+
+    async fn finish(&self, image: NewImage, names: &[String]) -> Result<String, BuildError> {
+        self.machine.finish(image, names).await
+    }
+
+    fn remembered(&self, key: &str) -> Option<String> {
+        self.machine.remembered(&self.own(key))
+    }
+
+    fn remember(&self, key: &str, value: &str) {
+        self.machine.remember(&self.own(key), value);
+    }
+
+    fn scratch(&self) -> PathBuf {
+        self.machine.scratch()
+    }
+
+    fn cache_directory(&self, id: &str) -> PathBuf {
+        self.machine.cache_directory(&self.own(id))
+    }
+}

@@ -1,0 +1,190 @@
+//! The API's call that builds images.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use futures::{StreamExt, TryStreamExt, stream};
+use skep_api::{BuildEvent, BuildEvents, BuildHost, BuildKeys, HostError, HostErrorKind, ImageBuild, Upload};
+use skep_build::{
+    BuildRequest, Channel, Keyring, Network, Output, Platform, Progress, Secret, decode_file, read_dockerfile,
+};
+use skep_engine::BuildMachine;
+use skep_image::UnpackedDirectory;
+use skep_macros::boxed_async;
+use tokio::sync::mpsc::{Receiver, Sender, channel};
+use tokio_util::io::{StreamReader, SyncIoBridge};
+
+use super::confined::Confined;
+use crate::api::containers::inspect::refused;
+use crate::api::containers::lifecycle::engine;
+use crate::api::images::store::{announce, receiving};
+use crate::state::node::Node;
+
+/// How many lines of progress may wait for a slow client. Beyond that, the build waits.
+const LINES_WAITING: usize = 64;
+
+#[boxed_async]
+impl BuildHost for Node {
+    async fn image_build(&self, build: ImageBuild, context: Upload) -> Result<BuildEvents, HostError> {
+        start(self, build, context).await
+    }
+
+    async fn builds_prune(&self) -> Result<(Vec<String>, u64), HostError> {
+        engine(self).await?.prune_builds().await.map_err(refused)
+    }
+}
+
+/// Starts a build. It ends when nobody reads its progress any more.
+async fn start(node: &Node, build: ImageBuild, context: Upload) -> Result<BuildEvents, HostError> {
+    let engine = engine(node).await?;
+    let (access, keys) = (build.confined.clone(), build.keys.clone());
+    let bases = build.bases.clone();
+    let quota = build.quota.clone();
+    let contexts = build.contexts.clone();
+    let network = Some(build.network.clone())
+        .filter(|name| !["", "default", "bridge", "none", "host"].contains(&name.as_str()));
+    if let Some(name) = &network
+        && !engine.networks.all().iter().any(|it| it.spec.name == *name || it.id.to_string() == *name)
+    {
+        let text = format!(
+            "network {name} not found on this node: use default, none, host, or one with the driver bridge"
+        );
+        return Err(HostError::new(HostErrorKind::Invalid, text));
+    }
+    let archive = Box::pin(StreamReader::new(context.into_stream()));
+    let unpacked = receiving(node, move |images| {
+        let dir = images.unpack_directory(SyncIoBridge::new(archive))?;
+        Ok(request(&build, &dir).map(|request| (request, dir)))
+    });
+    let (mut request, dir) = unpacked.await??;
+    let directories = super::contexts::add(node, &mut request, contexts, keys.as_deref()).await?;
+    let mut machine = BuildMachine::open(engine, dir, request.keyring.clone()).await.map_err(refused)?;
+    machine.bases = bases;
+    machine.quota = quota;
+    machine.network = network;
+    let (sender, receiver) = channel(LINES_WAITING);
+    let lines = Lines(sender.clone());
+    let own = node.own();
+    let building = async move {
+        let names = request.names.clone();
+        let confined = access.map(|access| Confined { machine: &machine, access, node: own.clone(), keys });
+        let host = confined.as_ref().map_or(&machine as &dyn skep_build::BuildHost, |confined| confined);
+        let outcome = tokio::select! {
+            outcome = skep_build::build(request, host, &lines) => Some(outcome),
+            () = sender.closed() => None,
+        };
+        machine.close().await;
+        // Fails if the daemon is stopping.
+        let _ = skep_runtime::spawn_blocking(move || drop(directories)).await;
+        let Some(outcome) = outcome else { return };
+        if let (Ok(built), Some(node)) = (&outcome, own.upgrade()) {
+            names.iter().for_each(|name| announce(&node, "tag", &built.id, Some(name)));
+        }
+        let last = outcome
+            .map_or_else(|error| BuildEvent::Failed(error.to_string()), |built| BuildEvent::Built(built.id));
+        // Fails if the client has disconnected.
+        let _ = sender.send(last).await;
+    };
+    node.env.spawn("build", building).detach();
+    let next = |mut receiver: Receiver<_>| async { receiver.recv().await.map(|line| (line, receiver)) };
+    Ok(stream::unfold(receiver, next).boxed())
+}
+
+/// Blocks.
+fn request(build: &ImageBuild, dir: &UnpackedDirectory) -> Result<BuildRequest, HostError> {
+    let invalid = |text: String| HostError::new(HostErrorKind::Invalid, text);
+    Platform::default()
+        .check(build.platform.as_deref().unwrap_or_default())
+        .map_err(|error| invalid(error.to_string()))?;
+    let read = match &build.file {
+        Some(file) => decode_file(&file.dockerfile, &build.dockerfile)
+            .and_then(|text| Ok((text, Some(decode_file(&file.ignore, ".dockerignore")?)))),
+        None => read_dockerfile(dir.path(), &build.dockerfile),
+    };
+    let (dockerfile, ignore) = read.map_err(|error| invalid(error.to_string()))?;
+    Ok(BuildRequest {
+        context: dir.path().to_owned(),
+        dockerfile,
+        ignore,
+        target: build.target.clone(),
+        args: build.args.clone(),
+        labels: build.labels.clone(),
+        names: build.names.clone(),
+        no_cache: build.no_cache,
+        pull: build.pull,
+        cache_from: build.cache_from.clone(),
+        inline_cache: build.inline_cache
+            || !build.cache_from.is_empty()
+            || matches!(build.args.get("BUILDKIT_INLINE_CACHE"), Some(Some(on)) if on == "1" || on == "true"),
+        keyring: build.keys.clone().map(|keys| Arc::new(ClientKeys(keys)) as Arc<dyn Keyring>),
+        network: match build.network.as_str() {
+            "none" => Network::None,
+            "host" => Network::Host,
+            _ => Network::Default,
+        },
+        extra_hosts: build.extra_hosts.clone(),
+        ..BuildRequest::default()
+    })
+}
+
+/// Asks the client for secrets and logins.
+struct ClientKeys(Arc<dyn BuildKeys>);
+
+#[async_trait]
+impl Keyring for ClientKeys {
+    async fn has_agent(&self, id: &str) -> bool {
+        self.0.has_agent(id).await
+    }
+
+    async fn forward_agent(&self, id: &str, command: tokio::net::UnixStream) {
+        if let Err(error) = self.0.forward_agent(id, command).await {
+            tracing::debug!(%error, "a build's connection to an SSH agent has ended");
+        }
+    }
+
+    async fn secret(&self, id: &str) -> Option<Secret> {
+        self.0.secret(id).await.map(Secret)
+    }
+
+    async fn login(&self, registry: &str) -> Option<Secret> {
+        let login = self.0.login(registry).await.filter(|login| !login.is_empty())?;
+        serde_json::to_vec(&login).ok().map(Secret)
+    }
+}
+
+/// Sends the progress to the client.
+struct Lines(Sender<BuildEvent>);
+
+#[async_trait]
+impl Output for Lines {
+    async fn report(&self, progress: Progress<'_>) {
+        let event = match progress {
+            Progress::Started(step) => BuildEvent::Started { step: step.id, name: step.to_string() },
+            Progress::Cached { id } => BuildEvent::Cached { step: id },
+            Progress::Line { id, channel, text } => {
+                BuildEvent::Line { step: id, is_error: channel == Channel::Stderr, text: text.to_owned() }
+            }
+            Progress::Finished { id } => BuildEvent::Finished { step: id },
+            Progress::Warning(text) => BuildEvent::Warning(text.to_owned()),
+        };
+        // Fails if the client has disconnected; the build ends then.
+        let _ = self.0.send(event).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt;
+
+    use super::*;
+
+    #[test]
+    fn a_build_waits_for_a_client_that_does_not_read() {
+        let (sender, mut receiver) = channel(LINES_WAITING);
+        let lines = Lines(sender);
+        let is_taken = || lines.report(Progress::Finished { id: 1 }).now_or_never().is_some();
+        assert!((0..LINES_WAITING).all(|_| is_taken()) && !is_taken());
+        assert_eq!(receiver.try_recv().unwrap(), BuildEvent::Finished { step: 1 });
+        assert!(is_taken());
+    }
+}

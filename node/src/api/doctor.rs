@@ -1,0 +1,74 @@
+//! Runs the checks of `skep doctor` on this node, or on all nodes of its swarm if managers can be reached.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use skep_api::{HostCheck, HostError};
+use skep_engine::{Engine, check_host, unreadable_images};
+use skep_manager::Contacts;
+use skep_manager::doctor::{ask, without_managers};
+use skep_model::{Check, Checkup, Diagnosis, Finding, Inquiry, Protocol};
+
+use crate::state::node::Node;
+
+/// Lets all nodes run their checks; only this one if no manager can be asked.
+pub(crate) async fn check(node: &Node, inquiry: Inquiry) -> Result<Diagnosis, HostError> {
+    let began = node.env.uptime();
+    let took = || node.env.uptime().saturating_sub(began);
+    let member = node.member(|member| (member.contacts(), Arc::clone(&member.engine)));
+    match member {
+        Some(member) => Ok(as_member(node, member, inquiry, took).await),
+        None if inquiry.is_passive() => Ok(Diagnosis::default()),
+        None => Ok(alone(node, took).await),
+    }
+}
+
+/// Runs one of the quick checks of this host alone.
+pub(crate) async fn check_here(node: &Node, check: HostCheck) -> Vec<Finding> {
+    let mode = node.setup.engine.firewall;
+    let mut found = match check {
+        HostCheck::Basics => {
+            [skep_engine::check_basics(mode).await, skep_engine::check_confinement(&node.env).await].concat()
+        }
+        HostCheck::NodePorts(mut ports) => {
+            if let Some(port) = ports.iter_mut().find(|port| **port == (Protocol::Udp, 0))
+                && let Some(engine) = node.member(|member| Arc::clone(&member.engine))
+            {
+                port.1 = engine.data_path_port().await;
+            }
+            skep_engine::check_node_ports(ports).await
+        }
+        HostCheck::PublishedPorts(ports) => skep_engine::check_published_ports(ports, mode).await,
+        HostCheck::Answer { service, address, target } => {
+            skep_engine::check_port(service, address, target).await.into_iter().collect()
+        }
+    };
+    found.sort();
+    found.into_iter().map(|finding| finding.at(&node.facts.hostname)).collect()
+}
+
+async fn as_member(
+    node: &Node,
+    (contacts, engine): (Contacts, Arc<Engine>),
+    inquiry: Inquiry,
+    took: impl Fn() -> Duration,
+) -> Diagnosis {
+    match ask(&contacts, inquiry).await {
+        Ok(diagnosis) => diagnosis,
+        Err(_) if inquiry.is_passive() => Diagnosis::default(),
+        Err(error) => {
+            // The error already says for each manager why it does not answer.
+            let report = engine.check(&Checkup::default()).await;
+            without_managers(&node.facts.hostname, report, &error.to_string(), took())
+        }
+    }
+}
+
+async fn alone(node: &Node, took: impl Fn() -> Duration) -> Diagnosis {
+    let found = check_host(&node.env, &node.directories.data_root, node.setup.engine.firewall).await;
+    let found = found.into_iter().chain(unreadable_images(&node.images));
+    let mut findings: Vec<_> = found.map(|finding| finding.at(&node.facts.hostname)).collect();
+    findings.sort();
+    let checks = u32::try_from(Check::ALONE.len()).unwrap_or(u32::MAX);
+    Diagnosis { checks, nodes: 1, pairs: 0, took: took(), findings }
+}

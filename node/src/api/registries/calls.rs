@@ -1,0 +1,245 @@
+//! The API's calls that access registries.
+
+use futures::{StreamExt, stream};
+use serde_json::json;
+use skep_api::{HostError, HostErrorKind, ImageOrigin, ImagePull, ImagePush, RegistryHost, TransferLines};
+use skep_engine::EngineEvents;
+use skep_image::{Reference, builtin};
+use skep_macros::boxed_async;
+use skep_model::FoundImage;
+use skep_model::StackAccess;
+use skep_registry::Credentials;
+use skep_rest::{
+    AuthConfig, DistributionDescriptor, DistributionInspect, DistributionPlatform, LoginAnswer, TransferLine,
+};
+use skep_runtime::Env;
+use skep_transfer::{Platform, PullRequest, Pulled, PushRequest, Pushed, TransferError, Transfers};
+
+use super::lines;
+use super::progress::{TransferTexts, follow};
+use crate::api::images::store::{announce_to, blocking};
+use crate::images::exchange;
+use crate::state::node::Node;
+
+#[boxed_async]
+impl RegistryHost for Node {
+    async fn image_pull(&self, pull: ImagePull) -> Result<TransferLines, HostError> {
+        let image: Reference = pull.image.parse().map_err(malformed)?;
+        let platform = pull.platform.as_deref().map(str::parse::<Platform>).transpose();
+        let platform = platform.map_err(|error| refused(&error))?;
+        // Whatever a registry has under this name is another image.
+        if builtin::is_reference(&pull.image) {
+            blocking(self, builtin::ensure).await?;
+            let line = TransferLine::status("", format!("Status: Image is up to date for {image}"));
+            return Ok(stream::iter([line]).boxed());
+        }
+        let (mover, login) = (Mover::of(self), pull.login.map(credentials));
+        if !pull.all_tags {
+            return mover.pull(PullRequest { image, platform, login }).await;
+        }
+        let tags = self.transfers.tags(&image, login.clone()).await.map_err(|error| refused(&error))?;
+        Ok(one_after_the_other(tags, move |tag| {
+            let image = image.with_tag(&tag);
+            let request = PullRequest { image, platform: platform.clone(), login: login.clone() };
+            let mover = mover.clone();
+            async move { mover.pull(request).await }
+        }))
+    }
+
+    async fn image_push(&self, push: ImagePush) -> Result<TransferLines, HostError> {
+        let image: Reference = push.image.parse().map_err(malformed)?;
+        let (mover, login) = (Mover::of(self), push.login.map(credentials));
+        if !push.all_tags {
+            return mover.push(PushRequest { image, login }).await;
+        }
+        let here = self.images.list().into_iter().flat_map(|image| image.references);
+        let here = here.filter_map(|name| name.parse::<Reference>().ok());
+        let same = |other: &Reference| other.domain() == image.domain() && other.path() == image.path();
+        let tagged: Vec<Reference> = here.filter(same).collect();
+        if tagged.is_empty() {
+            let message = format!("this node has no image of the repository {}", push.image);
+            return Err(HostError::new(HostErrorKind::NotFound, message));
+        }
+        Ok(one_after_the_other(tagged, move |image| {
+            let (mover, request) = (mover.clone(), PushRequest { image, login: login.clone() });
+            async move { mover.push(request).await }
+        }))
+    }
+
+    async fn distribution(
+        &self,
+        image: &str,
+        login: Option<AuthConfig>,
+    ) -> Result<DistributionInspect, HostError> {
+        let image: Reference = image.parse().map_err(malformed)?;
+        if let Some(found) = exchange::find(self, &image, true).await {
+            return Ok(without_registry(found));
+        }
+        let found = self.transfers.look_up(&image, login.map(credentials)).await;
+        let (found, platforms) = match found {
+            Ok(found) => found,
+            Err(error) => {
+                let found = exchange::find(self, &image, false).await;
+                return found.map(without_registry).ok_or_else(|| refused(&error));
+            }
+        };
+        let platform =
+            |Platform { os, architecture, variant }| DistributionPlatform { architecture, os, variant };
+        Ok(DistributionInspect {
+            descriptor: DistributionDescriptor {
+                media_type: found.media_type,
+                digest: found.digest,
+                size: found.size,
+            },
+            platforms: platforms.into_iter().map(platform).collect(),
+        })
+    }
+
+    async fn image_origin(&self, image: &str, login: Option<AuthConfig>) -> ImageOrigin {
+        if builtin::is_reference(image) {
+            return ImageOrigin::Public;
+        }
+        let (images, name) = (self.images.clone(), image.to_owned());
+        let own =
+            self.env.spawn_blocking("images", move || images.find(&name)).await.ok().and_then(Result::ok);
+        // Docker's client adds the digest to its name.
+        if own.as_ref().is_some_and(|own| own.references.iter().any(|name| builtin::is_reference(name))) {
+            return ImageOrigin::Public;
+        }
+        // Nodes start an image of this name that one of them has, whatever a registry says.
+        if let Some(own) = own.filter(|own| {
+            // Under a name by which it was pushed, the registry decides.
+            let name = image.parse::<Reference>().map(|name| name.canonical()).unwrap_or_default();
+            let is_by_id = image.contains(own.id.digits())
+                || own.id.digits().starts_with(image.trim_start_matches("sha256:"));
+            own.is_local() && (is_by_id || own.local_names().any(|known| *known == name))
+        }) {
+            return own
+                .config
+                .labels
+                .get(StackAccess::IMAGE_LABEL)
+                .cloned()
+                .map_or(ImageOrigin::Other, ImageOrigin::Stack);
+        }
+        let Ok(image) = image.parse::<Reference>() else { return ImageOrigin::Other };
+        let is_public = exchange::find(self, &image, false).await.is_none()
+            && self.transfers.look_up(&image, login.map(credentials)).await.is_ok();
+        if is_public { ImageOrigin::Public } else { ImageOrigin::Other }
+    }
+
+    async fn registry_login(&self, login: AuthConfig) -> Result<LoginAnswer, HostError> {
+        let server = login.server_address.clone();
+        let token = self.transfers.registries().log_in(&server, &credentials(login)).await;
+        let token = token.map_err(|error| refused(&error.into()))?;
+        Ok(LoginAnswer { status: "Login Succeeded".into(), identity_token: token.unwrap_or_default() })
+    }
+}
+
+/// Describes an image that only nodes have. Its id takes the place of the manifest's digest, so that clients
+/// create services with it.
+fn without_registry(FoundImage { id, platform, .. }: FoundImage) -> DistributionInspect {
+    let (os, architecture) = platform.split_once('/').unwrap_or_default();
+    let platform = DistributionPlatform {
+        architecture: architecture.to_owned(),
+        os: os.to_owned(),
+        variant: String::new(),
+    };
+    let media_type = "application/vnd.oci.image.manifest.v1+json".to_owned();
+    let descriptor = DistributionDescriptor { media_type, digest: id, size: 0 };
+    DistributionInspect { descriptor, platforms: vec![platform] }
+}
+
+/// Runs the transfers one after the other. The first failure ends the sequence.
+fn one_after_the_other<I: Send + 'static, F>(
+    items: Vec<I>,
+    start: impl Fn(I) -> F + Send + 'static,
+) -> TransferLines
+where
+    F: Future<Output = Result<TransferLines, HostError>> + Send + 'static,
+{
+    let lines = stream::iter(items).then(start).flat_map(|started| {
+        started.unwrap_or_else(|error| stream::iter([TransferLine::failed(error.message)]).boxed())
+    });
+    let up_to_failure = lines.scan(false, |failed, line| {
+        let ended = std::mem::replace(failed, line.error.is_some());
+        futures::future::ready((!ended).then_some(line))
+    });
+    up_to_failure.boxed()
+}
+
+/// The parts of the node that a transfer needs. It may outlive the call that started it.
+#[derive(Clone)]
+struct Mover {
+    env: Env,
+    transfers: Transfers,
+    events: EngineEvents,
+}
+
+impl Mover {
+    fn of(node: &Node) -> Self {
+        let events = node.setup.engine.events.clone();
+        Self { env: node.env.clone(), transfers: node.transfers.clone(), events }
+    }
+
+    async fn pull(&self, request: PullRequest) -> Result<TransferLines, HostError> {
+        let image = request.image.clone();
+        let asked = image.tag().or_else(|| image.digest()).unwrap_or("latest");
+        let first = TransferLine::status(asked, format!("Pulling from {}", image.path()));
+        let (events, env) = (self.events.clone(), self.env.clone());
+        let last = move |Pulled { id, digest, is_new }: Pulled| {
+            announce_to(&events, env.now(), "pull", (&id.to_string(), Some(&image.to_string())));
+            let status = match is_new {
+                true => format!("Status: Downloaded newer image for {image}"),
+                false => format!("Status: Image is up to date for {image}"),
+            };
+            vec![TransferLine::status("", format!("Digest: {digest}")), TransferLine::status("", status)]
+        };
+        let texts = TransferTexts { words: lines::PULL, first, last: Box::new(last) };
+        follow(self.env.clone(), self.transfers.pull(request), texts).await
+    }
+
+    async fn push(&self, request: PushRequest) -> Result<TransferLines, HostError> {
+        let image = request.image.clone();
+        let place = format!("{}/{}", image.domain(), image.path());
+        let first = TransferLine::status("", format!("The push refers to repository [{place}]"));
+        let (events, env) = (self.events.clone(), self.env.clone());
+        let last = move |Pushed { id, digest, size }: Pushed| {
+            announce_to(&events, env.now(), "push", (&id.to_string(), Some(&image.to_string())));
+            let tag = image.tag().unwrap_or("latest");
+            let aux = json!({ "Tag": tag, "Digest": digest, "Size": size });
+            let said = TransferLine::status("", format!("{tag}: digest: {digest} size: {size}"));
+            vec![said, TransferLine { aux: Some(aux), ..TransferLine::default() }]
+        };
+        let texts = TransferTexts { words: lines::PUSH, first, last: Box::new(last) };
+        follow(self.env.clone(), self.transfers.push(request), texts).await
+    }
+}
+
+fn credentials(login: AuthConfig) -> Credentials {
+    Credentials {
+        username: login.username,
+        password: login.password,
+        identity_token: login.identity_token,
+        registry_token: login.registry_token,
+    }
+}
+
+fn malformed(error: skep_image::Error) -> HostError {
+    HostError::new(HostErrorKind::Invalid, error)
+}
+
+/// Converts a transfer's error to the kind that the API uses.
+pub(crate) fn refused(error: &TransferError) -> HostError {
+    use skep_registry::Error as Registry;
+    let kind = match error {
+        TransferError::Registry(Registry::NotFound { .. }) | TransferError::Platform { .. } => {
+            HostErrorKind::NotFound
+        }
+        TransferError::Registry(Registry::Unauthorized { .. }) => HostErrorKind::Unauthorized,
+        TransferError::Image(skep_image::Error::NotFound(_)) => HostErrorKind::NotFound,
+        TransferError::PlatformName(_) | TransferError::Artifact { .. } => HostErrorKind::Invalid,
+        TransferError::Stopped => HostErrorKind::Unavailable,
+        _ => HostErrorKind::Internal,
+    };
+    HostError::new(kind, error)
+}

@@ -1,0 +1,68 @@
+//! The node's state in the swarm, for the API.
+
+use std::net::IpAddr;
+
+use skep_api::{HostError, HostErrorKind, SwarmState};
+use skep_manager::{Manager, ProposeError};
+use skep_model::NodeId;
+
+use crate::member::running::Member;
+use crate::membership::removed::REMOVED;
+use crate::state::node::{LocalNodeState, Node};
+
+/// The node's state in the swarm.
+pub(crate) fn state(node: &Node) -> SwarmState {
+    match node.local_state() {
+        LocalNodeState::Inactive => SwarmState::Inactive,
+        LocalNodeState::Starting(id) => SwarmState::Starting(id),
+        LocalNodeState::Locked(..) => SwarmState::Locked,
+        LocalNodeState::Error(id, reason) => SwarmState::Error(id, reason),
+        LocalNodeState::Active(_) => node.member(of_member).unwrap_or(SwarmState::Inactive),
+    }
+}
+
+fn of_member(inside: &Member) -> SwarmState {
+    if inside.removed {
+        SwarmState::Error(inside.node, REMOVED.to_owned())
+    } else if inside.membership.is_clone {
+        let reason = format!(
+            "this host is a copy of the manager at {}. Run \"skep swarm leave --force\" here, and join again. If that manager \
+             is lost for good, run \"skep swarm init --force-new-cluster --advertise-addr ADDRESS\"",
+            inside.membership.advertise
+        );
+        SwarmState::Error(inside.node, reason)
+    } else {
+        SwarmState::Member(Box::new(member(inside)))
+    }
+}
+
+fn member(member: &Member) -> skep_api::Member {
+    let manager = member.manager.as_ref();
+    skep_api::Member {
+        node: member.node,
+        address: member.membership.advertise.ip().to_string(),
+        data_path: member.data_path.map_or_else(|| member.membership.advertise.ip(), IpAddr::V4).to_string(),
+        managers: member.managers.get(),
+        leader: manager.and_then(leader),
+        voters: manager.map(|manager| manager.quorum().voters()).unwrap_or_default(),
+        control: manager.map(Manager::control),
+    }
+}
+
+fn leader(manager: &Manager) -> Option<NodeId> {
+    let leader = manager.quorum().leadership().leader?.id;
+    manager.control().view().member(leader).map(|node| node.id)
+}
+
+/// Waits until this manager has received every change that was acknowledged so far.
+pub(crate) async fn read_barrier(node: &Node) -> Result<(), HostError> {
+    let quorum = node.member(|member| member.manager.as_ref().map(Manager::quorum)).flatten();
+    let Some(quorum) = quorum else {
+        return Err(HostError::new(HostErrorKind::NotInSwarm, "This node is not a manager of a swarm"));
+    };
+    quorum.catch_up().await.map_err(|error| match error {
+        // Its own text speaks of a write.
+        ProposeError::Stopped { reason } => HostError::new(HostErrorKind::Unavailable, reason),
+        other => HostError::new(HostErrorKind::Unavailable, other),
+    })
+}

@@ -1,0 +1,105 @@
+//! Removes everything that a daemon has left on the host.
+
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::Path;
+use std::time::Duration;
+
+use nix::mount::{MntFlags, umount2};
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::{Pid, Uid};
+use skep_engine::Engine;
+use skep_runtime::{Env, telemetry};
+
+use crate::config::directories::Directories;
+use crate::config::options::DaemonOptions;
+use crate::daemon::pidfile::PidFile;
+use crate::error::DaemonError;
+use crate::state::node::Node;
+
+/// How often a daemon that was asked to end is looked at, and how many times at most.
+const LOOK: Duration = Duration::from_millis(50);
+const LOOKS_MAX: u32 = 600;
+
+/// Ends the daemon, all containers and the keeper, and removes networks, rules, mounts, control groups and files. With
+/// `keep_data`, what the next daemon needs to bring all of it back stays.
+///
+/// # Errors
+/// When something cannot be removed. Call it again to continue.
+pub async fn purge(options: &DaemonOptions, keep_data: bool) -> Result<(), DaemonError> {
+    if !Uid::effective().is_root() {
+        return Err(DaemonError::NotRoot);
+    }
+    telemetry::start("warn", false).map_err(DaemonError::Option)?;
+    if !options.data_root.exists() && !options.exec_root.exists() {
+        return Ok(());
+    }
+    let pidfile = end_daemon(options).await?;
+    let directories = Directories::open(&options.data_root, &options.exec_root)?;
+    if let Err(error) = skep_proxy::Proxy::suspend_in(&directories.proxy()).await {
+        tracing::warn!(%error, "cannot stop the proxy");
+    }
+    if let Err(error) = end_containers(options, directories.clone()).await {
+        if keep_data {
+            return Err(error);
+        }
+        // Damaged data must not prevent its removal.
+        tracing::warn!(%error, "not everything could be ended");
+    }
+    drop(pidfile);
+    remove(&directories.exec_root)?;
+    if keep_data { Ok(()) } else { directories.remove_data() }
+}
+
+/// Asks a running daemon to end, and takes its place.
+async fn end_daemon(options: &DaemonOptions) -> Result<PidFile, DaemonError> {
+    let env = Env::real();
+    let mut asked = None;
+    for _ in 0..LOOKS_MAX {
+        match PidFile::take(&options.pidfile) {
+            Err(DaemonError::Running { pid, .. }) => {
+                // Each one is asked once: a service manager may have started another.
+                if let Ok(number) = pid.parse()
+                    && asked != Some(number)
+                {
+                    // After SIGTERM, the swarm would wait for containers that are about to end.
+                    let _ = kill(Pid::from_raw(number), Signal::SIGINT);
+                    asked = Some(number);
+                }
+                env.sleep(LOOK).await;
+            }
+            taken => return taken,
+        }
+    }
+    PidFile::take(&options.pidfile)
+}
+
+async fn end_containers(options: &DaemonOptions, directories: Directories) -> Result<(), DaemonError> {
+    let (api_listeners, _none) = tokio::sync::mpsc::channel(1);
+    let node = Node::open(options, directories, api_listeners, tokio::sync::mpsc::channel(1).0)?;
+    let engine = Engine::open(node.setup.engine.clone()).await?;
+    Ok(engine.end_all().await?)
+}
+
+/// Removes a directory with all mounts in it.
+pub(crate) fn remove(directory: &Path) -> Result<(), DaemonError> {
+    unmount(directory)
+        .and_then(|()| skep_files::remove(directory))
+        .map_err(DaemonError::file("remove", directory))
+}
+
+fn unmount(directory: &Path) -> io::Result<()> {
+    let table = fs::read_to_string("/proc/self/mounts")?;
+    let places = table.lines().filter_map(|line| line.split(' ').nth(1)).map(Path::new);
+    let places: Vec<&Path> =
+        places.filter(|place| *place != directory && place.starts_with(directory)).collect();
+    // Later mounts may be inside of earlier ones.
+    places.into_iter().rev().try_for_each(|place| Ok(umount2(place, MntFlags::MNT_DETACH)?))
+}
+
+pub(crate) fn ignore_missing(removed: io::Result<()>) -> io::Result<()> {
+    match removed {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+        removed => removed,
+    }
+}

@@ -1,0 +1,294 @@
+//! Images that no registry has: tells managers which ones this node has, and gets others from other nodes.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use skep_data::DataWorker;
+use skep_engine::SwarmImages;
+use skep_exchange::{Exchange, ExchangeError, ExchangeOptions, FetchProgress, PORT};
+use skep_identity::LiveIdentity;
+use skep_image::{BUILD_LABEL, Image, ImageId, ImageStore, Reference, builtin};
+use skep_manager::{Contacts, images};
+use skep_model::{Check, Finding, FoundImage, HeldImage, NodeId, SwarmView, Timestamp};
+use skep_runtime::{Backoff, Env, Latest, Task};
+
+use crate::member::running::{Member, MemberSetup};
+use crate::state::node::Node;
+
+/// First delay after the managers could not be reached; it grows.
+const RETRY_FIRST: Duration = Duration::from_millis(500);
+/// Longest such delay.
+const RETRY_LONGEST: Duration = Duration::from_secs(15);
+/// Delay before a change is reported, since several often come together.
+const SETTLED: Duration = Duration::from_millis(20);
+/// How often a task reports the progress: managers write each report to the store.
+const PROGRESS_PAUSE: Duration = Duration::from_secs(5);
+/// How long `skep doctor` shows that an image did not arrive.
+const FAILURE_SHOWN: Duration = Duration::from_secs(600);
+/// Delay before an image is looked up again whose nodes did not send it.
+const ATTEMPT_PAUSE: Duration = Duration::from_secs(2);
+
+/// This node's share in the images that no registry has, while it is a member of a swarm.
+#[derive(Debug)]
+pub(crate) struct MemberImages {
+    pub(crate) env: Env,
+    pub(crate) exchange: Exchange,
+    pub(crate) identity: LiveIdentity,
+    pub(crate) managers: Latest<Vec<String>>,
+    pub(crate) images: ImageStore,
+    /// Changes with each change to the node's images.
+    pub(crate) changed: Latest<u64>,
+    /// See [`Member::private_images`].
+    private: Latest<BTreeSet<String>>,
+    /// Why the last image did not arrive, and when.
+    failure: Mutex<Option<(Timestamp, String)>>,
+}
+
+impl MemberImages {
+    /// Tells managers which images this node has: whenever it connects to a leader, after each change, and at
+    /// intervals. Has copies made where managers want them.
+    pub(crate) async fn keep(self: Arc<Self>, swarm: Latest<Option<SwarmView>>) {
+        let mut backoff = Backoff::new(RETRY_FIRST, RETRY_LONGEST);
+        let mut unfit = Vec::new();
+        loop {
+            let (changed, connected) = (self.changed.get_versioned().0, swarm.get_versioned().0);
+            let pause = match self.tell(&mut unfit).await {
+                Ok(pause) => {
+                    backoff.reset();
+                    pause
+                }
+                Err(error) => {
+                    tracing::debug!(%error, "cannot tell the managers which images this node has");
+                    backoff.next_wait(self.env.random())
+                }
+            };
+            tokio::select! {
+                biased;
+                _ = self.changed.changed(changed) => {}
+                _ = swarm.changed(connected) => {}
+                () = self.env.sleep(pause) => {}
+            }
+            self.env.sleep(SETTLED).await;
+        }
+    }
+
+    /// Reports the images and returns when to do so again. `unfit` are nodes that could not take a copy.
+    async fn tell(&self, unfit: &mut Vec<NodeId>) -> Result<Duration, skep_manager::NoLeader> {
+        let mut held: Vec<HeldImage> = self.images.select(|image| is_offered(image).then(|| held(image)));
+        held.extend(self.private.get().iter().filter_map(|name| {
+            let image = self.images.find(name).ok().filter(|image| !name.ends_with(image.id.digits()))?;
+            Some(HeldImage { names: vec![pulled_as(name)], ..self::held(&image) })
+        }));
+        let duties = images::report(&self.contacts(), self.exchange.port(), &held, unfit).await?;
+        unfit.clear();
+        for copy in duties.copies {
+            if let Err(error) = self.exchange.give(&copy).await {
+                tracing::warn!(
+                    image = copy.name, node = %copy.to.node, address = copy.to.address, %error,
+                    "a node could not be asked to keep a copy of an image that only this node has"
+                );
+                unfit.push(copy.to.node);
+            }
+        }
+        Ok(duties.again)
+    }
+
+    fn contacts(&self) -> Contacts {
+        Contacts::new(self.identity.clone(), self.managers.get())
+    }
+
+    /// Gets the image, and shows the progress.
+    async fn get(
+        &self,
+        found: &FoundImage,
+        name: &str,
+        progress: &Latest<String>,
+    ) -> Result<ImageId, ExchangeError> {
+        progress.set(format!("getting {name} from other nodes"));
+        let moved = FetchProgress::default();
+        let repository = name.parse::<Reference>().ok();
+        let mut fetching = std::pin::pin!(self.exchange.fetch(found, repository.as_ref(), &moved));
+        loop {
+            match self.env.timeout(PROGRESS_PAUSE, &mut fetching).await {
+                Ok(outcome) => return outcome,
+                Err(_) => {
+                    let (moved, total) = moved.bytes();
+                    let megabytes = |bytes: u64| bytes.div_ceil(1_000_000);
+                    progress.set(format!(
+                        "getting {name} from other nodes: {} of {} MB",
+                        megabytes(moved),
+                        megabytes(total)
+                    ));
+                }
+            }
+        }
+    }
+}
+
+impl Member {
+    /// Starts to exchange images with other nodes, and to receive their volumes on the same port.
+    pub(crate) fn share_images(
+        &mut self,
+        setup: &MemberSetup,
+        volumes: &Arc<DataWorker>,
+    ) -> Option<Task<()>> {
+        let (env, transfers) = (self.env.clone(), &setup.engine.transfers);
+        let images = transfers.images().clone();
+        let exchange = Exchange::start(ExchangeOptions {
+            env: env.clone(),
+            cluster: self.cluster,
+            identity: self.identity.clone(),
+            images: images.clone(),
+            listen: self.membership.listen.ip(),
+            dir: setup.engine.data_root.join("images/arriving"),
+            downloads: Arc::clone(transfers.downloads()),
+            uploads: Arc::clone(transfers.uploads()),
+            others: volumes.routes(),
+        });
+        let exchange = exchange.inspect_err(|error| {
+            tracing::error!(%error, "this node has no port to exchange images with other nodes");
+        });
+        let (identity, managers) = (self.identity.clone(), self.managers.clone());
+        let changed = setup.images_changed.clone();
+        let own = MemberImages {
+            env,
+            exchange: exchange.ok()?,
+            identity,
+            managers,
+            images,
+            changed,
+            private: self.private_images.clone(),
+            failure: Mutex::default(),
+        };
+        let own = Arc::new(own);
+        self.swarm_images = Some(Arc::downgrade(&own) as _);
+        self.engine.images.set_swarm_images(Some(Arc::clone(&own) as _));
+        Some(self.env.spawn("images", own.keep(self.swarm.clone())))
+    }
+}
+
+#[async_trait]
+impl SwarmImages for MemberImages {
+    async fn fetch(
+        &self,
+        image: &str,
+        certain: bool,
+        progress: &Latest<String>,
+    ) -> Result<Option<ImageId>, String> {
+        let fetched = self.look_for(image, certain, progress).await.map_err(|error| error.to_string());
+        let failure = fetched.as_ref().err().map(|reason| (self.env.now(), reason.clone()));
+        *self.failure() = failure;
+        fetched
+    }
+
+    fn findings(&self) -> Vec<Finding> {
+        let mut findings = Vec::new();
+        if let Some((at, reason)) = &*self.failure()
+            && self.env.now().since(*at) < FAILURE_SHOWN
+        {
+            let title = "an image did not arrive from other nodes";
+            let fix = "remove the cause; the node tries again by itself";
+            findings.push(Finding::fault(Check::Network, title).cause(reason.clone()).fix(fix));
+        }
+        let port = self.exchange.port();
+        if port != PORT {
+            let title = format!("this node sends images to other nodes on TCP port {port}, not on {PORT}");
+            let fix = format!("open TCP port {port} for all nodes, or free {PORT} and restart the daemon");
+            findings.push(
+                Finding::warning(Check::Network, title).cause("another program uses the usual port").fix(fix),
+            );
+        }
+        findings
+    }
+}
+
+impl MemberImages {
+    /// Asks managers where the image is, and gets it.
+    async fn look_for(
+        &self,
+        image: &str,
+        certain: bool,
+        progress: &Latest<String>,
+    ) -> Result<Option<ImageId>, ExchangeError> {
+        let mut failed = None;
+        loop {
+            let mut found = self.locate(&wanted(image)).await;
+            // The registry has failed. A manager that has pulled the image knows better than a worker.
+            if !certain && !found.certain {
+                found = Some(self.locate(&pulled_as(image)).await).filter(|it| it.certain).unwrap_or(found);
+            }
+            if found.holders.is_empty() || (certain && !found.certain) {
+                return failed.map_or(Ok(None), Err);
+            }
+            match self.get(&found, image, progress).await {
+                // Managers soon know which nodes are left. After a second failure, the task's next attempt goes on.
+                Err(error @ ExchangeError::Peers(_)) if failed.is_none() => failed = Some(error),
+                outcome => return outcome.map(Some),
+            }
+            self.env.sleep(ATTEMPT_PAUSE).await;
+        }
+    }
+
+    async fn locate(&self, image: &str) -> FoundImage {
+        images::find(&self.contacts(), image).await.unwrap_or_else(|error| {
+            tracing::debug!(image, %error, "no manager says which nodes have the image");
+            FoundImage::default()
+        })
+    }
+
+    fn failure(&self) -> MutexGuard<'_, Option<(Timestamp, String)>> {
+        self.failure.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// An image that no registry has: one of this node, or else one of another node. With `certain`, see
+/// [`SwarmImages::fetch`].
+pub(crate) async fn find(node: &Node, name: &Reference, certain: bool) -> Option<FoundImage> {
+    let images = (node.images.clone(), name.to_string());
+    let own = node.env.spawn_blocking("images", move || images.0.find(&images.1)).await.ok()?;
+    if let Ok(own) = own {
+        let repository = format!("{}@", name.repository());
+        let is_pushed = |known: &String| known.starts_with(&repository) && !known.ends_with(own.id.digits());
+        let is_local = match ImageId::in_name(name).as_ref() == Some(&own.id) {
+            true => !own.repository_digests.iter().any(is_pushed),
+            false => own.local_names().any(|known| *known == name.canonical()),
+        };
+        let HeldImage { id, platform, .. } = held(&own);
+        return is_local.then(|| FoundImage { id, platform, certain: true, holders: Vec::new() });
+    }
+    let contacts = node.member(Member::contacts)?;
+    let found = images::find(&contacts, &wanted(&name.to_string())).await.ok()?;
+    (!found.id.is_empty() && (found.certain || !certain)).then_some(found)
+}
+
+/// What managers know an image by that a service names like this: its id, or else its canonical name.
+fn wanted(name: &str) -> String {
+    match name.parse::<Reference>() {
+        Ok(name) => name.digest().map_or_else(|| name.canonical(), str::to_owned),
+        Err(_) => format!("sha256:{}", name.strip_prefix("sha256:").unwrap_or(name)),
+    }
+}
+
+/// The name under which managers offer an image from a registry. The same digest gives each architecture another image.
+fn pulled_as(name: &str) -> String {
+    format!("{} pulled on {}", wanted(name), std::env::consts::ARCH)
+}
+
+/// Whether other nodes may need the image from this one. Every node has the built-in image, and layers that are
+/// kept for builds are only for this node.
+fn is_offered(image: &Image) -> bool {
+    image.is_local()
+        && !image.config.labels.contains_key(BUILD_LABEL)
+        && !image.references.iter().any(|name| builtin::is_reference(name))
+}
+
+fn held(image: &Image) -> HeldImage {
+    HeldImage {
+        id: image.id.to_string(),
+        names: image.local_names().cloned().collect(),
+        platform: format!("{}/{}", if image.os.is_empty() { "linux" } else { &image.os }, image.architecture),
+        created: image.created.clone(),
+    }
+}

@@ -1,0 +1,6 @@
+//! A member of a swarm: its manager, worker and background tasks, its record on disk, and its addresses.
+
+pub(crate) mod address;
+pub(crate) mod attachments;
+pub(crate) mod record;
+pub(crate) mod running;

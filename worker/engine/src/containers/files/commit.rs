@@ -1,0 +1,92 @@
+//! Makes an image of a container.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use skep_image::{Commit, ImageId, Reference};
+
+use crate::containers::Containers;
+use crate::containers::model::container::Container;
+use crate::containers::model::state::Phase;
+use crate::error::EngineError;
+
+/// Marks a container that a commit has paused, and not a user.
+const COMMITTING: &str = "committing";
+/// How long the changes of a container's end may take to arrive.
+const EXIT_REPORT_WAIT: Duration = Duration::from_secs(5);
+
+impl Containers {
+    /// Makes an image of a container's files and settings. The container is paused meanwhile, if `still`.
+    ///
+    /// # Errors
+    /// When there is no such container, its image is gone, or the image cannot be written.
+    pub async fn commit(
+        self: &Arc<Self>,
+        reference: &str,
+        commit: Commit,
+        name: Option<Reference>,
+        still: bool,
+    ) -> Result<ImageId, EngineError> {
+        let container = self.table.find(reference)?;
+        let id = container.info.id.clone();
+        let state = container.state.get();
+        let mut pauses = still && state.phase == Phase::Running && !state.paused;
+        if pauses {
+            self.set_committing(&id, true).await?;
+            if let Err(error) = self.pause(&id, true).await {
+                self.set_committing(&id, false).await?;
+                self.unless_ended(&container, Err(error)).await?;
+                pauses = false;
+            }
+        }
+        let (containers, info) = (Arc::clone(self), container.info.clone());
+        let made = skep_runtime::spawn_blocking(move || {
+            let base = containers.images.store.find(&info.image_id)?;
+            let commit =
+                Commit { config: info.settings(&base.config), created_by: info.command.join(" "), ..commit };
+            containers.images.store.commit(
+                &base,
+                &containers.directories.of(&info.id).path("upper"),
+                commit,
+                name,
+            )
+        });
+        let made = made.await;
+        if pauses {
+            let thawed = self.unless_ended(&container, self.pause(&id, false).await).await;
+            thawed.and(self.set_committing(&id, false).await)?;
+        }
+        Ok(made.map_err(|_| EngineError::Stopped)??)
+    }
+
+    /// Passes over the failure to pause or thaw a container that has ended meanwhile. The keeper knows of an end before
+    /// the engine does.
+    async fn unless_ended(
+        &self,
+        container: &Container,
+        outcome: Result<(), EngineError>,
+    ) -> Result<(), EngineError> {
+        let Err(error) = outcome else { return Ok(()) };
+        let ended = container.state.wait_for(|state| state.phase != Phase::Running);
+        self.env.timeout(EXIT_REPORT_WAIT, ended).await.map(drop).map_err(|_| error)
+    }
+
+    /// Thaws a container if the previous daemon ended while it was making an image of it.
+    pub(crate) async fn thaw_after_commit(self: &Arc<Self>, container: &Container) {
+        let id = &container.info.id;
+        if !self.directories.of(id).is_marked(COMMITTING) {
+            return;
+        }
+        let thawed = if container.state.get().paused { self.pause(id, false).await } else { Ok(()) };
+        if let Err(error) = thawed.and(self.set_committing(id, false).await) {
+            tracing::warn!(container = id, %error, "cannot unpause a container after an interrupted commit");
+        }
+    }
+
+    async fn set_committing(&self, id: &str, committing: bool) -> Result<(), EngineError> {
+        let directory = self.directories.of(id);
+        let change =
+            move || if committing { directory.mark(COMMITTING) } else { directory.unmark(COMMITTING) };
+        self.env.spawn_blocking("commit", change).await?
+    }
+}

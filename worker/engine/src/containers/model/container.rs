@@ -1,0 +1,227 @@
+//! What the engine knows of one container: its description and its current state.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use skep_image::Config;
+use skep_keeper::config::Network as KeeperNetwork;
+use skep_model::{ContainerStatus, TaskId};
+use skep_runtime::Latest;
+
+use crate::containers::exec::console::Waiting;
+use crate::containers::model::damage::Damage;
+use crate::containers::model::health::Health;
+use crate::containers::model::log_target::ForwardTarget;
+use crate::containers::model::programs::Programs;
+use crate::containers::model::standalone::StandaloneRecord;
+use crate::containers::model::state::{ContainerState, Phase};
+use crate::networks::connection::{HostPort, NetworkConnection, StoredDns};
+use crate::volumes::stored_mount::StoredMount;
+
+/// Description of a container. It is fixed, except that each start and end of a standalone container changes
+/// its networks, ports and progress.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ContainerInfo {
+    /// Its id, 64 hexadecimal digits.
+    pub id: String,
+    pub name: String,
+    /// The id of the task that it runs, if any.
+    pub task: Option<String>,
+    /// The image's name, as the user gave it.
+    pub image: String,
+    pub image_id: String,
+    /// The command line of its process.
+    pub command: Vec<String>,
+    pub environment: Vec<String>,
+    /// The working directory of its process.
+    pub working_directory: String,
+    /// The user that its process runs as.
+    pub user: String,
+    /// Its host name.
+    pub hostname: String,
+    /// The domain name that belongs to it; see [`Self::domain`].
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(crate) domain: String,
+    /// Its spec merged with its image's configuration; see [`Self::settings`].
+    #[serde(default)]
+    pub(crate) settings: Option<Box<Config>>,
+    pub labels: BTreeMap<String, String>,
+    /// What is mounted into it.
+    pub mounts: Vec<StoredMount>,
+    /// Its networks and its addresses there.
+    pub networks: Vec<NetworkConnection>,
+    /// True if it may reach addresses outside its networks.
+    pub egress: bool,
+    /// True if it uses the network of its node. Standalone containers of earlier versions do not say so here.
+    #[serde(default)]
+    pub on_host_network: bool,
+    /// The id of the container whose network namespace a task shares; see [`Self::network_owner`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) network_of: Option<String>,
+    /// Ports of this host that lead to this container only.
+    #[serde(default)]
+    pub ports: Vec<HostPort>,
+    /// When it was made, nanoseconds since the epoch.
+    pub created_ns: u64,
+    /// The signal that asks it to stop.
+    pub stop_signal: String,
+    /// Milliseconds between that signal and SIGKILL.
+    pub stop_grace_ms: u64,
+    /// Limits: billionths of a CPU, bytes of memory, number of processes; zero means unlimited.
+    pub limits: (u64, u64, u64),
+    /// Additional lines for its hosts(5) file.
+    pub hosts: Vec<String>,
+    /// Its DNS settings.
+    pub dns: StoredDns,
+    /// True when its process has a terminal.
+    pub terminal: bool,
+    /// True when its standard input is open.
+    pub stdin: bool,
+    /// False if its output is not stored.
+    pub logs: bool,
+    /// The log server that its output is forwarded to.
+    #[serde(default)]
+    pub forward: Option<ForwardTarget>,
+    /// The AppArmor profile that it is to get. Empty for containers from versions without profiles, which get none.
+    #[serde(default)]
+    pub apparmor: String,
+    /// Programs that run in it besides its main process: health checks and hooks.
+    pub programs: Programs,
+    /// What is needed to start it, if it is a standalone container.
+    #[serde(default, rename = "plain")]
+    pub standalone: Option<Box<StandaloneRecord>>,
+    /// True if it runs a command of an image build. It is removed with the build, at the latest when the daemon starts
+    /// again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub of_build: bool,
+    /// True if it may run only while the node has a lease.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) leased: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) quota: Option<crate::containers::cgroups::quota::QuotaGroup>,
+    /// Variables of its process that must not reach the disk.
+    #[serde(skip)]
+    pub(crate) hidden: HiddenVariables,
+}
+
+/// Variables in the form `NAME=VALUE`. `Debug` does not show them.
+#[derive(Clone, Default, PartialEq)]
+pub(crate) struct HiddenVariables(pub(crate) Vec<String>);
+
+impl fmt::Debug for HiddenVariables {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{} variables", self.0.len())
+    }
+}
+
+impl ContainerInfo {
+    /// The task, if it runs one.
+    pub fn task_id(&self) -> Option<TaskId> {
+        self.task.as_deref().and_then(|text| text.parse().ok())
+    }
+
+    /// The domain name that belongs to its host name; empty for none.
+    pub fn domain(&self) -> &str {
+        self.standalone.as_ref().map_or(&self.domain, |standalone| &standalone.host_settings.domain)
+    }
+
+    /// The settings that it was made with, completed with those of its image. Records of earlier versions have only a part
+    /// of them, and `image` stands in for the rest.
+    pub fn settings(&self, image: &Config) -> Config {
+        if let Some(settings) = &self.settings {
+            return Config::clone(settings);
+        }
+        let (entrypoint, cmd) = match self.command.strip_prefix(image.entrypoint.as_slice()) {
+            Some(rest) => (image.entrypoint.clone(), rest.to_vec()),
+            None => (Vec::new(), self.command.clone()),
+        };
+        Config {
+            user: self.user.clone(),
+            env: self.environment.clone(),
+            working_dir: self.working_directory.clone(),
+            labels: self.labels.clone(),
+            stop_signal: Some(self.stop_signal.clone()).filter(|signal| !signal.is_empty()),
+            entrypoint,
+            cmd,
+            ..image.clone()
+        }
+    }
+
+    /// Whether it shares the host's network instead of having its own.
+    pub(crate) fn on_host_network(&self) -> bool {
+        let standalone = self.standalone.as_ref();
+        self.on_host_network
+            || standalone.is_some_and(|standalone| standalone.config.network == KeeperNetwork::Host)
+    }
+
+    /// Whether it has a network namespace of its own, which the engine connects.
+    pub(crate) fn has_own_network(&self) -> bool {
+        !self.on_host_network() && self.network_owner().is_none()
+    }
+
+    /// The container whose network namespace it shares, if any.
+    pub fn network_owner(&self) -> Option<&str> {
+        self.standalone.as_ref().map_or(self.network_of.as_deref(), |standalone| standalone.network.beside())
+    }
+}
+
+/// One container: its description and its state.
+#[derive(Clone, Debug)]
+pub struct Container {
+    /// Its description.
+    pub info: ContainerInfo,
+    /// Its current state.
+    pub state: Latest<ContainerState>,
+    /// Result of its health checks; none before it has run, and without a health check.
+    pub health: Latest<Option<Health>>,
+    /// What is wrong with its record on disk; none when it could be read.
+    pub damage: Option<Arc<Damage>>,
+    /// Held while a standalone container is started, cleaned up or removed: only one of these happens at a
+    /// time. Holds the time of the last end after which it was cleaned up.
+    pub(crate) turn: Arc<tokio::sync::Mutex<Option<u64>>>,
+    /// Clients waiting to attach to the container's next run.
+    pub(crate) waiting: Arc<Waiting>,
+}
+
+impl Container {
+    /// A container without health checks or waiting clients.
+    pub fn new(info: ContainerInfo, state: ContainerState) -> Self {
+        Self {
+            info,
+            state: Latest::new(state),
+            health: Latest::new(None),
+            damage: None,
+            turn: Arc::default(),
+            waiting: Arc::default(),
+        }
+    }
+
+    /// Whether it mounts a volume, or its volumes are unknown.
+    pub(crate) fn may_mount(&self, volume: &str) -> bool {
+        self.info.mounts.iter().any(|mount| mount.volume().as_deref() == Some(volume))
+            || self.damage.as_ref().is_some_and(|damage| damage.any_volume)
+    }
+
+    /// Whether it belongs to a task and has ended, so that it never runs again.
+    pub(crate) fn is_spent(&self) -> bool {
+        self.info.task.is_some() && self.state.get().phase == Phase::Exited
+    }
+
+    /// Its status, as reported to managers.
+    pub(crate) fn status(&self) -> ContainerStatus {
+        let state = self.state.get();
+        ContainerStatus {
+            id: self.info.id.clone(),
+            pid: state.pid,
+            exit_code: state.exit_code,
+            oom_killed: state.oom_killed,
+            ports: self.info.ports.iter().filter_map(HostPort::config).collect(),
+            log_tail: Vec::new(),
+            killed_with_host: state.killed_with_host,
+            http_port: 0,
+            open_ports: Vec::new(),
+        }
+    }
+}

@@ -1,0 +1,5 @@
+//! The containers of this node in memory and on disk, and their ids.
+
+pub(crate) mod directory;
+pub(crate) mod id;
+pub(crate) mod table;

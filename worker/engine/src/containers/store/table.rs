@@ -1,0 +1,156 @@
+//! The containers of this node, in memory.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use crate::containers::model::container::{Container, ContainerInfo};
+use crate::containers::model::state::ContainerState;
+use crate::error::EngineError;
+use crate::networks::NetworkUsers;
+use crate::volumes::VolumeUsers;
+
+/// All containers of the node, by id.
+#[derive(Debug, Default)]
+pub(crate) struct ContainerTable {
+    containers: Mutex<BTreeMap<String, Arc<Container>>>,
+}
+
+impl ContainerTable {
+    pub(crate) fn insert(&self, info: ContainerInfo, state: ContainerState) -> Arc<Container> {
+        self.insert_found(Container::new(info, state))
+    }
+
+    /// Inserts a container that a previous daemon left.
+    pub(crate) fn insert_found(&self, container: Container) -> Arc<Container> {
+        let container = Arc::new(container);
+        self.lock().insert(container.info.id.clone(), Arc::clone(&container));
+        container
+    }
+
+    /// Inserts a container that is being created, unless another one has its name.
+    pub(crate) fn insert_named(&self, info: ContainerInfo) -> Result<Arc<Container>, EngineError> {
+        let mut containers = self.lock();
+        if let Some(other) = containers.values().find(|other| other.info.name == info.name) {
+            return Err(EngineError::NameTaken { name: info.name, container: other.info.id.clone() });
+        }
+        let container = Arc::new(Container::new(info, ContainerState::default()));
+        containers.insert(container.info.id.clone(), Arc::clone(&container));
+        Ok(container)
+    }
+
+    /// Whether a container has this name.
+    pub(crate) fn has_name(&self, name: &str) -> bool {
+        self.lock().values().any(|container| container.info.name == name)
+    }
+
+    /// Replaces a container's description; does nothing if the container was removed.
+    pub(crate) fn replace(&self, info: ContainerInfo) {
+        if let Some(container) = self.lock().get_mut(&info.id) {
+            *container = Arc::new(Container { info, ..Container::clone(container) });
+        }
+    }
+
+    pub(crate) fn get(&self, id: &str) -> Option<Arc<Container>> {
+        self.lock().get(id).cloned()
+    }
+
+    pub(crate) fn remove(&self, id: &str) -> Option<Arc<Container>> {
+        self.lock().remove(id)
+    }
+
+    pub(crate) fn all(&self) -> Vec<Arc<Container>> {
+        self.lock().values().cloned().collect()
+    }
+
+    /// The containers of tasks that share the network namespace of the container with this id.
+    pub(crate) fn tasks_sharing_network(&self, owner: &str) -> Vec<Arc<Container>> {
+        self.lock()
+            .values()
+            .filter(|other| other.info.network_of.as_deref() == Some(owner))
+            .cloned()
+            .collect()
+    }
+
+    /// Finds a container by id, name or unique prefix of its id.
+    pub(crate) fn find(&self, reference: &str) -> Result<Arc<Container>, EngineError> {
+        let containers = self.lock();
+        if let Some(container) = containers.get(reference) {
+            return Ok(Arc::clone(container));
+        }
+        let name = reference.strip_prefix('/').unwrap_or(reference);
+        if let Some(container) = containers.values().find(|container| container.info.name == name) {
+            return Ok(Arc::clone(container));
+        }
+        let missing = || EngineError::NoContainer(reference.to_owned());
+        let mut found =
+            containers.range(reference.to_owned()..).take_while(|(id, _)| id.starts_with(reference));
+        let first = found.next().filter(|_| !reference.is_empty()).ok_or_else(missing)?;
+        match found.next() {
+            Some(_) => Err(EngineError::Ambiguous(reference.to_owned())),
+            None => Ok(Arc::clone(first.1)),
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Arc<Container>>> {
+        self.containers.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl VolumeUsers for ContainerTable {
+    /// A container whose volumes are unknown counts too.
+    fn of_volume(&self, name: &str) -> Vec<String> {
+        self.lock().values().filter(|one| one.may_mount(name)).map(|one| one.info.id.clone()).collect()
+    }
+
+    fn holding_volume(&self, name: &str) -> Vec<String> {
+        let holders = self.all().into_iter().filter(|one| one.may_mount(name) && !one.is_spent());
+        holders.map(|one| one.info.name.clone()).collect()
+    }
+}
+
+impl NetworkUsers for ContainerTable {
+    fn of_network(&self, id: &str) -> Vec<(String, String)> {
+        let is_on = |container: &&Arc<Container>| container.info.networks.iter().any(|one| one.network == id);
+        self.lock().values().filter(is_on).map(|one| (one.info.name.clone(), one.info.id.clone())).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn containers_are_found_by_id_name_and_prefix() {
+        let table = ContainerTable::default();
+        for (id, name) in [("abc1", "one"), ("abc2", "two"), ("def", "three")] {
+            let info = ContainerInfo { id: id.into(), name: name.into(), ..ContainerInfo::default() };
+            table.insert(info, ContainerState::default());
+        }
+        let name_of = |reference: &str| table.find(reference).map(|found| found.info.name.clone());
+        assert_eq!(name_of("abc2").unwrap(), "two");
+        assert_eq!(name_of("/one").unwrap(), "one");
+        assert_eq!(name_of("d").unwrap(), "three");
+        assert!(matches!(name_of("abc"), Err(EngineError::Ambiguous(_))));
+        assert!(matches!(name_of(""), Err(EngineError::NoContainer(_))));
+    }
+
+    #[test]
+    fn a_name_is_had_once_and_what_is_known_of_its_container_changes() {
+        let table = ContainerTable::default();
+        let info = |id: &str| ContainerInfo { id: id.into(), name: "db".into(), ..ContainerInfo::default() };
+        let first = table.insert_named(info("a1")).unwrap();
+        let taken = table.insert_named(info("b2")).unwrap_err();
+        assert_eq!(
+            taken.to_string(),
+            "Conflict. The container name \"/db\" is already in use by container \"a1\". You have to remove (or rename) \
+             that container to be able to reuse that name."
+        );
+        table.replace(ContainerInfo { egress: true, ..info("a1") });
+        first.state.update(|state| state.error = "seen".into());
+        let again = table.find("db").unwrap();
+        assert!(again.info.egress && again.state.get().error == "seen");
+        table.remove("a1");
+        table.replace(info("a1"));
+        assert!(!table.has_name("db"));
+    }
+}

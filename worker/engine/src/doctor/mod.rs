@@ -1,0 +1,4 @@
+//! Checks this host for `skep doctor`.
+
+pub(crate) mod checkup;
+pub(crate) mod confinement;

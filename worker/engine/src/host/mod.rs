@@ -1,0 +1,7 @@
+//! The machine that the engine runs on: its facts and identity, disk space, AppArmor, and devices.
+
+pub(crate) mod apparmor;
+pub(crate) mod cdi;
+pub(crate) mod disk_space;
+pub(crate) mod facts;
+pub(crate) mod id;
