@@ -14,7 +14,7 @@ use super::{Audit, Peer, Rule, Scope};
 use crate::context::api::Api;
 use crate::http::incoming::Incoming;
 use crate::http::refusal::Refusal;
-use crate::resources::tasks::list::find_task;
+use crate::views::tasks::find_task;
 
 pub(crate) async fn gate(
     State((api, rule)): State<(Arc<Api>, &'static Rule)>,

@@ -13,7 +13,7 @@ use skep_model::{AuditResult, Rights};
 use super::Audit;
 use crate::context::api::Api;
 use crate::http::refusal::Refusal;
-use crate::relay::reports::unavailable;
+use crate::http::refusal::unavailable;
 
 /// How long a request waits for an entry that it can do without.
 pub(super) const PATIENCE: Duration = Duration::from_secs(1);

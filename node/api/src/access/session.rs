@@ -16,7 +16,7 @@ use tokio::sync::Mutex;
 use crate::context::api::Api;
 use crate::context::majority::is_led;
 use crate::http::refusal::Refusal;
-use crate::relay::reports::unavailable;
+use crate::http::refusal::unavailable;
 
 /// How long a client may take to say who it is.
 const PROOF_TIMEOUT: Duration = Duration::from_secs(10);

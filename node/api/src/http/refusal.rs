@@ -49,3 +49,7 @@ impl IntoResponse for Refusal {
         (self.status, Extension(self.clone()), Json(ErrorMessage { message: self.message })).into_response()
     }
 }
+
+pub(crate) fn unavailable(reason: impl std::fmt::Display) -> Refusal {
+    Refusal::new(StatusCode::SERVICE_UNAVAILABLE, reason)
+}

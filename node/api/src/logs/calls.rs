@@ -14,7 +14,7 @@ use crate::context::api::Api;
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
 use crate::http::version::ApiVersion;
-use crate::resources::tasks::list::find_task;
+use crate::views::tasks::find_task;
 
 /// `GET /containers/{id}/logs`.
 pub(crate) async fn container(

@@ -8,8 +8,8 @@ use std::io;
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
 use bytes::Bytes;
-use futures::stream::BoxStream;
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::stream::{self, BoxStream};
+use futures::{StreamExt, TryStreamExt};
 use serde::de::DeserializeOwned;
 use skep_model::{CallPiece, NodeCall, NodeId};
 use skep_rest::ErrorMessage;
@@ -21,7 +21,7 @@ use tower::ServiceExt;
 use crate::context::api::Api;
 use crate::host::error::HostErrorKind;
 use crate::host::traits::Download;
-use crate::http::refusal::Refusal;
+use crate::http::refusal::{Refusal, unavailable};
 use crate::server::router::report_router;
 
 /// Largest part of an answer in one message of the relay.
@@ -115,8 +115,4 @@ pub(crate) async fn answer(api: &Api, path: String, line: Duplex<CallPiece>) {
         () = line.outgoing.closed() => {}
         _ = sending => {}
     }
-}
-
-pub(crate) fn unavailable(reason: impl std::fmt::Display) -> Refusal {
-    Refusal::new(StatusCode::SERVICE_UNAVAILABLE, reason)
 }

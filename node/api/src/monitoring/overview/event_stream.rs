@@ -19,7 +19,8 @@ use super::stream::pause_after;
 use crate::context::api::Api;
 use crate::http::body::{json_line, streamed};
 use crate::http::refusal::Refusal;
-use crate::relay::reports::{self, unavailable};
+use crate::http::refusal::unavailable;
+use crate::relay::reports;
 
 /// A line has the newest events: at most so many routine ones, and as many warnings and errors.
 const EVENTS_MAX: usize = 1000;

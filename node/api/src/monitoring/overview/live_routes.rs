@@ -7,7 +7,7 @@ use skep_rest::RouteStatus;
 use skep_runtime::{Latest, Task};
 
 use crate::context::api::Api;
-use crate::resources::services::routes;
+use crate::views::routes;
 
 const PERIOD: Duration = Duration::from_secs(2);
 

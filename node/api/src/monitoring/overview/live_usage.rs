@@ -13,7 +13,8 @@ use tokio::sync::watch;
 
 use crate::context::api::Api;
 use crate::http::refusal::Refusal;
-use crate::relay::reports::{self, unavailable};
+use crate::http::refusal::unavailable;
+use crate::relay::reports;
 
 /// Time before a node that did not answer is asked again.
 pub(super) const RETRY: Duration = Duration::from_secs(5);

@@ -12,8 +12,8 @@ use skep_rest::{JobOverview, NodeOverview, ServiceOverview, TaskOverview};
 use skep_store::View;
 
 use crate::monitoring::why::{changes, crashes, left_behind, state_of};
-use crate::resources::services::list::status;
-use crate::resources::tasks::list::lost_node;
+use crate::views::services::status;
+use crate::views::tasks::lost_node;
 
 pub(super) type Tasks = BTreeMap<TaskId, TaskOverview>;
 

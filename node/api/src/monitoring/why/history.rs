@@ -4,7 +4,7 @@ use skep_model::{Dismissal, NodeId, ServiceId, Task, TaskId, TaskRecord, TaskSta
 use skep_store::{FindError, View};
 
 use crate::http::refusal::Refusal;
-use crate::resources::tasks::list::task_in_slot;
+use crate::views::tasks::task_in_slot;
 
 /// What is known of a task, whether it still exists or only its record is left.
 #[derive(Clone, Debug)]

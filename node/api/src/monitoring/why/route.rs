@@ -10,7 +10,7 @@ use skep_store::View;
 use super::service;
 use crate::context::api::Api;
 use crate::http::refusal::Refusal;
-use crate::resources::services::routes::shown;
+use crate::views::routes::shown;
 
 /// None if the reference is no URL, nor a host that has a route.
 pub(crate) async fn explain_url(api: &Api, view: &View, reference: &str) -> Option<Result<Why, Refusal>> {

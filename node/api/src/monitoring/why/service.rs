@@ -12,7 +12,7 @@ use skep_store::View;
 use super::crashes::crashes;
 use super::history::TaskHistory;
 use super::{task, volumes};
-use crate::resources::tasks::list::lost_node;
+use crate::views::tasks::lost_node;
 
 /// Maximum number of tasks to explain for one service: one for each distinct problem.
 const PARTS_MAX: usize = 5;

@@ -15,8 +15,8 @@ use tokio_stream::wrappers::ReceiverStream;
 use crate::context::api::Api;
 use crate::host::error::HostErrorKind;
 use crate::http::refusal::Refusal;
-use crate::relay::reports::unavailable;
-use crate::resources::tasks::list::find_task;
+use crate::http::refusal::unavailable;
+use crate::views::tasks::find_task;
 
 /// Messages queued in each direction for a task on this node.
 const PIECES_QUEUED: usize = 16;

@@ -16,7 +16,7 @@ use crate::http::body::{JsonBody, streamed};
 use crate::http::hijack::{switching, taken_over};
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
-use crate::resources::tasks::list::find_task;
+use crate::views::tasks::find_task;
 
 const RAW: &str = "application/vnd.docker.raw-stream";
 const MULTIPLEXED: &str = "application/vnd.docker.multiplexed-stream";

@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::Path;
-use skep_model::{PreStart, ServiceMode, TaskState, UpdateConfig, limits};
-use skep_rest::{PreStartStatus, Service, ServiceSpec, ServiceStatus};
+use skep_model::{PreStart, TaskState, UpdateConfig, limits};
+use skep_rest::{PreStartStatus, Service, ServiceSpec};
 use skep_store::View;
 
 use crate::context::api::Api;
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
-use crate::resources::tasks::list::lost_node;
+use crate::views::services::status;
 
 const FILTERS: &[&str] = &["id", "name", "label", "mode", "runtime"];
 const MODES: &[&str] = &["replicated", "global", "replicated-job", "global-job"];
@@ -101,26 +101,5 @@ fn steps_status(view: &View, service: &skep_model::Service, steps: &PreStart) ->
         state: state.into(),
         message: why.map_or_else(|| steps.to_string(), |why| format!("{steps}: {why}")),
         tasks: started.iter().map(|task| task.id.to_string()).collect(),
-    }
-}
-
-pub(crate) fn status(view: &View, service: &skep_model::Service) -> ServiceStatus {
-    let runs = |task: &&Arc<skep_model::Task>| {
-        task.status.state == TaskState::Running && lost_node(view, task).is_none()
-    };
-    let running = view.service_tasks(service.id).filter(runs);
-    let counts = view.task_counts(service.id);
-    let mode = service.spec.mode;
-    ServiceStatus {
-        running_tasks: u64::try_from(running.count()).unwrap_or(u64::MAX),
-        desired_tasks: match mode {
-            _ if service.is_between_runs() => 0,
-            ServiceMode::Replicated { replicas } => replicas,
-            ServiceMode::ReplicatedJob { max_concurrent, .. } => max_concurrent,
-            ServiceMode::Global => counts.slots.into(),
-            // The nodes whose task has not completed yet.
-            ServiceMode::GlobalJob => counts.slots.saturating_sub(counts.complete).into(),
-        },
-        completed_tasks: if mode.is_job() { counts.complete.into() } else { 0 },
     }
 }

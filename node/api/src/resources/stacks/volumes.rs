@@ -12,7 +12,8 @@ use skep_rest::{StackVolumes, SwarmVolume};
 use crate::context::api::Api;
 use crate::http::body::JsonBody;
 use crate::http::refusal::Refusal;
-use crate::relay::reports::{command, unavailable};
+use crate::http::refusal::unavailable;
+use crate::relay::reports::command;
 
 const PAUSE: Duration = Duration::from_millis(200);
 

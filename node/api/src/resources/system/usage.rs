@@ -14,7 +14,8 @@ use crate::context::api::Api;
 use crate::http::body::{json_line, streamed};
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
-use crate::relay::reports::{self, unavailable};
+use crate::http::refusal::unavailable;
+use crate::relay::reports;
 
 /// Time until the first line about the present. Rates need two readings.
 const FIRST: Duration = Duration::from_millis(500);

@@ -6,12 +6,12 @@ use axum::http::StatusCode;
 use skep_model::{ExecSpec, TaskState};
 use skep_rest::{ExecCreated, OneOffCreate};
 
-use super::list::find_task;
 use crate::context::api::Api;
 use crate::exec::{Exec, Target};
 use crate::http::body::JsonBody;
 use crate::http::refusal::Refusal;
 use crate::resources::containers::exec::{made, new_id};
+use crate::views::tasks::find_task;
 
 /// `POST /services/{id}/run`: returns the id of the command's task.
 pub(crate) async fn create(

@@ -13,7 +13,8 @@ use super::operations::holder;
 use crate::context::api::Api;
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
-use crate::relay::reports::{command, unavailable};
+use crate::http::refusal::unavailable;
+use crate::relay::reports::command;
 
 /// Time between two looks at what the node has reported.
 const LOOK: Duration = Duration::from_millis(100);

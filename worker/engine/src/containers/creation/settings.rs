@@ -8,7 +8,7 @@ use skep_model::{ContainerSpec, HealthCheck, HealthTest};
 
 /// The settings that a container runs with. The spec overrides the image, and an entrypoint in the spec drops the
 /// image's command. An image with this configuration runs in the same way.
-pub(super) fn merged(spec: &ContainerSpec, image: &Config) -> Config {
+pub(crate) fn merged(spec: &ContainerSpec, image: &Config) -> Config {
     let filled = |own: &String, inherited: &String| if own.is_empty() { inherited } else { own }.clone();
     let (entrypoint, default) = match spec.entrypoint.is_empty() {
         true => (image.entrypoint.clone(), image.cmd.clone()),

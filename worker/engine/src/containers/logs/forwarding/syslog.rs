@@ -16,7 +16,7 @@ const FACILITIES: [&str; 24] = [
 ];
 
 /// The number of a facility, by name or number.
-pub(super) fn facility(word: &str) -> Option<u8> {
+pub(crate) fn facility(word: &str) -> Option<u8> {
     let named = FACILITIES.iter().position(|name| !name.is_empty() && *name == word);
     let number = named.or_else(|| word.parse().ok().filter(|number| *number < FACILITIES.len()))?;
     u8::try_from(number).ok()

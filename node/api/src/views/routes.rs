@@ -1,0 +1,99 @@
+//! The state of routes, with the traffic that the proxies have counted.
+
+use std::collections::BTreeMap;
+
+use skep_manager::routes::{RouteState, route_state};
+use skep_model::{ProxyStatus, Route, Service, Severity, Timestamp, Traffic};
+use skep_rest::{RouteStatus, rfc3339};
+use skep_store::View;
+
+use crate::context::api::Api;
+
+/// A route is impaired if this share of its requests does not succeed. It is high, because a sound site answers 404 too.
+const IMPAIRED_PERCENT: f64 = 90.0;
+
+const IMPAIRED_REQUESTS_MIN: u64 = 20;
+
+/// Without a leader, there are no figures.
+pub(crate) async fn all(api: &Api, view: &View) -> Vec<RouteStatus> {
+    if !view.has_routes() {
+        return Vec::new();
+    }
+    let (proxies, now) = (api.host.proxy_status().await.unwrap_or_default(), api.env.now());
+    let traffic: BTreeMap<&String, &Traffic> =
+        proxies.traffic.iter().map(|it| (&it.route, &it.traffic)).collect();
+    let each = view.routes().map(|(service, route)| {
+        let state = route_state(view, service, route, &proxies.problems, now);
+        shown(service, route, &state, traffic.get(&route.name()).copied(), &proxies)
+    });
+    each.collect()
+}
+
+pub(crate) fn shown(
+    service: &Service,
+    route: &Route,
+    state: &RouteState,
+    traffic: Option<&Traffic>,
+    proxies: &ProxyStatus,
+) -> RouteStatus {
+    let traffic = traffic.cloned().unwrap_or_default();
+    let Traffic { requests, errors, .. } = traffic;
+    let (word, reason) = match (verdict(service, route, state), state.ports.first()) {
+        (("ok" | "impaired", _), Some(port)) if errors > requests / 2 => {
+            let name = &service.spec.name;
+            (
+                "failing",
+                format!(
+                    "most requests of the last minute failed: check that {name} listens on port {port}, and read its logs"
+                ),
+            )
+        }
+        (("ok", _), _)
+            if requests >= IMPAIRED_REQUESTS_MIN
+                && traffic.percent(traffic.unsuccessful()) >= IMPAIRED_PERCENT =>
+        {
+            ("impaired", format!("hardly any request of the last minute succeeded: {traffic}"))
+        }
+        (verdict, _) => verdict,
+    };
+    RouteStatus {
+        url: route.url(),
+        service: service.spec.name.clone(),
+        service_id: service.id.to_string(),
+        redirect: route.redirect.clone(),
+        state: word.into(),
+        reason,
+        tasks: state.ports.len() as u64,
+        issuer: state.issuer.clone(),
+        expires_at: if state.expires_at == Timestamp::NEVER {
+            String::new()
+        } else {
+            rfc3339(state.expires_at)
+        },
+        addresses: state.addresses.clone(),
+        requests_per_second: requests as f64 / proxies.period.as_secs_f64().max(1.0),
+        error_percent: traffic.percent(errors),
+        client_error_percent: traffic.percent(traffic.client_errors),
+        abandoned_percent: traffic.percent(traffic.abandoned),
+        latency_p95: traffic.percentile(95).map(|time| time.as_micros() as f64 / 1_000.0),
+    }
+}
+
+fn verdict(service: &Service, route: &Route, state: &RouteState) -> (&'static str, String) {
+    let worst = state.findings.iter().min_by_key(|finding| finding.severity);
+    let said = worst.map(|finding| format!("{}: {}", finding.failed, finding.cause)).unwrap_or_default();
+    match worst {
+        Some(finding) if finding.severity == Severity::Fault => ("failing", said),
+        _ if service.paused_routes.contains(&route.name()) => {
+            ("paused", "it serves its maintenance page".into())
+        }
+        _ if route.forwards() && state.ports.is_empty() => {
+            ("failing", format!("no task of {} is ready", service.spec.name))
+        }
+        _ if !route.plain && state.issuer.is_empty() => {
+            ("waiting", "its certificate is being ordered".into())
+        }
+        Some(_) => ("impaired", said),
+        None => ("ok", said),
+    }
+}

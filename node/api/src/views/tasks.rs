@@ -1,0 +1,30 @@
+//! Finds tasks by what users call them, and the nodes that tasks are lost on.
+
+use std::sync::Arc;
+
+use skep_model::{NodeState, TaskState};
+use skep_store::{FindError, View};
+
+/// Finds a task by id, unique prefix of an id, or `service.slot`.
+pub(crate) fn find_task<'a>(view: &'a View, reference: &str) -> Result<&'a Arc<skep_model::Task>, FindError> {
+    task_in_slot(view, reference).map_or_else(|| view.find_task(reference), Ok)
+}
+
+/// Finds a task by `service.slot`, or `service.node` for a global service. If there are several, the one that
+/// should run comes first, then the newest.
+pub(crate) fn task_in_slot<'a>(view: &'a View, reference: &str) -> Option<&'a Arc<skep_model::Task>> {
+    let (service, place) = reference.rsplit_once('.')?;
+    let service = view.service_named(service)?.id;
+    let node = view.find_node(place).ok().map(|node| node.id);
+    let slot = place.parse().unwrap_or(0);
+    let tasks =
+        view.slot_tasks(service, slot).filter(|task| slot != 0 || (node.is_some() && task.node == node));
+    tasks.max_by_key(|task| (task.is_wanted(), task.meta.created_at))
+}
+
+/// If the task was alive when contact to its node was lost: that node. The task's real state is unknown then.
+pub(crate) fn lost_node<'a>(view: &'a View, task: &skep_model::Task) -> Option<&'a Arc<skep_model::Node>> {
+    let alive = (TaskState::Assigned..=TaskState::Running).contains(&task.status.state);
+    let node = view.node(task.node.filter(|_| alive)?)?;
+    (node.status.state != NodeState::Ready).then_some(node)
+}
