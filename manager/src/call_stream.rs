@@ -3,11 +3,12 @@
 #![cfg_attr(not(feature = "testing"), expect(unreachable_pub, reason = "public for the simulator"))]
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures::stream::BoxStream;
 use futures::{StreamExt, TryStreamExt};
+use parking_lot::Mutex;
 use skep_runtime::{Env, Task};
 use skep_wire::v1::numbered_call::Call;
 use skep_wire::v1::numbered_reply::Reply;
@@ -54,7 +55,7 @@ impl CallStream {
             if let Err(status) = read(client, outgoing, &shared).await {
                 tracing::debug!(%status, "no stream of calls to a manager");
             }
-            *lock(&shared) = State { ended: true, ..State::default() };
+            *shared.lock() = State { ended: true, ..State::default() };
         });
         Self { calls, next: AtomicU64::new(0), state, _reading: reading }
     }
@@ -62,7 +63,7 @@ impl CallStream {
     /// Whether it takes calls. It takes no more once a caller has given up: they would pile up at a manager that
     /// does not answer.
     pub(crate) fn is_open(&self) -> bool {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         state.open &= !state.waiting.values().any(oneshot::Sender::is_closed);
         state.open
     }
@@ -71,7 +72,7 @@ impl CallStream {
     pub(crate) async fn call(&self, call: Call) -> Result<Reply, Status> {
         let ended = || Status::unknown("the connection to the manager has ended");
         let (number, (done, reply)) = (self.next.fetch_add(1, Ordering::Relaxed), oneshot::channel());
-        match &mut *lock(&self.state) {
+        match &mut *self.state.lock() {
             State { ended: true, .. } => return Err(ended()),
             State { waiting, .. } => waiting.insert(number, done),
         };
@@ -87,18 +88,14 @@ async fn read(
     state: &Mutex<State>,
 ) -> Result<(), Status> {
     let mut replies = client.calls(UnboundedReceiverStream::new(outgoing)).await?.into_inner();
-    lock(state).open = true;
+    state.lock().open = true;
     while let Some(reply) = replies.message().await? {
-        if let Some(done) = lock(state).waiting.remove(&reply.number) {
+        if let Some(done) = state.lock().waiting.remove(&reply.number) {
             // The caller may have given up.
             drop(done.send(reply));
         }
     }
     Ok(())
-}
-
-fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
-    state.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The answering side: hands each call to `server` as if it were a request of its own, so that the caller is

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use skep_identity::Binding;
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
@@ -44,7 +45,7 @@ struct Failures {
 
 impl Throttle {
     pub fn failed(&self, address: IpAddr, now: Duration) {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.0.lock();
         if all.len() >= ADDRESSES_MAX {
             all.retain(|_, failures| now.saturating_sub(failures.last) < FORGIVEN_AFTER);
         }
@@ -56,7 +57,7 @@ impl Throttle {
 
     /// Whether a new connection from this address gets a handshake.
     pub(crate) fn admits(&self, address: IpAddr, now: Duration) -> bool {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.0.lock();
         match all.get_mut(&address) {
             Some(failures) if now.saturating_sub(failures.last) >= FORGIVEN_AFTER => {
                 all.remove(&address);

@@ -1,9 +1,10 @@
 //! Passes writes on to the leader. Those that come while others are under way go together in one call.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use parking_lot::Mutex;
 use skep_raft::{ProposeError, Proposed};
 use skep_runtime::Env;
 use skep_wire::v1::{ProposeAllRequest, ProposeRequest, ProposeResponse};
@@ -51,7 +52,7 @@ impl Forwarding {
     ) -> Result<Proposed, ProposeError> {
         let (done, answer) = oneshot::channel();
         let begins = {
-            let mut state = self.lock();
+            let mut state = self.state.lock();
             state.waiting.push(Write { command: command.to_vec(), limit, done });
             let begins = state.calls < CALLS_MAX;
             state.calls += usize::from(begins);
@@ -81,7 +82,7 @@ impl Forwarding {
 
     /// The writes for the next call. If there are none, the calling task is over.
     fn next(&self) -> Option<Vec<Write>> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         // Behind calls that a frozen manager does not answer, callers may have given up.
         state.waiting.retain(|write| !write.done.is_closed());
         if state.waiting.is_empty() {
@@ -96,10 +97,6 @@ impl Forwarding {
         });
         let count = fits.count();
         Some(state.waiting.drain(..count).collect())
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,8 +1,9 @@
 //! The connection to one other manager.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use prost::Message;
 use skep_runtime::Env;
 use skep_wire::v1::numbered_call::Call;
@@ -72,7 +73,7 @@ impl RaftLink {
 
     /// The stream, if it is open and the call is small. If it is not open, starts one for later calls.
     fn stream_for(&self, call: &impl Message) -> Option<Arc<CallStream>> {
-        let mut last = self.stream.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.stream.lock();
         if let Some((stream, _)) = last.as_ref().filter(|(stream, _)| stream.is_open()) {
             return (call.encoded_len() <= STREAMED_BYTES_MAX).then(|| Arc::clone(stream));
         }

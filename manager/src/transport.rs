@@ -1,10 +1,11 @@
 //! Sends messages to other managers over gRPC.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use parking_lot::Mutex;
 use skep_identity::{LiveIdentity, raft_channel};
 use skep_raft::{ProposeError, Proposed, RaftMessage, ReadError, Transport, TransportError};
 use skep_runtime::Env;
@@ -61,7 +62,7 @@ impl GrpcTransport {
 
     fn link(&self, address: &str) -> Arc<RaftLink> {
         let version = (self.version)();
-        let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut links = self.links.lock();
         let fresh = links.get(address).filter(|(made, _)| *made == version).map(|(_, link)| Arc::clone(link));
         fresh.unwrap_or_else(|| {
             let link = Arc::new(RaftLink::new(self.env.clone(), (self.connect)(address)));
@@ -100,7 +101,7 @@ impl LeaderCalls for GrpcTransport {
         limit: Duration,
     ) -> Result<Proposed, ProposeError> {
         let forwarding = {
-            let mut all = self.forwarding.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut all = self.forwarding.lock();
             all.entry(address.to_owned()).or_default().clone()
         };
         forwarding.propose(&self.env, self.link(address), command, limit).await

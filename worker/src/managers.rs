@@ -1,9 +1,10 @@
 //! The list of managers to which this worker can connect.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
+use parking_lot::Mutex;
 use skep_agent::{GrpcManager, Manager, Managers, SessionError};
 use skep_identity::{LiveIdentity, client_channel};
 use skep_runtime::Latest;
@@ -35,7 +36,7 @@ impl KnownManagers {
 #[async_trait]
 impl Managers for KnownManagers {
     async fn pick(&self) -> Result<Arc<dyn Manager>, SessionError> {
-        let named = self.leader.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let named = self.leader.lock().take();
         let none = || SessionError::Unreachable("no manager is known".into());
         let address = named.or_else(|| self.in_turn()).ok_or_else(none)?;
         let identity = self.identity.clone();
@@ -43,6 +44,6 @@ impl Managers for KnownManagers {
     }
 
     fn leads(&self, address: &str) {
-        *self.leader.lock().unwrap_or_else(PoisonError::into_inner) = Some(address.to_owned());
+        *self.leader.lock() = Some(address.to_owned());
     }
 }

@@ -2,12 +2,13 @@
 
 use std::error::Error;
 use std::io;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use http::{Request, Response};
 use hyper::body::Incoming;
 use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper_util::rt::TokioIo;
+use parking_lot::Mutex;
 
 use super::connection::Body;
 use super::endpoint::Endpoint;
@@ -97,7 +98,7 @@ impl Connections {
     }
 
     fn look(&self) -> Found {
-        let mut used = self.used.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut used = self.used.lock();
         used.retain(|it| !it.sender.is_closed() && it.moves == self.moves());
         match used.iter().position(|it| it.sender.is_ready()) {
             Some(at) => Found::Free(used.swap_remove(at).sender),
@@ -108,7 +109,7 @@ impl Connections {
 
     fn keep(&self, sender: Used, answer: Response<Incoming>) -> Response<Incoming> {
         if !self.endpoint.is_local() {
-            self.used.lock().unwrap_or_else(PoisonError::into_inner).push(sender);
+            self.used.lock().push(sender);
         }
         answer
     }

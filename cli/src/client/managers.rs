@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -15,6 +15,7 @@ use futures::stream::FuturesUnordered;
 use http::{Request, StatusCode, header};
 use http_body_util::{BodyExt, Empty};
 use hyper_util::rt::TokioIo;
+use parking_lot::Mutex;
 use rustls::ClientConfig;
 use rustls_pki_types::ServerName;
 use skep_identity::{Access, Binding, SERVER_NAME};
@@ -78,16 +79,16 @@ impl Managers {
 
     /// The address of the manager in use.
     pub(super) fn current(&self) -> String {
-        self.lock().addresses.first().cloned().unwrap_or_default()
+        self.state.lock().addresses.first().cloned().unwrap_or_default()
     }
 
     pub(super) fn moves(&self) -> u64 {
-        self.lock().moves
+        self.state.lock().moves
     }
 
     /// None before the first connection.
     pub(super) fn me(&self) -> Option<WhoAmI> {
-        self.lock().me.clone()
+        self.state.lock().me.clone()
     }
 
     /// A refused credential is an error of the kind `PermissionDenied`.
@@ -126,7 +127,7 @@ impl Managers {
 
     /// Tries each manager once, the next as soon as one has failed or takes long.
     async fn round(self: &Arc<Self>) -> Result<Watched<Stream>, Vec<(String, Miss)>> {
-        let mut waiting = self.lock().addresses.clone().into_iter();
+        let mut waiting = self.state.lock().addresses.clone().into_iter();
         let (mut tried, mut misses) = (FuturesUnordered::new(), Vec::new());
         // The one in use is not left just because it is slow.
         let mut patience = if self.me().is_some() { ANSWER_TIMEOUT } else { HEAD_START };
@@ -147,7 +148,7 @@ impl Managers {
     }
 
     fn chose(&self, address: String, me: WhoAmI) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.moves += u64::from(state.me.is_some() && state.addresses.first() != Some(&address));
         state.addresses.retain(|other| *other != address);
         state.addresses.insert(0, address);
@@ -158,7 +159,7 @@ impl Managers {
     }
 
     fn liveness(self: &Arc<Self>, address: &str) -> Arc<Liveness> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         if let Some(known) = state.liveness.get(address).and_then(Weak::upgrade).filter(|it| !it.is_gone()) {
             return known;
         }
@@ -174,7 +175,7 @@ impl Managers {
 
     /// Makes this manager the last to be tried, if it is the one in use.
     fn leave(&self, address: &str) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         if state.addresses.first().is_some_and(|first| first == address) {
             state.moves += 1;
             state.addresses.rotate_left(1);
@@ -236,10 +237,6 @@ impl Managers {
         }
         let me = serde_json::from_slice(&body).map_err(|error| busy(&error))?;
         Ok((parts.map_err(|error| busy(&error))?.io.into_inner(), me))
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -146,7 +146,7 @@ fn shared_socket(place: &str, user: Option<&str>) -> Option<PathBuf> {
         return None;
     }
     let name = Sha256::digest(format!("{}@{place}", user.unwrap_or_default()));
-    let name: String = name.iter().take(8).map(|byte| format!("{byte:02x}")).collect();
+    let name = hex::encode(&name[..8]);
     Some(dir.join(format!("skep-{name}")))
 }
 

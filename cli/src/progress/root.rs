@@ -56,7 +56,7 @@ impl RootProgress {
         };
         let digest = Sha256::digest(&wanted.trust_root);
         Self {
-            digest: digest.iter().map(|byte| format!("{byte:02x}")).collect(),
+            digest: hex::encode(digest),
             rotating: swarm.root_rotation_in_progress,
             nodes: there.len(),
             away: away.len(),

@@ -1,8 +1,10 @@
 //! The keys of one directory, and their rotation.
 
 use std::fmt;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
-use std::sync::{Arc, PoisonError, RwLock};
+
+use parking_lot::RwLock;
 
 use crate::key::Key;
 
@@ -36,14 +38,14 @@ impl Keys {
     /// The key for new files.
     #[must_use]
     pub fn current(&self) -> Key {
-        self.ring.read().unwrap_or_else(PoisonError::into_inner).current.clone()
+        self.ring.read().current.clone()
     }
 
     /// Uses `key` for new files from now on and keeps the previous key as an older one. When this returns,
     /// every file that was started with another key exists in its directory, so that [`crate::keys_in_use`]
     /// finds it. Does nothing when the current key has the same number.
     pub fn rotate(&self, key: Key) {
-        let mut ring = self.ring.write().unwrap_or_else(PoisonError::into_inner);
+        let mut ring = self.ring.write();
         if ring.current.number() != key.number() {
             ring.older.retain(|old| old.number() != key.number());
             let before = std::mem::replace(&mut ring.current, key);
@@ -53,7 +55,7 @@ impl Keys {
 
     /// The key with this number.
     pub(crate) fn find(&self, number: u8) -> Option<Key> {
-        let ring = self.ring.read().unwrap_or_else(PoisonError::into_inner);
+        let ring = self.ring.read();
         let mut keys = std::iter::once(&ring.current).chain(&ring.older);
         keys.find(|key| key.number() == number).cloned()
     }
@@ -61,7 +63,7 @@ impl Keys {
     /// Creates a file with the current key and format. A rotation cannot happen between the choice of the key
     /// and the creation of the file.
     pub(crate) fn begin<T>(&self, create: impl FnOnce((&Key, u8)) -> T) -> T {
-        let ring = self.ring.read().unwrap_or_else(PoisonError::into_inner);
+        let ring = self.ring.read();
         create((&ring.current, self.format.load(Ordering::Relaxed)))
     }
 }
@@ -74,7 +76,7 @@ impl From<Key> for Keys {
 
 impl fmt::Debug for Keys {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let ring = self.ring.read().unwrap_or_else(PoisonError::into_inner);
+        let ring = self.ring.read();
         out.debug_struct("Keys").field("current", &ring.current).field("older", &ring.older).finish()
     }
 }

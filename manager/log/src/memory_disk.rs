@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::disk::{Disk, DiskFile};
 
@@ -60,7 +62,7 @@ impl MemoryDisk {
     #[must_use]
     pub fn crash(&self, seed: u64) -> Self {
         let mut random = seed;
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.life += 1;
         let keep = draw(&mut random, state.moves.len() as u64 + 1) as usize;
         let mut names = std::mem::take(&mut state.synced_names);
@@ -79,24 +81,24 @@ impl MemoryDisk {
 
     /// From now on, `left` more appends succeed and then every write fails as if the disk were full.
     pub fn fill_up_after(&self, left: Option<u64>) {
-        self.lock().budget = left;
+        self.state.lock().budget = left;
     }
 
     /// The names of all files.
     pub(crate) fn names(&self) -> Vec<String> {
-        self.lock().names.keys().cloned().collect()
+        self.state.lock().names.keys().cloned().collect()
     }
 
     /// The current bytes of a file, including unsynced ones.
     #[must_use]
     pub fn content(&self, name: &str) -> Option<Vec<u8>> {
-        let state = self.lock();
+        let state = self.state.lock();
         Some(state.files.get(state.names.get(name)?)?.bytes.clone())
     }
 
     /// Replaces the bytes of a file durably, without any open handle. Tests use it to damage files.
     pub fn overwrite(&self, name: &str, bytes: Vec<u8>) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         if let Some(&id) = state.names.get(name) {
             state.files.insert(id, Content { synced: bytes.clone(), bytes, pending: Vec::new() });
         }
@@ -105,13 +107,13 @@ impl MemoryDisk {
     /// How many times files were synced.
     #[must_use]
     pub fn syncs(&self) -> u64 {
-        self.lock().syncs
+        self.state.lock().syncs
     }
 
     /// An independent disk with the same content; everything on it counts as synced.
     #[must_use]
     pub fn copy(&self) -> Self {
-        let state = self.lock();
+        let state = self.state.lock();
         let files = state.files.iter().map(|(&id, content)| {
             let bytes = content.bytes.clone();
             (id, Content { synced: bytes.clone(), bytes, pending: Vec::new() })
@@ -126,12 +128,8 @@ impl MemoryDisk {
         Self { state: Arc::new(Mutex::new(state)), life: 0 }
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn alive(&self) -> io::Result<MutexGuard<'_, State>> {
-        let state = self.lock();
+        let state = self.state.lock();
         if state.life != self.life {
             return Err(io::Error::other("this handle was opened before a crash"));
         }

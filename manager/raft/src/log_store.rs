@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, Range, RangeBounds};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures::{Stream, TryStreamExt, stream};
 use openraft::entry::RaftEntry;
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
+use parking_lot::Mutex;
 use skep_log::{Record, SegmentedLog};
 use tokio::sync::mpsc::{UnboundedSender, WeakUnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
@@ -74,12 +75,12 @@ impl LogStore {
 
     /// The last vote that the disk has confirmed.
     pub(crate) fn vote(&self) -> Option<Vote> {
-        self.lock().vote
+        self.state.lock().vote
     }
 
     /// The last purged log id. A snapshot must cover it.
     pub(crate) fn purged(&self) -> Option<LogId> {
-        self.lock().purged
+        self.state.lock().purged
     }
 
     /// The index of the last entry in the log, or of the last purged entry when the log is empty.
@@ -89,7 +90,7 @@ impl LogStore {
 
     /// The id of that entry.
     pub(crate) fn last_id(&self) -> Option<LogId> {
-        self.lock().last
+        self.state.lock().last
     }
 
     /// The index of the last synced entry.
@@ -111,11 +112,7 @@ impl LogStore {
     /// The entries from `first` on that are in memory.
     #[cfg(feature = "sim")]
     pub(crate) fn recent(&self, first: u64) -> Vec<Entry> {
-        self.lock().cache.from(first)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock().cache.from(first)
     }
 
     async fn ask<T>(&self, job: impl FnOnce(oneshot::Sender<io::Result<T>>) -> Job) -> io::Result<T> {
@@ -136,7 +133,7 @@ impl LogStore {
         if range.is_empty() {
             return Ok(Vec::new());
         }
-        if let Some(entries) = self.lock().cache.get(range.clone()) {
+        if let Some(entries) = self.state.lock().cache.get(range.clone()) {
             return Ok(entries);
         }
         let records = self.ask(|done| Job::Read { range, most, done }).await?;
@@ -145,7 +142,7 @@ impl LogStore {
 
     /// Limits a range to the entries in the log.
     fn held(&self, range: &impl RangeBounds<u64>) -> Range<u64> {
-        let state = self.lock();
+        let state = self.state.lock();
         let next = state.last.map_or(0, |last| last.index() + 1);
         let start = match range.start_bound() {
             Bound::Included(&start) => start,
@@ -197,7 +194,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     type LogReader = Self;
 
     async fn get_log_state(&mut self) -> Result<LogState<TypeConfig>, io::Error> {
-        let state = self.lock();
+        let state = self.state.lock();
         Ok(LogState { last_purged_log_id: state.purged, last_log_id: state.last })
     }
 
@@ -208,7 +205,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
         let bytes = encode(vote)?;
         self.ask(|done| Job::Put { name: log_writer::VOTE, bytes, done }).await?;
-        self.lock().vote = Some(*vote);
+        self.state.lock().vote = Some(*vote);
         Ok(())
     }
 
@@ -218,7 +215,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         I::IntoIter: OptionalSend,
     {
         let mut records = Vec::new();
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         for entry in entries {
             records.push(Record { kind: ENTRY, index: entry.index(), payload: encode(&entry)? });
             if state.last.is_none_or(|last| last.index() < state.first) {
@@ -234,7 +231,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     async fn truncate_after(&mut self, last: Option<LogId>) -> Result<(), io::Error> {
         let index = last.map(|last| last.index());
         {
-            let mut state = self.lock();
+            let mut state = self.state.lock();
             if state.last.map(|held| held.index()) <= index {
                 return Ok(());
             }
@@ -247,7 +244,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     async fn purge(&mut self, log_id: LogId) -> Result<(), io::Error> {
         let last = log_id.index();
         {
-            let mut state = self.lock();
+            let mut state = self.state.lock();
             if state.purged.is_some_and(|purged| purged.index() >= last) {
                 return Ok(());
             }

@@ -1,11 +1,12 @@
 //! The state machine that openraft needs, based on the owner's [`StateMachine`].
 
 use std::io;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use futures::{Stream, TryStreamExt};
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, Snapshot};
+use parking_lot::Mutex;
 
 use crate::log_cache::size;
 use crate::snapshots::{SnapshotData, Snapshots};
@@ -147,7 +148,7 @@ impl RaftSnapshotBuilder<TypeConfig> for Builder {
     type SnapshotData = SnapshotData;
 
     async fn build_snapshot(&mut self) -> Result<SnapshotOf, io::Error> {
-        let state = self.state.get_mut().unwrap_or_else(PoisonError::into_inner).take();
+        let state = self.state.get_mut().take();
         let state = state.ok_or_else(|| io::Error::other("this snapshot was already written"))?;
         let (snapshots, meta) = (self.snapshots.clone(), self.meta.clone());
         let built = run_blocking(&*self.spawner, "raft-snapshot", move || snapshots.build(&meta, state));

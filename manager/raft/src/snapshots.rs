@@ -1,9 +1,10 @@
 //! The snapshot file: a description of what it covers, then the owner's state, sealed together.
 
 use std::io::{self, Read, Write};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use skep_log::{Disk, Keys, SealedReader, SealedWriter};
 
 use crate::state_machine::SnapshotWriter;
@@ -72,7 +73,7 @@ impl Snapshots {
         restore(&mut reader)?;
         // Reads the rest, so that the end of the file is verified even if the owner does not read all of it.
         io::copy(&mut reader, &mut io::sink())?;
-        self.set_current(&mut self.current.lock().unwrap_or_else(PoisonError::into_inner), &meta);
+        self.set_current(&mut self.current.lock(), &meta);
         Ok(Some(meta))
     }
 
@@ -114,11 +115,11 @@ impl Snapshots {
     /// file is there, complete.
     pub(crate) fn reseal(&self) -> io::Result<()> {
         let Some(mut reader) = SealedReader::open(&*self.disk, &self.keys, CURRENT)? else { return Ok(()) };
-        let covered = self.current.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let covered = self.current.lock().clone();
         let mut writer = SealedWriter::create(self.disk.clone(), &self.keys, RESEALED)?;
         io::copy(&mut reader, &mut writer)?;
         writer.finish()?;
-        let current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
+        let current = self.current.lock();
         if *current != covered {
             // Another snapshot replaced it in the meantime, sealed with either key. The caller checks which
             // keys are in use.
@@ -137,7 +138,7 @@ impl Snapshots {
 
     /// Makes the written snapshot the current one. Returns `None` if the current one is newer.
     fn replace(&self, meta: &SnapshotMeta, writer: SealedWriter) -> io::Result<Option<SnapshotData>> {
-        let mut current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut current = self.current.lock();
         if current.as_ref().is_some_and(|current| current.last_log_id > meta.last_log_id) {
             return Ok(None);
         }
@@ -207,7 +208,7 @@ mod tests {
         snapshots
             .build(&SnapshotMeta { last_log_id, ..SnapshotMeta::default() }, Box::new(|_| Ok(())))
             .unwrap();
-        let _replacing = snapshots.current.lock().unwrap();
+        let _replacing = snapshots.current.lock();
         assert_eq!(snapshots.covers(), Some(7));
     }
 

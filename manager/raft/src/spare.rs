@@ -5,8 +5,9 @@
 //! it is among the first to answer, so a fast one that fails delays a write by at most [`REST`].
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
+
+use parking_lot::Mutex;
 
 /// How long a follower that was not needed waits for its next entries.
 pub(crate) const REST: Duration = Duration::from_millis(5);
@@ -31,26 +32,22 @@ struct Voter {
 impl Spare {
     /// Sets the voters other than this member.
     pub(crate) fn set_voters(&self, others: impl Iterator<Item = u64>) {
-        *self.lock() = others.map(|id| (id, Voter::default())).collect();
+        *self.voters.lock() = others.map(|id| (id, Voter::default())).collect();
     }
 
     /// Notes that a user of this follower waits until it has the newest entries.
     pub(crate) fn awaited(&self, id: u64) {
-        self.lock().entry(id).and_modify(|voter| voter.awaited = AWAITED_MESSAGES);
+        self.voters.lock().entry(id).and_modify(|voter| voter.awaited = AWAITED_MESSAGES);
     }
 
     /// Notes that a follower has stored the entry with this term and index. Returns whether it can rest.
     pub(crate) fn stored(&self, id: u64, entry: (u64, u64)) -> bool {
-        let mut voters = self.lock();
+        let mut voters = self.voters.lock();
         let earlier = voters.iter().filter(|(other, voter)| **other != id && voter.stored >= entry).count();
         let needed = voters.len().div_ceil(2);
         let Some(voter) = voters.get_mut(&id) else { return false };
         *voter = Voter { stored: entry, awaited: voter.awaited.saturating_sub(1) };
         earlier >= needed && voter.awaited == 0
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, Voter>> {
-        self.voters.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

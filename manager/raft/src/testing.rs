@@ -1,9 +1,10 @@
 //! For tests with several managers in one process: a transport whose links can be cut.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use async_trait::async_trait;
+use parking_lot::Mutex;
 
 use crate::{RaftMessage, RaftNode, Transport, TransportError};
 
@@ -29,17 +30,17 @@ impl MemoryNetwork {
 
     /// Makes a node reachable under its id, replacing an earlier node with that id.
     pub fn attach(&self, id: u64, node: RaftNode) {
-        self.lock().nodes.insert(id, node);
+        self.state.lock().nodes.insert(id, node);
     }
 
     /// Makes a node unreachable for good, as when its process ended.
     pub fn detach(&self, id: u64) {
-        self.lock().nodes.remove(&id);
+        self.state.lock().nodes.remove(&id);
     }
 
     /// Cuts or heals the link between two nodes, both ways.
     pub fn set_cut(&self, one: u64, other: u64, cut: bool) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         for link in [(one, other), (other, one)] {
             if cut {
                 state.cut.insert(link)
@@ -49,12 +50,8 @@ impl MemoryNetwork {
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn reach(&self, from: u64, target: u64) -> Result<RaftNode, TransportError> {
-        let state = self.lock();
+        let state = self.state.lock();
         if state.cut.contains(&(from, target)) {
             return Err(TransportError::Unreachable("the link is cut".to_owned()));
         }

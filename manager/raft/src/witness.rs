@@ -1,10 +1,11 @@
 //! Remembers what members have acknowledged, to detect a disk that was emptied or restored to an older state.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use openraft::type_config::TypeConfigExt;
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::error::OpenError;
@@ -70,7 +71,7 @@ impl Witness {
 
     /// The acknowledged index of each member, to be sent to other members.
     pub(crate) fn known(&self) -> BTreeMap<u64, u64> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.settle();
         state.known.clone()
     }
@@ -78,7 +79,7 @@ impl Witness {
     /// Notes that this member leads in `term`, and that entries up to `committed` are committed.
     pub(crate) fn leads(&self, term: u64, committed: Option<u64>) {
         let durable = self.log.durable();
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         if term < state.term {
             // This is a delayed message from an earlier term in which this member led.
             return;
@@ -97,7 +98,7 @@ impl Witness {
 
     /// Notes that a member acknowledged entries up to `index` while this member led in `term`.
     pub(crate) fn acknowledged(&self, term: u64, id: u64, index: u64) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         if state.term == term {
             raise(&mut state.matched, id, index);
         }
@@ -106,7 +107,7 @@ impl Witness {
     /// Adds what another member knows. `held` is the last index that the sender has. If the sender is known
     /// to have acknowledged a higher index, that index is returned.
     pub(crate) fn hear(&self, from: u64, held: u64, known: &BTreeMap<u64, u64>) -> Option<u64> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         for (id, index) in known {
             raise(&mut state.known, *id, *index);
         }
@@ -118,7 +119,7 @@ impl Witness {
 
     /// Forgets members that were removed.
     fn retain(&self, members: &BTreeSet<u64>) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.removed.retain(|id| !members.contains(id));
         let removed: Vec<u64> = state.known.keys().copied().filter(|id| !members.contains(id)).collect();
         state.removed.extend(removed);
@@ -130,7 +131,7 @@ impl Witness {
     /// # Errors
     /// [`OpenError::Older`] when the log ends before that.
     pub(crate) fn check_own(&self) -> Result<(), OpenError> {
-        let acknowledged = self.lock().known.get(&self.own).copied().unwrap_or_default();
+        let acknowledged = self.state.lock().known.get(&self.own).copied().unwrap_or_default();
         let held = self.held();
         if acknowledged <= held { Ok(()) } else { Err(OpenError::Older { held, acknowledged }) }
     }
@@ -141,7 +142,7 @@ impl Witness {
         if index <= held {
             return;
         }
-        let first = self.lock().lost.replace(index).is_none();
+        let first = self.state.lock().lost.replace(index).is_none();
         if first {
             tracing::error!(
                 acknowledged = index,
@@ -155,7 +156,7 @@ impl Witness {
 
     /// The index that this member had acknowledged, if its disk no longer has it.
     pub(crate) fn lost(&self) -> Option<u64> {
-        self.lock().lost
+        self.state.lock().lost
     }
 
     /// Waits until it is known that this member's disk lost acknowledged entries. Returns the acknowledged
@@ -170,10 +171,6 @@ impl Witness {
             }
             lost.await;
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use parking_lot::{Mutex, MutexGuard};
 use skep_model::{Credential, CredentialId, Rights, Role};
 
 /// Who makes a request.
@@ -81,6 +81,6 @@ impl Call {
     }
 
     fn images(&self) -> MutexGuard<'_, BTreeSet<(String, String)>> {
-        self.images.lock().unwrap_or_else(PoisonError::into_inner)
+        self.images.lock()
     }
 }

@@ -1,9 +1,10 @@
 //! Stores what the leader learns about hosts during their sessions: new routes, and whether others reach them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use skep_model::{Change, HostRanges, Node, NodeId, NodeState, SessionId, Transaction};
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View, WriteError};
@@ -38,7 +39,7 @@ impl Dispatcher {
         if !self.sessions.is_open(node, session) {
             return Err(DispatchError::NoSession(session));
         }
-        self.notes.lock().insert(node, HostRanges::new(ranges.addresses, ranges.routes));
+        self.notes.ranges.lock().insert(node, HostRanges::new(ranges.addresses, ranges.routes));
         Ok(())
     }
 }
@@ -57,8 +58,8 @@ impl HostNotes {
     /// Replaces the node's entry with the ranges of its greeting, if they cannot be stored yet.
     pub(super) fn greeted(&self, view: &View, node: NodeId, ranges: Option<&HostRanges>) {
         match ranges.filter(|_| !knows_ranges(view)).cloned() {
-            Some(ranges) => self.lock().insert(node, HostRanges::new(ranges.addresses, ranges.routes)),
-            None => self.lock().remove(&node),
+            Some(ranges) => self.ranges.lock().insert(node, HostRanges::new(ranges.addresses, ranges.routes)),
+            None => self.ranges.lock().remove(&node),
         };
     }
 
@@ -107,7 +108,7 @@ impl HostNotes {
         let noted = |known: &Arc<Node>| {
             let mut next = Node::clone(known);
             next.status.unreachable = is_unreachable(known);
-            next.description.ranges = self.lock().get(&known.id).cloned().or(next.description.ranges);
+            next.description.ranges = self.ranges.lock().get(&known.id).cloned().or(next.description.ranges);
             Change::Update(next.into())
         };
         let changes = |view: &View| due.iter().filter_map(|id| view.node(*id)).map(noted).collect();
@@ -116,15 +117,11 @@ impl HostNotes {
 
     /// The nodes to write next. Forgets the ranges that are stored.
     fn due(&self, view: &View, is_unreachable: impl Fn(&Node) -> bool) -> BTreeSet<NodeId> {
-        let mut notes = self.lock();
+        let mut notes = self.ranges.lock();
         notes.retain(|id, new| {
             view.node(*id).is_some_and(|node| node.description.ranges.as_ref() != Some(new))
         });
         let marked = view.nodes().filter(|node| node.status.unreachable != is_unreachable(node));
         marked.map(|node| node.id).chain(notes.keys().copied()).take(WRITTEN_AT_ONCE).collect()
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<NodeId, HostRanges>> {
-        self.ranges.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

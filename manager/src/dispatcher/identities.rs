@@ -5,9 +5,9 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use skep_model::{BackupTarget, Change, ClonedHost, Node, NodeData, NodeId, NodeState, Transaction};
 use skep_store::{StoreWriter, View, WriteError};
 
@@ -111,8 +111,8 @@ impl Identities {
         node.status.clones.retain(|clone| clone.host_id != own.host_id);
         node.status.clones.iter_mut().for_each(|clone| clone.confirmed = true);
         match are_storable(view) {
-            true => self.lock().remove(&node.id),
-            false => self.lock().insert(node.id, (std::mem::take(&mut own.host_id), own.data.take())),
+            true => self.0.lock().remove(&node.id),
+            false => self.0.lock().insert(node.id, (std::mem::take(&mut own.host_id), own.data.take())),
         };
     }
 
@@ -124,7 +124,7 @@ impl Identities {
         }
         let noted = |view: &View, id: &NodeId| {
             let mut next = Node::clone(view.node(*id)?);
-            if let Some(waiting) = self.lock().get(id).cloned() {
+            if let Some(waiting) = self.0.lock().get(id).cloned() {
                 (next.description.host_id, next.description.data) = waiting;
             }
             next.status
@@ -142,7 +142,7 @@ impl Identities {
         if !are_storable(view) {
             return Vec::new();
         }
-        let mut waiting = self.lock();
+        let mut waiting = self.0.lock();
         waiting.retain(|id, new| {
             view.node(*id).is_some_and(|it| it.description.host_id != new.0 || it.description.data != new.1)
         });
@@ -151,9 +151,5 @@ impl Identities {
             waiting.contains_key(&node.id) || (has_doubt && sessions.has_answered_challenge(node.id))
         });
         due.map(|node| node.id).take(WRITTEN_AT_ONCE).collect()
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Waiting> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

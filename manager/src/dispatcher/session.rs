@@ -1,9 +1,10 @@
 //! Keeps track of the open sessions.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use skep_model::{NodeId, SessionId, Timestamp, deadlines};
 use skep_runtime::Latest;
 use tokio::sync::Notify;
@@ -105,7 +106,7 @@ impl Sessions {
             unseen: None,
             wake: Arc::clone(&wake),
         };
-        if let Some(earlier) = self.lock().open.insert(node, open) {
+        if let Some(earlier) = self.state.lock().open.insert(node, open) {
             earlier.wake.notify_one();
         }
         wake
@@ -113,7 +114,7 @@ impl Sessions {
 
     /// Gives the sessions what they have to look at, and wakes them. `version` is that of the latest commit.
     pub(super) fn announce(&self, concerned: &Concerned, version: u64) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         let first = state.announced + 1;
         let add = |open: &mut Open, delta: &Pending| {
             // A session with changes is awake or in a pause, which only some changes make shorter.
@@ -139,7 +140,7 @@ impl Sessions {
 
     /// Lets the node's session look for changes at once.
     pub(super) fn wake(&self, node: NodeId) {
-        if let Some(open) = self.lock().open.get_mut(&node) {
+        if let Some(open) = self.state.lock().open.get_mut(&node) {
             open.delta.urgent = true;
             open.wake.notify_one();
         }
@@ -147,7 +148,7 @@ impl Sessions {
 
     /// What the session has not looked at yet; none if it has ended.
     pub(super) fn take_pending(&self, node: NodeId, id: SessionId) -> Option<Pending> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         let open = state.open.get_mut(&node).filter(|open| open.id == id)?;
         Some(std::mem::take(&mut open.delta))
     }
@@ -156,7 +157,7 @@ impl Sessions {
     /// changes. Further backends wait until the node has applied the last ones, so that a slow node gets fewer
     /// tables instead of falling behind.
     pub(super) fn pause(&self, node: NodeId, id: SessionId) -> Duration {
-        let state = self.lock();
+        let state = self.state.lock();
         let sessions = u32::try_from(state.open.len()).unwrap_or(u32::MAX);
         match state.open.get(&node).filter(|open| open.id == id && !open.delta.urgent) {
             Some(open) if open.delta.backends && open.delta.tasks.is_empty() && open.applied < open.sent => {
@@ -169,49 +170,49 @@ impl Sessions {
 
     /// Counts the request for a new session as a sign of life in the node's old one.
     pub(super) fn greeted(&self, node: NodeId, now: Duration) {
-        self.lock().open.get_mut(&node).into_iter().for_each(|open| open.seen = now);
+        self.state.lock().open.get_mut(&node).into_iter().for_each(|open| open.seen = now);
     }
 
     /// Notes that a new host claims to be this node.
     pub(super) fn challenge(&self, node: NodeId) {
-        self.lock().open.get_mut(&node).into_iter().for_each(|open| open.challenged = true);
+        self.state.lock().open.get_mut(&node).into_iter().for_each(|open| open.challenged = true);
     }
 
     /// Whether the node has given a sign of life since the last such claim.
     pub(super) fn has_answered_challenge(&self, node: NodeId) -> bool {
-        self.lock().open.get(&node).is_some_and(|open| !open.challenged)
+        self.state.lock().open.get(&node).is_some_and(|open| !open.challenged)
     }
 
     /// Keeps `unanswered` until the node gives a sign of life in its session.
     pub(super) fn await_answer(&self, node: NodeId, unanswered: Unanswered) {
-        if let Some(open) = self.lock().open.get_mut(&node) {
+        if let Some(open) = self.state.lock().open.get_mut(&node) {
             open.unanswered = Some(unanswered);
         }
     }
 
     /// Notes that the node's clock may be behind, and that its first update is sent at `now`.
     pub(super) fn doubt_clock(&self, node: NodeId, now: Timestamp) {
-        self.lock().open.get_mut(&node).into_iter().for_each(|open| open.clock_doubt = Some(now));
+        self.state.lock().open.get_mut(&node).into_iter().for_each(|open| open.clock_doubt = Some(now));
     }
 
     /// Takes the time that [`Self::doubt_clock`] has noted for this session.
     pub(super) fn take_clock_doubt(&self, node: NodeId, id: SessionId) -> Option<Timestamp> {
-        self.lock().open.get_mut(&node).filter(|open| open.id == id)?.clock_doubt.take()
+        self.state.lock().open.get_mut(&node).filter(|open| open.id == id)?.clock_doubt.take()
     }
 
     /// The nodes with an open session.
     pub(super) fn nodes(&self) -> BTreeSet<NodeId> {
-        self.lock().open.keys().copied().collect()
+        self.state.lock().open.keys().copied().collect()
     }
 
     /// Number of sessions whose agents have not answered their first update yet.
     pub(super) fn unanswered(&self) -> usize {
-        self.lock().open.values().filter(|open| open.unanswered.is_some()).count()
+        self.state.lock().open.values().filter(|open| open.unanswered.is_some()).count()
     }
 
     /// Number of sessions that were sent their first update.
     pub(super) fn begun(&self) -> usize {
-        self.lock().open.values().filter(|open| open.sent != NOTHING_SENT).count()
+        self.state.lock().open.values().filter(|open| open.sent != NOTHING_SENT).count()
     }
 
     /// What is known of each session at this uptime.
@@ -220,18 +221,18 @@ impl Sessions {
             let opening = open.sent == NOTHING_SENT && now < open.seen + deadlines::SESSION_OPENED;
             Heard { at: open.seen, leaving: open.leaving, opening }
         };
-        self.lock().open.iter().map(|(node, open)| (*node, heard(open))).collect()
+        self.state.lock().open.iter().map(|(node, open)| (*node, heard(open))).collect()
     }
 
     /// Whether this is the node's current session.
     pub(super) fn is_open(&self, node: NodeId, id: SessionId) -> bool {
-        self.lock().open.get(&node).is_some_and(|open| open.id == id)
+        self.state.lock().open.get(&node).is_some_and(|open| open.id == id)
     }
 
     /// Records a sign of life. Returns false if this is not the node's current session.
     pub(super) fn touch(&self, node: NodeId, id: SessionId, now: Duration, applied: u64) -> bool {
         let delta = {
-            let mut state = self.lock();
+            let mut state = self.state.lock();
             let Some(open) = state.open.get_mut(&node).filter(|open| open.id == id) else { return false };
             open.seen = now;
             open.unanswered = None;
@@ -251,12 +252,12 @@ impl Sessions {
 
     /// The leader's uptime when the node last gave a sign of life in its session.
     pub(super) fn last_seen(&self, node: NodeId) -> Option<Duration> {
-        self.lock().open.get(&node).map(|open| open.seen)
+        self.state.lock().open.get(&node).map(|open| open.seen)
     }
 
     /// Closes the session of a node.
     pub(super) fn close(&self, node: NodeId) {
-        if let Some(closed) = self.lock().open.remove(&node) {
+        if let Some(closed) = self.state.lock().open.remove(&node) {
             closed.wake.notify_one();
         }
         self.acknowledged.update(|count| *count += 1);
@@ -265,7 +266,7 @@ impl Sessions {
     /// Records that the node has to confirm the table with version `sent`, and that the services in it are
     /// correct up to the store version `current`.
     pub(super) fn table_sent(&self, node: NodeId, sent: u64, current: u64) {
-        if let Some(open) = self.lock().open.get_mut(&node) {
+        if let Some(open) = self.state.lock().open.get_mut(&node) {
             open.sent = sent;
             open.current = current;
             open.unseen = open
@@ -277,7 +278,7 @@ impl Sessions {
 
     /// Whether all nodes with a session, except `except`, have applied the endpoints of this store version.
     pub(super) fn all_applied(&self, version: u64, except: Option<NodeId>) -> bool {
-        let state = self.lock();
+        let state = self.state.lock();
         let mut others = state.open.iter().filter(|(node, _)| Some(**node) != except);
         others.all(|(_, open)| open.applied_up_to(state.announced) >= version)
     }
@@ -286,7 +287,7 @@ impl Sessions {
     /// without delay.
     pub(super) fn hasten(&self, node: NodeId, version: u64) -> bool {
         let is_applied = {
-            let state = self.lock();
+            let state = self.state.lock();
             state.open.get(&node).is_none_or(|open| open.applied_up_to(state.announced) >= version)
         };
         if !is_applied {
@@ -303,9 +304,5 @@ impl Sessions {
     /// Changes whenever a node reports an applied table or a session is closed, and with each commit.
     pub(super) fn acknowledged(&self) -> &Latest<u64> {
         &self.acknowledged
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

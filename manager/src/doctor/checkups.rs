@@ -1,8 +1,9 @@
 //! Sends checkups to nodes and collects their answers.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use skep_model::{Checkup, NodeId, NodeReport, PathReport, limits};
 use skep_runtime::{Env, Latest};
 
@@ -78,7 +79,7 @@ impl Checkups {
     /// Stores a node's measurements of its paths. Returns the paths that have become better or worse.
     pub(crate) fn noted(&self, node: NodeId, mut paths: Vec<PathReport>) -> Vec<PathReport> {
         paths.sort_unstable_by_key(|path| path.peer);
-        let mut known = self.lock();
+        let mut known = self.paths.lock();
         let before = known.get(&node).map(Vec::as_slice).unwrap_or_default();
         let is_new = |path: &&PathReport| match before.iter().find(|old| old.peer == path.peer) {
             Some(old) => !old.is_like(path),
@@ -91,7 +92,7 @@ impl Checkups {
 
     /// The latest measurements of these nodes' paths.
     pub(crate) fn known(&self, nodes: &BTreeSet<NodeId>) -> BTreeMap<NodeId, Arc<Answer>> {
-        let known = self.lock();
+        let known = self.paths.lock();
         let answer = |paths: &Vec<PathReport>| {
             let report = NodeReport { paths: paths.clone(), ..NodeReport::default() };
             Arc::new(Answer { report, ..Answer::default() })
@@ -101,15 +102,11 @@ impl Checkups {
 
     /// Those of the connected nodes that others cannot reach, according to the latest measurements.
     pub(crate) fn unreached(&self, connected: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
-        reach::unreached(&self.lock(), connected)
+        reach::unreached(&self.paths.lock(), connected)
     }
 
     /// Forgets the measurements of removed nodes.
     pub(crate) fn retain(&self, there: impl Fn(NodeId) -> bool) {
-        self.lock().retain(|node, _| there(*node));
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<NodeId, Vec<PathReport>>> {
-        self.paths.lock().unwrap_or_else(PoisonError::into_inner)
+        self.paths.lock().retain(|node, _| there(*node));
     }
 }

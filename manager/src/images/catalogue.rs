@@ -4,9 +4,9 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use skep_model::{
     Availability, FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder, ImageName, Node, NodeId,
     NodeRole, NodeState,
@@ -52,7 +52,7 @@ impl ImageCatalogue {
     /// Replaces a node's report, and returns what the node should do. `unfit` are nodes that it could not give
     /// a copy to.
     pub(crate) fn report(&self, node: NodeId, report: Report, unfit: &[NodeId], now: Now<'_>) -> ImageDuties {
-        let mut reports = self.lock();
+        let mut reports = self.reports.lock();
         reports.retain(|node, _| now.view.node(*node).is_some());
         let images = report.images.clone();
         reports.insert(node, report);
@@ -85,13 +85,13 @@ impl ImageCatalogue {
 
     /// The address of a node's port for other nodes; none until it has reported.
     pub(crate) fn address(&self, node: NodeId, now: Now<'_>) -> Option<String> {
-        Some(holder(now, node, self.lock().get(&node)?)?.address)
+        Some(holder(now, node, self.reports.lock().get(&node)?)?.address)
     }
 
     /// The nodes with an image, which is given by its id or canonical name. If images on several nodes have the
     /// name, those on managers come first, and among them the newest.
     pub(crate) fn find(&self, wanted: &str, now: Now<'_>) -> FoundImage {
-        let reports = self.lock();
+        let reports = self.reports.lock();
         let connected = reports.iter().filter(|(node, _)| now.connected.contains(node));
         let manages = |node| now.view.node(node).is_some_and(|node| node.role == NodeRole::Manager);
         let images = connected.flat_map(|(node, report)| report.images.iter().map(|image| (*node, image)));
@@ -107,10 +107,6 @@ impl ImageCatalogue {
             certain,
             holders: holders(&reports, now, &image.id),
         })
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<NodeId, Report>> {
-        self.reports.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,8 +1,8 @@
 //! Connects users' calls with the nodes that should answer them.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use parking_lot::Mutex;
 use skep_model::{CallId, CallPiece, NodeCall, NodeId, RelayedCall, deadlines};
 use skep_runtime::{Duplex, Env};
 
@@ -36,7 +36,7 @@ impl CallQueue {
     /// is dropped and the line closes without an answer.
     pub(crate) fn open(&self, id: CallId, node: NodeId, call: NodeCall) -> Duplex<CallPiece> {
         let (own, line) = Duplex::new(PIECES_QUEUED);
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.newest += 1;
         let number = state.newest;
         state.waiting.insert((node, id), Waiting { call, number, line });
@@ -46,12 +46,12 @@ impl CallQueue {
     /// Drops a call if its node has not joined it in time.
     pub(crate) async fn give_up(&self, env: &Env, node: NodeId, id: CallId) {
         env.sleep(deadlines::RELAY_JOINED).await;
-        self.lock().waiting.remove(&(node, id));
+        self.state.lock().waiting.remove(&(node, id));
     }
 
     /// The number of the latest call to any node, and the calls to a node after the one with this number.
     pub(crate) fn delta(&self, node: NodeId, after: u64) -> (u64, Vec<RelayedCall>) {
-        let state = self.lock();
+        let state = self.state.lock();
         let own = state.waiting.range((node, CallId::new(0))..=(node, CallId::new(u128::MAX)));
         let mut new: Vec<_> = own.filter(|(_, each)| each.number > after).collect();
         new.sort_unstable_by_key(|(_, each)| each.number);
@@ -61,11 +61,7 @@ impl CallQueue {
 
     /// The node's end of a call. None if the call is for another node or was dropped.
     pub(crate) fn join(&self, node: NodeId, id: CallId) -> Option<Duplex<CallPiece>> {
-        self.lock().waiting.remove(&(node, id)).map(|each| each.line)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock().waiting.remove(&(node, id)).map(|each| each.line)
     }
 }
 

@@ -1,9 +1,9 @@
 //! What the leader knows of the nodes' proxies: what they should serve, and what they have confirmed.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use skep_model::{Kind, NodeId, NodeProblem, ProxyReport, ProxyStatus, Task, limits};
 use skep_runtime::Latest;
 use skep_store::View;
@@ -48,7 +48,7 @@ impl Proxies {
         if !view.has_routes() && self.table.read(|table| table.routes.is_empty()) {
             return;
         }
-        let mut seen = lock(&self.seen);
+        let mut seen = self.seen.lock();
         if view.version() <= *seen {
             return;
         }
@@ -72,7 +72,9 @@ impl Proxies {
         let counts =
             |node: NodeId| task.node == Some(node) || view.node(node).is_some_and(|node| node.may_be_there());
         self.table.read(is_leaving)
-            && lock(&self.reports)
+            && self
+                .reports
+                .lock()
                 .iter()
                 .any(|(node, (_, report))| counts(*node) && !report.drained.contains(&task.id))
     }
@@ -90,14 +92,14 @@ impl Proxies {
 
     /// Whether all nodes that are up serve this version of the table.
     pub(super) fn all_serve(&self, view: &View, version: u64) -> bool {
-        let reports = lock(&self.reports);
+        let reports = self.reports.lock();
         let mut nodes = view.nodes().filter(|node| node.may_be_there());
         nodes.all(|node| reports.get(&node.id).is_some_and(|(_, report)| report.applied >= version))
     }
 
     pub(crate) fn status(&self, now: Duration) -> ProxyStatus {
         let (traffic, period) = self.traffic().recent(now);
-        let reports = lock(&self.reports);
+        let reports = self.reports.lock();
         let problems = reports.iter().flat_map(|(node, (_, report))| {
             report.problems.iter().map(|problem| NodeProblem { node: *node, problem: problem.clone() })
         });
@@ -105,18 +107,18 @@ impl Proxies {
     }
 
     pub(super) fn traffic(&self) -> MutexGuard<'_, TrafficLog> {
-        lock(&self.traffic)
+        self.traffic.lock()
     }
 
     /// Notes a stream with this number, which replaces the node's earlier one.
     pub(super) fn opened(&self, node: NodeId, stream: u64) {
-        lock(&self.reports).insert(node, (stream, ProxyReport::default()));
+        self.reports.lock().insert(node, (stream, ProxyReport::default()));
     }
 
     pub(super) fn reported(&self, (node, stream): (NodeId, u64), mut report: ProxyReport, now: Duration) {
         self.traffic().count(&self.table.get(), node, std::mem::take(&mut report.traffic), now);
         if let Some(known) =
-            lock(&self.reports).get_mut(&node).filter(|known| known.0 == stream && known.1 != report)
+            self.reports.lock().get_mut(&node).filter(|known| known.0 == stream && known.1 != report)
         {
             known.1 = report;
             self.confirmed.set(());
@@ -124,11 +126,7 @@ impl Proxies {
     }
 
     pub(super) fn closed(&self, node: NodeId, stream: u64) {
-        lock(&self.reports).retain(|known, (number, _)| (*known, *number) != (node, stream));
+        self.reports.lock().retain(|known, (number, _)| (*known, *number) != (node, stream));
         self.confirmed.set(());
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -4,9 +4,10 @@
 //! that says what it reads, and notes that.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use parking_lot::{Mutex, MutexGuard};
 use skep_model::{Kind, ObjectKey, Transaction};
 
 use crate::mark::mark;
@@ -110,7 +111,7 @@ impl View {
     pub(crate) fn reads(&self, transaction: &Transaction) -> Reads {
         let Some(notes) = &self.notes else { return Reads::default() };
         let kinds = notes.kinds.load(Ordering::Relaxed);
-        let Single { mut objects, names } = std::mem::take(&mut *notes.lock());
+        let Single { mut objects, names } = std::mem::take(&mut *notes.single.lock());
         for change in &transaction.changes {
             objects.remove(&change.key());
         }
@@ -125,12 +126,8 @@ impl View {
         self.notes
             .as_ref()
             .filter(|notes| notes.kinds.load(Ordering::Relaxed) & bit(kind) == 0)
-            .map(|notes| notes.lock())
+            .map(|notes| notes.single.lock())
     }
 }
 
-impl Notes {
-    fn lock(&self) -> MutexGuard<'_, Single> {
-        self.single.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
+impl Notes {}

@@ -1,8 +1,9 @@
 //! The store: one replica of the cluster's state.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 use skep_model::{Object, Subnet, Timestamp, Transaction};
 use skep_runtime::Latest;
 use tokio::sync::RwLock;
@@ -65,7 +66,7 @@ impl Store {
     /// Applies commands in order, each with its position in the log, and returns their results. Readers see all
     /// of them at once, so the tables are copied once and not for each.
     pub fn apply_all(&self, commands: impl IntoIterator<Item = (u64, Command)>) -> Vec<Result<(), Refused>> {
-        let _writing = self.writer.lock().unwrap_or_else(PoisonError::into_inner);
+        let _writing = self.writer.lock();
         let mut tables = Tables::clone(&self.tables.load());
         let applied = commands.into_iter().map(|(version, command)| {
             let result = match command.reads.hold_in(&tables) {
@@ -92,7 +93,7 @@ impl Store {
         objects: impl IntoIterator<Item = Object>,
         resting: impl IntoIterator<Item = (Subnet, Timestamp)>,
     ) {
-        let _writing = self.writer.lock().unwrap_or_else(PoisonError::into_inner);
+        let _writing = self.writer.lock();
         let mut tables = Tables::of(version, objects);
         for (range, at) in resting {
             tables.resting.rest(range, at);

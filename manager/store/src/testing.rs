@@ -1,8 +1,9 @@
 //! A store without Raft, for tests of code that uses the store.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use async_trait::async_trait;
+use parking_lot::Mutex;
 use skep_runtime::Env;
 
 use crate::proposer::{Command, ProposeError, Proposer};
@@ -29,7 +30,7 @@ impl DirectProposer {
 #[async_trait]
 impl Proposer for DirectProposer {
     async fn propose(&self, command: Command) -> Result<u64, ProposeError> {
-        let mut index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut index = self.index.lock();
         *index += 1;
         self.store.apply_all([(*index, command)]).into_iter().collect::<Result<(), _>>()?;
         Ok(*index)

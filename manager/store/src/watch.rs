@@ -1,8 +1,9 @@
 //! Delivers all changes, commit by commit, to watchers that must not miss any.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use skep_model::{Object, ObjectKey};
 use skep_runtime::Latest;
 use thiserror::Error;
@@ -77,7 +78,7 @@ impl Hub {
     pub(crate) fn publish(&self, commits: Vec<Commit>) {
         let Some(version) = commits.last().map(|commit| commit.version) else { return };
         {
-            let mut ring = self.commits.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut ring = self.commits.lock();
             ring.commits.extend(commits.into_iter().map(Arc::new));
             ring.tidy();
         }
@@ -87,7 +88,7 @@ impl Hub {
     /// Called when the whole state was replaced. Watchers must read it again.
     pub(crate) fn restart(&self, version: u64) {
         {
-            let mut ring = self.commits.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut ring = self.commits.lock();
             ring.commits.clear();
             ring.dropped_to = version;
         }
@@ -95,7 +96,7 @@ impl Hub {
     }
 
     fn register(&self, seen: u64) -> u64 {
-        let mut ring = self.commits.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut ring = self.commits.lock();
         ring.watchers += 1;
         let id = ring.watchers;
         ring.seen.insert(id, seen);
@@ -103,13 +104,13 @@ impl Hub {
     }
 
     fn leave(&self, id: u64) {
-        let mut ring = self.commits.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut ring = self.commits.lock();
         ring.seen.remove(&id);
         ring.tidy();
     }
 
     fn after(&self, id: u64, seen: u64) -> Result<Option<Arc<Commit>>, WatcherBehind> {
-        let mut ring = self.commits.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut ring = self.commits.lock();
         ring.seen.insert(id, seen);
         if seen < ring.dropped_to {
             return Err(WatcherBehind);

@@ -5,13 +5,13 @@ mod monitoring;
 mod swarm;
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt, TryStreamExt};
+use parking_lot::{Mutex, MutexGuard};
 use skep_macros::boxed_async;
 use skep_model::{
     CallPiece, Diagnosis, ExecSpec, HostFacts, Inquiry, NodeCall, NodeId, Protocol, StandaloneSpec, TaskId,
@@ -100,7 +100,7 @@ impl Default for FakeHost {
 impl FakeHost {
     /// The answers, to read or change them.
     pub fn node(&self) -> MutexGuard<'_, FakeNode> {
-        self.node.lock().unwrap_or_else(PoisonError::into_inner)
+        self.node.lock()
     }
 
     /// Publishes an event.

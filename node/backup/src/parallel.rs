@@ -1,7 +1,9 @@
 //! Spreads jobs over a few threads.
 
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, mpsc};
+use std::sync::{Arc, OnceLock, mpsc};
 use std::thread;
+
+use parking_lot::Mutex;
 
 use crate::{Error, Result};
 
@@ -25,7 +27,7 @@ pub(crate) fn pipeline<J: Send, R>(
         for receiver in std::iter::repeat_n(Arc::new(Mutex::new(receiver)), THREADS) {
             let (work, check, note) = (&work, &check, &note);
             let run = move || {
-                for job in std::iter::from_fn(|| locked(&receiver).recv().ok()) {
+                for job in std::iter::from_fn(|| receiver.lock().recv().ok()) {
                     if let Err(error) = check().and_then(|()| work(job)) {
                         note(&error);
                     }
@@ -52,13 +54,8 @@ pub(crate) fn map<J: Send, R: Send>(
     work: impl Fn(J) -> Result<R> + Sync,
 ) -> Result<Vec<R>> {
     let results = Mutex::new(Vec::new());
-    each(jobs, |job| work(job).map(|result| locked(&results).push(result)))?;
-    Ok(results.into_inner().unwrap_or_else(PoisonError::into_inner))
-}
-
-/// Poison is ignored: the panic that caused it ends the whole call anyway.
-pub(crate) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    each(jobs, |job| work(job).map(|result| results.lock().push(result)))?;
+    Ok(results.into_inner())
 }
 
 pub(crate) fn no_thread(error: std::io::Error) -> Error {

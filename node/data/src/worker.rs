@@ -1,11 +1,12 @@
 //! Carries out each step of an order.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use parking_lot::{Mutex, MutexGuard};
 use skep_engine::{Images, Point, PointOptions, Progress, Sent, Source, Staging, VolumeData};
 use skep_executor::{ShowProgress, VolumeWorker};
 use skep_identity::LiveIdentity;
@@ -247,7 +248,7 @@ impl DataWorker {
     }
 
     fn downloads(&self) -> MutexGuard<'_, Downloads> {
-        self.downloads.lock().unwrap_or_else(PoisonError::into_inner)
+        self.downloads.lock()
     }
 }
 

@@ -3,7 +3,8 @@
 
 use std::fs::File;
 use std::path::PathBuf;
-use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+
+use parking_lot::{Condvar, Mutex};
 
 use crate::blobs::Blobs;
 use crate::error::Error;
@@ -43,7 +44,7 @@ impl Store {
     /// Runs `work`, which writes about `bytes` bytes, and returns when the data is durable. On a full disk it
     /// fails before anything is written, and later writes may succeed.
     pub(crate) fn write<T>(&self, bytes: usize, work: impl FnOnce() -> sled::Result<T>) -> Result<T, Error> {
-        let mut progress = self.lock();
+        let mut progress = self.progress.lock();
         self.check(&progress)?;
         let allocated = progress.preallocation.ensure(&self.file, bytes);
         allocated.map_err(|source| Error::Io { directory: self.directory.clone(), source })?;
@@ -55,14 +56,14 @@ impl Store {
         while progress.durable < mine {
             self.check(&progress)?;
             if progress.syncing {
-                progress = self.synced.wait(progress).unwrap_or_else(PoisonError::into_inner);
+                self.synced.wait(&mut progress);
                 continue;
             }
             progress.syncing = true;
             let upto = progress.written;
             drop(progress);
             let result = self.sync();
-            progress = self.lock();
+            progress = self.progress.lock();
             progress.syncing = false;
             match &result {
                 Ok(()) => progress.durable = upto,
@@ -76,14 +77,14 @@ impl Store {
 
     /// Runs `work` between writes, so that it sees all pieces of a value in the same version.
     pub(crate) fn read<T>(&self, work: impl FnOnce() -> sled::Result<T>) -> Result<T, Error> {
-        let _no_write = self.lock();
+        let _no_write = self.progress.lock();
         guard::call(&self.directory, work)
     }
 
     /// sled's flush only starts writing to the disk. The data is durable only after the sync of the files.
     pub(crate) fn sync(&self) -> Result<(), Error> {
         let failed = |source| Error::Io { directory: self.directory.clone(), source };
-        let mut blobs = self.blobs.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut blobs = self.blobs.lock();
         let listed = blobs.list().map_err(failed)?;
         guard::call(&self.directory, || self.sled.flush())?;
         blobs.sync(listed).and_then(|()| self.file.sync_data()).map_err(failed)
@@ -94,10 +95,6 @@ impl Store {
             Some(cause) => Err(Error::Stopped { directory: self.directory.clone(), cause: cause.clone() }),
             None => Ok(()),
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Progress> {
-        self.progress.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -91,7 +91,7 @@ pub fn key_digest(request_der: &[u8]) -> Result<String, IdentityError> {
     let (_, request) = X509CertificationRequest::from_der(request_der)
         .map_err(|error| IdentityError::unusable("certificate request")(&error))?;
     let digest = Sha256::digest(request.certification_request_info.subject_pki.raw);
-    Ok(digest.iter().map(|byte| format!("{byte:02x}")).collect())
+    Ok(hex::encode(digest))
 }
 
 /// All certificates in a PEM text.

@@ -1,7 +1,8 @@
 //! A shared value that tasks can watch for changes.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 /// A shared value of which only the latest version counts: a reader that waits may miss versions in between.
@@ -32,17 +33,17 @@ impl<T: Clone> Latest<T> {
 
     /// The current value.
     pub fn get(&self) -> T {
-        self.lock().1.clone()
+        self.inner.state.lock().1.clone()
     }
 
     /// Reads the current value without copying it.
     pub fn read<R>(&self, read: impl FnOnce(&T) -> R) -> R {
-        read(&self.lock().1)
+        read(&self.inner.state.lock().1)
     }
 
     /// The current value and its version.
     pub fn get_versioned(&self) -> (u64, T) {
-        self.lock().clone()
+        self.inner.state.lock().clone()
     }
 
     /// Replaces the value and wakes all waiting readers.
@@ -53,7 +54,7 @@ impl<T: Clone> Latest<T> {
     /// Changes the value in place and wakes all waiting readers.
     pub fn update(&self, change: impl FnOnce(&mut T)) {
         {
-            let mut state = self.lock();
+            let mut state = self.inner.state.lock();
             state.0 += 1;
             change(&mut state.1);
         }
@@ -77,7 +78,7 @@ impl<T: Clone> Latest<T> {
             // missed.
             let mut notified = std::pin::pin!(self.inner.changed.notified());
             notified.as_mut().enable();
-            if let Some(found) = look(&self.lock()) {
+            if let Some(found) = look(&self.inner.state.lock()) {
                 return found;
             }
             notified.await;
@@ -94,10 +95,6 @@ impl<T: Clone> Latest<T> {
             }
             seen = version;
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, (u64, T)> {
-        self.inner.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -2,8 +2,9 @@
 
 use std::future::Future;
 use std::io;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tokio::runtime::Runtime;
 use tokio::sync::oneshot;
 
@@ -28,7 +29,7 @@ pub(crate) fn spawn<T: Send + 'static>(
             },
             Err(error) => {
                 tracing::error!(name, %error, "cannot start a thread: this work now shares one with other tasks");
-                let left = shared.lock().unwrap_or_else(PoisonError::into_inner).take();
+                let left = shared.lock().take();
                 match left {
                     Some(future) => future.await,
                     None => std::future::pending().await,
@@ -67,7 +68,7 @@ fn start<F: Future<Output: Send + 'static> + Send + 'static>(
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let (done, result) = oneshot::channel();
     std::thread::Builder::new().name(name.to_owned()).spawn(move || {
-        let future = shared.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let future = shared.lock().take();
         if let Some(future) = future {
             run(name, &runtime, future, done);
         }

@@ -1,7 +1,8 @@
 //! Random numbers, from one generator per node.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use rand::rngs::StdRng;
 use rand::{RngCore, SeedableRng};
 
@@ -28,7 +29,7 @@ impl Random {
 
     /// Fills `bytes` with random values.
     pub fn fill(&self, bytes: &mut [u8]) {
-        self.generator.lock().unwrap_or_else(PoisonError::into_inner).fill_bytes(bytes);
+        self.generator.lock().fill_bytes(bytes);
     }
 
     /// `N` random bytes.

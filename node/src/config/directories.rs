@@ -78,7 +78,7 @@ impl Directories {
     /// A name that distinguishes this daemon from others on the same machine.
     pub(crate) fn instance(&self) -> String {
         let text = format!("{} {}", self.data_root.display(), self.exec_root.display());
-        Sha256::digest(text).iter().take(6).map(|byte| format!("{byte:02x}")).collect()
+        hex::encode(&Sha256::digest(text)[..6])
     }
 
     /// The node's own records.

@@ -1,10 +1,11 @@
 //! Images that no registry has: tells managers which ones this node has, and gets others from other nodes.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use parking_lot::{Mutex, MutexGuard};
 use skep_data::DataWorker;
 use skep_engine::SwarmImages;
 use skep_exchange::{Exchange, ExchangeError, ExchangeOptions, FetchProgress, PORT};
@@ -239,7 +240,7 @@ impl MemberImages {
     }
 
     fn failure(&self) -> MutexGuard<'_, Option<(Timestamp, String)>> {
-        self.failure.lock().unwrap_or_else(PoisonError::into_inner)
+        self.failure.lock()
     }
 }
 

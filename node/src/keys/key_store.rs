@@ -2,8 +2,9 @@
 
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use skep_identity::KeyEncryptionKey;
 use skep_manager::LogKey;
 use skep_runtime::Env;
@@ -86,12 +87,12 @@ impl KeyStore {
 
     /// Whether the unlock key is needed.
     pub(crate) fn is_locked(&self) -> bool {
-        matches!(self.lock().state, State::Locked(_))
+        matches!(self.inner.lock().state, State::Locked(_))
     }
 
     /// The secrets; an error if they are locked or missing.
     pub(crate) fn secrets(&self) -> Result<Secrets, KeyError> {
-        let inner = self.lock();
+        let inner = self.inner.lock();
         match &inner.state {
             State::Open { secrets, .. } => Ok(secrets.clone()),
             State::Locked(_) => Err(KeyError::Locked),
@@ -101,12 +102,12 @@ impl KeyStore {
 
     /// Saves a new member's secrets, replacing everything else.
     pub(crate) fn create(&self, secrets: Secrets, lock: Option<KeyEncryptionKey>) -> Result<(), KeyError> {
-        self.lock().keep(secrets, lock, &self.env)
+        self.inner.lock().keep(secrets, lock, &self.env)
     }
 
     /// Unlocks the secrets in memory. Returns false and changes nothing if the key is wrong.
     pub(crate) fn unlock(&self, key: &KeyEncryptionKey) -> bool {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let State::Locked(stored) = &inner.state else { return true };
         let Some(secrets) = stored.opened(key) else { return false };
         inner.state = State::Open { secrets, lock: Some(key.clone()) };
@@ -116,7 +117,7 @@ impl KeyStore {
     /// Saves the secrets as the swarm requires: locked with this key, or unencrypted. If the log's key was
     /// unencrypted before, the log gets a new one; see [`KeyStore::unfinished_log_key`].
     pub(crate) fn follow(&self, wanted: Option<KeyEncryptionKey>) -> Result<(), KeyError> {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let State::Open { secrets, lock } = &inner.state else { return Ok(()) };
         if *lock == wanted {
             return Ok(());
@@ -130,7 +131,7 @@ impl KeyStore {
 
     /// The key to encrypt the whole log with, as long as some of its files may still need an older one.
     pub(crate) fn unfinished_log_key(&self) -> Option<LogKey> {
-        match &self.lock().state {
+        match &self.inner.lock().state {
             State::Open { secrets, .. } => secrets.unfinished_log_key(),
             _ => None,
         }
@@ -138,7 +139,7 @@ impl KeyStore {
 
     /// Deletes the older log keys. Call this when the whole log is encrypted with its newest key.
     pub(crate) fn forget_older_log_keys(&self) -> Result<(), KeyError> {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let State::Open { secrets, lock } = &inner.state else { return Ok(()) };
         let (secrets, lock) = (secrets.clone().without_older_log_keys(), lock.clone());
         inner.keep(secrets, lock, &self.env)
@@ -147,7 +148,7 @@ impl KeyStore {
     /// Saves the keys unencrypted, because the node is a worker now and has no log. Writes nothing if they
     /// already are.
     pub(crate) fn settle_for_worker(&self) -> Result<(), KeyError> {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let State::Open { secrets, lock: Some(_) } = &inner.state else { return Ok(()) };
         let secrets = secrets.clone().without_older_log_keys();
         inner.keep(secrets, None, &self.env)
@@ -155,13 +156,9 @@ impl KeyStore {
 
     /// Deletes the keys when the node is no longer a member.
     pub(crate) fn forget(&self) -> Result<(), KeyError> {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         inner.state = State::Absent;
         inner.file.remove().map_err(|source| inner.failed(source))
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

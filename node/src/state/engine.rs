@@ -1,7 +1,7 @@
 //! The engine of a node outside a swarm. It starts with the first container, and a swarm that the node enters takes
 //! it over with its containers.
 
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use skep_engine::{Engine, EngineError};
 use skep_runtime::Task;
@@ -75,7 +75,7 @@ impl Node {
         }
     }
 
-    fn alone(&self) -> std::sync::MutexGuard<'_, Option<Alone>> {
-        self.alone.lock().unwrap_or_else(PoisonError::into_inner)
+    fn alone(&self) -> parking_lot::MutexGuard<'_, Option<Alone>> {
+        self.alone.lock()
     }
 }

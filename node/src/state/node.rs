@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
+use parking_lot::Mutex;
 use skep_durable::Database;
 use skep_engine::{ApiListeners, Engine, EngineEvents, EngineOptions, read_host_facts};
 use skep_image::ImageStore;
@@ -210,11 +211,11 @@ impl Node {
     }
 
     pub(crate) fn local_state(&self) -> LocalNodeState {
-        self.lock().clone()
+        self.local_state.lock().clone()
     }
 
     pub(crate) fn set_local_state(&self, local_state: LocalNodeState) {
-        *self.lock() = local_state;
+        *self.local_state.lock() = local_state;
     }
 
     /// A reference for work that may outlive the node.
@@ -237,22 +238,22 @@ impl Node {
 
     /// Takes the member out, if there is one. The node is then outside a swarm.
     pub(crate) fn take(&self) -> Option<Member> {
-        let LocalNodeState::Active(cell) = std::mem::take(&mut *self.lock()) else { return None };
-        let mut cell = cell.lock().unwrap_or_else(PoisonError::into_inner);
+        let LocalNodeState::Active(cell) = std::mem::take(&mut *self.local_state.lock()) else { return None };
+        let mut cell = cell.lock();
         cell.take()
     }
 
     /// Calls `read` with the member, if there is one.
     pub(crate) fn member<T>(&self, read: impl FnOnce(&Member) -> T) -> Option<T> {
         let LocalNodeState::Active(cell) = self.local_state() else { return None };
-        let cell = cell.lock().unwrap_or_else(PoisonError::into_inner);
+        let cell = cell.lock();
         cell.as_ref().map(read)
     }
 
     /// Calls `change` with the member, if there is one.
     pub(crate) fn change_member<T>(&self, change: impl FnOnce(&mut Member) -> T) -> Option<T> {
         let LocalNodeState::Active(cell) = self.local_state() else { return None };
-        let mut cell = cell.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cell = cell.lock();
         cell.as_mut().map(change)
     }
 
@@ -262,10 +263,6 @@ impl Node {
             return Some(engine);
         }
         self.member(|member| Arc::clone(&member.engine)).or_else(|| self.lone_engine())
-    }
-
-    fn lock(&self) -> MutexGuard<'_, LocalNodeState> {
-        self.local_state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

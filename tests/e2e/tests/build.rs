@@ -119,7 +119,7 @@ CMD [\"/srv/all\"]
         let built = build.args(["--root-owner-group", "--build"]).args([&package, &file]).output().unwrap();
         assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
         let bytes = fs::read(file).unwrap();
-        let digest: String = Sha256::digest(&bytes).iter().map(|byte| format!("{byte:02x}")).collect();
+        let digest = hex::encode(Sha256::digest(&bytes));
         let index = format!("{control}Filename: ./tool.deb\nSize: {}\nSHA256: {digest}\n", bytes.len());
         fs::write(repo.join("Packages"), index).unwrap();
     }

@@ -235,8 +235,7 @@ services:
 
     /// Writes an archive in the format of `docker save`: a root file system, and small layers above it.
     fn docker_archive(root: &Path, layers: usize, archive: &Path) {
-        let digest =
-            |bytes: &[u8]| Sha256::digest(bytes).iter().map(|byte| format!("{byte:02x}")).collect::<String>();
+        let digest = |bytes: &[u8]| hex::encode(Sha256::digest(bytes));
         let mut contents = vec![fs::read(root).unwrap()];
         contents.extend((1..layers).map(small_layer));
         let names: Vec<_> = (0..layers).map(|number| format!("l{number}/layer.tar")).collect();

@@ -339,7 +339,7 @@ impl Host {
     /// The name of this daemon's cgroups, computed as in node/src/config/directories.rs.
     fn instance(&self) -> String {
         let text = format!("{} {}", self.path("data").display(), self.path("run").display());
-        Sha256::digest(text).iter().take(6).map(|byte| format!("{byte:02x}")).collect()
+        hex::encode(&Sha256::digest(text)[..6])
     }
 
     fn clean_up(&mut self) {

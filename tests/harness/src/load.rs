@@ -2,10 +2,12 @@
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 use crate::http::Connection;
 
@@ -52,7 +54,7 @@ impl Load {
     /// If a request failed.
     pub fn stop(mut self) -> f64 {
         self.end();
-        let failures = self.shared.failures.lock().unwrap_or_else(PoisonError::into_inner);
+        let failures = self.shared.failures.lock();
         let answered = self.answered();
         assert!(failures.is_empty(), "of {answered} requests {} failed: {failures:?}", failures.len());
         #[expect(clippy::cast_precision_loss, reason = "some thousands")]
@@ -63,7 +65,7 @@ impl Load {
     /// Stops the load. Returns the number of answered requests, and what went wrong with each of the others.
     pub fn count(mut self) -> (u64, Vec<String>) {
         self.end();
-        (self.answered(), self.shared.failures.lock().unwrap_or_else(PoisonError::into_inner).clone())
+        (self.answered(), self.shared.failures.lock().clone())
     }
 
     fn end(&mut self) {
@@ -101,7 +103,7 @@ impl Asker {
                 Err(error) => {
                     connection = None;
                     let failed = format!("{} after {:?}: {error}", self.target, begun.elapsed());
-                    self.shared.failures.lock().unwrap_or_else(PoisonError::into_inner).push(failed);
+                    self.shared.failures.lock().push(failed);
                 }
             }
         }

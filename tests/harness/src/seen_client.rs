@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 /// The local addresses that this test program has used so far.
 static BEFORE: Mutex<BTreeSet<SocketAddr>> = Mutex::new(BTreeSet::new());
@@ -11,7 +12,7 @@ static BEFORE: Mutex<BTreeSet<SocketAddr>> = Mutex::new(BTreeSet::new());
 /// only the address must match: the task's host still remembers the old connection, and must change the port
 /// to tell them apart.
 pub fn sees_client(seen: &str, local: SocketAddr) -> bool {
-    let is_new = BEFORE.lock().unwrap_or_else(PoisonError::into_inner).insert(local);
+    let is_new = BEFORE.lock().insert(local);
     let same_address = || seen.parse::<SocketAddr>().is_ok_and(|seen| seen.ip() == local.ip());
     seen == local.to_string() || (!is_new && same_address())
 }

@@ -2,11 +2,12 @@
 
 use std::io;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use serde_json::json;
 
 use crate::api::Api;
@@ -51,13 +52,13 @@ impl Writer {
 
     /// The number of writes acknowledged so far.
     pub fn count(&self) -> usize {
-        self.shared.acknowledged.lock().unwrap_or_else(PoisonError::into_inner).len()
+        self.shared.acknowledged.lock().len()
     }
 
     /// Stops writing and returns the acknowledged writes.
     pub fn stop(mut self) -> Record {
         self.end();
-        let mut acknowledged = self.shared.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut acknowledged = self.shared.acknowledged.lock();
         Record::new(std::mem::take(&mut *acknowledged))
     }
 
@@ -91,7 +92,7 @@ impl Client {
             // The writer was stopped. The outcome of this write no longer matters.
             let Some(at) = self.write(&name) else { return };
             let acknowledged = Acknowledged { name, at };
-            self.shared.acknowledged.lock().unwrap_or_else(PoisonError::into_inner).push(acknowledged);
+            self.shared.acknowledged.lock().push(acknowledged);
             std::thread::sleep(PERIOD.saturating_sub(begun.elapsed()));
         }
     }

@@ -6,10 +6,10 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
+use parking_lot::Mutex;
 use skep_harness::Switch;
 
 use crate::lab::Lab;
@@ -107,7 +107,7 @@ impl Machine {
     }
 
     fn exchange(&self, request: &str) -> Result<String> {
-        let mut shell = self.shell.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut shell = self.shell.lock();
         shell.qemu.stdin.as_mut().context("QEMU has no input")?.write_all(request.as_bytes())?;
         let answer = shell.answer()?;
         let (code, output) = answer.split_once(' ').context("the answer has no exit code")?;

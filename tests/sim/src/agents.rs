@@ -1,7 +1,8 @@
 //! The simulated agents. An agent can die and start again, while its machine and disk stay.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use skep_agent::{Agent, AgentOptions, Managers, MemoryStorage, RestartNotice, VolumeWorker};
 use skep_executor::fake::{FakeContainer, FakeExecutor};
 use skep_executor::fake_volumes::FakeVolumes;
@@ -68,36 +69,36 @@ impl Agents {
 
     /// The number of agents.
     pub(crate) fn count(&self) -> usize {
-        self.lock().len()
+        self.all.lock().len()
     }
 
     /// The id of an agent's node in the swarm.
     pub(crate) fn node(&self, index: usize) -> NodeId {
-        self.lock().get(index).map_or(NodeId::new(0), |node| node.id)
+        self.all.lock().get(index).map_or(NodeId::new(0), |node| node.id)
     }
 
     /// The agent with this node id.
     pub(crate) fn of_node(&self, id: NodeId) -> Option<usize> {
-        self.lock().iter().position(|node| node.id == id)
+        self.all.lock().iter().position(|node| node.id == id)
     }
 
     /// All machines with their node ids.
     pub(crate) fn machines(&self) -> Vec<(NodeId, FakeExecutor)> {
-        self.lock().iter().map(|node| (node.id, node.machine.clone())).collect()
+        self.all.lock().iter().map(|node| (node.id, node.machine.clone())).collect()
     }
 
     pub(crate) fn clock(&self, index: usize) -> Option<SkewedClock> {
-        self.lock().get(index).map(|node| node.clock.clone())
+        self.all.lock().get(index).map(|node| node.clock.clone())
     }
 
     /// An agent's current or last life.
     pub(crate) fn life(&self, index: usize) -> Option<Life> {
-        self.lock().get(index).map(|node| node.life.clone())
+        self.all.lock().get(index).map(|node| node.life.clone())
     }
 
     /// Kills an agent. Its containers keep running, unless the whole machine loses its power.
     pub(crate) fn crash(&self, index: usize, with_machine: bool) {
-        let found = self.lock().get(index).map(|node| (node.life.clone(), node.machine.clone()));
+        let found = self.all.lock().get(index).map(|node| (node.life.clone(), node.machine.clone()));
         let Some((life, machine)) = found else { return };
         life.kill();
         if with_machine {
@@ -110,19 +111,19 @@ impl Agents {
     /// Makes a host leave the swarm, which keeps its volumes. Returns the id under which it comes back.
     pub(crate) fn leave(&self, index: usize) -> NodeId {
         self.crash(index, true);
-        let node = &mut self.lock()[index];
+        let node = &mut self.all.lock()[index];
         node.earlier.push(node.id);
         (node.id, node.storage) = (NodeId::new(node.id.value() + 0x10000), Arc::default());
         node.id
     }
 
     pub(crate) fn has_left(&self, id: NodeId) -> bool {
-        self.lock().iter().any(|node| node.earlier.contains(&id))
+        self.all.lock().iter().any(|node| node.earlier.contains(&id))
     }
 
     /// Stops an agent as a daemon does for a restart. Its containers keep running.
     pub(crate) async fn stop(&self, index: usize, announces: bool) {
-        let found = self.lock().get_mut(index).map(|node| (node.life.clone(), node.stopper.take()));
+        let found = self.all.lock().get_mut(index).map(|node| (node.life.clone(), node.stopper.take()));
         let Some((life, Some((shutdown, notice)))) = found else { return };
         shutdown.cancel();
         if announces && !life.is_doomed() {
@@ -133,21 +134,17 @@ impl Agents {
 
     /// Keeps an agent down after its death, or allows it to start.
     pub(crate) fn hold(&self, index: usize, held: bool) {
-        self.lock().get_mut(index).into_iter().for_each(|node| node.held = held);
+        self.all.lock().get_mut(index).into_iter().for_each(|node| node.held = held);
     }
 
     /// Kills all agents.
     pub(crate) fn end(&self) {
-        let lives: Vec<Life> = self.lock().iter().map(|node| node.life.clone()).collect();
+        let lives: Vec<Life> = self.all.lock().iter().map(|node| node.life.clone()).collect();
         lives.iter().for_each(Life::kill);
     }
 
-    fn lock(&self) -> MutexGuard<'_, Vec<Node>> {
-        self.all.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn begin(&self, index: usize) -> Option<(Life, FakeExecutor, Arc<MemoryStorage>, SkewedClock)> {
-        let mut all = self.lock();
+        let mut all = self.all.lock();
         let node = all.get_mut(index).filter(|node| node.life.is_over() && !node.held)?;
         node.life = Life::new(self.chance.number());
         Some((node.life.clone(), node.machine.clone(), Arc::clone(&node.storage), node.clock.clone()))
@@ -173,7 +170,7 @@ pub(crate) fn start(world: &Arc<World>, index: usize) {
         swarm: Latest::new(None),
     });
     let shutdown = Shutdown::new();
-    if let Some(node) = world.agents.lock().get_mut(index) {
+    if let Some(node) = world.agents.all.lock().get_mut(index) {
         node.stopper = Some((shutdown.clone(), agent.restart_notice()));
     }
     let running = life.spawn(agent.run(shutdown.clone()));
@@ -202,7 +199,7 @@ fn volumes(world: &Arc<World>, env: &Env, machine: &FakeExecutor) -> Arc<dyn Vol
         (world.plant == Some(crate::plant::Plant::NoLastPass), Arc::downgrade(world));
     let links = move |id| {
         let world = world.upgrade()?;
-        let all = world.agents.lock();
+        let all = world.agents.all.lock();
         all.iter().find(|node| node.id == id && !node.life.is_over()).map(|node| node.machine.clone())
     };
     Arc::new(FakeVolumes {

@@ -1,8 +1,9 @@
 //! The clocks of the simulated nodes, which may be wrong.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use skep_model::Timestamp;
 use skep_runtime::Clock;
 use tokio::time::Instant;
@@ -37,7 +38,7 @@ impl SkewedClock {
     /// fast.
     #[expect(clippy::disallowed_methods, reason = "the simulated clock")]
     pub(crate) fn skew(&self, by_millis: i64, fast: i64) {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         let jump = Duration::from_millis(by_millis.unsigned_abs());
         let shown = state.shows();
         state.shown = if by_millis < 0 { shown.saturating_sub(jump) } else { shown + jump };
@@ -58,7 +59,7 @@ impl State {
 
 impl Clock for SkewedClock {
     fn now(&self) -> Timestamp {
-        let shows = self.state.lock().unwrap_or_else(PoisonError::into_inner).shows();
+        let shows = self.state.lock().shows();
         Timestamp::from_nanos(u64::try_from(shows.as_nanos()).unwrap_or(u64::MAX))
     }
 }

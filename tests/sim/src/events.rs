@@ -2,9 +2,9 @@
 
 use std::collections::VecDeque;
 use std::fmt;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::chance::mix;
@@ -41,7 +41,7 @@ impl Events {
 
     pub(crate) fn note(&self, what: fmt::Arguments<'_>) {
         let line = format!("{:>9.3} {what}", self.elapsed().as_secs_f64());
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         for piece in line.as_bytes().chunks(8) {
             let mut word = [0; 8];
             word[..piece.len()].copy_from_slice(piece);
@@ -56,16 +56,12 @@ impl Events {
 
     /// The hash over all lines so far, and their number.
     pub(crate) fn identity(&self) -> (u64, u64) {
-        let state = self.lock();
+        let state = self.state.lock();
         (state.hash, state.count)
     }
 
     /// The lines that were kept.
     pub(crate) fn lines(&self) -> Vec<String> {
-        self.lock().lines.iter().cloned().collect()
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock().lines.iter().cloned().collect()
     }
 }

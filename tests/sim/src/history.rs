@@ -1,7 +1,8 @@
 //! The history of shared services: what users requested and what they were told, in order.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use parking_lot::Mutex;
 
 /// Maximum number of operations on one object.
 const ASKED_MAX: usize = 80;
@@ -71,7 +72,7 @@ struct Object {
 impl Histories {
     /// Records the start of an operation and returns its number.
     pub(crate) fn asked(&self, object: &str, wish: Wish) -> usize {
-        let mut objects = self.lock();
+        let mut objects = self.objects.lock();
         let held = objects.entry(object.to_owned()).or_default();
         let number = held.asked;
         held.asked += 1;
@@ -81,7 +82,7 @@ impl Histories {
 
     /// Records the outcome of an operation.
     pub(crate) fn reply(&self, object: &str, number: usize, reply: Reply) {
-        let mut objects = self.lock();
+        let mut objects = self.objects.lock();
         let held = objects.entry(object.to_owned()).or_default();
         held.unknown += usize::from(reply == Reply::Unknown);
         held.moments.push(Moment::Reply(number, reply));
@@ -91,7 +92,7 @@ impl Histories {
     /// many unknown outcomes, because each of these doubles the work of checking it.
     pub(crate) fn current(&self, place: u64) -> String {
         let name = |turn: u64| format!("s{place}-{turn}");
-        let objects = self.lock();
+        let objects = self.objects.lock();
         let spent = |name: &String| {
             let held = objects.get(name);
             held.is_some_and(|held| held.asked >= ASKED_MAX || held.unknown >= UNKNOWN_MAX)
@@ -105,16 +106,12 @@ impl Histories {
 
     /// The number of objects, and of operations on all of them.
     pub(crate) fn counts(&self) -> (u64, u64) {
-        let objects = self.lock();
+        let objects = self.objects.lock();
         (objects.len() as u64, objects.values().map(|held| held.asked as u64).sum())
     }
 
     /// The histories of all objects.
     pub(crate) fn all(&self) -> BTreeMap<String, Vec<Moment>> {
-        self.lock().iter().map(|(name, held)| (name.clone(), held.moments.clone())).collect()
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Object>> {
-        self.objects.lock().unwrap_or_else(PoisonError::into_inner)
+        self.objects.lock().iter().map(|(name, held)| (name.clone(), held.moments.clone())).collect()
     }
 }

@@ -1,8 +1,8 @@
 //! Records the answers that clients got. Unlike the nodes, it never loses anything.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use parking_lot::Mutex;
 use skep_model::ServiceMode;
 use skep_store::View;
 
@@ -24,24 +24,24 @@ struct State {
 impl Ledger {
     /// Records an acknowledged request. The service must be in this state from now on.
     pub(crate) fn acknowledged(&self, service: &str, wish: Wish) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.acknowledged += 1;
         state.services.insert(service.to_owned(), vec![wish]);
     }
 
     /// Records a request with an unknown outcome. It may or may not have taken effect.
     pub(crate) fn unknown(&self, service: &str, wish: Wish) {
-        self.lock().services.entry(service.to_owned()).or_insert_with(|| vec![None]).push(wish);
+        self.state.lock().services.entry(service.to_owned()).or_insert_with(|| vec![None]).push(wish);
     }
 
     /// The number of acknowledged requests.
     pub(crate) fn count(&self) -> u64 {
-        self.lock().acknowledged
+        self.state.lock().acknowledged
     }
 
     /// Checks that a state contains all acknowledged writes to services whose names start with `prefix`.
     pub(crate) fn compare(&self, view: &View, prefix: &str) -> Result<(), String> {
-        let state = self.lock();
+        let state = self.state.lock();
         for (name, possible) in state.services.iter().filter(|(name, _)| name.starts_with(prefix)) {
             let found = found(view, name);
             if !possible.contains(&found) {
@@ -49,10 +49,6 @@ impl Ledger {
             }
         }
         Ok(())
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

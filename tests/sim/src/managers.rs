@@ -1,8 +1,9 @@
 //! The simulated managers. A manager can die and start again, while its disk stays.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use parking_lot::Mutex;
 use skep_log::{Disk, Key, MemoryDisk};
 use skep_manager::{Core, LeaderCalls};
 use skep_model::ClusterId;
@@ -98,36 +99,36 @@ impl Managers {
 
     /// The number of managers, running or not.
     pub(crate) fn count(&self) -> usize {
-        self.lock().len()
+        self.all.lock().len()
     }
 
     /// The manager with this id in Raft.
     pub(crate) fn site_of(&self, raft_id: u64) -> Option<Site> {
-        self.lock().iter().position(|node| node.raft_id == raft_id).map(Site::Manager)
+        self.all.lock().iter().position(|node| node.raft_id == raft_id).map(Site::Manager)
     }
 
     pub(crate) fn raft_id(&self, index: usize) -> u64 {
-        self.lock().get(index).map_or(0, |node| node.raft_id)
+        self.all.lock().get(index).map_or(0, |node| node.raft_id)
     }
 
     pub(crate) fn clock(&self, index: usize) -> Option<SkewedClock> {
-        self.lock().get(index).map(|node| node.clock.clone())
+        self.all.lock().get(index).map(|node| node.clock.clone())
     }
 
     /// The free space on a manager's disk.
     pub(crate) fn room(&self, index: usize) -> Gate {
-        self.lock().get(index).map(|node| node.room.clone()).unwrap_or_default()
+        self.all.lock().get(index).map(|node| node.room.clone()).unwrap_or_default()
     }
 
     /// A manager's current or last life.
     pub(crate) fn life(&self, index: usize) -> Option<Life> {
-        self.lock().get(index).map(|node| node.life.clone())
+        self.all.lock().get(index).map(|node| node.life.clone())
     }
 
     /// The port of a manager, if it is alive.
     pub(crate) fn port(&self, site: Site) -> Option<Port> {
         let Site::Manager(index) = site else { return None };
-        let all = self.lock();
+        let all = self.all.lock();
         all.get(index).filter(|node| !node.life.is_doomed()).map(|node| node.port.clone())
     }
 
@@ -139,7 +140,7 @@ impl Managers {
     }
 
     pub(crate) fn all_running(&self) -> Vec<Running> {
-        let all = self.lock();
+        let all = self.all.lock();
         let running = all.iter().enumerate().filter_map(|(index, node)| {
             let core = node.core.clone().filter(|_| !node.life.is_doomed())?;
             let (raft_id, start, epoch) = (node.raft_id, node.starts, node.epoch);
@@ -167,17 +168,17 @@ impl Managers {
 
     /// Whether the last lives of all managers have ended completely.
     pub(crate) fn all_down(&self) -> bool {
-        self.lock().iter().all(|node| node.down)
+        self.all.lock().iter().all(|node| node.down)
     }
 
     /// Whether a manager's last life has ended completely.
     pub(crate) fn is_down(&self, index: usize) -> bool {
-        self.lock().get(index).is_none_or(|node| node.down)
+        self.all.lock().get(index).is_none_or(|node| node.down)
     }
 
     /// A manager's files as they are on its disk.
     pub(crate) fn files(&self, index: usize) -> RaftOptions {
-        let found = self.lock().get(index).map(|node| (node.raft_id, node.disk.clone()));
+        let found = self.all.lock().get(index).map(|node| (node.raft_id, node.disk.clone()));
         let (raft_id, disk) = found.unwrap_or_default();
         raft_options(raft_id, Arc::new(disk))
     }
@@ -194,7 +195,7 @@ impl Managers {
 
     /// Replaces a manager that is down with a new member: with a new id in Raft and an empty disk.
     pub(crate) fn renew(&self, index: usize, raft_id: u64) {
-        if let Some(node) = self.lock().get_mut(index) {
+        if let Some(node) = self.all.lock().get_mut(index) {
             node.raft_id = raft_id;
             node.disk = MemoryDisk::default();
         }
@@ -202,19 +203,15 @@ impl Managers {
 
     /// Kills all managers.
     pub(crate) fn end(&self) {
-        let lives: Vec<Life> = self.lock().iter().map(|node| node.life.clone()).collect();
+        let lives: Vec<Life> = self.all.lock().iter().map(|node| node.life.clone()).collect();
         lives.iter().for_each(Life::kill);
-        let cores: Vec<_> = self.lock().iter_mut().filter_map(|node| node.core.take()).collect();
+        let cores: Vec<_> = self.all.lock().iter_mut().filter_map(|node| node.core.take()).collect();
         drop(cores);
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Vec<Node>> {
-        self.all.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Starts a new life, if the last one has ended completely.
     fn begin(&self, index: usize) -> Option<Beginning> {
-        let mut all = self.lock();
+        let mut all = self.all.lock();
         let node = all.get_mut(index).filter(|node| node.down)?;
         node.down = false;
         node.starts += 1;
@@ -227,14 +224,14 @@ impl Managers {
     }
 
     fn attach(&self, index: usize, core: Core) {
-        if let Some(node) = self.lock().get_mut(index) {
+        if let Some(node) = self.all.lock().get_mut(index) {
             node.core = Some(Arc::new(core));
         }
     }
 
     /// Records the end of a life. The disk loses all data that was not synced.
     fn detach(&self, index: usize, seed: u64) {
-        let mut all = self.lock();
+        let mut all = self.all.lock();
         let Some(node) = all.get_mut(index) else { return };
         node.disk = node.disk.crash(seed);
         node.down = true;

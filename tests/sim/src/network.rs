@@ -2,9 +2,10 @@
 //! direction.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
@@ -71,17 +72,17 @@ impl Network {
 
     /// The link from one node to another.
     pub(crate) fn link(&self, from: Site, to: Site) -> Link {
-        self.lock().get(&(from, to)).copied().unwrap_or(GOOD)
+        self.links.lock().get(&(from, to)).copied().unwrap_or(GOOD)
     }
 
     /// Changes a link.
     pub(crate) fn change(&self, from: Site, to: Site, change: impl FnOnce(&mut Link)) {
-        change(self.lock().entry((from, to)).or_insert(GOOD));
+        change(self.links.lock().entry((from, to)).or_insert(GOOD));
     }
 
     /// Repairs all links.
     pub(crate) fn heal(&self) {
-        self.lock().clear();
+        self.links.lock().clear();
     }
 
     /// Transports a message. Returns false if it was lost.
@@ -164,9 +165,5 @@ impl Network {
         let Some(serving) = serve() else { return Some(None) };
         let result = serving.await.ok()?;
         self.carry(to, from).await.then_some(Some(result))
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<(Site, Site), Link>> {
-        self.links.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -2,8 +2,9 @@
 
 use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
+
+use parking_lot::Mutex;
 
 use crate::arguments::Arguments;
 use crate::operator::{Overlaps, shrink};
@@ -85,7 +86,7 @@ impl Search<'_> {
 
     fn tell(&self, options: &Options, outcome: &Outcome) {
         let seed = options.seed;
-        let mut sums = self.sums.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sums = self.sums.lock();
         sums.seeds += 1;
         sums.simulated += outcome.simulated;
         sums.acknowledged += outcome.acknowledged;
@@ -118,7 +119,7 @@ impl Search<'_> {
     }
 
     fn summary(&self) {
-        let sums = self.sums.lock().unwrap_or_else(PoisonError::into_inner);
+        let sums = self.sums.lock();
         if sums.seeds > 1 {
             print!("{}", sums.overlaps);
         }

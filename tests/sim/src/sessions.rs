@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use skep_model::SessionId;
 
 use crate::site::Site;
@@ -23,7 +23,7 @@ impl Sessions {
 
     /// Records the id of a session.
     pub(crate) fn opened(&self, manager: Site, agent: usize, number: u64, id: SessionId) {
-        let mut newest = self.newest.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut newest = self.newest.lock();
         let held = newest.entry((manager, agent)).or_insert((number, id));
         if held.0 < number {
             *held = (number, id);
@@ -32,7 +32,7 @@ impl Sessions {
 
     /// The agent's current session with a manager.
     pub(crate) fn present(&self, manager: Site, agent: usize) -> Option<SessionId> {
-        let newest = self.newest.lock().unwrap_or_else(PoisonError::into_inner);
+        let newest = self.newest.lock();
         newest.get(&(manager, agent)).map(|found| found.1)
     }
 }

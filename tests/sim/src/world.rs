@@ -1,10 +1,11 @@
 //! The state of one run: all nodes, the network and the records.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use skep_executor::fake_volumes::FakeArchive;
 
 use crate::agents::Agents;
@@ -104,7 +105,7 @@ impl World {
     }
 
     pub(crate) fn desk(&self) -> MutexGuard<'_, Desk> {
-        self.desk.lock().unwrap_or_else(PoisonError::into_inner)
+        self.desk.lock()
     }
 
     /// A separate stream of random numbers.
@@ -114,7 +115,7 @@ impl World {
 
     /// Records a violated invariant. Only the first one counts.
     pub(crate) fn violate(&self, what: &str) {
-        let mut violation = self.violation.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut violation = self.violation.lock();
         if violation.is_none() {
             self.events.note(format_args!("VIOLATION {what}"));
             *violation = Some(what.to_owned());
@@ -123,7 +124,7 @@ impl World {
 
     /// The first violated invariant, if any.
     pub(crate) fn violation(&self) -> Option<String> {
-        self.violation.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.violation.lock().clone()
     }
 
     /// How long a dead node stays down. Often this is shorter than an election.
@@ -142,7 +143,7 @@ impl World {
 
     /// Keeps a manager down after its death, or allows it to restart.
     pub(crate) fn hold(&self, manager: usize, held: bool) {
-        let mut all = self.held.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.held.lock();
         if held {
             all.insert(manager)
         } else {
@@ -152,7 +153,7 @@ impl World {
 
     /// Whether a dead manager is restarted.
     pub(crate) fn comes_back(&self, manager: usize) -> bool {
-        !self.is_over() && !self.held.lock().unwrap_or_else(PoisonError::into_inner).contains(&manager)
+        !self.is_over() && !self.held.lock().contains(&manager)
     }
 
     /// Whether no replacement of a manager is in progress.
@@ -162,17 +163,17 @@ impl World {
 
     /// Records that a manager has to become this member of Raft.
     pub(crate) fn owe(&self, manager: usize, raft_id: u64) {
-        self.owed.lock().unwrap_or_else(PoisonError::into_inner).insert(manager, raft_id);
+        self.owed.lock().insert(manager, raft_id);
     }
 
     /// Records that a manager has become the right member.
     pub(crate) fn paid(&self, manager: usize) {
-        self.owed.lock().unwrap_or_else(PoisonError::into_inner).remove(&manager);
+        self.owed.lock().remove(&manager);
     }
 
     /// The managers that still have to become other members, with their new ids.
     pub(crate) fn owed(&self) -> BTreeMap<usize, u64> {
-        self.owed.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.owed.lock().clone()
     }
 
     /// Whether the run has ended.

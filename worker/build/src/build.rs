@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use futures::future::{BoxFuture, FutureExt};
 use futures::stream::{FuturesUnordered, TryStreamExt};
+use parking_lot::Mutex;
 use skep_dockerfile::{Dockerfile, Ignore, Kind, Stage, is_predefined};
 use skep_model::Budget;
 use skep_model::limits::{IMAGE_DOCUMENT_BYTES_MAX, TRIGGERED_STAGES_MAX};
@@ -208,7 +209,7 @@ impl<'a> Build<'a> {
 
     pub(crate) async fn base(&self, name: &str, output: &StepOutput<'_>) -> Result<Base, BuildError> {
         let cell = {
-            let mut bases = self.bases.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut bases = self.bases.lock();
             Arc::clone(bases.entry(name.to_owned()).or_default())
         };
         cell.get_or_try_init(|| self.cache.build_host.base(name, self.request.pull, output)).await.cloned()
@@ -223,12 +224,12 @@ impl<'a> Build<'a> {
     }
 
     pub(crate) fn declare(&self, name: String) {
-        self.declared.lock().unwrap_or_else(PoisonError::into_inner).insert(name);
+        self.declared.lock().insert(name);
     }
 
     /// A warning about arguments that no `ARG` asks for.
     fn undeclared(&self) -> Option<String> {
-        let mut declared = self.declared.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let mut declared = self.declared.lock().clone();
         // Stages that were not built count too.
         for instruction in self.file.stages.iter().flat_map(|stage| &stage.instructions) {
             if let Kind::Arg(arguments) = &instruction.kind {

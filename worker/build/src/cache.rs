@@ -1,8 +1,9 @@
 //! Finds what earlier builds made, and makes it only once in a build.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tokio::sync::Mutex as Turn;
 
 use crate::{Base, BuildError, BuildHost, LayerId, Output, Progress};
@@ -51,14 +52,14 @@ impl<'a> Cache<'a> {
 
     /// The value of [`INLINE_FIELD`] for an image with these layers.
     pub(crate) fn export(&self, layers: &[LayerId]) -> serde_json::Value {
-        let results = self.results.lock().unwrap_or_else(PoisonError::into_inner);
+        let results = self.results.lock();
         let own =
             results.iter().filter(|(_, layer)| layer.as_ref().is_none_or(|layer| layers.contains(layer)));
         own.map(|(key, layer)| (key.clone(), layer.clone().map(|layer| layer.0))).collect()
     }
 
     fn noted(&self, key: &str, layer: Option<LayerId>) -> Option<LayerId> {
-        self.results.lock().unwrap_or_else(PoisonError::into_inner).insert(key.to_owned(), layer.clone());
+        self.results.lock().insert(key.to_owned(), layer.clone());
         layer
     }
 
@@ -70,7 +71,7 @@ impl<'a> Cache<'a> {
         make: impl Future<Output = Result<Option<LayerId>, BuildError>>,
     ) -> Result<Option<LayerId>, BuildError> {
         let turn = {
-            let mut steps = self.steps.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut steps = self.steps.lock();
             Arc::clone(steps.entry(key.to_owned()).or_default())
         };
         let mut done = turn.lock().await;

@@ -1,6 +1,5 @@
 //! Digests of several texts: the keys of the cache.
 
-use std::fmt::Write;
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
@@ -38,7 +37,7 @@ impl Digest {
     }
 
     pub(crate) fn finish(self) -> String {
-        hex(&self.0.finalize())
+        hex::encode(self.0.finalize())
     }
 }
 
@@ -57,12 +56,4 @@ pub(crate) fn of_file(path: &Path) -> Result<[u8; 32], BuildError> {
             Err(error) => return Err(failed()(error)),
         }
     }
-}
-
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::with_capacity(64), |mut text, byte| {
-        // Writing to a text can't fail.
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
 }

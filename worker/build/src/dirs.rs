@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, LazyLock, Mutex, PoisonError};
+use std::sync::{Arc, LazyLock};
 
+use parking_lot::Mutex;
 use skep_dockerfile::Sharing;
 use tokio::sync::{Mutex as Turn, OwnedMutexGuard};
 
@@ -44,7 +45,7 @@ pub(crate) async fn take<'a>(
 }
 
 fn turn(dir: &Path) -> Arc<Turn<()>> {
-    let mut turns = TURNS.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut turns = TURNS.lock();
     // Nobody uses what only this list knows.
     turns.retain(|_, turn| Arc::strong_count(turn) > 1);
     Arc::clone(turns.entry(dir.to_owned()).or_default())

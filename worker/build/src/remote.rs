@@ -134,7 +134,7 @@ async fn received(path: PathBuf, modified: Option<u64>) -> Result<(Entry, String
     let look = Look { time: modified.unwrap_or(0), ..Look::new(MODE, (0, 0)) };
     let entry = Entry { name: PathBuf::new(), path: path.clone(), kind: Kind::File, look, number: None };
     let digest = blocking(move || digest::of_file(&path)).await?;
-    Ok((entry, digest::hex(&digest)))
+    Ok((entry, hex::encode(digest)))
 }
 
 /// The last name of a URL's path.

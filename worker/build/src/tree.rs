@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use skep_dockerfile::Ignore;
 
 use crate::attributes::{self, Attributes};
@@ -146,7 +147,7 @@ impl Tree {
     }
 
     fn file_digest(&self, path: &Path) -> Result<[u8; 32], BuildError> {
-        let known = || self.digests.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = || self.digests.lock();
         if let Some(digest) = known().get(path) {
             return Ok(*digest);
         }

@@ -1,11 +1,12 @@
 //! Gets an image from other nodes.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use futures::FutureExt;
 use futures::stream::{self, StreamExt, TryStreamExt};
+use parking_lot::Mutex;
 use skep_identity::LiveIdentity;
 use skep_image::{ImageId, Receiving, Reference, RemoteLayer};
 use skep_model::{FoundImage, ImageHolder};
@@ -133,7 +134,7 @@ impl Fetcher {
     /// Waits until nobody else is fetching this.
     async fn turn(&self, digest: &str) -> tokio::sync::OwnedMutexGuard<()> {
         let turn = {
-            let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut turns = self.turns.lock();
             turns.retain(|_, turn| Arc::strong_count(turn) > 1);
             Arc::clone(turns.entry(digest.to_owned()).or_default())
         };

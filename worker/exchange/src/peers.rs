@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use skep_identity::{LiveIdentity, node_channel};
 use skep_model::{ImageCopy, ImageHolder, NodeId};
 use skep_runtime::{Env, TimedOut};
@@ -113,7 +113,7 @@ impl Peers {
     }
 
     fn client(&self, peer: &ImageHolder) -> Client {
-        let mut clients = self.clients.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut clients = self.clients.lock();
         let connect = |node: NodeId, address: &str| {
             Client::new(node_channel(&self.identity, node, address.to_owned()))
                 .max_decoding_message_size(ANSWER_BYTES_MAX)

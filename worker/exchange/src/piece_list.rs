@@ -89,7 +89,7 @@ impl Listing {
             self.end_piece();
         }
         let hash = self.whole.finalize();
-        let found: String = hash.iter().map(|byte| format!("{byte:02x}")).collect();
+        let found = hex::encode(hash);
         let is_whole = self.written == self.list.size && self.list.digests.len() as u64 <= PIECES_MAX;
         (is_whole && digest.strip_prefix("sha256:") == Some(&found)).then_some(self.list)
     }
@@ -121,7 +121,7 @@ impl Write for Listing {
 
 #[cfg(test)]
 pub(crate) fn listed(bytes: &[u8]) -> PieceList {
-    let digest: String = Sha256::digest(bytes).iter().map(|byte| format!("{byte:02x}")).collect();
+    let digest = hex::encode(Sha256::digest(bytes));
     let mut listing = Listing::new(bytes.len() as u64);
     listing.write_all(bytes).unwrap();
     listing.finish(&format!("sha256:{digest}")).unwrap()

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use skep_image::ImageStore;
 use skep_model::ImageHolder;
 use tokio::sync::OnceCell;
@@ -114,7 +115,7 @@ impl Shelf {
         holders: Vec<ImageHolder>,
         now: Duration,
     ) -> Vec<Source> {
-        let mut ledgers = self.ledgers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut ledgers = self.ledgers.lock();
         ledgers.retain(|_, (used, _)| now.saturating_sub(*used) < LEDGER_KEPT);
         let (used, ledger) = ledgers.entry(layer.to_owned()).or_insert_with(|| (now, Ledger::new(pieces)));
         *used = now;
@@ -127,7 +128,7 @@ impl Shelf {
     }
 
     fn list_cell(&self, layer: &str) -> SharedList {
-        let mut lists = self.lists.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut lists = self.lists.lock();
         if lists.len() >= LISTS_MAX && !lists.contains_key(layer) {
             lists.pop_first();
         }
@@ -135,12 +136,12 @@ impl Shelf {
     }
 
     fn known_list(&self, layer: &str) -> Option<Arc<PieceList>> {
-        let lists = self.lists.lock().unwrap_or_else(PoisonError::into_inner);
+        let lists = self.lists.lock();
         lists.get(layer).and_then(|cell| cell.get().cloned())
     }
 
     fn lock_unfinished(&self) -> MutexGuard<'_, BTreeMap<String, Weak<Spool>>> {
-        self.unfinished.lock().unwrap_or_else(PoisonError::into_inner)
+        self.unfinished.lock()
     }
 }
 

@@ -4,8 +4,10 @@ use std::fs::{self, File};
 use std::io::{self, Read};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
+
+use parking_lot::Mutex;
 
 use crate::piece_list::PieceList;
 use crate::piece_set::PieceSet;
@@ -35,7 +37,7 @@ impl Spool {
         for index in 0..spool.list.count() {
             let is_written = spool.list.range(index).is_some_and(|range| range.end <= length);
             if is_written && spool.list.fits(index, &spool.bytes(index)?) {
-                spool.lock().insert(index);
+                spool.have.lock().insert(index);
             }
         }
         Ok(spool)
@@ -47,7 +49,7 @@ impl Spool {
 
     /// The pieces that are there.
     pub(crate) fn have(&self) -> PieceSet {
-        self.lock().clone()
+        self.have.lock().clone()
     }
 
     /// Adds a piece. Returns false if its bytes are not the right ones.
@@ -56,13 +58,13 @@ impl Spool {
             return Ok(false);
         };
         self.file.write_all_at(bytes, range.start)?;
-        self.lock().insert(index);
+        self.have.lock().insert(index);
         Ok(true)
     }
 
     /// A piece, if it is there.
     pub(crate) fn piece(&self, index: usize) -> io::Result<Option<Vec<u8>>> {
-        let is_there = self.lock().contains(index);
+        let is_there = self.have.lock().contains(index);
         is_there.then(|| self.bytes(index)).transpose()
     }
 
@@ -77,10 +79,6 @@ impl Spool {
         let mut bytes = vec![0; usize::try_from(range.end - range.start).unwrap_or_default()];
         self.file.read_exact_at(&mut bytes, range.start)?;
         Ok(bytes)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, PieceSet> {
-        self.have.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

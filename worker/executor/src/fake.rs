@@ -1,10 +1,11 @@
 //! An executor for tests. It has no containers: tasks "run" until a test ends them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use parking_lot::Mutex;
 use skep_model::{
     ContainerStatus, EndpointTable, NodeDescription, TaskAssignment, TaskId, TunnelKey, deadlines,
 };
@@ -73,19 +74,19 @@ impl FakeExecutor {
     /// A machine that records events. A container with a named volume that is told to stop runs on until [`Self::end`].
     pub fn watched() -> Self {
         let watched = Self::default();
-        watched.lock().events = Some(Vec::new());
+        watched.machine.lock().events = Some(Vec::new());
         watched
     }
 
     /// Makes it a machine that enforces leases by this clock, and says that it can move volumes. Otherwise it says that it
     /// has the last version that could not.
     pub fn protect_volumes(&self, env: Env) {
-        self.lock().lease = Some((env, Duration::ZERO));
+        self.machine.lock().lease = Some((env, Duration::ZERO));
     }
 
     /// Makes it the host with this number, which reports its own identity and those of its volumes.
     pub fn set_host(&self, number: u64) {
-        self.lock().disk.host = Some(number);
+        self.machine.lock().disk.host = Some(number);
     }
 
     /// Creates an empty volume, unless there is one with this name.
@@ -112,19 +113,30 @@ impl FakeExecutor {
                 continue;
             }
             for name in task.spec.written_volumes(task.service, task.slot) {
-                self.lock().disk.volumes.entry(name).and_modify(|it| *it.1.entry(task.id).or_default() += 1);
+                self.machine
+                    .lock()
+                    .disk
+                    .volumes
+                    .entry(name)
+                    .and_modify(|it| *it.1.entry(task.id).or_default() += 1);
             }
         }
     }
 
     /// All volumes with their data.
     pub fn volumes(&self) -> BTreeMap<String, FakeData> {
-        self.lock().disk.volumes.iter().map(|(name, volume)| (name.clone(), volume.1.clone())).collect()
+        self.machine
+            .lock()
+            .disk
+            .volumes
+            .iter()
+            .map(|(name, volume)| (name.clone(), volume.1.clone()))
+            .collect()
     }
 
     /// Works on the disk. Managers hear of volumes that come or go.
     pub(crate) fn with_disk<T>(&self, work: impl FnOnce(&mut Disk) -> T) -> T {
-        let mut machine = self.lock();
+        let mut machine = self.machine.lock();
         let before: Vec<String> = machine.disk.volumes.keys().cloned().collect();
         let result = work(&mut machine.disk);
         if !machine.disk.volumes.keys().eq(&before) {
@@ -135,7 +147,7 @@ impl FakeExecutor {
 
     /// Whether a container that has not ended mounts one of these volumes.
     pub(crate) fn uses(&self, volumes: &[String]) -> bool {
-        let machine = self.lock();
+        let machine = self.machine.lock();
         let is_live =
             |id| machine.containers.get(id).is_some_and(|it| !matches!(it.get(), FakeContainer::Ended(_)));
         let tasks = machine.mounting.iter().filter(|(id, _)| is_live(id));
@@ -145,74 +157,70 @@ impl FakeExecutor {
     }
 
     fn running(&self) -> Vec<TaskAssignment> {
-        let machine = self.lock();
+        let machine = self.machine.lock();
         let runs = |id| machine.containers.get(id).is_some_and(|state| state.get() == FakeContainer::Running);
         machine.mounting.iter().filter(|(id, _)| runs(id)).map(|(_, task)| task.clone()).collect()
     }
 
     fn has_lease(&self) -> bool {
-        self.lock().lease.as_ref().is_none_or(|(env, end)| env.uptime() < *end)
+        self.machine.lock().lease.as_ref().is_none_or(|(env, end)| env.uptime() < *end)
     }
 
     /// The events since the last call.
     pub fn take_events(&self) -> Vec<(FakeEvent, TaskAssignment)> {
-        self.lock().events.as_mut().map(std::mem::take).unwrap_or_default()
+        self.machine.lock().events.as_mut().map(std::mem::take).unwrap_or_default()
     }
 
     /// Makes the image unavailable from now on.
     pub fn lose_image(&self, image: &str) {
-        self.lock().missing_images.insert(image.to_owned());
+        self.machine.lock().missing_images.insert(image.to_owned());
     }
 
     /// Sets the output of a container.
     pub fn write(&self, task: TaskId, lines: &[&str]) {
         let lines = lines.iter().map(ToString::to_string).collect();
-        self.lock().output.insert(task, lines);
+        self.machine.lock().output.insert(task, lines);
     }
 
     /// Makes a running container unhealthy.
     pub fn sicken(&self, task: TaskId, reason: &str) {
-        if let Some(container) = self.lock().containers.get(&task) {
+        if let Some(container) = self.machine.lock().containers.get(&task) {
             container.set(FakeContainer::Sick(reason.to_owned()));
         }
     }
 
     /// Ends a running container as if its process had exited.
     pub fn end(&self, task: TaskId, exit_code: i32) {
-        if let Some(container) = self.lock().containers.get(&task) {
+        if let Some(container) = self.machine.lock().containers.get(&task) {
             container.set(FakeContainer::Ended(exit_code));
         }
     }
 
     /// Gives the machine a new tunnel key, which managers should hear about.
     pub fn change_key(&self, key: TunnelKey) {
-        self.lock().tunnel_key = Some(key);
+        self.machine.lock().tunnel_key = Some(key);
         self.descriptions.update(|descriptions| *descriptions += 1);
     }
 
     /// Tells managers that the host shuts down, or that it is back.
     pub fn set_leaving(&self, is_leaving: bool) {
-        self.lock().is_leaving = is_leaving;
+        self.machine.lock().is_leaving = is_leaving;
         self.descriptions.update(|descriptions| *descriptions += 1);
     }
 
     /// The state of one container.
     pub fn container(&self, task: TaskId) -> Option<FakeContainer> {
-        self.lock().containers.get(&task).map(Latest::get)
+        self.machine.lock().containers.get(&task).map(Latest::get)
     }
 
     /// All containers and their states.
     pub fn containers(&self) -> BTreeMap<TaskId, FakeContainer> {
-        self.lock().containers.iter().map(|(id, container)| (*id, container.get())).collect()
+        self.machine.lock().containers.iter().map(|(id, container)| (*id, container.get())).collect()
     }
 
     /// The endpoint table in effect, with all partial ones merged.
     pub fn endpoints(&self) -> EndpointTable {
-        self.lock().endpoints.clone()
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Machine> {
-        self.machine.lock().unwrap_or_else(PoisonError::into_inner)
+        self.machine.lock().endpoints.clone()
     }
 }
 
@@ -220,7 +228,7 @@ impl FakeExecutor {
 impl Executor for FakeExecutor {
     async fn describe(&self) -> Result<NodeDescription, ControllerError> {
         self.descriptions.update(|descriptions| *descriptions = 0);
-        let machine = self.lock();
+        let machine = self.machine.lock();
         Ok(NodeDescription {
             hostname: machine.disk.host.map_or_else(|| "fake".into(), |number| format!("host{number}")),
             architecture: "x86_64".into(),
@@ -242,11 +250,11 @@ impl Executor for FakeExecutor {
     }
 
     fn host_id(&self) -> u64 {
-        self.lock().disk.host_id()
+        self.machine.lock().disk.host_id()
     }
 
     fn is_leaving(&self) -> bool {
-        self.lock().is_leaving
+        self.machine.lock().is_leaving
     }
 
     async fn description_changed(&self) {
@@ -259,7 +267,7 @@ impl Executor for FakeExecutor {
             .iter()
             .filter(|task| task.spec.is_leased() && !self.has_lease())
             .for_each(|it| self.end(it.id, 137));
-        if let Some((env, end)) = &mut self.lock().lease {
+        if let Some((env, end)) = &mut self.machine.lock().lease {
             *end = env.uptime().saturating_sub(age) + deadlines::TASK_LEASE;
         }
     }
@@ -269,12 +277,12 @@ impl Executor for FakeExecutor {
     }
 
     async fn apply_endpoints(&self, table: &EndpointTable) -> Result<(), ControllerError> {
-        self.lock().endpoints.merge(table.clone());
+        self.machine.lock().endpoints.merge(table.clone());
         Ok(())
     }
 
     async fn retain(&self, tasks: &BTreeSet<TaskId>) -> Result<(), ControllerError> {
-        self.lock().containers.retain(|id, _| tasks.contains(id));
+        self.machine.lock().containers.retain(|id, _| tasks.contains(id));
         Ok(())
     }
 }
@@ -287,19 +295,25 @@ struct FakeController {
 
 impl FakeController {
     fn container(&self) -> Option<Latest<FakeContainer>> {
-        self.executor.lock().containers.get(&self.task.id).cloned()
+        self.executor.machine.lock().containers.get(&self.task.id).cloned()
     }
 
     /// Returns whether the machine is watched.
     fn record(&self, event: FakeEvent) -> bool {
-        self.executor.lock().events.as_mut().map(|events| events.push((event, self.task.clone()))).is_some()
+        self.executor
+            .machine
+            .lock()
+            .events
+            .as_mut()
+            .map(|events| events.push((event, self.task.clone())))
+            .is_some()
     }
 }
 
 #[async_trait]
 impl Controller for FakeController {
     async fn prepare(&self) -> Result<(), ControllerError> {
-        let mut machine = self.executor.lock();
+        let mut machine = self.executor.machine.lock();
         let image = &self.task.spec.task.container.image;
         if machine.missing_images.contains(image) {
             return Err(ControllerError::Rejected(format!("No such image: {image}")));
@@ -366,7 +380,7 @@ impl Controller for FakeController {
     }
 
     async fn remove(&self) -> Result<(), ControllerError> {
-        let mut machine = self.executor.lock();
+        let mut machine = self.executor.machine.lock();
         machine.containers.remove(&self.task.id);
         machine.mounting.remove(&self.task.id);
         Ok(())
@@ -377,6 +391,6 @@ impl Controller for FakeController {
     }
 
     async fn log_tail(&self) -> Vec<String> {
-        self.executor.lock().output.get(&self.task.id).cloned().unwrap_or_default()
+        self.executor.machine.lock().output.get(&self.task.id).cloned().unwrap_or_default()
     }
 }

@@ -1,10 +1,11 @@
 //! The volumes of fake machines: their data, its copies and its backups.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use parking_lot::{Mutex, MutexGuard};
 use skep_model::{DataId, NodeId, OrderReport, TaskId, Timestamp, VolumeDuties, VolumeOrder, VolumeStep};
 use skep_runtime::Env;
 
@@ -37,7 +38,7 @@ pub struct FakeArchive(Arc<Mutex<Vec<FakeSnapshot>>>);
 
 impl FakeArchive {
     pub fn snapshots(&self) -> MutexGuard<'_, Vec<FakeSnapshot>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     fn add(&self, order: &VolumeOrder, volumes: &Volumes) {

@@ -28,7 +28,7 @@ pub(crate) fn are_digits(text: &str) -> bool {
 }
 
 fn text(digest: &[u8]) -> String {
-    let digits: String = digest.iter().map(|byte| format!("{byte:02x}")).collect();
+    let digits = hex::encode(digest);
     format!("{PREFIX}{digits}")
 }
 

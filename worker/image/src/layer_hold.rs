@@ -1,7 +1,8 @@
 //! Protects layers from removal while they are needed and not yet part of an image.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 use crate::store::Layer;
 use crate::temporary_directory::TemporaryDirectory;
@@ -30,7 +31,7 @@ impl LayerHold {
         // are held.
         let layer =
             self.store.layer_of_image(name).or_else(|| held.get(name).map(|(_, layer)| layer.clone()))?;
-        if self.names.lock().unwrap_or_else(PoisonError::into_inner).insert(name.to_owned()) {
+        if self.names.lock().insert(name.to_owned()) {
             held.entry(name.to_owned()).or_insert_with(|| (0, layer.clone())).0 += 1;
         }
         Some(layer)
@@ -39,7 +40,7 @@ impl LayerHold {
     /// Protects a layer that was just added to the store.
     pub(crate) fn add(&self, layer: &Layer) {
         let mut held = self.store.held();
-        if self.names.lock().unwrap_or_else(PoisonError::into_inner).insert(layer.name.clone()) {
+        if self.names.lock().insert(layer.name.clone()) {
             held.entry(layer.name.clone()).or_insert_with(|| (0, layer.clone())).0 += 1;
         }
     }
@@ -47,7 +48,7 @@ impl LayerHold {
 
 impl Drop for LayerHold {
     fn drop(&mut self) {
-        let names = std::mem::take(self.names.get_mut().unwrap_or_else(PoisonError::into_inner));
+        let names = std::mem::take(self.names.get_mut());
         if names.is_empty() {
             return;
         }

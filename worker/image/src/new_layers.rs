@@ -4,7 +4,8 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::path::PathBuf;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::digest::{self, Hashing};
 use crate::layer_hold::LayerHold;
@@ -129,7 +130,7 @@ impl NewLayers {
     }
 
     fn made(&self) -> MutexGuard<'_, BTreeMap<String, UnpackedLayer>> {
-        self.made.lock().unwrap_or_else(PoisonError::into_inner)
+        self.made.lock()
     }
 }
 

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::change_listener::ChangeListener;
 use crate::config::ConfigFile;
@@ -236,7 +238,7 @@ impl ImageStore {
 
     /// Takes the lock on changes: nobody else can add or remove images meanwhile.
     pub(crate) fn change(&self) -> MutexGuard<'_, ()> {
-        self.inner.changing.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.changing.lock()
     }
 
     /// A directory for temporary files on the store's disk. What a crash leaves there is removed when the store
@@ -286,7 +288,7 @@ impl ImageStore {
     }
 
     pub(crate) fn held(&self) -> MutexGuard<'_, BTreeMap<String, (usize, Layer)>> {
-        self.inner.held.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.held.lock()
     }
 
     /// Prepares a result for callers outside the crate: the error for a full disk names the store's directory.
@@ -299,7 +301,7 @@ impl ImageStore {
     }
 
     pub(crate) fn images(&self) -> MutexGuard<'_, BTreeMap<ImageId, Image>> {
-        self.inner.images.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.images.lock()
     }
 }
 

@@ -5,8 +5,9 @@ use std::fs;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::os::fd::{AsFd, OwnedFd};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use skep_model::{EndpointTable, Finding, PathReport, TunnelKey};
 use tokio::sync::watch;
 
@@ -374,12 +375,12 @@ impl Network {
         drop(watcher);
     }
 
-    fn watcher(&self) -> std::sync::MutexGuard<'_, Option<Watcher>> {
-        self.watcher.lock().unwrap_or_else(PoisonError::into_inner)
+    fn watcher(&self) -> parking_lot::MutexGuard<'_, Option<Watcher>> {
+        self.watcher.lock()
     }
 
-    fn served(&self) -> std::sync::MutexGuard<'_, BTreeMap<String, Resolver>> {
-        self.served.lock().unwrap_or_else(PoisonError::into_inner)
+    fn served(&self) -> parking_lot::MutexGuard<'_, BTreeMap<String, Resolver>> {
+        self.served.lock()
     }
 
     fn end_dns(&self, container: &str) {

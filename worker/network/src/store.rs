@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::os::fd::OwnedFd;
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 /// Keeps descriptors open while the daemon restarts, so that listening sockets stay open.
 ///
@@ -25,8 +26,8 @@ pub struct MemoryStore {
 }
 
 impl MemoryStore {
-    fn held(&self) -> std::sync::MutexGuard<'_, BTreeMap<String, Vec<OwnedFd>>> {
-        self.held.lock().unwrap_or_else(PoisonError::into_inner)
+    fn held(&self) -> parking_lot::MutexGuard<'_, BTreeMap<String, Vec<OwnedFd>>> {
+        self.held.lock()
     }
 
     /// The names under which descriptors are stored, sorted.

@@ -26,7 +26,7 @@ impl Hasher {
 
     pub(crate) fn digest(self) -> String {
         let bytes = self.context.finish();
-        let digits: String = bytes.as_ref().iter().map(|byte| format!("{byte:02x}")).collect();
+        let digits = hex::encode(bytes.as_ref());
         format!("{}:{digits}", self.algorithm)
     }
 

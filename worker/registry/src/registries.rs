@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use reqwest::Method;
 use reqwest::header::{AUTHORIZATION, HeaderMap};
 
@@ -65,12 +66,12 @@ impl Registries {
         let insecure = Insecure::new(&settings.insecure)?;
         let before = self.inner();
         let inner = Inner::new(settings, insecure, before.docker_hub.clone(), before.absence)?;
-        *self.inner.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(inner);
+        *self.inner.lock() = Arc::new(inner);
         Ok(())
     }
 
     fn inner(&self) -> Arc<Inner> {
-        Arc::clone(&self.inner.lock().unwrap_or_else(PoisonError::into_inner))
+        Arc::clone(&self.inner.lock())
     }
 
     /// Checks credentials with a registry. Some registries return an identity token, which then replaces the
@@ -139,7 +140,7 @@ impl Inner {
     fn remote(&self, domain: &str) -> Arc<Remote> {
         let is_hub = DOCKER_HUB_NAMES.contains(&domain);
         let address = if is_hub { self.docker_hub.clone() } else { Address::of_domain(domain) };
-        let mut remotes = self.remotes.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut remotes = self.remotes.lock();
         let make = || {
             Arc::new(Remote::new(
                 address.clone(),

@@ -1,7 +1,9 @@
 //! Counts how far a transfer has come.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use parking_lot::Mutex;
 
 /// The state of a layer in a transfer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -58,18 +60,14 @@ pub struct Progress(Arc<Mutex<Vec<Arc<LayerCounter>>>>);
 impl Progress {
     /// The current progress.
     pub fn snapshot(&self) -> Snapshot {
-        Snapshot { layers: self.lock().iter().map(|layer| layer.now()).collect() }
+        Snapshot { layers: self.0.lock().iter().map(|layer| layer.now()).collect() }
     }
 
     /// Starts counting these layers, each given as the first digits of its digest and its compressed size.
     pub(crate) fn start(&self, layers: impl Iterator<Item = (String, u64)>) -> Vec<Arc<LayerCounter>> {
         let counters: Vec<_> = layers.map(|(id, total)| Arc::new(LayerCounter::new(id, total))).collect();
-        self.lock().clone_from(&counters);
+        self.0.lock().clone_from(&counters);
         counters
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Vec<Arc<LayerCounter>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -188,7 +188,7 @@ impl std::io::Write for Digesting<'_> {
 }
 
 fn digest(hash: &[u8]) -> String {
-    let digits: String = hash.iter().map(|byte| format!("{byte:02x}")).collect();
+    let digits = hex::encode(hash);
     format!("sha256:{digits}")
 }
 

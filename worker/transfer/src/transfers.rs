@@ -1,9 +1,10 @@
 //! Runs pulls and pushes, and limits how many layers are transferred at the same time.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use futures::FutureExt;
 use futures::future::{BoxFuture, Shared, WeakShared};
+use parking_lot::Mutex;
 use skep_image::{ImageStore, Reference};
 use skep_registry::{Credentials, Descriptor, Registries};
 use tokio::sync::Semaphore;
@@ -118,7 +119,7 @@ impl Transfers {
     /// Changes how many layers are transferred at the same time. Running transfers are not interrupted.
     pub fn limit(&self, settings: TransferSettings) {
         let new = settings.allowed();
-        let before = std::mem::replace(&mut *self.limits.lock().unwrap_or_else(PoisonError::into_inner), new);
+        let before = std::mem::replace(&mut *self.limits.lock(), new);
         resize(&self.downloads, before.downloads, new.downloads);
         resize(&self.uploads, before.uploads, new.uploads);
     }
@@ -145,7 +146,7 @@ impl Transfers {
 
     /// Starts to pull an image, or joins a running pull with the same request.
     pub fn pull(&self, request: PullRequest) -> Transfer<Pulled> {
-        let mut running = self.running.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut running = self.running.lock();
         running.retain(|pull| pull.join().is_some());
         let known = running.iter().find(|pull| pull.request == request);
         if let Some(transfer) = known.and_then(RunningPull::join) {

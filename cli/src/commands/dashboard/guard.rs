@@ -3,7 +3,7 @@
 //! The printed address has a code that works once. The page exchanges it for a token, and sends that in a header. It is
 //! no cookie, because browsers send cookies to all ports of a host, and with requests that other pages make.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::{Request, State};
@@ -12,6 +12,7 @@ use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::{HeaderValue, StatusCode};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use subtle::ConstantTimeEq;
 
@@ -48,15 +49,11 @@ impl Guard {
 
     /// The address that lets the next browser in. A browser sends nothing after the `#` by itself.
     pub(super) fn address(&self) -> String {
-        format!(
-            "http://127.0.0.1:{}/#code={}",
-            self.port,
-            self.code.lock().unwrap_or_else(PoisonError::into_inner)
-        )
+        format!("http://127.0.0.1:{}/#code={}", self.port, self.code.lock())
     }
 
     fn exchange(&self, given: &str) -> Result<&str, Refusal> {
-        let mut code = self.code.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut code = self.code.lock();
         if !same(given, &code) {
             return Err(Refusal::new(StatusCode::UNAUTHORIZED, "This address is wrong or was used before."));
         }

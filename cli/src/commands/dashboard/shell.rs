@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU16;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::{Path, State};
 use axum::response::Response;
 use axum::{Extension, Json};
 use http::StatusCode;
+use parking_lot::Mutex;
 use serde::Deserialize;
 use skep_rest::{ExecCreate, ExecCreated, ExecStart};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -67,11 +68,11 @@ pub(super) async fn open(
     let connection = client.take_over_with(&format!("/exec/{id}/start"), &start).await?;
     let (terminal, mut shown) = watch::channel(vt100::Parser::new(length(24), length(80), SCROLLBACK));
     let (sender, inputs) = mpsc::channel(16);
-    shells.lock().insert(id.clone(), sender);
+    shells.0.lock().insert(id.clone(), sender);
     let shell = Shell { client, id: id.clone(), terminal };
     tokio::spawn(async move {
         shell.carry(connection, inputs).await;
-        shells.lock().remove(&shell.id);
+        shells.0.lock().remove(&shell.id);
     });
     shown.mark_changed();
     Ok(lines(futures::stream::unfold((shown, id), |(mut shown, id)| async {
@@ -89,7 +90,7 @@ pub(super) async fn send(
     Json(inputs): Json<Vec<Input>>,
 ) -> Result<Json<()>, Refusal> {
     let ended = || Refusal::new(StatusCode::NOT_FOUND, "The shell has ended.");
-    let shell = shells.lock().get(&id).cloned().ok_or_else(ended)?;
+    let shell = shells.0.lock().get(&id).cloned().ok_or_else(ended)?;
     for input in inputs {
         shell.send(input).await.map_err(|_| ended())?;
     }
@@ -155,11 +156,7 @@ impl Shell {
     }
 }
 
-impl Shells {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, mpsc::Sender<Input>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
+impl Shells {}
 
 /// Ends a shell as a user would, because a command outlives its connection: Ctrl-C, then Ctrl-D until it listens.
 async fn leave(writing: &mut (impl AsyncWrite + Unpin)) -> std::io::Result<()> {

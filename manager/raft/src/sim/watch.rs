@@ -2,12 +2,13 @@
 //! random order, which would make runs of the simulator differ.
 
 use std::ops::Deref;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
 use openraft::OptionalSend;
 use openraft::async_runtime::watch::{RecvError, SendError, Watch, WatchReceiver, WatchSender};
 use openraft::base::OptionalSync;
+use parking_lot::{RwLock, RwLockReadGuard};
 use tokio::sync::Notify;
 
 #[derive(Debug)]
@@ -25,7 +26,7 @@ struct Shared<T> {
 
 impl<T> Shared<T> {
     fn read(&self) -> RwLockReadGuard<'_, (u64, T)> {
-        self.state.read().unwrap_or_else(PoisonError::into_inner)
+        self.state.read()
     }
 }
 
@@ -85,7 +86,7 @@ impl<T: OptionalSend + OptionalSync> WatchSender<OrderedWatch, T> for Sender<T> 
 
     fn send_if_modified<F: FnOnce(&mut T) -> bool>(&self, modify: F) -> bool {
         let modified = {
-            let mut state = self.0.state.write().unwrap_or_else(PoisonError::into_inner);
+            let mut state = self.0.state.write();
             let modified = modify(&mut state.1);
             state.0 += u64::from(modified);
             modified
@@ -129,7 +130,7 @@ impl<T: OptionalSend + OptionalSync> WatchReceiver<OrderedWatch, T> for Receiver
     }
 
     fn borrow_and_update(&mut self) -> Seen<'_, T> {
-        let state = self.shared.state.read().unwrap_or_else(PoisonError::into_inner);
+        let state = self.shared.state.read();
         self.seen = state.0;
         Seen(state)
     }

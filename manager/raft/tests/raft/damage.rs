@@ -2,9 +2,10 @@
 //! prefix of its commands, or it refuses to start and says what to do.
 
 use std::io::{Read, Write};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use skep_log::{Disk, Key, MemoryDisk};
 use skep_raft::testing::MemoryNetwork;
 use skep_raft::{Options, RaftNode, SnapshotWriter, StateMachine};
@@ -25,12 +26,12 @@ struct Ledger(Mutex<Vec<u8>>);
 
 impl StateMachine for Ledger {
     fn apply(&self, _index: u64, _term: u64, command: &[u8]) -> std::io::Result<Vec<u8>> {
-        self.0.lock().unwrap().push(command[0]);
+        self.0.lock().push(command[0]);
         Ok(Vec::new())
     }
 
     fn snapshot(&self) -> SnapshotWriter {
-        let all = self.0.lock().unwrap().clone();
+        let all = self.0.lock().clone();
         Box::new(move |writer: &mut dyn Write| {
             // As long as a real one, so that there is something to damage.
             all.iter().try_for_each(|number| writer.write_all(&[*number; 100]))
@@ -40,7 +41,7 @@ impl StateMachine for Ledger {
     fn restore(&self, reader: &mut dyn Read) -> std::io::Result<()> {
         let mut bytes = Vec::new();
         reader.read_to_end(&mut bytes)?;
-        *self.0.lock().unwrap() = bytes.chunks(100).map(|chunk| chunk[0]).collect();
+        *self.0.lock() = bytes.chunks(100).map(|chunk| chunk[0]).collect();
         Ok(())
     }
 }
@@ -107,7 +108,7 @@ async fn opened(disk: &MemoryDisk) -> Option<usize> {
     };
     leading(&node).await;
     node.linearizable(LIMIT).await.unwrap();
-    let found = ledger.0.lock().unwrap().clone();
+    let found = ledger.0.lock().clone();
     let expected: Vec<u8> = (0..found.len()).map(|number| number as u8).collect();
     assert_eq!(found, expected);
     node.shutdown().await;

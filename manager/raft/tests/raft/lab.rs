@@ -1,9 +1,10 @@
 //! Managers in one process, which tests start, crash and write to.
 
 use std::io::{Read, Write};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use skep_log::{Key, MemoryDisk};
 use skep_raft::testing::MemoryNetwork;
 use skep_raft::{Options, ProposeError, RaftNode, SnapshotWriter, StateMachine};
@@ -22,13 +23,13 @@ pub(crate) struct Ledger(pub(crate) Mutex<Vec<String>>);
 
 impl Ledger {
     pub(crate) fn all(&self) -> Vec<String> {
-        self.0.lock().unwrap().clone()
+        self.0.lock().clone()
     }
 }
 
 impl StateMachine for Ledger {
     fn apply(&self, _index: u64, _term: u64, command: &[u8]) -> std::io::Result<Vec<u8>> {
-        let mut lines = self.0.lock().unwrap();
+        let mut lines = self.0.lock();
         lines.push(String::from_utf8(command.to_vec()).unwrap());
         Ok(lines.len().to_string().into_bytes())
     }
@@ -41,7 +42,7 @@ impl StateMachine for Ledger {
     fn restore(&self, reader: &mut dyn Read) -> std::io::Result<()> {
         let mut text = String::new();
         reader.read_to_string(&mut text)?;
-        *self.0.lock().unwrap() = text.lines().map(str::to_owned).collect();
+        *self.0.lock() = text.lines().map(str::to_owned).collect();
         Ok(())
     }
 }
@@ -145,7 +146,7 @@ impl Cluster {
 
     pub(crate) async fn all_equal(&self, lines: usize) {
         until("equal states", async || {
-            let states: Vec<_> = self.managers.values().map(|it| it.ledger.0.lock().unwrap()).collect();
+            let states: Vec<_> = self.managers.values().map(|it| it.ledger.0.lock()).collect();
             let is_complete = states.iter().all(|state| state.len() == lines);
             (is_complete && states.iter().skip(1).all(|state| **state == *states[0])).then_some(())
         })

@@ -2,9 +2,10 @@
 //! the state stays small.
 
 use std::io::{Read, Write};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 
+use parking_lot::Mutex;
 use skep_log::{Disk, MemoryDisk, RealDisk};
 use skep_raft::testing::MemoryNetwork;
 use skep_raft::{Options, RaftNode, SnapshotWriter, StateMachine};
@@ -94,19 +95,19 @@ struct Last(Mutex<Vec<u8>>);
 
 impl StateMachine for Last {
     fn apply(&self, _index: u64, _term: u64, command: &[u8]) -> std::io::Result<Vec<u8>> {
-        *self.0.lock().unwrap() = command.to_vec();
+        *self.0.lock() = command.to_vec();
         Ok(Vec::new())
     }
 
     fn snapshot(&self) -> SnapshotWriter {
-        let last = self.0.lock().unwrap().clone();
+        let last = self.0.lock().clone();
         Box::new(move |writer: &mut dyn Write| writer.write_all(&last))
     }
 
     fn restore(&self, reader: &mut dyn Read) -> std::io::Result<()> {
         let mut last = Vec::new();
         reader.read_to_end(&mut last)?;
-        *self.0.lock().unwrap() = last;
+        *self.0.lock() = last;
         Ok(())
     }
 }
@@ -137,5 +138,5 @@ async fn a_log_of_large_commands_stays_as_small_as_the_state() {
     let again = Arc::new(Last::default());
     let node = RaftNode::open(options, again.clone(), MemoryNetwork::default().transport()).await.unwrap();
     until("it leads again", async || node.linearizable(LIMIT).await.ok()).await;
-    assert_eq!(*again.0.lock().unwrap(), vec![99; 256 << 10]);
+    assert_eq!(*again.0.lock(), vec![99; 256 << 10]);
 }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 use std::io::{Read, Write};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use skep_log::{Key, Keys, MemoryDisk, keys_in_use};
 use skep_raft::testing::MemoryNetwork;
 use skep_raft::{Options, RaftNode, SnapshotWriter, StateMachine};
@@ -16,19 +17,19 @@ struct Count(Mutex<u64>);
 
 impl StateMachine for Count {
     fn apply(&self, _index: u64, _term: u64, _command: &[u8]) -> std::io::Result<Vec<u8>> {
-        *self.0.lock().unwrap() += 1;
+        *self.0.lock() += 1;
         Ok(Vec::new())
     }
 
     fn snapshot(&self) -> SnapshotWriter {
-        let count = *self.0.lock().unwrap();
+        let count = *self.0.lock();
         Box::new(move |writer: &mut dyn Write| writer.write_all(&count.to_le_bytes()))
     }
 
     fn restore(&self, reader: &mut dyn Read) -> std::io::Result<()> {
         let mut bytes = [0; 8];
         reader.read_exact(&mut bytes)?;
-        *self.0.lock().unwrap() = u64::from_le_bytes(bytes);
+        *self.0.lock() = u64::from_le_bytes(bytes);
         Ok(())
     }
 }
@@ -77,7 +78,7 @@ async fn a_member_that_works_gets_a_new_key() {
     node.shutdown().await;
     let (node, count) = open(&disk, key(5)).await;
     led(&node).await;
-    assert_eq!(*count.0.lock().unwrap(), 100 + 4 * 60);
+    assert_eq!(*count.0.lock(), 100 + 4 * 60);
     node.shutdown().await;
 }
 
@@ -99,6 +100,6 @@ async fn what_a_killed_process_left_under_two_keys_is_finished() {
     node.shutdown().await;
     let (node, count) = open(&disk.crash(3), key(2)).await;
     led(&node).await;
-    assert_eq!(*count.0.lock().unwrap(), 110);
+    assert_eq!(*count.0.lock(), 110);
     node.shutdown().await;
 }

@@ -1,8 +1,8 @@
 //! Keeps all endpoints up to date with the store, and computes what each session has to be told.
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use skep_model::{
     AttachmentId, BackendChanges, EndpointNetwork, EndpointService, EndpointTable, Kind, NetworkId, NodeId,
     Peer, ServiceId, TaskId,
@@ -62,7 +62,7 @@ impl EndpointIndex {
         node: NodeId,
         delivered: &mut SentEndpoints,
     ) -> (Option<EndpointDelta>, u64) {
-        let mut pages = self.pages.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut pages = self.pages.lock();
         let pages = pages.get_or_insert_with(|| Pages::new(store));
         pages.catch_up(store);
         (pages.delta(node, delivered), pages.watch.seen())
@@ -70,7 +70,7 @@ impl EndpointIndex {
 
     /// The nodes that all commits since the last call concern, and the version of the latest one.
     pub(in crate::dispatcher) fn concerned(&self, store: &Store) -> (Concerned, u64) {
-        let mut pages = self.pages.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut pages = self.pages.lock();
         let pages = pages.get_or_insert_with(|| Pages::new(store));
         pages.catch_up(store);
         (std::mem::take(&mut pages.concerned), pages.watch.seen())

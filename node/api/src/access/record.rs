@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::Query;
 use axum::http::Uri;
+use parking_lot::Mutex;
 use skep_manager::access::{Call, Caller};
 use skep_model::{AuditResult, Rights};
 
@@ -75,11 +76,11 @@ impl Recorder {
         }
         let (now, Caller { name, source, .. }) = (api.env.uptime(), &call.caller);
         let key = is_repeated.then(|| format!("{name} {source} {} {} {detail}", call.action, call.target));
-        if key.as_ref().is_some_and(|key| self.lock().repeated.get(key).is_some_and(|until| *until > now)) {
+        if key.as_ref().is_some_and(|key| self.0.lock().repeated.get(key).is_some_and(|until| *until > now)) {
             return Ok(());
         }
         self.access(api, &detail).await?;
-        let mut recent = self.lock();
+        let mut recent = self.0.lock();
         recent.repeated.retain(|_, until| *until > now);
         recent.repeated.extend(key.map(|key| (key, now + REPEATED_AFTER)));
         Ok(())
@@ -103,7 +104,7 @@ impl Recorder {
     pub(super) async fn refusal(&self, api: &Api, result: AuditResult, reason: &str) {
         let Some(call) = &api.call else { return };
         let limit = if call.caller.name == NOBODY { &UNKNOWN } else { &REFUSALS };
-        let Some(skipped) = self.lock().turn(&call.caller.name, limit, api.env.uptime()) else { return };
+        let Some(skipped) = self.0.lock().turn(&call.caller.name, limit, api.env.uptime()) else { return };
         let reason = reason.trim_start_matches("permission denied: ");
         let reason = [". An admin can", "Remove that, or ask", ". Ask an admin"]
             .iter()
@@ -127,10 +128,6 @@ impl Recorder {
         };
         let call = Some(Arc::new(api.call_of(caller.unwrap_or_else(nobody), "connect")));
         self.refusal(&Api { call, ..api.clone() }, AuditResult::Denied, reason).await;
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Recent> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,8 +1,9 @@
 //! What the calls of one build share. A client makes them at the same time, so any of them may come first.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use skep_runtime::Latest;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tonic::Status;
@@ -35,11 +36,11 @@ pub(super) struct Running(pub(super) Arc<Job>);
 
 impl Jobs {
     pub(super) fn get(&self, reference: &str) -> Result<Arc<Job>, Status> {
-        let mut all = lock(&self.0);
+        let mut all = self.0.lock();
         if let Some(job) = all.get(reference) {
             return Ok(Arc::clone(job));
         }
-        all.retain(|_, job| lock(&job.sender).is_some() || lock(&job.receiver).is_some());
+        all.retain(|_, job| job.sender.lock().is_some() || job.receiver.lock().is_some());
         if all.len() >= JOBS_MAX {
             return Err(Status::resource_exhausted(format!(
                 "a connection can have at most {JOBS_MAX} builds"
@@ -62,7 +63,7 @@ impl Jobs {
 impl Job {
     /// Waits until the client has room for it.
     pub(super) async fn report(&self, progress: Progress) {
-        let sender = lock(&self.sender).clone();
+        let sender = self.sender.lock().clone();
         if let Some(sender) = sender {
             // Fails if the client no longer wants it.
             let _ = sender.send(progress).await;
@@ -71,16 +72,12 @@ impl Job {
 
     /// All progress, for one reader.
     pub(super) fn progress(&self) -> Result<Receiver<Progress>, Status> {
-        lock(&self.receiver).take().ok_or_else(|| Status::already_exists("the build's progress has a reader"))
+        self.receiver.lock().take().ok_or_else(|| Status::already_exists("the build's progress has a reader"))
     }
 }
 
 impl Drop for Running {
     fn drop(&mut self) {
-        lock(&self.0.sender).take();
+        self.0.sender.lock().take();
     }
-}
-
-fn lock<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
-    value.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,11 +1,12 @@
 //! Answers `GET /events`, and keeps the latest events for it.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::response::Response;
 use futures::{Stream, StreamExt, stream};
+use parking_lot::Mutex;
 use skep_model::{ImageName, STACK_LABEL, TASK_ID_LABEL, Timestamp};
 use skep_rest::Event;
 use skep_runtime::{Env, Latest};
@@ -69,7 +70,7 @@ impl EventHistory {
         let event = event.with_old_fields();
         let number = self.newest.get() + 1;
         {
-            let mut kept = self.lock();
+            let mut kept = self.kept.lock();
             kept.push_back((number, event));
             if kept.len() > EVENTS_KEPT {
                 kept.pop_front();
@@ -78,13 +79,9 @@ impl EventHistory {
         self.newest.set(number);
     }
 
-    fn lock(&self) -> MutexGuard<'_, VecDeque<(u64, Event)>> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The kept events and the number of the newest one.
     fn past(&self) -> (u64, Vec<Event>) {
-        let kept = self.lock();
+        let kept = self.kept.lock();
         let newest = kept.back().map_or(0, |entry| entry.0);
         (newest, kept.iter().map(|entry| entry.1.clone()).collect())
     }
@@ -93,7 +90,7 @@ impl EventHistory {
         stream::unfold((self, seen), |(history, seen)| async move {
             history.newest.wait_for(|newest| *newest > seen).await;
             // A reader that is too slow misses events and continues with the oldest one kept.
-            let next = history.lock().iter().find(|entry| entry.0 > seen).cloned();
+            let next = history.kept.lock().iter().find(|entry| entry.0 > seen).cloned();
             next.map(|(number, event)| (event, (history, number)))
         })
     }

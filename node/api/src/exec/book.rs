@@ -1,9 +1,10 @@
 //! Remembers the commands that clients run in containers.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use axum::http::StatusCode;
+use parking_lot::Mutex;
 use skep_model::{CallPiece, DetachKeys, ExecSpec, NodeCall, NodeId, TaskId};
 use skep_rest::ExecCreate;
 use skep_runtime::Duplex;
@@ -59,7 +60,7 @@ pub(crate) struct ExecBook {
 impl ExecBook {
     /// Adds a command that has not been started yet.
     pub(crate) fn add(&self, exec: Exec) {
-        let mut all = self.all.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.all.lock();
         if all.len() >= KEPT_MAX
             && let Some(oldest) = all.iter().position(|exec| !exec.is_running())
         {
@@ -70,14 +71,14 @@ impl ExecBook {
 
     /// The ids of the commands in a container of this node that have not ended.
     pub(crate) fn open_in(&self, container: &str) -> Vec<String> {
-        let all = self.all.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = self.all.lock();
         let here = all.iter().filter(|exec| matches!(&exec.target, Target::Here(id) if id == container));
         here.filter(|exec| exec.exit_code().is_none()).map(|exec| exec.id.clone()).collect()
     }
 
     /// Finds a command by id.
     pub(crate) fn find(&self, id: &str) -> Result<Arc<Exec>, Refusal> {
-        let all = self.all.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = self.all.lock();
         let found = all.iter().find(|exec| exec.id == id).cloned();
         found.ok_or_else(|| Refusal::not_found(format!("No such exec instance: {id}")))
     }
@@ -105,7 +106,7 @@ impl Exec {
 
     /// Makes sure that the command is started only once.
     pub(crate) fn claim(&self) -> Result<(), Refusal> {
-        if std::mem::replace(&mut self.lock().started, true) {
+        if std::mem::replace(&mut self.state.lock().started, true) {
             let text = format!("exec {} was started already", self.id);
             return Err(Refusal::new(StatusCode::CONFLICT, text));
         }
@@ -139,7 +140,7 @@ impl Exec {
                         async { Ok::<_, Refusal>(api.managing()?.control.start_one_off(task).await?) };
                     starting.await.inspect_err(|_| self.ended(super::carry::LOST))?;
                 }
-                self.lock().input = Some(line.outgoing.clone());
+                self.state.lock().input = Some(line.outgoing.clone());
                 Ok(line)
             }
             Err(error) => {
@@ -151,29 +152,25 @@ impl Exec {
 
     /// Records the exit code.
     pub(crate) fn ended(&self, exit_code: i32) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.exit_code = Some(exit_code);
         state.input = None;
     }
 
     /// The exit code, if the command has ended.
     pub(crate) fn exit_code(&self) -> Option<i32> {
-        self.lock().exit_code
+        self.state.lock().exit_code
     }
 
     /// Whether the command has been started and has not ended.
     pub(crate) fn is_running(&self) -> bool {
-        let state = self.lock();
+        let state = self.state.lock();
         state.started && state.exit_code.is_none()
     }
 
     /// The channel for input, if the command is running.
     pub(crate) fn input(&self) -> Option<mpsc::Sender<CallPiece>> {
-        self.lock().input.clone()
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock().input.clone()
     }
 }
 

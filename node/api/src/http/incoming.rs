@@ -1,12 +1,13 @@
 //! Request bodies that may be refused before they have been read completely.
 
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use axum::body::{Body, BodyDataStream};
 use bytes::Bytes;
 use futures::{Stream, StreamExt};
+use parking_lot::Mutex;
 
 use crate::host::traits::Upload;
 use crate::http::refusal::Refusal;
@@ -53,6 +54,6 @@ impl Stream for Incoming {
     type Item = Result<Bytes, axum::Error>;
 
     fn poll_next(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).poll_next_unpin(context)
+        self.0.lock().poll_next_unpin(context)
     }
 }

@@ -2,15 +2,14 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::sync::Mutex;
 
 use jiff::{SignedDuration, Timestamp};
+use parking_lot::Mutex;
 use rustix::io::Errno;
 use rustix::process::{Pid, test_kill_process};
 use serde::{Deserialize, Serialize};
 
 use crate::format::{Id, Time, random};
-use crate::parallel::locked;
 
 /// restic's rule.
 const STALE: SignedDuration = SignedDuration::from_mins(30);
@@ -41,7 +40,7 @@ impl LockRecord {
             return false;
         }
         if self.pid == std::process::id() {
-            return self.skep_token.is_some_and(|token| !locked(&HELD).contains(&token));
+            return self.skep_token.is_some_and(|token| !HELD.lock().contains(&token));
         }
         let pid = i32::try_from(self.pid).ok().and_then(Pid::from_raw);
         pid.is_some_and(|pid| test_kill_process(pid) == Err(Errno::SRCH))
@@ -67,7 +66,7 @@ pub(super) struct Holder {
 impl Holder {
     pub(super) fn new(exclusive: bool) -> Self {
         let token = Id(random());
-        locked(&HELD).insert(token);
+        HELD.lock().insert(token);
         Self { token, exclusive }
     }
 
@@ -88,7 +87,7 @@ impl Holder {
 
     /// From now on, this process takes the lock for stale.
     pub(super) fn release(&self) {
-        locked(&HELD).remove(&self.token);
+        HELD.lock().remove(&self.token);
     }
 }
 

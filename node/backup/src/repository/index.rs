@@ -1,17 +1,17 @@
 //! Where each blob is: what the index files say, as far as the packs in the storage agree.
 
 use std::ops::Range;
-use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use super::{Files, Folder};
 use crate::Result;
 use crate::error::unless_damaged;
 use crate::format::{Blob, Id, IndexRecord, Kind, PackRecord};
-use crate::parallel::{each, locked};
+use crate::parallel::each;
 
 /// A copy of a blob.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -83,7 +83,7 @@ impl Index {
         let shared = Mutex::new(&mut index);
         each(names, |id| {
             let record = unless_damaged(files.read_json(Folder::Index, id))?;
-            locked(&shared).add_file(id, record);
+            shared.lock().add_file(id, record);
             Ok(())
         })?;
         index.sort();

@@ -1,18 +1,19 @@
 //! restic's locks: each process writes a file, and then looks for those of others.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
-use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
+use parking_lot::Mutex;
 
 use super::holder::{Holder, LockRecord};
 use super::{Files, Folder};
 use crate::error::unless_damaged;
 use crate::format::Id;
-use crate::parallel::{locked, no_thread};
+use crate::parallel::no_thread;
 use crate::{Error, Progress, Repository, Result};
 
 const REFRESH: Duration = Duration::from_mins(4);
@@ -112,7 +113,7 @@ impl Repository {
 impl Drop for Lock {
     fn drop(&mut self) {
         let _ = self.stop.send(());
-        let _ = locked(&self.ended).recv_timeout(RELEASE);
+        let _ = self.ended.lock().recv_timeout(RELEASE);
         self.claim.progress.cancelled.store(true, Relaxed);
         self.claim.holder.release();
     }
@@ -127,7 +128,7 @@ impl Claim {
             if let Ok(at) = listed.binary_search(&own) {
                 listed.remove(at);
                 self.look_for_others(files, &listed)?;
-                *locked(&self.current) = Some((own, time));
+                *self.current.lock() = Some((own, time));
                 return Ok(());
             }
             files.progress.sleep(LISTING_PAUSE)?;
@@ -164,7 +165,7 @@ impl Claim {
         let record = self.holder.record();
         let sealed = files.seal_json(Folder::Locks, &record)?;
         let id = Id::of(&sealed);
-        locked(&self.written).push(id);
+        self.written.lock().push(id);
         files.write(&Folder::Locks.path(id), sealed).map(|()| (id, record.time.0))
     }
 
@@ -173,21 +174,21 @@ impl Claim {
         let old = self.current()?;
         let (new, time) = self.write(files)?;
         let is_unbroken = files.ids(Folder::Locks)?.contains(&old) && self.current().is_ok();
-        *locked(&self.current) = is_unbroken.then_some((new, time));
+        *self.current.lock() = is_unbroken.then_some((new, time));
         self.delete_all_but(Some(new))
     }
 
     fn current(&self) -> Result<Id> {
         let current =
-            locked(&self.current).filter(|(_, time)| Timestamp::now().duration_since(*time) < TRUSTED);
+            self.current.lock().filter(|(_, time)| Timestamp::now().duration_since(*time) < TRUSTED);
         current.map(|(id, _)| id).ok_or_else(lost)
     }
 
     fn delete_all_but(&self, kept: Option<Id>) -> Result<()> {
-        let written = locked(&self.written).clone();
+        let written = self.written.lock().clone();
         for id in written.into_iter().filter(|id| Some(*id) != kept) {
             self.repository.files(&self.progress).delete(Folder::Locks, id)?;
-            locked(&self.written).retain(|other| *other != id);
+            self.written.lock().retain(|other| *other != id);
         }
         Ok(())
     }
@@ -292,7 +293,7 @@ mod tests {
         files.delete(Folder::Locks, removed.claim.current().unwrap()).unwrap();
         assert_eq!(removed.confirm(files), Err(lost()));
         let old = Lock::shared(&repository, progress).unwrap();
-        locked(&old.claim.current).as_mut().unwrap().1 -= TRUSTED;
+        old.claim.current.lock().as_mut().unwrap().1 -= TRUSTED;
         for lock in [removed, old] {
             drop(lock.claim.refresh());
             assert_eq!(lock.check(), Err(lost()));

@@ -1,14 +1,14 @@
 //! Gathers blobs into packs, and packs into index files. Several threads can add at once.
 
 use std::mem::take;
-use std::sync::Mutex;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
+
+use parking_lot::Mutex;
 
 use super::{Files, Folder};
 use crate::Result;
 use crate::format::{Blob, IndexRecord, PackRecord, PackWriter};
-use crate::parallel::locked;
 
 /// With a full pack more, a file has less than 4 MiB of JSON.
 const FILE_BLOBS: usize = 20_000;
@@ -35,7 +35,7 @@ impl<'a> Packer<'a> {
 
     /// The blob's offset and length are ignored. The thread that finds a pack full stores it.
     pub(crate) fn add(&self, blob: Blob, sealed: Vec<u8>) -> Result<()> {
-        let mut open = locked(&self.open[blob.kind as usize]);
+        let mut open = self.open[blob.kind as usize].lock();
         let full = (!open.has_room(&sealed)).then(|| take(&mut *open));
         open.add(blob, &sealed);
         drop((open, sealed));
@@ -44,7 +44,7 @@ impl<'a> Packer<'a> {
 
     /// Stores the rest, and returns the size of all packs.
     pub(crate) fn finish(self) -> Result<u64> {
-        let rest = self.open.iter().map(|open| take(&mut *locked(open)));
+        let rest = self.open.iter().map(|open| take(&mut *open.lock()));
         rest.filter(|pack| !pack.is_empty()).try_for_each(|pack| self.store(pack))?;
         self.index.finish()?;
         Ok(self.stored_bytes.into_inner())
@@ -70,7 +70,7 @@ impl<'a> IndexWriter<'a> {
 
     /// The pack must be stored already.
     pub(crate) fn add(&self, pack: PackRecord) -> Result<()> {
-        let mut open = locked(&self.open);
+        let mut open = self.open.lock();
         open.packs.push(pack);
         let blobs: usize = open.packs.iter().map(|pack| pack.blobs.len()).sum();
         let full = (blobs >= FILE_BLOBS || open.packs.len() >= FILE_PACKS).then(|| take(&mut *open));
@@ -79,7 +79,7 @@ impl<'a> IndexWriter<'a> {
     }
 
     pub(crate) fn finish(&self) -> Result<()> {
-        self.store(&take(&mut *locked(&self.open)))
+        self.store(&take(&mut *self.open.lock()))
     }
 
     fn store(&self, record: &IndexRecord) -> Result<()> {

@@ -1,14 +1,15 @@
 //! Reads packs themselves, where the index is not enough.
 
 use std::collections::BTreeSet;
-use std::sync::Mutex;
+
+use parking_lot::Mutex;
 
 use super::index::{ByPlace, Pack};
 use super::{Files, Index, Run, runs};
 use crate::Result;
 use crate::error::unless_damaged;
 use crate::format::{Blob, HEADER_MAX, Hasher, PackRecord, parse_header};
-use crate::parallel::{each, locked, map};
+use crate::parallel::{each, map};
 
 /// Adds the blobs of the packs that no index file describes well, from their headers. So a lost index file loses nothing.
 pub(crate) fn adopt_packs(files: Files<'_>, index: &mut Index) -> Result<()> {
@@ -28,7 +29,7 @@ pub(crate) fn adopt_packs(files: Files<'_>, index: &mut Index) -> Result<()> {
         };
         let end = from_end(u64::from(u32::from_le_bytes(length)) + 4)?;
         if let Some(blobs) = end.and_then(|end| open_header(files, &end)) {
-            locked(&shared).add_pack(at, &PackRecord { id, blobs });
+            shared.lock().add_pack(at, &PackRecord { id, blobs });
         }
         Ok(())
     })?;

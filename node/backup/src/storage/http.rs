@@ -1,17 +1,17 @@
 //! Sends one request to an S3 server, with retries and a watch for stalls.
 
 use std::pin::pin;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use reqwest::header::{CONTENT_LENGTH, CONTENT_RANGE, RANGE};
 use reqwest::{Body, Client, Method, StatusCode, Url};
 use tokio::runtime::Handle;
 
 use super::refusal::explain;
 use super::{Checksum, Part};
-use crate::parallel::locked;
 use crate::progress::GLANCE;
 use crate::{Error, Progress, Result};
 
@@ -90,7 +90,7 @@ impl Http {
                 return Ok(Answer { url: url.clone(), body: body? });
             }
             progress.check()?;
-            if locked(&moved).elapsed() > self.patience.stall {
+            if moved.lock().elapsed() > self.patience.stall {
                 return Err(unreachable(call, &url, &format!("no answer for {:?}", self.patience.stall)));
             }
         }
@@ -119,7 +119,7 @@ impl Http {
         let limit = if status.is_success() { call.part.max_bytes() as usize } else { ERROR_BYTES };
         let mut body = Vec::with_capacity(limit.min(response.content_length().unwrap_or_default() as usize));
         while body.len() <= limit {
-            *locked(moved) = Instant::now();
+            *moved.lock() = Instant::now();
             let Some(chunk) = response.chunk().await.map_err(broken)? else { break };
             body.extend_from_slice(&chunk);
         }
@@ -132,7 +132,7 @@ impl Http {
 
 fn watched(bytes: Bytes, moved: Moved) -> Body {
     let slices = (0..bytes.len()).step_by(SLICE_BYTES).map(move |start| {
-        *locked(&moved) = Instant::now();
+        *moved.lock() = Instant::now();
         Ok::<_, std::io::Error>(bytes.slice(start..bytes.len().min(start + SLICE_BYTES)))
     });
     Body::wrap_stream(futures::stream::iter(slices))

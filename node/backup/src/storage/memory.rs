@@ -1,12 +1,11 @@
 //! A storage in memory that can simulate faults.
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use super::{Listed, Part, Storage};
-use crate::parallel::locked;
 use crate::{Error, Progress, Result};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,22 +38,22 @@ impl MemoryStorage {
     }
 
     pub fn files(&self) -> BTreeMap<String, Bytes> {
-        locked(&self.0).files.clone()
+        self.0.lock().files.clone()
     }
 
     /// How many calls were made so far.
     pub fn calls(&self) -> usize {
-        locked(&self.0).calls
+        self.0.lock().calls
     }
 
     /// Lets so many further calls pass, and gives the next one a fault.
     pub fn inject(&self, after_calls: usize, fault: Fault) {
-        let mut state = locked(&self.0);
+        let mut state = self.0.lock();
         state.fault = Some((state.calls + after_calls, fault));
     }
 
     pub fn heal(&self) {
-        locked(&self.0).fault = None;
+        self.0.lock().fault = None;
     }
 
     fn call<T>(
@@ -63,7 +62,7 @@ impl MemoryStorage {
         act: impl FnOnce(&mut BTreeMap<String, Bytes>, Option<Fault>) -> Result<T>,
     ) -> Result<T> {
         progress.check()?;
-        let mut state = locked(&self.0);
+        let mut state = self.0.lock();
         let now = state.calls;
         state.calls += 1;
         let due = state.fault.filter(|(at, fault)| *at == now || (*at < now && *fault == Fault::Die));

@@ -3,10 +3,11 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::future::Future;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::task::JoinHandle;
 
 use super::owned::{self, Owned};
@@ -165,6 +166,6 @@ impl Life {
     }
 
     fn tasks(&self) -> MutexGuard<'_, BTreeMap<u64, Arc<dyn Owned>>> {
-        self.inner.tasks.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.tasks.lock()
     }
 }

@@ -2,9 +2,10 @@
 
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 
+use parking_lot::Mutex;
 use tokio::task::{AbortHandle, JoinHandle};
 use tokio::time::{Sleep, sleep_until};
 
@@ -36,18 +37,18 @@ impl<T> std::fmt::Debug for Slot<T> {
 
 impl<T> Slot<T> {
     fn take(&self) -> Option<Work<T>> {
-        self.work.lock().unwrap_or_else(PoisonError::into_inner).take()
+        self.work.lock().take()
     }
 
     fn put(&self, work: Work<T>) {
-        *self.work.lock().unwrap_or_else(PoisonError::into_inner) = Some(work);
+        *self.work.lock() = Some(work);
     }
 }
 
 impl<T: Send> Owned for Slot<T> {
     fn end(&self) {
         drop(self.take());
-        if let Some(abort) = self.abort.lock().unwrap_or_else(PoisonError::into_inner).take() {
+        if let Some(abort) = self.abort.lock().take() {
             abort.abort();
         }
     }
@@ -84,7 +85,7 @@ pub(super) fn spawn_in<T: Send + 'static>(
         Arc::new(Slot { work: Mutex::new(Some(Box::pin(future) as Work<T>)), abort: Mutex::default() });
     let number = life.register(Arc::clone(&slot) as Arc<dyn Owned>);
     let handle = start(Shell { life: life.clone(), slot: Arc::clone(&slot), number, turn: None });
-    *slot.abort.lock().unwrap_or_else(PoisonError::into_inner) = Some(handle.abort_handle());
+    *slot.abort.lock() = Some(handle.abort_handle());
     if life.is_over() {
         life.forget(number);
         slot.end();

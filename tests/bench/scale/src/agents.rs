@@ -1,11 +1,12 @@
 //! The process of all agents.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
+use parking_lot::Mutex;
 use skep_agent::{Agent, AgentOptions, Greeting, GrpcManager, Manager, Managers, SessionError, Updates};
 use skep_executor::fake::{FakeContainer, FakeExecutor};
 use skep_identity::{LiveIdentity, NodeIdentity, client_channel};
@@ -155,7 +156,7 @@ struct Known {
 #[async_trait]
 impl Managers for Known {
     async fn pick(&self) -> Result<Arc<dyn Manager>, SessionError> {
-        let named = self.leader.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let named = self.leader.lock().take();
         let asked = self.asked.fetch_add(1, Ordering::Relaxed);
         let address = named.unwrap_or_else(|| self.addresses[asked % self.addresses.len()].clone());
         let identity = self.identity.clone();
@@ -163,7 +164,7 @@ impl Managers for Known {
     }
 
     fn leads(&self, address: &str) {
-        *self.leader.lock().unwrap_or_else(PoisonError::into_inner) = Some(address.to_owned());
+        *self.leader.lock() = Some(address.to_owned());
     }
 }
 

@@ -1,9 +1,10 @@
 //! A node without containers and without a disk.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use async_trait::async_trait;
+use parking_lot::Mutex;
 use skep_agent::{StorageError, StoredState, TaskStorage};
 use skep_executor::fake::FakeExecutor;
 use skep_executor::{Controller, ControllerError, Executor};
@@ -15,12 +16,12 @@ pub(crate) struct Started(Arc<Mutex<BTreeMap<TaskId, usize>>>);
 
 impl Started {
     fn note(&self, task: TaskId) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner).entry(task).or_default() += 1;
+        *self.0.lock().entry(task).or_default() += 1;
     }
 
     /// Number of tasks that were started, and of those that were started more than once.
     pub(crate) fn count(&self) -> (usize, usize) {
-        let started = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let started = self.0.lock();
         (started.len(), started.values().filter(|times| **times > 1).count())
     }
 }

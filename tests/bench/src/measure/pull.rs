@@ -147,7 +147,7 @@ fn image(name: &str) -> Result<Vec<u8>> {
     let (mut names, mut diff_ids) = (Vec::new(), Vec::new());
     for number in 0..LAYERS {
         let layer = layer(number)?;
-        let digits: String = Sha256::digest(&layer).iter().map(|byte| format!("{byte:02x}")).collect();
+        let digits = hex::encode(Sha256::digest(&layer));
         names.push(format!("{digits}/layer.tar"));
         diff_ids.push(format!("sha256:{digits}"));
         add(&format!("{digits}/layer.tar"), &layer)?;

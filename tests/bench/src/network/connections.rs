@@ -1,11 +1,11 @@
 //! Measures many new connections.
 
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::thread::scope;
 use std::time::Instant;
 
 use anyhow::Result;
+use parking_lot::Mutex;
 use skep_harness::Namespaces;
 
 use super::client::{ask, line};
@@ -46,7 +46,7 @@ pub(crate) fn measure(count: u32) -> Result<Row> {
                 return;
             }
             if let Err(fault) = once(&field, turn) {
-                faults.lock().unwrap_or_else(PoisonError::into_inner).push(fault);
+                faults.lock().push(fault);
             }
         }
     };
@@ -57,7 +57,7 @@ pub(crate) fn measure(count: u32) -> Result<Row> {
     });
     interrupt::check()?;
     let mut row = Row::new(format!("connections: {count} to two stacks in turn, through {HOSTS} hosts"));
-    row.faults = faults.into_inner().unwrap_or_else(PoisonError::into_inner);
+    row.faults = faults.into_inner();
     let rate = f64::from(count) / begun.elapsed().as_secs_f64();
     let misdirected = row.faults.iter().filter(|fault| fault.contains("answers for")).count();
     let failed = row.faults.len() - misdirected;

@@ -2,11 +2,12 @@
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use skep_harness::Namespaces;
 
 use super::client::ask;
@@ -63,7 +64,7 @@ impl Steady {
     /// Stops the client and returns its results.
     pub(crate) fn stop(mut self) -> Went {
         self.end();
-        let mut failures = self.shared.failures.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut failures = self.shared.failures.lock();
         Went {
             answered: self.shared.answered.load(Ordering::Relaxed),
             slowest: Duration::from_millis(self.shared.slowest_ms.load(Ordering::Relaxed)),
@@ -103,7 +104,7 @@ impl Shared {
                     let (after, took) = (asked.duration_since(begin), asked.elapsed());
                     let failed =
                         format!("{target} asked after {after:.1?}, failed after {took:.1?}: {error}");
-                    self.failures.lock().unwrap_or_else(PoisonError::into_inner).push(failed);
+                    self.failures.lock().push(failed);
                 }
             }
         }

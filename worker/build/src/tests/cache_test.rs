@@ -14,10 +14,10 @@ async fn only_what_depends_on_a_change_runs_again() {
     let site = Site::new(&[("a", "a"), ("b", "b"), ("c", "c")]);
     let first = site.build(TEXT).await;
     assert_eq!(site.ran(), ["write one 1", "write two 2"]);
-    let views = site.fake.notes.lock().unwrap().views;
+    let views = site.fake.notes.lock().views;
     assert_eq!(site.build(TEXT).await, first);
-    assert_eq!(site.fake.notes.lock().unwrap().views, views, "a cached build opens no image");
-    assert_eq!(site.log.0.lock().unwrap().iter().filter(|line| *line == "cached").count(), 4);
+    assert_eq!(site.fake.notes.lock().views, views, "a cached build opens no image");
+    assert_eq!(site.log.0.lock().iter().filter(|line| *line == "cached").count(), 4);
     let changes: [Change<'_>; 6] = [
         ("a file that is not copied", &|| site.write("c", "new"), &[]),
         ("the last file", &|| site.write("b", "new"), &[]),

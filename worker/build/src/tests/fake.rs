@@ -4,14 +4,13 @@ use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 
 use async_trait::async_trait;
+use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;
 use tokio::sync::Barrier;
 
-use crate::digest::hex;
 use crate::{
     Base, BuildError, BuildHost, Channel, Download, LayerId, MountSource, NewImage, RunRequest, StepOutput,
     View,
@@ -102,7 +101,7 @@ impl Fake {
     }
 
     fn keep(&self, bytes: &[u8]) -> LayerId {
-        let layer = LayerId(hex(&Sha256::digest(bytes)));
+        let layer = LayerId(hex::encode(Sha256::digest(bytes)));
         fs::write(self.archive(&layer), bytes).unwrap();
         layer
     }
@@ -138,7 +137,7 @@ impl Fake {
 #[async_trait]
 impl BuildHost for Fake {
     async fn base(&self, name: &str, fresh: bool, _output: &StepOutput<'_>) -> Result<Base, BuildError> {
-        let mut notes = self.notes.lock().unwrap();
+        let mut notes = self.notes.lock();
         notes.pulls.push((name.to_owned(), fresh));
         notes
             .bases
@@ -149,7 +148,7 @@ impl BuildHost for Fake {
 
     async fn view(&self, layers: &[LayerId]) -> Result<Box<dyn View>, BuildError> {
         assert!(!layers.is_empty());
-        self.notes.lock().unwrap().views += 1;
+        self.notes.lock().views += 1;
         let dir = TempDir::new_in(self.dir.path()).unwrap();
         for layer in layers {
             let mut archive = tar::Archive::new(File::open(self.archive(layer)).unwrap());
@@ -167,7 +166,7 @@ impl BuildHost for Fake {
         command: RunRequest,
         output: &StepOutput<'_>,
     ) -> Result<Option<LayerId>, BuildError> {
-        self.notes.lock().unwrap().runs.push(command.clone());
+        self.notes.lock().runs.push(command.clone());
         let line = command.args.last().unwrap();
         if line == "meet" {
             self.meeting.wait().await;
@@ -183,7 +182,7 @@ impl BuildHost for Fake {
         to: &Path,
         _output: &StepOutput<'_>,
     ) -> Result<Option<Download>, BuildError> {
-        let mut notes = self.notes.lock().unwrap();
+        let mut notes = self.notes.lock();
         let text = notes.pages.get(url).cloned().ok_or_else(|| BuildError::build_host("not found"))?;
         if etag == Some(&text) {
             return Ok(None);
@@ -208,17 +207,17 @@ impl BuildHost for Fake {
     }
 
     async fn finish(&self, image: NewImage, names: &[String]) -> Result<String, BuildError> {
-        let id = hex(&Sha256::digest(format!("{:?} {}", image.layers, image.config)));
-        self.notes.lock().unwrap().images.push((image, names.to_vec()));
+        let id = hex::encode(Sha256::digest(format!("{:?} {}", image.layers, image.config)));
+        self.notes.lock().images.push((image, names.to_vec()));
         Ok(id)
     }
 
     fn remembered(&self, key: &str) -> Option<String> {
-        self.notes.lock().unwrap().remembered.get(key).cloned()
+        self.notes.lock().remembered.get(key).cloned()
     }
 
     fn remember(&self, key: &str, value: &str) {
-        self.notes.lock().unwrap().remembered.insert(key.to_owned(), value.to_owned());
+        self.notes.lock().remembered.insert(key.to_owned(), value.to_owned());
     }
 
     fn scratch(&self) -> PathBuf {

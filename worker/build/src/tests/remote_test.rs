@@ -1,7 +1,6 @@
 //! `ADD` of files from web servers.
 
 use super::site::Site;
-use crate::digest::hex;
 
 const URL: &str = "https://example.com/x/a.txt?y";
 
@@ -13,12 +12,12 @@ fn site(text: &str) -> Site {
 
 impl Site {
     fn set(&self, text: &str) {
-        self.fake.notes.lock().unwrap().pages.insert(URL.to_owned(), text.to_owned());
+        self.fake.notes.lock().pages.insert(URL.to_owned(), text.to_owned());
     }
 
     /// The downloads since the last call.
     fn downloads(&self) -> usize {
-        std::mem::take(&mut self.fake.notes.lock().unwrap().downloads)
+        std::mem::take(&mut self.fake.notes.lock().downloads)
     }
 }
 
@@ -50,7 +49,7 @@ async fn a_file_is_downloaded_again_only_if_it_changed() {
 #[tokio::test]
 async fn a_checksum_saves_the_download_and_is_checked() {
     let site = site("text");
-    let right = hex(&<sha2::Sha256 as sha2::Digest>::digest("text"));
+    let right = hex::encode(<sha2::Sha256 as sha2::Digest>::digest("text"));
     let text = format!("FROM base\nADD --checksum=sha256:{right} {URL} /a");
     site.build(&text).await;
     site.set("other");
@@ -78,11 +77,11 @@ async fn archives_stay_packed_unless_asked() {
 async fn a_login_is_neither_shown_nor_kept() {
     let site = site("");
     let url = "https://ann:s3@cret@example.com/a@1";
-    site.fake.notes.lock().unwrap().pages.insert(url.to_owned(), "text".to_owned());
+    site.fake.notes.lock().pages.insert(url.to_owned(), "text".to_owned());
     site.build(&format!("FROM base\nADD {url} /a")).await;
     let history = site.config()["history"].to_string();
     assert!(history.contains("ADD https://********@example.com/a@1 /a"), "{history}");
-    let log = site.log.0.lock().unwrap().join("\n");
+    let log = site.log.0.lock().join("\n");
     let error = site.error(&format!("FROM base\nADD --checksum=sha256:{} {url} /a", "0".repeat(64))).await;
     for shown in [site.config().to_string(), log, error] {
         assert!(shown.contains("example.com") && !shown.contains("cret"), "{shown}");

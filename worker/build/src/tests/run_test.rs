@@ -14,7 +14,7 @@ async fn commands_get_their_host_settings() {
     request.args = args(&[("no_proxy", "n")]);
     request.network = Network::Host;
     site.run(request).await.unwrap();
-    let runs = std::mem::take(&mut site.fake.notes.lock().unwrap().runs);
+    let runs = std::mem::take(&mut site.fake.notes.lock().runs);
     let [one, two, three] = runs.as_slice() else { panic!("{runs:?}") };
     assert_eq!(one.name, "[7/9] RUN one $V");
     assert_eq!(one.args, ["sh", "-e", "one $V"]);
@@ -71,12 +71,12 @@ async fn mounts_bring_files() {
             )])));
             request.no_cache = true;
             site.run(request).await.unwrap_or_else(|error| panic!("{options}: {error}"));
-            let log = site.log.0.lock().unwrap();
+            let log = site.log.0.lock();
             assert!(log.contains(&format!("> {expected}")), "{options}: {log:?}");
         }
     }
     site.build("FROM base\nRUN --mount=target=/m show /m/hidden").await;
-    assert!(site.log.0.lock().unwrap().contains(&"> nothing".to_owned()), "ignored files are not mounted");
+    assert!(site.log.0.lock().contains(&"> nothing".to_owned()), "ignored files are not mounted");
     assert_eq!(fs::read_dir(site.fake.dir.path().join("caches")).unwrap().count(), 2);
 }
 
@@ -85,7 +85,7 @@ async fn a_base_without_a_path_gets_one() {
     let site = Site::new(&[]);
     site.image("bare", serde_json::json!({}), &[("bin/", "")]);
     site.build("FROM bare\nENV PATH=/own:$PATH\nRUN nothing").await;
-    let path = site.fake.notes.lock().unwrap().runs[0].env[0].clone();
+    let path = site.fake.notes.lock().runs[0].env[0].clone();
     assert!(path.0 == "PATH" && path.1.starts_with("/own:/usr/local/sbin:"), "{path:?}");
 }
 
@@ -102,7 +102,7 @@ async fn mounted_files_count_for_the_cache_and_secrets_do_not() {
         site.run(request)
     };
     build("one").await.unwrap();
-    let env = site.fake.notes.lock().unwrap().runs[0].secrets.clone();
+    let env = site.fake.notes.lock().runs[0].secrets.clone();
     assert!(env.contains(&("S".to_owned(), "one".to_owned())));
     assert_eq!(site.ran().len(), 1);
     build("two").await.unwrap();

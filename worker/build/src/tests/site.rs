@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::fs::{self, File, Permissions};
 use std::io::Read;
 use std::os::unix::fs::PermissionsExt;
-use std::sync::Mutex;
 
 use async_trait::async_trait;
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -33,7 +33,7 @@ impl Output for Log {
             Progress::Finished { .. } => return,
             Progress::Warning(text) => format!("warning: {text}"),
         };
-        self.0.lock().unwrap().push(line);
+        self.0.lock().push(line);
     }
 }
 
@@ -61,7 +61,7 @@ impl Site {
     pub(crate) fn image(&self, name: &str, config: Value, files: &[(&str, &str)]) {
         let config = json!({ "architecture": "amd64", "os": "linux", "config": config });
         let base = Base { config, layers: vec![self.fake.layer(files)] };
-        self.fake.notes.lock().unwrap().bases.insert(name.to_owned(), base);
+        self.fake.notes.lock().bases.insert(name.to_owned(), base);
     }
 
     pub(crate) fn write(&self, path: &str, text: &str) {
@@ -77,7 +77,7 @@ impl Site {
     }
 
     pub(crate) async fn run(&self, request: BuildRequest) -> Result<Built, BuildError> {
-        self.log.0.lock().unwrap().clear();
+        self.log.0.lock().clear();
         let built = build(request, &self.fake, &self.log).await;
         let left = fs::read_dir(self.fake.dir.path().join("scratch")).unwrap().count();
         assert_eq!(left, 0, "temporary files are left");
@@ -94,11 +94,11 @@ impl Site {
 
     /// The configuration of the last image.
     pub(crate) fn config(&self) -> Value {
-        self.fake.notes.lock().unwrap().images.last().unwrap().0.config.clone()
+        self.fake.notes.lock().images.last().unwrap().0.config.clone()
     }
 
     pub(crate) fn layers(&self) -> Vec<LayerId> {
-        self.fake.notes.lock().unwrap().images.last().unwrap().0.layers.clone()
+        self.fake.notes.lock().images.last().unwrap().0.layers.clone()
     }
 
     /// What the last layer of the last image holds: `MODE UID:GID PATH CONTENT`.
@@ -120,7 +120,7 @@ impl Site {
 
     /// The commands that ran since the last call.
     pub(crate) fn ran(&self) -> Vec<String> {
-        let runs = std::mem::take(&mut self.fake.notes.lock().unwrap().runs);
+        let runs = std::mem::take(&mut self.fake.notes.lock().runs);
         runs.into_iter().map(|run| run.args.last().unwrap().clone()).collect()
     }
 }

@@ -38,7 +38,7 @@ async fn a_stage_goes_on_where_another_ended() {
     site.run(request.clone()).await.unwrap();
     assert_eq!(site.config()["config"]["Labels"], json!({"v": "1", "e": "e"}));
     assert!(site.config()["config"].get("Cmd").is_none());
-    assert_eq!(site.fake.notes.lock().unwrap().images[0].1, ["name:1"]);
+    assert_eq!(site.fake.notes.lock().images[0].1, ["name:1"]);
     assert_eq!(site.ran(), ["write a a"]);
     request.target = Some("three".to_owned());
     let error = site.run(request).await.unwrap_err().to_string();
@@ -52,7 +52,7 @@ async fn triggers_of_the_base_run_first() {
     site.build("FROM base AS early\nRUN write e e\nFROM parent\nRUN write b b").await;
     assert_eq!(site.layers().len(), 4);
     assert!(site.config()["config"].get("OnBuild").is_none());
-    let log = site.log.0.lock().unwrap().clone();
+    let log = site.log.0.lock().clone();
     assert!(log.contains(&"[stage-1 2/4] ONBUILD COPY a /a".to_owned()), "{log:?}");
     site.image("bad", json!({"OnBuild": ["FROM x"]}), &[("p", "p")]);
     assert!(site.error("FROM bad").await.contains("ONBUILD of the base image"));
@@ -65,7 +65,7 @@ async fn one_image_is_asked_for_once() {
         site.request("FROM base AS a\nFROM base\nCOPY --from=base /srv/old /a\nCOPY --from=a /srv/old /b");
     request.pull = true;
     site.run(request).await.unwrap();
-    assert_eq!(site.fake.notes.lock().unwrap().pulls, [("base".to_owned(), true)]);
+    assert_eq!(site.fake.notes.lock().pulls, [("base".to_owned(), true)]);
 }
 
 #[tokio::test]

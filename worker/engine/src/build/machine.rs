@@ -3,10 +3,11 @@
 use std::fs;
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
+use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use skep_build::{
     Base, BuildError, BuildHost, Channel, Download, Keyring, LayerId, NewImage, RunRequest, StepOutput, View,
@@ -123,7 +124,7 @@ impl BuildMachine {
 
     /// Dropping it removes its files, which blocks.
     fn take_context(&self) -> Option<UnpackedDirectory> {
-        self.context.lock().unwrap_or_else(PoisonError::into_inner).take()
+        self.context.lock().take()
     }
 
     /// Works with the layers in a thread.
@@ -269,7 +270,7 @@ fn forget_old(steps: &Path, now: SystemTime) -> std::io::Result<()> {
 
 /// A file name for any text.
 fn digits(text: &str) -> String {
-    Sha256::digest(text).iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(Sha256::digest(text))
 }
 
 #[cfg(test)]

@@ -1,8 +1,9 @@
 //! The containers of this node, and what they need to run.
 
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use skep_model::{Protocol, Ulimit};
 use skep_runtime::{Env, Latest};
 use tokio::sync::Semaphore;

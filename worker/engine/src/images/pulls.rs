@@ -1,8 +1,8 @@
 //! Delays repeated pulls that keep failing.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use skep_model::Timestamp;
 use skep_transfer::PullRequest;
 
@@ -28,13 +28,13 @@ struct FailedPull {
 impl FailedPulls {
     /// When the next pull may start, and why the last one failed. None if it may start now.
     pub(crate) fn next(&self, request: &PullRequest, now: Timestamp) -> Option<(Timestamp, String)> {
-        let failed = self.lock().iter().find(|failed| failed.request == *request).cloned()?;
+        let failed = self.0.lock().iter().find(|failed| failed.request == *request).cloned()?;
         let next = failed.at.plus(wait(failed.failures));
         (next > now).then_some((next, failed.reason))
     }
 
     pub(crate) fn note(&self, request: &PullRequest, reason: String, now: Timestamp) {
-        let mut all = self.lock();
+        let mut all = self.0.lock();
         let before = all.iter().position(|failed| failed.request == *request);
         let failures = before.map_or(0, |index| all.remove(index).failures) + 1;
         if all.len() == REMEMBERED_MAX {
@@ -44,11 +44,7 @@ impl FailedPulls {
     }
 
     pub(crate) fn forget(&self, request: &PullRequest) {
-        self.lock().retain(|failed| failed.request != *request);
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Vec<FailedPull>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().retain(|failed| failed.request != *request);
     }
 }
 

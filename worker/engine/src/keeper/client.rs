@@ -3,10 +3,11 @@
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::{Mutex, MutexGuard};
 use skep_keeper::client::{self, Client};
 use skep_keeper::keeper::Options;
 use skep_keeper::{Error, FailureKind, Result};
@@ -135,7 +136,7 @@ impl Keeper {
         if self.is_retired() {
             return Err(Error::Protocol("the keeper was stopped with all of its containers".into()));
         }
-        let _starting = self.starting.lock().unwrap_or_else(PoisonError::into_inner);
+        let _starting = self.starting.lock();
         let options = Options {
             socket: socket.clone(),
             pid_file: Some(self.options.directory.join("keeper.pid")),
@@ -169,7 +170,7 @@ impl Keeper {
     }
 
     fn idle(&self) -> MutexGuard<'_, Vec<Client>> {
-        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
+        self.idle.lock()
     }
 }
 

@@ -1,7 +1,8 @@
 //! The node's lease, as the daemon knows it. The keeper enforces it.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::containers::model::container::Container;
 use crate::containers::model::state::Phase;
@@ -39,7 +40,7 @@ impl Lease {
     }
 
     fn clocks(&self) -> MutexGuard<'_, Clocks> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::{Mutex, MutexGuard};
 use skep_model::{Protocol, PublishedPort};
 use skep_network::{
     DescriptorStore, FirewallMode, Network, NetworkError, Options, Sandbox, upstreams_of_host,
@@ -101,7 +102,7 @@ impl Links {
     }
 
     fn relays(&self) -> MutexGuard<'_, BTreeMap<String, Vec<Relay>>> {
-        self.relays.lock().unwrap_or_else(PoisonError::into_inner)
+        self.relays.lock()
     }
 }
 

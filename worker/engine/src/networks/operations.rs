@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::{Mutex, MutexGuard};
 use skep_model::{
     ClusterId, EndpointNetwork, LocalAddressing, Meta, Network, NetworkId, NetworkSpec, Subnet, limits,
     validate_local_network, validate_no_overlap,
@@ -63,7 +64,7 @@ impl Networks {
 
     /// The networks of the swarm that this node knows.
     pub(crate) fn swarm(&self) -> MutexGuard<'_, KnownNetworks> {
-        self.swarm.lock().unwrap_or_else(PoisonError::into_inner)
+        self.swarm.lock()
     }
 
     /// Creates a network of this node.

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use parking_lot::Mutex;
 use skep_executor::{Controller, ControllerError, Executor};
 use skep_model::{
     AssignedContent, CallPiece, Checkup, ContentKey, EndpointNetwork, EndpointTable, HostRanges, Labels,
@@ -57,8 +58,8 @@ impl EngineExecutor {
         DiskSpace::of(&self.engine.data_root).is_ok_and(|room| room.counts_as_full(before))
     }
 
-    fn described(&self) -> std::sync::MutexGuard<'_, Described> {
-        self.described.lock().unwrap_or_else(PoisonError::into_inner)
+    fn described(&self) -> parking_lot::MutexGuard<'_, Described> {
+        self.described.lock()
     }
 }
 

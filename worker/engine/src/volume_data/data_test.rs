@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use parking_lot::Mutex;
 use skep_durable::Database;
 use skep_keeper::config::ProcessConfig;
 use skep_model::{BoundVolume, Labels};
@@ -30,19 +31,19 @@ struct Calls(Mutex<Vec<String>>);
 #[async_trait]
 impl Writers for Calls {
     async fn run(&self, id: &str, process: &ProcessConfig, _: Duration) -> Result<Ended> {
-        self.0.lock().unwrap().push(format!("run {id}"));
+        self.0.lock().push(format!("run {id}"));
         let mut ended = Ended::default();
         ended.exit_code = process.args[0].parse().ok();
         Ok(ended)
     }
 
     fn freeze(&self, ids: &[String], _: Duration) -> skep_keeper::Result<u64> {
-        self.0.lock().unwrap().push(format!("freeze {}", ids.join(" ")));
+        self.0.lock().push(format!("freeze {}", ids.join(" ")));
         Ok(ids.iter().any(|id| id == "fragile").into())
     }
 
     fn thaw(&self, freeze: u64) -> skep_keeper::Result<bool> {
-        self.0.lock().unwrap().push("thaw".into());
+        self.0.lock().push("thaw".into());
         Ok(freeze == 0)
     }
 }
@@ -144,7 +145,7 @@ async fn a_point_in_time_freezes_all_users_and_always_thaws() {
     let (node, volumes) = (with_group().await, group());
     let take =
         async |before: &[&str], limit| node.data.point_in_time("k", &volumes, &options(before, limit)).await;
-    let calls = || std::mem::take(&mut *node.calls.0.lock().unwrap());
+    let calls = || std::mem::take(&mut *node.calls.0.lock());
     assert_eq!(take(&["1"], Duration::ZERO).await.unwrap().frozen_for(), Duration::ZERO);
     node.container("alone", false, Phase::Running);
     node.container("task", true, Phase::Running);

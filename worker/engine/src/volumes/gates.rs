@@ -1,9 +1,10 @@
 //! Keeps containers from starting on a volume while it must stand still.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use tokio::sync::{OwnedRwLockReadGuard, OwnedRwLockWriteGuard, RwLock};
 
 use crate::volumes::stored_mount::StoredMount;
@@ -58,7 +59,7 @@ impl Gates {
     }
 
     fn named(&self, names: BTreeSet<&str>) -> Vec<Arc<Gate>> {
-        let mut used = self.used.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut used = self.used.lock();
         used.retain(|_, gate| Arc::strong_count(gate) > 1);
         names.into_iter().map(|name| Arc::clone(used.entry(name.to_owned()).or_default())).collect()
     }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{MutexGuard, PoisonError};
 
+use parking_lot::MutexGuard;
 use serde::{Deserialize, Serialize};
 use skep_durable::Tree;
 use skep_model::{BoundVolume, DataId, NodeData, NodeVolume, SlotPath};
@@ -199,7 +199,7 @@ impl VolumeStore {
     }
 
     pub(super) fn notes(&self) -> MutexGuard<'_, Notes> {
-        self.notes.lock().unwrap_or_else(PoisonError::into_inner)
+        self.notes.lock()
     }
 
     /// Renews the report, and wakes the watcher if it has work.

@@ -1,7 +1,9 @@
 //! Serializes operations on the same volume.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 /// Runs operations on the same name one after the other. Other names do not wait: mounting a volume from a
 /// server that does not answer takes minutes.
@@ -14,11 +16,11 @@ impl VolumeLocks {
     /// Runs `work` while nothing else runs for this name.
     pub(super) fn with<T>(&self, name: &str, work: impl FnOnce() -> T) -> T {
         let turn = {
-            let mut taken = self.taken.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut taken = self.taken.lock();
             taken.retain(|_, turn| Arc::strong_count(turn) > 1);
             Arc::clone(taken.entry(name.to_owned()).or_default())
         };
-        let _mine = turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let _mine = turn.lock();
         work()
     }
 }
@@ -52,6 +54,6 @@ mod tests {
             done.recv().unwrap();
         });
         locks.with("last", || ());
-        assert_eq!(locks.taken.lock().unwrap().len(), 1, "names that nobody works on are forgotten");
+        assert_eq!(locks.taken.lock().len(), 1, "names that nobody works on are forgotten");
     }
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use parking_lot::{Mutex, MutexGuard};
 use skep_durable::{Database, Tree};
 use skep_model::DataId;
 use skep_runtime::{Env, Latest};
@@ -253,7 +253,7 @@ impl VolumeStore {
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Volume>> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+        self.known.lock()
     }
 }
 

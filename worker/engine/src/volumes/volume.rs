@@ -123,5 +123,5 @@ pub(crate) fn volume_name(container: &str, volume: &VolumeMount, target: &str) -
         return volume.name.clone();
     }
     let digest = Sha256::digest(format!("volume {container} {target}"));
-    digest.iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(digest)
 }

@@ -6,7 +6,7 @@ use sha2::{Digest, Sha256};
 use tar::{Builder, EntryType, Header};
 
 pub(crate) fn digest(bytes: &[u8]) -> String {
-    let digits: String = Sha256::digest(bytes).iter().map(|byte| format!("{byte:02x}")).collect();
+    let digits = hex::encode(Sha256::digest(bytes));
     format!("sha256:{digits}")
 }
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{PoisonError, RwLock, RwLockReadGuard};
 
+use parking_lot::{RwLock, RwLockReadGuard};
 use skep_model::{EndpointTable, NetworkId};
 use tokio::sync::watch;
 
@@ -79,7 +79,7 @@ impl Directory {
     /// Takes over the names of a full table, or the changes of a partial one; `undo` is what
     /// [`EndpointTable::merge`] returned for it.
     pub(crate) fn follow(&self, table: &EndpointTable, undo: &EndpointTable) {
-        let mut zones = self.zones.write().unwrap_or_else(PoisonError::into_inner);
+        let mut zones = self.zones.write();
         if table.partial {
             zones.remove(undo);
         } else {
@@ -92,7 +92,7 @@ impl Directory {
 
     /// Adds a container's names.
     pub(crate) fn add_container(&self, places: &[Named]) {
-        let mut local = self.local.write().unwrap_or_else(PoisonError::into_inner);
+        let mut local = self.local.write();
         for Named { network, address, address6, names } in places {
             let zone = local.entry(*network).or_default();
             // An alias may repeat the first name, which is therefore added last.
@@ -105,7 +105,7 @@ impl Directory {
 
     /// Removes a container's names.
     pub(crate) fn remove_container(&self, places: &[Named]) {
-        let mut local = self.local.write().unwrap_or_else(PoisonError::into_inner);
+        let mut local = self.local.write();
         for Named { network, address, names, .. } in places {
             let Some(zone) = local.get_mut(network) else { continue };
             for name in names.iter().map(|name| name.to_lowercase()) {
@@ -136,7 +136,7 @@ impl Directory {
     }
 
     fn zones(&self) -> RwLockReadGuard<'_, Zones> {
-        self.zones.read().unwrap_or_else(PoisonError::into_inner)
+        self.zones.read()
     }
 
     /// The addresses, each with the IPv6 address beside it.
@@ -167,7 +167,7 @@ impl Directory {
             Some(addresses.map(|address| (address, zones.address6(*network, address))).collect())
         };
         let of_containers = || {
-            let local = self.local.read().unwrap_or_else(PoisonError::into_inner);
+            let local = self.local.read();
             let on = |network: &NetworkId| {
                 let owners =
                     local.get(network)?.get(name)?.iter().map(|(address, owner)| (*address, owner.address6));
@@ -189,7 +189,7 @@ impl Directory {
 
     /// The asker's address on a network, if it has this alias there.
     fn own_address(&self, asker: &Asker, network: NetworkId, name: &str) -> Option<Ipv4Addr> {
-        let local = self.local.read().unwrap_or_else(PoisonError::into_inner);
+        let local = self.local.read();
         let owners = local.get(&network)?.get(name)?;
         asker.addresses.iter().copied().find(|own| owners.get(own).is_some_and(|owner| !owner.is_first))
     }
@@ -207,8 +207,8 @@ impl Directory {
     /// The name of an address. The outer value is none if the address is on no network of the container; the
     /// inner one if the address has no name.
     pub(crate) fn pointer(&self, asker: &Asker, address: Ipv4Addr) -> Option<Option<String>> {
-        let zones = self.zones.read().unwrap_or_else(PoisonError::into_inner);
-        let local = self.local.read().unwrap_or_else(PoisonError::into_inner);
+        let zones = self.zones.read();
+        let local = self.local.read();
         let mut ours = false;
         for network in &asker.networks {
             if let Some(name) = zones.name(*network, address) {

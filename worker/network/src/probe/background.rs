@@ -1,9 +1,10 @@
 //! Measures the paths to all other nodes in the background.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
+use parking_lot::{Mutex, MutexGuard};
 use skep_model::limits::PROBE_PERIOD;
 use skep_model::{NodeId, PathReport};
 use tokio::sync::{Notify, Semaphore, watch};
@@ -157,7 +158,7 @@ async fn run(shared: Arc<Shared>) {
 
 impl Shared {
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     async fn follow(&self, targets: Option<ProbeTargets>) {

@@ -4,9 +4,10 @@ use std::collections::HashMap;
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use parking_lot::{Mutex, MutexGuard};
 use skep_model::limits::PROBE_PORT;
 use tokio::net::UdpSocket;
 use tokio::sync::mpsc::{Sender, channel};
@@ -140,11 +141,7 @@ impl ProbeSockets {
 
     /// Whether a question or answer of any node has arrived within this time.
     pub(super) fn has_received(&self, within: Duration) -> bool {
-        self.shared
-            .received
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .is_some_and(|at| at.elapsed() <= within)
+        self.shared.received.lock().is_some_and(|at| at.elapsed() <= within)
     }
 
     async fn exchange<T>(
@@ -187,16 +184,16 @@ impl ProbeSockets {
 
 impl Shared {
     fn waiting(&self) -> MutexGuard<'_, HashMap<u64, Sender<ReceivedAnswer>>> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+        self.waiting.lock()
     }
 
     fn heard(&self) -> MutexGuard<'_, HashMap<Ipv4Addr, Instant>> {
-        self.heard.lock().unwrap_or_else(PoisonError::into_inner)
+        self.heard.lock()
     }
 
     /// Sends a packet; if that fails it counts as lost.
     fn send(&self, bytes: &[u8], target: SocketAddr, checked: bool) {
-        let sender = self.sender.lock().unwrap_or_else(PoisonError::into_inner);
+        let sender = self.sender.lock();
         let switched = if checked { Ok(()) } else { set_checksum(&*sender, false) };
         if switched.is_ok() {
             let _ = sender.send_to(bytes, target);
@@ -226,7 +223,7 @@ async fn receive_inside(shared: Arc<Shared>) {
                 continue;
             }
         };
-        *shared.received.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+        *shared.received.lock() = Some(Instant::now());
         match Packet::read(&bytes[..length]) {
             Some(Packet::Question { id }) => {
                 if let SocketAddr::V4(from) = from {

@@ -2,11 +2,11 @@
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use boringtun::noise::Tunn;
 use boringtun::x25519::PublicKey;
+use parking_lot::{Mutex, MutexGuard};
 use skep_model::TunnelKey;
 
 use super::own_key::OwnKey;
@@ -45,7 +45,7 @@ impl Channel {
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock()
     }
 
     /// Whether a session was established at the last check.

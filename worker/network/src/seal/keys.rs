@@ -84,7 +84,7 @@ impl Keys {
     }
 
     fn write(&self) -> Result<()> {
-        let line = |key: &OwnKey| format!("{} {}\n", key.made, hex(key.secret().as_bytes()));
+        let line = |key: &OwnKey| format!("{} {}\n", key.made, hex::encode(key.secret().as_bytes()));
         let text: String = self.all().map(line).collect();
         let beside = self.path.with_extension("new");
         let failure = |source| file("write", &beside, source);
@@ -134,17 +134,7 @@ fn read(path: &Path) -> Result<Vec<OwnKey>> {
 
 fn key_of(line: &str) -> Option<OwnKey> {
     let (made, digits) = line.split_once(' ')?;
-    Some(OwnKey::new(unhex(digits)?, made.parse().ok()?))
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-fn unhex(digits: &str) -> Option<[u8; 32]> {
-    let bytes: Option<Vec<u8>> =
-        (0..digits.len()).step_by(2).map(|at| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok()).collect();
-    bytes?.try_into().ok()
+    Some(OwnKey::new(hex::FromHex::from_hex(digits).ok()?, made.parse().ok()?))
 }
 
 fn file(action: &'static str, path: &Path, source: std::io::Error) -> NetworkError {

@@ -1,6 +1,6 @@
 //! The state that the host's thread shares with the encryption threads.
 
-use std::sync::{PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use parking_lot::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use super::losses::Losses;
 use super::members::Members;
@@ -14,10 +14,10 @@ pub(super) struct Shared {
 
 impl Shared {
     pub(super) fn members(&self) -> RwLockReadGuard<'_, Members> {
-        self.members.read().unwrap_or_else(PoisonError::into_inner)
+        self.members.read()
     }
 
     pub(super) fn change(&self) -> RwLockWriteGuard<'_, Members> {
-        self.members.write().unwrap_or_else(PoisonError::into_inner)
+        self.members.write()
     }
 }

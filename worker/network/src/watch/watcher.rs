@@ -2,11 +2,12 @@
 
 use std::io::{PipeReader, PipeWriter};
 use std::os::fd::AsFd;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::thread::{Builder, JoinHandle};
 use std::time::{Duration, Instant};
 
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
+use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
 use super::announcements::Announcements;
@@ -77,7 +78,7 @@ impl Watcher {
 
     /// Why the last update of the other firewalls failed, if it did.
     pub(crate) fn failure(&self) -> Option<String> {
-        self.failure.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.failure.lock().clone()
     }
 }
 
@@ -124,7 +125,7 @@ impl Watch {
         let began = Instant::now();
         let error = self.exceptions.update(self.mode).err().map(|error| error.to_string());
         self.pace.done(began);
-        let mut known = self.failure.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.failure.lock();
         let Some(error) = error else {
             (*known, self.retry) = (None, RETRY_FIRST);
             return;

@@ -2,13 +2,14 @@
 
 use std::io::Read;
 use std::net::{IpAddr, SocketAddr, TcpListener};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use super::directory::{Directory, unexpected};
 use super::ledger::Ledger;
 use super::{Options, launch, listener, stored};
 use crate::control::{Identity, Order, Reply};
-use crate::process::lock;
 use crate::{Error, Problem, Stats, Table};
 
 #[derive(Debug)]
@@ -62,14 +63,14 @@ impl Processes {
         }
         // A full disk must not keep the proxy from serving. The next `apply` reports it.
         processes.send(table)?;
-        if let Err(error) = processes.store(&mut lock(&processes.stored), table) {
+        if let Err(error) = processes.store(&mut processes.stored.lock(), table) {
             tracing::warn!(%error, "the proxy serves, but would not after a reboot");
         }
         Ok(processes)
     }
 
     pub(super) fn apply(&self, table: &Arc<Table>) -> Result<Vec<Problem>, Error> {
-        let mut stored = lock(&self.stored);
+        let mut stored = self.stored.lock();
         let problems = self.send(table)?;
         self.store(&mut stored, table)?;
         Ok(problems)
@@ -88,7 +89,7 @@ impl Processes {
     }
 
     pub(super) fn stats(&self) -> Result<Stats, Error> {
-        let mut ledger = lock(&self.ledger);
+        let mut ledger = self.ledger.lock();
         let mut reports = match self.directory.call(self.current, &Order::Stats)? {
             Reply::Stats(stats) => vec![(self.current, stats)],
             other => return Err(unexpected(&other)),
@@ -114,7 +115,7 @@ impl Processes {
             failure = failure.and(unless_gone(outcome).map(drop));
         }
         let reply = self.directory.call(self.current, &order)?;
-        lock(&self.ledger).keep_only(table);
+        self.ledger.lock().keep_only(table);
         match reply {
             Reply::Applied(problems) => failure.map(|()| problems),
             other => Err(unexpected(&other)),

@@ -3,12 +3,11 @@
 use std::fs::File;
 use std::io::{self, Seek, Write};
 use std::net::IpAddr;
-use std::sync::{Condvar, Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::{Condvar, Mutex};
 use serde::Serialize;
 
-use super::lock;
 use crate::limits;
 
 /// The pause between two writes, in which lines gather.
@@ -52,7 +51,7 @@ pub(crate) struct Line<'a> {
 impl AccessLog {
     pub(crate) fn add(&self, line: &Line<'_>) {
         let Ok(text) = serde_json::to_string(line) else { return };
-        let mut waiting = lock(&self.waiting);
+        let mut waiting = self.waiting.lock();
         if waiting.text.len() + text.len() >= limits::ACCESS_LOG_WAITING {
             waiting.dropped += 1;
             return;
@@ -71,26 +70,26 @@ impl AccessLog {
     }
 
     pub(super) fn dropped(&self) -> u64 {
-        lock(&self.waiting).dropped
+        self.waiting.lock().dropped
     }
 
     pub(super) fn wait_until_written(&self) {
         let busy = |waiting: &mut Waiting| waiting.writing || !waiting.text.is_empty();
-        drop(self.changed.wait_timeout_while(lock(&self.waiting), LAST_WRITE, busy));
+        self.changed.wait_while_for(&mut self.waiting.lock(), busy, LAST_WRITE);
     }
 
     /// Never returns.
     pub(super) fn write_to(&self, [current, earlier]: &[File; 2]) {
         loop {
-            let waiting = self.changed.wait_while(lock(&self.waiting), |waiting| waiting.text.is_empty());
-            let mut waiting = waiting.unwrap_or_else(PoisonError::into_inner);
+            let mut waiting = self.waiting.lock();
+            self.changed.wait_while(&mut waiting, |waiting| waiting.text.is_empty());
             let text = std::mem::take(&mut waiting.text);
             waiting.writing = true;
             drop(waiting);
             // A retired process writes to the same files.
             let written = current.lock().and_then(|()| append(current, earlier, &text));
             let _ = current.unlock();
-            let mut waiting = lock(&self.waiting);
+            let mut waiting = self.waiting.lock();
             waiting.writing = false;
             if written.is_err() {
                 waiting.dropped += text.iter().filter(|byte| **byte == b'\n').count() as u64;

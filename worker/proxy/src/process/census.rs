@@ -2,9 +2,10 @@
 
 use std::collections::HashMap;
 use std::net::{IpAddr, Ipv6Addr};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
-use super::lock;
+use parking_lot::Mutex;
+
 use crate::limits;
 
 pub(super) struct Census {
@@ -35,7 +36,7 @@ impl Census {
             IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
             IpAddr::V4(_) => address,
         };
-        let mut counts = lock(&self.counts);
+        let mut counts = self.counts.lock();
         let own = counts.by_address.get(&address).copied().unwrap_or(0);
         let greedy = !trusted && own >= limits::CONNECTIONS_OF_ADDRESS && counts.all >= self.room / 4 * 3;
         if greedy || counts.all >= self.room {
@@ -47,13 +48,13 @@ impl Census {
     }
 
     pub(super) fn connections(&self) -> usize {
-        lock(&self.counts).all
+        self.counts.lock().all
     }
 }
 
 impl Drop for Seat {
     fn drop(&mut self) {
-        let mut counts = lock(&self.census.counts);
+        let mut counts = self.census.counts.lock();
         counts.all -= 1;
         if let Some(own @ 2..) = counts.by_address.remove(&self.address) {
             counts.by_address.insert(self.address, own - 1);

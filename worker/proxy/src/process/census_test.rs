@@ -13,5 +13,5 @@ fn one_address_cannot_take_all_connections() {
     assert_eq!(fill("192.0.2.1", false).len(), 250);
     drop(greedy);
     assert_eq!(census.connections(), 0);
-    assert!(lock(&census.counts).by_address.is_empty());
+    assert!(census.counts.lock().by_address.is_empty());
 }

@@ -15,6 +15,6 @@ mod thread;
 mod tls;
 
 pub(crate) use access_log::Line;
-pub(crate) use shared::{Shared, lock};
+pub(crate) use shared::Shared;
 pub use start::run;
 pub(crate) use thread::{Phase, Thread};

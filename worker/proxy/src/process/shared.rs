@@ -1,8 +1,8 @@
 //! What all threads of the process share.
 
 use std::hash::{BuildHasher, RandomState};
+use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use super::access_log::AccessLog;
 use super::census::Census;
@@ -31,9 +31,4 @@ impl Shared {
             unrouted: AtomicU64::new(0),
         }
     }
-}
-
-/// Ignores poison: a panic in one request must not stop all others.
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,10 +1,10 @@
 //! The counters of one route.
 
 use std::collections::BTreeSet;
-use std::sync::Mutex;
 use std::time::Duration;
 
-use crate::process::lock;
+use parking_lot::Mutex;
+
 use crate::stats::CLIENT_LEFT;
 use crate::{Counts, LATENCY_BOUNDS_MICROS};
 
@@ -22,7 +22,7 @@ struct Entry {
 
 impl Tally {
     pub(crate) fn change(&self, version: Option<u64>, change: impl FnOnce(&mut Counts)) {
-        let mut versions = lock(&self.versions);
+        let mut versions = self.versions.lock();
         let index = versions.iter().position(|entry| entry.version == version).unwrap_or_else(|| {
             versions.reserve_exact(1);
             versions.push(Entry { version, counts: Counts::default(), removed: false });
@@ -50,14 +50,14 @@ impl Tally {
     }
 
     pub(super) fn keep_only(&self, known: &BTreeSet<u64>) {
-        lock(&self.versions).retain_mut(|entry| {
+        self.versions.lock().retain_mut(|entry| {
             entry.removed = entry.version.is_some_and(|version| !known.contains(&version));
             !entry.is_over()
         });
     }
 
     pub(super) fn read(&self) -> Vec<(Option<u64>, Counts)> {
-        lock(&self.versions).iter().map(|entry| (entry.version, entry.counts.clone())).collect()
+        self.versions.lock().iter().map(|entry| (entry.version, entry.counts.clone())).collect()
     }
 }
 

@@ -1,14 +1,14 @@
 //! Basic authentication (RFC 7617).
 
 use std::collections::HashSet;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
+use parking_lot::Mutex;
 use subtle::ConstantTimeEq;
 use tokio::sync::Semaphore;
 
 use crate::limits;
-use crate::process::lock;
 
 /// One hash at a time, so that guessing can never take more than one CPU.
 static HASHING: Semaphore = Semaphore::const_new(1);
@@ -54,7 +54,7 @@ impl Users {
         let Some(pair) = field.and_then(credentials) else { return Admission::Refused };
         let key = digest(&pair);
         let plain = self.plain.iter().fold(false, |found, one| found | bool::from(one.ct_eq(&key)));
-        if plain || lock(&self.checked).contains(&key) {
+        if plain || self.checked.lock().contains(&key) {
             return Admission::Admitted;
         }
         if self.hashed.is_empty() {
@@ -63,7 +63,7 @@ impl Users {
         let Ok(_place) = self.waiting.try_acquire() else { return Admission::Busy };
         let _turn = self.turn.acquire().await;
         // A browser sends many requests at once, and one of them may have been checked meanwhile.
-        if lock(&self.checked).contains(&key) {
+        if self.checked.lock().contains(&key) {
             return Admission::Admitted;
         }
         let (users, hashing) = (Arc::clone(self), HASHING.acquire().await);
@@ -74,7 +74,7 @@ impl Users {
         if !tokio::task::spawn_blocking(verify).await.unwrap_or(false) {
             return Admission::Refused;
         }
-        let mut checked = lock(&self.checked);
+        let mut checked = self.checked.lock();
         if checked.len() >= limits::PASSWORDS_REMEMBERED {
             checked.clear();
         }

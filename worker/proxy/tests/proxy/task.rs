@@ -1,7 +1,9 @@
 //! Tasks on 127.0.0.1 and the next addresses, all with the same port.
 
 use std::net::{IpAddr, TcpListener, TcpStream};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use crate::wire::{Message, Wire};
 
@@ -32,7 +34,7 @@ impl Tasks {
     }
 
     pub(crate) fn seen(&self) -> Vec<Message> {
-        self.seen.lock().unwrap().clone()
+        self.seen.lock().clone()
     }
 
     pub(crate) fn last(&self) -> Message {
@@ -53,7 +55,7 @@ fn serve(stream: TcpStream, number: u8, seen: &Mutex<Vec<Message>>) -> Option<()
             _ => {}
         }
         let request = wire.body(head)?;
-        seen.lock().unwrap().push(request.clone());
+        seen.lock().push(request.clone());
         let body = format!("{number}{}", request.body);
         let usual = |status| {
             format!("HTTP/1.1 {status} X\r\nServer: t\r\nContent-Length: {}\r\n\r\n{body}", body.len())
@@ -107,6 +109,6 @@ fn endless(mut wire: Wire, seen: &Mutex<Vec<Message>>) -> Option<()> {
     wire.0.get_ref().set_write_timeout(Some(std::time::Duration::from_secs(1))).unwrap();
     let block = vec![b'x'; 1 << 20];
     (0..100).find(|_| std::io::Write::write_all(wire.0.get_mut(), &block).is_err())?;
-    seen.lock().unwrap().push(Message { head: "GET /stalled".into(), body: String::new() });
+    seen.lock().push(Message { head: "GET /stalled".into(), body: String::new() });
     None
 }

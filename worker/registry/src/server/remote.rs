@@ -36,7 +36,7 @@ pub(crate) struct Remote {
     authority: Authority,
     has_answered: AtomicBool,
     /// Until when this mirror is skipped.
-    rests_until: std::sync::Mutex<Option<Instant>>,
+    rests_until: parking_lot::Mutex<Option<Instant>>,
 }
 
 impl Remote {
@@ -54,7 +54,7 @@ impl Remote {
             transport: Mutex::default(),
             authority: Authority::default(),
             has_answered: AtomicBool::new(false),
-            rests_until: std::sync::Mutex::default(),
+            rests_until: parking_lot::Mutex::default(),
         }
     }
 
@@ -73,13 +73,11 @@ impl Remote {
 
     /// Skips this mirror for a while.
     pub(crate) fn rest(&self, time: Duration) {
-        if let Ok(mut until) = self.rests_until.lock() {
-            *until = Some(Instant::now() + time);
-        }
+        *self.rests_until.lock() = Some(Instant::now() + time);
     }
 
     pub(crate) fn is_resting(&self) -> bool {
-        self.rests_until.lock().is_ok_and(|until| until.is_some_and(|until| until > Instant::now()))
+        self.rests_until.lock().is_some_and(|until| until > Instant::now())
     }
 
     /// Sends a request, with retries, and reads the complete answer of at most `limit` bytes.

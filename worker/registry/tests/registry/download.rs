@@ -2,9 +2,10 @@
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
+use parking_lot::Mutex;
 use skep_registry::{Error, Registries, Settings};
 
 /// A web server that gives these answers, one for each connection.
@@ -25,7 +26,7 @@ impl Server {
                 let (mut stream, _) = listener.accept().unwrap();
                 let lines = BufReader::new(stream.try_clone().unwrap()).lines().map(Result::unwrap);
                 let request: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-                seen.lock().unwrap().push(request.join("\n").to_lowercase());
+                seen.lock().push(request.join("\n").to_lowercase());
                 stream.write_all(answer.as_bytes()).unwrap();
             }
         });
@@ -37,7 +38,7 @@ impl Server {
     }
 
     fn request(&self, index: usize) -> String {
-        self.requests.lock().unwrap()[index].clone()
+        self.requests.lock()[index].clone()
     }
 }
 

@@ -1,7 +1,6 @@
 //! Tests writing to a registry.
 
-use std::sync::Mutex;
-
+use parking_lot::Mutex;
 use skep_registry::testing::{Login, Refusal, Server};
 use skep_registry::{Credentials, Descriptor, Error, Registries, Repository, Settings};
 use tempfile::NamedTempFile;
@@ -36,12 +35,9 @@ async fn a_blob_arrives_whole_and_tells_how_far_it_is() {
         let repository = repository(&server);
         assert!(!repository.has_blob(&descriptor.digest).await.unwrap());
         let reported = Mutex::new(Vec::new());
-        repository
-            .push_blob(&descriptor, file.path(), &|sent| reported.lock().unwrap().push(sent))
-            .await
-            .unwrap();
+        repository.push_blob(&descriptor, file.path(), &|sent| reported.lock().push(sent)).await.unwrap();
         assert!(server.blob("a/app", &descriptor.digest).unwrap() == bytes, "{only_parts}");
-        assert_eq!(reported.lock().unwrap().last(), Some(&descriptor.size));
+        assert_eq!(reported.lock().last(), Some(&descriptor.size));
         assert!(repository.has_blob(&descriptor.digest).await.unwrap());
     }
 }

@@ -37,7 +37,7 @@ impl Archive {
             open.extend(inside.iter().rev().map(|child| (path.join(child), name.join(child))));
         }
         let bytes = archive.into_inner()?;
-        let digest = Sha256::digest(&bytes).iter().map(|byte| format!("{byte:02x}")).collect();
+        let digest = hex::encode(Sha256::digest(&bytes));
         Ok(Self { bytes, digest, modified })
     }
 }

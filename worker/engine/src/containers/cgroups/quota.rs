@@ -3,8 +3,6 @@
 //! A group never changes: other limits give another group, which containers enter as they are replaced. So a lower quota
 //! kills nothing, and an assignment from before a change cannot bring back the old limits for others.
 
-use std::sync::PoisonError;
-
 use serde::{Deserialize, Serialize};
 use skep_keeper::config::{ContainerConfig, Resources};
 use skep_keeper::runtime::{create_shared_group, remove_shared_group};
@@ -60,7 +58,7 @@ impl Containers {
         if let Some((own, most)) = config.resources.nano_cpus.zip(shared.nano_cpus) {
             config.resources.nano_cpus = Some(own.min(most));
         }
-        let _turn = self.changing_quotas.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.changing_quotas.lock();
         Ok(create_shared_group(&config.cgroup_parent, &shared).map_err(skep_keeper::Error::from)?)
     }
 
@@ -69,7 +67,7 @@ impl Containers {
         if info.quota.is_none() {
             return;
         }
-        let _turn = self.changing_quotas.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.changing_quotas.lock();
         if self.table.all().iter().all(|other| other.info.quota != info.quota)
             && let Err(error) = remove_shared_group(&self.parent_group(info))
         {

@@ -4,9 +4,10 @@
 use std::io;
 use std::os::fd::AsFd;
 use std::os::unix::net::UnixStream as StdStream;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use skep_keeper::FailureKind;
 use skep_keeper::client::{Attached, AttachedEvent, AttachedInput, Client};
 use skep_keeper::log::Stream;
@@ -42,11 +43,7 @@ pub struct Console {
 #[derive(Debug, Default)]
 pub(crate) struct Waiting(Mutex<Vec<oneshot::Sender<Attached>>>);
 
-impl Waiting {
-    fn lock(&self) -> MutexGuard<'_, Vec<oneshot::Sender<Attached>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
+impl Waiting {}
 
 impl Containers {
     /// Attaches to a container: at once if it runs, else at its next start. `types` tells that the caller provides the
@@ -93,7 +90,7 @@ impl Containers {
         let (sender, attached) = oneshot::channel();
         let mut since_ns = self.env.now().as_nanos();
         let made = {
-            let mut waiting = container.waiting.lock();
+            let mut waiting = container.waiting.0.lock();
             waiting.retain(|sender| !sender.is_closed());
             // A start first records the process's PID and then looks for waiting clients, so none is missed.
             match state.get().pid {
@@ -141,7 +138,7 @@ impl Containers {
 
     /// Attaches the waiting clients to a container that is created but not started.
     pub(crate) async fn attach_waiting(&self, waiting: &Waiting, id: &str) -> Result<(), EngineError> {
-        let all = std::mem::take(&mut *waiting.lock());
+        let all = std::mem::take(&mut *waiting.0.lock());
         for sender in all.into_iter().filter(|sender| !sender.is_closed()) {
             self.attach_one(sender, id, false).await?;
         }

@@ -1,9 +1,10 @@
 //! Stops all containers in order, before the host shuts down or Skep is removed.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use skep_model::{SwarmView, deadlines};
 use skep_runtime::Latest;
 
@@ -32,16 +33,12 @@ impl Default for Leaving {
 impl Leaving {
     /// Notes that a container is being stopped, until the answer is dropped.
     pub(crate) fn note(&self, id: &str) -> Ending<'_> {
-        self.lock().insert(id.to_owned());
+        self.ending.lock().insert(id.to_owned());
         Ending { leaving: self, id: id.to_owned() }
     }
 
     fn is_ending(&self, container: &Container) -> bool {
-        self.lock().contains(&container.info.id)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeSet<String>> {
-        self.ending.lock().unwrap_or_else(PoisonError::into_inner)
+        self.ending.lock().contains(&container.info.id)
     }
 }
 
@@ -54,7 +51,7 @@ pub(crate) struct Ending<'a> {
 
 impl Drop for Ending<'_> {
     fn drop(&mut self) {
-        self.leaving.lock().remove(&self.id);
+        self.leaving.ending.lock().remove(&self.id);
     }
 }
 

@@ -8,9 +8,9 @@ use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::fs::PermissionsExt;
 use std::os::unix::net::UnixListener;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 use std::{fs, io};
 
+use parking_lot::Mutex;
 use skep_model::{ContainerSpec, MountKind};
 use skep_network::DescriptorStore;
 use tokio::sync::mpsc::Sender;
@@ -72,7 +72,7 @@ impl ApiSocket {
 
     fn open(&self) -> Result<(), EngineError> {
         let path = &self.path;
-        let _turn = self.opening.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let _turn = self.opening.lock();
         if path.exists() {
             return Ok(());
         }

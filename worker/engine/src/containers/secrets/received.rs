@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use parking_lot::Mutex;
 use skep_keeper::config::Bind;
 use skep_model::{AssignedContent, ContainerSpec, ContentKey, TaskTemplate};
 
@@ -28,7 +28,7 @@ impl Contents {
 
     /// Adds new contents and forgets those in `gone`. If `complete`, the new ones replace everything.
     pub(crate) fn apply(&self, new: Vec<AssignedContent>, gone: &[ContentKey], complete: bool) {
-        let mut received = self.lock();
+        let mut received = self.received.lock();
         if complete {
             received.clear();
         }
@@ -45,7 +45,7 @@ impl Contents {
         spec: &ContainerSpec,
         template: &TaskTemplate<'_>,
     ) -> Result<Vec<ContentFile>, ContentError> {
-        fill(&self.lock(), spec, template)
+        fill(&self.received.lock(), spec, template)
     }
 
     /// Writes a container's files to a tmpfs of its own, replacing earlier ones, and returns their mounts.
@@ -67,9 +67,5 @@ impl Contents {
         for error in gone.filter_map(|entry| tmpfs::remove(&entry.path()).err()) {
             tracing::warn!(%error, "cannot remove the secrets of a container that is gone");
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<ContentKey, AssignedContent>> {
-        self.received.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -1,10 +1,11 @@
 //! Starts standalone containers again, as their restart policies say.
 
 use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use skep_model::RestartMode;
 use tokio::sync::Notify;
@@ -93,7 +94,7 @@ impl RestartQueue {
     /// Adds a container, if it is to be started again.
     pub(crate) fn offer(&self, container: &Container) {
         if container.waits_for_restart() {
-            self.due.lock().unwrap_or_else(PoisonError::into_inner).insert(container.info.id.clone());
+            self.due.lock().insert(container.info.id.clone());
             self.offered.notify_one();
         }
     }
@@ -101,7 +102,7 @@ impl RestartQueue {
     /// Waits for a container, and takes it out.
     async fn next(&self) -> String {
         loop {
-            let first = self.due.lock().unwrap_or_else(PoisonError::into_inner).pop_first();
+            let first = self.due.lock().pop_first();
             match first {
                 Some(id) => return id,
                 None => self.offered.notified().await,

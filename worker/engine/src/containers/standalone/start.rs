@@ -1,6 +1,6 @@
 //! Starts a standalone container: from its record to a running process.
 
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use skep_model::{AttachmentRequest, NamedNetwork};
 
@@ -112,7 +112,7 @@ impl Containers {
 
     /// Chooses a container's ports and puts them into the table, so that one that starts at the same time takes others.
     fn with_ports(&self, info: ContainerInfo, wanted: &[HostPort]) -> Result<ContainerInfo, EngineError> {
-        let _turn = self.choosing_ports.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.choosing_ports.lock();
         let is_taken = |port: &HostPort| {
             let same =
                 |other: &HostPort| (other.published, &other.protocol) == (port.published, &port.protocol);

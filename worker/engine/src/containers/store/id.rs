@@ -17,7 +17,7 @@ impl ContainerTable {
     /// The id of a task's container. It is derived from the task, so that a restarted daemon finds the container again.
     pub(crate) fn id_for(&self, task: TaskId) -> String {
         let digest = Sha256::digest(format!("task {task}"));
-        let digest: String = digest.iter().map(|byte| format!("{byte:02x}")).collect();
+        let digest = hex::encode(digest);
         // Some builds after 0.4.0 put the letter into the id.
         Some(with_letter(digest.clone())).filter(|id| self.get(id).is_some()).unwrap_or(digest)
     }
@@ -53,8 +53,7 @@ mod tests {
     fn an_id_is_the_digest_unless_a_container_has_it_with_a_letter() {
         let table = ContainerTable::default();
         for task in (0..2000).map(TaskId::new) {
-            let id: String =
-                Sha256::digest(format!("task {task}")).iter().map(|byte| format!("{byte:02x}")).collect();
+            let id: String = hex::encode(Sha256::digest(format!("task {task}")));
             assert_eq!(table.id_for(task), id);
             let id = with_letter(id);
             table.insert(

@@ -1,7 +1,9 @@
 //! The containers of this node, in memory.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use crate::containers::model::container::{Container, ContainerInfo};
 use crate::containers::model::state::ContainerState;
@@ -23,13 +25,13 @@ impl ContainerTable {
     /// Inserts a container that a previous daemon left.
     pub(crate) fn insert_found(&self, container: Container) -> Arc<Container> {
         let container = Arc::new(container);
-        self.lock().insert(container.info.id.clone(), Arc::clone(&container));
+        self.containers.lock().insert(container.info.id.clone(), Arc::clone(&container));
         container
     }
 
     /// Inserts a container that is being created, unless another one has its name.
     pub(crate) fn insert_named(&self, info: ContainerInfo) -> Result<Arc<Container>, EngineError> {
-        let mut containers = self.lock();
+        let mut containers = self.containers.lock();
         if let Some(other) = containers.values().find(|other| other.info.name == info.name) {
             return Err(EngineError::NameTaken { name: info.name, container: other.info.id.clone() });
         }
@@ -40,31 +42,32 @@ impl ContainerTable {
 
     /// Whether a container has this name.
     pub(crate) fn has_name(&self, name: &str) -> bool {
-        self.lock().values().any(|container| container.info.name == name)
+        self.containers.lock().values().any(|container| container.info.name == name)
     }
 
     /// Replaces a container's description; does nothing if the container was removed.
     pub(crate) fn replace(&self, info: ContainerInfo) {
-        if let Some(container) = self.lock().get_mut(&info.id) {
+        if let Some(container) = self.containers.lock().get_mut(&info.id) {
             *container = Arc::new(Container { info, ..Container::clone(container) });
         }
     }
 
     pub(crate) fn get(&self, id: &str) -> Option<Arc<Container>> {
-        self.lock().get(id).cloned()
+        self.containers.lock().get(id).cloned()
     }
 
     pub(crate) fn remove(&self, id: &str) -> Option<Arc<Container>> {
-        self.lock().remove(id)
+        self.containers.lock().remove(id)
     }
 
     pub(crate) fn all(&self) -> Vec<Arc<Container>> {
-        self.lock().values().cloned().collect()
+        self.containers.lock().values().cloned().collect()
     }
 
     /// The containers of tasks that share the network namespace of the container with this id.
     pub(crate) fn tasks_sharing_network(&self, owner: &str) -> Vec<Arc<Container>> {
-        self.lock()
+        self.containers
+            .lock()
             .values()
             .filter(|other| other.info.network_of.as_deref() == Some(owner))
             .cloned()
@@ -73,7 +76,7 @@ impl ContainerTable {
 
     /// Finds a container by id, name or unique prefix of its id.
     pub(crate) fn find(&self, reference: &str) -> Result<Arc<Container>, EngineError> {
-        let containers = self.lock();
+        let containers = self.containers.lock();
         if let Some(container) = containers.get(reference) {
             return Ok(Arc::clone(container));
         }
@@ -90,16 +93,17 @@ impl ContainerTable {
             None => Ok(Arc::clone(first.1)),
         }
     }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Arc<Container>>> {
-        self.containers.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 impl VolumeUsers for ContainerTable {
     /// A container whose volumes are unknown counts too.
     fn of_volume(&self, name: &str) -> Vec<String> {
-        self.lock().values().filter(|one| one.may_mount(name)).map(|one| one.info.id.clone()).collect()
+        self.containers
+            .lock()
+            .values()
+            .filter(|one| one.may_mount(name))
+            .map(|one| one.info.id.clone())
+            .collect()
     }
 
     fn holding_volume(&self, name: &str) -> Vec<String> {
@@ -111,7 +115,12 @@ impl VolumeUsers for ContainerTable {
 impl NetworkUsers for ContainerTable {
     fn of_network(&self, id: &str) -> Vec<(String, String)> {
         let is_on = |container: &&Arc<Container>| container.info.networks.iter().any(|one| one.network == id);
-        self.lock().values().filter(is_on).map(|one| (one.info.name.clone(), one.info.id.clone())).collect()
+        self.containers
+            .lock()
+            .values()
+            .filter(is_on)
+            .map(|one| (one.info.name.clone(), one.info.id.clone()))
+            .collect()
     }
 }
 

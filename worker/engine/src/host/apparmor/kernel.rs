@@ -4,8 +4,8 @@ use std::fs;
 use std::io::{self, Write};
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use skep_model::{Check, Finding};
 
 use super::profiles::{self, DEFAULT, OWN, UNCONFINED};
@@ -33,7 +33,7 @@ impl AppArmor {
             return None;
         }
         if OWN.contains(&wanted) {
-            let mut tried = self.tried.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut tried = self.tried.lock();
             if !*tried || !is_loaded(wanted) {
                 if let (Err(error), false) = (load(), *tried) {
                     tracing::warn!(%error, "the AppArmor profiles for containers cannot be loaded");

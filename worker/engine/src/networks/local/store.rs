@@ -5,8 +5,9 @@ use std::fs;
 use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use skep_model::{
     EndpointNetwork, LocalAddressing, Meta, NamedNetwork, Network, NetworkId, NetworkSpec, limits,
 };
@@ -81,13 +82,13 @@ impl LocalNetworks {
 
     /// All networks, the oldest first.
     pub(crate) fn all(&self) -> Vec<Arc<Network>> {
-        let mut all: Vec<_> = self.lock().values().map(|known| Arc::clone(&known.network)).collect();
+        let mut all: Vec<_> = self.known.lock().values().map(|known| Arc::clone(&known.network)).collect();
         all.sort_by_key(|network| (network.meta.created_at, network.id));
         all
     }
 
     pub(crate) fn addressing(&self, id: NetworkId) -> LocalAddressing {
-        self.lock().get(&id).map(|known| known.addresses.rules.clone()).unwrap_or_default()
+        self.known.lock().get(&id).map(|known| known.addresses.rules.clone()).unwrap_or_default()
     }
 
     /// Finds a network by id, name or unique prefix of its id.
@@ -109,7 +110,7 @@ impl LocalNetworks {
         rules: LocalAddressing,
         check: impl FnOnce(&[Arc<Network>]) -> Result<(), EngineError>,
     ) -> Result<Arc<Network>, EngineError> {
-        let mut known = self.lock();
+        let mut known = self.known.lock();
         let others: Vec<_> = known.values().map(|known| Arc::clone(&known.network)).collect();
         check(&others)?;
         self.write(&network, &rules)
@@ -122,7 +123,7 @@ impl LocalNetworks {
 
     /// Removes a network.
     pub(crate) fn remove(&self, network: &Network) -> Result<(), EngineError> {
-        let mut known = self.lock();
+        let mut known = self.known.lock();
         let path = self.path(network.id);
         fs::remove_file(&path).map_err(EngineError::file(format!("remove {}", path.display())))?;
         known.remove(&network.id);
@@ -132,7 +133,7 @@ impl LocalNetworks {
     /// Gives a container an address on a network; none if this node has no such network.
     pub(crate) fn connect(&self, place: &NamedNetwork) -> Result<Option<NetworkConnection>, EngineError> {
         let Some(network) = self.find(&place.network) else { return Ok(None) };
-        let mut known = self.lock();
+        let mut known = self.known.lock();
         let Some(Known { addresses, .. }) = known.get_mut(&network.id) else { return Ok(None) };
         let name = &network.spec.name;
         let address = match place.address {
@@ -181,7 +182,7 @@ impl LocalNetworks {
         connections: &[NetworkConnection],
         change: fn(&mut Addresses, Ipv4Addr, Option<Ipv6Addr>),
     ) {
-        let mut known = self.lock();
+        let mut known = self.known.lock();
         for connection in connections {
             let (Ok(network), Ok(address)) = (connection.network.parse(), connection.address.parse()) else {
                 continue;
@@ -206,10 +207,6 @@ impl LocalNetworks {
         fs::File::open(&aside)?.sync_all()?;
         fs::rename(&aside, &path)?;
         fs::File::open(&self.root)?.sync_all()
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<NetworkId, Known>> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
