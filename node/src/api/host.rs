@@ -23,7 +23,6 @@ use skep_runtime::Duplex;
 use super::containers::{inspect, lifecycle, logs};
 use super::images::{archives, store};
 use super::{doctor, events, relay, swarm, volumes};
-use crate::keys;
 use crate::membership::{init, join, leave, restore};
 use crate::state::node::Node;
 
@@ -58,7 +57,7 @@ impl Host for Node {
     }
 
     async fn swarm_unlock(&self, key: String) -> Result<(), HostError> {
-        keys::unlock(self, key).await
+        crate::membership::unlock::unlock(self, key).await
     }
 
     async fn swarm_leave(&self, force: bool) -> Result<(), HostError> {

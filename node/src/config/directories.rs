@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 
 use sha2::{Digest, Sha256};
 
+use crate::daemon::purge;
 use crate::error::DaemonError;
-use crate::purge;
 
 /// For directories that only root may enter: layers contain set-user-ID programs and device nodes, and records
 /// and logs contain private data.
