@@ -80,7 +80,7 @@ pub use locking::{LockSetting, Locking};
 pub use manager::{Manager, ManagerError, ManagerOptions, raft_directory};
 pub use quorum::Quorum;
 pub use recover::{RecoverError, Survivor, recover};
-pub use skep_identity::{Binding, Proof};
+pub use skep_access::{Binding, Proof};
 pub use skep_log::{Key as LogKey, Keys as LogKeys};
 pub use skep_plan::{
     Delays, Refusal, StackState, Staleness, Verdict, current_revision, current_run, explain, fit_together,

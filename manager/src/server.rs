@@ -4,7 +4,8 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use skep_identity::{Binding, LiveIdentity, TlsConnection, is_for_api};
+use skep_access::Binding;
+use skep_identity::{LiveIdentity, TlsConnection, is_for_api};
 use skep_runtime::{Env, Latest, Shutdown};
 use skep_wire::v1::ca_server::CaServer as CaService;
 use skep_wire::v1::dispatcher_server::{Dispatcher, DispatcherServer as DispatcherService};

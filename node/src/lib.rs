@@ -34,6 +34,5 @@ pub use daemon::run::run;
 pub use daemon::tls_ports::TlsFiles;
 pub use error::DaemonError;
 pub use skep_engine::FirewallMode;
-pub use skep_exchange::PORT as IMAGE_PORT;
 pub use skep_registry::Settings as RegistrySettings;
 pub use skep_transfer::TransferSettings;

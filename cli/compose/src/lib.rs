@@ -38,4 +38,4 @@ pub use load::{Loaded, Outline, builds, config, declared_name, load, normalise_p
 pub use order::keep_order;
 pub use problem::Problem;
 pub use resolve::HostPath;
-pub use words::{Mode, parse_bytes, parse_cpus, parse_duration, parse_mode, parse_ports, split_command};
+pub use words::{Mode, parse_mode, parse_ports, split_command};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_identity::Access;
+use skep_access::Access;
 use skep_model::deadlines;
 use skep_model::limits::CLUSTER_PORT_DEFAULT;
 use tokio::time::Instant;

@@ -91,7 +91,7 @@ pub(crate) struct Daemon {
     max_concurrent_uploads: Option<usize>,
     /// Disk space for images, e.g. 20GB. Above it, unused images are removed, least recently used first
     /// [default: no limit].
-    #[arg(long, value_name = "BYTES", value_parser = skep_compose::parse_bytes)]
+    #[arg(long, value_name = "BYTES", value_parser = skep_model::units::parse_bytes)]
     image_budget: Option<u64>,
     /// Log level: debug, info, warn, error or fatal [default: info].
     #[arg(short, long, value_name = "LEVEL")]
@@ -209,7 +209,7 @@ impl Daemon {
                 .unwrap_or(usual.downloads),
             uploads: self.max_concurrent_uploads.or(file.max_concurrent_uploads).unwrap_or(usual.uploads),
         };
-        let budget = file.image_budget.as_deref().map(skep_compose::parse_bytes).transpose();
+        let budget = file.image_budget.as_deref().map(skep_model::units::parse_bytes).transpose();
         let budget = budget.map_err(|reason| Failure::Invalid(format!("image-budget: {reason}")))?;
         let log_format = self.log_format.or(file.log_format).unwrap_or_else(|| "text".to_owned());
         Ok(DaemonOptions {

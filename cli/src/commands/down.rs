@@ -4,13 +4,13 @@ use std::path::Path;
 use std::time::Duration;
 
 use clap::Args;
+use skep_model::units::parse_duration;
 use skep_rest::{Service, StackVolumes};
 
 use super::down_volumes;
 use super::migration::{self, DOCKER_SOCKET};
 use super::stack::{ProjectFlags, remove, remove_services};
 use crate::client::Client;
-use crate::commands::duration;
 use crate::commands::names::of_stack;
 use crate::failure::Failure;
 use crate::output;
@@ -20,7 +20,7 @@ use crate::progress::gone;
 #[derive(Debug, Args)]
 pub(crate) struct Down {
     /// Maximum time to wait for the tasks to end.
-    #[arg(long, value_name = "DURATION", value_parser = duration, default_value = "2m")]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "2m")]
     timeout: Duration,
     /// Also delete the stack's named and anonymous volumes, on all nodes. External volumes and backups stay.
     #[arg(short, long)]

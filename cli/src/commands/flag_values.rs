@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use skep_model::units::parse_duration;
+
 /// Parses `KEY=VALUE` texts. A key alone gets an empty value.
 pub(crate) fn pairs(texts: &[String]) -> BTreeMap<String, String> {
     let pair = |text: &String| match text.split_once('=') {
@@ -14,13 +16,8 @@ pub(crate) fn pairs(texts: &[String]) -> BTreeMap<String, String> {
 
 /// Parses a duration that must not be zero: managers read zero as "not set".
 pub(crate) fn some_time(text: &str) -> Result<Duration, String> {
-    match duration(text)? {
+    match parse_duration(text)? {
         Duration::ZERO => Err("must be greater than zero".into()),
         time => Ok(time),
     }
-}
-
-/// Parses a duration given as a flag.
-pub(crate) fn duration(text: &str) -> Result<Duration, String> {
-    skep_compose::parse_duration(text)
 }

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use skep_node::IMAGE_PORT;
+use skep_model::protocol::IMAGE_PORT;
 use skep_rest::{Finding, Info};
 
 use crate::client::Client;

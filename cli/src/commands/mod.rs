@@ -57,7 +57,7 @@ mod why;
 pub(crate) use command::Command;
 pub(crate) use daemon::exec_root;
 pub(crate) use each::each;
-pub(crate) use flag_values::{duration, pairs, some_time};
+pub(crate) use flag_values::{pairs, some_time};
 pub(crate) use image::login_for;
 pub(crate) use names::stack_path;
 pub(crate) use pin::Pins;

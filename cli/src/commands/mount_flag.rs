@@ -97,7 +97,7 @@ fn volume_option(volume: &mut VolumeOptions, key: &str, value: Option<&str>) -> 
 
 fn tmpfs_option(tmpfs: &mut TmpfsOptions, key: &str, value: Option<&str>) -> Result<bool, String> {
     match key {
-        "tmpfs-size" => tmpfs.size_bytes = Some(skep_compose::parse_bytes(needed(key, value)?)?),
+        "tmpfs-size" => tmpfs.size_bytes = Some(skep_model::units::parse_bytes(needed(key, value)?)?),
         "tmpfs-mode" => tmpfs.mode = Some(mode(key, needed(key, value)?)?),
         _ => return Ok(false),
     }

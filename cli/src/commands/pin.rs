@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use skep_image::{Reference, builtin};
-use skep_model::{Platform, ServiceSpec};
+use skep_model::{ImageReference, Platform, ServiceSpec, is_builtin_image};
 use skep_rest::DistributionInspect;
 
 use super::image::logged_in;
@@ -38,14 +37,14 @@ impl<'a> Pins<'a> {
 
     /// Makes these names stand for this image, even if another build takes them meanwhile.
     pub(crate) fn add_built(&mut self, names: &[String], id: &str) {
-        let names = names.iter().filter_map(|name| name.parse::<Reference>().ok());
+        let names = names.iter().filter_map(|name| name.parse::<ImageReference>().ok());
         self.built.extend(names.map(|name| (name.canonical(), id.to_owned())));
     }
 
     /// The same for an image that a plan has built, which did not get the names.
     pub(crate) async fn add_planned(&mut self, names: &[String], id: &str) {
         self.add_built(names, id);
-        for image in names.iter().filter_map(|name| name.parse::<Reference>().ok()) {
+        for image in names.iter().filter_map(|name| name.parse::<ImageReference>().ok()) {
             let by_id = format!("{image}@{id}");
             let path = format!("/distribution/{}/json", Query::segment(&by_id));
             // If it has been pushed, the registry is asked for its name, as in a deployment.
@@ -75,8 +74,8 @@ impl<'a> Pins<'a> {
 
     async fn ask(&self, name: &str) -> Result<Option<Pin>, Failure> {
         // The daemon refuses an invalid name and says why.
-        let Ok(image) = name.parse::<Reference>() else { return Ok(None) };
-        if image.digest().is_some() || builtin::is_reference(name) {
+        let Ok(image) = name.parse::<ImageReference>() else { return Ok(None) };
+        if image.digest().is_some() || is_builtin_image(name) {
             return Ok(None);
         }
         if let Some(pin) = self.planned.get(&image.canonical()) {

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use skep_model::units::parse_duration;
 use skep_rest::{Info, Service, SwarmInit};
 
 use super::migration::{self, DOCKER_SOCKET};
@@ -13,8 +14,8 @@ use super::stack::{
     follow_compose, print_addresses, remove_services, warn_of_image_volumes, with_dependencies,
 };
 use crate::client::Client;
+use crate::commands::host_check;
 use crate::commands::names::of_stack;
-use crate::commands::{duration, host_check};
 use crate::failure::Failure;
 use crate::output;
 use crate::start::start_daemon;
@@ -55,7 +56,7 @@ pub(crate) struct Up {
     #[arg(short, long)]
     quiet: bool,
     /// Maximum time to wait for the services.
-    #[arg(long, value_name = "DURATION", value_parser = duration, default_value = "5m")]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "5m")]
     timeout: Duration,
     /// Generic resource of this node that services can reserve: KIND=NUMBER or KIND=NAME. Only used if a
     /// daemon is started. Can be repeated.

@@ -1,7 +1,8 @@
 //! Which daemon a command line is for.
 
+use skep_access::{Access, AccessKind};
+
 use super::{CONTEXT_VARIABLE, Context, Contexts, DEFAULT, HOST_VARIABLE};
-use skep_identity::{Access, AccessKind};
 
 use super::UserKey;
 use crate::client::{Client, SWARM_SCHEME, TlsFlags};

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use skep_rest::human_duration;
+use skep_model::units::human_duration;
 
 /// The time since a moment in RFC 3339 format. Zero if the text is invalid or the moment is in the future.
 pub(crate) fn age_of(moment: &str) -> Duration {
@@ -31,7 +31,7 @@ pub(crate) fn between(start: &str, end: &str) -> String {
     if start.is_empty() || end.is_empty() {
         String::new()
     } else {
-        super::go_duration(seconds.saturating_mul(1_000_000_000))
+        skep_model::units::go_duration(seconds.saturating_mul(1_000_000_000))
     }
 }
 

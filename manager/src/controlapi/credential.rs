@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sha2::{Digest, Sha256};
-use skep_identity::{Access, AccessKind, Proof, join_tokens};
+use skep_access::{Access, AccessKind, Proof};
+use skep_identity::join_tokens;
 use skep_model::{
     Change, Cluster, Content, Credential, CredentialId, CredentialKind, Invalid, Meta, ObjectKey, Rights,
     Timestamp, Transaction, limits, validate_name,

@@ -38,9 +38,7 @@ pub mod testing;
 mod tests;
 
 pub use context::api::SWARM_LOCKED;
-pub use host::builds::{
-    BuildEvent, BuildEvents, BuildFile, BuildHost, BuildKeys, CONTEXT_PREFIX, ImageBuild,
-};
+pub use host::builds::{BuildEvent, BuildEvents, BuildFile, BuildHost, BuildKeys, ImageBuild};
 pub use host::container_calls::{ContainerCalls, ContainerCommit, Processes};
 pub use host::container_files::{ContainerFiles, DiskUse, FilesUpload};
 pub use host::daemon_calls::DaemonCalls;

@@ -6,9 +6,9 @@ use std::sync::Weak;
 use async_trait::async_trait;
 use skep_backup::{Address, BucketSigner, Error, Owner, Progress, Signer, Target, TargetKey, Watched};
 use skep_engine::SwarmImages;
-use skep_image::{ImageStore, builtin};
+use skep_image::ImageStore;
 use skep_manager::backups::{Vault, Verification};
-use skep_model::{BackupTarget, Cluster};
+use skep_model::{BackupTarget, Cluster, is_builtin_image};
 use skep_runtime::{Env, Latest};
 use tokio::runtime::Handle;
 
@@ -88,7 +88,7 @@ impl SwarmVault {
     /// did not arrive.
     async fn gather(&self, names: Vec<String>) -> (Vec<(String, String)>, Option<String>) {
         let (mut found, mut missed) = (Vec::new(), None);
-        for name in names.into_iter().filter(|name| !builtin::is_reference(name)) {
+        for name in names.into_iter().filter(|name| !is_builtin_image(name)) {
             let others =
                 self.others.as_ref().and_then(Weak::upgrade).filter(|_| self.images.find(&name).is_err());
             if let Some(others) = others

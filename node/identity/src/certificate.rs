@@ -6,14 +6,11 @@ use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
     KeyUsagePurpose, SanType,
 };
+use skep_model::protocol::SERVER_NAME;
 use skep_model::{ClusterId, NodeId, NodeRole, Timestamp, limits};
 use time::OffsetDateTime;
 
 use crate::IdentityError;
-
-/// The name that nodes expect in a manager's certificate when they connect. It is the same for all managers,
-/// whatever their address.
-pub const SERVER_NAME: &str = "swarm-manager";
 
 /// The organizational unit (OU) that stands for a role.
 pub(crate) fn unit_of(role: NodeRole) -> &'static str {

@@ -8,7 +8,6 @@
 //! root.rs, authority.rs   root certificates, and signing node certificates
 //! cross.rs                links a new root to the old one
 //! token.rs, joiner.rs     join tokens, and TLS before a node has a certificate
-//! access.rs, proof.rs     access tokens and keys of users, and how a client shows them
 //! identity.rs, live.rs    a node's certificate; a renewed one is used for the next connection
 //! tls.rs, peer.rs         TLS between nodes, and who the other end is
 //! gathered.rs             small writes are sent together
@@ -17,7 +16,6 @@
 //! key_encryption_key.rs   the key behind an unlock key
 //! ```
 
-mod access;
 mod authority;
 mod bulk;
 mod certificate;
@@ -29,7 +27,6 @@ mod joiner;
 mod key_encryption_key;
 mod live;
 mod peer;
-mod proof;
 mod root;
 #[cfg(test)]
 mod rotation_test;
@@ -38,10 +35,8 @@ mod token;
 mod verify;
 pub mod web;
 
-pub use access::{Access, AccessKind, MalformedAccess};
 pub use authority::{Authority, Subject, key_digest};
 pub use bulk::node_channel;
-pub use certificate::SERVER_NAME;
 pub use cross::root_rotation;
 pub use error::{IdentityError, is_unknown_root};
 pub use identity::NodeIdentity;
@@ -49,7 +44,6 @@ pub use joiner::joiner_channel;
 pub use key_encryption_key::{KeyEncryptionKey, MalformedUnlockKey};
 pub use live::LiveIdentity;
 pub use peer::{Peer, common_name};
-pub use proof::{Binding, Proof};
 pub use root::{given_root, issuer_of, new_root, valid_until};
 pub use tls::{TlsConnection, TlsPeer, client_channel, endpoint, is_for_api, raft_channel};
 pub use token::{join_tokens, root_fits_token};

@@ -15,6 +15,7 @@ use rustls::version::TLS13;
 use rustls::{ClientConfig, RootCertStore, ServerConfig};
 use rustls_pki_types::ServerName;
 use skep_model::NodeRole;
+use skep_model::protocol::{API_PROTOCOL, SERVER_NAME};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
@@ -22,7 +23,6 @@ use tokio_rustls::server::TlsStream;
 use tonic::transport::server::Connected;
 use tonic::transport::{Channel, Endpoint};
 
-use crate::certificate::SERVER_NAME;
 use crate::gathered::Gathered;
 use crate::{IdentityError, LiveIdentity, NodeIdentity, Peer};
 
@@ -35,8 +35,6 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The protocol name (ALPN) by which a manager says that a connection is for Raft. It carries HTTP/2 like all
 /// others. Older managers choose `h2` instead.
 const RAFT_PROTOCOL: &[u8] = b"skep-raft";
-/// That of clients of the API. Nodes never offer it.
-pub(crate) const API_PROTOCOL: &[u8] = b"http/1.1";
 
 /// The server's TLS settings. Clients may come without a certificate, as joining nodes do, but a certificate
 /// of another root is refused.

@@ -5,8 +5,9 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use skep_engine::Engine;
-use skep_image::{Image, Reference};
+use skep_image::Image;
 use skep_manager::needed;
+use skep_model::ImageReference;
 
 use crate::member::running::Member;
 use crate::state::node::Node;
@@ -63,12 +64,12 @@ pub(crate) async fn named(node: &Node) -> Option<BTreeSet<String>> {
         tracing::debug!(%error, "no manager could return the images used by services");
     });
     let names = names.ok()?.images;
-    let read = names.iter().filter_map(|name| name.parse::<Reference>().ok());
+    let read = names.iter().filter_map(|name| name.parse::<ImageReference>().ok());
     Some(read.flat_map(|name| names_of(&name)).collect())
 }
 
 /// An image may be stored under the tag or the digest that a service names, and the digest may be its id.
-fn names_of(name: &Reference) -> Vec<String> {
+fn names_of(name: &ImageReference) -> Vec<String> {
     let tag = name.tag().map(|tag| name.with_tag(tag).canonical());
     let digest = name.digest().map(|digest| [format!("{}@{digest}", name.repository()), digest.to_owned()]);
     tag.into_iter().chain(digest.into_iter().flatten()).collect()
@@ -94,7 +95,7 @@ mod tests {
     #[test]
     fn what_services_name_is_used_by_tag_and_digest() {
         let digest = format!("sha256:{}", "ab".repeat(32));
-        let name: Reference = format!("web:1@{digest}").parse().unwrap();
+        let name: ImageReference = format!("web:1@{digest}").parse().unwrap();
         let named: BTreeSet<String> = names_of(&name).into_iter().collect();
         let image = |name: String| Image { references: vec![name], ..Image::default() };
         assert!(is_used(&image("docker.io/library/web:1".into()), &named, None));

@@ -8,11 +8,14 @@ use async_trait::async_trait;
 use parking_lot::{Mutex, MutexGuard};
 use skep_data::DataWorker;
 use skep_engine::SwarmImages;
-use skep_exchange::{Exchange, ExchangeError, ExchangeOptions, FetchProgress, PORT};
+use skep_exchange::{Exchange, ExchangeError, ExchangeOptions, FetchProgress};
 use skep_identity::LiveIdentity;
-use skep_image::{BUILD_LABEL, Image, ImageId, ImageStore, Reference, builtin};
+use skep_image::{BUILD_LABEL, Image, ImageId, ImageStore};
 use skep_manager::{Contacts, images};
-use skep_model::{Check, Finding, FoundImage, HeldImage, NodeId, SwarmView, Timestamp};
+use skep_model::protocol::IMAGE_PORT;
+use skep_model::{
+    Check, Finding, FoundImage, HeldImage, ImageReference, NodeId, SwarmView, Timestamp, is_builtin_image,
+};
 use skep_runtime::{Backoff, Env, Latest, Task};
 
 use crate::member::running::{Member, MemberSetup};
@@ -109,7 +112,7 @@ impl MemberImages {
     ) -> Result<ImageId, ExchangeError> {
         progress.set(format!("getting {name} from other nodes"));
         let moved = FetchProgress::default();
-        let repository = name.parse::<Reference>().ok();
+        let repository = name.parse::<ImageReference>().ok();
         let mut fetching = std::pin::pin!(self.exchange.fetch(found, repository.as_ref(), &moved));
         loop {
             match self.env.timeout(PROGRESS_PAUSE, &mut fetching).await {
@@ -194,9 +197,11 @@ impl SwarmImages for MemberImages {
             findings.push(Finding::fault(Check::Network, title).cause(reason.clone()).fix(fix));
         }
         let port = self.exchange.port();
-        if port != PORT {
-            let title = format!("this node sends images to other nodes on TCP port {port}, not on {PORT}");
-            let fix = format!("open TCP port {port} for all nodes, or free {PORT} and restart the daemon");
+        if port != IMAGE_PORT {
+            let title =
+                format!("this node sends images to other nodes on TCP port {port}, not on {IMAGE_PORT}");
+            let fix =
+                format!("open TCP port {port} for all nodes, or free {IMAGE_PORT} and restart the daemon");
             findings.push(
                 Finding::warning(Check::Network, title).cause("another program uses the usual port").fix(fix),
             );
@@ -246,7 +251,7 @@ impl MemberImages {
 
 /// An image that no registry has: one of this node, or else one of another node. With `certain`, see
 /// [`SwarmImages::fetch`].
-pub(crate) async fn find(node: &Node, name: &Reference, certain: bool) -> Option<FoundImage> {
+pub(crate) async fn find(node: &Node, name: &ImageReference, certain: bool) -> Option<FoundImage> {
     let images = (node.images.clone(), name.to_string());
     let own = node.env.spawn_blocking("images", move || images.0.find(&images.1)).await.ok()?;
     if let Ok(own) = own {
@@ -266,7 +271,7 @@ pub(crate) async fn find(node: &Node, name: &Reference, certain: bool) -> Option
 
 /// What managers know an image by that a service names like this: its id, or else its canonical name.
 fn wanted(name: &str) -> String {
-    match name.parse::<Reference>() {
+    match name.parse::<ImageReference>() {
         Ok(name) => name.digest().map_or_else(|| name.canonical(), str::to_owned),
         Err(_) => format!("sha256:{}", name.strip_prefix("sha256:").unwrap_or(name)),
     }
@@ -282,7 +287,7 @@ fn pulled_as(name: &str) -> String {
 fn is_offered(image: &Image) -> bool {
     image.is_local()
         && !image.config.labels.contains_key(BUILD_LABEL)
-        && !image.references.iter().any(|name| builtin::is_reference(name))
+        && !image.references.iter().any(|name| is_builtin_image(name))
 }
 
 fn held(image: &Image) -> HeldImage {

@@ -9,6 +9,7 @@ mod assignment;
 mod attachment_request;
 mod backend_changes;
 mod budget;
+pub mod capability;
 mod change;
 mod data;
 pub mod deadlines;
@@ -23,11 +24,13 @@ mod host_facts;
 mod host_ranges;
 mod ids;
 mod image_name;
+mod image_reference;
 pub mod limits;
 mod local_image;
 mod node_call;
 mod object;
 mod pattern;
+pub mod protocol;
 mod proxy;
 mod slot_volume;
 mod spec;
@@ -40,6 +43,7 @@ mod ticks;
 mod timestamp;
 mod traffic;
 mod tunnel_key;
+pub mod units;
 mod users;
 mod validate;
 mod volume_order;
@@ -74,6 +78,7 @@ pub use ids::{
     from_base36, to_base36,
 };
 pub use image_name::ImageName;
+pub use image_reference::{BUILTIN_IMAGE, ImageReference, InvalidReference, is_builtin_image, is_sha256_hex};
 pub use local_image::{FoundImage, HeldImage, ImageCopy, ImageDuties, ImageHolder};
 pub use node_call::{CallPiece, ExecSpec, LogQuery, NodeCall, Reach, RelayedCall};
 pub use object::Quota;
@@ -109,7 +114,7 @@ pub use spec::{
     SUSPENDED_LABEL, Schedule, SeccompMode, SecretReference, ServiceMode, ServiceNetwork, ServiceSpec,
     SharedMemory, Shares, StackContent, StackSpec, StandaloneNetwork, StandaloneSpec, Step, Subject,
     TaskSpec, Tie, Ulimit, UpdateConfig, UpdateOrder, VendorDevice, VolumeMount, VolumePolicy, VolumesFrom,
-    address_range, host_matches, is_private_name, name_matches, parse_size,
+    address_range, host_matches, is_private_name, name_matches,
 };
 pub use spec::{LinkOptions, LocalAddressing};
 pub use subnet6::Subnet6;

@@ -73,6 +73,7 @@ const TABLE: &[(&str, &[&str])] = &[
     (
         "skep-manager",
         &[
+            "skep-access",
             "skep-identity",
             "skep-log",
             "skep-model",
@@ -123,7 +124,7 @@ const TABLE: &[(&str, &[&str])] = &[
         ],
     ),
     ("skep-snapshot", &["skep-files"]),
-    ("skep-keeper", &["skep-files"]),
+    ("skep-keeper", &["skep-files", "skep-model"]),
     ("skep-image", &["skep-compression", "skep-dockerfile", "skep-durable", "skep-model", "skep-files"]),
     ("skep-network", &["skep-model"]),
     ("skep-proxy", &["skep-model"]),
@@ -132,7 +133,7 @@ const TABLE: &[(&str, &[&str])] = &[
     ("skep-build", &["skep-compression", "skep-dockerfile", "skep-model", "skep-runtime", "skep-files"]),
     ("skep-compression", &[]),
     ("skep-files", &[]),
-    ("skep-transfer", &["skep-image", "skep-registry", "skep-runtime"]),
+    ("skep-transfer", &["skep-image", "skep-model", "skep-registry", "skep-runtime"]),
     ("skep-exchange", &["skep-identity", "skep-image", "skep-model", "skep-runtime", "skep-wire"]),
     ("skep-compose", &["skep-model"]),
     ("skep-credentials", &["skep-rest"]),
@@ -159,6 +160,7 @@ const TABLE: &[(&str, &[&str])] = &[
         ],
     ),
     ("skep-whoami", &[]),
+    ("skep-access", &["skep-model"]),
 ];
 
 #[test]

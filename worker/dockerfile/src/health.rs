@@ -2,23 +2,14 @@
 
 use std::time::Duration;
 
+use skep_model::units::parse_duration;
+
 use crate::problem::Fault;
 use crate::read::Input;
 use crate::suggest::hint;
 use crate::tree::{Check, Command, Healthcheck, Kind};
 
 const FLAGS: [&str; 5] = ["interval", "timeout", "start-period", "start-interval", "retries"];
-/// The units of a duration, in nanoseconds.
-const UNITS: [(&str, u128); 8] = [
-    ("ns", 1),
-    ("us", 1_000),
-    ("µs", 1_000),
-    ("μs", 1_000),
-    ("ms", 1_000_000),
-    ("s", 1_000_000_000),
-    ("m", 60_000_000_000),
-    ("h", 3_600_000_000_000),
-];
 
 pub(crate) fn healthcheck(input: &mut Input<'_, '_>) -> Result<Kind, Fault> {
     let interval = time(input, "interval")?;
@@ -64,33 +55,8 @@ fn retries(input: &mut Input<'_, '_>) -> Result<Option<u32>, Fault> {
     }
 }
 
-/// Reads a duration as Go writes it: numbers with units, such as `1m30s` or `1.5h`.
+/// Go allows a sign, and counts nanoseconds in a signed number.
 fn duration(text: &str) -> Option<Duration> {
-    let mut rest = text.strip_prefix('+').unwrap_or(text);
-    if rest == "0" {
-        return Some(Duration::ZERO);
-    }
-    let mut total: u128 = 0;
-    let is_number = |c: char| c.is_ascii_digit() || c == '.';
-    while !rest.is_empty() {
-        let (number, tail) = rest.split_at_checked(rest.find(|c| !is_number(c))?)?;
-        let (unit, next) = tail.split_at_checked(tail.find(is_number).unwrap_or(tail.len()))?;
-        let (_, size) = UNITS.into_iter().find(|(name, _)| *name == unit)?;
-        total = total.checked_add(scaled(number, size)?)?;
-        rest = next;
-    }
-    let total = i64::try_from(total).ok().filter(|_| !text.is_empty())?;
-    Some(Duration::from_nanos(total.unsigned_abs()))
-}
-
-fn scaled(number: &str, size: u128) -> Option<u128> {
-    let (whole, part) = number.split_once('.').unwrap_or((number, ""));
-    let part = part.get(..part.len().min(18))?;
-    if whole.is_empty() && part.is_empty() {
-        return None;
-    }
-    let digits =
-        |text: &str| if text.is_empty() { Some(0) } else { text.parse::<u64>().ok().map(u128::from) };
-    let part = digits(part)? * size / 10_u128.pow(u32::try_from(part.len()).ok()?);
-    digits(whole)?.checked_mul(size)?.checked_add(part)
+    let duration = parse_duration(text.strip_prefix('+').unwrap_or(text)).ok()?;
+    i64::try_from(duration.as_nanos()).is_ok().then_some(duration)
 }

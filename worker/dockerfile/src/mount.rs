@@ -1,6 +1,7 @@
 //! The mounts of `RUN --mount=...`.
 
 use skep_model::Budget;
+use skep_model::units::parse_mount_bytes;
 
 use crate::expand::{ExpandError, expand};
 use crate::problem::Fault;
@@ -282,22 +283,7 @@ fn option(text: &str) -> Result<(&'static str, String), String> {
     }
 }
 
-/// Reads a number of bytes such as `64m` or `1.5GiB`.
 fn size(text: &str) -> Result<u64, String> {
-    let wrong = || format!("the option size must be a number of bytes such as 64m, not {text:?}");
-    let end = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
-    let (number, unit) = text.split_at_checked(end).ok_or_else(wrong)?;
-    let unit = unit.trim_start().to_ascii_lowercase();
-    let power = match unit.trim_end_matches('b').trim_end_matches('i') {
-        "" => 0,
-        "k" => 1,
-        "m" => 2,
-        "g" => 3,
-        "t" => 4,
-        "p" => 5,
-        _ => return Err(wrong()),
-    };
-    let bytes = number.parse::<f64>().map_err(|_| wrong())? * 1024_f64.powi(power);
-    // The largest number that both sides hold exactly.
-    if bytes < 9e15 { Ok(bytes as u64) } else { Err(wrong()) }
+    parse_mount_bytes(text)
+        .ok_or_else(|| format!("the option size must be a number of bytes such as 64m, not {text:?}"))
 }

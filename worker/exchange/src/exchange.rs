@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use skep_identity::LiveIdentity;
-use skep_image::{ImageId, ImageStore, Reference};
-use skep_model::{ClusterId, FoundImage, ImageCopy};
+use skep_image::{ImageId, ImageStore};
+use skep_model::{ClusterId, FoundImage, ImageCopy, ImageReference};
 use skep_runtime::{Env, Task};
 use skep_wire::v1::image_exchange_server::ImageExchangeServer;
 use tokio::sync::{Semaphore, mpsc};
@@ -116,7 +116,7 @@ impl Exchange {
     pub async fn fetch(
         &self,
         image: &FoundImage,
-        name: Option<&Reference>,
+        name: Option<&ImageReference>,
         progress: &FetchProgress,
     ) -> Result<ImageId, ExchangeError> {
         self.fetcher.fetch(image, name, progress).await

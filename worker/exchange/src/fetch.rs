@@ -8,8 +8,8 @@ use futures::FutureExt;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use parking_lot::Mutex;
 use skep_identity::LiveIdentity;
-use skep_image::{ImageId, Receiving, Reference, RemoteLayer};
-use skep_model::{FoundImage, ImageHolder};
+use skep_image::{ImageId, Receiving, RemoteLayer};
+use skep_model::{FoundImage, ImageHolder, ImageReference};
 use skep_runtime::Env;
 use tokio::sync::Semaphore;
 
@@ -69,7 +69,7 @@ impl Fetcher {
     pub(crate) async fn fetch(
         &self,
         image: &FoundImage,
-        name: Option<&Reference>,
+        name: Option<&ImageReference>,
         progress: &FetchProgress,
     ) -> Result<ImageId, ExchangeError> {
         let _turn = self.turn(&image.id).await;

@@ -30,4 +30,3 @@ mod spool;
 pub use error::{ExchangeError, PeerError};
 pub use exchange::{Exchange, ExchangeOptions};
 pub use fetch::FetchProgress;
-pub use port::PORT;

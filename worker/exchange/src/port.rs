@@ -5,13 +5,12 @@ use std::net::{IpAddr, SocketAddr, TcpListener as StdListener};
 use std::time::Duration;
 
 use skep_identity::{LiveIdentity, TlsConnection};
+use skep_model::protocol::IMAGE_PORT;
 use skep_runtime::Env;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
 use tokio_rustls::TlsAcceptor;
 
-/// The usual port. Docker's swarms use it between all nodes, too, so firewalls usually let it pass.
-pub const PORT: u16 = 7946;
 /// Time limit for a TLS handshake.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Delay after a failed accept, for example because the process has too many open files.
@@ -19,13 +18,13 @@ const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 
 /// Opens the usual port, or any other if that one is taken. Managers tell other nodes which one it is.
 pub(crate) fn open(address: IpAddr) -> io::Result<(TcpListener, u16)> {
-    let listener = StdListener::bind(SocketAddr::new(address, PORT)).or_else(|error| {
+    let listener = StdListener::bind(SocketAddr::new(address, IMAGE_PORT)).or_else(|error| {
         let listener = StdListener::bind(SocketAddr::new(address, 0))?;
         let port = listener.local_addr()?.port();
         tracing::warn!(
             port,
             %error,
-            "TCP port {PORT} cannot be used, so this node sends images to other nodes on another one: open that one in firewalls"
+            "TCP port {IMAGE_PORT} cannot be used, so this node sends images to other nodes on another one: open that one in firewalls"
         );
         Ok::<_, io::Error>(listener)
     })?;

@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
+use skep_model::ImageReference;
 
 use crate::config::ConfigFile;
 use crate::new_layers::{ExpectedLayer, NewLayers};
 use crate::outline::write_plain;
-use crate::{BUILD_LABEL, Config, Error, ImageId, ImageStore, Reference};
+use crate::{BUILD_LABEL, Config, Error, ImageId, ImageStore};
 
 /// The layers of one build. Until this is dropped, none of them is removed. They are written to disk together, when
 /// an image is made of them or the build ends.
@@ -84,7 +85,7 @@ impl BuildLayers {
         &self,
         mut config: Value,
         layers: &[String],
-        names: &[Reference],
+        names: &[ImageReference],
     ) -> Result<ImageId, Error> {
         let gone = |name: &String| Error::Layer(format!("the layer {name} is gone: build again"));
         let found = layers.iter().map(|name| self.layers.find(name).ok_or_else(|| gone(name)));

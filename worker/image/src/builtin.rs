@@ -7,21 +7,14 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 
 use jiff::Timestamp;
+use skep_model::{BUILTIN_IMAGE, ImageReference};
 
 use crate::config::ConfigFile;
 use crate::store::Layer;
-use crate::{Config, Error, Image, ImageId, ImageStore, Reference, files, loaded_libraries, store_files};
+use crate::{Config, Error, Image, ImageId, ImageStore, files, loaded_libraries, store_files};
 
-/// The image's name.
-pub const NAME: &str = "skep/whoami";
 /// Prefix of the names of its layers. Other layers are named by their digests.
 const LAYER_PREFIX: &str = "whoami-";
-
-/// Whether this text names the built-in image.
-pub fn is_reference(text: &str) -> bool {
-    let canonical = |text: &str| text.parse::<Reference>().ok().map(|reference| reference.canonical());
-    canonical(text).is_some_and(|name| canonical(NAME) == Some(name))
-}
 
 /// Creates the image if it does not exist or was made from another binary; so users may remove it like any
 /// other image. An image that a user gave this name is kept.
@@ -35,7 +28,7 @@ pub fn ensure(store: &ImageStore) -> Result<ImageId, Error> {
 /// Updates the image if it exists and was made from another binary. If that fails, the old one remains
 /// usable.
 pub(crate) fn renew(store: &ImageStore) {
-    if store.find(NAME).is_ok_and(|image| is_built_in(&image)) {
+    if store.find(BUILTIN_IMAGE).is_ok_and(|image| is_built_in(&image)) {
         let _ = ensure(store);
     }
 }
@@ -48,7 +41,7 @@ fn make(store: &ImageStore) -> Result<ImageId, Error> {
     let binary = fs::metadata("/proc/self/exe").map_err(Error::file("look at the running binary"))?;
     let name = layer_name(&binary);
     let _change = store.change();
-    if let Ok(image) = store.find(NAME)
+    if let Ok(image) = store.find(BUILTIN_IMAGE)
         && (image.layers.first() == Some(&name) || !is_built_in(&image))
     {
         return Ok(image.id);
@@ -71,7 +64,7 @@ fn make(store: &ImageStore) -> Result<ImageId, Error> {
         files::sync_file_system(store.root()).map_err(Error::file("write the layer to disk"))?;
         store_files::put_in(store.root(), &layer.name, &directory, None)?;
     }
-    store.keep(&raw, vec![layer], &[NAME.parse()?])
+    store.keep(&raw, vec![layer], &[BUILTIN_IMAGE.parse()?])
 }
 
 /// A name that differs for different binaries, without reading the whole file.
@@ -105,14 +98,16 @@ fn fill(root: &Path) -> io::Result<u64> {
 mod tests {
     use std::process::Command;
 
+    use skep_model::is_builtin_image;
+
     use super::*;
 
     #[test]
     fn it_is_made_once() {
         let directory = tempfile::tempdir().unwrap();
         let store = ImageStore::open(directory.path()).unwrap();
-        assert!(is_reference("skep/whoami:latest") && is_reference("docker.io/skep/whoami"));
-        assert!(!is_reference("skep/other"));
+        assert!(is_builtin_image("skep/whoami:latest") && is_builtin_image("docker.io/skep/whoami"));
+        assert!(!is_builtin_image("skep/other"));
         let id = ensure(&store).unwrap();
         assert_eq!(ensure(&store).unwrap(), id);
         let image = store.find("skep/whoami").unwrap();
@@ -123,7 +118,7 @@ mod tests {
         assert!(String::from_utf8_lossy(&ran.stdout).contains("it_is_made_once"), "{ran:?}");
         assert!(store.raw_config(&id).unwrap().starts_with(b"{\"created\""));
         store.remove("skep/whoami", false).unwrap();
-        assert!(store.find(NAME).is_err());
+        assert!(store.find(BUILTIN_IMAGE).is_err());
         assert_eq!(ensure(&store).unwrap(), id, "it is made again");
     }
 }

@@ -4,9 +4,10 @@ use std::path::Path;
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
+use skep_model::ImageReference;
 
 use crate::config::ConfigFile;
-use crate::{BuildLayers, Config, Error, Image, ImageId, ImageStore, Reference, changes};
+use crate::{BuildLayers, Config, Error, Image, ImageId, ImageStore, changes};
 
 /// What an image of a container is like.
 #[derive(Clone, Debug, Default)]
@@ -33,7 +34,7 @@ impl ImageStore {
         base: &Image,
         written: &Path,
         mut commit: Commit,
-        name: Option<Reference>,
+        name: Option<ImageReference>,
     ) -> Result<ImageId, Error> {
         changes::apply_all(&mut commit.config, &commit.changes)?;
         let build = BuildLayers::new(self);

@@ -3,6 +3,7 @@
 use std::io::{self, Read, Write};
 
 use sha2::{Digest, Sha256};
+use skep_model::is_sha256_hex;
 
 use crate::Error;
 
@@ -19,12 +20,7 @@ pub(crate) fn of(bytes: &[u8]) -> String {
 /// When it is not a SHA-256 digest. The digits are used as a file name, so nothing else is accepted.
 pub(crate) fn digits(digest: &str) -> Result<&str, Error> {
     let wrong = || Error::Archive(format!("'{digest}' is not a digest of the form sha256:<64 digits>"));
-    digest.strip_prefix(PREFIX).filter(|digits| are_digits(digits)).ok_or_else(wrong)
-}
-
-/// Whether the text consists of the digits of a SHA-256 digest.
-pub(crate) fn are_digits(text: &str) -> bool {
-    text.len() == 64 && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
+    digest.strip_prefix(PREFIX).filter(|digits| is_sha256_hex(digits)).ok_or_else(wrong)
 }
 
 fn text(digest: &[u8]) -> String {

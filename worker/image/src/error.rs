@@ -3,6 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use skep_model::InvalidReference;
 use thiserror::Error;
 
 /// An error of the image store.
@@ -15,12 +16,8 @@ pub enum Error {
     #[error("image {0} is ambiguous: several ids start with it")]
     Ambiguous(String),
     /// A text is not an image reference.
-    #[error("invalid reference format: '{text}': {reason}")]
-    Reference {
-        text: String,
-        /// What is wrong with it.
-        reason: &'static str,
-    },
+    #[error(transparent)]
+    Reference(#[from] InvalidReference),
     /// An image archive is damaged, or its format is not supported.
     #[error("cannot read the image archive: {0}")]
     Archive(String),

@@ -1,5 +1,7 @@
 //! Parses the Dockerfile instruction `HEALTHCHECK`.
 
+use skep_model::units::parse_duration;
+
 use crate::Healthcheck;
 
 /// Parses `NONE`, or `[--interval=30s ...] CMD command`.
@@ -35,29 +37,9 @@ pub(crate) fn healthcheck(text: &str) -> Result<Healthcheck, String> {
     Ok(Healthcheck { test: Some(test), ..check })
 }
 
-/// Parses a duration such as `1m30s` or `500ms` to nanoseconds.
 fn nanos(text: &str) -> Result<u64, String> {
-    let wrong = || format!("'{text}' is not a time like 30s or 1m");
-    let (mut rest, mut total) = (text, 0_u64);
-    while !rest.is_empty() {
-        let digits = rest.find(|c: char| !c.is_ascii_digit()).ok_or_else(wrong)?;
-        let (number, unit) = rest.split_at(digits);
-        let length = unit.find(|c: char| c.is_ascii_digit()).unwrap_or(unit.len());
-        let (unit, after) = unit.split_at(length);
-        let factor: u64 = match unit {
-            "ns" => 1,
-            "us" | "µs" => 1_000,
-            "ms" => 1_000_000,
-            "s" => 1_000_000_000,
-            "m" => 60_000_000_000,
-            "h" => 3_600_000_000_000,
-            _ => return Err(wrong()),
-        };
-        let number: u64 = number.parse().map_err(|_| wrong())?;
-        total = number.checked_mul(factor).and_then(|part| total.checked_add(part)).ok_or_else(wrong)?;
-        rest = after;
-    }
-    if text.is_empty() { Err(wrong()) } else { Ok(total) }
+    let nanos = parse_duration(text).ok().and_then(|duration| duration.as_nanos().try_into().ok());
+    nanos.ok_or_else(|| format!("'{text}' is not a time like 30s or 1m"))
 }
 
 #[cfg(test)]

@@ -3,10 +3,11 @@
 use std::io::Read;
 
 use jiff::Timestamp;
+use skep_model::ImageReference;
 
 use crate::config::ConfigFile;
 use crate::new_layers::{ExpectedLayer, NewLayers};
-use crate::{Config, Error, ImageId, ImageStore, Reference, changes};
+use crate::{Config, Error, ImageId, ImageStore, changes};
 
 impl ImageStore {
     /// Creates an image with one layer from an archive of a root file system, plain or compressed with gzip,
@@ -18,7 +19,7 @@ impl ImageStore {
     pub fn import(
         &self,
         archive: impl Read,
-        reference: Option<Reference>,
+        reference: Option<ImageReference>,
         changes: &[String],
     ) -> Result<ImageId, Error> {
         let mut config = Config::default();
@@ -46,7 +47,7 @@ impl ImageStore {
     fn take_in(
         &self,
         archive: impl Read,
-        reference: Option<Reference>,
+        reference: Option<ImageReference>,
         describe: impl FnOnce(String) -> ConfigFile,
     ) -> Result<ImageId, Error> {
         let new_layers = NewLayers::new(self);

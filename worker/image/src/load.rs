@@ -2,11 +2,13 @@
 
 use std::io::Read;
 
+use skep_model::ImageReference;
+
 use crate::archive::{self, Archived, Spool};
 use crate::config::ConfigFile;
 use crate::new_layers::{ExpectedLayer, NewLayers};
 use crate::store::Layer;
-use crate::{Error, ImageId, ImageStore, Reference, digest};
+use crate::{Error, ImageId, ImageStore, digest};
 
 /// An image from an archive: one value for each of its names, or a single one if it has no name.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,7 +16,7 @@ pub struct Loaded {
     /// The image.
     pub id: ImageId,
     /// Its name.
-    pub reference: Option<Reference>,
+    pub reference: Option<ImageReference>,
 }
 
 impl ImageStore {

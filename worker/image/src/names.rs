@@ -1,7 +1,9 @@
 //! Adds and removes names of images, and removes images by name or id.
 
+use skep_model::{ImageReference, InvalidReference};
+
 use crate::temporary_directory::TemporaryDirectory;
-use crate::{Error, Image, ImageId, ImageStore, Reference};
+use crate::{Error, Image, ImageId, ImageStore};
 
 /// Number of digits of an id that are shown, as in Docker.
 const SHORT_DIGITS: usize = 12;
@@ -29,10 +31,10 @@ impl ImageStore {
     ///
     /// # Errors
     /// When there is no such image, the new name has a digest, or the store cannot be written.
-    pub fn tag(&self, source: &str, target: &Reference) -> Result<(), Error> {
+    pub fn tag(&self, source: &str, target: &ImageReference) -> Result<(), Error> {
         if target.digest().is_some() {
             let reason = "only registries assign names with a digest: use NAME[:TAG]";
-            return Err(Error::Reference { text: target.to_string(), reason });
+            return Err(InvalidReference { text: target.to_string(), reason }.into());
         }
         let _change = self.change();
         let image = self.find(source)?;
@@ -96,7 +98,7 @@ impl ImageStore {
 /// The image with only those names that remain when `text` is removed.
 fn left_names(image: &Image, text: &str, force: bool) -> Result<Image, Error> {
     let mut left = image.clone();
-    let reference = text.parse::<Reference>().ok();
+    let reference = text.parse::<ImageReference>().ok();
     let name = reference.as_ref().map(|name| name.by_digest().unwrap_or_else(|| name.canonical()));
     if let (Some(name), Some(reference)) = (name, reference)
         && names(image).any(|known| *known == name)
@@ -132,9 +134,11 @@ fn names(image: &Image) -> impl Iterator<Item = &String> {
 }
 
 fn repository(canonical: &str) -> String {
-    canonical.parse::<Reference>().map_or_else(|_| canonical.to_owned(), |name| name.repository())
+    canonical.parse::<ImageReference>().map_or_else(|_| canonical.to_owned(), |name| name.repository())
 }
 
 fn shown(canonical: &str) -> String {
-    canonical.parse::<Reference>().map_or_else(|_| canonical.to_owned(), |reference| reference.to_string())
+    canonical
+        .parse::<ImageReference>()
+        .map_or_else(|_| canonical.to_owned(), |reference| reference.to_string())
 }

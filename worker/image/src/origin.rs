@@ -3,7 +3,9 @@
 //! An image that a registry has is named by the digest of its manifest there. For all others the id takes that
 //! place, in the same form: `docker.io/library/web@sha256:ID`.
 
-use crate::{Image, ImageId, Reference, digest};
+use skep_model::ImageReference;
+
+use crate::{Image, ImageId, digest};
 
 impl Image {
     /// Whether services may use the image although no registry has it, at least not under one of its names.
@@ -15,7 +17,7 @@ impl Image {
     /// Those of its names under which no registry is known to have it, in canonical form.
     pub fn local_names(&self) -> impl Iterator<Item = &String> {
         self.references.iter().filter(|name| {
-            let repository = name.parse::<Reference>().map(|name| name.repository());
+            let repository = name.parse::<ImageReference>().map(|name| name.repository());
             let known = |digest: &String| {
                 digest.rsplit_once('@').map(|(known, _)| known) == repository.as_deref().ok()
             };
@@ -42,7 +44,7 @@ impl ImageId {
     }
 
     /// The id as the digest in this name, if it has one. It may also be the digest of a registry's manifest.
-    pub fn in_name(name: &Reference) -> Option<Self> {
+    pub fn in_name(name: &ImageReference) -> Option<Self> {
         name.digest().map(|digest| Self(digest.to_owned()))
     }
 }

@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 use std::io::Read;
 
+use skep_model::ImageReference;
+
 use crate::config::ConfigFile;
 use crate::new_layers::{ExpectedLayer, NewLayers};
 use crate::store::Layer;
-use crate::{Error, ImageId, ImageStore, Reference, RemoteLayer, digest, provenance, store_files};
+use crate::{Error, ImageId, ImageStore, RemoteLayer, digest, provenance, store_files};
 
 /// An image that is being received. It becomes part of the store with [`Receiving::finish`]. If it is dropped
 /// before, nothing remains.
@@ -100,7 +102,11 @@ impl Receiving {
     ///
     /// # Errors
     /// When layers are missing, the name with the digest is malformed, or the store cannot be written.
-    pub fn finish(self, names: &[Reference], repository_digest: Option<String>) -> Result<ImageId, Error> {
+    pub fn finish(
+        self,
+        names: &[ImageReference],
+        repository_digest: Option<String>,
+    ) -> Result<ImageId, Error> {
         self.store.reported(self.keep(names, repository_digest))
     }
 
@@ -109,10 +115,10 @@ impl Receiving {
     ///
     /// # Errors
     /// As with [`Receiving::finish`].
-    pub fn finish_copy(self, repository: Option<&Reference>) -> Result<ImageId, Error> {
+    pub fn finish_copy(self, repository: Option<&ImageReference>) -> Result<ImageId, Error> {
         let name =
             repository.map(|name| format!("{}@{}", name.repository(), digest::of(&self.config)).parse());
-        let names: Vec<Reference> = name.transpose()?.into_iter().collect();
+        let names: Vec<ImageReference> = name.transpose()?.into_iter().collect();
         let add = || {
             let layers = self.complete()?;
             let _change = self.new_layers.place()?;
@@ -131,12 +137,12 @@ impl Receiving {
         Ok(layers)
     }
 
-    fn keep(&self, names: &[Reference], repository_digest: Option<String>) -> Result<ImageId, Error> {
-        let digest = repository_digest.map(|text| text.parse::<Reference>()).transpose()?;
+    fn keep(&self, names: &[ImageReference], repository_digest: Option<String>) -> Result<ImageId, Error> {
+        let digest = repository_digest.map(|text| text.parse::<ImageReference>()).transpose()?;
         let layers = self.complete()?;
-        let names: Vec<Reference> = names.iter().chain(&digest).cloned().collect();
+        let names: Vec<ImageReference> = names.iter().chain(&digest).cloned().collect();
         let _change = self.new_layers.place()?;
-        if let Some(repository) = names.last().map(Reference::repository) {
+        if let Some(repository) = names.last().map(ImageReference::repository) {
             for (diff_id, layer) in &self.layers {
                 self.store.add_source(digits(diff_id), &repository, layer.clone())?;
             }
@@ -167,7 +173,7 @@ impl ImageStore {
     /// # Errors
     /// When the name is malformed or the store cannot be written.
     pub fn note_pushed(&self, id: &ImageId, repository_digest: &str) -> Result<(), Error> {
-        let name = repository_digest.parse::<Reference>()?;
+        let name = repository_digest.parse::<ImageReference>()?;
         let by_id = format!("{}@{id}", name.repository()).parse()?;
         let _change = self.change();
         let known = self.images().get(id).cloned();

@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use std::io::{self, Write};
 
 use serde_json::{Value, json};
+use skep_model::ImageReference;
 use tar::{EntryType, Header};
 
 use crate::config::ConfigFile;
-use crate::{Error, ImageId, ImageStore, Reference, Sending, digest};
+use crate::{Error, ImageId, ImageStore, Sending, digest};
 
 const CONFIG_TYPE: &str = "application/vnd.oci.image.config.v1+json";
 const LAYER_TYPE: &str = "application/vnd.oci.image.layer.v1.tar";
@@ -27,7 +28,7 @@ pub struct Saving {
 #[derive(Debug)]
 struct SavedImage {
     sending: Sending,
-    names: BTreeSet<Reference>,
+    names: BTreeSet<ImageReference>,
     manifest: Vec<u8>,
 }
 
@@ -38,7 +39,7 @@ impl ImageStore {
     /// # Errors
     /// When there is no such image, or its files cannot be read.
     pub fn save(&self, names: &[String]) -> Result<Saving, Error> {
-        let mut wanted: Vec<(ImageId, BTreeSet<Reference>)> = Vec::new();
+        let mut wanted: Vec<(ImageId, BTreeSet<ImageReference>)> = Vec::new();
         for text in names {
             for (id, name) in self.named(text)? {
                 match wanted.iter_mut().find(|(known, _)| *known == id) {
@@ -56,14 +57,14 @@ impl ImageStore {
     }
 
     /// The images that a text refers to, each with the name under which it is saved.
-    fn named(&self, text: &str) -> Result<Vec<(ImageId, Option<Reference>)>, Error> {
-        let reference = text.parse::<Reference>().ok();
+    fn named(&self, text: &str) -> Result<Vec<(ImageId, Option<ImageReference>)>, Error> {
+        let reference = text.parse::<ImageReference>().ok();
         // A tag can be added only to a name without tag and digest.
-        let whole = reference.as_ref().filter(|_| format!("{text}:latest").parse::<Reference>().is_ok());
-        if let Some(repository) = whole.map(Reference::repository) {
+        let whole = reference.as_ref().filter(|_| format!("{text}:latest").parse::<ImageReference>().is_ok());
+        if let Some(repository) = whole.map(ImageReference::repository) {
             let images = self.list();
             let names = images.iter().flat_map(|image| image.references.iter().map(|name| (&image.id, name)));
-            let parsed = names.filter_map(|(id, name)| Some((id, name.parse::<Reference>().ok()?)));
+            let parsed = names.filter_map(|(id, name)| Some((id, name.parse::<ImageReference>().ok()?)));
             let tags = parsed.filter(|(_, name)| name.repository() == repository);
             let found: Vec<_> = tags.map(|(id, name)| (id.clone(), Some(name))).collect();
             if !found.is_empty() {
@@ -112,7 +113,7 @@ impl Saving {
             if let Ok(file) = ConfigFile::parse(image.sending.config()) {
                 plain["platform"] = json!(file.platform);
             }
-            let named = |name: &Reference| {
+            let named = |name: &ImageReference| {
                 let mut named = plain.clone();
                 named["annotations"] = json!({
                     "io.containerd.image.name": name.canonical(),

@@ -7,6 +7,8 @@ use std::sync::Arc;
 
 use parking_lot::{Mutex, MutexGuard};
 
+use skep_model::ImageReference;
+
 use crate::change_listener::ChangeListener;
 use crate::config::ConfigFile;
 use crate::layer_hold::HeldLayers;
@@ -14,7 +16,7 @@ use crate::store_files::Recovered;
 use crate::temporary_directory::TemporaryDirectory;
 use crate::unpack::Binary;
 use crate::unreadable::Unreadable;
-use crate::{Error, Image, ImageId, Reference, builtin, digest, files, store_files};
+use crate::{Error, Image, ImageId, builtin, digest, files, store_files};
 
 /// Images and their unpacked layers in one directory. Cheap to clone, and usable from several threads.
 ///
@@ -119,7 +121,7 @@ impl ImageStore {
     /// When there is none, or more than one.
     pub fn find(&self, text: &str) -> Result<Image, Error> {
         let images = self.images();
-        if let Ok(reference) = text.parse::<Reference>() {
+        if let Ok(reference) = text.parse::<ImageReference>() {
             // If there is a digest, the tag is ignored.
             let found = match reference.by_digest() {
                 Some(name) => {
@@ -168,7 +170,12 @@ impl ImageStore {
 
     /// Adds an image with this configuration, whose digest is its id, and assigns the names. Its layers must
     /// be in the store, and the lock on changes must be held.
-    pub(crate) fn keep(&self, raw: &[u8], all: Vec<Layer>, names: &[Reference]) -> Result<ImageId, Error> {
+    pub(crate) fn keep(
+        &self,
+        raw: &[u8],
+        all: Vec<Layer>,
+        names: &[ImageReference],
+    ) -> Result<ImageId, Error> {
         let mut layers: Vec<Layer> = Vec::new();
         for layer in all {
             // overlayfs refuses a directory that is listed twice. Dropping the lower one is safe, because the
@@ -200,10 +207,10 @@ impl ImageStore {
     /// Writes an image's record with these names added, and removes the names from all other images. The
     /// image is written first: after a crash in between, two images have the name, and the newer one keeps it
     /// when the store is opened again.
-    pub(crate) fn name(&self, mut image: Image, names: &[Reference]) -> Result<(), Error> {
-        let digests: Vec<String> = names.iter().filter_map(Reference::by_digest).collect();
+    pub(crate) fn name(&self, mut image: Image, names: &[ImageReference]) -> Result<(), Error> {
+        let digests: Vec<String> = names.iter().filter_map(ImageReference::by_digest).collect();
         let tagged = names.iter().filter(|name| name.digest().is_none());
-        let tags: Vec<String> = tagged.map(Reference::canonical).collect();
+        let tags: Vec<String> = tagged.map(ImageReference::canonical).collect();
         add(&mut image.references, &tags);
         add(&mut image.repository_digests, &digests);
         let id = image.id.clone();

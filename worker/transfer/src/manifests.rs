@@ -1,7 +1,8 @@
 //! Gets the manifests and indexes of an image. Each is downloaded once, since Docker Hub counts a download as a pull,
 //! and a `HEAD` request not.
 
-use skep_image::{ImageStore, Reference};
+use skep_image::ImageStore;
+use skep_model::ImageReference;
 use skep_registry::{Descriptor, Manifest, Repository};
 
 use crate::TransferError;
@@ -15,7 +16,7 @@ const NESTED_MAX: usize = 32;
 pub(crate) struct Manifests<'a> {
     pub(crate) store: &'a ImageStore,
     pub(crate) repository: &'a Repository,
-    pub(crate) image: &'a Reference,
+    pub(crate) image: &'a ImageReference,
 }
 
 impl Manifests<'_> {

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use futures::FutureExt;
 use futures::future::try_join_all;
-use skep_image::{ImageId, ImageStore, Receiving, Reference, RemoteLayer};
+use skep_image::{ImageId, ImageStore, Receiving, RemoteLayer};
+use skep_model::ImageReference;
 use skep_registry::{Credentials, Descriptor, Repository};
 use tokio::io::AsyncReadExt;
 
@@ -24,7 +25,7 @@ const CONFIG_BYTES_MAX: u64 = 4 * 1024 * 1024;
 #[derive(Clone, PartialEq, Eq)]
 pub struct PullRequest {
     /// The image's name.
-    pub image: Reference,
+    pub image: ImageReference,
     /// The platform to pull for. None means this machine's.
     pub platform: Option<Platform>,
     /// The credentials for the registry.
@@ -33,7 +34,7 @@ pub struct PullRequest {
 
 impl PullRequest {
     /// Requests this image for this machine's platform.
-    pub fn new(image: Reference, login: Option<Credentials>) -> Self {
+    pub fn new(image: ImageReference, login: Option<Credentials>) -> Self {
         Self { image, platform: None, login }
     }
 }
@@ -160,12 +161,12 @@ async fn receive_layers(
 fn finish(
     store: &ImageStore,
     receiving: Receiving,
-    image: &Reference,
+    image: &ImageReference,
     repository_digest: String,
 ) -> Result<(ImageId, bool), skep_image::Error> {
     let before = store.find(&image.to_string()).ok().map(|known| known.id);
     // A name that has only a digest adds no tag.
-    let names: Vec<Reference> = image.tag().map(|tag| image.with_tag(tag)).into_iter().collect();
+    let names: Vec<ImageReference> = image.tag().map(|tag| image.with_tag(tag)).into_iter().collect();
     let id = receiving.finish(&names, Some(repository_digest))?;
     let is_new = before.as_ref() != Some(&id);
     Ok((id, is_new))

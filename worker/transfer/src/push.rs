@@ -9,7 +9,8 @@ use flate2::write::GzEncoder;
 use futures::FutureExt;
 use futures::future::try_join_all;
 use sha2::{Digest, Sha256};
-use skep_image::{ImageId, Reference, RemoteLayer, Sending};
+use skep_image::{ImageId, RemoteLayer, Sending};
+use skep_model::ImageReference;
 use skep_registry::{Credentials, Repository};
 use tempfile::NamedTempFile;
 
@@ -23,7 +24,7 @@ use crate::transfers::Transfers;
 #[derive(Clone, Debug)]
 pub struct PushRequest {
     /// The image's name, which includes the registry and the repository.
-    pub image: Reference,
+    pub image: ImageReference,
     /// The credentials for the registry.
     pub login: Option<Credentials>,
 }

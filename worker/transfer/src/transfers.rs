@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use futures::FutureExt;
 use futures::future::{BoxFuture, Shared, WeakShared};
-use parking_lot::Mutex;
-use skep_image::{ImageStore, Reference};
+use parking_lot::{Mutex};
+use skep_image::{ImageStore};
+use skep_model::{ImageReference};
 use skep_registry::{Credentials, Descriptor, Registries};
 use tokio::sync::Semaphore;
 use tokio_util::task::AbortOnDropHandle;
@@ -172,7 +173,7 @@ impl Transfers {
     /// When the registry does not list them.
     pub async fn tags(
         &self,
-        image: &Reference,
+        image: &ImageReference,
         login: Option<Credentials>,
     ) -> Result<Vec<String>, TransferError> {
         let repository = self.registries.repository(image.domain(), image.path(), login);
@@ -185,7 +186,7 @@ impl Transfers {
     /// When the registry has no such image or cannot be reached.
     pub async fn look_up(
         &self,
-        image: &Reference,
+        image: &ImageReference,
         login: Option<Credentials>,
     ) -> Result<(Descriptor, Vec<crate::Platform>), TransferError> {
         let repository = self.registries.repository(image.domain(), image.path(), login);

@@ -4,7 +4,8 @@
 use std::time::Duration;
 
 use serde_json::json;
-use skep_image::{ImageStore, Reference};
+use skep_image::ImageStore;
+use skep_model::ImageReference;
 use skep_registry::Settings;
 use skep_registry::testing::{Faults, Server};
 use skep_transfer::{
@@ -48,7 +49,7 @@ impl Node {
     }
 }
 
-fn reference(name: &str) -> Reference {
+fn reference(name: &str) -> ImageReference {
     name.parse().unwrap()
 }
 

@@ -1,9 +1,9 @@
 //! Converts `healthcheck`.
 
+use skep_model::units::parse_duration;
 use skep_model::{HealthCheck, HealthTest};
 
 use crate::reader::{Field, Findings};
-use crate::words::parse_duration;
 
 pub(super) fn health(field: &Field<'_>, out: &mut Findings) -> HealthCheck {
     let mut check = HealthCheck::default();

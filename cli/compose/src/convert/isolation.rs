@@ -1,10 +1,10 @@
 //! Converts the keys that say what a container shares with its node.
 
+use skep_model::units::parse_bytes;
 use skep_model::{ContainerSpec, Device, DeviceRule, NamespaceMode, PullPolicy, SeccompMode, VendorDevice};
 
 use crate::caller::Caller;
 use crate::reader::{Field, Findings};
-use crate::words::parse_bytes;
 
 /// Docker's default seccomp profile has 13 KiB.
 const PROFILE_BYTES_MAX: u64 = 128 << 10;

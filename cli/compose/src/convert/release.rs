@@ -1,5 +1,6 @@
 //! Converts `pre_start`, and the keys below `x-skep`.
 
+use skep_model::units::parse_duration;
 use skep_model::{ReleasePolicy, RestartCondition, Schedule, ServiceSpec, Step, Ticks};
 
 use super::environment::environment;
@@ -8,7 +9,6 @@ use super::service::command;
 use crate::caller::Caller;
 use crate::keys::{EXTENSION, nearest};
 use crate::reader::{Field, Findings};
-use crate::words::parse_duration;
 
 /// Reads the `x-skep` at the top of the file.
 pub(super) fn policy(field: &Field<'_>, out: &mut Findings) -> Option<ReleasePolicy> {

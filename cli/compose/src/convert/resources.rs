@@ -1,9 +1,9 @@
 //! Converts resource limits and reservations.
 
+use skep_model::units::{parse_bytes, parse_cpus, parse_duration};
 use skep_model::{GenericCount, Limits, Reservations, Resources};
 
 use crate::reader::{Field, Findings};
-use crate::words::{parse_bytes, parse_cpus, parse_duration};
 
 /// The kernel's default period for CPU quotas, in microseconds.
 const CPU_PERIOD_DEFAULT: u64 = 100_000;

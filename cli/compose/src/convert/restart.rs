@@ -1,9 +1,9 @@
 //! Converts restart policies.
 
+use skep_model::units::parse_duration;
 use skep_model::{RestartCondition, RestartPolicy};
 
 use crate::reader::{Field, Findings};
-use crate::words::parse_duration;
 
 /// Reads `restart`, Compose's key for single containers.
 pub(super) fn restart(field: Option<&Field<'_>>, policy: &mut RestartPolicy, out: &mut Findings) {

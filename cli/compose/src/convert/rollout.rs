@@ -1,9 +1,9 @@
 //! Converts `deploy.update_config` and `deploy.rollback_config`.
 
 use skep_model::UpdateConfig;
+use skep_model::units::parse_duration;
 
 use crate::reader::{Field, Findings};
-use crate::words::parse_duration;
 
 pub(super) fn rollout(field: &Field<'_>, out: &mut Findings) -> UpdateConfig {
     let mut config = UpdateConfig::default();

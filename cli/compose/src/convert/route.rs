@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use skep_model::units::{parse_bytes, parse_duration};
 use skep_model::{Canary, Labels, MountKind, Route, ServiceSpec, UpdateOrder, check_route};
 
 use super::declared::Declared;
 use crate::keys::EXTENSION;
 use crate::reader::{Field, Findings};
-use crate::words::{parse_bytes, parse_duration};
 
 const CANARY: Canary = Canary { share_ppm: 100_000, period: Duration::from_secs(300) };
 

@@ -1,5 +1,6 @@
 //! Converts a service.
 
+use skep_model::units::parse_duration;
 use skep_model::{ContainerSpec, Platform, STACK_LABEL, ServiceMode, ServiceSpec};
 
 use super::build::image_name;
@@ -21,7 +22,7 @@ use super::tmpfs::tmpfs;
 use super::volume::volumes;
 use crate::caller::{Caller, Dialect};
 use crate::reader::{Field, Findings};
-use crate::words::{parse_duration, split_command};
+use crate::words::split_command;
 
 /// Label in which Docker's tools keep the image's name as written in the file.
 const IMAGE_LABEL: &str = "com.docker.stack.image";

@@ -1,9 +1,9 @@
 //! Converts the keys that say how a container shares its node's CPUs, disks and graphics cards.
 
+use skep_model::units::parse_bytes;
 use skep_model::{DiskLimit, DiskLimitKind, HostSettings, VendorDevice};
 
 use crate::reader::{Field, Findings};
-use crate::words::parse_bytes;
 
 /// Reads one of these keys. Returns false if the key is a different one.
 pub(super) fn sharing(entry: &Field<'_>, spec: &mut HostSettings, out: &mut Findings) -> bool {

@@ -1,9 +1,10 @@
 //! Converts `tmpfs` of a service.
 
+use skep_model::units::parse_bytes;
 use skep_model::{Mount, MountKind};
 
 use crate::reader::{Field, Findings};
-use crate::words::{octal, parse_bytes};
+use crate::words::octal;
 
 /// Reads items like `/run` and `/run:size=64m,mode=755,exec`.
 pub(super) fn tmpfs(field: &Field<'_>, out: &mut Findings) -> Vec<Mount> {

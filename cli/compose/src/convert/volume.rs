@@ -1,5 +1,6 @@
 //! Converts `volumes` of a service.
 
+use skep_model::units::parse_bytes;
 use skep_model::{Labels, Mount, MountKind, Propagation, Recursion, VolumeMount};
 
 use super::content::mode;
@@ -7,7 +8,6 @@ use super::environment::labels;
 use super::volume_names::VolumeNames;
 use crate::caller::Dialect;
 use crate::reader::{Field, Findings};
-use crate::words::parse_bytes;
 
 pub(super) fn volumes(
     field: &Field<'_>,

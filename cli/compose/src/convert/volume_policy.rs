@@ -1,11 +1,11 @@
 //! Converts the `x-skep` of a volume.
 
+use skep_model::units::parse_duration;
 use skep_model::{BackupPolicy, Schedule, VolumePolicy, check_volume_policy};
 
 use super::release::short_form;
 use super::service::command;
 use crate::reader::{Field, Findings};
-use crate::words::parse_duration;
 
 const WORDS: [&str; 5] = ["hourly", "daily", "weekly", "monthly", "yearly"];
 

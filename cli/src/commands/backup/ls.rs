@@ -2,12 +2,13 @@
 
 use clap::Args;
 use skep_api::backup_catalog;
+use skep_model::units::decimal_size;
 use skep_rest::{Backup, BackupRepository};
 
 use super::access::{TargetAccess, read_target};
 use crate::client::{Client, Query};
 use crate::failure::Failure;
-use crate::output::{Listing, ListingFlags, Row, ago, decimal_size, natural};
+use crate::output::{Listing, ListingFlags, Row, ago, natural};
 
 /// List the backups that the targets hold, oldest first.
 #[derive(Debug, Args)]

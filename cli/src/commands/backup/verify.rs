@@ -1,12 +1,13 @@
 //! `skep backup verify`.
 
 use clap::Args;
+use skep_model::units::decimal_size;
 use skep_rest::BackupRepository;
 
 use super::ls::{Choice, faults, title};
 use crate::client::Client;
 use crate::failure::Failure;
-use crate::output::{self, decimal_size};
+use crate::output;
 
 /// Download all backups, and check that each can be restored. The manager does the reading.
 #[derive(Debug, Args)]

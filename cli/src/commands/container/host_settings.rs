@@ -111,7 +111,7 @@ fn of_device(text: &str) -> Result<(String, &str), String> {
 
 fn bytes(text: &str) -> Result<ThrottleDevice, String> {
     let (path, value) = of_device(text)?;
-    Ok(ThrottleDevice { path, rate: skep_compose::parse_bytes(value)? })
+    Ok(ThrottleDevice { path, rate: skep_model::units::parse_bytes(value)? })
 }
 
 fn number(text: &str) -> Result<ThrottleDevice, String> {

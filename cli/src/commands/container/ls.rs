@@ -1,12 +1,13 @@
 //! `skep ps` and `skep container ls`.
 
 use clap::Args;
+use skep_model::units::decimal_size;
 use skep_rest::ContainerSummary;
 
 use crate::client::{Client, Filters, Query};
 use crate::failure::Failure;
 use crate::output::{
-    Listing, ListingFlags, Row, ago_seconds, container_ports, decimal_size, ellipsis, image_name, short_id,
+    Listing, ListingFlags, Row, ago_seconds, container_ports, ellipsis, image_name, short_id,
 };
 
 /// Maximum length of a command in the table, in characters.

@@ -38,7 +38,7 @@ pub(super) struct Settings {
     #[arg(long, value_name = "PATH[:size=64m,mode=1777]")]
     tmpfs: Vec<String>,
     /// Size of /dev/shm.
-    #[arg(long, value_name = "BYTES", value_parser = skep_compose::parse_bytes)]
+    #[arg(long, value_name = "BYTES", value_parser = skep_model::units::parse_bytes)]
     shm_size: Option<u64>,
     /// Run an init inside the container that forwards signals and reaps processes.
     #[arg(long)]

@@ -7,16 +7,16 @@ use skep_rest::{HostConfig, RestartPolicyName};
 #[derive(Debug, Args)]
 pub(super) struct Shares {
     /// Memory limit.
-    #[arg(short, long, value_name = "BYTES", value_parser = skep_compose::parse_bytes)]
+    #[arg(short, long, value_name = "BYTES", value_parser = skep_model::units::parse_bytes)]
     memory: Option<u64>,
     /// Memory soft limit.
-    #[arg(long, value_name = "BYTES", value_parser = skep_compose::parse_bytes)]
+    #[arg(long, value_name = "BYTES", value_parser = skep_model::units::parse_bytes)]
     memory_reservation: Option<u64>,
     /// Memory and swap together; -1 for unlimited swap.
     #[arg(long, value_name = "BYTES", allow_hyphen_values = true, value_parser = with_swap)]
     memory_swap: Option<i64>,
     /// Number of CPUs.
-    #[arg(long, value_name = "NUMBER", value_parser = skep_compose::parse_cpus)]
+    #[arg(long, value_name = "NUMBER", value_parser = skep_model::units::parse_cpus)]
     cpus: Option<u64>,
     /// CPU shares (relative weight).
     #[arg(short, long, value_name = "NUMBER")]
@@ -66,7 +66,7 @@ fn with_swap(text: &str) -> Result<i64, String> {
     if text == "-1" {
         return Ok(-1);
     }
-    i64::try_from(skep_compose::parse_bytes(text)?).map_err(|_| format!("'{text}' is too large"))
+    i64::try_from(skep_model::units::parse_bytes(text)?).map_err(|_| format!("'{text}' is too large"))
 }
 
 /// Reads `on-failure:3` and the other policies. The daemon checks the word.

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use serde_json::json;
-use skep_api::CONTEXT_PREFIX;
+use skep_model::protocol::CONTEXT_PREFIX;
 
 use crate::client::{Client, Query};
 use crate::failure::Failure;

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
+use skep_model::units::decimal_size;
 use skep_rest::TransferLine;
-
-use crate::output::decimal_size;
 
 /// Maximum number of layers shown at once, so that they fit on a small terminal.
 const ROWS_MAX: usize = 12;

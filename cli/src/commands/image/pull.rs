@@ -1,8 +1,7 @@
 //! `skep pull` and `skep image pull`.
 
 use clap::Args;
-use skep_image::{Reference, builtin};
-use skep_model::{ContainerSpec, ImageName, PullPolicy};
+use skep_model::{ContainerSpec, ImageName, ImageReference, PullPolicy, is_builtin_image};
 
 use super::transfer::{follow, logged_in};
 use crate::client::{Client, Nothing, Query};
@@ -35,7 +34,7 @@ pub(crate) struct Pull {
 /// # Errors
 /// If the image's name is invalid or the pull fails.
 pub(crate) async fn pull(client: &Client, image: &str, platform: Option<&str>) -> Result<(), Failure> {
-    let image: Reference = image.parse().map_err(|error| Failure::Invalid(format!("{error}")))?;
+    let image: ImageReference = image.parse().map_err(|error| Failure::Invalid(format!("{error}")))?;
     let tag = image.digest().or_else(|| image.tag()).unwrap_or("latest");
     let query = Query::new("/images/create").with("fromImage", image.repository()).with("tag", tag);
     let query = query.with_some("platform", platform);
@@ -60,10 +59,11 @@ impl Pull {
         each(&services, async |service| {
             let ContainerSpec { image, pull: policy, .. } = &service.task.container;
             let is_built = builds.iter().any(|it| it.names.contains(image));
-            let outcome = if is_built || *policy == PullPolicy::Never || builtin::is_reference(image) {
+            let outcome = if is_built || *policy == PullPolicy::Never || is_builtin_image(image) {
                 "skipped, because it does not come from a registry"
             } else if client.is_confined().await {
-                let name: Reference = image.parse().map_err(|error| Failure::Invalid(format!("{error}")))?;
+                let name: ImageReference =
+                    image.parse().map_err(|error| Failure::Invalid(format!("{error}")))?;
                 let path = format!("/distribution/{}/json", Query::segment(image));
                 logged_in(client, name.domain())?.get::<Nothing>(&path).await?;
                 "found; the nodes pull it at the next skep up"
@@ -88,7 +88,7 @@ impl Pull {
                 "name one image, or run skep pull in the directory of a compose file",
             ));
         };
-        let image: Reference = name.parse().map_err(|error| Failure::Invalid(format!("{error}")))?;
+        let image: ImageReference = name.parse().map_err(|error| Failure::Invalid(format!("{error}")))?;
         let named = ImageName::split(name).has_version();
         if self.all_tags && named {
             return Err(Failure::Invalid(

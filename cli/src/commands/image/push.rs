@@ -1,8 +1,7 @@
 //! `skep push` and `skep image push`.
 
 use clap::Args;
-use skep_image::Reference;
-use skep_model::ImageName;
+use skep_model::{ImageName, ImageReference};
 
 use super::transfer::{follow, logged_in};
 use crate::client::{Client, Query};
@@ -31,7 +30,8 @@ impl Push {
     }
 
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let image: Reference = self.image.parse().map_err(|error| Failure::Invalid(format!("{error}")))?;
+        let image: ImageReference =
+            self.image.parse().map_err(|error| Failure::Invalid(format!("{error}")))?;
         if image.digest().is_some() {
             return Err(Failure::Invalid("cannot push a digest reference: name the image by its tag".into()));
         }

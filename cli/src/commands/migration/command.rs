@@ -274,7 +274,9 @@ fn show(plan: &MovePlan, title: &str) -> Result<(), Failure> {
         let aside =
             if copy.replaces { ", and keep the data that it replaces under another name" } else { "" };
         output::line(match copy.files.as_ref().map(|files| skep_files::size_bytes(files.as_ref())) {
-            Some(bytes) => format!("  copy volume {} ({}){aside}", copy.shown, output::decimal_size(bytes)),
+            Some(bytes) => {
+                format!("  copy volume {} ({}){aside}", copy.shown, skep_model::units::decimal_size(bytes))
+            }
             None => format!("  use volume {} in place, with the same options", copy.shown),
         })?;
     }

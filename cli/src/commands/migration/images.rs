@@ -3,7 +3,7 @@
 use http::Method;
 use http_body_util::BodyExt;
 use serde_json::Value;
-use skep_image::Reference;
+use skep_model::ImageReference;
 
 use super::survey::text;
 use crate::client::{Body, Query};
@@ -22,7 +22,7 @@ pub(super) async fn id_of(engine: &Engine, name: &str) -> Option<String> {
 pub(super) async fn copy(from: &Engine, to: &Engine, id: &str, name: &str) -> Result<(), Failure> {
     let failed =
         |reason: &dyn std::fmt::Display| Failure::operation(format!("cannot copy image {name}"), reason);
-    let name: Reference = name.parse().map_err(|error| failed(&error))?;
+    let name: ImageReference = name.parse().map_err(|error| failed(&error))?;
     let mut loaded = id_of(to, id).await;
     if loaded.is_none() {
         let archive = from.send(Method::GET, &format!("/images/{id}/get"), TAR, Body::default()).await?;

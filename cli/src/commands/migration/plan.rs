@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use skep_image::Reference;
-use skep_model::{MountKind, ServiceSpec, StackSpec, clean_path};
+use skep_model::{ImageReference, MountKind, ServiceSpec, StackSpec, clean_path};
 use skep_rest::{Volume, VolumeCreate, VolumeOwner};
 
 use super::survey::{Container, Mounted, PROJECT_LABEL, Survey};
@@ -98,7 +97,7 @@ impl MovePlan {
             ));
         }
         let image = &spec.task.container.image;
-        let canonical = |name: &str| name.parse::<Reference>().ok().map(|it| it.canonical());
+        let canonical = |name: &str| name.parse::<ImageReference>().ok().map(|it| it.canonical());
         if !built.contains(image) && canonical(image) != canonical(&container.image) {
             self.obstacles.insert(differs("its image"));
         } else if image.contains('@') {

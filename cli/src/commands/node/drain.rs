@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use skep_model::units::parse_duration;
 use skep_rest::{Node, SwarmVolume};
 
 use super::change::{change, resolve};
 use super::successors::{Outstanding, Successors, tasks};
 use super::volumes;
 use crate::client::{Client, Filters};
-use crate::commands::duration;
 use crate::failure::Failure;
 use crate::output;
 use crate::progress::volume::{VOLUME_POLL, active, operation_line, swarm_volumes};
@@ -32,7 +32,7 @@ pub(crate) struct Drain {
     #[arg(short, long)]
     quiet: bool,
     /// Maximum time to wait [default: no limit].
-    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     timeout: Option<Duration>,
     /// Id or host name, or self for this node.
     node: String,

@@ -1,11 +1,12 @@
 //! Formats a service for `skep service inspect --pretty`, in Docker's layout.
 
+use skep_model::units::{binary_size, go_duration};
 use skep_rest::{
     ContainerSpec, Mount, Placement, ResourceRequirements, Service, ServiceMode, TaskSpec, UpdateConfig,
     UpdateStatus,
 };
 
-use crate::output::{ago, binary_size, go_duration};
+use crate::output::ago;
 
 /// Nano-CPUs in one CPU.
 const NANO: f64 = 1e9;

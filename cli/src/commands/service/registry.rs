@@ -1,8 +1,7 @@
 //! Service flags for image registries.
 
 use clap::Args;
-use skep_image::Reference;
-use skep_model::ServiceSpec;
+use skep_model::{ImageReference, ServiceSpec};
 
 use crate::client::Client;
 use crate::commands::{Pins, image};
@@ -31,7 +30,7 @@ impl RegistryFlags {
     /// The client for creating or updating the service. It sends the registry login if --with-registry-auth
     /// is given.
     pub(crate) fn client(&self, client: &Client, image: &str) -> Result<Client, Failure> {
-        match image.parse::<Reference>() {
+        match image.parse::<ImageReference>() {
             Ok(image) if self.with_registry_auth => image::logged_in(client, image.domain()),
             _ => Ok(client.clone()),
         }

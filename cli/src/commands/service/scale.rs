@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use clap::Args;
+use skep_model::units::parse_duration;
 use skep_rest::{ServiceSpec, ServiceUpdated};
 
 use super::one;
 use crate::client::{Client, Query};
-use crate::commands::{duration, each};
+use crate::commands::each;
 use crate::failure::Failure;
 use crate::output;
 use crate::progress::{Goal, converge};
@@ -19,7 +20,7 @@ pub(crate) struct Scale {
     #[arg(short, long, num_args = 0..=1, require_equals = true, default_value = "false", default_missing_value = "true")]
     detach: bool,
     /// Maximum time to wait for each service.
-    #[arg(long, value_name = "DURATION", value_parser = duration, default_value = "5m")]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "5m")]
     timeout: Duration,
     /// Service and number of tasks.
     #[arg(required = true, value_name = "SERVICE=REPLICAS")]

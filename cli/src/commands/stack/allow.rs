@@ -1,8 +1,7 @@
 //! `skep stack allow`.
 
 use clap::Args;
-use skep_keeper::config::{Capabilities, CapabilitySet};
-use skep_model::GrantKind;
+use skep_model::{GrantKind, capability};
 use skep_rest::{Grant, GrantsChange, StackGrants};
 
 use crate::client::{Client, Nothing};
@@ -69,10 +68,9 @@ impl Allow {
         match &self.stack {
             Some(stack) if !grants.is_empty() => {
                 if !self.remove {
-                    let capabilities =
-                        Capabilities { add: self.capability.clone(), ..Capabilities::default() };
-                    CapabilitySet::resolve(&capabilities)
-                        .map_err(|unknown| Failure::Invalid(unknown.to_string()))?;
+                    for name in &self.capability {
+                        capability::mask(name).map_err(|unknown| Failure::Invalid(unknown.to_string()))?;
+                    }
                     grants.iter().filter(|grant| is_root(grant)).for_each(|Grant { kind, value }| {
                         output::warning(&format!(
                             "WARNING: --{kind} {value} can give whoever deploys {stack} root on the nodes."

@@ -7,13 +7,13 @@ use std::time::Duration;
 use clap::{Args, ValueEnum};
 use skep_compose::{HostPath, StackBuild};
 use skep_model::StackSpec;
+use skep_model::units::parse_duration;
 use skep_rest::{StackDeploy, StackDeployed, StackTicket};
 
 use super::{
     ComposeFile, ReleaseFlags, Selection, deployed, exposed, host_paths, images, plan, project_files,
 };
 use crate::client::Client;
-use crate::commands::duration;
 use crate::commands::names::stack_path;
 use crate::failure::Failure;
 use crate::output;
@@ -44,7 +44,7 @@ pub(crate) struct Deploy {
     #[arg(short, long)]
     quiet: bool,
     /// Maximum time to wait for the services.
-    #[arg(long, value_name = "DURATION", value_parser = duration, default_value = "5m")]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "5m")]
     timeout: Duration,
     #[command(flatten)]
     release: ReleaseFlags,

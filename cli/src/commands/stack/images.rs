@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use skep_image::Reference;
-use skep_model::{ServiceSpec, StackAccess, StackSpec};
+use skep_model::{ImageReference, ServiceSpec, StackAccess, StackSpec};
 use skep_rest::AuthConfig;
 
 use super::deploy::{Deployment, ResolveImage};
@@ -82,7 +81,11 @@ async fn pin_steps(
     when: ResolveImage,
 ) -> Result<(), Failure> {
     let tag = |image: &str| {
-        image.split('@').next().and_then(|name| name.parse::<Reference>().ok()).map(|name| name.canonical())
+        image
+            .split('@')
+            .next()
+            .and_then(|name| name.parse::<ImageReference>().ok())
+            .map(|name| name.canonical())
     };
     for step in spec.pre_start.iter_mut().filter(|step| !step.image.is_empty() && !step.image.contains('@')) {
         let known = before
@@ -128,7 +131,7 @@ pub(super) async fn prefetch(
 pub(super) fn logins(stack: &StackSpec) -> Result<BTreeMap<String, AuthConfig>, Failure> {
     let mut logins = BTreeMap::new();
     for spec in &stack.services {
-        let Ok(image) = spec.task.container.image.parse::<Reference>() else { continue };
+        let Ok(image) = spec.task.container.image.parse::<ImageReference>() else { continue };
         if let Some(login) = login_for(image.domain())? {
             logins.insert(spec.name.clone(), login);
         }

@@ -1,10 +1,11 @@
 //! `skep stack quota`.
 
 use clap::Args;
+use skep_model::units::binary_size;
 
 use crate::client::{Client, Nothing};
 use crate::failure::Failure;
-use crate::output::{self, Listing, ListingFlags, binary_size};
+use crate::output::{self, Listing, ListingFlags};
 
 /// Cap the memory, CPU and processes of stacks and their builds, or list the caps.
 ///
@@ -13,10 +14,10 @@ use crate::output::{self, Listing, ListingFlags, binary_size};
 #[derive(Args, Debug)]
 pub(crate) struct Quota {
     /// Memory, such as 2G.
-    #[arg(long, value_name = "BYTES", requires = "stack", value_parser = skep_compose::parse_bytes)]
+    #[arg(long, value_name = "BYTES", requires = "stack", value_parser = skep_model::units::parse_bytes)]
     memory: Option<u64>,
     /// Number of CPUs, such as 1.5.
-    #[arg(long, value_name = "DECIMAL", requires = "stack", value_parser = skep_compose::parse_cpus)]
+    #[arg(long, value_name = "DECIMAL", requires = "stack", value_parser = skep_model::units::parse_cpus)]
     cpus: Option<u64>,
     /// Number of processes and threads.
     #[arg(long, value_name = "COUNT", requires = "stack")]

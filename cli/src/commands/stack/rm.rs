@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use clap::Args;
+use skep_model::units::parse_duration;
 use skep_rest::{Service, StackRemoved};
 
 use crate::client::{Client, Filters, Nothing, Query};
-use crate::commands::{duration, each};
+use crate::commands::each;
 use crate::failure::Failure;
 use crate::output;
 use crate::progress::gone;
@@ -18,7 +19,7 @@ pub(crate) struct Rm {
     #[arg(short, long, num_args = 0..=1, require_equals = true, default_value = "true", default_missing_value = "true")]
     detach: bool,
     /// Maximum time to wait for the tasks to end.
-    #[arg(long, value_name = "DURATION", value_parser = duration, default_value = "2m")]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "2m")]
     timeout: Duration,
     /// Names of the stacks.
     #[arg(required = true)]

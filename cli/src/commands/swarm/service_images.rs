@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::future::join_all;
-use skep_image::{Reference, builtin};
+use skep_model::{ImageReference, is_builtin_image};
 use skep_rest::{DistributionInspect, ImageSummary, Service};
 
 use crate::client::{Client, Query};
@@ -38,7 +38,7 @@ impl ServiceImages {
         let containers = services.into_iter().map(|service| service.spec.task_template.container_spec);
         let names = containers
             .flat_map(|it| it.project_files.into_iter().flatten().map(|file| file.image).chain([it.image]));
-        let names: BTreeSet<String> = names.filter(|name| !builtin::is_reference(name)).collect();
+        let names: BTreeSet<String> = names.filter(|name| !is_builtin_image(name)).collect();
         let found = names.into_iter().map(async |name| {
             let place = match on_this_node(&name, &own) {
                 Some(place) => place,
@@ -68,9 +68,9 @@ fn on_this_node(name: &str, own: &[ImageSummary]) -> Option<Whereabouts> {
     if own.iter().any(|image| name.ends_with(&image.id)) {
         return Some(Whereabouts::ThisNode);
     }
-    let wanted: Reference = name.parse().ok()?;
+    let wanted: ImageReference = name.parse().ok()?;
     let parsed =
-        |names: &[String]| names.iter().filter_map(|name| name.parse().ok()).collect::<Vec<Reference>>();
+        |names: &[String]| names.iter().filter_map(|name| name.parse().ok()).collect::<Vec<ImageReference>>();
     own.iter().find_map(|image| {
         let mut pulled = parsed(&image.repo_digests);
         pulled.retain(|known| known.repository() == wanted.repository() && known.digest() != Some(&image.id));
@@ -83,7 +83,7 @@ fn on_this_node(name: &str, own: &[ImageSummary]) -> Option<Whereabouts> {
 }
 
 async fn elsewhere(client: &Client, name: &str) -> Option<Whereabouts> {
-    let client = logged_in(client, name.parse::<Reference>().ok()?.domain()).ok()?;
+    let client = logged_in(client, name.parse::<ImageReference>().ok()?.domain()).ok()?;
     let path = format!("/distribution/{}/json", Query::segment(name));
     let found =
         tokio::time::timeout(REGISTRY_WAIT, client.get::<DistributionInspect>(&path)).await.ok()?.ok()?;

@@ -2,11 +2,12 @@
 
 use clap::Args;
 use serde_json::Value;
+use skep_model::units::binary_size;
 use skep_rest::{Info as DaemonInfo, SwarmInfo};
 
 use crate::client::Client;
 use crate::failure::Failure;
-use crate::output::{self, Template, binary_size};
+use crate::output::{self, Template};
 
 /// Show information on the daemon and its host.
 #[derive(Debug, Args)]

@@ -60,7 +60,7 @@ pub(crate) fn lifetime(text: &str) -> Result<Duration, String> {
     let time = [('d', 24), ('w', 7 * 24), ('y', 365 * 24)]
         .into_iter()
         .find_map(in_units)
-        .or_else(|| skep_compose::parse_duration(text).ok());
+        .or_else(|| skep_model::units::parse_duration(text).ok());
     time.filter(|time| (Duration::from_secs(1)..=LONGEST).contains(time))
         .ok_or_else(|| "use a time from 1s to 100 years, such as 30m, 12h, 90d, 4w or 1y".into())
 }

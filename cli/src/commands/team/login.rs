@@ -1,7 +1,7 @@
 //! `skep user login`.
 
 use clap::Args;
-use skep_identity::{Access, AccessKind};
+use skep_access::{Access, AccessKind};
 use skep_rest::WhoAmI;
 
 use crate::client::Client;

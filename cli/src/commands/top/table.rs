@@ -4,10 +4,11 @@ use ratatui::layout::{Alignment, Constraint, Rect};
 use ratatui::style::{Style, Stylize};
 use ratatui::text::Line;
 use ratatui::widgets::{self, Table};
+use skep_model::units::binary_size;
 
 use super::swarm::Row;
 use super::view::{Order, Tab, View};
-use crate::output::{binary_size, ellipsis, one_line};
+use crate::output::{ellipsis, one_line};
 
 /// Narrower terminals give the room of network and disk to the note, unless the rows are sorted by them.
 const WIDTH_FOR_RATES: u16 = 110;

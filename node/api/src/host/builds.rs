@@ -12,9 +12,6 @@ use tokio::net::UnixStream;
 use crate::host::error::HostError;
 use crate::host::traits::Upload;
 
-/// With a number, the directory of an additional context in the archive of the main one.
-pub const CONTEXT_PREFIX: &str = ".skep-context-";
-
 /// The progress of a build. The last event is `Built` or `Failed`.
 pub type BuildEvents = BoxStream<'static, BuildEvent>;
 
@@ -98,7 +95,7 @@ pub struct ImageBuild {
     pub cache_from: Vec<String>,
     /// Whether the client has asked that the image can be such a cache.
     pub inline_cache: bool,
-    /// Additional contexts by their names: `docker-image://NAME`, `local:DIRECTORY` of the session, or see [`CONTEXT_PREFIX`].
+    /// Additional contexts by their names: `docker-image://NAME`, `local:DIRECTORY` of the session, or see `protocol::CONTEXT_PREFIX`.
     pub contexts: BTreeMap<String, String>,
     /// Whether base images are pulled even if this node has them.
     pub pull: bool,

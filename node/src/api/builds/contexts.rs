@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::io::Cursor;
 
-use skep_api::{BuildKeys, CONTEXT_PREFIX, HostError, HostErrorKind};
+use skep_api::{BuildKeys, HostError, HostErrorKind};
 use skep_build::{BuildRequest, NamedContext};
 use skep_image::UnpackedDirectory;
+use skep_model::protocol::CONTEXT_PREFIX;
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
 use crate::api::images::store::receiving;

@@ -8,7 +8,8 @@ use skep_engine::{
     AttachError, Container, ContainerState, EngineError, Health, HealthResult, HealthStatus, Phase,
 };
 use skep_model::Timestamp;
-use skep_rest::{ContainerInspect, ContainerSummary, HealthSummary, human_duration, rfc3339};
+use skep_model::units::human_duration;
+use skep_rest::{ContainerInspect, ContainerSummary, HealthSummary, rfc3339};
 
 use super::network::{network_mode, networks, settings};
 use super::ports::{port_list, port_map};

@@ -2,8 +2,9 @@
 
 use skep_api::{ContainerCalls, ContainerCommit, HostError, HostErrorKind, Processes};
 use skep_engine::{LimitsUpdate, PROCESS_TITLES};
-use skep_image::{Commit, Reference};
+use skep_image::Commit;
 use skep_macros::boxed_async;
+use skep_model::ImageReference;
 use skep_rest::{ContainerStats, HostConfig};
 use tokio::net::TcpStream;
 
@@ -54,7 +55,12 @@ impl ContainerCalls for Node {
 
     async fn container_commit(&self, commit: ContainerCommit) -> Result<String, HostError> {
         let containers = known(self, &commit.container)?;
-        let name = commit.name.as_deref().map(str::parse::<Reference>).transpose().map_err(not_named)?;
+        let name = commit
+            .name
+            .as_deref()
+            .map(str::parse::<ImageReference>)
+            .transpose()
+            .map_err(|error| not_named(error.into()))?;
         let named = name.as_ref().map(ToString::to_string);
         let settings = Commit {
             changes: commit.changes,

@@ -2,7 +2,8 @@
 
 use futures::TryStreamExt;
 use skep_api::{Download, HostError, Upload};
-use skep_image::{Loaded, Reference, builtin};
+use skep_image::{Loaded, builtin};
+use skep_model::{ImageReference, is_builtin_image};
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
 use super::store::{announce, blocking, receiving, refused};
@@ -13,7 +14,7 @@ use crate::state::node::Node;
 pub(crate) async fn save(node: &Node, references: Vec<String>) -> Result<Download, HostError> {
     let names = references.clone();
     let saving = blocking(node, move |images| {
-        if names.iter().any(|name| builtin::is_reference(name)) {
+        if names.iter().any(|name| is_builtin_image(name)) {
             builtin::ensure(images)?;
         }
         images.save(&names)
@@ -47,7 +48,8 @@ pub(crate) async fn import(
     name: Option<&str>,
     changes: &[String],
 ) -> Result<String, HostError> {
-    let reference = name.map(str::parse::<Reference>).transpose().map_err(refused)?;
+    let reference =
+        name.map(str::parse::<ImageReference>).transpose().map_err(|error| refused(error.into()))?;
     let named = reference.as_ref().map(ToString::to_string);
     let archive = Box::pin(StreamReader::new(archive.into_stream()));
     let changes = changes.to_vec();

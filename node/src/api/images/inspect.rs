@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
-use skep_image::{HistoryStep, Image, Reference};
+use skep_image::{HistoryStep, Image};
+use skep_model::ImageReference;
 use skep_rest::{ImageConfig, ImageInspect, ImageStep, ImageSummary, from_rfc3339};
 
 /// Docker's id for steps that have no image of their own.
@@ -100,7 +101,7 @@ pub(crate) fn steps(image: &Image, steps: Vec<HistoryStep>) -> Vec<ImageStep> {
 /// Names in their short form.
 fn names(canonical: &[String]) -> Vec<String> {
     let short =
-        |name: &String| name.parse::<Reference>().map_or_else(|_| name.clone(), |name| name.to_string());
+        |name: &String| name.parse::<ImageReference>().map_or_else(|_| name.clone(), |name| name.to_string());
     canonical.iter().map(short).collect()
 }
 

@@ -5,8 +5,8 @@ use std::sync::Weak;
 
 use skep_api::{HostError, HostErrorKind};
 use skep_engine::{EngineEvent, EngineEvents};
-use skep_image::{Error, Image, ImageStore, Reference, Removed, builtin};
-use skep_model::Timestamp;
+use skep_image::{Error, Image, ImageStore, Removed, builtin};
+use skep_model::{ImageReference, Timestamp, is_builtin_image};
 use skep_rest::{DeletedImage, ImageInspect, ImageStep, ImageSummary};
 
 use super::inspect;
@@ -49,7 +49,8 @@ pub(crate) async fn history(node: &Node, reference: &str) -> Result<Vec<ImageSte
 
 /// Adds a name to an image.
 pub(crate) async fn tag(node: &Node, source: &str, target: &str) -> Result<(), HostError> {
-    let (source, target) = (source.to_owned(), target.parse::<Reference>().map_err(refused)?);
+    let (source, target) =
+        (source.to_owned(), target.parse::<ImageReference>().map_err(|error| refused(error.into()))?);
     let name = target.to_string();
     let tagged = blocking(node, move |images| {
         find(images, &source)?;
@@ -145,7 +146,7 @@ pub(crate) fn announce_to(
 
 /// Finds an image. The built-in one always exists.
 pub(crate) fn find(images: &ImageStore, reference: &str) -> Result<Image, Error> {
-    if builtin::is_reference(reference) {
+    if is_builtin_image(reference) {
         builtin::ensure(images)?;
     }
     images.find(reference)

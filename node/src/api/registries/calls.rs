@@ -4,10 +4,10 @@ use futures::{StreamExt, stream};
 use serde_json::json;
 use skep_api::{HostError, HostErrorKind, ImageOrigin, ImagePull, ImagePush, RegistryHost, TransferLines};
 use skep_engine::EngineEvents;
-use skep_image::{Reference, builtin};
+use skep_image::builtin;
 use skep_macros::boxed_async;
-use skep_model::FoundImage;
 use skep_model::StackAccess;
+use skep_model::{FoundImage, ImageReference, is_builtin_image};
 use skep_registry::Credentials;
 use skep_rest::{
     AuthConfig, DistributionDescriptor, DistributionInspect, DistributionPlatform, LoginAnswer, TransferLine,
@@ -24,11 +24,11 @@ use crate::state::node::Node;
 #[boxed_async]
 impl RegistryHost for Node {
     async fn image_pull(&self, pull: ImagePull) -> Result<TransferLines, HostError> {
-        let image: Reference = pull.image.parse().map_err(malformed)?;
+        let image: ImageReference = pull.image.parse().map_err(malformed)?;
         let platform = pull.platform.as_deref().map(str::parse::<Platform>).transpose();
         let platform = platform.map_err(|error| refused(&error))?;
         // Whatever a registry has under this name is another image.
-        if builtin::is_reference(&pull.image) {
+        if is_builtin_image(&pull.image) {
             blocking(self, builtin::ensure).await?;
             let line = TransferLine::status("", format!("Status: Image is up to date for {image}"));
             return Ok(stream::iter([line]).boxed());
@@ -47,15 +47,15 @@ impl RegistryHost for Node {
     }
 
     async fn image_push(&self, push: ImagePush) -> Result<TransferLines, HostError> {
-        let image: Reference = push.image.parse().map_err(malformed)?;
+        let image: ImageReference = push.image.parse().map_err(malformed)?;
         let (mover, login) = (Mover::of(self), push.login.map(credentials));
         if !push.all_tags {
             return mover.push(PushRequest { image, login }).await;
         }
         let here = self.images.list().into_iter().flat_map(|image| image.references);
-        let here = here.filter_map(|name| name.parse::<Reference>().ok());
-        let same = |other: &Reference| other.domain() == image.domain() && other.path() == image.path();
-        let tagged: Vec<Reference> = here.filter(same).collect();
+        let here = here.filter_map(|name| name.parse::<ImageReference>().ok());
+        let same = |other: &ImageReference| other.domain() == image.domain() && other.path() == image.path();
+        let tagged: Vec<ImageReference> = here.filter(same).collect();
         if tagged.is_empty() {
             let message = format!("this node has no image of the repository {}", push.image);
             return Err(HostError::new(HostErrorKind::NotFound, message));
@@ -71,7 +71,7 @@ impl RegistryHost for Node {
         image: &str,
         login: Option<AuthConfig>,
     ) -> Result<DistributionInspect, HostError> {
-        let image: Reference = image.parse().map_err(malformed)?;
+        let image: ImageReference = image.parse().map_err(malformed)?;
         if let Some(found) = exchange::find(self, &image, true).await {
             return Ok(without_registry(found));
         }
@@ -96,20 +96,20 @@ impl RegistryHost for Node {
     }
 
     async fn image_origin(&self, image: &str, login: Option<AuthConfig>) -> ImageOrigin {
-        if builtin::is_reference(image) {
+        if is_builtin_image(image) {
             return ImageOrigin::Public;
         }
         let (images, name) = (self.images.clone(), image.to_owned());
         let own =
             self.env.spawn_blocking("images", move || images.find(&name)).await.ok().and_then(Result::ok);
         // Docker's client adds the digest to its name.
-        if own.as_ref().is_some_and(|own| own.references.iter().any(|name| builtin::is_reference(name))) {
+        if own.as_ref().is_some_and(|own| own.references.iter().any(|name| is_builtin_image(name))) {
             return ImageOrigin::Public;
         }
         // Nodes start an image of this name that one of them has, whatever a registry says.
         if let Some(own) = own.filter(|own| {
             // Under a name by which it was pushed, the registry decides.
-            let name = image.parse::<Reference>().map(|name| name.canonical()).unwrap_or_default();
+            let name = image.parse::<ImageReference>().map(|name| name.canonical()).unwrap_or_default();
             let is_by_id = image.contains(own.id.digits())
                 || own.id.digits().starts_with(image.trim_start_matches("sha256:"));
             own.is_local() && (is_by_id || own.local_names().any(|known| *known == name))
@@ -121,7 +121,7 @@ impl RegistryHost for Node {
                 .cloned()
                 .map_or(ImageOrigin::Other, ImageOrigin::Stack);
         }
-        let Ok(image) = image.parse::<Reference>() else { return ImageOrigin::Other };
+        let Ok(image) = image.parse::<ImageReference>() else { return ImageOrigin::Other };
         let is_public = exchange::find(self, &image, false).await.is_none()
             && self.transfers.look_up(&image, login.map(credentials)).await.is_ok();
         if is_public { ImageOrigin::Public } else { ImageOrigin::Other }
@@ -224,7 +224,7 @@ fn credentials(login: AuthConfig) -> Credentials {
     }
 }
 
-fn malformed(error: skep_image::Error) -> HostError {
+fn malformed(error: skep_model::InvalidReference) -> HostError {
     HostError::new(HostErrorKind::Invalid, error)
 }
 

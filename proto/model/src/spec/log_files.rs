@@ -1,5 +1,6 @@
 //! Log driver options that decide how much of a container's output its node keeps.
 
+use crate::units::parse_whole_bytes;
 use crate::{Invalid, LogDriver, limits};
 
 /// The log drivers that nodes have.
@@ -86,7 +87,7 @@ impl LogFiles {
     /// Reads one option; false if the name is unknown.
     fn read(&mut self, key: &str, text: &str) -> Result<bool, &'static str> {
         match key {
-            "max-size" => self.size_max_bytes = parse_size(text).ok_or("a size like 10m")?,
+            "max-size" => self.size_max_bytes = parse_whole_bytes(text).ok_or("a size like 10m")?,
             "max-file" => {
                 let count = text.parse().ok().filter(|count| (1..=1000).contains(count));
                 self.files_max = count.ok_or("a number from 1 to 1000")?;
@@ -102,20 +103,6 @@ impl LogFiles {
 
 fn wrong(key: &str, text: &str, what: &str) -> Invalid {
     Invalid::new("options", format!("{key}: '{text}' is not {what}"))
-}
-
-/// Parses a size: `512`, `10k`, `10m` or `1g`, optionally followed by `b`.
-pub fn parse_size(text: &str) -> Option<u64> {
-    let lower = text.to_ascii_lowercase();
-    let number = lower.trim_end_matches(|c: char| c.is_ascii_alphabetic());
-    let factor: u64 = match lower.strip_prefix(number)? {
-        "" | "b" => 1,
-        "k" | "kb" => 1 << 10,
-        "m" | "mb" => 1 << 20,
-        "g" | "gb" => 1 << 30,
-        _ => return None,
-    };
-    number.parse::<u64>().ok()?.checked_mul(factor).filter(|&bytes| bytes != 0)
 }
 
 #[cfg(test)]

@@ -55,7 +55,7 @@ pub use host_settings::{
 pub use isolation::{Device, NamespaceMode, NetworkMode, SeccompMode};
 pub use kept_data::{DataMount, KEEP_DATA_LABEL, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL, Tie};
 pub use link_options::LinkOptions;
-pub use log_files::{LOG_DRIVERS, LogFiles, parse_size};
+pub use log_files::{LOG_DRIVERS, LogFiles};
 pub use mount::{Mount, MountKind, Propagation, Recursion, VolumeMount};
 pub use neighbours::{Neighbours, SharedMemory, VolumesFrom};
 pub use network::{LocalAddressing, NetworkSpec, NetworkTarget, ServiceNetwork};

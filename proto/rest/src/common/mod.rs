@@ -1,11 +1,9 @@
 //! What all requests and answers use: errors, times, durations and the versions of objects.
 
 mod error;
-mod human_duration;
 mod time;
 mod version;
 
 pub use error::{ErrorMessage, Unsupported};
-pub use human_duration::human_duration;
 pub use time::{from_rfc3339, known as known_time, rfc3339};
 pub use version::Version;

@@ -74,7 +74,7 @@ fn bind(text: &str) -> Result<model::Mount, Unsupported> {
 fn tmpfs(path: &str, text: &str) -> model::Mount {
     let (mut size_bytes, mut mode, mut read_only, mut options) = (None, None, false, Vec::new());
     for option in text.split(',').filter(|option| !option.is_empty()) {
-        let size = option.strip_prefix("size=").and_then(model::parse_size);
+        let size = option.strip_prefix("size=").and_then(model::units::parse_whole_bytes);
         let bits = option.strip_prefix("mode=").and_then(|bits| u32::from_str_radix(bits, 8).ok());
         match option {
             "ro" | "rw" => read_only = option == "ro",

@@ -1,7 +1,8 @@
 //! Rewrites what either program prints, where two spellings mean the same. docs/compose.md lists these differences.
 
 use serde_json::{Map, Value, json};
-use skep_compose::{parse_bytes, parse_duration, split_command};
+use skep_compose::split_command;
+use skep_model::units::{parse_bytes, parse_duration};
 
 /// The file without defaults and extensions, and with one form for each value.
 pub(super) fn in_one_spelling(mut file: Value) -> Value {

@@ -12,8 +12,8 @@ use sha2::{Digest, Sha256};
 use skep_build::{
     Base, BuildError, BuildHost, Channel, Download, Keyring, LayerId, NewImage, RunRequest, StepOutput, View,
 };
-use skep_image::{BuildLayers, Reference, UnpackedDirectory};
-use skep_model::{Content, PullPolicy, Quota};
+use skep_image::{BuildLayers, UnpackedDirectory};
+use skep_model::{Content, ImageReference, PullPolicy, Quota};
 use skep_runtime::Latest;
 use tokio::sync::OwnedRwLockReadGuard;
 
@@ -84,7 +84,7 @@ impl BuildMachine {
 
     /// The image that a Dockerfile gets under this name.
     pub fn base_name<'a>(&'a self, name: &'a str) -> &'a str {
-        let canonical = |name: &str| name.parse::<Reference>().ok().map(|name| name.canonical());
+        let canonical = |name: &str| name.parse::<ImageReference>().ok().map(|name| name.canonical());
         let is_meant =
             |base: &&String| base.split_once('@').is_some_and(|(own, _)| canonical(own) == canonical(name));
         self.bases.iter().find(is_meant).map_or(name, String::as_str)
@@ -118,7 +118,7 @@ impl BuildMachine {
         if !fresh && self.engine.images.find(image).await.is_ok() {
             return None;
         }
-        let reference: Reference = image.parse().ok()?;
+        let reference: ImageReference = image.parse().ok()?;
         self.keyring.as_ref()?.login(reference.domain()).await.map(|login| Content(login.0))
     }
 
@@ -207,7 +207,7 @@ impl BuildHost for BuildMachine {
     }
 
     async fn finish(&self, image: NewImage, names: &[String]) -> Result<String, BuildError> {
-        let names = names.iter().map(|name| name.parse::<Reference>()).collect::<Result<Vec<_>, _>>();
+        let names = names.iter().map(|name| name.parse::<ImageReference>()).collect::<Result<Vec<_>, _>>();
         let names = names.map_err(BuildError::build_host)?;
         let layers: Vec<String> = image.layers.into_iter().map(|layer| layer.0).collect();
         let context = self.take_context();

@@ -12,8 +12,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_image::{Image, ImageId, ImageStore, Reference, builtin};
-use skep_model::{Content, PullPolicy};
+use skep_image::{Image, ImageId, ImageStore, builtin};
+use skep_model::{Content, ImageReference, PullPolicy, is_builtin_image};
 use skep_registry::Credentials;
 use skep_runtime::{Env, Latest};
 use skep_transfer::{PullRequest, Pulled, Transfer, TransferError, Transfers};
@@ -61,7 +61,7 @@ impl Images {
     pub(crate) async fn find(&self, reference: &str) -> Result<Image, EngineError> {
         let (images, reference) = (self.store.clone(), reference.to_owned());
         let found = skep_runtime::spawn_blocking(move || {
-            if builtin::is_reference(&reference) {
+            if is_builtin_image(&reference) {
                 builtin::ensure(&images)?;
             }
             let image = images.find(&reference)?;
@@ -93,7 +93,7 @@ impl Images {
         progress: &Latest<String>,
     ) -> Result<Image, EngineError> {
         let here = self.find(needed.image).await;
-        let is_builtin = builtin::is_reference(needed.image);
+        let is_builtin = is_builtin_image(needed.image);
         match (needed.policy, here) {
             (PullPolicy::Always, here) if !is_builtin && !is_exact(needed.image, &here) => {
                 match (self.pull(needed, progress).await, here) {
@@ -133,7 +133,7 @@ impl Images {
     async fn pull(&self, needed: ImageRequest<'_>, progress: &Latest<String>) -> Result<Image, EngineError> {
         // An id is not a name, so no registry knows it.
         let missing = || skep_image::Error::NotFound(needed.image.to_owned());
-        let image: Reference = needed.image.parse().map_err(|_| missing())?;
+        let image: ImageReference = needed.image.parse().map_err(|_| missing())?;
         let request = PullRequest::new(image, login(needed.login));
         if let Some((next, reason)) = self.failed_pulls.next(&request, self.env.now()) {
             progress.set(format!("waiting to pull {} again: {reason}", needed.image));

@@ -1,13 +1,14 @@
 //! What an archive says of its images.
 
+use skep_model::ImageReference;
+
 use super::spool::Stored;
-use crate::Reference;
 
 /// One image in an archive.
 pub(crate) struct Archived {
     /// The configuration exactly as in the archive; its digest is the image's id.
     pub(crate) config: Vec<u8>,
-    pub(crate) references: Vec<Reference>,
+    pub(crate) references: Vec<ImageReference>,
     /// The lowest layer first.
     pub(crate) layers: Vec<ArchivedLayer>,
 }

@@ -53,7 +53,7 @@ fn image(spool: &Spool, item: Item) -> Result<Archived, Error> {
         item.repo_tags.unwrap_or_default().iter().map(|tag| tag.parse()).collect::<Result<_, _>>()?;
     let layer = |name: String| {
         let place = spool.get(&name)?;
-        let digest = name.strip_prefix(BLOBS).filter(|digits| digest::are_digits(digits));
+        let digest = name.strip_prefix(BLOBS).filter(|digits| skep_model::is_sha256_hex(digits));
         let stated = digest.map(|digits| (format!("sha256:{digits}"), place.size));
         Ok(ArchivedLayer { place, stated, name })
     };
@@ -64,5 +64,5 @@ fn image(spool: &Spool, item: Item) -> Result<Archived, Error> {
 /// The digest that a file's name states: `<digits>.json`, or `<digits>` in the directory of blobs.
 fn stated(name: &str) -> Option<String> {
     let digits = name.strip_prefix(BLOBS).or_else(|| name.strip_suffix(".json"))?;
-    digest::are_digits(digits).then(|| format!("sha256:{digits}"))
+    skep_model::is_sha256_hex(digits).then(|| format!("sha256:{digits}"))
 }

@@ -4,12 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
+use skep_model::ImageReference;
 use skep_model::limits::IMAGE_INDEX_DEPTH_MAX;
 
 use super::spool::{Spool, json};
 use super::{Archived, ArchivedLayer};
 use crate::platform::Platform;
-use crate::{Error, Reference, digest};
+use crate::{Error, digest};
 
 /// The file that identifies the format.
 pub(super) const INDEX: &str = "index.json";
@@ -76,7 +77,7 @@ pub(super) fn images(spool: &Spool) -> Result<Vec<Archived>, Error> {
 /// The images found so far, by the digest of their manifest.
 struct Search<'a> {
     spool: &'a Spool,
-    found: BTreeMap<String, (Document, Vec<Reference>)>,
+    found: BTreeMap<String, (Document, Vec<ImageReference>)>,
     order: Vec<String>,
     /// Other platforms that the archive has images for.
     others: BTreeSet<String>,
@@ -87,7 +88,7 @@ impl Search<'_> {
     fn visit(
         &mut self,
         descriptor: &Descriptor,
-        name: Option<Reference>,
+        name: Option<ImageReference>,
         depth: usize,
     ) -> Result<bool, Error> {
         let noted = |key: &str| descriptor.annotations.as_ref().and_then(|notes| notes.get(key));
@@ -128,7 +129,7 @@ impl Search<'_> {
     }
 }
 
-fn image(spool: &Spool, manifest: Document, references: Vec<Reference>) -> Result<Archived, Error> {
+fn image(spool: &Spool, manifest: Document, references: Vec<ImageReference>) -> Result<Archived, Error> {
     let config =
         manifest.config.ok_or_else(|| Error::Archive("a manifest names no configuration".to_owned()))?;
     let layer = |layer: Descriptor| {

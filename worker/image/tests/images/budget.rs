@@ -4,7 +4,8 @@ use std::fs::{self, File};
 use std::time::{Duration, SystemTime};
 
 use nix::mount::{MntFlags, MsFlags, mount, umount2};
-use skep_image::{Error, ImageId, ImageStore, Reference, Removed};
+use skep_image::{Error, ImageId, ImageStore, Removed};
+use skep_model::ImageReference;
 
 use crate::archives::{architecture, config, digest, docker_archive, tar};
 
@@ -53,7 +54,7 @@ fn names_by_digest_go_with_the_tags_of_their_repository() {
     let other = format!("other@sha256:{}", "1".repeat(64));
     let name = |names: &[&str]| {
         let raw = store.raw_config(&id).unwrap();
-        let names: Vec<Reference> = names.iter().map(|name| name.parse().unwrap()).collect();
+        let names: Vec<ImageReference> = names.iter().map(|name| name.parse().unwrap()).collect();
         let layer = skep_image::RemoteLayer::default();
         store.receive(&raw, vec![layer]).unwrap().finish(&names, None).unwrap();
     };

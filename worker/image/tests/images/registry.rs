@@ -5,7 +5,8 @@ use std::io::Read;
 use std::path::Path;
 use std::thread;
 
-use skep_image::{Error, ImageStore, Reference, RemoteLayer};
+use skep_image::{Error, ImageStore, RemoteLayer};
+use skep_model::ImageReference;
 
 use crate::archives::{architecture, config, digest, docker_archive, gzip, tar};
 
@@ -17,7 +18,7 @@ fn remote(blob: &[u8]) -> RemoteLayer {
     RemoteLayer { media_type, digest: digest(blob), size: blob.len() as u64 }
 }
 
-fn names(texts: &[&str]) -> Vec<Reference> {
+fn names(texts: &[&str]) -> Vec<ImageReference> {
     texts.iter().map(|text| text.parse().unwrap()).collect()
 }
 

@@ -3,7 +3,8 @@
 use std::fs;
 
 use serde_json::Value;
-use skep_image::{Error, ImageStore, Reference, builtin};
+use skep_image::{Error, ImageStore, builtin};
+use skep_model::ImageReference;
 
 use crate::archives::{Layout, architecture, config, docker_archive, gzip, tar};
 
@@ -41,7 +42,7 @@ fn saved_images_are_loaded_with_the_same_ids_and_names() {
         store.load(gzip(&docker_archive(&[name], &config, layers)).as_slice()).unwrap().remove(0).id
     };
     let (web, api) = (load("web:1", &[&base, &top]), load("example.org/api:2", &[&base, &top, &base]));
-    store.tag("web:1", &"web:other".parse::<Reference>().unwrap()).unwrap();
+    store.tag("web:1", &"web:other".parse::<ImageReference>().unwrap()).unwrap();
     let archive = saved(&store, &["web", "example.org/api:2"]);
     let found = files(&archive);
     let layers = found.iter().filter(|(_, content)| *content == base || *content == top).count();
@@ -129,7 +130,7 @@ fn an_image_on_top_of_the_built_in_one_is_saved() {
     let written = directory.path().join("written");
     fs::create_dir(&written).unwrap();
     fs::write(written.join("new"), "x").unwrap();
-    let base = store.find(builtin::NAME).unwrap();
+    let base = store.find(skep_model::BUILTIN_IMAGE).unwrap();
     store.commit(&base, &written, skep_image::Commit::default(), "mine".parse().ok()).unwrap();
     other.load(saved(&store, &["mine"]).as_slice()).unwrap();
     assert_eq!(other.find("mine").unwrap().layers.len(), 2);

@@ -5,11 +5,12 @@ use std::io::{self, Read};
 use std::path::Path;
 use std::thread;
 
-use skep_image::{Error, ImageStore, Reference, Removed};
+use skep_image::{Error, ImageStore, Removed};
+use skep_model::ImageReference;
 
 use crate::archives::{architecture, config, docker_archive, gzip, tar};
 
-fn reference(text: &str) -> Reference {
+fn reference(text: &str) -> ImageReference {
     text.parse().unwrap()
 }
 

@@ -1,52 +1,9 @@
-//! The names of Linux capabilities, and the set that a process gets.
+//! The set of Linux capabilities that a process gets.
+
+use skep_model::capability::{self, NAMES, number};
 
 use super::Capabilities;
 use crate::{Failure, FailureKind};
-
-/// Names in the order of their numbers, from linux/capability.h.
-const NAMES: [&str; 41] = [
-    "CHOWN",
-    "DAC_OVERRIDE",
-    "DAC_READ_SEARCH",
-    "FOWNER",
-    "FSETID",
-    "KILL",
-    "SETGID",
-    "SETUID",
-    "SETPCAP",
-    "LINUX_IMMUTABLE",
-    "NET_BIND_SERVICE",
-    "NET_BROADCAST",
-    "NET_ADMIN",
-    "NET_RAW",
-    "IPC_LOCK",
-    "IPC_OWNER",
-    "SYS_MODULE",
-    "SYS_RAWIO",
-    "SYS_CHROOT",
-    "SYS_PTRACE",
-    "SYS_PACCT",
-    "SYS_ADMIN",
-    "SYS_BOOT",
-    "SYS_NICE",
-    "SYS_RESOURCE",
-    "SYS_TIME",
-    "SYS_TTY_CONFIG",
-    "MKNOD",
-    "LEASE",
-    "AUDIT_WRITE",
-    "AUDIT_CONTROL",
-    "SETFCAP",
-    "MAC_OVERRIDE",
-    "MAC_ADMIN",
-    "SYSLOG",
-    "WAKE_ALARM",
-    "BLOCK_SUSPEND",
-    "AUDIT_READ",
-    "PERFMON",
-    "BPF",
-    "CHECKPOINT_RESTORE",
-];
 
 /// The 14 capabilities that Docker gives by default.
 pub const DEFAULT_CAPABILITIES: [&str; 14] = [
@@ -115,21 +72,8 @@ fn dropped_by_name(dropped: u64, all_dropped: bool) -> u64 {
 }
 
 fn mask(names: &[String]) -> Result<u64, Failure> {
-    names.iter().try_fold(0, |set, name| {
-        if name.eq_ignore_ascii_case("all") {
-            return Ok(set | CapabilitySet::ALL.0);
-        }
-        let number = number(name).ok_or_else(|| {
-            Failure::new(FailureKind::Config, format!("capability {name:?} does not exist"))
-        })?;
-        Ok(set | 1 << number)
-    })
-}
-
-fn number(name: &str) -> Option<usize> {
-    let upper = name.to_ascii_uppercase();
-    let plain = upper.strip_prefix("CAP_").unwrap_or(&upper);
-    NAMES.iter().position(|known| *known == plain)
+    let set = names.iter().try_fold(0, |set, name| capability::mask(name).map(|mask| set | mask));
+    set.map_err(|unknown| Failure::new(FailureKind::Config, unknown.to_string()))
 }
 
 #[cfg(test)]

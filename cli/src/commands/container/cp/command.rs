@@ -1,13 +1,14 @@
 //! `skep cp`.
 
 use clap::Args;
+use skep_model::units::decimal_size;
 
 use super::copy::Copy;
 use super::holder::Holder;
 use super::side::Side;
 use crate::client::Client;
 use crate::failure::Failure;
-use crate::output::{self, decimal_size};
+use crate::output;
 
 /// Copy files between a container and this machine.
 #[derive(Debug, Args)]

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use clap::Args;
+use skep_model::units::parse_duration;
 use skep_model::{HealthCheck, HealthTest};
 
 use super::process::set;
-use crate::commands::duration;
 use crate::failure::Failure;
 
 /// Health checks of a container or a service's containers.
@@ -17,19 +17,19 @@ pub(crate) struct Health {
     #[arg(long, value_name = "COMMAND")]
     health_cmd: Option<String>,
     /// Time between two health checks.
-    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     health_interval: Option<Duration>,
     /// Maximum time to allow one check to run.
-    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     health_timeout: Option<Duration>,
     /// Consecutive failures needed to report unhealthy.
     #[arg(long, value_name = "COUNT")]
     health_retries: Option<u32>,
     /// Time for the container to start; failures during it do not count.
-    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     health_start_period: Option<Duration>,
     /// Time between two health checks during the start period.
-    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     health_start_interval: Option<Duration>,
     /// Disable any container-specified HEALTHCHECK.
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true", value_name = "BOOL")]

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use clap::Args;
+use skep_model::units::parse_duration;
 use skep_model::{ContainerSpec, ServiceSpec};
 
 use super::lists::add_words;
-use crate::commands::duration;
 use crate::failure::Failure;
 
 /// Settings of the container's process.
@@ -40,7 +40,7 @@ pub(crate) struct Process {
     #[arg(long, value_name = "SIGNAL")]
     stop_signal: Option<String>,
     /// Time to wait before force killing a container.
-    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     stop_grace_period: Option<Duration>,
     /// Add Linux capabilities.
     #[arg(long, value_name = "CAPABILITY")]

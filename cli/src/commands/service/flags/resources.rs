@@ -10,19 +10,19 @@ use super::process::set;
 #[derive(Debug, Args)]
 pub(crate) struct Resources {
     /// Limit CPUs.
-    #[arg(long, value_name = "DECIMAL", value_parser = skep_compose::parse_cpus)]
+    #[arg(long, value_name = "DECIMAL", value_parser = skep_model::units::parse_cpus)]
     limit_cpu: Option<u64>,
     /// Limit memory.
-    #[arg(long, value_name = "BYTES", value_parser = skep_compose::parse_bytes)]
+    #[arg(long, value_name = "BYTES", value_parser = skep_model::units::parse_bytes)]
     limit_memory: Option<u64>,
     /// Limit maximum number of processes (0 = unlimited).
     #[arg(long, value_name = "COUNT")]
     limit_pids: Option<u64>,
     /// Reserve CPUs.
-    #[arg(long, value_name = "DECIMAL", value_parser = skep_compose::parse_cpus)]
+    #[arg(long, value_name = "DECIMAL", value_parser = skep_model::units::parse_cpus)]
     reserve_cpu: Option<u64>,
     /// Reserve memory.
-    #[arg(long, value_name = "BYTES", value_parser = skep_compose::parse_bytes)]
+    #[arg(long, value_name = "BYTES", value_parser = skep_model::units::parse_bytes)]
     reserve_memory: Option<u64>,
 }
 

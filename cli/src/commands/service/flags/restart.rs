@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use clap::Args;
+use skep_model::units::parse_duration;
 use skep_model::{RestartCondition, ServiceSpec};
 
 use super::process::set;
-use crate::commands::duration;
 
 /// When tasks that ended are restarted.
 #[derive(Debug, Args)]
@@ -15,13 +15,13 @@ pub(crate) struct Restart {
     #[arg(long, value_name = "CONDITION")]
     restart_condition: Option<RestartCondition>,
     /// Delay between restart attempts.
-    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     restart_delay: Option<Duration>,
     /// Maximum number of restarts before giving up (0 = unlimited).
     #[arg(long, value_name = "COUNT")]
     restart_max_attempts: Option<u64>,
     /// Window used to evaluate the restart policy.
-    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     restart_window: Option<Duration>,
 }
 

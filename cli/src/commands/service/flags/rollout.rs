@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use clap::Args;
+use skep_model::units::parse_duration;
 use skep_model::{FailureAction, ServiceSpec, UpdateConfig, UpdateOrder};
 
 use super::process::set;
-use crate::commands::duration;
 
 /// How an update replaces the tasks.
 #[derive(Debug, Args)]
@@ -15,10 +15,10 @@ pub(crate) struct Rollout {
     #[arg(long, value_name = "COUNT")]
     update_parallelism: Option<u64>,
     /// Delay between updates.
-    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     update_delay: Option<Duration>,
     /// Duration after each task update to monitor for failure.
-    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     update_monitor: Option<Duration>,
     /// Action on update failure (pause, continue, rollback).
     #[arg(long, value_name = "ACTION")]
@@ -38,10 +38,10 @@ pub(crate) struct Rollback {
     #[arg(long, value_name = "COUNT")]
     rollback_parallelism: Option<u64>,
     /// Delay between task rollbacks.
-    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     rollback_delay: Option<Duration>,
     /// Duration after each task rollback to monitor for failure.
-    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     rollback_monitor: Option<Duration>,
     /// Action on rollback failure (pause, continue).
     #[arg(long, value_name = "ACTION", value_parser = rollback_action)]

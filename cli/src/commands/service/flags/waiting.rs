@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use clap::Args;
-
-use crate::commands::duration;
+use skep_model::units::parse_duration;
 
 /// Whether and how long a command waits for the service.
 #[derive(Debug, Args)]
@@ -16,6 +15,6 @@ pub(crate) struct Waiting {
     #[arg(short, long)]
     pub(crate) quiet: bool,
     /// Maximum time to wait for the service.
-    #[arg(long, value_name = "DURATION", value_parser = duration, default_value = "5m")]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "5m")]
     pub(crate) timeout: Duration,
 }

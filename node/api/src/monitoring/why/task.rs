@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use skep_model::units::human_duration;
 use skep_model::{Dismissal, RestartCondition, ServiceSpec, TaskState, Timestamp};
-use skep_rest::{Why, WhyLink, human_duration, rfc3339};
+use skep_rest::{Why, WhyLink, rfc3339};
 use skep_store::View;
 
 use super::history::TaskHistory;

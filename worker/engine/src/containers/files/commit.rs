@@ -3,7 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_image::{Commit, ImageId, Reference};
+use skep_image::{Commit, ImageId};
+use skep_model::ImageReference;
 
 use crate::containers::Containers;
 use crate::containers::model::container::Container;
@@ -24,7 +25,7 @@ impl Containers {
         self: &Arc<Self>,
         reference: &str,
         commit: Commit,
-        name: Option<Reference>,
+        name: Option<ImageReference>,
         still: bool,
     ) -> Result<ImageId, EngineError> {
         let container = self.table.find(reference)?;

@@ -39,8 +39,10 @@ fn mount(mount: &CdiMount) -> Result<Mount, String> {
     match mount.kind.as_str() {
         "" | "bind" | "none" => {}
         "tmpfs" => {
-            let size =
-                mount.options.iter().find_map(|option| skep_model::parse_size(option.strip_prefix("size=")?));
+            let size = mount
+                .options
+                .iter()
+                .find_map(|option| skep_model::units::parse_whole_bytes(option.strip_prefix("size=")?));
             return Ok(Mount::Tmpfs {
                 target: mount.container_path.clone().into(),
                 size_bytes: size,

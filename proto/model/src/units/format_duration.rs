@@ -1,9 +1,9 @@
-//! Formats durations as Go does, which is also the format of Docker's flags.
+//! Formats durations in forms that `parse_duration` reads.
 
 use std::time::Duration;
 
-/// Formats nanoseconds as `1h30m0s`, `1.5s` or `250ms`.
-pub(crate) fn go_duration(nanos: u64) -> String {
+/// Formats nanoseconds as Go and Docker's flags do: `1h30m0s`, `1.5s` or `250ms`.
+pub fn go_duration(nanos: u64) -> String {
     let whole = Duration::from_nanos(nanos);
     if nanos == 0 {
         return "0s".to_owned();
@@ -25,6 +25,26 @@ pub(crate) fn go_duration(nanos: u64) -> String {
     }
 }
 
+/// Leaves out the parts that are zero, as people do in stack files: `1h30m`, `250ms`.
+pub fn compact_duration(length: Duration) -> String {
+    if length < Duration::from_secs(1) {
+        return if length.is_zero() { "0s".into() } else { format!("{length:?}") };
+    }
+    let (whole, rest) = (length.as_secs(), Duration::new(length.as_secs() % 60, length.subsec_nanos()));
+    let large = [(whole / 3600, 'h'), (whole / 60 % 60, 'm')].into_iter().filter(|part| part.0 > 0);
+    let seconds = (!rest.is_zero()).then(|| format!("{}s", rest.as_secs_f64()));
+    large.map(|(amount, unit)| format!("{amount}{unit}")).chain(seconds).collect()
+}
+
+/// Formats nanoseconds as a whole number of seconds, milliseconds or nanoseconds: `90s`, `1500ms`.
+pub fn single_unit_duration(nanos: i64) -> String {
+    match nanos {
+        _ if nanos % 1_000_000_000 == 0 => format!("{}s", nanos / 1_000_000_000),
+        _ if nanos % 1_000_000 == 0 => format!("{}ms", nanos / 1_000_000),
+        _ => format!("{nanos}ns"),
+    }
+}
+
 /// Formats a value in units of `unit`, with only the decimal places that are needed.
 fn decimal(number: u64, unit: u64) -> String {
     let digits = unit.ilog10() as usize;
@@ -42,7 +62,7 @@ mod tests {
     #[test]
     fn durations_read_back() {
         for text in ["0s", "1ns", "1.5µs", "250ms", "10s", "1.5s", "1m0s", "1m30s", "1h0m0s", "2h3m4.005s"] {
-            let nanos = skep_compose::parse_duration(text).unwrap().as_nanos() as u64;
+            let nanos = crate::units::parse_duration(text).unwrap().as_nanos() as u64;
             assert_eq!(go_duration(nanos), text);
         }
     }

@@ -2,11 +2,29 @@
 
 use std::time::Duration;
 
+use super::parse_size::decimal;
+
+const HOUR_NANOS: u128 = 3_600_000_000_000;
+
 /// Parses a duration in Go's format: `1h30m`, `10s`, `1.5s` or `250ms`.
 ///
 /// # Errors
 /// If the text is not a duration, or its nanoseconds do not fit in 64 bits.
 pub fn parse_duration(text: &str) -> Result<Duration, String> {
+    parse(text, unit_nanos)
+}
+
+/// Parses a duration that may also have days and weeks: `2d`, `1w12h`.
+pub fn parse_age(text: &str) -> Option<Duration> {
+    let with_days = |unit: &str| match unit {
+        "d" => Some(24 * HOUR_NANOS),
+        "w" => Some(7 * 24 * HOUR_NANOS),
+        unit => unit_nanos(unit),
+    };
+    parse(text, with_days).ok()
+}
+
+fn parse(text: &str, scale_of: fn(&str) -> Option<u128>) -> Result<Duration, String> {
     let wrong = || format!("'{text}' is not a duration like 10s, 1m30s or 250ms");
     if text == "0" {
         return Ok(Duration::ZERO);
@@ -21,7 +39,7 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
         let (number, after) = rest.split_at(end);
         let end = after.find(|c: char| c.is_ascii_digit() || c == '.').unwrap_or(after.len());
         let (unit, after) = after.split_at(end);
-        let part = in_nanos(number, unit).ok_or_else(wrong)?;
+        let part = scale_of(unit).and_then(|scale| decimal(number, scale)).ok_or_else(wrong)?;
         nanos = nanos.checked_add(part).ok_or_else(wrong)?;
         rest = after;
     }
@@ -29,17 +47,16 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
     Ok(Duration::from_nanos(nanos))
 }
 
-fn in_nanos(number: &str, unit: &str) -> Option<u128> {
-    let scale: u128 = match unit {
+fn unit_nanos(unit: &str) -> Option<u128> {
+    Some(match unit {
         "ns" => 1,
         "us" | "µs" | "μs" => 1_000,
         "ms" => 1_000_000,
         "s" => 1_000_000_000,
         "m" => 60_000_000_000,
-        "h" => 3_600_000_000_000,
+        "h" => HOUR_NANOS,
         _ => return None,
-    };
-    super::size::decimal(number, scale)
+    })
 }
 
 #[cfg(test)]
@@ -58,6 +75,12 @@ mod tests {
         for bad in ["", "10", "s", "1x", "1d", "-5s", "1..5s", "99999999999999999h", "10 s"] {
             assert!(parse_duration(bad).is_err(), "{bad}");
         }
+    }
+
+    #[test]
+    fn ages_have_days_and_weeks() {
+        assert_eq!(parse_age("1w1d1h"), parse_duration("193h").ok());
+        assert_eq!(parse_age("1y"), None);
     }
 
     proptest! {

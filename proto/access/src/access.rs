@@ -14,14 +14,12 @@ use ring::rand::{SecureRandom, SystemRandom};
 use rustls::client::Resumption;
 use rustls::version::TLS13;
 use rustls::{ClientConfig, RootCertStore};
-use rustls_pki_types::TrustAnchor;
+use rustls_pki_types::pem::PemObject;
+use rustls_pki_types::{CertificateDer, TrustAnchor};
 use sha2::{Digest, Sha256};
 use skep_model::CredentialId;
+use skep_model::protocol::API_PROTOCOL;
 use thiserror::Error;
-
-use crate::IdentityError;
-use crate::authority::first_certificate;
-use crate::tls::API_PROTOCOL;
 
 const CHECKSUM_BYTES: usize = 4;
 
@@ -56,6 +54,20 @@ pub enum MalformedAccess {
     Damaged,
 }
 
+/// A certificate, key or TLS setting could not be read or made.
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+#[error("the {what} cannot be used: {reason}")]
+pub struct AccessError {
+    what: &'static str,
+    reason: String,
+}
+
+impl AccessError {
+    fn unusable(what: &'static str) -> impl Fn(&dyn fmt::Display) -> Self {
+        move |error| Self { what, reason: error.to_string() }
+    }
+}
+
 impl AccessKind {
     const ALL: [Self; 3] = [Self::Token, Self::Invitation, Self::Key];
 
@@ -76,9 +88,11 @@ impl Access {
         id: CredentialId,
         secret: [u8; 32],
         root_pem: &str,
-    ) -> Result<Self, IdentityError> {
-        let (mut roots, unusable) = (RootCertStore::empty(), IdentityError::unusable("root certificate"));
-        roots.add(first_certificate(root_pem, "root certificate")?).map_err(|error| unusable(&error))?;
+    ) -> Result<Self, AccessError> {
+        let (mut roots, unusable) = (RootCertStore::empty(), AccessError::unusable("root certificate"));
+        let certificate =
+            CertificateDer::from_pem_slice(root_pem.as_bytes()).map_err(|error| unusable(&error))?;
+        roots.add(certificate).map_err(|error| unusable(&error))?;
         let root = roots.roots.pop().ok_or_else(|| unusable(&"there is none"))?;
         let (root_subject, root_key) = (root.subject.to_vec(), root.subject_public_key_info.to_vec());
         Ok(Self { kind, id, managers: Vec::new(), secret, root_subject, root_key })
@@ -88,9 +102,9 @@ impl Access {
     ///
     /// # Errors
     /// If the system has no random numbers.
-    pub fn new_key(&self) -> Result<Self, IdentityError> {
+    pub fn new_key(&self) -> Result<Self, AccessError> {
         let mut secret = [0; 32];
-        SystemRandom::new().fill(&mut secret).map_err(|error| IdentityError::unusable("new key")(&error))?;
+        SystemRandom::new().fill(&mut secret).map_err(|error| AccessError::unusable("new key")(&error))?;
         Ok(Self { kind: AccessKind::Key, secret, ..self.clone() })
     }
 
@@ -99,11 +113,11 @@ impl Access {
         Sha256::digest(self.secret).to_vec()
     }
 
-    /// TLS settings that accept only managers of this swarm, under the name [`crate::SERVER_NAME`].
+    /// TLS settings that accept only managers of this swarm, under the name [`skep_model::protocol::SERVER_NAME`].
     ///
     /// # Errors
     /// If TLS 1.3 is not available.
-    pub fn tls(&self) -> Result<Arc<ClientConfig>, IdentityError> {
+    pub fn tls(&self) -> Result<Arc<ClientConfig>, AccessError> {
         let root = TrustAnchor {
             subject: self.root_subject.clone().into(),
             subject_public_key_info: self.root_key.clone().into(),
@@ -112,7 +126,7 @@ impl Access {
         let mut config =
             ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
                 .with_protocol_versions(&[&TLS13])
-                .map_err(|error| IdentityError::unusable("TLS settings")(&error))?
+                .map_err(|error| AccessError::unusable("TLS settings")(&error))?
                 .with_root_certificates(RootCertStore { roots: vec![root] })
                 .with_no_client_auth();
         config.resumption = Resumption::disabled();
@@ -184,7 +198,7 @@ pub(crate) mod tests {
     use super::*;
 
     pub(crate) fn of(kind: AccessKind) -> Access {
-        let root = crate::new_root(Timestamp::from_nanos(1_800_000_000_000_000_000)).unwrap();
+        let root = skep_identity::new_root(Timestamp::from_nanos(1_800_000_000_000_000_000)).unwrap();
         let managers = vec!["10.0.0.1:2377".into(), "[fd00::1]:2377".into()];
         Access {
             managers,

@@ -25,6 +25,14 @@ pub fn human_duration(duration: Duration) -> String {
     }
 }
 
+/// The same for the middle of a sentence, and in tenths of a second below a minute: `2.5 s`, `about an hour`.
+pub fn precise_duration(duration: Duration) -> String {
+    match duration.as_secs() {
+        0..MINUTE => format!("{:.1} s", duration.as_secs_f64()),
+        _ => human_duration(duration).to_lowercase(),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

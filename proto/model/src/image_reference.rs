@@ -3,9 +3,12 @@
 use std::fmt;
 use std::str::FromStr;
 
-use skep_model::ImageName;
+use thiserror::Error;
 
-use crate::{Error, digest};
+use crate::ImageName;
+
+/// The image that every daemon makes from its own binary, so that examples and tests need no registry.
+pub const BUILTIN_IMAGE: &str = "skep/whoami";
 
 const PATH_MAX_BYTES: usize = 255;
 const TAG_MAX_BYTES: usize = 128;
@@ -13,14 +16,22 @@ const TAG_MAX_BYTES: usize = 128;
 /// An image's name with a tag, a digest or both. `nginx`, `library/nginx:latest` and
 /// `docker.io/library/nginx` are the same name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Reference {
+pub struct ImageReference {
     domain: String,
     path: String,
     tag: Option<String>,
     digest: Option<String>,
 }
 
-impl Reference {
+/// A text is not an [`ImageReference`].
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+#[error("invalid reference format: '{text}': {reason}")]
+pub struct InvalidReference {
+    pub text: String,
+    pub reason: &'static str,
+}
+
+impl ImageReference {
     /// The registry, with its port if one is given: `docker.io`, `localhost:5000`.
     pub fn domain(&self) -> &str {
         &self.domain
@@ -58,7 +69,7 @@ impl Reference {
     }
 
     /// The name with only the digest, as images store it: `docker.io/library/nginx@sha256:...`.
-    pub(crate) fn by_digest(&self) -> Option<String> {
+    pub fn by_digest(&self) -> Option<String> {
         self.digest.as_ref().map(|digest| format!("{}@{digest}", self.repository()))
     }
 
@@ -70,7 +81,7 @@ impl Reference {
 }
 
 /// The short form, without the default registry and `library/`.
-impl fmt::Display for Reference {
+impl fmt::Display for ImageReference {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         // A path that begins like a registry would be parsed as one.
         if self.domain != ImageName::DEFAULT_REGISTRY || ImageName::split(&self.path).registry.is_some() {
@@ -81,16 +92,27 @@ impl fmt::Display for Reference {
     }
 }
 
-impl FromStr for Reference {
-    type Err = Error;
+impl FromStr for ImageReference {
+    type Err = InvalidReference;
 
-    fn from_str(text: &str) -> Result<Self, Error> {
-        read(text).map_err(|reason| Error::Reference { text: text.to_owned(), reason })
+    fn from_str(text: &str) -> Result<Self, InvalidReference> {
+        read(text).map_err(|reason| InvalidReference { text: text.to_owned(), reason })
     }
 }
 
-fn read(text: &str) -> Result<Reference, &'static str> {
-    if digest::are_digits(text) {
+/// Whether this text names the built-in image.
+pub fn is_builtin_image(text: &str) -> bool {
+    let canonical = |text: &str| text.parse::<ImageReference>().ok().map(|reference| reference.canonical());
+    canonical(text).is_some_and(|name| canonical(BUILTIN_IMAGE) == Some(name))
+}
+
+/// Whether the text is a SHA-256 digest without its prefix: 64 lowercase hexadecimal digits.
+pub fn is_sha256_hex(text: &str) -> bool {
+    text.len() == 64 && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
+}
+
+fn read(text: &str) -> Result<ImageReference, &'static str> {
+    if is_sha256_hex(text) {
         return Err("64 hexadecimal digits are an image's id, not a name");
     }
     let name = ImageName::split(text);
@@ -99,7 +121,7 @@ fn read(text: &str) -> Result<Reference, &'static str> {
     check_domain(name.full_registry())?;
     check_path(name.path)?;
     let tag = tag.or_else(|| digest.is_none().then(|| ImageName::DEFAULT_TAG.to_owned()));
-    Ok(Reference { domain: name.full_registry().to_owned(), path: name.full_path(), tag, digest })
+    Ok(ImageReference { domain: name.full_registry().to_owned(), path: name.full_path(), tag, digest })
 }
 
 fn check_domain(domain: &str) -> Result<(), &'static str> {
@@ -158,9 +180,9 @@ fn read_tag(tag: &str) -> Result<String, &'static str> {
 }
 
 fn read_digest(text: &str) -> Result<String, &'static str> {
-    match digest::digits(text) {
-        Ok(_) => Ok(text.to_owned()),
-        Err(_) => Err("after '@' a digest must follow: sha256: and 64 hexadecimal digits"),
+    match text.strip_prefix("sha256:") {
+        Some(digits) if is_sha256_hex(digits) => Ok(text.to_owned()),
+        _ => Err("after '@' a digest must follow: sha256: and 64 hexadecimal digits"),
     }
 }
 
@@ -170,7 +192,7 @@ mod tests {
 
     use super::*;
 
-    fn parsed(text: &str) -> Reference {
+    fn parsed(text: &str) -> ImageReference {
         text.parse().unwrap()
     }
 
@@ -223,7 +245,7 @@ mod tests {
             (short_digest.as_str(), "digest"),
             ("a@", "digest"),
         ] {
-            let text = bad.parse::<Reference>().unwrap_err().to_string();
+            let text = bad.parse::<ImageReference>().unwrap_err().to_string();
             assert!(text.contains(reason), "{bad}: {text}");
         }
     }
@@ -231,8 +253,8 @@ mod tests {
     proptest! {
         #[test]
         fn no_text_panics_and_good_ones_read_back(text in "[a-zA-Z0-9.:/@_-]{0,40}|.{0,40}") {
-            if let Ok(reference) = text.parse::<Reference>() {
-                prop_assert_eq!(reference.to_string().parse::<Reference>().unwrap(), reference);
+            if let Ok(reference) = text.parse::<ImageReference>() {
+                prop_assert_eq!(reference.to_string().parse::<ImageReference>().unwrap(), reference);
             }
         }
     }
