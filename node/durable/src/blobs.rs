@@ -33,7 +33,7 @@ impl Blobs {
             }
         }
         if !listed.is_subset(&self.synced) {
-            File::open(&self.dir)?.sync_all()?;
+            skep_files::sync_directory(&self.dir)?;
         }
         self.synced = listed;
         Ok(())

@@ -101,9 +101,6 @@ fn sync_directory(directory: &Path) -> io::Result<()> {
             File::open(entry.path())?.sync_all()?;
         }
     }
-    File::open(directory)?.sync_all()?;
-    match directory.parent().filter(|parent| !parent.as_os_str().is_empty()) {
-        Some(parent) => File::open(parent)?.sync_all(),
-        None => Ok(()),
-    }
+    skep_files::sync_directory(directory)?;
+    skep_files::sync_parent(directory)
 }

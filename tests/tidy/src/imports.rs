@@ -13,7 +13,7 @@ const TABLE: &[(&str, &[&str])] = &[
     ("skep-rest", &["skep-model"]),
     ("skep-runtime", &["skep-model"]),
     ("skep-identity", &["skep-model"]),
-    ("skep-durable", &[]),
+    ("skep-durable", &["skep-files"]),
     (
         "skep-api",
         &[
@@ -109,9 +109,11 @@ const TABLE: &[(&str, &[&str])] = &[
     (
         "skep-engine",
         &[
+            "skep-archive",
             "skep-build",
             "skep-durable",
             "skep-executor",
+            "skep-files",
             "skep-image",
             "skep-keeper",
             "skep-model",
@@ -120,14 +122,16 @@ const TABLE: &[(&str, &[&str])] = &[
             "skep-runtime",
             "skep-snapshot",
             "skep-transfer",
-            "skep-files",
         ],
     ),
     ("skep-snapshot", &["skep-files"]),
     ("skep-keeper", &["skep-files", "skep-model"]),
-    ("skep-image", &["skep-compression", "skep-dockerfile", "skep-durable", "skep-model", "skep-files"]),
-    ("skep-network", &["skep-model"]),
-    ("skep-proxy", &["skep-model"]),
+    (
+        "skep-image",
+        &["skep-archive", "skep-compression", "skep-dockerfile", "skep-durable", "skep-files", "skep-model"],
+    ),
+    ("skep-network", &["skep-files", "skep-model"]),
+    ("skep-proxy", &["skep-files", "skep-model"]),
     ("skep-registry", &[]),
     ("skep-dockerfile", &["skep-model"]),
     ("skep-build", &["skep-compression", "skep-dockerfile", "skep-model", "skep-runtime", "skep-files"]),
@@ -160,6 +164,7 @@ const TABLE: &[(&str, &[&str])] = &[
         ],
     ),
     ("skep-whoami", &[]),
+    ("skep-archive", &["skep-files", "skep-model"]),
     ("skep-access", &["skep-model"]),
 ];
 

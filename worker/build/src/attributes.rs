@@ -3,38 +3,24 @@
 use std::io::{self, Read};
 use std::path::Path;
 
-use rustix::fs::{lgetxattr, llistxattr};
-use rustix::io::Errno;
+use skep_files::Xattrs;
 use tar::Entry;
 
 /// What comes before an attribute's name in archives.
 const PREFIX: &str = "SCHILY.xattr.";
 /// What overlayfs notes for itself.
 const OVERLAY: &str = "trusted.overlay.";
-/// The kernel's limit for the names of all attributes of a file, and for the value of one.
-const MAX_BYTES: usize = 64 * 1024;
 
 /// Names and values as archives have them.
 pub(crate) type Attributes = Vec<(String, Vec<u8>)>;
 
 /// The attributes of a file, sorted by name.
 pub(crate) fn of_file(path: &Path) -> io::Result<Attributes> {
-    let mut names = vec![0; MAX_BYTES];
-    let length = match llistxattr(path, &mut names) {
-        Err(Errno::OPNOTSUPP) | Ok(0) => return Ok(Vec::new()),
-        length => length?,
-    };
-    let names = names.get(..length).unwrap_or_default().split(|byte| *byte == 0);
-    let mut names: Vec<&str> = names.filter_map(|name| str::from_utf8(name).ok()).collect();
-    names.retain(|name| !name.is_empty() && !name.starts_with(OVERLAY));
-    names.sort_unstable();
-    let read = |name: &&str| {
-        let mut value = vec![0; MAX_BYTES];
-        let length = lgetxattr(path, *name, &mut value)?;
-        value.truncate(length);
-        Ok((format!("{PREFIX}{name}"), value))
-    };
-    names.iter().map(read).collect()
+    let all = Xattrs::At(path).read(|name| !name.starts_with(OVERLAY.as_bytes()))?;
+    Ok(all
+        .into_iter()
+        .filter_map(|(name, value)| Some((format!("{PREFIX}{}", name.to_str().ok()?), value)))
+        .collect())
 }
 
 /// The attributes of a file in an archive. Records that can't be read are left out.

@@ -4,7 +4,7 @@ use std::ffi::CStr;
 use std::io;
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 
-use rustix::fs::{Mode, OFlags, fstat, openat};
+use rustix::fs::{Dev, Mode, OFlags, fstat, openat};
 
 const DIRECTORY: OFlags =
     OFlags::RDONLY.union(OFlags::DIRECTORY).union(OFlags::NOFOLLOW).union(OFlags::CLOEXEC);
@@ -14,7 +14,7 @@ const DIRECTORY: OFlags =
 pub struct Cursor {
     directory: OwnedFd,
     /// Device and inode number of each directory above, the nearest last.
-    above: Vec<(u64, u64)>,
+    above: Vec<(Dev, u64)>,
 }
 
 impl Cursor {
@@ -63,7 +63,7 @@ impl AsFd for Cursor {
     }
 }
 
-fn identity(directory: &OwnedFd) -> io::Result<(u64, u64)> {
+fn identity(directory: &OwnedFd) -> io::Result<(Dev, u64)> {
     let found = fstat(directory)?;
     Ok((found.st_dev, found.st_ino))
 }

@@ -1,19 +1,26 @@
-//! Walks, measures and removes directory trees that others made.
+//! The basics of files: replaces them durably, reads their extended attributes, and walks, measures and removes directory
+//! trees that others made.
 //!
-//! A container can nest directories deeper than any stack, path or descriptor limit allows. So nothing here recurses or
-//! builds paths, and a walk holds a constant number of descriptors. Symbolic links are never followed.
+//! A container can nest directories deeper than any stack, path or descriptor limit allows. So no walk recurses or
+//! builds paths, and each holds a constant number of descriptors. Symbolic links are never followed.
 //!
 //! All calls block.
 
 mod cursor;
+mod durable;
 mod remove;
 mod size;
 mod walk;
+mod xattrs;
 
 #[cfg(test)]
 mod trees_test;
 
 pub use cursor::Cursor;
+#[cfg(target_os = "linux")]
+pub use durable::sync_file_system;
+pub use durable::{rename_synced, replace, replace_private, sync_directory, sync_parent, temporary_path};
 pub use remove::{remove, remove_at};
 pub use size::size_bytes;
 pub use walk::{Walk, WalkEvent};
+pub use xattrs::{Xattrs, entry_path};

@@ -7,11 +7,11 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 
 use jiff::Timestamp;
-use skep_model::{BUILTIN_IMAGE, ImageReference};
+use skep_model::BUILTIN_IMAGE;
 
 use crate::config::ConfigFile;
 use crate::store::Layer;
-use crate::{Config, Error, Image, ImageId, ImageStore, files, loaded_libraries, store_files};
+use crate::{Config, Error, Image, ImageId, ImageStore, loaded_libraries, store_files};
 
 /// Prefix of the names of its layers. Other layers are named by their digests.
 const LAYER_PREFIX: &str = "whoami-";
@@ -61,7 +61,7 @@ fn make(store: &ImageStore) -> Result<ImageId, Error> {
     let raw = file.bytes()?;
     let layer = Layer { name, bytes };
     if store.known_layer(&layer.name).is_none() {
-        files::sync_file_system(store.root()).map_err(Error::file("write the layer to disk"))?;
+        skep_files::sync_file_system(store.root()).map_err(Error::file("write the layer to disk"))?;
         store_files::put_in(store.root(), &layer.name, &directory, None)?;
     }
     store.keep(&raw, vec![layer], &[BUILTIN_IMAGE.parse()?])

@@ -3,6 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use skep_archive::UnpackError;
 use skep_model::InvalidReference;
 use thiserror::Error;
 
@@ -134,6 +135,19 @@ pub enum Error {
 impl Error {
     pub(crate) fn file(what: impl Into<String>) -> impl FnOnce(io::Error) -> Self {
         move |source| Self::File { what: what.into(), source }
+    }
+
+    pub(crate) fn of_layer(error: UnpackError) -> Self {
+        if error.is_disk_full() { Self::no_room("unpack the layer") } else { Self::Layer(error.to_string()) }
+    }
+
+    /// The error for an archive that is no layer.
+    pub(crate) fn of_archive(error: UnpackError) -> Self {
+        if error.is_disk_full() {
+            Self::no_room("unpack the archive")
+        } else {
+            Self::Unpack(error.to_string())
+        }
     }
 
     /// The error for a full disk, when the store's directory is not known.

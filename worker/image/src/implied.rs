@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 
 use rustix::fs::lgetxattr;
 
-use crate::{ImageStore, digest, files, provenance, store_files};
+use crate::{ImageStore, digest, provenance, store_files};
 
 /// One layer of a stack.
 struct Level<'a> {
@@ -56,7 +56,7 @@ impl ImageStore {
             fs::set_permissions(&path, fs::Permissions::from_mode(like.mode() & 0o7777))?;
         }
         fs::create_dir_all(&all)?;
-        files::sync_file_system(self.root())?;
+        skep_files::sync_file_system(self.root())?;
         // Another thread may have been faster.
         fs::rename(&root, &place).or_else(|error| if place.exists() { Ok(()) } else { Err(error) })?;
         Ok(place)

@@ -1,12 +1,12 @@
 //! The images of one node: their names, configurations and unpacked layers.
 //!
-//! `archive/` reads archives of `docker save` and OCI tools; `tar_reader/` is its tar reader. `extract/` unpacks a
+//! `archive/` reads archives of `docker save` and OCI tools. `extract.rs` unpacks a
 //! layer for overlayfs; `unpack/` does this in a separate process. `outline/` restores a layer's archive.
 //! `store.rs` manages names and layers. `new_layers.rs` brings in new layers for `load.rs`, `import.rs` and
 //! `receive.rs` (registries and other nodes). `send.rs` reads images out of the store, `layer_archive.rs` parts of
 //! their layers, and `save.rs` makes archives of them. `origin.rs` tells which images no registry has.
 //! `names.rs` and `budget.rs` remove images. `building.rs` keeps the layers of builds. `store_files.rs` knows where all files are. `unreadable.rs` keeps
-//! files of images whose records cannot be read. `tree/` copies files out of and into any directory.
+//! files of images whose records cannot be read. `compare.rs` finds what a container has changed.
 //!
 //! The crate blocks by design: the engine calls it from threads.
 
@@ -18,11 +18,11 @@ pub mod builtin;
 mod change_listener;
 mod changes;
 mod commit;
+mod compare;
 mod config;
 mod digest;
 mod error;
 mod extract;
-mod files;
 #[doc(hidden)]
 pub mod fuzzing;
 mod health_change;
@@ -46,9 +46,7 @@ mod save;
 mod send;
 mod store;
 mod store_files;
-mod tar_reader;
 mod temporary_directory;
-pub mod tree;
 mod unpack;
 mod unreadable;
 
@@ -56,8 +54,9 @@ pub use budget::Pruned;
 pub use build_layers::BuildLayers;
 pub use building::{BUILD_LABEL, UnpackedDirectory};
 pub use commit::Commit;
+pub use compare::{Difference, compare};
 pub use error::Error;
-pub use extract::{Owners, Rules};
+pub use extract::unpack_archive;
 pub use history::HistoryStep;
 pub use image::{Config, Healthcheck, Image, ImageId};
 pub use layer_archive::LayerArchive;

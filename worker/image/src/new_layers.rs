@@ -11,7 +11,7 @@ use crate::digest::{self, Hashing};
 use crate::layer_hold::LayerHold;
 use crate::store::Layer;
 use crate::temporary_directory::TemporaryDirectory;
-use crate::{Error, ImageStore, files, outline, provenance, store_files, unpack};
+use crate::{Error, ImageStore, outline, provenance, store_files, unpack};
 
 /// Collects the layers of new images. Layers that the store has are protected from removal, others are
 /// unpacked to a temporary place. Several threads can unpack at once. If it is dropped without
@@ -116,7 +116,8 @@ impl NewLayers {
     pub(crate) fn place(&self) -> Result<MutexGuard<'_, ()>, Error> {
         let made = self.made();
         if !made.is_empty() {
-            files::sync_file_system(self.store.root()).map_err(Error::file("write the layers to disk"))?;
+            skep_files::sync_file_system(self.store.root())
+                .map_err(Error::file("write the layers to disk"))?;
         }
         let change = self.store.change();
         for (name, made) in &*made {

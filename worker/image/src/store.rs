@@ -16,7 +16,7 @@ use crate::store_files::Recovered;
 use crate::temporary_directory::TemporaryDirectory;
 use crate::unpack::Binary;
 use crate::unreadable::Unreadable;
-use crate::{Error, Image, ImageId, builtin, digest, files, store_files};
+use crate::{Error, Image, ImageId, builtin, digest, store_files};
 
 /// Images and their unpacked layers in one directory. Cheap to clone, and usable from several threads.
 ///
@@ -199,7 +199,7 @@ impl ImageStore {
             layers: layers.into_iter().map(|layer| layer.name).collect(),
         };
         let path = self.config(&id);
-        files::write_whole(&path, raw).map_err(Error::file(format!("write {}", path.display())))?;
+        skep_files::replace(&path, raw).map_err(Error::file(format!("write {}", path.display())))?;
         self.name(image, names)?;
         Ok(id)
     }

@@ -7,7 +7,7 @@ use std::time::SystemTime;
 
 use crate::temporary_directory::TemporaryDirectory;
 use crate::unreadable::{Unreadable, read_record};
-use crate::{Error, Image, ImageId, files};
+use crate::{Error, Image, ImageId};
 
 /// The images found when a store is opened.
 pub(crate) struct Recovered {
@@ -51,11 +51,11 @@ pub(crate) fn put_in(root: &Path, name: &str, made: &Path, made_archive: Option<
     let place = || {
         if let Some(made) = made_archive.filter(|_| !archive.exists()) {
             fs::rename(made, &archive)?;
-            files::sync_parent(&archive)?;
+            skep_files::sync_parent(&archive)?;
         }
         if !layer.exists() {
             fs::rename(made, &layer)?;
-            files::sync_parent(&layer)?;
+            skep_files::sync_parent(&layer)?;
         }
         Ok(())
     };
@@ -82,13 +82,13 @@ pub(crate) fn write(root: &Path, image: &Image) -> Result<(), Error> {
     let path = record(root, &image.id);
     let failed = || Error::file(format!("write {}", path.display()));
     let bytes = serde_json::to_vec(image).map_err(|error| failed()(error.into()))?;
-    files::write_whole(&path, &bytes).map_err(failed())
+    skep_files::replace(&path, &bytes).map_err(failed())
 }
 
 /// Removes an image's record and syncs the removal to disk.
 pub(crate) fn forget(root: &Path, id: &ImageId) -> Result<(), Error> {
     let path = record(root, id);
-    let removed = fs::remove_file(&path).and_then(|()| files::sync_parent(&path));
+    let removed = fs::remove_file(&path).and_then(|()| skep_files::sync_parent(&path));
     removed.map_err(Error::file(format!("remove {}", path.display())))?;
     // Without a record the configuration is a leftover.
     let _ = fs::remove_file(config(root, id));

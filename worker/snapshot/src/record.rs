@@ -16,13 +16,23 @@ const FORMAT: u64 = 1;
 
 /// Writes a record, without a sync.
 pub(crate) fn write(path: &Path, value: &impl Serialize) -> Result<File> {
-    let written = postcard::to_stdvec(value).map_err(io::Error::other).and_then(|bytes| {
+    let written = encode(value).and_then(|bytes| {
         let mut file = File::create(path)?;
-        file.write_all(&hash(FORMAT, &bytes))?;
-        file.write_all(&bytes)?;
-        Ok(file)
+        file.write_all(&bytes).map(|()| file)
     });
     written.doing(|| format!("write {}", path.display()))
+}
+
+/// Replaces a record in one step, and returns when it is on disk.
+pub(crate) fn replace(path: &Path, value: &impl Serialize) -> Result<()> {
+    let replaced = encode(value).and_then(|bytes| skep_files::replace(path, &bytes));
+    replaced.doing(|| format!("write {}", path.display()))
+}
+
+fn encode(value: &impl Serialize) -> io::Result<Vec<u8>> {
+    let mut bytes = postcard::to_stdvec(value).map_err(io::Error::other)?;
+    bytes.splice(..0, hash(FORMAT, &bytes));
+    Ok(bytes)
 }
 
 /// Reads a record; none if it is missing or damaged.

@@ -1,13 +1,11 @@
 //! Reads all of a directory entry but its content.
 
-use std::ffi::{CStr, CString, OsStr};
+use std::ffi::{CStr, CString};
 use std::io;
-use std::os::fd::{AsFd, AsRawFd};
-use std::os::unix::ffi::OsStrExt;
-use std::path::PathBuf;
+use std::os::fd::AsFd;
 
-use rustix::fs::{FileType, Stat, fgetxattr, flistxattr, lgetxattr, llistxattr};
-use rustix::io::Errno;
+use rustix::fs::{FileType, Stat};
+use skep_files::{Xattrs, entry_path};
 
 use crate::format::{Attribute, Node, NodeKind, Time};
 
@@ -40,39 +38,18 @@ pub(super) fn node(name: CString, stat: &Stat) -> Node {
 }
 
 pub(super) fn attributes_of_open(file: impl AsFd) -> io::Result<Vec<Attribute>> {
-    attributes(|buffer| flistxattr(&file, buffer), |name, buffer| fgetxattr(&file, name, buffer))
+    attributes(Xattrs::Open(file.as_fd()))
 }
 
 /// For links and devices, which must not be opened.
 pub(super) fn attributes_at(directory: impl AsFd, name: &CStr) -> io::Result<Vec<Attribute>> {
-    let path = path_by_descriptor(&directory, name);
-    attributes(|buffer| llistxattr(&path, buffer), |name, buffer| lgetxattr(&path, name, buffer))
+    attributes(Xattrs::At(&entry_path(&directory, name)))
 }
 
-/// A short path to an entry at any depth, for the calls that take no directory.
-pub(crate) fn path_by_descriptor(directory: impl AsFd, name: &CStr) -> PathBuf {
-    PathBuf::from(format!("/proc/thread-self/fd/{}", directory.as_fd().as_raw_fd()))
-        .join(OsStr::from_bytes(name.to_bytes()))
-}
-
-fn attributes(
-    list: impl Fn(&mut [u8]) -> Result<usize, Errno>,
-    get: impl Fn(&[u8], &mut [u8]) -> Result<usize, Errno>,
-) -> io::Result<Vec<Attribute>> {
-    let names = match sized(list) {
-        Err(Errno::NOTSUP) => Vec::new(),
-        other => other?,
-    };
-    let mut names: Vec<&[u8]> = names.split(|byte| *byte == 0).filter(|name| !name.is_empty()).collect();
-    names.sort_unstable();
-    names.into_iter().map(|name| Ok(Attribute::new(name, sized(|buffer| get(name, buffer))?))).collect()
-}
-
-/// The kernel allocates as much as it is offered, so its limit is offered only when that is needed.
-fn sized(read: impl Fn(&mut [u8]) -> Result<usize, Errno>) -> Result<Vec<u8>, Errno> {
-    let attempt = |buffer: &mut [u8]| read(buffer).map(|length| buffer[..length].to_vec());
-    match attempt(&mut [0; 256]) {
-        Err(Errno::RANGE) => attempt(&mut vec![0; 64 << 10]),
-        other => other,
-    }
+fn attributes(xattrs: Xattrs<'_>) -> io::Result<Vec<Attribute>> {
+    Ok(xattrs
+        .read(|_| true)?
+        .into_iter()
+        .map(|(name, value)| Attribute::new(name.to_bytes(), value))
+        .collect())
 }

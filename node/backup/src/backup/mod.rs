@@ -8,5 +8,4 @@ mod run;
 mod saver;
 mod walk;
 
-pub(crate) use describe::path_by_descriptor;
 pub use run::{About, Saved};

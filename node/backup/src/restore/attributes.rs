@@ -6,18 +6,16 @@ use std::io;
 use std::os::fd::AsFd;
 
 use rustix::fs::{
-    AtFlags, Gid, Mode, Timespec, Timestamps, Uid, XattrFlags, chmodat, chownat, fchmod, fchown, fsetxattr,
-    futimens, lsetxattr, utimensat,
+    AtFlags, Gid, Mode, Timespec, Timestamps, Uid, chmodat, chownat, fchmod, fchown, futimens, utimensat,
 };
-use rustix::io::Errno;
+use skep_files::{Xattrs, entry_path};
 
-use crate::backup::path_by_descriptor;
 use crate::format::{Node, NodeKind, Time};
 
 pub(super) fn set_on_open(file: impl AsFd, node: &Node) -> io::Result<()> {
     let (uid, gid) = owner(node);
     fchown(&file, uid, gid)?;
-    set_extended(node, |name, value| fsetxattr(&file, name, value, XattrFlags::empty()))?;
+    set_extended(node, Xattrs::Open(file.as_fd()))?;
     fchmod(&file, Mode::from_raw_mode(node.permissions()))?;
     Ok(futimens(&file, &times(node))?)
 }
@@ -26,8 +24,8 @@ pub(super) fn set_on_open(file: impl AsFd, node: &Node) -> io::Result<()> {
 pub(super) fn set_at(directory: impl AsFd, node: &Node) -> io::Result<()> {
     let (uid, gid) = owner(node);
     chownat(&directory, &node.name, uid, gid, AtFlags::SYMLINK_NOFOLLOW)?;
-    let path = path_by_descriptor(&directory, &node.name);
-    set_extended(node, |name, value| lsetxattr(&path, name, value, XattrFlags::empty()))?;
+    let path = entry_path(&directory, &node.name);
+    set_extended(node, Xattrs::At(&path))?;
     // A link has no mode of its own, and this call would follow it.
     if node.kind != NodeKind::Symlink {
         chmodat(&directory, &node.name, Mode::from_raw_mode(node.permissions()), AtFlags::empty())?;
@@ -41,9 +39,9 @@ fn owner(node: &Node) -> (Option<Uid>, Option<Gid>) {
     (valid(node.uid).map(Uid::from_raw), valid(node.gid).map(Gid::from_raw))
 }
 
-fn set_extended(node: &Node, set: impl Fn(&[u8], &[u8]) -> Result<(), Errno>) -> io::Result<()> {
+fn set_extended(node: &Node, xattrs: Xattrs<'_>) -> io::Result<()> {
     for attribute in &node.extended_attributes {
-        match set(attribute.name(), attribute.value()) {
+        match xattrs.set(attribute.name(), attribute.value()) {
             // The labels of another host may mean nothing here.
             Err(error) if attribute.name() != b"security.selinux" => {
                 let name = String::from_utf8_lossy(attribute.name());

@@ -6,7 +6,7 @@ use std::ffi::OsString;
 use futures::TryStreamExt;
 use skep_api::{ContainerFiles, DiskUse, Download, FilesUpload, HostError, Upload};
 use skep_engine::{ContainerFile, Unpacking};
-use skep_image::tree::Difference;
+use skep_image::Difference;
 use skep_macros::boxed_async;
 use skep_model::Timestamp;
 use skep_rest::{FileChange, PathStat, rfc3339};

@@ -7,9 +7,9 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use skep_archive::{UnpackOptions, find, pack};
 use skep_fuzz::fuzz_target;
-use skep_image::tree::{self, find, pack};
-use skep_image::{ImageStore, Rules, fuzzing};
+use skep_image::{ImageStore, fuzzing};
 
 const BLOCK: usize = 512;
 /// Where the checksum is in a header.
@@ -52,11 +52,12 @@ fn copy(place: &Path, bytes: &[u8]) {
         fs::create_dir_all(dir).expect("the directory was empty");
     }
     let root = File::open(&first).expect("it was made");
-    let into = Rules { below: vec!["in".into()], keeps_kinds: true, ..Rules::default() };
-    let unpacked = tree::unpack(&root, bytes, into).is_ok();
+    let into = UnpackOptions { below: vec!["in".into()], keeps_kinds: true, ..UnpackOptions::default() };
+    let unpacked = skep_image::unpack_archive(&root, bytes, into).is_ok();
     if let Some(archive) = unpacked.then(|| packed(&root)).flatten() {
         let root = File::open(&second).expect("it was made");
-        tree::unpack(&root, &archive[..], Rules::default()).expect("it was packed here");
+        skep_image::unpack_archive(&root, &archive[..], UnpackOptions::default())
+            .expect("it was packed here");
         assert!(packed(&root).as_ref() == Some(&archive), "the copy differs");
     }
     assert_eq!(fs::read_dir(place).expect("it was made").count(), 2, "a file outside the directory");

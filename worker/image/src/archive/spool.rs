@@ -7,11 +7,11 @@ use std::os::unix::fs::FileExt;
 use std::path::Path;
 
 use serde::de::DeserializeOwned;
+use skep_archive::{EntryKind, TarEntry, TarReader};
 use skep_model::Budget;
 use skep_model::limits::IMAGE_DOCUMENT_BYTES_MAX;
 
 use crate::Error;
-use crate::tar_reader::{Entry, Kind, TarReader};
 
 /// Entries with longer names or link targets are left out, so that following a link is cheap.
 const PATH_BYTES_MAX: usize = 4096;
@@ -55,7 +55,7 @@ impl Spool {
         let whole = Stored { offset: 0, size };
         let mut tar_reader = TarReader::new(BufReader::with_capacity(BUFFER_BYTES, spool.reader(whole)));
         let mut parts = BTreeMap::new();
-        while let Some(entry) = tar_reader.next().map_err(broken)? {
+        while let Some(entry) = tar_reader.next_entry().map_err(broken)? {
             let offset = tar_reader.position();
             if let Some((name, part)) = part(&entry, offset) {
                 parts.insert(name, part);
@@ -116,17 +116,17 @@ pub(crate) fn json<T: DeserializeOwned>(name: &str, bytes: &[u8]) -> Result<T, E
     serde_json::from_slice(bytes).map_err(|error| Error::Archive(format!("'{name}': {error}")))
 }
 
-fn part(entry: &Entry, offset: u64) -> Option<(String, Part)> {
+fn part(entry: &TarEntry, offset: u64) -> Option<(String, Part)> {
     if entry.path.len().max(entry.link.len()) > PATH_BYTES_MAX {
         return None;
     }
     let name = normal(str::from_utf8(&entry.path).ok()?);
     let link = || str::from_utf8(&entry.link).ok();
     let part = match entry.kind {
-        Kind::File if entry.sparse.is_none() => Part::File(Stored { offset, size: entry.size }),
-        Kind::HardLink => Part::Link(normal(link()?)),
+        EntryKind::File if !entry.is_sparse() => Part::File(Stored { offset, size: entry.size }),
+        EntryKind::HardLink => Part::Link(normal(link()?)),
         // Older versions of `docker save` store a link for a layer that two images share.
-        Kind::Symlink => {
+        EntryKind::Symlink => {
             let dir = name.rsplit_once('/').map_or("", |(dir, _)| dir);
             Part::Link(normal(&format!("{dir}/{}", link()?)))
         }

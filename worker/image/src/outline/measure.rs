@@ -4,11 +4,12 @@ use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Read};
 use std::path::Path;
 
+use skep_archive::{TarReader, has_file};
+
 use super::{Recorder, write_plain};
 use crate::Error;
 use crate::digest::Hashing;
-use crate::extract::{Unpacked, has_file};
-use crate::tar_reader::TarReader;
+use crate::extract::Unpacked;
 
 const BUFFER_BYTES: usize = 256 * 1024;
 
@@ -32,7 +33,7 @@ pub(crate) fn measure(dir: &Path, outline: &Path) -> Result<Unpacked, Error> {
 fn read(archive: impl Read, outline: File) -> io::Result<Unpacked> {
     let mut tar_reader = TarReader::new(Recorder::new(Hashing::new(archive), outline));
     let mut bytes = 0;
-    while let Some(entry) = tar_reader.next()? {
+    while let Some(entry) = tar_reader.next_entry()? {
         if has_file(&entry) {
             tar_reader.source().leave_out(&entry.path, entry.size)?;
             bytes += entry.size;

@@ -8,8 +8,9 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
-use rustix::fs::{lgetxattr, llistxattr, major, minor};
-use rustix::io::Errno;
+use rustix::fs::{major, minor};
+use skep_archive::pax_time;
+use skep_files::Xattrs;
 use tar::{Builder, EntryType, Header};
 
 /// Attributes that overlayfs uses itself. Archives have marker files instead.
@@ -17,8 +18,6 @@ const OVERLAY_XATTR: &str = "trusted.overlay.";
 const OPAQUE_XATTR: &str = "trusted.overlay.opaque";
 const OPAQUE_MARK: &str = ".wh..wh..opq";
 const REMOVED_MARK: &str = ".wh.";
-/// The kernel's limit for the names of all attributes of a file, and for the value of one.
-const XATTR_MAX_BYTES: usize = 64 * 1024;
 
 /// Writes a new archive of an unpacked layer. Overlayfs's markers for removed names are converted to those of
 /// archives. The same directory always gives the same archive.
@@ -130,35 +129,13 @@ impl<W: Write> Plain<'_, W> {
     fn extensions(&self, path: &Path, found: &Metadata) -> io::Result<Vec<(String, Vec<u8>)>> {
         let mut records = Vec::new();
         if found.mtime() < 0 || found.mtime_nsec() != 0 {
-            records.push(("mtime".to_owned(), decimal(found.mtime(), found.mtime_nsec()).into_bytes()));
+            records.push(("mtime".to_owned(), pax_time(found.mtime(), found.mtime_nsec()).into_bytes()));
         }
-        let mut names = vec![0; XATTR_MAX_BYTES];
-        let length = match llistxattr(path, &mut names) {
-            Err(Errno::OPNOTSUPP) => 0,
-            length => length?,
-        };
-        let mut names: Vec<&str> = names
-            .get(..length)
-            .unwrap_or_default()
-            .split(|byte| *byte == 0)
-            .filter_map(|name| str::from_utf8(name).ok().filter(|name| !name.is_empty()))
-            .collect();
-        names.sort_unstable();
-        for name in names {
-            let mut value = vec![0; XATTR_MAX_BYTES];
-            let length = lgetxattr(path, name, &mut value)?;
-            value.truncate(length);
+        for (name, value) in Xattrs::At(path).read(|_| true)? {
+            let Ok(name) = name.to_str() else { continue };
             let key = if name == OPAQUE_XATTR { name.to_owned() } else { format!("SCHILY.xattr.{name}") };
             records.push((key, value));
         }
         Ok(records)
     }
-}
-
-/// Seconds with a fraction. Before 1970 the nanoseconds still count upwards from the full second.
-pub(crate) fn decimal(seconds: i64, nanoseconds: i64) -> String {
-    if seconds < 0 && nanoseconds > 0 {
-        return format!("-{}.{:09}", (seconds + 1).unsigned_abs(), 1_000_000_000 - nanoseconds);
-    }
-    format!("{seconds}.{nanoseconds:09}")
 }

@@ -7,9 +7,9 @@ use std::os::fd::AsFd;
 use std::os::unix::fs::FileExt;
 
 use flate2::bufread::GzDecoder;
+use skep_archive::{Root, open_file};
 
 use super::piece::{BYTES, END, FILE};
-use crate::extract::{Root, open_file};
 
 const BUFFER_BYTES: usize = 256 * 1024;
 

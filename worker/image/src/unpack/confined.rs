@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 
 use nix::sched::{CloneFlags, unshare};
 use rustix::thread::{CapabilitySet, CapabilitySets, set_capabilities, set_no_new_privs};
+use skep_archive::UnpackOptions;
 
 use super::{FILES_ARGUMENT, OUTLINE_ARGUMENT, Refused};
-use crate::extract::{self, Rules};
-use crate::tree;
+use crate::extract;
 
 /// Runs the process that unpacks a layer. `arguments` are those after `unpack`. The layer is read from stdin,
 /// and the result is written to stdout. Must be called before any thread is started.
@@ -31,7 +31,7 @@ pub fn unpack_main(arguments: &[String]) -> Result<(), String> {
     let archive = io::stdin().lock();
     let text = match outline {
         None => {
-            let unpacked = tree::unpack(&directory, archive, Rules::default());
+            let unpacked = extract::unpack_archive(&directory, archive, UnpackOptions::default());
             serde_json::to_vec(&unpacked.map_err(Refused::from))
         }
         Some(outline) => {

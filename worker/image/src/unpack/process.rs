@@ -7,11 +7,11 @@ use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
 
 use serde::de::DeserializeOwned;
+use skep_archive::UnpackOptions;
 
 use super::{Binary, FILES_ARGUMENT, OUTLINE_ARGUMENT, Refused, UNPACK_ARGUMENT};
 use crate::Error;
-use crate::extract::{self, Rules, Unpacked};
-use crate::tree;
+use crate::extract::{self, Unpacked};
 
 const BUFFER_BYTES: usize = 256 * 1024;
 /// Most characters shown of the error output of a process that did not report a proper result.
@@ -41,7 +41,9 @@ pub(crate) fn unpack(
 /// As for [`unpack`].
 pub(crate) fn unpack_files(binary: &Binary, directory: &Path, archive: impl Read) -> Result<u64, Error> {
     match binary {
-        None => tree::unpack(extract::open_directory(directory)?, archive, Rules::default()),
+        None => {
+            extract::unpack_archive(extract::open_directory(directory)?, archive, UnpackOptions::default())
+        }
         Some(binary) => run(binary, directory, &[FILES_ARGUMENT.as_ref()], archive),
     }
 }

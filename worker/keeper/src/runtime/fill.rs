@@ -11,12 +11,12 @@ use std::os::fd::{AsFd, OwnedFd};
 use std::path::Path;
 
 use rustix::fs::{
-    AtFlags, Dir, FileType, FlockOperation, Gid, Mode, OFlags, Stat, Timespec, Timestamps, Uid, XattrFlags,
-    chownat, fchmod, fgetxattr, flistxattr, flock, fsetxattr, fstat, fsync, futimens, linkat, mkdirat,
-    mknodat, openat, readlinkat, renameat, statat, symlinkat, syncfs, utimensat,
+    AtFlags, Dir, FileType, FlockOperation, Gid, Mode, OFlags, Stat, Timespec, Timestamps, Uid, chownat,
+    fchmod, flock, fstat, fsync, futimens, linkat, mkdirat, mknodat, openat, readlinkat, renameat, statat,
+    symlinkat, syncfs, utimensat,
 };
 use rustix::io::Errno;
-use skep_files::{Cursor, Walk, WalkEvent};
+use skep_files::{Cursor, Walk, WalkEvent, Xattrs};
 
 use super::root::Root;
 
@@ -27,8 +27,6 @@ const COPIED: &str = ".skep-copied";
 /// The directory in [`COPYING`] through which files with several names are found again. Paths would not do, because
 /// they can be longer than the kernel takes.
 const LINKED: &str = ".skep-linked";
-/// Longest value of an extended attribute in bytes, the kernel's limit.
-const VALUE_MAX: usize = 64 << 10;
 
 /// Copies what is at `target` in `root` to the directory `tree`, if that is empty. A lock makes other
 /// containers that want to fill the same volume wait.
@@ -147,21 +145,9 @@ fn like(from: impl AsFd, to: impl AsFd) -> io::Result<()> {
     let found = fstat(from)?;
     rustix::fs::fchown(to, Some(Uid::from_raw(found.st_uid)), Some(Gid::from_raw(found.st_gid)))?;
     fchmod(to, Mode::from_raw_mode(found.st_mode))?;
-    let mut names = vec![0_u8; VALUE_MAX];
-    let length = match flistxattr(from, &mut names) {
-        // The file system has no extended attributes.
-        Err(Errno::OPNOTSUPP) => 0,
-        answer => answer?,
-    };
-    for name in names.get(..length).unwrap_or_default().split_inclusive(|byte| *byte == 0) {
-        let Ok(name) = CStr::from_bytes_with_nul(name) else { continue };
-        // Overlayfs's own attributes describe the layer, not the file.
-        if name.to_bytes().starts_with(b"trusted.overlay.") {
-            continue;
-        }
-        let mut value = vec![0_u8; VALUE_MAX];
-        let length = fgetxattr(from, name, &mut value)?;
-        fsetxattr(to, name, value.get(..length).unwrap_or_default(), XattrFlags::empty())?;
+    // Overlayfs's own attributes describe the layer, not the file.
+    for (name, value) in Xattrs::Open(from).read(|name| !name.starts_with(b"trusted.overlay."))? {
+        Xattrs::Open(to).set(name.to_bytes(), &value)?;
     }
     Ok(futimens(to, &times(&found))?)
 }

@@ -4,7 +4,7 @@
 //! nodes still know its key, even if no manager can be reached. After a reboot the node has a new key.
 
 use std::fs::{self, OpenOptions};
-use std::io::{ErrorKind, Read, Write};
+use std::io::{ErrorKind, Read};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -86,18 +86,8 @@ impl Keys {
     fn write(&self) -> Result<()> {
         let line = |key: &OwnKey| format!("{} {}\n", key.made, hex::encode(key.secret().as_bytes()));
         let text: String = self.all().map(line).collect();
-        let beside = self.path.with_extension("new");
-        let failure = |source| file("write", &beside, source);
-        // A previous daemon may have stopped while writing.
-        if let Err(source) = fs::remove_file(&beside)
-            && source.kind() != ErrorKind::NotFound
-        {
-            return Err(file("remove", &beside, source));
-        }
-        let mut target =
-            OpenOptions::new().write(true).create_new(true).mode(0o600).open(&beside).map_err(failure)?;
-        target.write_all(text.as_bytes()).and_then(|()| target.sync_all()).map_err(failure)?;
-        fs::rename(&beside, &self.path).map_err(|source| file("write", &self.path, source))
+        skep_files::replace_private(&self.path, text.as_bytes())
+            .map_err(|source| file("write", &self.path, source))
     }
 }
 

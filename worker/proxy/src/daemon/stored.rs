@@ -1,8 +1,7 @@
 //! The last table on disk, for a start without managers.
 
-use std::fs::{self, File};
-use std::io::{self, ErrorKind, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::fs;
+use std::io::{self, ErrorKind};
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
@@ -10,7 +9,6 @@ use serde::{Deserialize, Serialize};
 use crate::{Error, Table};
 
 const NAME: &str = "table.json";
-const UNFINISHED: &str = "table.json.new";
 const UNREADABLE: &str = "table.json.unreadable";
 /// To be raised when an earlier release must not serve the table, because it would miss a guard.
 const FORMAT: u32 = 1;
@@ -48,19 +46,16 @@ pub(super) fn set_aside_if_unreadable(directory: &Path) {
 
 pub(super) fn store(directory: &Path, table: &Table) -> Result<(), Error> {
     let write = || -> io::Result<()> {
-        let unfinished = directory.join(UNFINISHED);
-        let mut file =
-            File::options().write(true).create(true).truncate(true).mode(0o600).open(&unfinished)?;
-        file.write_all(&serde_json::to_vec(&Stored { format: FORMAT, table })?)?;
-        file.sync_all()?;
-        fs::rename(unfinished, directory.join(NAME))?;
-        File::open(directory)?.sync_all()
+        skep_files::replace_private(
+            &directory.join(NAME),
+            &serde_json::to_vec(&Stored { format: FORMAT, table })?,
+        )
     };
     write().map_err(Error::io(format!("storing the routes in {}", directory.display())))
 }
 
 pub(super) fn remove(directory: &Path) -> Result<(), Error> {
-    let _ = fs::remove_file(directory.join(UNFINISHED));
+    let _ = fs::remove_file(skep_files::temporary_path(&directory.join(NAME)));
     match fs::remove_file(directory.join(NAME)) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
         other => other.map_err(Error::io(format!("removing the routes from {}", directory.display()))),

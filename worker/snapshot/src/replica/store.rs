@@ -99,10 +99,7 @@ impl Replica {
 
     /// Replaces the state on disk.
     pub(super) fn commit(&self, state: &State) -> Result<()> {
-        let (new, path) = (self.directory.join("state.new"), self.directory.join("state"));
-        let synced = record::write(&new, state)?.sync_all();
-        synced.and_then(|()| fs::rename(&new, &path)).doing(|| format!("write {}", path.display()))?;
-        sync_directory(&self.directory)
+        record::replace(&self.directory.join("state"), state)
     }
 
     /// Applies the committed transfer if that is not done yet, and removes what the state does not need.
@@ -156,5 +153,5 @@ impl State {
 }
 
 fn sync_directory(path: &Path) -> Result<()> {
-    File::open(path).and_then(|directory| directory.sync_all()).doing(|| format!("sync {}", path.display()))
+    skep_files::sync_directory(path).doing(|| format!("sync {}", path.display()))
 }

@@ -1,20 +1,16 @@
 //! What a file has besides its content.
 
-use std::ffi::{CStr, CString, OsStr};
+use std::ffi::{CStr, CString};
 use std::io;
-use std::os::fd::{AsFd, AsRawFd};
-use std::os::unix::ffi::OsStrExt;
-use std::path::{Path, PathBuf};
+use std::os::fd::AsFd;
+use std::path::Path;
 
 use rustix::fs::{
-    AtFlags, Gid, Mode, Stat, Timespec, Timestamps, UTIME_OMIT, Uid, XattrFlags, chmodat, chownat, lgetxattr,
-    llistxattr, lremovexattr, lsetxattr, utimensat,
+    AtFlags, Gid, Mode, Stat, Timespec, Timestamps, UTIME_OMIT, Uid, chmodat, chownat, lremovexattr,
+    utimensat,
 };
-use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
-
-/// The kernel's limit for the value of an extended attribute, and for the list of their names.
-const XATTR_BYTES_MAX: usize = 64 << 10;
+use skep_files::{Xattrs, entry_path};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Attributes {
@@ -36,7 +32,7 @@ impl Attributes {
             mode: stat.st_mode & 0o7777,
             modified_s: stat.st_mtime,
             modified_ns: u32::try_from(stat.st_mtime_nsec).unwrap_or_default(),
-            extended: read_extended(&path_of(directory, name))?,
+            extended: read_extended(&entry_path(directory, name))?,
         })
     }
 
@@ -53,7 +49,7 @@ impl Attributes {
         let (directory, own) = (directory.as_fd(), AtFlags::SYMLINK_NOFOLLOW);
         // This clears setuid bits and capabilities, so it comes first.
         chownat(directory, name, Some(Uid::from_raw(self.uid)), Some(Gid::from_raw(self.gid)), own)?;
-        let path = path_of(directory, name);
+        let path = entry_path(directory, name);
         let present = read_extended(&path)?;
         for (name, _) in &present {
             // SELinux labels every new file, and refuses to remove the label.
@@ -64,7 +60,7 @@ impl Attributes {
             }
         }
         for (name, value) in self.extended.iter().filter(|one| present.binary_search(one).is_err()) {
-            lsetxattr(&path, name, value, XattrFlags::empty())?;
+            Xattrs::At(&path).set(name.to_bytes(), value)?;
         }
         if !is_symlink {
             chmodat(directory, name, Mode::from_raw_mode(self.mode), AtFlags::empty())?;
@@ -77,33 +73,7 @@ impl Attributes {
     }
 }
 
-/// A short path to a file at any depth. Before Linux 6.13, calls for extended attributes take no directory.
-fn path_of(directory: impl AsFd, name: &CStr) -> PathBuf {
-    PathBuf::from(format!("/proc/self/fd/{}", directory.as_fd().as_raw_fd()))
-        .join(OsStr::from_bytes(name.to_bytes()))
-}
-
 fn read_extended(path: &Path) -> io::Result<Vec<(CString, Vec<u8>)>> {
-    // Most files have none, and need no large buffers.
-    match llistxattr(path, &mut [0_u8; 1]) {
-        Ok(0) | Err(Errno::NOTSUP) => return Ok(Vec::new()),
-        Ok(_) | Err(Errno::RANGE) => {}
-        Err(error) => return Err(error.into()),
-    }
-    let (mut names, mut value) = (vec![0_u8; XATTR_BYTES_MAX], vec![0_u8; XATTR_BYTES_MAX]);
-    let length = llistxattr(path, &mut names[..])?;
-    let mut all = Vec::new();
     // XFS lists each ACL a second time, in its own format.
-    for name in names[..length]
-        .split_inclusive(|byte| *byte == 0)
-        .filter(|name| !name.starts_with(b"trusted.SGI_ACL_"))
-    {
-        let name = CStr::from_bytes_with_nul(name).map_err(io::Error::other)?;
-        match lgetxattr(path, name, &mut value[..]) {
-            Err(Errno::NODATA) => {}
-            length => all.push((name.to_owned(), value[..length?].to_vec())),
-        }
-    }
-    all.sort();
-    Ok(all)
+    Xattrs::At(path).read(|name| !name.starts_with(b"trusted.SGI_ACL_"))
 }

@@ -43,7 +43,7 @@ impl Flush {
     pub(crate) fn finish(self, directory: &Path) -> Result<()> {
         let what = || format!("sync the files in {}", directory.display());
         if self.everything {
-            return rustix::fs::syncfs(File::open(directory).doing(what)?).doing(what);
+            return skep_files::sync_file_system(directory).doing(what);
         }
         self.files.iter().try_for_each(rustix::fs::fsync).doing(what)
     }

@@ -8,8 +8,7 @@ use futures::TryStreamExt;
 use http::Response;
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
-use skep_image::tree::{self, FoundFile};
-use skep_image::{Owners, Rules};
+use skep_archive::{FoundFile, Owners, UnpackOptions};
 use skep_rest::{PATH_STAT_HEADER, PathStat};
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
@@ -62,7 +61,7 @@ impl Copy<'_> {
         let dir = fs::canonicalize(&target.dir)
             .map_err(|error| Failure::operation(format!("cannot copy to {text}: {}", target.dir), error))?;
         let topmost = !matches!(stat.name.as_str(), "." | "/");
-        let rules = Rules {
+        let rules = UnpackOptions {
             below: FoundFile::parts(dir.as_os_str()),
             renamed: target.renamed.map(|name| (name.into(), topmost)),
             owners: if self.owners { Owners::Archived } else { Owners::Own },
@@ -73,7 +72,8 @@ impl Copy<'_> {
         let archive = SyncIoBridge::new(Box::pin(StreamReader::new(pieces)));
         let unpacked = tokio::task::spawn_blocking(move || {
             let root = File::open("/").map_err(|error| Failure::file(Path::new("/"), error))?;
-            tree::unpack(&root, archive, rules).map_err(|error| Failure::Invalid(error.to_string()))
+            skep_archive::unpack(&root, archive, rules)
+                .map_err(|error| Failure::Invalid(format!("cannot unpack the archive: {error}")))
         });
         unpacked.await.map_err(interrupted)?
     }
@@ -87,7 +87,7 @@ impl Copy<'_> {
         let archive = self.unpack_path(&endpoint, &target.dir);
         let own = if found.name == "/" { OsString::from(".") } else { found.name.clone() };
         let top = target.renamed.map_or(own, OsString::from);
-        let (body, written) = body_written(move |out| tree::pack(found, &top, out));
+        let (body, written) = body_written(move |out| skep_archive::pack(found, &top, out));
         let sent = self.client.put_archive(&archive, body).await;
         // If a file cannot be read, the daemon only sees that the archive ends.
         let bytes = written.await.map_err(interrupted)?;
@@ -105,11 +105,11 @@ impl Copy<'_> {
         let failed = |error| Failure::file(Path::new(local), error);
         let root = File::open("/").map_err(failed)?;
         let whole = std::env::current_dir().map_err(failed)?.join(local);
-        let found = tree::find(&root, whole.as_os_str()).map_err(failed)?;
+        let found = skep_archive::find(&root, whole.as_os_str()).map_err(failed)?;
         if !self.follows || found.link_target.is_empty() {
             return Ok(found);
         }
-        Ok(tree::find(&root, &found.link_target).map_err(failed)?.named(found.name))
+        Ok(skep_archive::find(&root, &found.link_target).map_err(failed)?.named(found.name))
     }
 
     /// Opens an archive of a path in a container. A link that is followed keeps its name.

@@ -5,8 +5,7 @@ use std::io::{self, Read, Write};
 use std::sync::Arc;
 
 use rustix::fs::{StatVfsMountFlags, fstatvfs};
-use skep_image::tree::{self, FoundFile};
-use skep_image::{Owners, Rules};
+use skep_archive::{FoundFile, Owners, UnpackOptions};
 use skep_keeper::runtime::FileView;
 
 use crate::containers::Containers;
@@ -29,7 +28,7 @@ impl ContainerFile {
     /// If it cannot be read, or `out` fails.
     pub fn pack(self, out: impl Write) -> io::Result<()> {
         let name = self.found.name.clone();
-        tree::pack(self.found, &name, out).map(drop)
+        skep_archive::pack(self.found, &name, out).map(drop)
     }
 }
 
@@ -67,8 +66,9 @@ impl Containers {
         path: &str,
     ) -> Result<ContainerFile, EngineError> {
         let file = self.file(reference, path).await?;
-        let checked =
-            self.env.spawn_blocking("files", move || tree::check_packable(file.found.file()).map(|()| file));
+        let checked = self
+            .env
+            .spawn_blocking("files", move || skep_archive::check_packable(file.found.file()).map(|()| file));
         checked.await?.map_err(|error| EngineError::Invalid(format!("cannot copy {path}: {error}")))
     }
 
@@ -107,7 +107,7 @@ impl Containers {
 }
 
 fn find(view: &FileView, container: &Container, path: &str) -> Result<FoundFile, EngineError> {
-    tree::find(view, OsStr::new(path)).map_err(|error| match error.kind() {
+    skep_archive::find(view, OsStr::new(path)).map_err(|error| match error.kind() {
         io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => {
             EngineError::NoFile { path: path.to_owned(), container: container.info.name.clone() }
         }
@@ -143,12 +143,12 @@ fn unpack(
         }
         _ => Owners::Archived,
     };
-    let rules = Rules {
+    let rules = UnpackOptions {
         below: FoundFile::parts(OsStr::new(path)),
         owners,
         keeps_kinds: unpacking.keeps_kinds,
-        ..Rules::default()
+        ..UnpackOptions::default()
     };
-    tree::unpack(view, archive, rules)?;
+    skep_image::unpack_archive(view, archive, rules)?;
     Ok(())
 }

@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::sync::Arc;
 
-use skep_image::tree::{self, Difference};
+use skep_image::Difference;
 use skep_keeper::runtime::FileView;
 
 use crate::containers::Containers;
@@ -25,7 +25,7 @@ impl RootFiles {
     /// # Errors
     /// If something cannot be read, or `out` fails.
     pub fn pack(self, out: impl Write) -> io::Result<()> {
-        tree::pack_directory(&self.0, out)
+        skep_archive::pack_directory(&self.0, out)
     }
 }
 
@@ -38,7 +38,7 @@ impl Containers {
         let (containers, container) = (Arc::clone(self), self.table.find(reference)?);
         let opened = skep_runtime::spawn_blocking(move || {
             let view = containers.root_alone(&container)?;
-            tree::check_packable(&view).map_err(|error| {
+            skep_archive::check_packable(&view).map_err(|error| {
                 EngineError::Invalid(format!("cannot export container {}: {error}", container.info.name))
             })?;
             containers.announce("export", &container);
@@ -60,7 +60,7 @@ impl Containers {
             let path = containers.directories.of(&container.info.id).path("upper");
             let failed = || EngineError::file(format!("read {}", path.display()));
             let written = File::open(&path).map_err(failed())?;
-            tree::compare(&written, containers.image_files(&container)?, &OWN).map_err(failed())
+            skep_image::compare(&written, containers.image_files(&container)?, &OWN).map_err(failed())
         });
         compared.await?
     }

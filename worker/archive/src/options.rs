@@ -4,7 +4,7 @@ use std::ffi::{OsStr, OsString};
 
 /// How an archive is unpacked.
 #[derive(Clone, Debug, Default)]
-pub struct Rules {
+pub struct UnpackOptions {
     /// The directory for the archive's files, as a path in the root. It may have links and `..`.
     pub below: Vec<OsString>,
     /// Another name for the archive's topmost entry, and whether its paths have such an entry.
@@ -29,9 +29,9 @@ pub enum Owners {
     Own,
 }
 
-impl Rules {
+impl UnpackOptions {
     /// The path for an entry; none for the directory itself.
-    pub(super) fn place<'a>(&'a self, path: Vec<&'a OsStr>) -> Option<Vec<&'a OsStr>> {
+    pub(crate) fn place<'a>(&'a self, path: Vec<&'a OsStr>) -> Option<Vec<&'a OsStr>> {
         let (name, left_out) = match &self.renamed {
             Some((name, topmost)) => (Some(name.as_os_str()), usize::from(*topmost)),
             None => (None, 0),
@@ -48,16 +48,16 @@ mod tests {
 
     #[test]
     fn the_topmost_entry_gets_another_name() {
-        let placed = |rules: &Rules, path: &str| {
+        let placed = |options: &UnpackOptions, path: &str| {
             let path = path.split('/').filter(|part| !part.is_empty()).map(OsStr::new).collect();
-            rules.place(path).map(|parts| parts.join(OsStr::new("/")).into_string().unwrap())
+            options.place(path).map(|parts| parts.join(OsStr::new("/")).into_string().unwrap())
         };
         let below = vec!["srv".into(), "..".into()];
-        let rules = Rules { below, ..Rules::default() };
-        assert_eq!((placed(&rules, "a/b").as_deref(), placed(&rules, "")), (Some("srv/../a/b"), None));
-        let named = Rules { renamed: Some(("new".into(), true)), ..Rules::default() };
+        let options = UnpackOptions { below, ..UnpackOptions::default() };
+        assert_eq!((placed(&options, "a/b").as_deref(), placed(&options, "")), (Some("srv/../a/b"), None));
+        let named = UnpackOptions { renamed: Some(("new".into(), true)), ..UnpackOptions::default() };
         assert_eq!(placed(&named, "old/b").as_deref(), Some("new/b"));
-        let whole = Rules { renamed: Some(("new".into(), false)), ..Rules::default() };
+        let whole = UnpackOptions { renamed: Some(("new".into(), false)), ..UnpackOptions::default() };
         assert_eq!(
             (placed(&whole, "").as_deref(), placed(&whole, "b").as_deref()),
             (Some("new"), Some("new/b"))

@@ -7,9 +7,8 @@ use std::os::unix::ffi::{OsStrExt, OsStringExt};
 
 use rustix::fs::{FileType, Mode, OFlags, Stat, fgetxattr, fstat, openat};
 use rustix::io::Errno;
-
-use super::pack::{DEPTH_MAX, names};
-use crate::extract::reopen;
+use skep_archive::{reopen, sorted_names};
+use skep_model::limits::DIRECTORY_DEPTH_MAX;
 
 /// The attribute of a directory that hides what the layers below have there.
 const OPAQUE: &str = "trusted.overlay.opaque";
@@ -54,14 +53,16 @@ impl Comparison<'_> {
         path: &[u8],
         depth: usize,
     ) -> io::Result<()> {
-        if depth > DEPTH_MAX {
-            return Err(io::Error::other(format!("more than {DEPTH_MAX} directories are inside each other")));
+        if depth > DIRECTORY_DEPTH_MAX {
+            return Err(io::Error::other(format!(
+                "more than {DIRECTORY_DEPTH_MAX} directories are inside each other"
+            )));
         }
-        let mut all = names(&readable(written)?)?;
+        let mut all = sorted_names(&readable(written)?)?;
         let own = all.len();
         if let Some(below) = below.filter(|_| hides(written)) {
             // What is below this directory is gone, unless it was made anew.
-            let gone = names(&readable(below)?)?;
+            let gone = sorted_names(&readable(below)?)?;
             all.extend(gone.into_iter().filter(|name| all.binary_search(name).is_err()).collect::<Vec<_>>());
         }
         let mut sorted: Vec<(usize, &CStr)> = all.iter().map(|name| name.as_c_str()).enumerate().collect();

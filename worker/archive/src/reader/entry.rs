@@ -9,7 +9,7 @@ use super::sparse::Sparse;
 
 /// The type of an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub enum EntryKind {
     File,
     Directory,
     Symlink,
@@ -22,13 +22,13 @@ pub(crate) enum Kind {
 
 /// An entry's description. Its content follows in the stream.
 #[derive(Debug)]
-pub(crate) struct Entry {
-    pub(crate) path: Vec<u8>,
+pub struct TarEntry {
+    pub path: Vec<u8>,
     /// The target of a link.
-    pub(crate) link: Vec<u8>,
-    pub(crate) kind: Kind,
+    pub link: Vec<u8>,
+    pub kind: EntryKind,
     /// Bytes of content in the stream.
-    pub(crate) size: u64,
+    pub size: u64,
     /// For a sparse file, where the content belongs in it.
     pub(crate) sparse: Option<Sparse>,
     /// Permission bits, including set-id and sticky bits.
@@ -40,7 +40,12 @@ pub(crate) struct Entry {
     pub(crate) xattrs: Vec<(Vec<u8>, Vec<u8>)>,
 }
 
-impl Entry {
+impl TarEntry {
+    /// Whether it is a file with holes, whose content in the stream is only the parts between them.
+    pub fn is_sparse(&self) -> bool {
+        self.sparse.is_some()
+    }
+
     /// Combines a header with the extended headers before it.
     pub(crate) fn new(header: &Header, mut pax: Pax) -> io::Result<Self> {
         let path = pax.sparse.as_mut().and_then(|sparse| sparse.path.take()).or(pax.path);
@@ -60,7 +65,7 @@ impl Entry {
         let seconds = number(&old.mtime, header.mtime())?;
         let link = pax.link.or_else(|| header.link_name_bytes().map(|name| name.into_owned()));
         Ok(Self {
-            size: if kind == Kind::File { size(header, pax.size)? } else { 0 },
+            size: if kind == EntryKind::File { size(header, pax.size)? } else { 0 },
             mode: u32::try_from(number(&old.mode, header.mode().map(u64::from))?).unwrap_or_default()
                 & 0o7777,
             uid: owner(pax.uid, &old.uid, header.uid())?,
@@ -68,7 +73,7 @@ impl Entry {
             mtime: pax.mtime.unwrap_or((i64::try_from(seconds).unwrap_or_default(), 0)),
             link: link.unwrap_or_default(),
             xattrs: pax.xattrs,
-            sparse: pax.sparse.filter(|_| kind == Kind::File),
+            sparse: pax.sparse.filter(|_| kind == EntryKind::File),
             kind,
             path,
         })
@@ -80,21 +85,21 @@ pub(crate) fn size(header: &Header, pax: Option<u64>) -> io::Result<u64> {
     pax.map_or_else(|| number(&header.as_old().size, header.entry_size()), Ok)
 }
 
-fn kind(header: &Header, path: &[u8]) -> Option<Kind> {
+fn kind(header: &Header, path: &[u8]) -> Option<EntryKind> {
     let device = || {
         let number = |read: io::Result<Option<u32>>| read.ok().flatten().unwrap_or_default();
         (number(header.device_major()), number(header.device_minor()))
     };
     Some(match header.entry_type() {
         // Old archives have no type for directories, but a slash at the end of the path.
-        EntryType::Regular if path.ends_with(b"/") => Kind::Directory,
-        EntryType::Regular | EntryType::Continuous | EntryType::GNUSparse => Kind::File,
-        EntryType::Directory => Kind::Directory,
-        EntryType::Symlink => Kind::Symlink,
-        EntryType::Link => Kind::HardLink,
-        EntryType::Fifo => Kind::Fifo,
-        EntryType::Char => Kind::Character(device().0, device().1),
-        EntryType::Block => Kind::Block(device().0, device().1),
+        EntryType::Regular if path.ends_with(b"/") => EntryKind::Directory,
+        EntryType::Regular | EntryType::Continuous | EntryType::GNUSparse => EntryKind::File,
+        EntryType::Directory => EntryKind::Directory,
+        EntryType::Symlink => EntryKind::Symlink,
+        EntryType::Link => EntryKind::HardLink,
+        EntryType::Fifo => EntryKind::Fifo,
+        EntryType::Char => EntryKind::Character(device().0, device().1),
+        EntryType::Block => EntryKind::Block(device().0, device().1),
         _ => return None,
     })
 }

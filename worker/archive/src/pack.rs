@@ -1,30 +1,25 @@
 //! Writes files to an archive.
 
 use std::collections::HashMap;
-use std::ffi::{CStr, CString, OsStr};
-use std::fs::File;
+use std::ffi::{CString, OsStr};
+use std::fs::{File, Metadata};
 use std::io::{self, Read, Write};
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::MetadataExt;
 
-use rustix::fs::{
-    Dir, FileType, Mode, OFlags, Stat, fgetxattr, flistxattr, fstat, fstatfs, major, minor, openat,
-    readlinkat,
-};
+use rustix::fs::{Dev, Dir, FileType, OFlags, RawMode, major, minor};
 use rustix::io::Errno;
-use skep_files::{Cursor, Walk, WalkEvent};
+use skep_files::{Cursor, Walk, WalkEvent, Xattrs};
 use tar::{Builder, EntryType, Header};
 
-use super::FoundFile;
-use crate::extract::reopen;
-use crate::outline::decimal;
+use crate::FoundFile;
+use crate::system::{file_system, open_handle, read_link, reopen};
 
 /// Most directories inside each other. Each one takes a descriptor.
-pub(super) const DEPTH_MAX: usize = skep_model::limits::DIRECTORY_DEPTH_MAX;
+const DEPTH_MAX: usize = skep_model::limits::DIRECTORY_DEPTH_MAX;
 /// Longest name that fits into a header (tar(5)).
 const NAME_BYTES: usize = 100;
-/// The kernel's limit for the names of all attributes of a file, and for the value of one.
-const XATTR_MAX_BYTES: usize = 64 * 1024;
 /// The number of file systems in memory.
 const IN_MEMORY: u64 = 0x0102_1994;
 /// File systems whose content the kernel makes up while it is read (magic numbers in linux/magic.h): proc, sysfs, the
@@ -48,9 +43,9 @@ const MADE_UP: [u64; 10] = [
 /// # Errors
 /// If it cannot be read, or `out` fails.
 pub fn pack(found: FoundFile, name: &OsStr, out: impl Write) -> io::Result<u64> {
-    let FoundFile { file, stat, .. } = found;
+    let FoundFile { file, metadata, .. } = found;
     refuse_made_up(&file)?;
-    let mut packer = Packer::new(out, &stat);
+    let mut packer = Packer::new(out, &metadata);
     let name = if name == "/" { b"" } else { name.as_bytes() };
     packer.put(&file, name, 0)?;
     packer.builder.into_inner()?.flush()?;
@@ -62,13 +57,13 @@ pub fn pack(found: FoundFile, name: &OsStr, out: impl Write) -> io::Result<u64> 
 /// # Errors
 /// The same.
 pub fn pack_directory(dir: impl AsFd, out: impl Write) -> io::Result<()> {
-    let dir = openat(dir, ".", OFlags::PATH | OFlags::CLOEXEC, Mode::empty())?;
-    let mut packer = Packer::new(out, &fstat(&dir)?);
+    let dir = File::from(open_handle(dir, ".")?);
+    let mut packer = Packer::new(out, &dir.metadata()?);
     packer.dir(&dir, None, 0)?;
     packer.builder.into_inner()?.flush()
 }
 
-/// Checks that a file or directory can be packed, while the reason can still be told: once an archive is being sent, it
+/// Checks that a file or directory can be packed, while the error can still be told: once an archive is being sent, it
 /// can only break off.
 ///
 /// # Errors
@@ -101,36 +96,36 @@ struct Packer<W: Write> {
 }
 
 impl<W: Write> Packer<W> {
-    fn new(out: W, start: &Stat) -> Self {
+    fn new(out: W, start: &Metadata) -> Self {
         Self {
             builder: Builder::new(out),
             linked: HashMap::new(),
-            device: start.st_dev,
+            device: start.dev(),
             in_memory: false,
             bytes: 0,
         }
     }
 
-    /// Writes what a descriptor of `O_PATH` stands for.
-    fn put(&mut self, file: &OwnedFd, name: &[u8], depth: usize) -> io::Result<()> {
-        let stat = fstat(file)?;
+    /// Writes what a handle stands for.
+    fn put(&mut self, file: &File, name: &[u8], depth: usize) -> io::Result<()> {
+        let stat = file.metadata()?;
         let mut header = Header::new_gnu();
-        header.set_mode(stat.st_mode & 0o7777);
-        header.set_uid(stat.st_uid.into());
-        header.set_gid(stat.st_gid.into());
-        header.set_mtime(u64::try_from(stat.st_mtime).unwrap_or_default());
+        header.set_mode(stat.mode() & 0o7777);
+        header.set_uid(stat.uid().into());
+        header.set_gid(stat.gid().into());
+        header.set_mtime(u64::try_from(stat.mtime()).unwrap_or_default());
         header.set_size(0);
-        let kind = FileType::from_raw_mode(stat.st_mode);
-        if kind != FileType::Directory && stat.st_nlink > 1 {
-            if let Some(first) = self.linked.get(&(stat.st_dev, stat.st_ino)).cloned() {
+        let kind = FileType::from_raw_mode(stat.mode() as RawMode);
+        if kind != FileType::Directory && stat.nlink() > 1 {
+            if let Some(first) = self.linked.get(&(stat.dev(), stat.ino())).cloned() {
                 header.set_entry_type(EntryType::Link);
                 return self.write(header, name, &first, Vec::new(), io::empty());
             }
-            self.linked.insert((stat.st_dev, stat.st_ino), name.to_vec());
+            self.linked.insert((stat.dev(), stat.ino()), name.to_vec());
         }
         let mut more = Vec::new();
-        if stat.st_mtime < 0 || stat.st_mtime_nsec != 0 {
-            let time = decimal(stat.st_mtime, stat.st_mtime_nsec.cast_signed());
+        if stat.mtime() < 0 || stat.mtime_nsec() != 0 {
+            let time = pax_time(stat.mtime(), stat.mtime_nsec());
             more.push(("mtime".to_owned(), time.into_bytes()));
         }
         match kind {
@@ -143,14 +138,14 @@ impl<W: Write> Packer<W> {
             FileType::RegularFile => {
                 let content = reopen(file, OFlags::RDONLY | OFlags::NONBLOCK)?;
                 more.extend(attributes(&content)?);
-                let size = u64::try_from(stat.st_size).unwrap_or_default();
+                let size = stat.len();
                 header.set_size(size);
                 self.bytes += size;
                 self.write(header, name, b"", more, Exactly { file: content.into(), left: size })
             }
             FileType::Symlink => {
                 header.set_entry_type(EntryType::Symlink);
-                let target = readlinkat(file, "", Vec::new())?;
+                let target = read_link(file)?;
                 self.write(header, name, target.as_bytes(), more, io::empty())
             }
             FileType::Fifo => {
@@ -160,8 +155,8 @@ impl<W: Write> Packer<W> {
             FileType::CharacterDevice | FileType::BlockDevice if !self.in_memory => {
                 let block = kind == FileType::BlockDevice;
                 header.set_entry_type(if block { EntryType::Block } else { EntryType::Char });
-                header.set_device_major(major(stat.st_rdev))?;
-                header.set_device_minor(minor(stat.st_rdev))?;
+                header.set_device_major(major(stat.rdev() as Dev))?;
+                header.set_device_minor(minor(stat.rdev() as Dev))?;
                 self.write(header, name, b"", more, io::empty())
             }
             // A socket is useless without its process.
@@ -170,14 +165,14 @@ impl<W: Write> Packer<W> {
     }
 
     /// Writes what is in a directory, in the order of the names. `name` is the directory's own, if it has one.
-    fn dir(&mut self, file: &OwnedFd, name: Option<&[u8]>, depth: usize) -> io::Result<()> {
+    fn dir(&mut self, file: &File, name: Option<&[u8]>, depth: usize) -> io::Result<()> {
         let kind = file_system(file)?;
         if MADE_UP.contains(&kind) {
             return Ok(());
         }
         // The devices in a container's /dev are made at each start.
         let outside = self.in_memory;
-        self.in_memory = kind == IN_MEMORY && fstat(file)?.st_dev != self.device;
+        self.in_memory = kind == IN_MEMORY && file.metadata()?.dev() != self.device;
         if depth > DEPTH_MAX {
             let name =
                 String::from_utf8_lossy(name.unwrap_or_default()).chars().take(100).collect::<String>();
@@ -185,12 +180,11 @@ impl<W: Write> Packer<W> {
                 "more than {DEPTH_MAX} directories are inside each other: {name}..."
             )));
         }
-        for entry in names(&reopen(file, OFlags::RDONLY | OFlags::DIRECTORY)?)? {
-            let flags = OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC;
-            let inner = match openat(file, &entry, flags, Mode::empty()) {
+        for entry in sorted_names(&reopen(file, OFlags::RDONLY | OFlags::DIRECTORY)?)? {
+            let inner = match open_handle(file, &entry) {
                 // It was removed meanwhile.
                 Err(Errno::NOENT) => continue,
-                inner => inner?,
+                inner => File::from(inner?),
             };
             let whole = match name {
                 Some(name) => [name, b"/", entry.to_bytes()].concat(),
@@ -244,12 +238,11 @@ fn is_made_up(file: impl AsFd) -> io::Result<bool> {
     Ok(MADE_UP.contains(&file_system(file)?))
 }
 
-/// The number of a file's file system.
-fn file_system(file: impl AsFd) -> io::Result<u64> {
-    Ok(u64::try_from(fstatfs(file)?.f_type).unwrap_or_default())
-}
-
-pub(super) fn names(directory: &OwnedFd) -> io::Result<Vec<CString>> {
+/// The names in a directory that is open for reading.
+///
+/// # Errors
+/// If it cannot be read.
+pub fn sorted_names(directory: &OwnedFd) -> io::Result<Vec<CString>> {
     let mut names = Vec::new();
     for entry in Dir::read_from(directory)? {
         let entry = entry?;
@@ -263,26 +256,21 @@ pub(super) fn names(directory: &OwnedFd) -> io::Result<Vec<CString>> {
 
 /// The attributes that belong to a file's content: its capabilities, and those of users.
 fn attributes(file: &OwnedFd) -> io::Result<Vec<(String, Vec<u8>)>> {
-    let mut found = Vec::new();
-    // Most files have none.
-    if matches!(rustix::fs::flistxattr_query(file), Ok(0) | Err(Errno::OPNOTSUPP)) {
-        return Ok(found);
+    let xattrs = Xattrs::Open(file.as_fd());
+    let record = |name: &CString| {
+        let text =
+            name.to_str().ok().filter(|name| *name == "security.capability" || name.starts_with("user."))?;
+        Some((format!("SCHILY.xattr.{text}"), xattrs.get(name).ok()?))
+    };
+    Ok(xattrs.names()?.iter().filter_map(record).collect())
+}
+
+/// A time for a PAX record: seconds with a fraction. Before 1970 the nanoseconds still count upwards from the full second.
+pub fn pax_time(seconds: i64, nanoseconds: i64) -> String {
+    if seconds < 0 && nanoseconds > 0 {
+        return format!("-{}.{:09}", (seconds + 1).unsigned_abs(), 1_000_000_000 - nanoseconds);
     }
-    let mut names = vec![0; XATTR_MAX_BYTES];
-    let length = flistxattr(file, &mut names)?;
-    for name in names.get(..length).unwrap_or_default().split_inclusive(|byte| *byte == 0) {
-        let Ok(name) = CStr::from_bytes_with_nul(name) else { continue };
-        let Some(text) =
-            name.to_str().ok().filter(|name| *name == "security.capability" || name.starts_with("user."))
-        else {
-            continue;
-        };
-        let mut value = vec![0; XATTR_MAX_BYTES];
-        let Ok(length) = fgetxattr(file, name, &mut value) else { continue };
-        value.truncate(length);
-        found.push((format!("SCHILY.xattr.{text}"), value));
-    }
-    Ok(found)
+    format!("{seconds}.{nanoseconds:09}")
 }
 
 /// As many bytes of a file as its entry has promised, whatever happens to the file meanwhile. Missing ones are zeros.

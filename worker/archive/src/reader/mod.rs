@@ -9,5 +9,5 @@ mod pax;
 mod sparse;
 mod stream;
 
-pub(crate) use entry::{Entry, Kind};
-pub(crate) use stream::TarReader;
+pub use entry::{EntryKind, TarEntry};
+pub use stream::TarReader;

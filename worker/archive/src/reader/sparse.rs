@@ -133,6 +133,6 @@ fn number(text: &[u8]) -> io::Result<u64> {
     parsed.ok_or_else(|| invalid("its map has something other than numbers"))
 }
 
-fn invalid(reason: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, format!("a sparse file cannot be read: {reason}"))
+fn invalid(error: &str) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, format!("a sparse file cannot be read: {error}"))
 }

@@ -4,33 +4,34 @@ use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io;
-use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
+use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
 
-use rustix::fs::{AtFlags, FileType, Mode, OFlags, ResolveFlags, Stat, mkdirat, openat, openat2, statat};
+use rustix::fs::{AtFlags, FileType, Mode, OFlags, Stat, mkdirat, openat, statat};
 use rustix::io::{Errno, Result};
 use skep_files::{Cursor, Walk, WalkEvent};
 
-/// The kernel gives up resolving a path if anything is renamed meanwhile. This is the number of attempts.
-const RESOLVE_TRIES: usize = 1000;
+use crate::system::{is_mount_point, resolve};
+
 const NEW_DIRECTORY: Mode = Mode::from_raw_mode(0o755);
 
 /// A directory in which all paths stay inside.
-pub(crate) struct Root<'a> {
+#[derive(Debug)]
+pub struct Root<'a> {
     directory: BorrowedFd<'a>,
     /// The directory of the last request, cached because entries of the same directory usually follow each other.
     last: Option<(OsString, OwnedFd)>,
     /// The paths of the directories that it has created.
-    pub(super) implied: BTreeSet<OsString>,
+    pub(crate) implied: BTreeSet<OsString>,
 }
 
 impl<'a> Root<'a> {
-    pub(crate) fn new(directory: BorrowedFd<'a>) -> Self {
+    pub fn new(directory: BorrowedFd<'a>) -> Self {
         Self { directory, last: None, implied: BTreeSet::new() }
     }
 
     /// Opens the directory with this path. With `make`, missing directories are created.
-    pub(super) fn dir(&mut self, parts: &[&OsStr], make: bool) -> Result<BorrowedFd<'_>> {
+    pub(crate) fn dir(&mut self, parts: &[&OsStr], make: bool) -> Result<BorrowedFd<'_>> {
         let path = parts.join(OsStr::new("/"));
         let known = self.last.take().filter(|(known, _)| *known == path);
         let found = match known {
@@ -44,7 +45,7 @@ impl<'a> Root<'a> {
     }
 
     /// Clears the cache, because the same path may now lead elsewhere.
-    pub(super) fn forget(&mut self) {
+    pub(crate) fn forget(&mut self) {
         self.last = None;
     }
 
@@ -70,29 +71,9 @@ impl<'a> Root<'a> {
     }
 }
 
-/// Opens a path with `O_PATH`, as if `root` were `/`. An empty path means the root.
-pub(crate) fn resolve(root: BorrowedFd<'_>, path: &OsStr, flags: OFlags) -> Result<OwnedFd> {
-    let path = if path.is_empty() { OsStr::new(".") } else { path };
-    let flags = flags | OFlags::PATH | OFlags::CLOEXEC;
-    let inside = ResolveFlags::IN_ROOT | ResolveFlags::NO_MAGICLINKS;
-    for _ in 0..RESOLVE_TRIES {
-        match openat2(root, path, flags, Mode::empty(), inside) {
-            Err(Errno::AGAIN | Errno::INTR) => {}
-            resolved => return resolved,
-        }
-    }
-    Err(Errno::AGAIN)
-}
-
-/// Opens what a descriptor of `O_PATH` stands for.
-pub(crate) fn reopen(file: &OwnedFd, flags: OFlags) -> Result<OwnedFd> {
-    let path = format!("/proc/self/fd/{}", file.as_raw_fd());
-    rustix::fs::open(path, flags | OFlags::CLOEXEC, Mode::empty())
-}
-
 /// Opens the file at an archive's path. Links in the path stay inside the root; the file itself must not be a
 /// link.
-pub(crate) fn open_file(root: &mut Root<'_>, path: &[u8]) -> io::Result<File> {
+pub fn open_file(root: &mut Root<'_>, path: &[u8]) -> io::Result<File> {
     let missing = || io::Error::from(io::ErrorKind::NotFound);
     let path = parts(path).map_err(io::Error::other)?;
     let (name, dir) = path.split_last().ok_or_else(missing)?;
@@ -103,7 +84,7 @@ pub(crate) fn open_file(root: &mut Root<'_>, path: &[u8]) -> io::Result<File> {
 }
 
 /// The status of this name in a directory, without following links; none if it does not exist.
-pub(super) fn look(dir: impl AsFd, name: &OsStr) -> Result<Option<Stat>> {
+pub(crate) fn look(dir: impl AsFd, name: &OsStr) -> Result<Option<Stat>> {
     match statat(dir, name, AtFlags::SYMLINK_NOFOLLOW) {
         Ok(found) => Ok(Some(found)),
         Err(Errno::NOENT) => Ok(None),
@@ -111,15 +92,8 @@ pub(super) fn look(dir: impl AsFd, name: &OsStr) -> Result<Option<Stat>> {
     }
 }
 
-/// Whether the way to this name crosses a mount (openat2(2)). Removing a mount point fails only in the mount's own
-/// namespace; from outside, it succeeds and detaches the mount (mount_namespaces(7)).
-pub(super) fn is_mount_point(dir: impl AsFd, name: impl rustix::path::Arg) -> bool {
-    let flags = OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC;
-    matches!(openat2(dir, name, flags, Mode::empty(), ResolveFlags::NO_XDEV), Err(Errno::XDEV))
-}
-
 /// Whether something is mounted on this name or below it.
-pub(super) fn has_mounts(dir: &OwnedFd, name: &OsStr) -> io::Result<bool> {
+pub(crate) fn has_mounts(dir: &OwnedFd, name: &OsStr) -> io::Result<bool> {
     if is_mount_point(dir, name) {
         return Ok(true);
     }
@@ -138,7 +112,7 @@ pub(super) fn has_mounts(dir: &OwnedFd, name: &OsStr) -> io::Result<bool> {
 }
 
 /// Removes this name with everything below it.
-pub(super) fn remove(dir: impl AsFd, name: &OsStr) -> Result<()> {
+pub(crate) fn remove(dir: impl AsFd, name: &OsStr) -> Result<()> {
     skep_files::remove_at(dir, name).map_err(|error| Errno::from_io_error(&error).unwrap_or(Errno::IO))
 }
 
@@ -146,7 +120,7 @@ pub(super) fn remove(dir: impl AsFd, name: &OsStr) -> Result<()> {
 ///
 /// # Errors
 /// When the path leaves the root.
-pub(super) fn parts(path: &[u8]) -> std::result::Result<Vec<&OsStr>, String> {
+pub(crate) fn parts(path: &[u8]) -> std::result::Result<Vec<&OsStr>, String> {
     let parts = path.split(|byte| *byte == b'/').filter(|part| !part.is_empty() && *part != b".");
     parts.map(part).collect()
 }
@@ -159,12 +133,12 @@ fn part(part: &[u8]) -> std::result::Result<&OsStr, String> {
     }
 }
 
-pub(super) fn is_directory(stat: &Stat) -> bool {
+pub(crate) fn is_directory(stat: &Stat) -> bool {
     FileType::from_raw_mode(stat.st_mode) == FileType::Directory
 }
 
 /// Whether it is overlayfs's marker for a removed name: a character device with number 0.
-pub(super) fn is_whiteout(stat: &Stat) -> bool {
+pub(crate) fn is_whiteout(stat: &Stat) -> bool {
     FileType::from_raw_mode(stat.st_mode) == FileType::CharacterDevice && stat.st_rdev == 0
 }
 

@@ -4,7 +4,7 @@ use std::io::{self, Read};
 
 use tar::{EntryType, Header};
 
-use super::entry::{self, Entry};
+use super::entry::{self, TarEntry};
 use super::pax::Pax;
 use super::sparse::Sparse;
 
@@ -14,7 +14,8 @@ const BLOCK_BYTES: u64 = 512;
 const EXTENSION_MAX_BYTES: u64 = 4 * 1024 * 1024;
 
 /// A tar stream. Reading from it returns the content of the entry that [`TarReader::next`] returned last.
-pub(crate) struct TarReader<R> {
+#[derive(Debug)]
+pub struct TarReader<R> {
     source: R,
     /// Bytes of the current entry's content that are still unread.
     left: u64,
@@ -24,22 +25,22 @@ pub(crate) struct TarReader<R> {
 }
 
 impl<R: Read> TarReader<R> {
-    pub(crate) fn new(source: R) -> Self {
+    pub fn new(source: R) -> Self {
         Self { source, left: 0, padding: 0, position: 0 }
     }
 
     /// Position in the stream at which the current entry's content starts. Only valid before reading it.
-    pub(crate) fn position(&self) -> u64 {
+    pub fn position(&self) -> u64 {
         self.position
     }
 
     /// The source, positioned at the content of the current entry.
-    pub(crate) fn source(&mut self) -> &mut R {
+    pub fn source(&mut self) -> &mut R {
         &mut self.source
     }
 
     /// The source, positioned after the last byte read.
-    pub(crate) fn into_source(self) -> R {
+    pub fn into_source(self) -> R {
         self.source
     }
 
@@ -47,7 +48,7 @@ impl<R: Read> TarReader<R> {
     ///
     /// # Errors
     /// When the source fails, ends too early, or is not a tar stream.
-    pub(crate) fn next(&mut self) -> io::Result<Option<Entry>> {
+    pub fn next_entry(&mut self) -> io::Result<Option<TarEntry>> {
         let mut pax = Pax::default();
         let (mut long_path, mut long_link) = (None, None);
         while let Some(header) = self.header()? {
@@ -67,7 +68,7 @@ impl<R: Read> TarReader<R> {
                     pax.path = pax.path.or(long_path);
                     pax.link = pax.link.or(long_link);
                     pax.size = pax.size.or(Some(size));
-                    let mut entry = Entry::new(&header, pax)?;
+                    let mut entry = TarEntry::new(&header, pax)?;
                     self.content(entry.size)?;
                     if let Some(sparse) = &mut entry.sparse {
                         if sparse.in_content {
@@ -204,9 +205,9 @@ mod tests {
     fn long_names_and_overridden_fields_are_read() {
         let bytes = archive();
         let mut tar_reader = TarReader::new(bytes.as_slice());
-        let first = tar_reader.next().unwrap().unwrap();
+        let first = tar_reader.next_entry().unwrap().unwrap();
         assert_eq!((first.path, first.size, first.mode), (b"a".repeat(300), 3, 0o644));
-        let second = tar_reader.next().unwrap().unwrap();
+        let second = tar_reader.next_entry().unwrap().unwrap();
         assert_eq!(
             (second.path.as_slice(), second.size, second.uid, second.gid),
             (&b"b"[..], 4, 3_000_000, 0)
@@ -216,12 +217,12 @@ mod tests {
         let mut content = String::new();
         tar_reader.read_to_string(&mut content).unwrap();
         assert_eq!(content, "efgh");
-        assert!(tar_reader.next().unwrap().is_none());
+        assert!(tar_reader.next_entry().unwrap().is_none());
     }
 
     fn walk(bytes: &[u8]) -> io::Result<()> {
         let mut tar_reader = TarReader::new(bytes);
-        while tar_reader.next()?.is_some() {}
+        while tar_reader.next_entry()?.is_some() {}
         Ok(())
     }
 

@@ -1,13 +1,15 @@
 //! Finds the file that a user names.
 
 use std::ffi::{OsStr, OsString};
+use std::fs::{File, Metadata};
 use std::io;
-use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
+use std::os::fd::{AsFd, BorrowedFd};
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
+use std::os::unix::fs::MetadataExt;
 
-use rustix::fs::{FileType, OFlags, Stat, fstat, readlinkat};
+use rustix::fs::OFlags;
 
-use crate::extract::resolve;
+use crate::system::{path_of, read_link, resolve};
 
 /// A file, a directory or anything else at a path.
 #[derive(Debug)]
@@ -22,14 +24,14 @@ pub struct FoundFile {
     pub modified: (i64, i64),
     /// For a symbolic link: the path that it leads to in the end. Otherwise empty.
     pub link_target: OsString,
-    pub(super) file: OwnedFd,
-    pub(super) stat: Stat,
+    pub(crate) file: File,
+    pub(crate) metadata: Metadata,
 }
 
 impl FoundFile {
     /// Whether it is a directory.
     pub fn is_directory(&self) -> bool {
-        FileType::from_raw_mode(self.mode) == FileType::Directory
+        self.metadata.is_dir()
     }
 
     /// The same under another name.
@@ -38,7 +40,7 @@ impl FoundFile {
         Self { name, ..self }
     }
 
-    /// A descriptor of `O_PATH`.
+    /// A descriptor, on Linux one of `O_PATH`.
     pub fn file(&self) -> BorrowedFd<'_> {
         self.file.as_fd()
     }
@@ -58,9 +60,8 @@ pub fn find(root: impl AsFd, path: &OsStr) -> io::Result<FoundFile> {
     let (joined, bytes) = (parts.join(OsStr::new("/")), path.as_bytes());
     let inside = bytes == b"." || bytes.ends_with(b"/") || bytes.ends_with(b"/.");
     let flags = if inside { OFlags::DIRECTORY } else { OFlags::NOFOLLOW };
-    let file = resolve(root, &joined, flags)?;
-    let stat = fstat(&file)?;
-    let is_link = FileType::from_raw_mode(stat.st_mode) == FileType::Symlink;
+    let file = File::from(resolve(root, &joined, flags)?);
+    let metadata = file.metadata()?;
     let name = match parts.last() {
         _ if bytes == b"." || bytes.ends_with(b"/.") => OsStr::new("."),
         Some(name) => name,
@@ -68,12 +69,16 @@ pub fn find(root: impl AsFd, path: &OsStr) -> io::Result<FoundFile> {
     };
     Ok(FoundFile {
         name: name.to_owned(),
-        size: u64::try_from(stat.st_size).unwrap_or_default(),
-        mode: stat.st_mode,
-        modified: (stat.st_mtime, stat.st_mtime_nsec.cast_signed()),
-        link_target: if is_link { target(root, &parts, &joined, &file)? } else { OsString::new() },
+        size: metadata.len(),
+        mode: metadata.mode(),
+        modified: (metadata.mtime(), metadata.mtime_nsec()),
+        link_target: if metadata.is_symlink() {
+            target(root, &parts, &joined, &file)?
+        } else {
+            OsString::new()
+        },
         file,
-        stat,
+        metadata,
     })
 }
 
@@ -91,13 +96,13 @@ fn parts(path: &OsStr) -> Vec<&OsStr> {
 }
 
 /// The path that a link leads to, from the root. Only the first step counts if it leads nowhere.
-fn target(root: BorrowedFd<'_>, parts: &[&OsStr], path: &OsStr, link: &OwnedFd) -> io::Result<OsString> {
+fn target(root: BorrowedFd<'_>, parts: &[&OsStr], path: &OsStr, link: &File) -> io::Result<OsString> {
     if let Ok(end) = resolve(root, path, OFlags::empty()) {
-        let (above, whole) = (path_of(root)?, path_of(end.as_fd())?);
+        let (above, whole) = (path_of(root)?.into_bytes(), path_of(end)?.into_bytes());
         let inside = whole.strip_prefix(above.strip_suffix(b"/").unwrap_or(&above));
         return Ok(OsString::from_vec(inside.filter(|path| !path.is_empty()).unwrap_or(b"/").to_vec()));
     }
-    let text = readlinkat(link, "", Vec::new())?.into_bytes();
+    let text = read_link(link)?.into_bytes();
     let dir = parts.get(..parts.len().saturating_sub(1)).unwrap_or_default().join(OsStr::new("/"));
     let whole = match text.first() {
         Some(b'/') => text,
@@ -105,12 +110,6 @@ fn target(root: BorrowedFd<'_>, parts: &[&OsStr], path: &OsStr, link: &OwnedFd) 
     };
     let parts = self::parts(OsStr::from_bytes(&whole)).join(OsStr::new("/"));
     Ok(OsString::from_vec([b"/", parts.as_bytes()].concat()))
-}
-
-/// The kernel's path of a descriptor.
-fn path_of(file: BorrowedFd<'_>) -> io::Result<Vec<u8>> {
-    let name = format!("/proc/self/fd/{}", std::os::fd::AsRawFd::as_raw_fd(&file));
-    Ok(rustix::fs::readlink(name, Vec::new())?.into_bytes())
 }
 
 #[cfg(test)]

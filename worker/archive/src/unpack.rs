@@ -3,25 +3,22 @@
 use std::io::Read;
 use std::os::fd::AsFd;
 
-use crate::Error;
-use crate::extract::{Extractor, Reason, Rules};
-use crate::tar_reader::TarReader;
+use crate::{Extractor, TarReader, UnpackError, UnpackOptions};
 
-/// Unpacks an archive, plain or compressed. Returns the total size of its files in bytes.
+/// Unpacks an uncompressed archive. Returns the total size of its files in bytes.
 ///
 /// # Errors
 /// If the archive is damaged, or a file cannot be written. What was written so far remains.
-pub fn unpack(root: impl AsFd, archive: impl Read, rules: Rules) -> Result<u64, Error> {
-    let broken = |error: std::io::Error| Reason::from(error).of_archive();
-    let mut tar_reader = TarReader::new(skep_compression::open(archive).map_err(broken)?);
-    let mut extractor = Extractor::new(&root, rules);
-    while let Some(entry) = tar_reader.next().map_err(broken)? {
-        let named = |reason: Reason| reason.of(&String::from_utf8_lossy(&entry.path)).of_archive();
-        extractor.put(&entry, &mut tar_reader).map_err(named)?;
+pub fn unpack(root: impl AsFd, archive: impl Read, options: UnpackOptions) -> Result<u64, UnpackError> {
+    let mut reader = TarReader::new(archive);
+    let mut extractor = Extractor::new(&root, options);
+    while let Some(entry) = reader.next_entry()? {
+        let named = |error: UnpackError| error.context(&String::from_utf8_lossy(&entry.path));
+        extractor.put(&entry, &mut reader).map_err(named)?;
     }
     // The sender must get rid of the rest, too.
-    std::io::copy(&mut tar_reader.into_source(), &mut std::io::sink()).map_err(broken)?;
-    extractor.finish().map(|(bytes, _)| bytes).map_err(Reason::of_archive)
+    std::io::copy(&mut reader.into_source(), &mut std::io::sink())?;
+    extractor.finish().map(|(bytes, _)| bytes)
 }
 
 #[cfg(test)]
@@ -33,8 +30,7 @@ mod tests {
     use rustix::fs::{CWD, FileType, Mode, mknodat};
 
     use super::*;
-    use crate::Owners;
-    use crate::tree::{find, pack};
+    use crate::{Owners, find, pack};
 
     #[test]
     fn a_copy_is_like_its_source() {
@@ -53,15 +49,21 @@ mod tests {
         File::open(from.join("same")).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
         symlink("inner", to.join("way")).unwrap();
         let root = File::open(home.path()).unwrap();
-        let copied = |source: &str, rules: Rules| {
+        let copied = |source: &str, options: UnpackOptions| {
             let mut archive = Vec::new();
             let found = find(&root, OsStr::new(source)).unwrap();
             let name = found.name.clone();
             pack(found, &name, &mut archive).unwrap();
-            unpack(&root, archive.as_slice(), Rules { owners: Owners::Own, keeps_kinds: true, ..rules })
+            unpack(
+                &root,
+                archive.as_slice(),
+                UnpackOptions { owners: Owners::Own, keeps_kinds: true, ..options },
+            )
         };
-        let below =
-            |path: &str| Rules { below: path.split('/').map(Into::into).collect(), ..Rules::default() };
+        let below = |path: &str| UnpackOptions {
+            below: path.split('/').map(Into::into).collect(),
+            ..UnpackOptions::default()
+        };
         assert_eq!(copied("from", below("to/way/../way")).unwrap(), 8);
         let copy = to.join("inner/from");
         let same = fs::metadata(copy.join("same")).unwrap();
@@ -72,20 +74,18 @@ mod tests {
         assert!(fs::symlink_metadata(copy.join("pipe")).unwrap().file_type().is_fifo());
         // Again, over what is there; and with another name.
         copied("from", below("to/inner")).unwrap();
-        copied("from/same", Rules { renamed: Some(("new".into(), true)), ..below("to") }).unwrap();
+        copied("from/same", UnpackOptions { renamed: Some(("new".into(), true)), ..below("to") }).unwrap();
         assert_eq!(fs::read_to_string(to.join("new")).unwrap(), "kept");
         for (source, name) in [("from/same", "inner"), ("from", "new")] {
-            let rules = Rules { renamed: Some((name.into(), true)), ..below("to") };
-            let refused = copied(source, rules).unwrap_err().to_string();
+            let options = UnpackOptions { renamed: Some((name.into(), true)), ..below("to") };
+            let refused = copied(source, options).unwrap_err().to_string();
             assert!(refused.contains("would replace"), "{refused}");
         }
-        let untrusted = || Rules { is_untrusted: true, ..below("to") };
+        let untrusted = || UnpackOptions { is_untrusted: true, ..below("to") };
         copied("from/same", untrusted()).unwrap();
         assert_eq!(fs::metadata(to.join("same")).unwrap().mode() & 0o7777, 0o751);
         // A whiteout is the device that anybody may create.
         mknodat(CWD, from.join("device"), FileType::CharacterDevice, Mode::RUSR, 0).unwrap();
         assert!(copied("from/device", untrusted()).unwrap_err().to_string().contains("it is a device"));
-        let damaged = unpack(&root, &b"no archive"[..], Rules::default()).unwrap_err().to_string();
-        assert!(damaged.starts_with("cannot unpack the archive: "), "{damaged}");
     }
 }

@@ -2,14 +2,12 @@
 
 use std::fs;
 use std::os::unix::fs::{FileTypeExt, MetadataExt, PermissionsExt};
-use std::path::Path;
 
 use rustix::fs::{getxattr, lgetxattr};
 use tar::{Builder, EntryType, Header};
 use tempfile::TempDir;
 
-use super::unpack::*;
-use crate::Error;
+use super::*;
 
 /// A layer that is being written.
 struct Layer(Builder<Vec<u8>>);
@@ -323,4 +321,13 @@ fn a_whiteout_below_what_has_become_a_file_removes_nothing() {
     let layer = Layer::new().file("was-directory", "now").file("was-directory/.wh.old", "");
     let (directory, _) = layer.file("was-directory/deep/.wh..wh..opq", "").extract().unwrap();
     assert_eq!(fs::read_to_string(directory.path().join("was-directory")).unwrap(), "now");
+}
+
+#[test]
+fn a_damaged_archive_is_not_called_a_layer() {
+    let directory = tempfile::tempdir().unwrap();
+    let root = open_directory(directory.path()).unwrap();
+    let damaged =
+        unpack_archive(&root, &b"no archive"[..], UnpackOptions::default()).unwrap_err().to_string();
+    assert!(damaged.starts_with("cannot unpack the archive: "), "{damaged}");
 }

@@ -8,15 +8,17 @@ use std::os::unix::ffi::OsStrExt;
 use std::rc::Rc;
 
 use rustix::fs::{
-    AtFlags, FileType, Gid, Mode, OFlags, Timespec, Timestamps, Uid, XattrFlags, chmodat, chownat, fchmod,
-    fchown, fsetxattr, fstat, futimens, linkat, makedev, mkdirat, mknodat, openat, symlinkat, utimensat,
+    AtFlags, FileType, Gid, Mode, OFlags, RawMode, Timespec, Timestamps, Uid, chmodat, chownat, fchmod,
+    fchown, fstat, futimens, linkat, makedev, mkdirat, openat, symlinkat, utimensat,
 };
 use rustix::io::Errno;
+use skep_files::Xattrs;
 
-use super::reason::Reason;
-use super::root::{Root, has_mounts, is_directory, is_mount_point, is_whiteout, look, parts, remove, reopen};
-use super::rules::{Owners, Rules};
-use crate::tar_reader::{Entry, Kind};
+use crate::error::UnpackError;
+use crate::options::{Owners, UnpackOptions};
+use crate::reader::{EntryKind, TarEntry};
+use crate::root::{Root, has_mounts, is_directory, is_whiteout, look, parts, remove};
+use crate::system::{is_mount_point, make_node, open_handle, reopen};
 
 /// Prefixes of entries that mark removed names (OCI image specification, layer.md, "Whiteouts").
 const WHITEOUT: &[u8] = b".wh.";
@@ -25,26 +27,27 @@ const OPAQUE: &[u8] = b".wh..wh..opq";
 const BOOKKEEPING: &[u8] = b".wh..wh.";
 /// Attributes that control where overlayfs looks for files. Layers must not set them.
 const OVERLAY_XATTR: &[u8] = b"trusted.overlay.";
-const OPAQUE_XATTR: &str = "trusted.overlay.opaque";
+const OPAQUE_XATTR: &[u8] = b"trusted.overlay.opaque";
 /// Most implied directories that are recorded for a layer. They are looked up whenever a container is created.
 const IMPLIED_MAX: usize = 1000;
 
 /// The caller adds the entry's path to the error.
-type Result<T> = std::result::Result<T, Reason>;
+type Result<T> = std::result::Result<T, UnpackError>;
 
 /// Whether a layer's entry has content that is written to a file as it is. Entries that mark removed names have none.
-pub(crate) fn has_file(entry: &Entry) -> bool {
+pub fn has_file(entry: &TarEntry) -> bool {
     let is_mark = || {
         let path = parts(&entry.path).unwrap_or_default();
         path.last().is_some_and(|name| name.as_bytes().starts_with(WHITEOUT))
     };
-    entry.kind == Kind::File && entry.size > 0 && entry.sparse.is_none() && !is_mark()
+    entry.kind == EntryKind::File && entry.size > 0 && entry.sparse.is_none() && !is_mark()
 }
 
 /// Unpacks one archive.
-pub(crate) struct Extractor<'a> {
+#[derive(Debug)]
+pub struct Extractor<'a> {
     root: Root<'a>,
-    rules: Rc<Rules>,
+    options: Rc<UnpackOptions>,
     /// Whether it is a layer of an image, in which some names mark removed files.
     layer: bool,
     /// The directories' times. They are set at the end, because adding files to a directory changes its time.
@@ -55,20 +58,20 @@ pub(crate) struct Extractor<'a> {
 }
 
 impl<'a> Extractor<'a> {
-    pub(crate) fn new(directory: &'a impl AsFd, rules: Rules) -> Self {
-        let (root, rules) = (Root::new(directory.as_fd()), Rc::new(rules));
-        Self { root, rules, layer: false, times: Vec::new(), bytes: 0, replaced: false }
+    pub fn new(directory: &'a impl AsFd, options: UnpackOptions) -> Self {
+        let (root, options) = (Root::new(directory.as_fd()), Rc::new(options));
+        Self { root, options, layer: false, times: Vec::new(), bytes: 0, replaced: false }
     }
 
     /// The same for a layer of an image.
-    pub(super) fn of_layer(directory: &'a File) -> Self {
-        Self { layer: true, ..Self::new(directory, Rules::default()) }
+    pub fn of_layer(directory: &'a File) -> Self {
+        Self { layer: true, ..Self::new(directory, UnpackOptions::default()) }
     }
 
     /// Creates the file system object for this entry.
-    pub(crate) fn put(&mut self, entry: &Entry, content: &mut impl Read) -> Result<()> {
-        let rules = Rc::clone(&self.rules);
-        let path = rules.place(parts(&entry.path)?);
+    pub fn put(&mut self, entry: &TarEntry, content: &mut impl Read) -> Result<()> {
+        let options = Rc::clone(&self.options);
+        let path = options.place(parts(&entry.path)?);
         let Some((name, dir)) = path.as_deref().and_then(<[_]>::split_last) else {
             return if self.layer { self.put_root(entry) } else { Ok(()) };
         };
@@ -76,29 +79,29 @@ impl<'a> Extractor<'a> {
             if let Some(hidden) = name.as_bytes().strip_prefix(WHITEOUT) {
                 return self.put_mark(dir, name.as_bytes(), OsStr::from_bytes(hidden));
             }
-        } else if rules.keeps_kinds {
+        } else if options.keeps_kinds {
             self.check_kind(entry, dir, name)?;
         }
         match entry.kind {
-            Kind::Directory => {
+            EntryKind::Directory => {
                 self.put_directory(entry, dir, name)?;
                 let owned: Vec<OsString> = dir.iter().chain([name]).map(|part| (*part).to_owned()).collect();
                 self.root.implied.remove(&owned.join(OsStr::new("/")));
                 self.times.push((owned, times(entry)));
                 Ok(())
             }
-            Kind::Character(..) | Kind::Block(..) if rules.is_untrusted => {
+            EntryKind::Character(..) | EntryKind::Block(..) if options.is_untrusted => {
                 Err("it is a device: add --archive if you trust it".into())
             }
-            Kind::HardLink => self.put_link(entry, dir, name),
-            Kind::File => self.put_file(entry, dir, name, content),
+            EntryKind::HardLink => self.put_link(entry, dir, name),
+            EntryKind::File => self.put_file(entry, dir, name, content),
             _ => self.put_special(entry, dir, name),
         }
     }
 
     /// The directories that were made for the entries in them, and have no entry of their own. Of very many, the outer
     /// ones: lower layers rarely have the others.
-    pub(super) fn implied(&self) -> Vec<String> {
+    pub fn implied(&self) -> Vec<String> {
         let mut paths: Vec<&str> = self.root.implied.iter().filter_map(|path| path.to_str()).collect();
         paths.sort_by_cached_key(|path| path.matches('/').count());
         paths.into_iter().take(IMPLIED_MAX).map(str::to_owned).collect()
@@ -106,7 +109,7 @@ impl<'a> Extractor<'a> {
 
     /// Sets the directories' times. Returns the total size of all files in bytes, and whether every written
     /// file still exists.
-    pub(crate) fn finish(mut self) -> Result<(u64, bool)> {
+    pub fn finish(mut self) -> Result<(u64, bool)> {
         for (path, times) in std::mem::take(&mut self.times) {
             let Some((name, dir)) = path.split_last() else {
                 let root =
@@ -126,8 +129,8 @@ impl<'a> Extractor<'a> {
         Ok((self.bytes, !self.replaced))
     }
 
-    fn put_root(&mut self, entry: &Entry) -> Result<()> {
-        if entry.kind != Kind::Directory {
+    fn put_root(&mut self, entry: &TarEntry) -> Result<()> {
+        if entry.kind != EntryKind::Directory {
             return Err("the layer's root is not a directory".into());
         }
         let root = self.root.dir(&[], false).and_then(readable).map_err(failed_to("open the layer"))?;
@@ -137,10 +140,10 @@ impl<'a> Extractor<'a> {
     }
 
     /// Refuses to replace a directory by something else, or something else by a directory.
-    fn check_kind(&mut self, entry: &Entry, path: &[&OsStr], name: &OsStr) -> Result<()> {
+    fn check_kind(&mut self, entry: &TarEntry, path: &[&OsStr], name: &OsStr) -> Result<()> {
         let Ok(dir) = self.root.dir(path, false) else { return Ok(()) };
         let found = look(dir, name).map_err(failed_to("look for it"))?;
-        match found.map(|found| (is_directory(&found), entry.kind == Kind::Directory)) {
+        match found.map(|found| (is_directory(&found), entry.kind == EntryKind::Directory)) {
             Some((true, false)) => Err("it would replace a directory: remove that first".into()),
             Some((false, true)) => {
                 Err("this directory would replace something that is none: remove that first".into())
@@ -149,7 +152,7 @@ impl<'a> Extractor<'a> {
         }
     }
 
-    fn put_directory(&mut self, entry: &Entry, path: &[&OsStr], name: &OsStr) -> Result<()> {
+    fn put_directory(&mut self, entry: &TarEntry, path: &[&OsStr], name: &OsStr) -> Result<()> {
         let dir = self.dir(path)?;
         let found = look(&dir, name).map_err(failed_to("look for it"))?;
         if !found.as_ref().is_some_and(is_directory) {
@@ -169,7 +172,7 @@ impl<'a> Extractor<'a> {
 
     fn put_file(
         &mut self,
-        entry: &Entry,
+        entry: &TarEntry,
         path: &[&OsStr],
         name: &OsStr,
         content: &mut impl Read,
@@ -187,40 +190,42 @@ impl<'a> Extractor<'a> {
             Some(sparse) => sparse.write(content, &file),
             None => io::copy(content, &mut file),
         };
-        self.bytes += written.map_err(|error| Reason::from(error).of("write it"))?;
+        self.bytes += written.map_err(|error| UnpackError::from(error).context("write it"))?;
         let file = OwnedFd::from(file);
         self.describe(&file, entry)?;
         futimens(&file, &times(entry)).map_err(failed_to("set its time"))
     }
 
     /// Creates a symbolic link, pipe or device.
-    fn put_special(&mut self, entry: &Entry, path: &[&OsStr], name: &OsStr) -> Result<()> {
+    fn put_special(&mut self, entry: &TarEntry, path: &[&OsStr], name: &OsStr) -> Result<()> {
         let dir = self.dir(path)?;
-        let mode = Mode::from_raw_mode(entry.mode);
-        let node = |kind, device| mknodat(&dir, name, kind, mode, device);
+        let mode = mode(entry);
+        let node = |kind, device| make_node(&dir, name, kind, mode, device);
         self.place(&dir, name, || match entry.kind {
-            Kind::Character(major, minor) => node(FileType::CharacterDevice, makedev(major, minor)),
-            Kind::Block(major, minor) => node(FileType::BlockDevice, makedev(major, minor)),
-            Kind::Fifo => node(FileType::Fifo, 0),
+            EntryKind::Character(major, minor) => node(FileType::CharacterDevice, makedev(major, minor)),
+            EntryKind::Block(major, minor) => node(FileType::BlockDevice, makedev(major, minor)),
+            EntryKind::Fifo => node(FileType::Fifo, 0),
             _ => symlinkat(entry.link.as_slice(), &dir, name),
         })?;
-        let (owner, group) = owner(entry, self.rules.owners);
+        let (owner, group) = owner(entry, self.options.owners);
         chownat(&dir, name, owner, group, AtFlags::SYMLINK_NOFOLLOW).map_err(failed_to("set its owner"))?;
-        if entry.kind != Kind::Symlink {
+        if entry.kind != EntryKind::Symlink {
             // It was just created and is not a link. The umask had been applied to its mode.
             chmodat(&dir, name, mode, AtFlags::empty()).map_err(failed_to("set its mode"))?;
         }
         utimensat(&dir, name, &times(entry), AtFlags::SYMLINK_NOFOLLOW).map_err(failed_to("set its time"))
     }
 
-    fn put_link(&mut self, entry: &Entry, path: &[&OsStr], name: &OsStr) -> Result<()> {
+    fn put_link(&mut self, entry: &TarEntry, path: &[&OsStr], name: &OsStr) -> Result<()> {
         let link = String::from_utf8_lossy(&entry.link);
         let nowhere = || {
-            Reason::from(format!("it is a hard link to '{link}', which does not come before it in the layer"))
+            UnpackError::from(format!(
+                "it is a hard link to '{link}', which does not come before it in the layer"
+            ))
         };
-        let target = parts(&entry.link).map_err(|reason| format!("hard link to '{link}': {reason}"))?;
-        let rules = Rc::clone(&self.rules);
-        let target = rules.place(target).unwrap_or_default();
+        let target = parts(&entry.link).map_err(|error| format!("hard link to '{link}': {error}"))?;
+        let options = Rc::clone(&self.options);
+        let target = options.place(target).unwrap_or_default();
         let (target_name, target_path) = target.split_last().ok_or_else(nowhere)?;
         let from = self.root.dir(target_path, false).and_then(keep).map_err(|_| nowhere())?;
         let found =
@@ -258,7 +263,7 @@ impl<'a> Extractor<'a> {
                 set_opaque(&open_directory(&dir, hidden).map_err(failed_to("open the directory"))?)
             }
             Some(_) => Ok(()),
-            None => mknodat(&dir, hidden, FileType::CharacterDevice, Mode::empty(), 0)
+            None => make_node(&dir, hidden, FileType::CharacterDevice, Mode::empty(), 0)
                 .map_err(failed_to("mark the name as removed")),
         }
     }
@@ -268,7 +273,7 @@ impl<'a> Extractor<'a> {
             Errno::EXIST => "a directory of its path is a link that leads nowhere".into(),
             error => failed_to("make its directory")(error),
         };
-        self.root.dir(path, true).and_then(keep).map_err(reason)
+        self.root.dir(path, true).and_then(keep).map_err(error)
     }
 
     /// Creates a new object; an existing one with the same name is removed first.
@@ -299,24 +304,26 @@ impl<'a> Extractor<'a> {
     }
 
     /// Sets owner, mode and attributes, in this order: a change of the owner clears set-id bits and capabilities.
-    fn describe(&self, file: &OwnedFd, entry: &Entry) -> Result<()> {
-        let (owner, group) = owner(entry, self.rules.owners);
+    fn describe(&self, file: &OwnedFd, entry: &TarEntry) -> Result<()> {
+        let (owner, group) = owner(entry, self.options.owners);
         fchown(file, owner, group).map_err(failed_to("set its owner"))?;
-        let mut mode = Mode::from_raw_mode(entry.mode);
-        if self.rules.is_untrusted && entry.kind == Kind::File {
+        let mut mode = mode(entry);
+        if self.options.is_untrusted && entry.kind == EntryKind::File {
             mode.remove(Mode::SUID | Mode::SGID);
         }
         fchmod(file, mode).map_err(failed_to("set its mode"))?;
         // Rights that the archive gives to its owner are not for somebody else.
-        let own = |name: &[u8]| self.rules.owners == Owners::Own && name.starts_with(b"security.");
+        let own = |name: &[u8]| self.options.owners == Owners::Own && name.starts_with(b"security.");
         let kept = |name: &[u8]| !name.starts_with(OVERLAY_XATTR) && !own(name);
         for (name, value) in entry.xattrs.iter().filter(|(name, _)| kept(name)) {
-            match fsetxattr(file, name.as_slice(), value, XattrFlags::empty()) {
+            match Xattrs::Open(file.as_fd()).set(name, value) {
                 // The file system does not support the attribute, or the kernel lacks the security module for it.
-                Ok(()) | Err(Errno::OPNOTSUPP) => {}
+                Ok(()) | Err(Errno::NOTSUP) => {}
                 Err(error) => {
-                    let reason = Reason::from(io::Error::from(error));
-                    return Err(reason.of(&format!("set its attribute '{}'", String::from_utf8_lossy(name))));
+                    let reason = UnpackError::from(io::Error::from(error));
+                    return Err(
+                        error.context(&format!("set its attribute '{}'", String::from_utf8_lossy(name)))
+                    );
                 }
             }
         }
@@ -325,12 +332,11 @@ impl<'a> Extractor<'a> {
 }
 
 fn set_opaque(directory: &OwnedFd) -> Result<()> {
-    fsetxattr(directory, OPAQUE_XATTR, b"y", XattrFlags::empty())
-        .map_err(failed_to("mark the directory as opaque"))
+    Xattrs::Open(directory.as_fd()).set(OPAQUE_XATTR, b"y").map_err(failed_to("mark the directory as opaque"))
 }
 
 /// The owner and group to set; none leaves them as they are.
-fn owner(entry: &Entry, owners: Owners) -> (Option<Uid>, Option<Gid>) {
+fn owner(entry: &TarEntry, owners: Owners) -> (Option<Uid>, Option<Gid>) {
     let ids = |uid, gid| (Some(Uid::from_raw(uid)), Some(Gid::from_raw(gid)));
     match owners {
         Owners::Archived => ids(entry.uid, entry.gid),
@@ -339,7 +345,11 @@ fn owner(entry: &Entry, owners: Owners) -> (Option<Uid>, Option<Gid>) {
     }
 }
 
-fn times(entry: &Entry) -> Timestamps {
+fn mode(entry: &TarEntry) -> Mode {
+    Mode::from_raw_mode(entry.mode as RawMode)
+}
+
+fn times(entry: &TarEntry) -> Timestamps {
     let time = Timespec { tv_sec: entry.mtime.0, tv_nsec: entry.mtime.1 };
     Timestamps { last_access: time, last_modification: time }
 }
@@ -361,13 +371,13 @@ fn open_directory(dir: impl AsFd, name: &OsStr) -> rustix::io::Result<OwnedFd> {
 
 /// Opens a file to write it anew. Only a regular file is opened, because opening a device may do something.
 fn emptied(dir: &OwnedFd, name: &OsStr) -> rustix::io::Result<OwnedFd> {
-    let found = openat(dir, name, OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty())?;
+    let found = open_handle(dir, name)?;
     if FileType::from_raw_mode(fstat(&found)?.st_mode) != FileType::RegularFile {
         return Err(Errno::BUSY);
     }
     reopen(&found, OFlags::WRONLY | OFlags::TRUNC)
 }
 
-fn failed_to(what: &'static str) -> impl FnOnce(Errno) -> Reason {
-    move |error| Reason::from(io::Error::from(error)).of(what)
+fn failed_to(what: &'static str) -> impl FnOnce(Errno) -> UnpackError {
+    move |error| UnpackError::from(io::Error::from(error)).context(what)
 }
