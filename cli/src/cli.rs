@@ -4,12 +4,11 @@ use std::process::ExitCode;
 
 use clap::Parser;
 use clap::error::{ContextKind, ErrorKind};
+use skep_client::contexts::Choice;
+use skep_client::{Failure, TlsFlags};
 
-use crate::client::TlsFlags;
-use crate::commands::{Command, refuse_other_daemon};
-use crate::contexts::Choice;
-use crate::failure::Failure;
-use crate::{help, hints, missing, output};
+use crate::commands::Command;
+use crate::{exit_code, help, hints, missing, output};
 
 /// Runs containers on one host or on a cluster of hosts, from your compose files.
 #[derive(Debug, Parser)]
@@ -36,11 +35,23 @@ pub(crate) struct Cli {
     command: Command,
 }
 
+/// Runs the command that this process's arguments name, and prints why it failed if it does.
+pub fn run() -> ExitCode {
+    match parse().map(Cli::run) {
+        Ok(Ok(())) => ExitCode::SUCCESS,
+        Ok(Err(failure)) => {
+            output::failure(&failure);
+            exit_code::of(&failure)
+        }
+        Err(code) => code,
+    }
+}
+
 /// Parses the command line.
 ///
 /// # Errors
 /// The exit code to end with: after printing help or the version, or after printing what is wrong.
-pub(crate) fn parse() -> Result<Cli, ExitCode> {
+fn parse() -> Result<Cli, ExitCode> {
     Cli::try_parse().map_err(|error| {
         let code = match error.kind() {
             ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => ExitCode::SUCCESS,
@@ -74,12 +85,14 @@ impl Cli {
         let debug = self.debug;
         let choice = Choice::new(self.host, self.context);
         match self.command {
+            #[cfg(feature = "daemon")]
             Command::Daemon(daemon) => daemon.run(choice.typed_host.or(choice.host), debug),
             Command::Local(local) => local.run(&choice),
             command => {
                 let client = choice.client(&self.tls, debug)?;
+                #[cfg(feature = "daemon")]
                 if command.acts_on_this_host() && choice.names_a_daemon()? {
-                    refuse_other_daemon(client.host())?;
+                    crate::commands::refuse_other_daemon(client.host())?;
                 }
                 let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
                 let runtime = runtime.map_err(|error| Failure::operation("cannot start", error))?;

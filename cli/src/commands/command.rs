@@ -1,13 +1,12 @@
 //! The commands of `skep`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::{
-    backup, builder, container, content, daemon, dashboard, doctor, down, image, inspect, job, local,
-    network, node, port_forward, route, service, shortcuts, stack, swarm, system, team, up, volume, why,
+    backup, builder, container, content, dashboard, doctor, down, image, inspect, job, local, network, node,
+    port_forward, route, service, shortcuts, stack, swarm, system, team, up, volume, why,
 };
-use crate::client::Client;
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
@@ -17,7 +16,8 @@ pub(crate) enum Command {
     /// Remove a stack and wait until its tasks are gone.
     Down(down::Down),
     /// Run the daemon in the foreground.
-    Daemon(Box<daemon::Daemon>),
+    #[cfg(feature = "daemon")]
+    Daemon(Box<super::daemon::Daemon>),
     /// Manage stacks.
     #[command(subcommand)]
     Stack(stack::Command),
@@ -111,17 +111,19 @@ impl About {
 
 impl Command {
     /// Whether it changes this host directly, instead of calling the daemon that the command line names.
+    #[cfg(feature = "daemon")]
     pub(crate) fn acts_on_this_host(&self) -> bool {
         matches!(self, Self::System(system::Command::Purge(_)))
     }
 
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let without_daemon = || Failure::Invalid("this command does not use a daemon".to_owned());
         match self {
             Self::Up(up) => up.run(client).await,
             Self::Down(down) => down.run(client).await,
-            Self::Daemon(_) | Self::Local(_) => {
-                Err(Failure::Invalid("this command does not use a daemon".to_owned()))
-            }
+            #[cfg(feature = "daemon")]
+            Self::Daemon(_) => Err(without_daemon()),
+            Self::Local(_) => Err(without_daemon()),
             Self::Stack(command) => command.run(client).await,
             Self::Service(command) => Box::pin(command.run(client)).await,
             Self::Backup(command) => command.run(client).await,

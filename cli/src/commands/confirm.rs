@@ -2,7 +2,8 @@
 
 use std::io::{BufRead, stdin};
 
-use crate::failure::Failure;
+use skep_client::Failure;
+
 use crate::output;
 
 /// Prints a warning and asks whether to continue.

@@ -2,10 +2,9 @@
 
 use clap::Args;
 use serde_json::Value;
+use skep_client::{Client, Failure};
 use skep_rest::Diagnosis;
 
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 /// Check the swarm for problems: each node tests itself and its connections to other nodes. Shows the cause

@@ -4,15 +4,14 @@ use std::path::Path;
 use std::time::Duration;
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_model::units::parse_duration;
 use skep_rest::{Service, StackVolumes};
 
 use super::down_volumes;
 use super::migration::{self, DOCKER_SOCKET};
-use super::stack::{ProjectFlags, remove, remove_services};
-use crate::client::Client;
+use super::stack::{ProjectFlags, invalid_file, remove, remove_services};
 use crate::commands::names::of_stack;
-use crate::failure::Failure;
 use crate::output;
 use crate::progress::gone;
 
@@ -83,7 +82,7 @@ impl Down {
         }
         let mut volumes = StackVolumes { names: outline.volumes.values().cloned().collect(), services };
         if self.volumes && outline.profiles.values().any(|own| !own.is_empty()) {
-            let active = project.file.loaded(name).map_err(Failure::Compose)?.spec;
+            let active = project.file.loaded(name).map_err(invalid_file)?.spec;
             down_volumes::spare_inactive(&mut volumes, &active, &outline.services)?;
         }
         let removal = async {

@@ -1,11 +1,10 @@
 //! `skep down --volumes`.
 
+use skep_client::{Client, Failure};
 use skep_model::{STACK_LABEL, ServiceSpec, StackSpec};
 use skep_rest::{Service, StackVolumes, SwarmVolume};
 
 use super::names::stack_path;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 /// The volumes of deployed services, except the external ones.

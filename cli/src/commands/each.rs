@@ -1,6 +1,6 @@
 //! Does the same for each name that a command was given.
 
-use crate::failure::Failure;
+use skep_client::Failure;
 
 /// Runs `work` for each name, also after a failure. Prints all failures but the first one, which it returns.
 pub(crate) async fn each<T>(

@@ -2,11 +2,10 @@
 
 use std::net::SocketAddr;
 
+use skep_client::{Client, Failure};
 use skep_model::protocol::IMAGE_PORT;
 use skep_rest::{Finding, Info};
 
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 /// Does the work and then checks the host, even if the work has failed: a finding may be the reason. Both at once

@@ -1,10 +1,10 @@
 //! Commands that need no daemon.
 
 use clap::Subcommand;
+use skep_client::Failure;
+use skep_client::contexts::Choice;
 
 use super::{completion, context, man};
-use crate::contexts::Choice;
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

@@ -3,11 +3,10 @@
 use bytes::Bytes;
 use clap::Args;
 use jiff::Timestamp;
+use skep_client::{Channel, Client, Failure, LogReader, Query};
 
 use super::moment_flag::moment;
 use super::service_lines::ServiceLines;
-use crate::client::{Channel, Client, LogReader, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// Time before an interrupted log is opened again.

@@ -3,12 +3,11 @@
 use std::io::{BufRead, IsTerminal, Read, stdin};
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_credentials::{CredentialStore, domain_of};
 use skep_rest::{AuthConfig, LoginAnswer};
 
 use super::swarm::secret_input;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 /// Log in to a registry (default: Docker Hub).

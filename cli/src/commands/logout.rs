@@ -1,9 +1,9 @@
 //! `skep logout`.
 
 use clap::Args;
+use skep_client::Failure;
 use skep_credentials::{CredentialStore, domain_of};
 
-use crate::failure::Failure;
 use crate::output;
 
 /// Log out from a registry (default: Docker Hub).

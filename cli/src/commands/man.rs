@@ -4,8 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Command};
-
-use crate::failure::Failure;
+use skep_client::Failure;
 
 /// Write a manual page for each command into a directory.
 #[derive(Debug, Args)]

@@ -2,15 +2,16 @@
 
 mod backup;
 mod builder;
+#[cfg(not(feature = "daemon"))]
+mod client_only;
 mod command;
 mod completion;
 mod confirm;
 mod container;
 mod content;
 mod context;
+#[cfg(feature = "daemon")]
 mod daemon;
-mod daemon_tls;
-mod daemon_ulimits;
 mod dashboard;
 mod doctor;
 mod down;
@@ -48,18 +49,17 @@ mod swarm_warnings;
 mod system;
 mod tasks;
 mod team;
-mod this_host;
 mod top;
 mod up;
 mod volume;
 mod why;
 
 pub(crate) use command::Command;
-pub(crate) use daemon::exec_root;
+#[cfg(feature = "daemon")]
+pub(crate) use daemon::refuse_other_daemon;
 pub(crate) use each::each;
 pub(crate) use flag_values::{pairs, some_time};
 pub(crate) use image::login_for;
 pub(crate) use names::stack_path;
 pub(crate) use pin::Pins;
 pub(crate) use program::Program;
-pub(crate) use this_host::refuse_other_daemon;

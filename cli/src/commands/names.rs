@@ -1,10 +1,9 @@
 //! Finds what a name means. People name a container, a task or a service without saying which it is.
 
+use skep_client::{Client, Failure, Filters, Query};
 use skep_rest::{ContainerInspect, Service, Task};
 
 use super::service::exec::running_task;
-use crate::client::{Client, Filters, Query};
-use crate::failure::Failure;
 
 /// What a name stands for.
 pub(crate) enum Named {

@@ -1,13 +1,13 @@
 //! `pause` and `resume` of `skep service` and `skep stack`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::UpdatesChanged;
 
 use super::names::stack_path;
 use super::service::flags::Waiting;
 use super::service::one;
-use crate::client::Client;
-use crate::failure::{Failure, WAITING_CODES};
+use crate::exit_code::WAITING_CODES;
 use crate::output;
 use crate::progress::{Goal, converge};
 

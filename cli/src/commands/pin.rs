@@ -2,12 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use skep_client::{Client, Failure, Query};
 use skep_model::{ImageReference, Platform, ServiceSpec, is_builtin_image};
 use skep_rest::DistributionInspect;
 
 use super::image::logged_in;
-use crate::client::{Client, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// Resolves image tags with their registries, each image once.

@@ -1,12 +1,11 @@
 //! The short names that services have in their project's directory.
 
+use skep_client::{Client, Failure, Filters, Query};
 use skep_model::StackSpec;
 use skep_rest::{ContainerInspect, Service};
 
 use super::names::of_stack;
 use super::stack::ProjectFlags;
-use crate::client::{Client, Filters, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// The label of a service with its `container_name`.

@@ -4,9 +4,9 @@ use std::path::Path;
 
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
+use skep_client::Failure;
 use tokio::io::AsyncWriteExt;
 
-use crate::failure::Failure;
 use crate::output;
 
 /// Refuses to write an archive to a terminal.

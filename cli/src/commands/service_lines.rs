@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use skep_client::{Client, Failure};
 use skep_model::{NODE_ID_LABEL, SERVICE_ID_LABEL, TASK_ID_LABEL};
 use skep_rest::{Node, Service, Task};
 
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output::{by_name, short_id};
 
 /// Spaces between the widest name and the bar, as in Docker.

@@ -1,10 +1,9 @@
 //! Container commands that also work without the word `container`, such as `skep run` and `skep ps`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::container;
-use crate::client::Client;
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

@@ -1,9 +1,8 @@
 //! Shows warnings about the swarm's managers and addresses.
 
+use skep_client::{Client, Failure};
 use skep_rest::{Diagnosis, Info};
 
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 /// Prints the daemon's warnings, for commands that change the number of managers. Workers have none.

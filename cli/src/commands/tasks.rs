@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters, Query};
 use skep_rest::{Node, Service, Task, TaskStatus};
 
-use crate::client::{Client, Filters, Query};
-use crate::failure::Failure;
 use crate::output::{
     Listing, ListingFlags, Row, ago, capitalised, image_name, natural, short_id, task_ports,
 };

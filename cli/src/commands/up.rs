@@ -4,21 +4,23 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_model::units::parse_duration;
 use skep_rest::{Info, Service, SwarmInit};
 
+#[cfg(not(feature = "daemon"))]
+use super::client_only::start_daemon;
+#[cfg(feature = "daemon")]
+use super::daemon::start_daemon;
 use super::migration::{self, DOCKER_SOCKET};
 use super::project_names::label_container_names;
 use super::stack::{
     CleanExits, Deployment, Project, ProjectFlags, ReleaseFlags, ResolveImage, Selection, deploy,
     follow_compose, print_addresses, remove_services, warn_of_image_volumes, with_dependencies,
 };
-use crate::client::Client;
 use crate::commands::host_check;
 use crate::commands::names::of_stack;
-use crate::failure::Failure;
 use crate::output;
-use crate::start::start_daemon;
 
 /// Deploy a compose file and wait until it runs; starts a daemon and a swarm if needed.
 #[derive(Debug, Args)]

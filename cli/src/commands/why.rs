@@ -2,11 +2,10 @@
 
 use clap::Args;
 use serde_json::Value;
+use skep_client::{Client, Failure, Query};
 use skep_model::TASK_ID_LABEL;
 use skep_rest::{ContainerInspect, Why as Explained, WhyLink};
 
-use crate::client::{Client, Query};
-use crate::failure::Failure;
 use crate::output::{self, inspected};
 
 /// Explain the state of a task, service, stack or URL: what was requested, what the scheduler and the node

@@ -52,8 +52,9 @@ pub(super) fn template(root: &Command) -> String {
     let mut text = String::from("{about}\n\n{usage-heading} {usage}\n");
     for (title, names) in GROUPS {
         text.push_str(&format!("\n{style}{title}:{style:#}\n"));
-        for name in *names {
-            let about = root.find_subcommand(name).and_then(Command::get_about).map(ToString::to_string);
+        // The client alone has no `daemon`.
+        for (name, command) in names.iter().filter_map(|name| Some((name, root.find_subcommand(name)?))) {
+            let about = command.get_about().map(ToString::to_string);
             text.push_str(&format!("  {name:<14}{}\n", about.unwrap_or_default()));
         }
     }

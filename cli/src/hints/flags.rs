@@ -1,6 +1,6 @@
 //! Names the flag that the user typed in place of the field of a spec that the daemon refused.
 
-use crate::failure::Failure;
+use skep_client::Failure;
 
 /// The beginning of a field's path, without `task.` and `container.`, and the flags that set it.
 const FLAGS: &[(&str, &[&str])] = &[

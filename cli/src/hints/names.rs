@@ -1,10 +1,8 @@
 //! Suggests the service, stack or node that was probably meant when a name is not found.
 
+use skep_client::{Client, Failure};
 use skep_model::STACK_LABEL;
 use skep_rest::{Node, Service};
-
-use crate::client::Client;
-use crate::failure::Failure;
 
 /// The most names that are suggested for one.
 const SUGGESTIONS_MAX: usize = 3;

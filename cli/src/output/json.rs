@@ -2,10 +2,10 @@
 
 use serde::Serialize;
 use serde_json::Value;
+use skep_client::Failure;
 
 use super::Template;
 use super::print::line;
-use crate::failure::Failure;
 
 /// Formats JSON with an indent of four spaces, as Docker does.
 fn pretty(value: &Value) -> String {

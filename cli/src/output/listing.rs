@@ -2,12 +2,12 @@
 
 use clap::Args;
 use serde_json::{Map, Value};
+use skep_client::Failure;
 
 use super::escape::one_line;
 use super::fit::fitted;
 use super::print::line;
 use super::{Template, padded};
-use crate::failure::Failure;
 
 /// Minimum width of a column, as in Docker's tables.
 const COLUMN_WIDTH_MIN: usize = 10;

@@ -2,11 +2,11 @@
 
 use clap::Args;
 use serde::Serialize;
+use skep_client::Failure;
 use skep_rest::{PlanStep, SettingChange};
 
 use super::colour::{Colour, GREEN, RED, YELLOW, stdout_has_colours};
 use super::{inspected, line, one_line};
-use crate::failure::Failure;
 
 /// How a plan is printed.
 #[derive(Clone, Debug, Default, Args)]

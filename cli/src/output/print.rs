@@ -2,9 +2,10 @@
 
 use std::io::{ErrorKind, IsTerminal, Write};
 
+use skep_client::Failure;
+
 use super::colour::{self, Colour};
 use super::escape::{escaped, with_tabs};
-use crate::failure::Failure;
 
 /// Prints text with a newline to standard output. Control characters are escaped.
 pub(crate) fn line(text: impl AsRef<str>) -> Result<(), Failure> {
@@ -35,7 +36,7 @@ pub(crate) fn raw_error(bytes: &[u8]) -> Result<(), Failure> {
 }
 
 /// Prints text with a newline to standard error. Control characters are escaped.
-pub(crate) fn warning(text: &str) {
+pub fn warning(text: &str) {
     let is_warning = text.get(..8).is_some_and(|start| start.eq_ignore_ascii_case("warning:"));
     reported(text, is_warning.then_some(colour::YELLOW));
 }

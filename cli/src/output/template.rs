@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use gotmpl::{MissingKey, TemplateError, Value as Data};
 use serde_json::Value;
-
-use crate::failure::Failure;
+use skep_client::Failure;
 
 /// A parsed template. `\t` and `\n` in its text stand for tab and newline.
 pub(crate) struct Template(gotmpl::Template);

@@ -2,10 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use skep_client::{Client, Failure};
 use skep_rest::{Node, Service, SwarmVolume, Task};
 
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 /// What was known of the services' volumes before the change.

@@ -1,7 +1,8 @@
 //! The progress display.
 
+use skep_client::Failure;
+
 use super::assess::ServiceProgress;
-use crate::failure::Failure;
 use crate::output;
 
 /// Shows progress lines. On a terminal they are updated in place; otherwise each changed line is printed.

@@ -1,11 +1,11 @@
 //! The reasons to stop waiting for a service, and their messages.
 
+use skep_client::Failure;
 use skep_rest::{Service, Task, UpdateFailure, UpdateStatus};
 
 use super::advice::fix;
 use super::baseline::Baseline;
 use super::tasks::{label, reason};
-use crate::failure::Failure;
 
 /// Why waiting for a service is useless, with the message to print.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,10 +3,8 @@
 use std::time::{Duration, Instant};
 
 use serde::de::DeserializeOwned;
+use skep_client::{Client, Failure};
 use skep_model::deadlines;
-
-use crate::client::Client;
-use crate::failure::Failure;
 
 /// Time between two attempts.
 const PERIOD: Duration = Duration::from_millis(200);

@@ -1,11 +1,10 @@
 //! Finds out how the revision of a deployment has ended.
 
+use skep_client::{Client, Failure};
 use skep_rest::{HistoryEntry, PlanStep, StackDiff};
 
 use super::retry;
-use crate::client::Client;
 use crate::commands::stack_path;
-use crate::failure::Failure;
 
 /// A revision of a stack.
 #[derive(Debug)]

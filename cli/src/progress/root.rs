@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use sha2::{Digest, Sha256};
+use skep_client::{Client, Failure};
 use skep_rest::{ClusterInfo, Node, Swarm};
 
 use super::display::ProgressDisplay;
 use super::retry;
-use crate::client::Client;
-use crate::failure::Failure;
 
 /// Time between two polls.
 const POLL_PERIOD: Duration = Duration::from_millis(200);

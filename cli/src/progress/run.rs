@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use skep_client::{Client, Failure, Filters, Query};
 use skep_rest::{Job, Task};
 
 use super::display::ProgressDisplay;
@@ -9,8 +10,6 @@ use super::retry;
 use super::task_output::TaskOutput;
 use super::tasks::{has_ended, has_started};
 use super::wait::POLL_PERIOD;
-use crate::client::{Client, Filters, Query};
-use crate::failure::Failure;
 
 /// Shows the output of a run until it has ended. `path` is that of the job in the API.
 ///

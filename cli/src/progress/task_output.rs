@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use futures::stream::BoxStream;
 use futures::{FutureExt, StreamExt};
-
-use crate::client::{Client, TaskLine};
+use skep_client::{Client, TaskLine};
 
 /// Earlier lines of a task that are shown.
 const TAIL: usize = 10_000;

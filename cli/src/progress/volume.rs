@@ -2,13 +2,12 @@
 
 use std::time::Duration;
 
+use skep_client::{Client, Failure};
 use skep_model::units::decimal_size;
 use skep_rest::{SwarmVolume, VolumeOperation, VolumeProtection};
 
 use super::display::ProgressDisplay;
 use super::retry;
-use crate::client::Client;
-use crate::failure::Failure;
 
 /// Time between two looks. These things take seconds to hours.
 pub(crate) const VOLUME_POLL: Duration = Duration::from_millis(200);

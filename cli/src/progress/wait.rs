@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use skep_client::{Client, Failure, Filters, Query};
 use skep_model::ServiceId;
 use skep_rest::{Service, Task};
 
@@ -16,8 +17,6 @@ use super::revision::Revision;
 use super::stability::Stability;
 use super::task_output::TaskOutput;
 use super::tasks::{has_ended, has_started};
-use crate::client::{Client, Filters, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// Time between two polls.

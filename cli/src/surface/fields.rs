@@ -12,7 +12,7 @@ pub(super) fn read() -> Surface {
         structs(&text, "json", &mut all);
     }
     let mut daemon = Surface::new();
-    files("src/commands").iter().filter(|(name, _)| name == "daemon").for_each(|(_, text)| {
+    files("src/commands").iter().filter(|(name, _)| name == "daemon command").for_each(|(_, text)| {
         structs(text, "keys", &mut daemon);
     });
     all.extend(daemon);

@@ -27,7 +27,7 @@ pub(super) fn read() -> Surface {
     for (name, text) in files("src/commands").into_iter().filter(|(_, text)| text.contains("Listing")) {
         all.insert(format!("table {name}"), table(text.split("#[cfg(test)]").next().unwrap_or_default()));
     }
-    for (_, text) in files("src").iter().filter(|(name, _)| name == "failure") {
+    for (_, text) in files("src").iter().filter(|(name, _)| name == "exit_code") {
         let codes = text.lines().filter_map(|line| line.split_once("const EXIT_")?.1.split_once(": u8 = "));
         let codes = codes.map(|(name, code)| format!("{} {name}", code.trim_end_matches(';')));
         all.insert("exit codes".to_owned(), codes.collect());

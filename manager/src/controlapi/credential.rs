@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sha2::{Digest, Sha256};
-use skep_access::{Access, AccessKind, Proof};
-use skep_identity::join_tokens;
+use skep_access::{Access, AccessError, AccessKind, Proof};
+use skep_identity::{IdentityError, join_tokens};
 use skep_model::{
     Change, Cluster, Content, Credential, CredentialId, CredentialKind, Invalid, Meta, ObjectKey, Rights,
     Timestamp, Transaction, limits, validate_name,
@@ -228,7 +228,8 @@ fn reveal(
             return Ok((text.clone(), Sha256::digest(text).to_vec()));
         }
     };
-    let mut access = Access::new(kind, id, secret, &cluster.root_ca.certificate_pem)?;
+    let mut access = Access::new(kind, id, secret, &cluster.root_ca.certificate_pem)
+        .map_err(|AccessError { what, reason }| IdentityError::Unusable { what, reason })?;
     access.managers =
         if request.addresses.is_empty() { manager_addresses(view) } else { request.addresses.clone() };
     Ok((access.reveal(), access.secret_hash()))

@@ -58,8 +58,8 @@ pub enum MalformedAccess {
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("the {what} cannot be used: {reason}")]
 pub struct AccessError {
-    what: &'static str,
-    reason: String,
+    pub what: &'static str,
+    pub reason: String,
 }
 
 impl AccessError {

@@ -1,6 +1,8 @@
 //! Tests for the rules of this project. Nothing here is part of the product.
 
 #[cfg(test)]
+mod client;
+#[cfg(test)]
 mod dependencies;
 #[cfg(test)]
 mod documents;

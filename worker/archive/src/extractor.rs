@@ -273,7 +273,7 @@ impl<'a> Extractor<'a> {
             Errno::EXIST => "a directory of its path is a link that leads nowhere".into(),
             error => failed_to("make its directory")(error),
         };
-        self.root.dir(path, true).and_then(keep).map_err(error)
+        self.root.dir(path, true).and_then(keep).map_err(reason)
     }
 
     /// Creates a new object; an existing one with the same name is removed first.
@@ -322,7 +322,7 @@ impl<'a> Extractor<'a> {
                 Err(error) => {
                     let reason = UnpackError::from(io::Error::from(error));
                     return Err(
-                        error.context(&format!("set its attribute '{}'", String::from_utf8_lossy(name)))
+                        reason.context(&format!("set its attribute '{}'", String::from_utf8_lossy(name)))
                     );
                 }
             }

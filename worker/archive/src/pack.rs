@@ -63,7 +63,7 @@ pub fn pack_directory(dir: impl AsFd, out: impl Write) -> io::Result<()> {
     packer.builder.into_inner()?.flush()
 }
 
-/// Checks that a file or directory can be packed, while the error can still be told: once an archive is being sent, it
+/// Checks that a file or directory can be packed, while the reason can still be told: once an archive is being sent, it
 /// can only break off.
 ///
 /// # Errors

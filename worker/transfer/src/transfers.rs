@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use futures::FutureExt;
 use futures::future::{BoxFuture, Shared, WeakShared};
-use parking_lot::{Mutex};
-use skep_image::{ImageStore};
-use skep_model::{ImageReference};
+use parking_lot::Mutex;
+use skep_image::ImageStore;
+use skep_model::ImageReference;
 use skep_registry::{Credentials, Descriptor, Registries};
 use tokio::sync::Semaphore;
 use tokio_util::task::AbortOnDropHandle;

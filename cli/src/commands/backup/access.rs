@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use skep_backup::{Address, Error, Location, Target, TargetKey};
+use skep_client::Failure;
+use skep_rest::BackupTargetCreate;
 
 use crate::commands::swarm::secret_input;
-use crate::failure::Failure;
 
 /// Secrets are not passed as flags, which every user of a host can read.
 #[derive(Debug, Args)]
@@ -19,41 +19,26 @@ pub(crate) struct TargetAccess {
     region: Option<String>,
 }
 
-/// Reads a target from this machine, without a daemon.
-pub(in crate::commands) async fn read_target<T: Send + 'static>(
-    address: &Address,
-    key: &str,
-    read: impl FnOnce(&Target, &TargetKey) -> Result<T, Error> + Send + 'static,
-) -> Result<T, Failure> {
-    let (address, key, runtime) =
-        (address.clone(), key.parse::<TargetKey>(), tokio::runtime::Handle::current());
-    let read = tokio::task::spawn_blocking(move || {
-        let (target, key) = (address.connect(runtime)?, key?);
-        target.check_key(&key)?;
-        read(&target, &key)
-    });
-    read.await
-        .map_err(Error::other)
-        .flatten()
-        .map_err(|error| Failure::operation("reading the backups", error))
-}
-
 fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
 
 impl TargetAccess {
     /// The target with the credentials from the variables that restic and AWS's tools read.
-    pub(in crate::commands) fn address(&self, url: &str) -> Result<Address, Failure> {
+    pub(in crate::commands) fn address(&self, url: &str) -> Result<BackupTargetCreate, Failure> {
         let region =
             self.region.clone().or_else(|| variable("AWS_REGION")).or_else(|| variable("AWS_DEFAULT_REGION"));
         // The variables may be meant for other tools.
         let region = region.filter(|_| self.region.is_some() || !url.starts_with('/'));
-        let address =
-            Address { url: url.to_owned(), region: region.unwrap_or_default(), ..Address::default() };
-        if let Location::Directory(_) =
-            address.location().map_err(|error| Failure::Invalid(error.to_string()))?
-        {
+        let address = BackupTargetCreate {
+            url: url.to_owned(),
+            region: region.unwrap_or_default(),
+            ..BackupTargetCreate::default()
+        };
+        // The client alone leaves this check to the daemon.
+        #[cfg(feature = "daemon")]
+        super::direct::check_url(&address)?;
+        if url.starts_with('/') {
             return Ok(address);
         }
         let session_token = variable("AWS_SESSION_TOKEN").unwrap_or_default();
@@ -63,7 +48,7 @@ impl TargetAccess {
         };
         let (access_key, secret_key) =
             variable("AWS_ACCESS_KEY_ID").zip(variable("AWS_SECRET_ACCESS_KEY")).ok_or_else(missing)?;
-        Ok(Address { access_key, secret_key, session_token, ..address })
+        Ok(BackupTargetCreate { access_key, secret_key, session_token, ..address })
     }
 
     /// The key, if one is given. With `is_needed`, it is asked for otherwise.

@@ -1,10 +1,9 @@
 //! The commands of `skep backup`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::{ls, now, rm, target, unlock, verify};
-use crate::client::Client;
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

@@ -1,13 +1,11 @@
 //! `skep backup ls`.
 
 use clap::Args;
-use skep_api::backup_catalog;
+use skep_client::{Client, Failure, Query};
 use skep_model::units::decimal_size;
 use skep_rest::{Backup, BackupRepository};
 
-use super::access::{TargetAccess, read_target};
-use crate::client::{Client, Query};
-use crate::failure::Failure;
+use super::access::TargetAccess;
 use crate::output::{Listing, ListingFlags, Row, ago, natural};
 
 /// List the backups that the targets hold, oldest first.
@@ -45,8 +43,11 @@ impl Choice {
 
 impl Ls {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let mut all = match &self.from {
-            Some(url) => self.read_directly(url).await?,
+        let mut all: Vec<BackupRepository> = match &self.from {
+            #[cfg(feature = "daemon")]
+            Some(url) => super::direct::repositories(&self.access, url, self.choice.volume.clone()).await?,
+            #[cfg(not(feature = "daemon"))]
+            Some(_) => return Err(crate::commands::client_only::needs_daemon("--from")),
             None => client.get(self.choice.query("/backups").as_str()).await?,
         };
         all.sort_by(|one, other| natural(&one.path, &other.path));
@@ -63,15 +64,6 @@ impl Ls {
         ];
         Listing { columns, rows: rows.collect(), identity: "ID" }.print(&self.listing)?;
         faults(&all)
-    }
-
-    async fn read_directly(&self, url: &str) -> Result<Vec<BackupRepository>, Failure> {
-        let (address, key) = (self.access.address(url)?, self.access.key(true).await?);
-        let volume = self.choice.volume.clone().unwrap_or_default();
-        let all = read_target(&address, &key, move |place, key| {
-            backup_catalog::repositories(place, key, &volume, None)
-        });
-        Ok(all.await?.into_iter().map(|own| BackupRepository { target: url.to_owned(), ..own }).collect())
     }
 }
 

@@ -2,6 +2,8 @@
 
 pub(super) mod access;
 mod command;
+#[cfg(feature = "daemon")]
+pub(super) mod direct;
 mod ls;
 mod now;
 mod rm;

@@ -4,13 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing};
 use skep_model::limits;
 use skep_rest::{BackupStatus, BackupTarget, SwarmVolume, VolumeOperation, VolumeRequest};
 
 use super::target;
-use crate::client::{Client, Nothing};
 use crate::commands::volume::operation::path;
-use crate::failure::Failure;
 use crate::progress::volume::{VOLUME_POLL, amount, swarm_volumes};
 use crate::progress::{ProgressDisplay, get_patiently};
 

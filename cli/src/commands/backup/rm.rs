@@ -1,10 +1,9 @@
 //! `skep backup rm`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 
-use crate::client::{Client, Query};
 use crate::commands::each;
-use crate::failure::Failure;
 use crate::output;
 
 /// Remove backups, for example manual or damaged ones, and free their space.

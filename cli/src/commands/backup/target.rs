@@ -1,11 +1,10 @@
 //! The commands of `skep backup target`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::{BackupKey, BackupTarget};
 
 use super::target_add::Add;
-use crate::client::{Client, Nothing, Query};
-use crate::failure::Failure;
 use crate::output::{self, Listing, ListingFlags, Row, ago, natural};
 
 #[derive(Debug, Subcommand)]

@@ -1,13 +1,11 @@
 //! `skep backup target add`.
 
 use clap::Args;
-use skep_backup::Address;
+use skep_client::{Client, Failure};
 use skep_rest::{BackupKey, BackupTarget, BackupTargetCreate};
 
 use super::access::TargetAccess;
 use super::target::path;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 /// Test and add a backup target, and print its key. To change the credentials of a target, add it again.
@@ -67,20 +65,14 @@ impl Add {
 pub(in crate::commands) async fn add(
     client: &Client,
     name: String,
-    address: Address,
+    address: BackupTargetCreate,
     key: String,
     verify: String,
 ) -> Result<BackupKey, Failure> {
-    let Address { url, region, access_key, secret_key, session_token } = address;
-    if !session_token.is_empty() {
+    if !address.session_token.is_empty() {
         output::warning(
             "WARNING: AWS_SESSION_TOKEN expires. Add the target again with a new one before then.",
         );
     }
-    client
-        .post(
-            "/backups/targets",
-            &BackupTargetCreate { name, url, region, access_key, secret_key, session_token, key, verify },
-        )
-        .await
+    client.post("/backups/targets", &BackupTargetCreate { name, key, verify, ..address }).await
 }

@@ -1,11 +1,10 @@
 //! `skep backup unlock`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::BackupRepository;
 
 use super::ls::{Choice, faults, title};
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 /// Remove the locks that a dead host has left on backups. Work that is still in progress there fails.

@@ -1,12 +1,11 @@
 //! `skep backup verify`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_model::units::decimal_size;
 use skep_rest::BackupRepository;
 
 use super::ls::{Choice, faults, title};
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 /// Download all backups, and check that each can be restored. The manager does the reading.

@@ -1,10 +1,9 @@
 //! The commands of `skep builder`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::prune;
-use crate::client::Client;
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

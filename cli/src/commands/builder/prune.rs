@@ -1,12 +1,11 @@
 //! `skep builder prune`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing};
 use skep_model::units::decimal_size;
 use skep_rest::BuildPruned;
 
-use crate::client::{Client, Nothing};
 use crate::commands::confirm::confirmed;
-use crate::failure::Failure;
 use crate::output;
 
 /// Remove the build cache: layers that no image has, and the directories of cache mounts.

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use clap_complete::engine::{CompletionCandidate, ValueCompleter};
 use serde_json::Value;
+use skep_client::contexts::{Choice, Contexts, DEFAULT};
+use skep_client::{Client, TlsFlags};
 
 use super::quote::is_plain;
-use crate::client::{Client, TlsFlags};
-use crate::contexts::{Choice, Contexts, DEFAULT};
 
 /// How long the daemon may take to answer. The user waits for it with a finger on the Tab key.
 const PATIENCE: Duration = Duration::from_secs(1);

@@ -1,8 +1,8 @@
 //! `skep completion`.
 
 use clap::{Args, ValueEnum};
+use skep_client::Failure;
 
-use crate::failure::Failure;
 use crate::output;
 
 /// Generate a shell completion script.

@@ -2,14 +2,13 @@
 
 use clap::Args;
 use serde_json::Value;
+use skep_client::{Client, Failure, Query};
 use skep_rest::ContainerInspect;
 
 use super::attached::{self, Session};
 use super::detach_keys::DetachFlag;
 use super::signals::OnSignal;
-use crate::client::{Client, Query};
 use crate::commands::names::on_this_node;
-use crate::failure::Failure;
 
 /// Attach to a running container's output and input.
 #[derive(Debug, Args)]

@@ -4,13 +4,12 @@ use std::io::IsTerminal;
 
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
+use skep_client::{Channel, Client, Failure, LogReader, Nothing, Query};
 use skep_model::DetachKeys;
 use skep_rest::ExitResult;
 
 use super::console;
 use super::signals::{OnSignal, Signals};
-use crate::client::{Channel, Client, LogReader, Nothing, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// An exit code is one byte.

@@ -1,13 +1,12 @@
 //! The commands of `skep container`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::{
     attach, commit, cp, create, diff, exec, export, inspect, kill, logs, ls, pause, port, prune, rename,
     restart, rm, run, start, stats, stop, top, unpause, update, wait,
 };
-use crate::client::Client;
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

@@ -2,9 +2,8 @@
 
 use clap::Args;
 use serde::Deserialize;
+use skep_client::{Client, Failure, Nothing, Query};
 
-use crate::client::{Client, Nothing, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// Create a new image from a container's changes.

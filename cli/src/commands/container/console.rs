@@ -5,6 +5,7 @@ use std::io::{IsTerminal, Read};
 use hyper::upgrade::Upgraded;
 use hyper_util::rt::TokioIo;
 use rustix::termios::{OptionalActions, Termios, Winsize, tcgetattr, tcgetwinsize, tcsetattr};
+use skep_client::{Client, Failure, Frames, Nothing, Query};
 use skep_model::DetachKeys;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::signal::unix::{SignalKind, signal};
@@ -12,8 +13,6 @@ use tokio::sync::mpsc;
 
 use super::attached::{Session, show};
 use super::signals::Signals;
-use crate::client::{Client, Frames, Nothing, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// Bytes read at once.

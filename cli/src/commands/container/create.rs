@@ -1,10 +1,9 @@
 //! `skep container create` and `skep create`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 
 use super::flags::Flags;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 /// Create a container on this node without starting it.

@@ -1,11 +1,10 @@
 //! `skep diff`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 use skep_rest::FileChange;
 
-use crate::client::{Client, Query};
 use crate::commands::names::on_this_node;
-use crate::failure::Failure;
 use crate::output;
 
 /// Show what a container has changed in its file system: A for added, C for changed, D for deleted.

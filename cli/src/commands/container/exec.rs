@@ -4,6 +4,7 @@ use std::io::IsTerminal;
 
 use clap::Args;
 use serde_json::Value;
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_model::TASK_ID_LABEL;
 use skep_rest::{ExecCreate, ExecCreated, ExecInspect, ExecStart, Task};
 
@@ -11,12 +12,11 @@ use super::attached::Session;
 use super::console::{CloseReason, Console};
 use super::detach_keys::DetachFlag;
 use super::signals::OnSignal;
-use crate::client::{Client, Nothing, Query};
 use crate::commands::names::{self, Named};
 use crate::commands::project_names::service_here;
 use crate::commands::service::exec::running_task;
 use crate::commands::service::flags::variables::read;
-use crate::failure::Failure;
+use crate::exit_code::not_run;
 
 /// An exit code is one byte.
 const CODES: i32 = 256;
@@ -118,7 +118,7 @@ impl ExecFlags {
             return Ok(());
         }
         let connection = client.take_over_with(&format!("{exec}/start"), &start).await;
-        Console::over(connection.map_err(Failure::of_run)?, session).carry(client, &exec, None).await?;
+        Console::over(connection.map_err(not_run)?, session).carry(client, &exec, None).await?;
         // Only the daemon that started the command knows it.
         let ended: ExecInspect =
             client.get(&format!("{exec}/json")).await.map_err(|failure| match failure.is_not_found() {

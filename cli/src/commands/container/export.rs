@@ -3,11 +3,10 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 
-use crate::client::{Client, Query};
 use crate::commands::names::on_this_node;
 use crate::commands::saved::{check_output, write_archive};
-use crate::failure::Failure;
 
 /// Export a container's file system as a tar archive.
 #[derive(Debug, Args)]

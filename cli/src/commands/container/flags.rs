@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 use skep_model::{DetachKeys, PortConfig};
 use skep_rest::{ContainerCreate, HealthConfig, HostConfig, LogDriver, NetworkingConfig, PortBinding, Words};
 
@@ -14,10 +15,8 @@ use super::refused::Refused;
 use super::settings::Settings;
 use super::shares::Shares;
 use super::signals::OnSignal;
-use crate::client::{Client, Query};
 use crate::commands::service::flags::{Health, Logging, variables};
 use crate::commands::{Program, image, mount_flag, pairs};
-use crate::failure::Failure;
 use crate::output;
 
 /// Flags that describe a new container.

@@ -1,14 +1,13 @@
 //! `skep logs` and `skep container logs`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 use skep_rest::ContainerInspect;
 
-use crate::client::{Client, Query};
 use crate::commands::log_flags::LogFlags;
 use crate::commands::names::{self, Named};
 use crate::commands::project_names::full_names;
 use crate::commands::service_lines::ServiceLines;
-use crate::failure::Failure;
 
 /// Fetch the logs of a container. "skep logs" also takes a task, a service or a stack.
 #[derive(Debug, Args)]

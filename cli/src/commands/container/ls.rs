@@ -1,11 +1,10 @@
 //! `skep ps` and `skep container ls`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters, Query};
 use skep_model::units::decimal_size;
 use skep_rest::ContainerSummary;
 
-use crate::client::{Client, Filters, Query};
-use crate::failure::Failure;
 use crate::output::{
     Listing, ListingFlags, Row, ago_seconds, container_ports, ellipsis, image_name, short_id,
 };

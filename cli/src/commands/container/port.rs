@@ -1,9 +1,8 @@
 //! `skep port`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 
-use crate::client::{Client, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// List the published ports of a container, or those of one port.

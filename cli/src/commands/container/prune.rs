@@ -1,12 +1,11 @@
 //! `skep container prune`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters, Nothing, Query};
 use skep_model::units::decimal_size;
 use skep_rest::ContainersPruned;
 
-use crate::client::{Client, Filters, Nothing, Query};
 use crate::commands::confirm::confirmed;
-use crate::failure::Failure;
 use crate::output;
 
 /// Remove all stopped containers that do not belong to services.

@@ -1,8 +1,7 @@
 //! Flags of `docker run` that Skep does not have. They are named here, so that their users learn what to do instead.
 
 use clap::Args;
-
-use crate::failure::Failure;
+use skep_client::Failure;
 
 /// The flags, without help.
 #[derive(Debug, Args)]

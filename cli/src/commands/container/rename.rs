@@ -1,9 +1,7 @@
 //! `skep rename`.
 
 use clap::Args;
-
-use crate::client::{Client, Nothing, Query};
-use crate::failure::Failure;
+use skep_client::{Client, Failure, Nothing, Query};
 
 /// Rename a container.
 #[derive(Debug, Args)]

@@ -1,12 +1,11 @@
 //! `skep restart`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 
-use crate::client::{Client, Query};
 use crate::commands::each;
 use crate::commands::project_names::full_names;
 use crate::commands::service::state::{Change, change};
-use crate::failure::Failure;
 
 /// Restart containers, services or stacks.
 #[derive(Debug, Args)]

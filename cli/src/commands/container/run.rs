@@ -1,13 +1,13 @@
 //! `skep run`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing};
 
 use super::attached;
 use super::detach_keys::DetachFlag;
 use super::flags::Flags;
 use super::signals::OnSignal;
-use crate::client::{Client, Nothing};
-use crate::failure::Failure;
+use crate::exit_code::not_run;
 use crate::output;
 
 /// Create and start a container on this node, and show its output.
@@ -28,7 +28,7 @@ pub(crate) struct Run {
 
 impl Run {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        self.start(client).await.map_err(Failure::of_run)
+        self.start(client).await.map_err(not_run)
     }
 
     async fn start(&self, client: &Client) -> Result<(), Failure> {

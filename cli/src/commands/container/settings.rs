@@ -3,13 +3,12 @@
 use std::path::Path;
 
 use clap::Args;
+use skep_client::{Failure, read_text};
 use skep_model::Ulimit;
 use skep_rest::{Device, DeviceRequest, HostConfig};
 
 use crate::commands::pairs;
 use crate::commands::service::flags::ulimit;
-use crate::failure::Failure;
-use crate::text_file::read_text;
 
 /// What the container may do on its node, and how much of it.
 #[derive(Debug, Args)]

@@ -2,10 +2,9 @@
 
 use std::task::Poll;
 
+use skep_client::{Client, Failure, Nothing, Query};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-use crate::client::{Client, Nothing, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// What is done with a signal.

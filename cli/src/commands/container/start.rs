@@ -2,16 +2,15 @@
 
 use clap::Args;
 use serde_json::Value;
+use skep_client::{Client, Failure, Query};
 use skep_rest::ContainerInspect;
 
 use super::attached::{self, Session};
 use super::detach_keys::DetachFlag;
 use super::signals::OnSignal;
-use crate::client::{Client, Query};
 use crate::commands::each;
 use crate::commands::project_names::full_names;
 use crate::commands::service::state::{Change, change};
-use crate::failure::Failure;
 
 /// Start containers, and services or stacks that were stopped.
 #[derive(Debug, Args)]

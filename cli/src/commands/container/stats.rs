@@ -5,12 +5,11 @@ use std::time::Duration;
 
 use clap::Args;
 use futures::future::join_all;
+use skep_client::{Client, Failure, Query};
 use skep_model::units::{binary_size, decimal_size};
 use skep_rest::{ContainerStats, ContainerSummary, InterfaceStats};
 
-use crate::client::{Client, Query};
 use crate::commands::names::on_this_node;
-use crate::failure::Failure;
 use crate::output::{self, Listing, ListingFlags, Row, short_id};
 
 /// Time between two looks.

@@ -2,9 +2,8 @@
 
 use clap::Args;
 use serde::Deserialize;
+use skep_client::{Client, Failure, Query};
 
-use crate::client::{Client, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// Display the running processes of a container.

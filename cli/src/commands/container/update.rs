@@ -1,12 +1,11 @@
 //! `skep update`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 use skep_rest::{ContainerUpdated, HostConfig};
 
 use super::shares::Shares;
-use crate::client::{Client, Query};
 use crate::commands::each;
-use crate::failure::Failure;
 use crate::output;
 
 /// Update the limits and the restart policy of containers. What is not named stays as it is.

@@ -1,11 +1,10 @@
 //! `skep wait`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::ExitResult;
 
-use crate::client::{Client, Nothing, Query};
 use crate::commands::each;
-use crate::failure::Failure;
 use crate::output;
 
 /// Wait until containers stop, then print their exit codes.

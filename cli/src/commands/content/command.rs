@@ -1,10 +1,9 @@
 //! The commands of `skep secret` and `skep config`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::{Noun, create, inspect, ls, purge, rm, update};
-use crate::client::Client;
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

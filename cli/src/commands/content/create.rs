@@ -1,13 +1,12 @@
 //! `skep secret create` and `skep config create`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_model::{self as model, Labels};
 use skep_rest::{ContentCreated, ContentSpec};
 
 use super::noun::{Noun, content};
-use crate::client::Client;
 use crate::commands::service::flags::lists::put_pairs;
-use crate::failure::Failure;
 use crate::output;
 
 /// Create a secret or config from a file or standard input.

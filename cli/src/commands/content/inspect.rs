@@ -4,11 +4,10 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use clap::Args;
 use serde_json::Value;
+use skep_client::{Client, Failure};
 use skep_rest::ContentObject;
 
 use super::noun::Noun;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output::{self, ago, inspected};
 
 /// Display detailed information on one or more secrets or configs.

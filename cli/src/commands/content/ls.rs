@@ -1,11 +1,10 @@
 //! `skep secret ls` and `skep config ls`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters, Query};
 use skep_rest::ContentObject;
 
 use super::noun::Noun;
-use crate::client::{Client, Filters, Query};
-use crate::failure::Failure;
 use crate::output::{Listing, ListingFlags, ago, natural};
 
 const SECRET_COLUMNS: &[(&str, &str)] = &[

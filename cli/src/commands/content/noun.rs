@@ -3,10 +3,8 @@
 use std::io::Read;
 use std::path::Path;
 
+use skep_client::{Client, Failure, Query};
 use skep_rest::ContentObject;
-
-use crate::client::{Client, Query};
-use crate::failure::Failure;
 
 /// Secret or config.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

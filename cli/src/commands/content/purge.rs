@@ -1,12 +1,11 @@
 //! `skep secret purge` and `skep config purge`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::ContentPurged;
 
 use super::noun::Noun;
-use crate::client::Client;
 use crate::commands::each;
-use crate::failure::Failure;
 use crate::output;
 
 /// Delete all earlier contents of one or more secrets or configs, for example after a leak.

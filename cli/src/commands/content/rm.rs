@@ -1,11 +1,10 @@
 //! `skep secret rm` and `skep config rm`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing};
 
 use super::noun::Noun;
-use crate::client::{Client, Nothing};
 use crate::commands::each;
-use crate::failure::Failure;
 use crate::output;
 
 /// Remove one or more secrets or configs.

@@ -1,15 +1,14 @@
 //! `skep secret update` and `skep config update`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_model::Labels;
 use skep_rest::{ContentObject, ContentRotate, ContentRotated};
 
 use super::noun::{Noun, content};
-use crate::client::{Client, Nothing, Query};
 use crate::commands::service;
 use crate::commands::service::flags::Waiting;
 use crate::commands::service::flags::lists::{put_pairs, remove_keys};
-use crate::failure::Failure;
 use crate::output;
 use crate::progress::{Goal, converge};
 

@@ -1,10 +1,10 @@
 //! The commands of `skep context`.
 
 use clap::Subcommand;
+use skep_client::Failure;
+use skep_client::contexts::Choice;
 
 use super::{create, inspect, ls, rm, show, update, r#use};
-use crate::contexts::Choice;
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

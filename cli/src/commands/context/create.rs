@@ -1,10 +1,10 @@
 //! `skep context create`.
 
 use clap::Args;
+use skep_client::Failure;
+use skep_client::contexts::{Context, Contexts, DEFAULT, HOST_VARIABLE};
 
 use super::endpoint_flag::EndpointFlag;
-use crate::contexts::{Context, Contexts, DEFAULT, HOST_VARIABLE};
-use crate::failure::Failure;
 use crate::output;
 
 /// Create a context.

@@ -3,10 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-
-use crate::client::TlsMaterial;
-use crate::contexts::Context;
-use crate::failure::Failure;
+use skep_client::contexts::Context;
+use skep_client::{Failure, TlsMaterial};
 
 /// Where a context's daemon is.
 #[derive(Debug, Args)]

@@ -2,9 +2,9 @@
 
 use clap::Args;
 use serde_json::{Value, json};
+use skep_client::Failure;
+use skep_client::contexts::{Choice, Context, Contexts, DEFAULT};
 
-use crate::contexts::{Choice, Context, Contexts, DEFAULT};
-use crate::failure::Failure;
 use crate::output::inspected;
 
 /// Display detailed information on one or more contexts.

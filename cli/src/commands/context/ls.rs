@@ -1,9 +1,9 @@
 //! `skep context ls`.
 
 use clap::Args;
+use skep_client::Failure;
+use skep_client::contexts::{Choice, Context, Contexts, DEFAULT};
 
-use crate::contexts::{Choice, Context, Contexts, DEFAULT};
-use crate::failure::Failure;
 use crate::output::{Listing, ListingFlags, Row};
 
 /// List contexts.

@@ -1,9 +1,9 @@
 //! `skep context rm`.
 
 use clap::Args;
+use skep_client::Failure;
+use skep_client::contexts::Contexts;
 
-use crate::contexts::Contexts;
-use crate::failure::Failure;
 use crate::output;
 
 /// Remove one or more contexts.

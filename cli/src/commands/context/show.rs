@@ -1,9 +1,9 @@
 //! `skep context show`.
 
 use clap::Args;
+use skep_client::Failure;
+use skep_client::contexts::{Choice, Contexts};
 
-use crate::contexts::{Choice, Contexts};
-use crate::failure::Failure;
 use crate::output;
 
 /// Print the name of the current context.

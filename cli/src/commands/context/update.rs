@@ -1,10 +1,10 @@
 //! `skep context update`.
 
 use clap::Args;
+use skep_client::Failure;
+use skep_client::contexts::Contexts;
 
 use super::endpoint_flag::EndpointFlag;
-use crate::contexts::Contexts;
-use crate::failure::Failure;
 use crate::output;
 
 /// Update a context.

@@ -1,9 +1,9 @@
 //! `skep context use`.
 
 use clap::Args;
+use skep_client::Failure;
+use skep_client::contexts::{CONTEXT_VARIABLE, Choice, Contexts, HOST_VARIABLE};
 
-use crate::contexts::{CONTEXT_VARIABLE, Choice, Contexts, HOST_VARIABLE};
-use crate::failure::Failure;
 use crate::output;
 
 /// Set the current context.

@@ -4,12 +4,11 @@ use axum::Json;
 use axum::extract::{Path, State};
 use http::Uri;
 use serde::Deserialize;
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::{ServiceSpec, ServiceUpdated};
 
 use super::answer::Refusal;
-use crate::client::{Client, Nothing, Query};
 use crate::commands::{Pins, node, service};
-use crate::failure::Failure;
 
 #[derive(Deserialize)]
 pub(super) enum ServiceAction {

@@ -6,9 +6,8 @@ use axum::response::{IntoResponse, Response};
 use futures::{Stream, StreamExt};
 use http::{StatusCode, header};
 use serde::Serialize;
+use skep_client::Failure;
 use skep_rest::ErrorMessage;
-
-use crate::failure::Failure;
 
 /// Why a request was not carried out. The page shows the text.
 #[derive(Debug)]

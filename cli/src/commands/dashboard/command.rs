@@ -6,15 +6,14 @@ use std::process::Stdio;
 use std::sync::Arc;
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use tempfile::NamedTempFile;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::guard::Guard;
 use super::router::router;
-use crate::client::Client;
 use crate::commands::top::{context_name, overview};
-use crate::failure::Failure;
 use crate::output;
 
 const PORT: u16 = 7537;

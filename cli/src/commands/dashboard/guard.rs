@@ -14,10 +14,10 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::{HeaderValue, StatusCode};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
+use skep_client::Failure;
 use subtle::ConstantTimeEq;
 
 use super::answer::Refusal;
-use crate::failure::Failure;
 use crate::output;
 
 /// The page runs only its own scripts, talks only to this server, and cannot be put into another page.

@@ -6,14 +6,13 @@ use axum::Json;
 use axum::extract::{Path, State};
 use http::Uri;
 use serde::{Deserialize, Serialize};
+use skep_client::{Client, Failure};
 use skep_compose::{Caller, Dialect, Loaded, Problem, Source};
 use skep_model::{MountKind, StackSpec};
 use skep_rest::{StackDeploy, StackDeployed, StackPlan};
 
 use super::answer::Refusal;
-use crate::client::Client;
 use crate::commands::stack::{self, ResolveImage};
-use crate::failure::Failure;
 
 /// Stands for the directory that a pasted file does not have.
 const DIRECTORY: &str = "/(pasted)";

@@ -6,10 +6,10 @@ use axum::response::Response;
 use futures::{Stream, StreamExt, future, stream};
 use http::Uri;
 use serde::Deserialize;
+use skep_client::{Client, TaskLine};
 
 use super::answer::{Refusal, json, lines};
 use super::stack_file::stack_services;
-use crate::client::{Client, TaskLine};
 
 /// Earlier lines of each task that a log begins with.
 const TAIL: usize = 200;

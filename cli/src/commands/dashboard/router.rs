@@ -5,12 +5,12 @@ use std::sync::Arc;
 use axum::extract::DefaultBodyLimit;
 use axum::routing::{get, post};
 use axum::{Extension, Json, Router, middleware};
+use skep_client::Client;
 use skep_model::limits;
 
 use super::guard::{self, Guard};
 use super::shell::{self, Shells};
 use super::{actions, assets, pasted, reads, stack_file};
-use crate::client::Client;
 
 /// Paths below `/api` need the token. `GET` must change nothing, because `--read-only` allows it.
 pub(super) fn router(client: Client, guard: Arc<Guard>, name: Option<String>) -> Router {

@@ -11,13 +11,13 @@ use axum::{Extension, Json};
 use http::StatusCode;
 use parking_lot::Mutex;
 use serde::Deserialize;
+use skep_client::{Client, Nothing, Query};
 use skep_rest::{ExecCreate, ExecCreated, ExecStart};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::{mpsc, watch};
 
 use super::answer::{Refusal, lines};
 use super::screen::Screen;
-use crate::client::{Client, Nothing, Query};
 use crate::commands::container::exec::SHELL;
 
 /// Shortest time between two pictures of the screen.

@@ -4,11 +4,10 @@ use axum::Json;
 use axum::extract::{Path, State};
 use http::StatusCode;
 use serde_json::Value;
+use skep_client::{Client, Failure, Filters, Query};
 use skep_compose::{SwarmObjects, stack_files};
 
 use super::answer::Refusal;
-use crate::client::{Client, Filters, Query};
-use crate::failure::Failure;
 
 /// The file names secrets and configs, but has none of their contents.
 pub(super) async fn file(

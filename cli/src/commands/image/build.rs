@@ -6,15 +6,14 @@ use std::path::{Path, PathBuf};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_credentials::CredentialStore;
 
 use super::build_flags::DockerFlags;
 use super::build_sources::SourceFlags;
 use super::progress::{Shown, follow};
 use super::{build_input, of_stack, stack_choice};
-use crate::client::Client;
 use crate::commands::pairs;
-use crate::failure::Failure;
 use crate::output;
 
 /// Build an image from a Dockerfile, or the images of the compose file in this directory.

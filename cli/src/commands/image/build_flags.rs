@@ -3,11 +3,10 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use skep_client::{Client, Failure};
 
 use super::progress::Shown;
 use super::push::Push;
-use crate::client::Client;
-use crate::failure::Failure;
 
 #[derive(Debug, Default, Args)]
 pub(super) struct DockerFlags {

@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 use std::io::{Cursor, Read, Write};
 use std::path::{Path, PathBuf};
 
+use skep_client::{Body, Failure, body_written};
 use skep_model::limits::DOCKERFILE_BYTES_MAX;
 
 use super::context::{self, Sending};
-use crate::client::{Body, body_written};
-use crate::failure::Failure;
 
 /// How compressed archives begin: gzip, bzip2, xz and zstd.
 const COMPRESSED: [&[u8]; 4] = [b"\x1f\x8b", b"BZh", b"\xfd7zXZ", b"\x28\xb5\x2f\xfd"];

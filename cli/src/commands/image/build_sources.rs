@@ -6,10 +6,9 @@ use std::path::PathBuf;
 
 use clap::Args;
 use serde_json::json;
+use skep_client::{Client, Failure, Query};
 use skep_model::protocol::CONTEXT_PREFIX;
 
-use crate::client::{Client, Query};
-use crate::failure::Failure;
 use crate::output;
 
 #[derive(Debug, Default, Args)]

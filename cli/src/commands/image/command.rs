@@ -1,10 +1,9 @@
 //! The commands of `skep image`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::{build, history, import, inspect, load, ls, prune, pull, push, rm, save, tag};
-use crate::client::Client;
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

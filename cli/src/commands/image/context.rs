@@ -5,13 +5,10 @@ use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 
+use skep_client::{Body, Failure, body_written, read_text};
 use skep_dockerfile::Ignore;
 use tar::{Builder, Header};
 use tokio::task::JoinHandle;
-
-use crate::client::{Body, body_written};
-use crate::failure::Failure;
-use crate::text_file::read_text;
 
 /// The name of a Dockerfile that is outside the directory.
 const OUTSIDE: &str = ".skep-dockerfile";

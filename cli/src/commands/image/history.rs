@@ -1,12 +1,11 @@
 //! `skep history` and `skep image history`.
 
 use clap::{ArgAction, Args};
+use skep_client::{Client, Failure, Query};
 use skep_model::units::decimal_size;
 use skep_rest::ImageStep;
 
 use super::created::moment;
-use crate::client::{Client, Query};
-use crate::failure::Failure;
 use crate::output::{Listing, ListingFlags, Row, ago_seconds, ellipsis, short_id};
 
 /// Maximum length of an instruction in the table, in characters, as in Docker.

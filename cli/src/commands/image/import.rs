@@ -3,11 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use skep_client::{Client, Failure, Query, body_from, body_from_stdin};
 
 use super::progress::{Shown, follow};
 use super::tag::repository_and_tag;
-use crate::client::{Client, Query, body_from, body_from_stdin};
-use crate::failure::Failure;
 
 /// Create an image from a tar archive of a root file system.
 #[derive(Debug, Args)]

@@ -2,9 +2,8 @@
 
 use clap::Args;
 use serde_json::Value;
+use skep_client::{Client, Failure, Query};
 
-use crate::client::{Client, Query};
-use crate::failure::Failure;
 use crate::output::inspected;
 
 /// Display detailed information on one or more images.

@@ -4,10 +4,9 @@ use std::io::IsTerminal;
 use std::path::PathBuf;
 
 use clap::Args;
+use skep_client::{Client, Failure, Query, body_from, body_from_stdin};
 
 use super::progress::{Shown, follow};
-use crate::client::{Client, Query, body_from, body_from_stdin};
-use crate::failure::Failure;
 
 /// Load images from a tar archive or standard input.
 #[derive(Debug, Args)]

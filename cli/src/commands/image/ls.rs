@@ -1,12 +1,11 @@
 //! `skep images` and `skep image ls`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters, Query};
 use skep_model::units::decimal_size;
 use skep_rest::ImageSummary;
 
 use super::created::spaced_moment;
-use crate::client::{Client, Filters, Query};
-use crate::failure::Failure;
 use crate::output::{Listing, ListingFlags, Row, Template, ago_seconds, short_id};
 
 /// Docker's text for a missing name, tag or digest.

@@ -2,13 +2,12 @@
 
 use std::io::Write;
 
+use skep_client::{Client, Failure};
 use skep_compose::StackBuild;
 
 use super::build::Build;
 use super::build_sources::{SourceFlags, agent};
 use super::progress::Shown;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 /// Builds one of a stack's images on this node, before the stack is deployed.

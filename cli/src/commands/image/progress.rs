@@ -2,9 +2,9 @@
 
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
+use skep_client::Failure;
 use skep_rest::ProgressLine;
 
-use crate::failure::Failure;
 use crate::output;
 
 /// What is printed of the progress.

@@ -1,13 +1,12 @@
 //! `skep image prune`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters, Nothing, Query};
 use skep_model::units::decimal_size;
 use skep_rest::ImagesPruned;
 
 use super::rm::print_deleted;
-use crate::client::{Client, Filters, Nothing, Query};
 use crate::commands::confirm::confirmed;
-use crate::failure::Failure;
 use crate::output;
 
 /// Remove unused images.

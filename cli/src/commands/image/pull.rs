@@ -1,13 +1,12 @@
 //! `skep pull` and `skep image pull`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_model::{ContainerSpec, ImageName, ImageReference, PullPolicy, is_builtin_image};
 
 use super::transfer::{follow, logged_in};
-use crate::client::{Client, Nothing, Query};
 use crate::commands::each;
 use crate::commands::stack::{Project, ProjectFlags};
-use crate::failure::Failure;
 use crate::output;
 
 /// Download an image from a registry.

@@ -1,11 +1,10 @@
 //! `skep push` and `skep image push`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 use skep_model::{ImageName, ImageReference};
 
 use super::transfer::{follow, logged_in};
-use crate::client::{Client, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// Upload an image to a registry.

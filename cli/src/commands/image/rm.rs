@@ -1,11 +1,10 @@
 //! `skep rmi` and `skep image rm`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 use skep_rest::DeletedImage;
 
-use crate::client::{Client, Query};
 use crate::commands::each;
-use crate::failure::Failure;
 use crate::output;
 
 /// Remove one or more images.

@@ -3,10 +3,9 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 
-use crate::client::{Client, Query};
 use crate::commands::saved::{check_output, write_archive};
-use crate::failure::Failure;
 
 /// Save one or more images to a tar archive, or to standard output.
 #[derive(Debug, Args)]

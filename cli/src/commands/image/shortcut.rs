@@ -2,11 +2,10 @@
 //! others.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::{build, history, import, load, ls, pull, push, rm, save, tag};
-use crate::client::Client;
 use crate::commands::{login, logout};
-use crate::failure::Failure;
 
 /// Image commands without the word `image`, and the commands for registry logins.
 #[derive(Debug, Subcommand)]

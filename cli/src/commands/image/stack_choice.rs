@@ -2,11 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
+use skep_client::Failure;
 use skep_compose::StackBuild;
 
 use super::build::Build;
 use crate::commands::stack::{Project, ProjectFlags};
-use crate::failure::Failure;
 use crate::output;
 
 /// The images of the compose file that this command builds; none if it builds one from a directory.

@@ -1,10 +1,8 @@
 //! `skep tag` and `skep image tag`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_model::ImageName;
-
-use crate::client::{Client, Nothing, Query};
-use crate::failure::Failure;
 
 /// Tag an image with another name.
 #[derive(Debug, Args)]

@@ -4,12 +4,11 @@ use std::time::Instant;
 
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
+use skep_client::{Client, Failure};
 use skep_credentials::CredentialStore;
 use skep_rest::{AuthConfig, TransferLine};
 
 use super::layers::Layers;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 use crate::progress::ProgressDisplay;
 

@@ -1,10 +1,9 @@
 //! The commands of `skep job`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure, Query};
 
 use super::{history, logs, ls, run, stop, suspend};
-use crate::client::{Client, Query};
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

@@ -1,11 +1,10 @@
 //! `skep job history`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::{Job, Run};
 
 use super::command::path;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output::{Listing, ListingFlags, Row, ago, between};
 
 /// List the runs of a job, and the scheduled times that got none; newest first.

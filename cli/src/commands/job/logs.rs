@@ -1,13 +1,12 @@
 //! `skep job logs`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::Job;
 
 use super::command::path;
-use crate::client::Client;
 use crate::commands::log_flags::LogFlags;
 use crate::commands::service_lines::ServiceLines;
-use crate::failure::Failure;
 
 /// Fetch the output of a run.
 #[derive(Debug, Args)]

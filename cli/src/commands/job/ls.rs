@@ -1,10 +1,9 @@
 //! `skep job ls`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::Job;
 
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output::{Listing, ListingFlags, Row, ago, from_now, natural};
 
 /// List jobs with their last result and next run.

@@ -1,12 +1,11 @@
 //! `skep job run`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::RunNumber;
 
 use super::command::path;
-use crate::client::Client;
 use crate::commands::service::flags::Waiting;
-use crate::failure::Failure;
 use crate::output;
 use crate::progress::run_ended;
 

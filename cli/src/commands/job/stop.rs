@@ -1,11 +1,10 @@
 //! `skep job stop`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::RunNumber;
 
 use super::command::path;
-use crate::client::{Client, Nothing, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// Stop the current run of a job, a service's pre-start step, or a one-off command. It then counts as failed. A schedule stays as it is.

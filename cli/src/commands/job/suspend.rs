@@ -1,13 +1,12 @@
 //! `skep job suspend` and `skep job resume`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 use skep_model::{STOPPED_LABEL, SUSPENDED_LABEL};
 use skep_rest::{Job, ServiceUpdated};
 
 use super::command::path;
-use crate::client::{Client, Query};
 use crate::commands::{each, service};
-use crate::failure::Failure;
 use crate::output;
 
 #[derive(Debug, Args)]

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use http::Method;
 use serde_json::{Value, json};
+use skep_client::{Client, Failure, Filters, Query};
 use skep_model::{MountKind, NetworkTarget, PROJECT_NODE_LABEL, ServiceSpec, StackSpec, limits};
 use skep_rest::SwarmVolume;
 use skep_snapshot::Stop;
@@ -14,11 +15,9 @@ use super::plan::MovePlan;
 use super::survey::{Container, Survey, resolve};
 use super::volumes::Staging;
 use super::{DOCKER_SOCKET, images};
-use crate::client::{Client, Filters, Query};
 use crate::commands::confirm::confirmed;
 use crate::commands::names::of_stack;
 use crate::commands::stack::{Deployment, Engine, Project, deploy, remove, with_dependencies};
-use crate::failure::Failure;
 use crate::output;
 use crate::progress::gone;
 

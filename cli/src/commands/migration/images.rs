@@ -3,12 +3,11 @@
 use http::Method;
 use http_body_util::BodyExt;
 use serde_json::Value;
+use skep_client::{Body, Failure, Query};
 use skep_model::ImageReference;
 
 use super::survey::text;
-use crate::client::{Body, Query};
 use crate::commands::stack::Engine;
-use crate::failure::Failure;
 
 const TAR: &str = "application/x-tar";
 

@@ -11,15 +11,22 @@
 //! second_writer.rs  refuses a plain `skep up` beside the running project
 //! ```
 
+#[cfg(feature = "daemon")]
 mod command;
+#[cfg(feature = "daemon")]
 mod images;
+#[cfg(feature = "daemon")]
 mod plan;
-#[cfg(test)]
+#[cfg(all(test, feature = "daemon"))]
 mod plan_test;
 mod second_writer;
 mod survey;
+#[cfg(feature = "daemon")]
 mod volumes;
 
+#[cfg(not(feature = "daemon"))]
+pub(super) use super::client_only::{move_back, move_in};
+#[cfg(feature = "daemon")]
 pub(super) use command::{move_back, move_in};
 pub(super) use second_writer::refuse_second_writer;
 

@@ -3,14 +3,13 @@
 use std::path::Path;
 use std::time::Duration;
 
+use skep_client::{Client, Failure};
 use skep_model::{MountKind, ServiceSpec, StackSpec};
 
 use super::DOCKER_SOCKET;
 use super::survey::{PROJECT_LABEL, resolve, text};
-use crate::client::Client;
 use crate::commands::names::of_stack;
 use crate::commands::stack::Engine;
-use crate::failure::Failure;
 use crate::output;
 
 /// A Docker that hangs must not hold up deployments.

@@ -1,10 +1,9 @@
 //! The commands of `skep network`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::{connect, create, disconnect, inspect, ls, prune, rm};
-use crate::client::Client;
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

@@ -1,10 +1,8 @@
 //! `skep network connect`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::{EndpointAddress, EndpointSettings, NetworkConnect};
-
-use crate::client::{Client, Nothing, Query};
-use crate::failure::Failure;
 
 /// Connect a container to a network.
 #[derive(Debug, Args)]

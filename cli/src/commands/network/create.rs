@@ -1,11 +1,10 @@
 //! `skep network create`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::{ConfigReference, Info, Ipam, IpamConfig, NetworkCreate, NetworkCreated};
 
-use crate::client::Client;
 use crate::commands::pairs;
-use crate::failure::Failure;
 use crate::output;
 
 /// Create a network. Docker options that Skep does not support are refused with the reason.

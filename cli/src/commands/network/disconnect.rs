@@ -1,10 +1,8 @@
 //! `skep network disconnect`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::NetworkDisconnect;
-
-use crate::client::{Client, Nothing, Query};
-use crate::failure::Failure;
 
 /// Disconnect a container from a network.
 #[derive(Debug, Args)]

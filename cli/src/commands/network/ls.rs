@@ -1,10 +1,9 @@
 //! `skep network ls`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters, Query};
 use skep_rest::Network;
 
-use crate::client::{Client, Filters, Query};
-use crate::failure::Failure;
 use crate::output::{Listing, ListingFlags, natural, short_id};
 
 /// List networks.

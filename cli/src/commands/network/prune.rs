@@ -1,11 +1,10 @@
 //! `skep network prune`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters, Nothing, Query};
 use skep_rest::NetworksPruned;
 
-use crate::client::{Client, Filters, Nothing, Query};
 use crate::commands::confirm::confirmed;
-use crate::failure::Failure;
 use crate::output;
 
 /// Remove all unused networks that do not belong to stacks.

@@ -1,10 +1,9 @@
 //! `skep network rm`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing, Query};
 
-use crate::client::{Client, Nothing, Query};
 use crate::commands::each;
-use crate::failure::Failure;
 use crate::output;
 
 /// Remove one or more networks.

@@ -1,9 +1,7 @@
 //! Looks up nodes and changes their specs.
 
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::{Info, Node, NodeSpec};
-
-use crate::client::{Client, Nothing, Query};
-use crate::failure::Failure;
 
 /// The id of a node given by name or id; `self` means this node.
 pub(super) async fn resolve(client: &Client, name: &str) -> Result<String, Failure> {

@@ -1,10 +1,9 @@
 //! The commands of `skep node`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::{drain, inspect, ls, ps, rm, role, update};
-use crate::client::Client;
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

@@ -4,14 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters};
 use skep_model::units::parse_duration;
 use skep_rest::{Node, SwarmVolume};
 
 use super::change::{change, resolve};
 use super::successors::{Outstanding, Successors, tasks};
 use super::volumes;
-use crate::client::{Client, Filters};
-use crate::failure::Failure;
 use crate::output;
 use crate::progress::volume::{VOLUME_POLL, active, operation_line, swarm_volumes};
 use crate::progress::{ProgressDisplay, get_patiently};

@@ -2,12 +2,11 @@
 
 use clap::Args;
 use serde_json::Value;
+use skep_client::{Client, Failure};
 use skep_model::units::binary_size;
 use skep_rest::Node;
 
 use super::resolve;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output::{self, capitalised, inspected};
 
 /// Display detailed information on one or more nodes.

@@ -1,10 +1,9 @@
 //! `skep node ls`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters, Query};
 use skep_rest::{Diagnosis, Info, Node, SwarmInfo, TlsInfo};
 
-use crate::client::{Client, Filters, Query};
-use crate::failure::Failure;
 use crate::output::{Listing, ListingFlags, Row, capitalised, natural, warning};
 
 /// List nodes in the swarm.

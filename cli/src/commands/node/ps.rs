@@ -1,11 +1,10 @@
 //! `skep node ps`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 
 use super::resolve;
-use crate::client::Client;
 use crate::commands::tasks::TaskFlags;
-use crate::failure::Failure;
 
 /// List tasks on one or more nodes (default: this node).
 #[derive(Debug, Args)]

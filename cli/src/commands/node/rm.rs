@@ -1,12 +1,11 @@
 //! `skep node rm`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing, Query};
 
 use super::change::resolve;
 use super::volumes;
-use crate::client::{Client, Nothing, Query};
 use crate::commands::each;
-use crate::failure::Failure;
 use crate::output;
 
 /// Remove one or more nodes from the swarm.

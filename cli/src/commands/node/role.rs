@@ -1,12 +1,11 @@
 //! `skep node promote` and `skep node demote`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::Node;
 
 use super::{change, resolve};
-use crate::client::Client;
 use crate::commands::{each, swarm_warnings};
-use crate::failure::Failure;
 use crate::output;
 
 // The nodes whose role is changed. Their help is that of the command.

@@ -2,10 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use skep_client::{Client, Failure, Filters, Query};
 use skep_rest::{Service, Task};
 
-use crate::client::{Client, Filters, Query};
-use crate::failure::Failure;
 use crate::progress::get_patiently;
 
 /// After this many failed tasks in one slot, the wait ends.

@@ -1,12 +1,11 @@
 //! `skep node update`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 
 use super::change::{change, resolve};
 use super::volumes;
-use crate::client::Client;
 use crate::commands::swarm_warnings;
-use crate::failure::Failure;
 use crate::output;
 
 /// Update a node.

@@ -1,8 +1,8 @@
 //! Tells the operator what draining or removing a node means for the data on it.
 
+use skep_client::Client;
 use skep_rest::SwarmVolume;
 
-use crate::client::Client;
 use crate::output;
 
 /// The volumes that services have, or had, on a node, given by id.

@@ -5,14 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 use tokio::io::copy_bidirectional_with_sizes;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::ports::Ports;
 use super::target::Target;
-use crate::client::{Client, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// Bytes that are copied at once in each direction.

@@ -1,12 +1,11 @@
 //! Follows a task to its successors.
 
+use skep_client::{Client, Failure};
 use skep_rest::Task;
 
-use crate::client::Client;
 use crate::commands::names::task_named;
 use crate::commands::service::exec::wanted_tasks;
 use crate::commands::service::one;
-use crate::failure::Failure;
 
 /// The place of a task in its service: its slot, or its node if it has no slot.
 pub(super) struct Target {

@@ -1,9 +1,8 @@
 //! `skep route ca`.
 
+use skep_client::{Client, Failure};
 use skep_rest::RouteAuthority;
 
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 pub(super) async fn run(client: &Client) -> Result<(), Failure> {

@@ -1,10 +1,9 @@
 //! `skep route pause`, `resume` and `renew`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 use skep_rest::RoutesChanged;
 
-use crate::client::{Client, Query};
-use crate::failure::Failure;
 use crate::output;
 
 #[derive(Debug, Args)]

@@ -1,11 +1,10 @@
 //! The commands of `skep route`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::change::{Host, Target, change};
 use super::{ca, ls};
-use crate::client::Client;
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

@@ -1,10 +1,9 @@
 //! `skep route ls`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::RouteStatus;
 
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output::{Listing, ListingFlags, Row, natural};
 
 /// List routes with their tasks, certificates and requests.

@@ -1,13 +1,12 @@
 //! The commands of `skep service`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::{
     cp, create, exec, inspect, logs, ls, promote, ps, rebalance, restart, rm, rollback, run, scale, update,
 };
-use crate::client::Client;
 use crate::commands::pause::{Of, Pause, Resume};
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

@@ -1,10 +1,9 @@
 //! `skep service cp`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 
-use crate::client::Client;
 use crate::commands::container::cp::{CopyFlags, Holder};
-use crate::failure::Failure;
 
 /// Copy files between a task on any node and this machine.
 #[derive(Debug, Args)]

@@ -1,6 +1,7 @@
 //! `skep service create`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_model::{ServiceMode, ServiceSpec, limits};
 use skep_rest::ServiceCreated;
 
@@ -9,9 +10,8 @@ use super::flags::{
     Restart, Rollback, Rollout, Waiting,
 };
 use super::registry::RegistryFlags;
-use crate::client::Client;
 use crate::commands::Program;
-use crate::failure::{Failure, WAITING_CODES};
+use crate::exit_code::WAITING_CODES;
 use crate::output;
 use crate::progress::{Goal, converge};
 

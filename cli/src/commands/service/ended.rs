@@ -1,10 +1,9 @@
 //! Recognises services whose tasks have ended and are not restarted: scripts, and servers without a restart policy.
 
+use skep_client::{Client, Failure};
 use skep_rest::{Service, Task};
 
 use super::exec::wanted_tasks;
-use crate::client::Client;
-use crate::failure::Failure;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Ended {

@@ -1,12 +1,11 @@
 //! `skep service exec`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters, Query};
 use skep_rest::{Service, Task};
 
 use super::one;
-use crate::client::{Client, Filters, Query};
 use crate::commands::container::exec::ExecFlags;
-use crate::failure::Failure;
 
 /// Run a command in a running task of a service, on any node.
 #[derive(Debug, Args)]

@@ -2,12 +2,11 @@
 
 use clap::Args;
 use serde_json::Value;
+use skep_client::{Client, Failure, Query};
 use skep_rest::Service;
 
 use super::pretty;
 
-use crate::client::{Client, Query};
-use crate::failure::Failure;
 use crate::output::{self, inspected};
 
 /// Display detailed information on one or more services.

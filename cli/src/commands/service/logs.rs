@@ -1,12 +1,11 @@
 //! `skep service logs`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 
 use super::one;
-use crate::client::{Client, Query};
 use crate::commands::log_flags::LogFlags;
 use crate::commands::service_lines::ServiceLines;
-use crate::failure::Failure;
 
 /// Fetch the logs of a service or task.
 #[derive(Debug, Args)]

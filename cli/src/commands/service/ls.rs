@@ -1,11 +1,10 @@
 //! `skep service ls`, and the table of services that `skep stack services` shares.
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters, Query};
 use skep_rest::Service;
 
 use super::pretty::mode_word;
-use crate::client::{Client, Filters, Query};
-use crate::failure::Failure;
 use crate::output::{Listing, ListingFlags, Row, image_name, natural, service_ports, short_id};
 
 /// List services.

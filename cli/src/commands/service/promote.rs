@@ -1,12 +1,12 @@
 //! `skep service promote`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::UpdatesChanged;
 
 use super::flags::Waiting;
 use super::one;
-use crate::client::Client;
-use crate::failure::{Failure, WAITING_CODES};
+use crate::exit_code::WAITING_CODES;
 use crate::output;
 use crate::progress::{Goal, converge};
 

@@ -1,11 +1,10 @@
 //! `skep service ps`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 
 use super::one;
-use crate::client::Client;
 use crate::commands::tasks::TaskFlags;
-use crate::failure::Failure;
 
 /// List the tasks of one or more services.
 #[derive(Debug, Args)]

@@ -1,12 +1,11 @@
 //! `skep service rebalance`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 use skep_rest::{Rebalanced, Service};
 
 use super::one;
-use crate::client::{Client, Query};
 use crate::commands::each;
-use crate::failure::Failure;
 use crate::output;
 
 /// Move tasks to spread services evenly over the nodes.

@@ -1,11 +1,10 @@
 //! Service flags for image registries.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_model::{ImageReference, ServiceSpec};
 
-use crate::client::Client;
 use crate::commands::{Pins, image};
-use crate::failure::Failure;
 
 /// How registries are used for a service's image.
 #[derive(Debug, Args)]

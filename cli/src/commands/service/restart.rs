@@ -1,13 +1,13 @@
 //! `skep service restart`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 
 use super::flags::Waiting;
 use super::one;
 use super::state::{Change, change_one};
-use crate::client::Client;
 use crate::commands::each;
-use crate::failure::{Failure, WAITING_CODES};
+use crate::exit_code::WAITING_CODES;
 use crate::output;
 
 /// Restart the tasks of one or more services.

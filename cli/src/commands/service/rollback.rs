@@ -1,12 +1,12 @@
 //! `skep service rollback`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 use skep_rest::ServiceUpdated;
 
 use super::flags::Waiting;
 use super::one;
-use crate::client::{Client, Query};
-use crate::failure::{Failure, WAITING_CODES};
+use crate::exit_code::WAITING_CODES;
 use crate::output;
 use crate::progress::{Goal, converge};
 

@@ -4,15 +4,15 @@ use std::io::{IsTerminal, stdin, stdout};
 use std::time::Duration;
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing};
 use skep_rest::{ExecCreated, ExecInspect, OneOffCreate, Task};
 
 use super::flags::variables::read;
 use super::one;
-use crate::client::{Client, Nothing};
 use crate::commands::container::exec::carry_one_off;
 use crate::commands::container::signals::{OnSignal, Signals};
 use crate::commands::project_names::service_here;
-use crate::failure::Failure;
+use crate::exit_code::not_run;
 use crate::output;
 
 /// Time between two looks at the task.
@@ -113,17 +113,16 @@ impl Run {
 }
 
 async fn follow(client: &Client, id: &str, request: &OneOffCreate) -> Result<(), Failure> {
-    let task =
-        until(client, id, if request.detach { "running" } else { "ready" }).await.map_err(Failure::of_run)?;
+    let task = until(client, id, if request.detach { "running" } else { "ready" }).await.map_err(not_run)?;
     check_started(&task)?;
     if task.status.state == "shutdown" {
-        return Err(Failure::Invalid("The command was stopped.".into()).of_run());
+        return Err(not_run(Failure::Invalid("The command was stopped.".into())));
     }
     if request.detach {
         return output::line(id);
     }
     let attached = client.post::<ExecCreated>(&format!("/tasks/{id}/attach"), &()).await;
-    let exec = format!("/exec/{}", attached.map_err(Failure::of_run)?.id);
+    let exec = format!("/exec/{}", attached.map_err(not_run)?.id);
     let advice = format!("\"skep service logs {id}\" shows its output, and \"skep job stop {id}\" stops it");
     let is_detached = tokio::select! {
         biased;
@@ -197,7 +196,7 @@ fn check_started(Task { status, .. }: &Task) -> Result<(), Failure> {
         let code = status.container_status.as_ref().and_then(|it| u8::try_from(it.exit_code).ok());
         return Err(match code {
             Some(code @ 1..) => Failure::NotRun { message, code },
-            _ => Failure::Invalid(message).of_run(),
+            _ => not_run(Failure::Invalid(message)),
         });
     }
     Ok(())

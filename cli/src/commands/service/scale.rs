@@ -3,13 +3,12 @@
 use std::time::Duration;
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 use skep_model::units::parse_duration;
 use skep_rest::{ServiceSpec, ServiceUpdated};
 
 use super::one;
-use crate::client::{Client, Query};
 use crate::commands::each;
-use crate::failure::Failure;
 use crate::output;
 use crate::progress::{Goal, converge};
 

@@ -3,15 +3,14 @@
 
 use std::time::Duration;
 
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_model::{STOPPED_LABEL, SUSPENDED_LABEL};
 use skep_rest::{Service, ServiceSpec, ServiceUpdated};
 
 use super::ended::{Ended, without_scripts};
 use super::flags::Waiting;
-use crate::client::{Client, Nothing, Query};
 use crate::commands::job;
 use crate::commands::names::{self, Named};
-use crate::failure::Failure;
 use crate::output;
 use crate::progress::{Goal, converge};
 

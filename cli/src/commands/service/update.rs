@@ -2,6 +2,7 @@
 
 use clap::Args;
 use serde::Deserialize;
+use skep_client::{Client, Failure, Query};
 use skep_model::{ServiceMode, ServiceSpec};
 use skep_rest::{Service, ServiceUpdated, Version, Whole};
 
@@ -12,8 +13,7 @@ use super::flags::{
 use super::inspect::path;
 use super::registry::RegistryFlags;
 use super::rollback;
-use crate::client::{Client, Query};
-use crate::failure::{Failure, WAITING_CODES};
+use crate::exit_code::WAITING_CODES;
 use crate::output;
 use crate::progress::{Goal, converge, get_patiently};
 

@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use futures::future::join_all;
+use skep_client::{Client, Failure};
 use skep_rest::{Finding, PortConfig, RouteStatus, Service, ServiceMode};
 use tokio::time::{Instant, sleep};
 
 use super::exposed;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 /// How long a program may take to listen after its start. One that needs longer should have a health check.

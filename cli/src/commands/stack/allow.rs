@@ -1,12 +1,11 @@
 //! `skep stack allow`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing};
 use skep_model::{GrantKind, capability};
 use skep_rest::{Grant, GrantsChange, StackGrants};
 
-use crate::client::{Client, Nothing};
 use crate::commands::names::stack_path;
-use crate::failure::Failure;
 use crate::output::{self, Listing, ListingFlags};
 
 /// Allow a stack more than the role deploy does, or list what it is allowed.

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use skep_client::{Client, Filters, Query};
 use skep_compose::Outline;
 use skep_model::{RestartCondition, ServiceSpec, StackSpec};
 use skep_rest::Task;
 
-use crate::client::{Client, Filters, Query};
 use crate::output;
 use crate::output::age_of;
 use crate::progress::POLL_PERIOD;

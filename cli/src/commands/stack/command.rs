@@ -1,11 +1,10 @@
 //! The commands of `skep stack`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::{config, deploy, diff, history, import, ls, ps, rm, rollback, services};
-use crate::client::Client;
 use crate::commands::pause::{Of, Pause, Resume};
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

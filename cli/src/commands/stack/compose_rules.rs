@@ -1,11 +1,10 @@
 //! Makes the new services of `skep up` follow Compose's rules. Those that are deployed keep the rules that they have.
 
+use skep_client::{Client, Failure};
 use skep_compose::Outline;
 use skep_model::{ADDRESSES_LABEL, COMPOSE_LABEL, RestartCondition, ServiceMode, ServiceSpec, StackSpec};
 
 use super::deployed;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 /// What becomes of the new services that have no restart policy.

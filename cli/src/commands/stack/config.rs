@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use skep_client::Failure;
 
 use super::{ComposeFile, ProjectFlags};
-use crate::failure::Failure;
 use crate::output;
 
 /// Print stack files as one file, after merging them and filling in variables. Without -c, print what `skep up` would

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
+use skep_client::{Client, Failure};
 use skep_compose::{HostPath, StackBuild};
 use skep_model::StackSpec;
 use skep_model::units::parse_duration;
@@ -13,9 +14,7 @@ use skep_rest::{StackDeploy, StackDeployed, StackTicket};
 use super::{
     ComposeFile, ReleaseFlags, Selection, deployed, exposed, host_paths, images, plan, project_files,
 };
-use crate::client::Client;
 use crate::commands::names::stack_path;
-use crate::failure::Failure;
 use crate::output;
 use crate::progress::{Goal, check_not_replaced, converge};
 

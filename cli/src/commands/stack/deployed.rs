@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use skep_client::{Client, Failure};
 use skep_model::{COMPOSE_LABEL, KEEP_DATA_LABEL, ServiceSpec, StackSpec};
 
-use crate::client::Client;
 use crate::commands::names::of_stack;
-use crate::failure::Failure;
 
 /// The stack's current services by name.
 pub(super) async fn specs(client: &Client, stack: &str) -> Result<BTreeMap<String, ServiceSpec>, Failure> {

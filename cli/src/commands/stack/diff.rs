@@ -1,11 +1,10 @@
 //! `skep stack diff`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 use skep_rest::StackDiff;
 
-use crate::client::{Client, Query};
 use crate::commands::names::stack_path;
-use crate::failure::Failure;
 use crate::output::PlanFlags;
 
 /// Show the differences between two revisions of a stack.

@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
+use skep_client::{Client, Failure, Filters, Query};
 use skep_rest::{PortConfig, Service};
 
-use crate::client::{Client, Filters, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// Time between two polls for the services' ports.

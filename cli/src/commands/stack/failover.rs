@@ -5,11 +5,10 @@
 
 use std::time::Duration;
 
+use skep_client::{Client, Failure, Query};
 use skep_model::StackSpec;
 use skep_rest::DistributionInspect;
 
-use crate::client::{Client, Query};
-use crate::failure::Failure;
 use crate::output;
 
 const ATTEMPTS_MAX: usize = 5;

@@ -3,6 +3,7 @@
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
+use skep_client::{Failure, read_text};
 use skep_compose::{
     Caller, Dialect, Loaded, Outline, Problem, Source, StackBuild, builds, config, declared_name, load,
     normalise_project, outline,
@@ -11,9 +12,7 @@ use skep_model::StackSpec;
 
 use super::file_names::{compose_file, dot_env, override_of, split};
 use super::variables::Variables;
-use crate::failure::Failure;
 use crate::output;
-use crate::text_file::read_text;
 
 /// One or more compose files that describe one stack.
 #[derive(Clone, Debug)]
@@ -94,7 +93,7 @@ impl ComposeFile {
 
     /// The images that the files build.
     pub(crate) fn builds(&self, name: &str) -> Result<Vec<StackBuild>, Failure> {
-        self.with(name, builds).map_err(Failure::Compose)
+        self.with(name, builds).map_err(invalid_file)
     }
 
     /// The services and host paths of the files, as far as these can be read.
@@ -118,7 +117,7 @@ impl ComposeFile {
 
     fn reported<T>(&self, loaded: Result<Loaded<T>, Vec<Problem>>) -> Result<T, Failure> {
         self.warnings.iter().chain(&self.passed_over()).for_each(|warning| output::warning(warning));
-        let Loaded { spec, warnings } = loaded.map_err(Failure::Compose)?;
+        let Loaded { spec, warnings } = loaded.map_err(invalid_file)?;
         warnings.iter().for_each(|warning| output::warning(&warning.to_string()));
         Ok(spec)
     }
@@ -162,6 +161,15 @@ fn start_of(path: &Path, bytes_max: u64) -> std::io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     std::fs::File::open(path)?.take(bytes_max).read_to_end(&mut bytes)?;
     Ok(bytes)
+}
+
+/// The failure for a file with these problems.
+pub(crate) fn invalid_file(problems: Vec<Problem>) -> Failure {
+    let mut text: String = problems.iter().map(|problem| format!("{problem}\n")).collect();
+    let things =
+        if problems.len() == 1 { "1 problem".to_owned() } else { format!("{} problems", problems.len()) };
+    text.push_str(&format!("The file was not deployed: {things}, see above."));
+    Failure::Compose(text)
 }
 
 #[cfg(test)]

@@ -6,13 +6,12 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use skep_client::{Client, Failure};
 use skep_model::{Mount, MountKind, ServiceSpec, StackSpec};
 use skep_rest::{SwarmVolume, Volumes};
 
 use super::Project;
-use crate::client::Client;
 use crate::commands::names::of_stack;
-use crate::failure::Failure;
 
 impl Project {
     /// Refuses a deployment that would leave the data of the former reading behind.

@@ -3,11 +3,10 @@
 use std::collections::BTreeSet;
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::{HistoryEntry, PlanStep};
 
-use crate::client::Client;
 use crate::commands::names::stack_path;
-use crate::failure::Failure;
 use crate::output::{Listing, ListingFlags, Row, ago, between, ellipsis};
 
 /// Characters of a change or an error that the table shows.

@@ -4,13 +4,12 @@
 
 use std::path::Path;
 
+use skep_client::{Client, Failure};
 use skep_compose::HostPath;
 use skep_model::{Constraint, MountKind, ServiceSpec, StackSpec, Subject};
 use skep_rest::{Info, Node};
 
 use super::deployed;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 /// Mounts of these paths lead to the daemon's socket as long as nothing is there.

@@ -1,12 +1,11 @@
 //! Warns of anonymous volumes, also those that images declare, where a service does not keep them as Compose would, or has
 //! left their data behind.
 
+use skep_client::{Client, Failure, Query};
 use skep_model::{ContainerSpec, MountKind};
 use skep_rest::{ImageInspect, SwarmVolume};
 
 use super::deployed;
-use crate::client::{Client, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// Only images on this node can be looked at.

@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_model::{ImageReference, ServiceSpec, StackAccess, StackSpec};
 use skep_rest::AuthConfig;
 
 use super::deploy::{Deployment, ResolveImage};
 use super::deployed;
-use crate::client::{Client, Nothing, Query};
 use crate::commands::{Pins, image, login_for};
-use crate::failure::Failure;
 use crate::output;
 
 /// Label in which Docker's tools keep the image's name as written in the file.

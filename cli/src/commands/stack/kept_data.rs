@@ -2,12 +2,11 @@
 
 use std::path::Path;
 
+use skep_client::{Client, Failure};
 use skep_model::{KEEP_DATA_LABEL, Mount, MountKind, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL, StackSpec};
 use skep_rest::Info;
 
 use super::{ComposeFile, deployed};
-use crate::client::Client;
-use crate::failure::Failure;
 
 impl ComposeFile {
     /// Labels that the file sets itself stay.

@@ -1,10 +1,9 @@
 //! `skep stack ls`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::StackSummary;
 
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output::{Listing, ListingFlags, natural};
 
 /// List stacks.

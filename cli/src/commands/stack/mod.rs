@@ -40,6 +40,7 @@ pub(super) use compose_rules::follow_compose;
 pub(super) use deploy::{Deployment, ResolveImage, deploy};
 pub(super) use deployed::keep_order;
 use file::ComposeFile;
+pub(crate) use file::invalid_file;
 pub(super) use image_volumes::warn_of_image_volumes;
 pub(super) use images::pin;
 pub(super) use import::Engine;

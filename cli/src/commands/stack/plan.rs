@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use skep_client::{Client, Failure};
 use skep_rest::{StackDeploy, StackPlan};
 
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output::{self, PlanFlags, plan_counts};
 
 /// `path` is that of the stack in the API.

@@ -3,12 +3,12 @@
 use std::path::{Component, Path, PathBuf};
 
 use clap::Args;
+use skep_client::Failure;
 use skep_compose::{Dialect, normalise_project};
 
 use super::file::{ComposeFile, Text, directory_of, name_of, real};
 use super::file_names::{compose_file, dot_env, override_of, split};
 use super::variables::Variables;
-use crate::failure::Failure;
 
 /// Compose's flags that choose a project.
 #[derive(Debug, Default, PartialEq, Args)]

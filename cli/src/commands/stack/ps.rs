@@ -1,11 +1,10 @@
 //! `skep stack ps`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 use skep_rest::StackInspect;
 
-use crate::client::{Client, Query};
 use crate::commands::tasks::TaskFlags;
-use crate::failure::Failure;
 
 /// List the tasks of a stack.
 #[derive(Debug, Args)]

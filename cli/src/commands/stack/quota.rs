@@ -1,10 +1,9 @@
 //! `skep stack quota`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing};
 use skep_model::units::binary_size;
 
-use crate::client::{Client, Nothing};
-use crate::failure::Failure;
 use crate::output::{self, Listing, ListingFlags};
 
 /// Cap the memory, CPU and processes of stacks and their builds, or list the caps.

@@ -1,8 +1,8 @@
 //! The flags that deployments and rollbacks of stacks share.
 
 use clap::Args;
+use skep_client::Failure;
 
-use crate::failure::Failure;
 use crate::output::PlanFlags;
 
 /// Whether a change is only planned, and how it enters the history.

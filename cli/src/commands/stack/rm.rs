@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters, Nothing, Query};
 use skep_model::units::parse_duration;
 use skep_rest::{Service, StackRemoved};
 
-use crate::client::{Client, Filters, Nothing, Query};
 use crate::commands::each;
-use crate::failure::Failure;
 use crate::output;
 use crate::progress::gone;
 

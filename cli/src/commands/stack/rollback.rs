@@ -1,13 +1,13 @@
 //! `skep stack rollback`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::{StackRollback, StackRolledBack};
 
 use super::ReleaseFlags;
-use crate::client::Client;
 use crate::commands::names::stack_path;
 use crate::commands::service::flags::Waiting;
-use crate::failure::{Failure, WAITING_CODES};
+use crate::exit_code::WAITING_CODES;
 use crate::output::{self, capitalised, plan_counts};
 use crate::progress::{Goal, check_not_replaced, converge};
 

@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use skep_client::Failure;
 use skep_model::{ServiceSpec, StackSpec};
 
+use super::file::invalid_file;
 use super::{Deployment, Project, ProjectFlags};
-use crate::failure::Failure;
 
 /// How a deployment treats single services. All names are full names.
 #[derive(Debug, Default)]
@@ -58,7 +59,7 @@ impl Project {
             let outline = self.file.outline(&self.name);
             let Some(own) = outline.profiles.get(key) else {
                 // A mistake in the file may hide it.
-                self.file.loaded(&self.name).map_err(Failure::Compose)?;
+                self.file.loaded(&self.name).map_err(invalid_file)?;
                 let known = outline.services.join(", ");
                 return Err(Failure::Invalid(format!(
                     "no such service: {key}. The compose file has: {known}"

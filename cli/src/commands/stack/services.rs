@@ -1,11 +1,10 @@
 //! `skep stack services`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters, Query};
 use skep_rest::StackInspect;
 
-use crate::client::{Client, Filters, Query};
 use crate::commands::service;
-use crate::failure::Failure;
 use crate::output::ListingFlags;
 
 /// List the services of a stack.

@@ -4,8 +4,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use crate::failure::Failure;
-use crate::text_file::read_text;
+use skep_client::{Failure, read_text};
 
 /// Variables that remember which of them were looked up, so that the others can be named.
 #[derive(Clone, Debug, Default)]

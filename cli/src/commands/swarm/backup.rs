@@ -7,11 +7,10 @@ use std::path::PathBuf;
 
 use clap::Args;
 use http_body_util::BodyExt;
+use skep_client::{Client, Failure, Query};
 
 use super::service_images::{ServiceImages, Whereabouts};
-use crate::client::{Client, Query};
 use crate::commands::saved::write_archive;
-use crate::failure::Failure;
 use crate::output;
 
 /// Save the swarm's complete state to a file. The file contains secrets: keep it safe.

@@ -4,11 +4,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::Swarm;
 
-use crate::client::{Client, Nothing, Query};
 use crate::commands::some_time;
-use crate::failure::Failure;
 use crate::{output, progress};
 
 /// Display and rotate the root CA.

@@ -1,10 +1,9 @@
 //! The commands of `skep swarm`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::{backup, ca, init, join, join_token, leave, restore, unlock, unlock_key, update};
-use crate::client::Client;
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

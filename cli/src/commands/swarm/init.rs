@@ -1,15 +1,14 @@
 //! `skep swarm init`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::{EncryptionSettings, SwarmInit, SwarmSpec};
 
 use super::join_token::{Role, join_command};
 use super::node_flags::NodeFlags;
 use super::settings::Settings;
 use super::unlock_key;
-use crate::client::Client;
 use crate::commands::{host_check, swarm_warnings};
-use crate::failure::Failure;
 use crate::output;
 
 /// Initialize a swarm.

@@ -1,12 +1,11 @@
 //! `skep swarm join`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing};
 use skep_rest::{Info, SwarmJoin};
 
 use super::node_flags::NodeFlags;
-use crate::client::{Client, Nothing};
 use crate::commands::{host_check, swarm_warnings};
-use crate::failure::Failure;
 use crate::output;
 
 /// Join a swarm as a worker or manager.

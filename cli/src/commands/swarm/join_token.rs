@@ -1,10 +1,9 @@
 //! `skep swarm join-token`.
 
 use clap::{Args, ValueEnum};
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::{Credential, CredentialCreate, Info, Swarm};
 
-use crate::client::{Client, Nothing, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// Manage join tokens.

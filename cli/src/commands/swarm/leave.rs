@@ -1,9 +1,8 @@
 //! `skep swarm leave`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing, Query};
 
-use crate::client::{Client, Nothing, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// Leave the swarm.

@@ -8,8 +8,10 @@ mod join;
 mod join_token;
 mod leave;
 mod node_flags;
+#[cfg(feature = "daemon")]
 mod recovery;
 mod restore;
+mod restore_state;
 pub(super) mod secret_input;
 mod service_images;
 mod settings;

@@ -7,16 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use http_body_util::BodyExt;
 use skep_api::backup_catalog::{backups, choose};
-use skep_backup::Address;
+use skep_client::{Client, Failure, Nothing, body_from};
 use skep_data::{SavedSwarm, read_swarm};
 use skep_model::BackupTarget;
-use skep_rest::{Info, Node, SwarmVolume, from_rfc3339};
+use skep_rest::{BackupTargetCreate, Info, Node, SwarmVolume, from_rfc3339};
 
-use super::restore::{restore_state, tell_of_paused_targets};
-use crate::client::{Client, Nothing, body_from};
-use crate::commands::backup::access::read_target;
+use super::restore_state::{restore_state, tell_of_paused_targets};
+use crate::commands::backup::direct::read_target;
 use crate::commands::backup::target_add::add;
-use crate::failure::Failure;
 use crate::output::{self, ago};
 use crate::progress::ProgressDisplay;
 use crate::progress::volume::{VOLUME_POLL, active, operation_line, swarm_volumes};
@@ -28,7 +26,7 @@ const LOOKS_PATIENT: u32 = 25;
 
 /// What the user has given.
 pub(super) struct Recovery {
-    pub(super) address: Address,
+    pub(super) address: BackupTargetCreate,
     pub(super) key: String,
     /// Which state; the newest if empty.
     pub(super) at: String,

@@ -1,17 +1,16 @@
 //! `skep swarm restore`.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::Args;
-use http_body_util::BodyExt;
-use skep_rest::BackupTarget;
+use skep_client::{Client, Failure};
 
+#[cfg(feature = "daemon")]
 use super::recovery::Recovery;
+use super::restore_state::{restore_state, tell_of_paused_targets};
 use super::service_images::{ServiceImages, Whereabouts};
-use crate::client::{Client, Query, body_from};
 use crate::commands::backup::access::TargetAccess;
 use crate::commands::moment_flag::moment;
-use crate::failure::Failure;
 use crate::output;
 
 /// Restore a swarm from a backup, with this node as its only manager.
@@ -37,45 +36,13 @@ pub(crate) struct Restore {
     file: Option<PathBuf>,
 }
 
-/// Makes the daemon's node the only manager of the swarm in this file. Returns the node's id.
-pub(super) async fn restore_state(client: &Client, path: &Path, advertise: &str) -> Result<String, Failure> {
-    let file = tokio::fs::File::open(path).await.map_err(|error| Failure::file(path, error))?;
-    let query = Query::new("/swarm/restore").with("advertiseAddr", advertise);
-    let answer = client.upload(query.as_str(), body_from(file)).await?.collect().await;
-    let bytes = answer.map_err(|error| Failure::operation("restoring the swarm", error))?.to_bytes();
-    let node: String = serde_json::from_slice(&bytes).unwrap_or_default();
-    output::line(format!("Swarm restored: current node ({node}) is now its only manager."))?;
-    warn_of_credentials(client).await;
-    Ok(node)
-}
-
-/// A token that was removed after the backup, perhaps because it had leaked, is back.
-async fn warn_of_credentials(client: &Client) {
-    for kind in ["user", "token"] {
-        // An older daemon has no such call.
-        if client.get::<Vec<serde_json::Value>>(&format!("/{kind}s")).await.is_ok_and(|all| !all.is_empty()) {
-            output::warning(&format!(
-                "WARNING: {kind}s that were removed after the backup are valid again. Check \"skep {kind} ls\""
-            ));
-        }
-    }
-}
-
-/// Tells of the targets that a restore has paused.
-pub(super) async fn tell_of_paused_targets(client: &Client) -> Result<(), Failure> {
-    // An older daemon has no such call.
-    for BackupTarget { name, .. } in
-        client.get::<Vec<BackupTarget>>("/backups/targets").await.unwrap_or_default()
-    {
-        output::line(format!(
-            "Backups to {name} are paused. Unless this is a test beside the real swarm, run: skep backup target resume {name}"
-        ))?;
-    }
-    Ok(())
-}
-
 impl Restore {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+        #[cfg(not(feature = "daemon"))]
+        if self.from.is_some() {
+            return Err(crate::commands::client_only::needs_daemon("--from"));
+        }
+        #[cfg(feature = "daemon")]
         if let Some(url) = &self.from {
             let (address, key) = (self.access.address(url)?, self.access.key(true).await?);
             let at = self.at.unwrap_or_default();

@@ -4,8 +4,8 @@ use std::io::{BufRead, IsTerminal, stdin};
 
 use rustix::process::{Signal, getpid, kill_process};
 use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcsetattr};
+use skep_client::Failure;
 
-use crate::failure::Failure;
 use crate::output;
 
 /// Reads one line. On a terminal it shows the prompt and hides the typed text.

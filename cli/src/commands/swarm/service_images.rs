@@ -4,12 +4,11 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::future::join_all;
+use skep_client::{Client, Failure, Query};
 use skep_model::{ImageReference, is_builtin_image};
 use skep_rest::{DistributionInspect, ImageSummary, Service};
 
-use crate::client::{Client, Query};
 use crate::commands::image::logged_in;
-use crate::failure::Failure;
 
 /// How long registries may take to answer, all together.
 const REGISTRY_WAIT: Duration = Duration::from_secs(10);

@@ -4,11 +4,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use skep_client::Failure;
 use skep_rest::{HttpSettings, SwarmSpec};
 
 use super::ca::refuse_external;
 use crate::commands::some_time;
-use crate::failure::Failure;
 
 /// Settings of the whole swarm.
 #[derive(Debug, Args)]

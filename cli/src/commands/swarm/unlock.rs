@@ -1,11 +1,10 @@
 //! `skep swarm unlock`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing};
 use skep_rest::{Info, SwarmUnlockKey};
 
 use super::secret_input;
-use crate::client::{Client, Nothing};
-use crate::failure::Failure;
 
 /// Unlock the swarm on this manager. Asks for the key, or reads it from standard input.
 #[derive(Debug, Args)]

@@ -1,10 +1,9 @@
 //! `skep swarm unlock-key`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::{Swarm, SwarmUnlockKey};
 
-use crate::client::{Client, Nothing, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// Manage the unlock key.

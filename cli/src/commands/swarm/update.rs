@@ -1,13 +1,12 @@
 //! `skep swarm update`.
 
 use clap::{ArgGroup, Args};
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::Swarm;
 
 use super::settings::Settings;
 use super::unlock_key;
-use crate::client::{Client, Nothing, Query};
 use crate::commands::swarm_warnings;
-use crate::failure::Failure;
 use crate::output;
 
 /// Update the swarm's settings. Settings that are not given stay as they are.

@@ -1,10 +1,9 @@
 //! The commands of `skep system`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
-use super::{df, dial_stdio, drain, events, info, prune, purge, restart};
-use crate::client::Client;
-use crate::failure::Failure;
+use super::{df, dial_stdio, drain, events, info, prune, restart};
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
@@ -23,7 +22,8 @@ pub(crate) enum Command {
     Prune(prune::Prune),
     /// Remove everything that Skep has created on this host, except the binary.
     #[command(hide = true)]
-    Purge(purge::Purge),
+    #[cfg(feature = "daemon")]
+    Purge(super::purge::Purge),
     Restart(restart::Restart),
 }
 
@@ -36,6 +36,7 @@ impl Command {
             Self::Events(events) => events.run(client).await,
             Self::Info(info) => info.run(client).await,
             Self::Prune(prune) => prune.run(client).await,
+            #[cfg(feature = "daemon")]
             Self::Purge(purge) => purge.run().await,
             Self::Restart(restart) => restart.run(client).await,
         }

@@ -1,12 +1,11 @@
 //! `skep system df`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_model::units::decimal_size;
 use skep_rest::{ContainerSummary, DiskUsage, ImageSummary};
 
 use super::df_details::details;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output::{Listing, ListingFlags, Row};
 
 /// Show the disk usage of images, containers and volumes.

@@ -1,10 +1,10 @@
 //! The tables of `skep system df --verbose`.
 
+use skep_client::Failure;
 use skep_model::units::decimal_size;
 use skep_rest::{ContainerSummary, DiskUsage, ImageSummary};
 
 use super::df::unique_bytes;
-use crate::failure::Failure;
 use crate::output::{self, Listing, ListingFlags, Row, ago_seconds, ellipsis, image_name, short_id};
 
 /// Longest command in the table, in characters.

@@ -7,9 +7,7 @@ use std::os::fd::AsFd;
 use std::os::unix::net::UnixStream;
 
 use clap::Args;
-
-use crate::client::Client;
-use crate::failure::Failure;
+use skep_client::{Client, Failure};
 
 /// How many bytes are copied at a time.
 const PIECE_BYTES: usize = 64 * 1024;

@@ -2,10 +2,9 @@
 
 use clap::Args;
 use serde_json::Value;
+use skep_client::{Client, Failure};
 
 use super::locked::warn_if_locked;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 /// Move this node's tasks to other nodes and stop its containers, before the host shuts down.

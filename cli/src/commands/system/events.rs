@@ -3,12 +3,11 @@
 use clap::Args;
 use futures::TryStreamExt;
 use serde_json::Value;
+use skep_client::{Client, Failure, Filters, Query};
 use skep_model::Timestamp;
 use skep_rest::{Event, rfc3339};
 
-use crate::client::{Client, Filters, Query};
 use crate::commands::moment_flag::moment;
-use crate::failure::Failure;
 use crate::output::{self, Template};
 
 /// Show events as they happen.

@@ -2,11 +2,10 @@
 
 use clap::Args;
 use serde_json::Value;
+use skep_client::{Client, Failure};
 use skep_model::units::binary_size;
 use skep_rest::{Info as DaemonInfo, SwarmInfo};
 
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output::{self, Template};
 
 /// Show information on the daemon and its host.

@@ -1,8 +1,8 @@
 //! Warns that the daemon is a locked manager, which cannot talk to its swarm.
 
+use skep_client::Client;
 use skep_rest::Info;
 
-use crate::client::Client;
 use crate::output;
 
 pub(super) async fn warn_if_locked(client: &Client, consequence: &str) {

@@ -9,6 +9,7 @@ pub(super) mod events;
 pub(super) mod info;
 mod locked;
 mod prune;
+#[cfg(feature = "daemon")]
 mod purge;
 mod restart;
 pub(super) mod version;

@@ -1,13 +1,12 @@
 //! `skep system prune`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters, Nothing, Query};
 use skep_model::units::decimal_size;
 use skep_rest::{BuildPruned, ContainersPruned, ImagesPruned, NetworksPruned, VolumesPruned};
 
-use crate::client::{Client, Filters, Nothing, Query};
 use crate::commands::confirm::confirmed;
 use crate::commands::image::print_deleted;
-use crate::failure::Failure;
 use crate::output;
 
 /// Remove unused data: stopped containers, networks, images and what builds have kept.

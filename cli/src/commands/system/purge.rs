@@ -1,10 +1,10 @@
 //! `skep system purge`, with which packages are removed.
 
 use clap::Args;
+use skep_client::Failure;
 
 use crate::commands::confirm::confirmed;
 use crate::commands::daemon::Daemon;
-use crate::failure::Failure;
 
 const WARNING: &str = "This will end the daemon and all containers on this host, and delete all of Skep's data here,\n\
                        including volumes, images and the membership in a swarm.";

@@ -5,11 +5,10 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use http_body_util::BodyExt;
 use serde_json::Value;
+use skep_client::{Client, Failure};
 use skep_model::deadlines;
 
 use super::locked::warn_if_locked;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 const POLL_PERIOD: Duration = Duration::from_millis(20);

@@ -2,10 +2,9 @@
 
 use clap::Args;
 use serde_json::json;
+use skep_client::{Client, Failure};
 use skep_rest::{API_VERSION, EngineVersion, image_architecture};
 
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output::{self, Template};
 
 /// Show the versions of client and daemon.

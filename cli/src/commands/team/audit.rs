@@ -3,11 +3,10 @@
 use std::time::Duration;
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 use skep_rest::AuditEntry;
 
-use crate::client::{Client, Query};
 use crate::commands::moment_flag::moment;
-use crate::failure::Failure;
 use crate::output::{self, Listing, ListingFlags, Row, ellipsis};
 
 /// Characters of the details that the table shows.

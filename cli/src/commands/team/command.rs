@@ -1,10 +1,9 @@
 //! The commands about access.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::{audit, token, user};
-use crate::client::Client;
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

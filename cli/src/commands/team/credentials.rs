@@ -4,11 +4,10 @@ use std::time::Duration;
 
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
+use skep_client::{Client, Failure, Nothing, Query, with_port};
 use skep_model::{Rights, Role};
 use skep_rest::{Credential, CredentialCreate, WhoAmI};
 
-use crate::client::{Client, Nothing, Query, with_port};
-use crate::failure::Failure;
 use crate::output::{self, Listing, ListingFlags, Row, ago, natural};
 
 #[derive(Args, Debug)]

@@ -2,12 +2,11 @@
 
 use clap::Args;
 use skep_access::{Access, AccessKind};
+use skep_client::contexts::{Context, Contexts, UserKey};
+use skep_client::{Client, Failure};
 use skep_rest::WhoAmI;
 
-use crate::client::Client;
 use crate::commands::swarm::secret_input;
-use crate::contexts::{Context, Contexts, UserKey};
-use crate::failure::Failure;
 use crate::output;
 
 #[derive(Args, Debug)]

@@ -1,10 +1,9 @@
 //! The commands of `skep token`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::credentials::{self, RightsFlags};
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output::{self, ListingFlags};
 
 #[derive(Debug, Subcommand)]

@@ -1,11 +1,10 @@
 //! The commands of `skep user`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::credentials::{self, RightsFlags};
 use super::login::Login;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output::{self, ListingFlags};
 
 #[derive(Debug, Subcommand)]

@@ -5,13 +5,12 @@ use std::io::IsTerminal;
 use clap::Args;
 use futures::StreamExt;
 use futures::stream::BoxStream;
+use skep_client::contexts::Contexts;
+use skep_client::{Client, Failure, Query};
 use skep_rest::Overview;
 
 use super::session;
-use crate::client::{Client, Query};
 use crate::commands::container;
-use crate::contexts::Contexts;
-use crate::failure::Failure;
 
 /// Show live resource usage of nodes, services and tasks, or the processes of a container.
 #[derive(Debug, Args)]

@@ -6,9 +6,9 @@ use futures::StreamExt;
 use futures::stream::{self, LocalBoxStream};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
+use skep_client::{Client, TaskLine};
 use skep_rest::Why;
 
-use crate::client::{Client, TaskLine};
 use crate::output::short_id;
 
 /// Earlier lines of each task that a log begins with.

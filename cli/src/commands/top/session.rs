@@ -8,6 +8,7 @@ use futures::stream::{self, BoxStream, LocalBoxStream};
 use futures::{FutureExt, StreamExt};
 use ratatui::DefaultTerminal;
 use ratatui::crossterm::event::{self, Event, KeyCode, KeyEvent, KeyModifiers};
+use skep_client::{Client, Failure};
 use skep_rest::{Overview, Why};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::JoinHandle;
@@ -16,10 +17,8 @@ use super::draw::draw;
 use super::swarm::Swarm;
 use super::view::{Effect, View};
 use super::{context_name, logs, overview};
-use crate::client::Client;
 use crate::commands::container::exec::SHELL;
 use crate::commands::why;
-use crate::failure::Failure;
 
 /// Time before the daemon is asked again.
 const RETRY: Duration = Duration::from_secs(1);
@@ -129,13 +128,18 @@ impl Session<'_> {
         flags.truncate(flags.iter().rposition(|word| word == "top").unwrap_or(0));
         self.terminal.show_cursor()?;
         ratatui::try_restore()?;
-        let mut exec = tokio::process::Command::new("/proc/self/exe");
+        let mut exec = tokio::process::Command::new(own_program()?);
         exec.args(flags).args(["exec", "-it", task]).args(SHELL).stderr(Stdio::piped());
         let ended = exec.spawn()?.wait_with_output().await?;
         self.view.notice = String::from_utf8_lossy(&ended.stderr).trim().to_owned();
         self.terminal = ratatui::try_init()?;
         Ok(())
     }
+}
+
+/// On Linux, this program even if an upgrade has replaced its file.
+fn own_program() -> io::Result<std::path::PathBuf> {
+    if cfg!(target_os = "linux") { Ok("/proc/self/exe".into()) } else { std::env::current_exe() }
 }
 
 fn next_key() -> JoinHandle<io::Result<Option<KeyEvent>>> {

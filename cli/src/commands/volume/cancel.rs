@@ -1,11 +1,10 @@
 //! `skep volume cancel`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::{VolumeOperation, VolumeRequest};
 
 use super::operation::path;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 /// Cancel the move, failover, backup or restore of a volume. Its data stays as it was.

@@ -1,10 +1,9 @@
 //! The commands of `skep volume`.
 
 use clap::Subcommand;
+use skep_client::{Client, Failure};
 
 use super::{cancel, create, failover, inspect, ls, move_to, prune, rename, restore, rm};
-use crate::client::Client;
-use crate::failure::Failure;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

@@ -1,11 +1,10 @@
 //! `skep volume create`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::{Volume, VolumeCreate};
 
-use crate::client::Client;
 use crate::commands::pairs;
-use crate::failure::Failure;
 use crate::output;
 
 /// Create a volume on this node.

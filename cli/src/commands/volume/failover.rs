@@ -1,11 +1,10 @@
 //! `skep volume failover`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::{SwarmVolume, VolumeRequest};
 
 use super::operation::OperationFlags;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 use crate::progress::volume::swarm_volumes;
 

@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters, Query};
 use skep_rest::{SwarmVolume, VolumeProtection, Volumes};
 
-use crate::client::{Client, Filters, Query};
-use crate::failure::Failure;
 use crate::output::{Listing, ListingFlags, Row, ago, natural};
 use crate::progress::volume::active;
 

@@ -1,11 +1,10 @@
 //! `skep volume move`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::VolumeRequest;
 
 use super::operation::OperationFlags;
-use crate::client::Client;
-use crate::failure::Failure;
 
 /// Move a volume to another node, with its tasks and the other volumes that they mount. The tasks stop only for the last
 /// changes.

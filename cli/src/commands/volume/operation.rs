@@ -1,10 +1,9 @@
 //! What `skep volume move`, `failover` and `restore` have in common.
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 use skep_rest::{VolumeOperation, VolumeRequest};
 
-use crate::client::{Client, Query};
-use crate::failure::Failure;
 use crate::output;
 use crate::progress::volume::operation_ended;
 

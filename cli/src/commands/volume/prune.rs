@@ -1,12 +1,11 @@
 //! `skep volume prune`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters, Nothing, Query};
 use skep_model::units::decimal_size;
 use skep_rest::VolumesPruned;
 
-use crate::client::{Client, Filters, Nothing, Query};
 use crate::commands::confirm::confirmed;
-use crate::failure::Failure;
 use crate::output;
 
 /// Remove unused anonymous volumes.

@@ -1,10 +1,9 @@
 //! `skep volume rename`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::Info;
 
-use crate::client::{Client, Nothing, Query};
-use crate::failure::Failure;
 use crate::output;
 
 /// Give a volume another name, for example for a stack that is renamed. It keeps its copies and backups. In a swarm, this

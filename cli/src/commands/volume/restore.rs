@@ -3,13 +3,12 @@
 use std::collections::BTreeSet;
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_rest::{SwarmVolume, VolumeRequest};
 
 use super::failover::cut_off_warning;
 use super::operation::OperationFlags;
-use crate::client::Client;
 use crate::commands::moment_flag::moment;
-use crate::failure::Failure;
 use crate::output;
 use crate::progress::volume::swarm_volumes;
 

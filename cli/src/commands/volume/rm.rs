@@ -1,11 +1,10 @@
 //! `skep volume rm`.
 
 use clap::Args;
+use skep_client::{Client, Failure, Filters, Nothing, Query};
 use skep_rest::Volumes;
 
-use crate::client::{Client, Filters, Nothing, Query};
 use crate::commands::each;
-use crate::failure::Failure;
 use crate::output;
 
 /// Remove one or more volumes and their data. A volume that a container uses is not removed.

@@ -2,20 +2,8 @@
 //! refused. The keys that detach are recognized however the terminal delivers them.
 #![cfg_attr(feature = "libfuzzer", no_main)]
 
-#[path = "../../../../cli/src/access.rs"]
-mod access;
-#[path = "../../../../cli/src/failure.rs"]
-#[expect(dead_code, reason = "the command line uses all of it")]
-mod failure;
-#[path = "../../../../cli/src/client/logs.rs"]
-#[expect(dead_code, reason = "the command line uses all of it")]
-mod logs;
-
-// The files above need these crates.
-use {hyper as _, rustix as _, thiserror as _};
-
 use bytes::Bytes;
-use logs::{Channel, Frames};
+use skep_client::{Channel, Frames};
 use skep_fuzz::fuzz_target;
 use skep_model::DetachKeys;
 

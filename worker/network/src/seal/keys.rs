@@ -3,9 +3,8 @@
 //! The file is in the directory for state that a reboot may remove. After a restart of the daemon the other
 //! nodes still know its key, even if no manager can be reached. After a reboot the node has a new key.
 
-use std::fs::{self, OpenOptions};
+use std::fs;
 use std::io::{ErrorKind, Read};
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 

@@ -1,13 +1,12 @@
 //! `skep cp`.
 
 use clap::Args;
+use skep_client::{Client, Failure};
 use skep_model::units::decimal_size;
 
 use super::copy::Copy;
 use super::holder::Holder;
 use super::side::Side;
-use crate::client::Client;
-use crate::failure::Failure;
 use crate::output;
 
 /// Copy files between a container and this machine.

@@ -9,13 +9,12 @@ use http::Response;
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use skep_archive::{FoundFile, Owners, UnpackOptions};
+use skep_client::{Client, Failure, Query, body_from_stdin, body_written};
 use skep_rest::{PATH_STAT_HEADER, PathStat};
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
 use super::holder::Holder;
 use super::target::{Source, Target, There};
-use crate::client::{Client, Query, body_from_stdin, body_written};
-use crate::failure::Failure;
 use crate::output;
 
 /// The settings of one copy.

@@ -1,8 +1,8 @@
 //! What the name in `NAME:PATH` stands for.
 
-use crate::client::{Client, Query};
+use skep_client::{Client, Failure, Query};
+
 use crate::commands::names::{on_this_node, task_named};
-use crate::failure::Failure;
 
 /// What holds the files that are not on this machine.
 #[derive(Clone, Copy, Debug)]

@@ -1,6 +1,6 @@
 //! Decides under which name, and in which directory, copied files appear. The rules are those of Docker and cp(1).
 
-use crate::failure::Failure;
+use skep_client::Failure;
 
 /// What is to be copied.
 #[derive(Clone, Copy, Debug)]

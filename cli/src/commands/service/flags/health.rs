@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use clap::Args;
+use skep_client::Failure;
 use skep_model::units::parse_duration;
 use skep_model::{HealthCheck, HealthTest};
 
 use super::process::set;
-use crate::failure::Failure;
 
 /// Health checks of a container or a service's containers.
 #[derive(Debug, Args)]

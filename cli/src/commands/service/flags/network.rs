@@ -1,12 +1,11 @@
 //! Service flags for networks, ports and DNS.
 
 use clap::Args;
+use skep_client::{Client, Failure, Query};
 use skep_model::{EndpointMode, NetworkTarget, PortConfig, PortMode, ServiceNetwork, ServiceSpec};
 
 use super::lists::{add_words, put_items, remove_items, remove_words};
 use super::network_flag::{RemovedPort, host, network, ports, removed_port};
-use crate::client::{Client, Query};
-use crate::failure::Failure;
 
 /// Networks, ports and DNS settings of a new service.
 #[derive(Debug, Args)]

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use clap::Args;
+use skep_client::Failure;
 use skep_model::units::parse_duration;
 use skep_model::{ContainerSpec, ServiceSpec};
 
 use super::lists::add_words;
-use crate::failure::Failure;
 
 /// Settings of the container's process.
 #[derive(Debug, Args)]

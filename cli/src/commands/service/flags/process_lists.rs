@@ -1,13 +1,13 @@
 //! Service flags for the lists of the container's process: variables, groups, sysctls, ulimits and hooks.
 
 use clap::Args;
+use skep_client::Failure;
 use skep_model::{Hook, ServiceSpec, Ulimit};
 
 use super::lists::{
     add_words, put_items, put_pairs, put_variables, remove_items, remove_keys, remove_variables, remove_words,
 };
 use super::variables::{filled, read};
-use crate::failure::Failure;
 
 /// Variables, groups, sysctls, ulimits and hooks of a new service.
 #[derive(Debug, Args)]

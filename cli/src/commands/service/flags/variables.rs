@@ -2,8 +2,7 @@
 
 use std::path::Path;
 
-use crate::failure::Failure;
-use crate::text_file::read_text;
+use skep_client::{Failure, read_text};
 
 /// The variables of `--env-file` and `--env`, in this order. A name without a value takes the value from this
 /// process's environment. If there is none, it is left out of a file, but from a flag it removes the image's

@@ -4,11 +4,11 @@ use std::path::PathBuf;
 
 use clap::Args;
 use serde_json::Value;
+use skep_client::Failure;
 use skep_compose::{StackFile, SwarmObjects, stack_files};
 
 use super::dir;
 use super::engine::Engine;
-use crate::failure::Failure;
 use crate::output;
 
 /// Write stack files from the services of a running Docker Swarm.

@@ -5,9 +5,8 @@ use std::io::Write;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
+use skep_client::Failure;
 use skep_compose::StackFile;
-
-use crate::failure::Failure;
 
 /// Saves everything, and returns the paths of the stack files. Only their owner may read them, because variables
 /// often hold passwords.

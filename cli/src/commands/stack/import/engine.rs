@@ -11,11 +11,9 @@ use hyper::body::Incoming;
 use hyper_util::rt::TokioIo;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use skep_client::{Body, Failure};
 use skep_rest::ErrorMessage;
 use tokio::net::UnixStream;
-
-use crate::client::Body;
-use crate::failure::Failure;
 
 /// An engine with Docker's API on a Unix socket.
 #[derive(Debug)]

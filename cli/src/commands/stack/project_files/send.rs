@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use http_body_util::BodyExt;
+use skep_client::{Client, Failure, body_from};
 use skep_model::{
     Mount, MountKind, NodeId, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL, ProjectFile, Propagation, ServiceSpec,
     StackSpec,
@@ -11,10 +12,8 @@ use skep_rest::Info;
 
 use super::archive::Archive;
 use super::rule::{ProjectMounts, may_be_rewritten};
-use crate::client::{Client, body_from};
 use crate::commands::names::stack_path;
 use crate::commands::stack::deployed;
-use crate::failure::Failure;
 use crate::output;
 
 struct Sender<'a> {

@@ -1,0 +1,125 @@
+//! Opens connections to a daemon, and uses them again where opening one takes long.
+
+use std::error::Error;
+use std::io;
+use std::sync::Arc;
+
+use http::{Request, Response};
+use hyper::body::Incoming;
+use hyper::client::conn::http1::{SendRequest, handshake};
+use hyper_util::rt::TokioIo;
+use parking_lot::Mutex;
+
+use crate::connection::Body;
+use crate::endpoint::Endpoint;
+
+/// How often other work may run before a connection counts as busy. Its own task must notice that the last answer
+/// has been read.
+const TURNS: usize = 3;
+
+/// Why a request got no answer.
+pub(crate) enum Unanswered {
+    /// There is no connection.
+    Unreachable(io::Error),
+    /// The connection failed.
+    Broken(String),
+}
+
+/// The state of the used connections.
+enum Found {
+    None,
+    Busy,
+    Free(SendRequest<Body>),
+}
+
+#[derive(Debug)]
+struct Used {
+    sender: SendRequest<Body>,
+    /// The client's [`Connections::moves`] when it was used. Earlier ones lead to another manager.
+    moves: u64,
+}
+
+/// Connections to one daemon.
+#[derive(Clone, Debug)]
+pub(crate) struct Connections {
+    pub(crate) endpoint: Endpoint,
+    /// Connections that have been used, except to a socket of this host.
+    used: Arc<Mutex<Vec<Used>>>,
+}
+
+impl Connections {
+    pub(crate) fn new(endpoint: Endpoint) -> Self {
+        Self { endpoint, used: Arc::default() }
+    }
+
+    /// Sends a request and returns the beginning of the answer.
+    pub(crate) async fn send(&self, mut request: Request<Body>) -> Result<Response<Incoming>, Unanswered> {
+        while let Some(mut sender) = self.free().await {
+            let moves = self.moves();
+            match sender.try_send_request(request).await {
+                Ok(answer) => return Ok(self.keep(Used { sender, moves }, answer)),
+                // The daemon has closed this connection in the meantime.
+                Err(mut error) => match error.take_message() {
+                    Some(unsent) => request = unsent,
+                    None => return Err(Unanswered::Broken(cause(&error.into_error()))),
+                },
+            }
+        }
+        let mut sender = self.open().await?;
+        let moves = self.moves();
+        let answer = sender.send_request(request).await.map_err(|error| Unanswered::Broken(cause(&error)))?;
+        Ok(self.keep(Used { sender, moves }, answer))
+    }
+
+    /// How often the client has left a manager for another.
+    pub(crate) fn moves(&self) -> u64 {
+        self.endpoint.managers().map_or(0, |managers| managers.moves())
+    }
+
+    /// Opens a new connection.
+    pub(crate) async fn open(&self) -> Result<SendRequest<Body>, Unanswered> {
+        let stream = self.endpoint.connect().await.map_err(Unanswered::Unreachable)?;
+        let connected = handshake(TokioIo::new(stream)).await;
+        let (sender, connection) = connected.map_err(|error| Unanswered::Broken(cause(&error)))?;
+        tokio::spawn(connection.with_upgrades());
+        Ok(sender)
+    }
+
+    /// A used connection that can take another request.
+    async fn free(&self) -> Option<SendRequest<Body>> {
+        for _ in 0..TURNS {
+            match self.look() {
+                Found::None => return None,
+                Found::Free(sender) => return Some(sender),
+                Found::Busy => tokio::task::yield_now().await,
+            }
+        }
+        None
+    }
+
+    fn look(&self) -> Found {
+        let mut used = self.used.lock();
+        used.retain(|it| !it.sender.is_closed() && it.moves == self.moves());
+        match used.iter().position(|it| it.sender.is_ready()) {
+            Some(at) => Found::Free(used.swap_remove(at).sender),
+            None if used.is_empty() => Found::None,
+            None => Found::Busy,
+        }
+    }
+
+    fn keep(&self, sender: Used, answer: Response<Incoming>) -> Response<Incoming> {
+        if !self.endpoint.is_local() {
+            self.used.lock().push(sender);
+        }
+        answer
+    }
+}
+
+/// What an error is about in the end. hyper only says that the connection failed, and its cause says why.
+fn cause(error: &dyn Error) -> String {
+    let mut last = error;
+    while let Some(cause) = last.source() {
+        last = cause;
+    }
+    last.to_string()
+}

@@ -1,0 +1,54 @@
+//! One context.
+
+use serde::{Deserialize, Serialize};
+use skep_rest::DEFAULT_HOST;
+
+use crate::failure::Failure;
+use crate::{Client, SWARM_SCHEME, TlsMaterial};
+
+/// A daemon with a name.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Context {
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub description: String,
+    /// The daemon's address, as for `--host`.
+    pub host: String,
+    /// What a `tcp://` address needs.
+    #[serde(flatten)]
+    pub tls: TlsMaterial,
+    /// The user's key for a `swarm://` address. Secret.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user_key: Option<UserKey>,
+}
+
+impl Context {
+    /// The default context: the daemon of `SKEP_HOST`, or of this host.
+    pub fn of_environment(host: Option<String>) -> Self {
+        let description = "Current SKEP_HOST based configuration".to_owned();
+        let host = host.unwrap_or_else(|| DEFAULT_HOST.to_owned());
+        Self { description, host, tls: TlsMaterial::default(), user_key: None }
+    }
+
+    /// Makes sure that the address can be used.
+    pub fn check(&self) -> Result<(), Failure> {
+        self.client(false).map(drop)
+    }
+
+    pub fn client(&self, debug: bool) -> Result<Client, Failure> {
+        let Some(UserKey(key)) = self.user_key.as_ref().filter(|_| self.host.starts_with(SWARM_SCHEME))
+        else {
+            return Client::with_tls(Some(&self.host), &self.tls, debug);
+        };
+        let damaged = |error| Failure::Invalid(format!("the key of this context cannot be used: {error}"));
+        Client::for_swarm(key.parse().map_err(damaged)?, None, Some(&self.host), debug)
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UserKey(pub String);
+
+impl std::fmt::Debug for UserKey {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.write_str("UserKey(..)")
+    }
+}

@@ -1,0 +1,46 @@
+//! A client of the daemon's API.
+//!
+//! ```text
+//! connection.rs   calls, streams and uploads
+//! connections.rs  opens connections, and uses them again
+//! endpoint.rs     the daemon's address: a socket, ssh (ssh.rs) or a port with TLS (tls.rs)
+//! managers.rs     or the managers of a swarm; swarm.rs: what commands do differently with those
+//! watched.rs      ends the connections to a manager that has stopped answering
+//! contexts/       daemons with names, and which one a command is for
+//! failure.rs      why a call, or a command made of calls, failed
+//! ```
+
+mod config_directory;
+mod connection;
+mod connections;
+pub mod contexts;
+mod doubt;
+mod endpoint;
+mod failure;
+mod filters;
+mod lines;
+mod logs;
+mod managers;
+mod query;
+mod socket_advice;
+mod ssh;
+mod ssh_stream;
+mod swarm;
+mod text_file;
+mod tls;
+mod tls_material;
+mod watched;
+mod written;
+
+pub use config_directory::config_directory;
+pub use connection::{Body, Client, Nothing, body_from, body_from_stdin};
+pub use failure::Failure;
+pub use filters::Filters;
+pub use lines::TaskLine;
+pub use logs::{Channel, Frames, LogReader};
+pub use managers::SCHEME as SWARM_SCHEME;
+pub use query::Query;
+pub use swarm::with_port;
+pub use text_file::read_text;
+pub use tls_material::{TlsFlags, TlsMaterial};
+pub use written::{Pieces, body_written};

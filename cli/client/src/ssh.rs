@@ -1,0 +1,219 @@
+//! Reaches a daemon on another host with the system's `ssh` program. On the other side `skep system dial-stdio`
+//! joins ssh's input and output with the daemon's socket.
+//!
+//! Each connection to the daemon is a session of its own. All of them share one connection of ssh, which stays open
+//! for a minute, so that only the first command waits for the login.
+
+use std::env;
+use std::ffi::OsString;
+use std::io;
+use std::path::PathBuf;
+use std::process::Stdio;
+use std::time::Duration;
+
+use sha2::{Digest, Sha256};
+use tokio::io::AsyncReadExt;
+use tokio::process::{ChildStderr, Command};
+use tokio::sync::OnceCell;
+
+use crate::ssh_stream::SshStream;
+
+/// How long ssh keeps the shared connection after the last session, in seconds.
+const KEPT_SECONDS: u32 = 60;
+/// How long ssh may take to connect, in seconds. It is Docker's limit.
+const CONNECT_SECONDS: u32 = 30;
+/// How long to read ssh's messages after it has ended. A process that it left behind may keep them open.
+const LAST_WORDS: Duration = Duration::from_millis(100);
+
+/// A daemon on another host.
+#[derive(Clone, Debug)]
+pub(crate) struct Ssh {
+    user: Option<String>,
+    host: String,
+    port: Option<u16>,
+    /// The daemon's socket there. `None` means the default.
+    socket: Option<String>,
+    /// The socket of the shared connection.
+    shared: Option<PathBuf>,
+    /// Whether ssh may ask for passwords and about unknown hosts.
+    asks: bool,
+    /// Set once the shared connection is open.
+    ready: OnceCell<()>,
+}
+
+impl Ssh {
+    /// Reads `[user@]host[:port][/path/to/socket]`.
+    pub(crate) fn parse(place: &str) -> Option<Self> {
+        let (place, socket) = match place.split_once('/') {
+            Some((place, "")) => (place, None),
+            Some((place, path)) => (place, Some(format!("/{path}"))),
+            None => (place, None),
+        };
+        let (user, place) = match place.rsplit_once('@') {
+            // ssh takes no password from its command line.
+            Some((user, _)) if user.is_empty() || user.contains(':') => return None,
+            Some((user, place)) => (Some(user.to_owned()), place),
+            None => (None, place),
+        };
+        let (host, port) = match super::endpoint::host_and_port(place) {
+            Some((host, port)) => (host, Some(port)),
+            None => (place.trim_matches(['[', ']']), None),
+        };
+        let is_name =
+            |name: &str| !name.is_empty() && !name.starts_with('-') && !name.contains(char::is_whitespace);
+        if !is_name(host) || port.is_none() && place.contains(':') && !place.starts_with('[') {
+            return None;
+        }
+        let shared = shared_socket(place, user.as_deref());
+        Some(Self { user, host: host.to_owned(), port, socket, shared, asks: true, ready: OnceCell::new() })
+    }
+
+    pub(crate) fn without_questions(&self) -> Self {
+        Self { asks: false, ..self.clone() }
+    }
+
+    /// Opens a session that leads to the daemon's socket.
+    pub(crate) async fn connect(&self) -> io::Result<SshStream> {
+        self.ready.get_or_try_init(|| self.open_shared()).await?;
+        let mut command = self.command();
+        command.args(self.remote_words()).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        command.kill_on_drop(true);
+        if self.shared.is_some() {
+            // Ctrl-C is for this program, which may still need the session. ssh asks no questions any more.
+            command.process_group(0);
+        }
+        SshStream::new(command.spawn().map_err(not_started)?)
+    }
+
+    /// Opens the shared connection if there is none. ssh may ask for a password here.
+    async fn open_shared(&self) -> io::Result<()> {
+        let Some(shared) = &self.shared else { return Ok(()) };
+        if std::os::unix::net::UnixStream::connect(shared).is_ok() {
+            return Ok(());
+        }
+        let mut command = self.command();
+        command.arg("true").stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
+        let mut ssh = command.spawn().map_err(not_started)?;
+        let messages = ssh.stderr.take();
+        // Read what it says while it runs, because it may say more than fits into the pipe.
+        let ended = async { ssh.wait().await };
+        let (ended, reported) = until_ended(ended, messages).await;
+        if ended?.success() { Ok(()) } else { Err(failed(&reported)) }
+    }
+
+    fn command(&self) -> Command {
+        let mut command = Command::new("ssh");
+        command.arg("-T").arg("-o").arg(format!("ConnectTimeout={CONNECT_SECONDS}"));
+        if let Some(shared) = &self.shared {
+            let mut path = OsString::from("ControlPath=");
+            path.push(shared);
+            command.args(["-o", "ControlMaster=auto", "-o"]).arg(path);
+            command.arg("-o").arg(format!("ControlPersist={KEPT_SECONDS}"));
+        }
+        if !self.asks {
+            command.args(["-o", "BatchMode=yes"]);
+        }
+        if let Some(user) = &self.user {
+            command.args(["-l", user]);
+        }
+        if let Some(port) = self.port {
+            command.args(["-p", &port.to_string()]);
+        }
+        command.args(["--", &self.host]);
+        command
+    }
+
+    /// What runs on the other host, as words for its shell.
+    fn remote_words(&self) -> Vec<String> {
+        let mut words = vec!["skep".to_owned()];
+        if let Some(socket) = &self.socket {
+            let socket = socket.replace('\'', r"'\''");
+            words.extend(["--host".to_owned(), format!("'unix://{socket}'")]);
+        }
+        words.extend(["system".to_owned(), "dial-stdio".to_owned()]);
+        words
+    }
+}
+
+/// A socket for the shared connection in a directory that only this user can enter. `None` if there is no such directory,
+/// or if its name has characters with a meaning for ssh.
+fn shared_socket(place: &str, user: Option<&str>) -> Option<PathBuf> {
+    let dir = |name: &str| env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
+    let dirs = [dir("XDG_RUNTIME_DIR"), dir("HOME").map(|home| home.join(".ssh"))];
+    let dir = dirs.into_iter().flatten().find(|dir| dir.is_dir())?;
+    let plain = |character: char| character.is_ascii_alphanumeric() || "/._-".contains(character);
+    if !dir.to_str()?.chars().all(plain) {
+        return None;
+    }
+    let name = Sha256::digest(format!("{}@{place}", user.unwrap_or_default()));
+    let name = hex::encode(&name[..8]);
+    Some(dir.join(format!("skep-{name}")))
+}
+
+/// Waits for ssh, and reads its messages until then.
+pub(crate) async fn until_ended<T>(
+    ended: impl Future<Output = T>,
+    messages: Option<ChildStderr>,
+) -> (T, String) {
+    let mut reported = Vec::new();
+    let Some(mut messages) = messages else { return (ended.await, String::new()) };
+    let ended = {
+        let mut reading = std::pin::pin!(messages.read_to_end(&mut reported));
+        let mut ended = std::pin::pin!(ended);
+        tokio::select! {
+            biased;
+            ended = ended.as_mut() => {
+                let _ = tokio::time::timeout(LAST_WORDS, reading).await;
+                ended
+            }
+            _ = reading.as_mut() => ended.await,
+        }
+    };
+    (ended, String::from_utf8_lossy(&reported).trim().to_owned())
+}
+
+fn not_started(error: io::Error) -> io::Error {
+    let hint = if error.kind() == io::ErrorKind::NotFound { ": install OpenSSH's client" } else { "" };
+    io::Error::other(format!("the program ssh cannot be started: {error}{hint}"))
+}
+
+/// The error for an ssh that ended without an answer of the daemon.
+pub(crate) fn failed(reported: &str) -> io::Error {
+    io::Error::other(match reported {
+        "" => "ssh ended without a message: try \"ssh HOST skep version\"".to_owned(),
+        reported if reported.contains("not found") && reported.contains("skep") => {
+            format!(
+                "{reported}\nInstall skep on that host, in a directory that its PATH has for commands over ssh"
+            )
+        }
+        reported => reported.to_owned(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn words(place: &str) -> Option<String> {
+        let ssh = Ssh { shared: None, ..Ssh::parse(place)? };
+        let command = ssh.command();
+        let words = command.as_std().get_args().map(|word| word.to_string_lossy().into_owned());
+        let words: Vec<String> = words.skip(3).chain(ssh.remote_words()).collect();
+        Some(words.join(" "))
+    }
+
+    #[test]
+    fn addresses_become_ssh_commands() {
+        for (place, wanted) in [
+            ("node1", "-- node1 skep system dial-stdio"),
+            ("ann@node1:2222/", "-l ann -p 2222 -- node1 skep system dial-stdio"),
+            ("[fd00::1]", "-- fd00::1 skep system dial-stdio"),
+            ("node1/run/my skep.sock", "-- node1 skep --host 'unix:///run/my skep.sock' system dial-stdio"),
+        ] {
+            assert_eq!(words(place).as_deref(), Some(wanted), "{place}");
+        }
+        for wrong in ["", "ann:secret@node1", "@node1", "node1:x", "-oProxyCommand=x", "a b"] {
+            assert_eq!(words(wrong), None, "{wrong}");
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! The input and output of an ssh process as one connection.
+
+use std::io;
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::process::{Child, ChildStdin, ChildStdout};
+
+use crate::ssh::{failed, until_ended};
+
+/// A session of ssh. The process ends when this is dropped.
+pub(crate) struct SshStream {
+    /// `None` after our side has said that it sends nothing more.
+    input: Option<ChildStdin>,
+    output: ChildStdout,
+    /// Resolves to what ssh said, once it has ended.
+    reported: BoxFuture<'static, String>,
+    answered: bool,
+}
+
+impl SshStream {
+    pub(crate) fn new(mut ssh: Child) -> io::Result<Self> {
+        let missing = || io::Error::other("ssh has no input or output");
+        let (input, output) = (ssh.stdin.take(), ssh.stdout.take().ok_or_else(missing)?);
+        let messages = ssh.stderr.take();
+        let reported = async move { until_ended(async { ssh.wait().await }, messages).await.1 };
+        Ok(Self { input, output, reported: reported.boxed(), answered: false })
+    }
+}
+
+impl AsyncRead for SshStream {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        if buffer.remaining() == 0 {
+            return Poll::Ready(Ok(()));
+        }
+        let before = buffer.filled().len();
+        ready!(Pin::new(&mut self.output).poll_read(context, buffer))?;
+        if buffer.filled().len() > before {
+            self.answered = true;
+        }
+        if self.answered {
+            return Poll::Ready(Ok(()));
+        }
+        // It ended before the daemon said anything: only ssh's own messages say why.
+        let reported = ready!(self.reported.as_mut().poll(context));
+        self.answered = true;
+        Poll::Ready(Err(failed(&reported)))
+    }
+}
+
+impl AsyncWrite for SshStream {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        match &mut self.input {
+            // If ssh has ended, reading tells why.
+            Some(input) => match ready!(Pin::new(input).poll_write(context, bytes)) {
+                Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Poll::Ready(Ok(bytes.len())),
+                written => Poll::Ready(written),
+            },
+            None => Poll::Ready(Err(io::ErrorKind::BrokenPipe.into())),
+        }
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        match &mut self.input {
+            Some(input) => Pin::new(input).poll_flush(context),
+            None => Poll::Ready(Ok(())),
+        }
+    }
+
+    /// Closes only this direction. The daemon may still answer.
+    fn poll_shutdown(mut self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.input = None;
+        Poll::Ready(Ok(()))
+    }
+}

@@ -1,0 +1,57 @@
+//! Runs this program's hidden entry points, which the daemon uses to start other processes from the same
+//! binary.
+
+use std::ffi::OsString;
+use std::process::ExitCode;
+
+/// Runs the hidden entry point named by the first argument. Returns `None` if it names none.
+pub(crate) fn hidden(arguments: impl Iterator<Item = OsString>) -> Option<ExitCode> {
+    let mut arguments = arguments.skip(1);
+    let name = arguments.next()?;
+    let rest = || arguments.map(|argument| argument.to_string_lossy().into_owned()).collect::<Vec<_>>();
+    match name.to_str()? {
+        "keeper" => Some(keeper(&rest())),
+        skep_keeper::FIRST_PROCESS_ARGUMENT => Some(skep_keeper::first_process_main(&rest())),
+        skep_image::UNPACK_ARGUMENT => Some(unpack(&rest())),
+        "whoami" => Some(whoami(&rest())),
+        "proxy" => Some(skep_proxy::run()),
+        _ => None,
+    }
+}
+
+/// The web server in the built-in image.
+fn whoami(arguments: &[String]) -> ExitCode {
+    let variable = |name: &str| std::env::var(name).ok();
+    match arguments {
+        [] => skep_whoami::run(variable),
+        [word] if word == "check" => skep_whoami::check(variable),
+        words => {
+            let words = words.join(" ");
+            skep::warning(&format!("skep whoami: unknown argument '{words}': use 'check' or no argument"));
+            ExitCode::FAILURE
+        }
+    }
+}
+
+/// The process that owns a node's containers. It must stay single-threaded.
+fn keeper(arguments: &[String]) -> ExitCode {
+    let done = skep_keeper::keeper::Options::from_args(arguments).and_then(skep_keeper::keeper::run);
+    match done {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            skep::warning(&format!("skep keeper: {error}"));
+            ExitCode::FAILURE
+        }
+    }
+}
+
+/// The process that unpacks a layer of an image. It drops privileges, so it must stay single-threaded.
+fn unpack(arguments: &[String]) -> ExitCode {
+    match skep_image::unpack_main(arguments) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            skep::warning(&format!("skep unpack: {error}"));
+            ExitCode::FAILURE
+        }
+    }
+}

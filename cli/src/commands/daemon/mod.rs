@@ -1,0 +1,11 @@
+//! `skep daemon`, and what other commands need to know of this host's daemon.
+
+mod command;
+mod start;
+mod this_host;
+mod tls;
+mod ulimits;
+
+pub(crate) use command::Daemon;
+pub(crate) use start::start_daemon;
+pub(crate) use this_host::refuse_other_daemon;

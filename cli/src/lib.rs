@@ -1,0 +1,35 @@
+//! The commands of `skep`. `bin/skep` is the program around them, and `cli/client` makes their calls.
+//!
+//! Without the feature `daemon`, this has the commands that talk to a daemon, and none of the daemon's code.
+//!
+//! ```text
+//! cli.rs        global flags; commands/<noun>/<verb>.rs: one file for each command
+//! progress/     waits until the swarm has done what was asked
+//! output/       tables, JSON, templates
+//! exit_code.rs  the exit code for each failure
+//! help/         groups and examples for --help; hints/: adds flags and similar names to errors
+//! surface/      checks that what programs rely on stays as it is
+//! ```
+
+#![cfg_attr(
+    not(feature = "daemon"),
+    expect(
+        dead_code,
+        unused_imports,
+        reason = "some shared code serves only the commands that need the daemon"
+    )
+)]
+
+mod cli;
+mod commands;
+mod exit_code;
+mod help;
+mod hints;
+mod missing;
+mod output;
+mod progress;
+#[cfg(all(test, feature = "daemon"))]
+mod surface;
+
+pub use cli::run;
+pub use output::warning;
