@@ -1,6 +1,6 @@
 //! The file with a member's keys, which overwrites old content on disk.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, OpenOptions};
 use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
@@ -86,7 +86,7 @@ impl KeyFile {
     }
 
     fn sync_directory(&self) -> io::Result<()> {
-        self.path.parent().map_or(Ok(()), |parent| File::open(parent)?.sync_all())
+        skep_files::sync_parent(&self.path)
     }
 
     fn partial(&self) -> PathBuf {

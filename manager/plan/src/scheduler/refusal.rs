@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use skep_model::units::memory_size;
 use skep_model::{NodeState, PortConfig};
 
 /// Why a node cannot get a task.
@@ -167,7 +168,7 @@ impl fmt::Display for MissingResource {
                 write!(out, "CPUs: {} asked, at most {} free", cpus(*asked), cpus(*free))
             }
             Self::Memory { asked, free } => {
-                write!(out, "memory: {} asked, at most {} free", bytes(*asked), bytes(*free))
+                write!(out, "memory: {} asked, at most {} free", memory_size(*asked), memory_size(*free))
             }
             Self::Generic { kind, asked, free } => {
                 write!(out, "{kind}: {asked} asked, at most {free} free")
@@ -181,14 +182,4 @@ fn cpus(nano: u64) -> String {
     let milli = nano / 1_000_000;
     let text = format!("{}.{:03}", milli / 1000, milli % 1000);
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
-}
-
-fn bytes(bytes: u64) -> String {
-    let (unit, word) = if bytes >= 1 << 30 { (1 << 30, "GiB") } else { (1 << 20, "MiB") };
-    let tenths = u128::from(bytes) * 10 / unit;
-    if tenths % 10 == 0 {
-        format!("{} {word}", tenths / 10)
-    } else {
-        format!("{}.{} {word}", tenths / 10, tenths % 10)
-    }
 }

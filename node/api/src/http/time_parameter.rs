@@ -1,6 +1,7 @@
 //! Parses times in parameters: seconds since the Unix epoch, a duration before now, or RFC 3339.
 
 use skep_model::Timestamp;
+use skep_model::units::parse_age;
 
 use crate::http::refusal::Refusal;
 
@@ -29,36 +30,9 @@ fn seconds(text: &str) -> Option<u64> {
     whole.parse::<u64>().ok()?.checked_mul(SECOND_NS)?.checked_add(nanos)
 }
 
-/// Parses a duration in Go's format, or with days and weeks, as time before now.
 fn before(text: &str, now: Timestamp) -> Option<Timestamp> {
-    let mut rest = text;
-    let mut total = 0_u64;
-    while !rest.is_empty() {
-        let digits = rest.find(|sign: char| !sign.is_ascii_digit() && sign != '.')?;
-        let (number, tail) = rest.split_at(digits);
-        let unit = tail.find(|sign: char| sign.is_ascii_digit()).unwrap_or(tail.len());
-        let (unit, tail) = tail.split_at(unit);
-        total = total.checked_add(scaled(number, unit)?)?;
-        rest = tail;
-    }
-    (!text.is_empty()).then(|| Timestamp::from_nanos(now.as_nanos().saturating_sub(total)))
-}
-
-fn scaled(number: &str, unit: &str) -> Option<u64> {
-    let unit_ns: u64 = match unit {
-        "ns" => 1,
-        "us" | "µs" | "μs" => 1_000,
-        "ms" => 1_000_000,
-        "s" => SECOND_NS,
-        "m" => 60 * SECOND_NS,
-        "h" => 3600 * SECOND_NS,
-        "d" => 24 * 3600 * SECOND_NS,
-        "w" => 7 * 24 * 3600 * SECOND_NS,
-        _ => return None,
-    };
-    // `seconds` scales by 10^9, which the division removes again.
-    let billionths = u128::from(seconds(number)?);
-    u64::try_from(billionths * u128::from(unit_ns) / u128::from(SECOND_NS)).ok()
+    let age = u64::try_from(parse_age(text)?.as_nanos()).ok()?;
+    Some(Timestamp::from_nanos(now.as_nanos().saturating_sub(age)))
 }
 
 fn written(text: &str) -> Option<Timestamp> {

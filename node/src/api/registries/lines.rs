@@ -1,5 +1,6 @@
 //! Describes the progress of a transfer in Docker's words. Does no I/O.
 
+use skep_model::units::progress_size;
 use skep_rest::{ProgressDetail, TransferLine};
 use skep_transfer::{LayerProgress, LayerStep, Snapshot};
 
@@ -57,16 +58,13 @@ fn bar(detail: ProgressDetail) -> String {
     let ProgressDetail { current, total } = detail;
     let filled = current.min(total).saturating_mul(BAR_WIDTH).checked_div(total).unwrap_or_default();
     let (filled, rest) = (filled.saturating_sub(1) as usize, (BAR_WIDTH - filled) as usize);
-    format!("[{}>{}]  {}/{}", "=".repeat(filled), " ".repeat(rest), megabytes(current), megabytes(total))
-}
-
-fn megabytes(bytes: u64) -> String {
-    match bytes {
-        0..1_000 => format!("{bytes}B"),
-        1_000..1_000_000 => format!("{:.1}kB", bytes as f64 / 1e3),
-        1_000_000..1_000_000_000 => format!("{:.1}MB", bytes as f64 / 1e6),
-        _ => format!("{:.2}GB", bytes as f64 / 1e9),
-    }
+    format!(
+        "[{}>{}]  {}/{}",
+        "=".repeat(filled),
+        " ".repeat(rest),
+        progress_size(current),
+        progress_size(total)
+    )
 }
 
 #[cfg(test)]

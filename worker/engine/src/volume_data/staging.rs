@@ -1,6 +1,6 @@
 //! Restores data beside a volume, and then puts it in the volume's place.
 
-use std::fs::{self, DirBuilder, File};
+use std::fs::{self, DirBuilder};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
@@ -90,7 +90,7 @@ impl VolumeData {
         self.target(&volume.name)?.check_savable()?;
         let id = volume.id;
         let sync = move |_: &Self, _: &_| {
-            let synced = File::open(staging.path()).and_then(|data| Ok(rustix::fs::syncfs(data)?));
+            let synced = skep_files::sync_file_system(staging.path());
             synced.map_err(EngineError::file("sync the restored data")).map(|()| staging)
         };
         let staging = self.blocking(sync).await?;

@@ -1,7 +1,7 @@
 //! The file beside a volume's data that says which restore or move has put it there.
 
-use std::fs::{self, File};
-use std::io::{self, Write};
+use std::fs;
+use std::io;
 use std::path::Path;
 
 use serde::de::DeserializeOwned;
@@ -50,18 +50,12 @@ pub(super) fn read_json<T: DeserializeOwned>(path: &Path) -> Option<T> {
 
 /// Replaces a JSON file, and returns when it is on disk.
 pub(crate) fn write_synced(path: &Path, value: &impl Serialize) -> Result<(), EngineError> {
-    let new = path.with_extension("new");
-    let write = || -> io::Result<()> {
-        let mut file = File::create(&new)?;
-        file.write_all(&serde_json::to_vec(value)?)?;
-        file.sync_all()
-    };
-    write().map_err(EngineError::file(format!("write {}", path.display())))?;
-    rename_synced(&new, path)
+    let write = || -> io::Result<()> { skep_files::replace(path, &serde_json::to_vec(value)?) };
+    write().map_err(EngineError::file(format!("write {}", path.display())))
 }
 
 /// Renames a file or directory, and returns when the new name is on disk.
 pub(crate) fn rename_synced(from: &Path, to: &Path) -> Result<(), EngineError> {
-    let renamed = fs::rename(from, to).and_then(|()| File::open(to.parent().unwrap_or(to))?.sync_all());
+    let renamed = skep_files::rename_synced(from, to);
     renamed.map_err(EngineError::file(format!("rename {} to {}", from.display(), to.display())))
 }

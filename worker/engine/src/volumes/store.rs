@@ -209,7 +209,7 @@ impl VolumeStore {
             volume.id = self.known_or_new(volume.id);
             volume.is_elsewhere = self.is_elsewhere(&volume);
             write_id(&self.root.join(&volume.name), volume.id)?;
-            let synced = fs::File::open(&self.root).and_then(|root| root.sync_all());
+            let synced = skep_files::sync_directory(&self.root);
             synced.map_err(EngineError::file(format!("sync {}", self.root.display())))?;
         }
         self.tree.put(volume.name.as_bytes(), &encoded(&volume)?)?;

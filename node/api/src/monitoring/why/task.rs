@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use skep_model::units::human_duration;
+use skep_model::units::precise_duration;
 use skep_model::{Dismissal, RestartCondition, ServiceSpec, TaskState, Timestamp};
 use skep_rest::{Why, WhyLink, rfc3339};
 use skep_store::View;
@@ -46,7 +46,7 @@ pub(super) fn reason(view: &View, history: &TaskHistory, now: Timestamp) -> Stri
         TaskState::New => "it waits for the scheduler".into(),
         TaskState::Pending => "it waits for a node".into(),
         TaskState::Ready if history.desired == TaskState::Ready && now < history.not_before => {
-            format!("it waits another {} (restart delay)", span(history.not_before.since(now)))
+            format!("it waits another {} (restart delay)", precise_duration(history.not_before.since(now)))
         }
         TaskState::Ready => "its container is created and waits for the previous task to end".into(),
         TaskState::Starting if status.message.starts_with("waiting for") => {
@@ -56,7 +56,7 @@ pub(super) fn reason(view: &View, history: &TaskHistory, now: Timestamp) -> Stri
             format!("it {}", status.message)
         }
         TaskState::Starting => "its container starts, or is not healthy yet".into(),
-        TaskState::Running => format!("it has been running for {}", span(now.since(status.at))),
+        TaskState::Running => format!("it has been running for {}", precise_duration(now.since(status.at))),
         TaskState::Complete => "its process ended by itself with exit code 0".into(),
         TaskState::Shutdown => match &history.dismissed {
             Some(dismissal) => format!("it was stopped: {}", dismissal.why),
@@ -165,7 +165,7 @@ fn step(history: &TaskHistory, state: TaskState, took: Duration) -> String {
         TaskState::Failed | TaskState::Rejected => ended_badly(history, state),
         other => other.to_string(),
     };
-    if took >= STEP_TIME_SHOWN { format!("{what} (after {})", span(took)) } else { what }
+    if took >= STEP_TIME_SHOWN { format!("{what} (after {})", precise_duration(took)) } else { what }
 }
 
 fn ended_badly(history: &TaskHistory, state: TaskState) -> String {
@@ -214,18 +214,9 @@ fn restart(history: &TaskHistory, spec: &ServiceSpec, now: Timestamp) -> String 
     };
     let due = history.status.at.plus(policy.delay);
     if now < due {
-        format!("another task takes its place in {}{bound}", span(due.since(now)))
+        format!("another task takes its place in {}{bound}", precise_duration(due.since(now)))
     } else {
         format!("another task takes its place{bound}")
-    }
-}
-
-/// Formats a duration. Below a minute, it is in tenths of a second.
-pub(super) fn span(length: Duration) -> String {
-    if length < Duration::from_secs(60) {
-        format!("{:.1} s", length.as_secs_f64())
-    } else {
-        human_duration(length).to_lowercase()
     }
 }
 

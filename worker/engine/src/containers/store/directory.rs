@@ -182,7 +182,7 @@ impl Directory {
                 Durability::This => [Some(self.path.as_path()), None],
                 Durability::Either => [None, None],
             };
-            directories.into_iter().flatten().try_for_each(|path| fs::File::open(path)?.sync_all())
+            directories.into_iter().flatten().try_for_each(skep_files::sync_directory)
         };
         match write() {
             Err(error) if error.kind() == io::ErrorKind::NotFound && !self.path.exists() => Ok(()),

@@ -199,14 +199,8 @@ impl LocalNetworks {
 
     fn write(&self, network: &Network, rules: &LocalAddressing) -> io::Result<()> {
         fs::create_dir_all(&self.root)?;
-        let (path, aside) = (self.path(network.id), self.root.join(format!("{}.new", network.id)));
-        fs::write(
-            &aside,
-            serde_json::to_vec(&NetworkRecord::new(network, rules)).map_err(io::Error::other)?,
-        )?;
-        fs::File::open(&aside)?.sync_all()?;
-        fs::rename(&aside, &path)?;
-        fs::File::open(&self.root)?.sync_all()
+        let record = serde_json::to_vec(&NetworkRecord::new(network, rules)).map_err(io::Error::other)?;
+        skep_files::replace(&self.path(network.id), &record)
     }
 }
 
