@@ -1,79 +1,24 @@
 //! Names the flag that the user typed in place of the field of a spec that the daemon refused.
 
 use skep_client::Failure;
+use skep_model::{SERVICE_SETTINGS, SettingRow};
 
-/// The beginning of a field's path, without `task.` and `container.`, and the flags that set it.
-const FLAGS: &[(&str, &[&str])] = &[
-    ("environment", &["--env", "-e", "--env-add", "--env-file"]),
-    ("hostname", &["--hostname", "-h"]),
-    ("mounts", &["--mount", "--mount-add", "--volume", "-v", "--tmpfs"]),
-    ("stop_signal", &["--stop-signal"]),
-    ("stop_grace", &["--stop-grace-period", "--stop-timeout"]),
-    ("devices", &["--device"]),
-    ("capability_add", &["--cap-add"]),
-    ("capability_drop", &["--cap-drop"]),
-    ("sysctls", &["--sysctl", "--sysctl-add"]),
-    ("ulimits", &["--ulimit", "--ulimit-add"]),
-    ("oom_score_adj", &["--oom-score-adj"]),
-    ("apparmor", &["--security-opt"]),
-    ("hosts", &["--host", "--host-add", "--add-host"]),
-    ("dns", &["--dns", "--dns-add", "--dns-search", "--dns-search-add", "--dns-option", "--dns-option-add"]),
-    ("health.test", &["--health-cmd"]),
-    ("health.interval", &["--health-interval"]),
-    ("health.timeout", &["--health-timeout"]),
-    ("health.start_period", &["--health-start-period"]),
-    ("health.start_interval", &["--health-start-interval"]),
-    ("post_start", &["--post-start"]),
-    ("pre_stop", &["--pre-stop"]),
-    ("secrets", &["--secret", "--secret-add"]),
-    ("configs", &["--config", "--config-add"]),
-    ("shares.cpu_shares", &["--cpu-shares", "-c"]),
-    ("shares.cpus", &["--cpuset-cpus"]),
-    ("shares.memory_nodes", &["--cpuset-mems"]),
-    ("shares.swappiness", &["--memory-swappiness"]),
-    ("shares.disk_weight", &["--blkio-weight"]),
-    ("host_settings.domain", &["--domainname"]),
-    (
-        "host_settings.disks",
-        &[
-            "--device-read-bps",
-            "--device-write-bps",
-            "--device-read-iops",
-            "--device-write-iops",
-            "--blkio-weight-device",
-        ],
-    ),
-    ("resources.limits.memory_bytes", &["--limit-memory", "--memory", "-m"]),
-    ("resources.limits.nano_cpus", &["--limit-cpu", "--cpus", "--cpu-quota"]),
-    ("resources.limits.swap_bytes", &["--memory-swap"]),
-    ("resources.reservations.memory_bytes", &["--reserve-memory", "--memory-reservation"]),
-    ("resources.reservations.nano_cpus", &["--reserve-cpu"]),
-    ("resources.reservations.generic", &["--generic-resource", "--generic-resource-add"]),
-    ("placement.constraints", &["--constraint", "--constraint-add"]),
-    ("placement.spread", &["--placement-pref", "--placement-pref-add"]),
-    ("placement.max_replicas_per_node", &["--replicas-max-per-node"]),
-    ("restart", &["--restart-condition", "--restart"]),
-    ("log_driver", &["--log-opt", "--log-driver"]),
-    ("log", &["--log-opt", "--log-driver"]),
-    ("networks", &["--network", "--network-add", "--net"]),
-    ("endpoint.ports", &["--publish", "-p", "--publish-add"]),
-    ("endpoint.mode", &["--endpoint-mode"]),
-    ("ports", &["--publish", "-p"]),
-    ("pid_of", &["--pid"]),
-    ("replicas", &["--replicas"]),
-    ("mode", &["--mode"]),
-    ("name", &["--name"]),
-    ("subnet", &["--subnet"]),
-    ("gateway", &["--gateway"]),
-    ("ip_range", &["--ip-range"]),
-    ("CAConfig.NodeCertExpiry", &["--cert-expiry"]),
-    ("DataPathPort", &["--data-path-port"]),
-    ("Dispatcher.HeartbeatPeriod", &["--dispatcher-heartbeat"]),
-    ("Orchestration.RebalancePercent", &["--rebalance"]),
-    ("HTTP.ACMEDirectory", &["--acme-directory"]),
-    ("HTTP.ACMEEmail", &["--acme-email"]),
-    ("HTTP.ACMERoots", &["--acme-ca"]),
-    ("HTTP.TrustedProxies", &["--trusted-proxy"]),
+/// The fields that the table of a service's settings does not have, and their flags.
+const OTHER_FLAGS: &[(&str, &str)] = &[
+    ("log", "--log-opt --log-driver"),
+    ("pid_of", "--pid"),
+    ("replicas", "--replicas"),
+    ("subnet", "--subnet"),
+    ("gateway", "--gateway"),
+    ("ip_range", "--ip-range"),
+    ("CAConfig.NodeCertExpiry", "--cert-expiry"),
+    ("DataPathPort", "--data-path-port"),
+    ("Dispatcher.HeartbeatPeriod", "--dispatcher-heartbeat"),
+    ("Orchestration.RebalancePercent", "--rebalance"),
+    ("HTTP.ACMEDirectory", "--acme-directory"),
+    ("HTTP.ACMEEmail", "--acme-email"),
+    ("HTTP.ACMERoots", "--acme-ca"),
+    ("HTTP.TrustedProxies", "--trusted-proxy"),
 ];
 
 /// `words` are the arguments of the command line. A failure that is not about one of them stays as it is.
@@ -95,9 +40,11 @@ fn flag(path: &str, words: &[String]) -> Option<&'static str> {
     let is_field = |field: &str| {
         path.strip_prefix(field).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
     };
-    let (_, flags) = FLAGS.iter().find(|(field, _)| is_field(field))?;
+    let other = OTHER_FLAGS.iter().find(|(field, _)| is_field(field)).map(|(_, flags)| *flags);
+    let rows = SettingRow::along(SERVICE_SETTINGS, path);
+    let flags = other.or_else(|| rows.iter().map(|row| row.flags).rfind(|flags| !flags.is_empty()))?;
     let is_typed = |flag: &&str| words.iter().any(|word| word.split('=').next() == Some(*flag));
-    flags.iter().copied().find(is_typed)
+    flags.split(' ').find(is_typed)
 }
 
 #[cfg(test)]
@@ -133,10 +80,13 @@ mod tests {
                     .chain(argument.get_short().map(|name| format!("-{name}"))),
             );
         }
-        let flags = FLAGS.iter().flat_map(|(_, flags)| *flags);
-        assert_eq!(
-            flags.filter(|flag| !known.iter().any(|name| name == *flag)).collect::<Vec<_>>(),
-            [""; 0].each_ref()
-        );
+        let mut flags: Vec<&str> = OTHER_FLAGS.iter().map(|(_, flags)| *flags).collect();
+        let mut rows = Vec::from_iter(SERVICE_SETTINGS);
+        while let Some(row) = rows.pop() {
+            flags.push(row.flags);
+            rows.extend(row.parts);
+        }
+        let flags = flags.into_iter().flat_map(str::split_whitespace);
+        assert_eq!(flags.filter(|flag| !known.iter().any(|name| name == flag)).collect::<Vec<_>>(), [""; 0]);
     }
 }

@@ -152,7 +152,7 @@ fn of_specs<'s>(
 ) {
     let with_options = volumes::with_options(view, access);
     for spec in specs {
-        needs.add(&spec.name, settings::needed(spec));
+        needs.add(&spec.name, spec.needed_grants());
         needs.add(&spec.name, volumes::needed(access, &with_options, spec));
         shared::of_spec(view, &access.stack, spec, needs);
     }

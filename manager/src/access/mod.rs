@@ -7,7 +7,7 @@
 //! caller.rs     who asks, and for what
 //! writer.rs     the only way in which users' requests write: checks, then adds the audit entry
 //! guard.rs      which role each change needs, and for which stack
-//! settings.rs   the list of what a container may be given
+//! settings.rs   what a grant is needed for, in words
 //! shared.rs     what it may use of the swarm's secrets, networks, ports and host names
 //! volumes.rs    who owns a volume; images.rs: and an image
 //! reservations.rs   keeps them within a stack's quota

@@ -3,20 +3,21 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Config, Content, Object, Role, Service, ServiceRevision, ServiceSpec, Stack, StackSpec, Task, TaskRecord,
-    TaskStatus,
+    Config, Content, HIDDEN, Object, Role, Service, ServiceRevision, ServiceSpec, Stack, StackSpec, Task,
+    TaskRecord, TaskStatus,
 };
 
-/// What stands in place of such a value.
-const HIDDEN: &str = "(hidden)";
 /// In a task's error, these words are followed by the output of a program in its container.
 const BEFORE_OUTPUT: [&str; 2] = ["unhealthy container: ", "hook failed: "];
 
 /// Without environments and the contents of configs; for the role view also without lines of logs.
 pub(super) fn redacted(object: Object, role: Role) -> Object {
-    let spec = |spec: &Arc<ServiceSpec>| Arc::new(hidden(spec));
+    let spec = |spec: &Arc<ServiceSpec>| Arc::new(spec.redacted());
     let stack = |spec: &Arc<StackSpec>| {
-        Arc::new(StackSpec { services: spec.services.iter().map(hidden).collect(), ..StackSpec::clone(spec) })
+        Arc::new(StackSpec {
+            services: spec.services.iter().map(ServiceSpec::redacted).collect(),
+            ..StackSpec::clone(spec)
+        })
     };
     let quiet = |status: &TaskStatus| {
         let mut status = status.clone();
@@ -84,27 +85,6 @@ pub(super) fn without_content(config: &Config) -> Object {
     config.into()
 }
 
-fn hidden(spec: &ServiceSpec) -> ServiceSpec {
-    let mut spec = spec.clone();
-    let container = &mut spec.task.container;
-    let hooks =
-        container.post_start.iter_mut().chain(&mut container.pre_stop).map(|hook| &mut hook.environment);
-    let steps = spec.pre_start.iter_mut().map(|step| &mut step.environment);
-    for entry in hooks.chain(steps).chain([&mut container.environment]).flatten() {
-        if let Some((name, _)) = entry.split_once('=') {
-            *entry = format!("{name}={HIDDEN}");
-        }
-    }
-    // The options of a volume hold the password of a file server.
-    let options = container.mounts.iter_mut().filter_map(|mount| match &mut mount.kind {
-        skep_model::MountKind::Volume(volume) => volume.options.get_mut("o"),
-        _ => None,
-    });
-    let headers = spec.routes.iter_mut().flat_map(|route| route.request_headers.values_mut());
-    options.chain(headers).filter(|value| !value.is_empty()).for_each(|value| *value = HIDDEN.into());
-    spec
-}
-
 /// The spec that is meant by somebody who has read it with hidden values and sends it back scaled or restarted.
 /// None if it is changed in another way, even to what is hidden: that would confirm a guess.
 pub(crate) fn unhidden(sent: &ServiceSpec, current: &ServiceSpec) -> Option<ServiceSpec> {
@@ -113,5 +93,5 @@ pub(crate) fn unhidden(sent: &ServiceSpec, current: &ServiceSpec) -> Option<Serv
         (spec.mode, spec.task.force_update) = (sent.mode, sent.task.force_update);
         spec
     };
-    (operated(hidden(current)) == *sent).then(|| operated(current.clone()))
+    (operated(current.redacted()) == *sent).then(|| operated(current.clone()))
 }

@@ -6,7 +6,6 @@ use skep_model::{Grant, GrantKind, NetworkSpec, Object, PortConfig, PortMode, Pr
 use skep_store::View;
 
 use super::guard::{Needs, is_own_name, labelled};
-use super::settings::settings;
 
 /// A port below this may be one of a host's own services, such as ssh.
 const FIRST_FREE_PORT: u16 = 1024;
@@ -61,7 +60,7 @@ fn of_network(spec: &NetworkSpec, needs: &mut Needs) {
     }
     // A subnet could take the addresses that other stacks need, or hide those of a host.
     let has_addresses = subnet.is_some() || subnet6.is_some() || ip_range.is_some() || gateway.is_some();
-    needs.add(name, settings([("ipam", has_addresses)]));
+    needs.add(name, has_addresses.then(|| Grant::new(GrantKind::Setting, "ipam")));
 }
 
 pub(super) fn of_spec(view: &View, stack: &str, spec: &ServiceSpec, needs: &mut Needs) {

@@ -85,14 +85,13 @@ pub use object::Quota;
 pub use object::{
     AcmeOrder, AttachedNetwork, Attachment, AuditClass, AuditEntry, AuditResult, BackupState, BackupTarget,
     CanaryState, CertIssuer, Certificate, CertificateRequest, ClonedHost, Cluster, Config, ContainerStatus,
-    Content, ContentObject, ContentVersion, Credential, CredentialKind, Dismissal, Grant, GrantKind,
-    GroupVolume, HttpKeys, JobHistory, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus, MergedGroup, Meta,
-    Network, Node, NodeCertificate, NodeDescription, NodeRole, NodeState, NodeStatus, Object, ObjectKey,
-    OperationKind, Period, PreStart, RecordedNetwork, RecordedService, RestartHistory, RevisionCause,
-    RevisionOutcome, RootCa, RootRotation, RunRecord, RunResult, Secret, Service, ServiceEndpoint,
-    ServiceRevision, Stack, StackAccess, StackRecord, StackRevision, Task, TaskNetwork, TaskRecord,
-    TaskStatus, UnlockKey, UpdateFailure, UpdateState, UpdateStatus, Volume, VolumeCopy, VolumeGroup,
-    VolumeOperation,
+    Content, ContentObject, ContentVersion, Credential, CredentialKind, Dismissal, GroupVolume, HttpKeys,
+    JobHistory, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus, MergedGroup, Meta, Network, Node,
+    NodeCertificate, NodeDescription, NodeRole, NodeState, NodeStatus, Object, ObjectKey, OperationKind,
+    Period, PreStart, RecordedNetwork, RecordedService, RestartHistory, RevisionCause, RevisionOutcome,
+    RootCa, RootRotation, RunRecord, RunResult, Secret, Service, ServiceEndpoint, ServiceRevision, Stack,
+    StackAccess, StackRecord, StackRevision, Task, TaskNetwork, TaskRecord, TaskStatus, UnlockKey,
+    UpdateFailure, UpdateState, UpdateStatus, Volume, VolumeCopy, VolumeGroup, VolumeOperation,
 };
 pub use pattern::{Pattern, PatternError, clean_path};
 pub use proxy::{
@@ -116,7 +115,10 @@ pub use spec::{
     TaskSpec, Tie, Ulimit, UpdateConfig, UpdateOrder, VendorDevice, VolumeMount, VolumePolicy, VolumesFrom,
     address_range, host_matches, is_private_name, name_matches,
 };
-pub use spec::{LinkOptions, LocalAddressing};
+pub use spec::{
+    Compound, DAILY_BACKUPS_MIN, Grant, GrantKind, HIDDEN, HOST_SETTINGS, JsonField, LinkOptions,
+    LocalAddressing, SERVICE_SETTINGS, SettingRow,
+};
 pub use subnet6::Subnet6;
 pub use swarm_view::SwarmView;
 pub use task_state::{StateOwner, TaskState};

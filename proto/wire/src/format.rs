@@ -5,19 +5,21 @@
 //! can read that format (`Cluster::format`). A program that finds data in a newer format stops with an error
 //! instead of ignoring it.
 
-use skep_model::{
-    Change, Cluster, ContainerSpec, HostSettings, Mount, MountKind, NamespaceMode, NetworkMode, Object,
-    PullPolicy, SeccompMode, Service, TaskStatus, Transaction,
-};
+use skep_model::{Change, Cluster, Object, SERVICE_SETTINGS, Service, SettingRow, TaskStatus, Transaction};
 
 /// The newest format that this version reads and writes. Increase it when adding the first field or message
-/// that released versions do not know, and extend [`needed`] accordingly.
+/// that released versions do not know, and name the field in the table of settings or in [`needed`].
 pub const FORMAT: u32 = 9;
+const _: () = assert!(
+    SettingRow::newest_format(SERVICE_SETTINGS, FORMAT) == FORMAT,
+    "a setting names a format that does not exist yet: raise FORMAT, here and in manager/log"
+);
 /// The number of fields and enum values in `store.proto` and the files that it imports.
 const STORED_FIELDS: usize = include!(concat!(env!("OUT_DIR"), "/stored_fields.rs"));
 const _: () = assert!(
-    STORED_FIELDS == 975,
-    "a stored field was added: raise FORMAT if it is released, let `of_object` name the field, then correct this number"
+    STORED_FIELDS - SettingRow::count_with_format(SERVICE_SETTINGS) == 950,
+    "a stored field has no format. For a setting, write `since` in its row and add it to spec.proto. Otherwise raise FORMAT if \
+     it is released, let `of_object` name the field, then correct this number"
 );
 /// The first format with the addresses and routes of hosts, unreachable nodes, and pools that can be changed.
 pub const FORMAT_RANGES: u32 = 3;
@@ -131,87 +133,28 @@ fn for_pipelines(object: &Object) -> Option<&'static str> {
     match object {
         Object::Stack(own) if own.began_at.is_some() => Some("the order of deployments"),
         Object::Credential(own) if own.used_at.is_some() => Some("the last use of a token"),
-        Object::Service(own) => {
-            let backups = own.spec.volume_policies.iter().filter_map(|it| Some(&it.backup.as_ref()?.cron));
-            let mut lines = own.spec.schedule.iter().map(|it| &it.cron).chain(backups);
-            lines.any(|line| skep_model::Ticks::counts_days(line)).then_some("@every with days")
-        }
         Object::StackAccess(own) if own.removed_revision != 0 => Some("the revision of a removed stack"),
         _ => None,
     }
 }
 
+/// The table of settings knows the formats of its spec.
 fn of_service(service: &Service) -> (u32, &'static str) {
-    let confined = !service.spec.task.container.apparmor.is_empty();
-    let has_files = !service.spec.task.container.project_files.is_empty();
-    let has_options = service.spec.task.networks.iter().any(|it| !it.options.is_empty());
-    let needs = [
-        (Cluster::FORMAT_IDENTITY, has_files.then_some("sending the files of a project")),
-        (Cluster::FORMAT_IDENTITY, has_options.then_some("a MAC address or driver option on a network")),
-        (Cluster::FORMAT_PROVEN, (service.proven != 0).then_some("a proven release")),
-        (Cluster::FORMAT_PROVEN, service.pruned.map(|_| "pruning after a release")),
-        (Cluster::FORMAT_DATA, (!service.spec.volume_policies.is_empty()).then_some("a volume's x-skep key")),
-        (Cluster::FORMAT_RELEASES, sixth(service)),
-        (5, fifth(service)),
-        (3, confined.then_some("an option for AppArmor")),
-        (2, second(service)),
+    let is_held = service.update.as_ref().is_some_and(|update| update.held);
+    let state = [
+        (service.proven != 0, (Cluster::FORMAT_PROVEN, "a proven release")),
+        (service.pruned.is_some(), (Cluster::FORMAT_PROVEN, "pruning after a release")),
+        (service.runs.is_some(), (Cluster::FORMAT_RELEASES, "running a job by hand")),
+        (is_held, (Cluster::FORMAT_RELEASES, "pausing an update")),
+        (!service.registry_login.0.is_empty(), (2, "a login for a registry")),
     ];
-    needs.into_iter().find_map(|(format, what)| Some((format, what?))).unwrap_or((1, ""))
-}
-
-/// The part of a service that needs format 6, if any.
-fn sixth(service: &Service) -> Option<&'static str> {
-    let used = [
-        (service.spec.schedule.is_some(), "a schedule"),
-        (!service.spec.routes.is_empty(), "a route"),
-        (service.runs.is_some(), "running a job by hand"),
-        (!service.spec.pre_start.is_empty(), "pre_start"),
-        (service.update.as_ref().is_some_and(|update| update.held), "pausing an update"),
-    ];
-    used.into_iter().find(|(used, _)| *used).map(|(_, what)| what)
-}
-
-/// The service setting that needs format 5, if any.
-fn fifth(service: &Service) -> Option<&'static str> {
-    let (task, container) = (&service.spec.task, &service.spec.task.container);
-    let has_options =
-        |mount: &Mount| matches!(&mount.kind, MountKind::Tmpfs { options, .. } if !options.is_empty());
-    let used = [
-        (
-            container.host_settings != HostSettings::default(),
-            "a setting for the node's CPUs, disks, devices or kernel",
-        ),
-        (!task.network_of.is_empty(), "the network of another service"),
-        (container.mounts.iter().any(has_options), "an option of a tmpfs"),
-        (task.log_driver.as_ref().is_some_and(|driver| driver.name == "journald"), "the log driver journald"),
-    ];
-    used.into_iter().find(|(used, _)| *used).map(|(_, what)| what)
-}
-
-/// The service setting that needs format 2, if any.
-fn second(service: &Service) -> Option<&'static str> {
-    let (task, container) = (&service.spec.task, &service.spec.task.container);
-    let ContainerSpec { privileged, devices, shm_bytes, pid_mode, ipc_mode, uts_mode, seccomp, pull, .. } =
-        container;
-    let host = |mode: &NamespaceMode| *mode == NamespaceMode::Host;
-    let used = [
-        (!service.spec.depends_on.is_empty(), "depends_on"),
-        (!service.registry_login.0.is_empty(), "a login for a registry"),
-        (task.network_mode != NetworkMode::Swarm, "a network mode"),
-        (task.resources.limits.swap_bytes.is_some(), "a limit for swap"),
-        (*privileged, "privileged"),
-        (!devices.is_empty(), "devices"),
-        (*shm_bytes != 0, "shm_size"),
-        (host(pid_mode) || host(ipc_mode) || host(uts_mode), "the host's namespaces"),
-        (*seccomp != SeccompMode::Default, "an option for seccomp"),
-        (*pull != PullPolicy::Missing, "a pull policy"),
-    ];
-    used.into_iter().find(|(used, _)| *used).map(|(_, what)| what)
+    let of_spec = service.spec.needed_format();
+    state.into_iter().find(|(is_used, needed)| *is_used && needed.0 > of_spec.0).map_or(of_spec, |it| it.1)
 }
 
 #[cfg(test)]
 mod tests {
-    use skep_model::{Dependency, DependencyCondition, ServiceId, ServiceSpec, Timestamp};
+    use skep_model::{Dependency, DependencyCondition, Mount, MountKind, ServiceId, ServiceSpec, Timestamp};
 
     use super::*;
 

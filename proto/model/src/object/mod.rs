@@ -47,7 +47,7 @@ pub use quota::Quota;
 pub use route_certificate::{AcmeOrder, Certificate, CertificateRequest, HttpKeys};
 pub use service::{JobRun, Service, ServiceEndpoint, ServiceRevision};
 pub use stack::{Stack, StackRevision};
-pub use stack_access::{Grant, GrantKind, StackAccess};
+pub use stack_access::StackAccess;
 pub use stack_record::{RecordedNetwork, RecordedService, RevisionCause, RevisionOutcome, StackRecord};
 pub use task::{ContainerStatus, RestartHistory, Task, TaskNetwork, TaskStatus};
 pub use task_record::TaskRecord;

@@ -9,6 +9,7 @@ mod content;
 mod content_reference;
 mod dependency;
 mod endpoint;
+mod grant;
 mod health;
 mod hook;
 mod host_settings;
@@ -32,6 +33,7 @@ mod route;
 mod schedule;
 mod service;
 mod service_mode;
+mod settings;
 mod stack;
 mod standalone;
 mod step;
@@ -47,6 +49,7 @@ pub use content::ContentSpec;
 pub use content_reference::{ConfigReference, ContentReference, FileTarget, SecretReference};
 pub use dependency::{Dependency, DependencyCondition};
 pub use endpoint::{EndpointMode, EndpointSpec, PortConfig, PortMode, Protocol};
+pub use grant::{Grant, GrantKind};
 pub use health::{HealthCheck, HealthTest};
 pub use hook::Hook;
 pub use host_settings::{
@@ -72,6 +75,9 @@ pub use route::{Canary, Route, address_range, host_matches, is_private_name};
 pub use schedule::{RunOverlap, Schedule};
 pub use service::{STOPPED_LABEL, SUSPENDED_LABEL, ServiceSpec, TaskSpec};
 pub use service_mode::ServiceMode;
+pub use settings::{
+    Compound, DAILY_BACKUPS_MIN, HIDDEN, HOST_SETTINGS, JsonField, SERVICE_SETTINGS, SettingRow,
+};
 pub use stack::{ReleasePolicy, STACK_LABEL, StackContent, StackSpec};
 pub use standalone::{
     ImageCommand, ImageMount, NamedNetwork, RequestedNetwork, RestartMode, StandaloneNetwork, StandaloneSpec,

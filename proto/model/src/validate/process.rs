@@ -63,11 +63,7 @@ pub(super) fn validate_process(spec: &ContainerSpec) -> Result<(), Invalid> {
             format!("'{word}' is not a single word, as resolv.conf(5) needs it"),
         ));
     }
-    if !(-1000..=1000).contains(&spec.oom_score_adj) {
-        let reason = format!("'{}' is not between -1000 and 1000", spec.oom_score_adj);
-        return Err(Invalid::new("oom_score_adj", reason));
-    }
-    Ok(())
+    spec.validate_ranges()
 }
 
 fn validate_capability(path: &str, name: &str) -> Result<(), Invalid> {
