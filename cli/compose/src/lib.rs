@@ -5,7 +5,8 @@
 //! short forms. `merge` makes one tree of several files, and `resolve` reads what that tree refers to. `convert`
 //! makes the spec.
 //!
-//! `import` goes the other way, from the services of a running swarm to stack files.
+//! `render` goes the other way, from a service's spec to keys and values. With it, `import` writes stack files for the
+//! services of a running swarm.
 //!
 //! Keys without an effect are warnings, mistakes are errors, and all of them are reported at once. The crate
 //! does no I/O: files and variables come from functions of the caller.
@@ -23,6 +24,7 @@ mod merge;
 mod order;
 mod problem;
 mod reader;
+mod render;
 mod resolve;
 #[cfg(test)]
 mod tests;
@@ -37,5 +39,6 @@ pub use keys::nearest;
 pub use load::{Loaded, Outline, builds, config, declared_name, load, normalise_project, outline};
 pub use order::keep_order;
 pub use problem::Problem;
+pub use render::{ComposeKey, ComposeValue, JsonFields, render};
 pub use resolve::HostPath;
 pub use words::{Mode, parse_mode, parse_ports, split_command};

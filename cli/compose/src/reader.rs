@@ -1,9 +1,9 @@
 //! Reads typed values from the tree, and reports errors with their place.
 
-use crate::keys::switch;
 use crate::look_alike::has_odd_space;
 pub(crate) use crate::problem::Findings;
 use crate::problem::Position;
+use crate::words::{parse_switch, split_command};
 use crate::yaml::{Entry, Kind, Node, Scalar, join};
 
 /// A value with its key and path.
@@ -142,11 +142,22 @@ impl<'n> Field<'n> {
 
     /// A boolean.
     pub(crate) fn switch(&self, out: &mut Findings) -> Option<bool> {
-        let found = self.scalar().and_then(|scalar| switch(&scalar.text));
+        let found = self.scalar().and_then(|scalar| parse_switch(&scalar.text));
         if found.is_none() {
             self.wrong(out, "true or false");
         }
         found
+    }
+
+    /// A command line as a text or list. An empty one means the image's own.
+    pub(crate) fn command(&self, out: &mut Findings) -> Vec<String> {
+        if self.node.is_null() {
+            Vec::new()
+        } else if self.is_list() {
+            self.items(out).iter().filter_map(|item| item.word(out)).collect()
+        } else {
+            self.parsed(out, split_command).unwrap_or_default()
+        }
     }
 
     fn wrong(&self, out: &mut Findings, what: &str) {

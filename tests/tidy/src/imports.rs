@@ -18,6 +18,7 @@ const TABLE: &[(&str, &[&str])] = &[
         "skep-api",
         &[
             "skep-backup",
+            "skep-compose",
             "skep-macros",
             "skep-manager",
             "skep-model",

@@ -3,7 +3,6 @@
 use skep_model::Hook;
 
 use super::environment::environment;
-use super::service::command;
 use crate::caller::Caller;
 use crate::reader::{Field, Findings};
 
@@ -15,7 +14,7 @@ fn hook(item: &Field<'_>, caller: Caller<'_>, out: &mut Findings) -> Hook {
     let mut hook = Hook::default();
     for entry in item.entries(out) {
         match entry.key {
-            "command" => hook.command = command(&entry, out),
+            "command" => hook.command = entry.command(out),
             "user" => hook.user = entry.word(out).unwrap_or_default(),
             "working_dir" => hook.working_directory = entry.text(out).unwrap_or_default(),
             "environment" => hook.environment = environment(&entry, caller, out),

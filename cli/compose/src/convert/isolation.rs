@@ -1,7 +1,7 @@
 //! Converts the keys that say what a container shares with its node.
 
 use skep_model::units::parse_bytes;
-use skep_model::{ContainerSpec, Device, DeviceRule, NamespaceMode, PullPolicy, SeccompMode, VendorDevice};
+use skep_model::{ContainerSpec, Device, NamespaceMode, PullPolicy, SeccompMode, VendorDevice};
 
 use crate::caller::Caller;
 use crate::reader::{Field, Findings};
@@ -28,11 +28,6 @@ pub(super) fn isolation(
                     None => spec.devices.extend(device(&item, out)),
                 }
             }
-        }
-        "device_cgroup_rules" => {
-            let rule = |text: &str| text.parse::<DeviceRule>().map_err(|error| error.reason);
-            spec.host_settings.device_rules =
-                entry.items(out).iter().filter_map(|item| item.parsed(out, rule)).collect();
         }
         "shm_size" => spec.shm_bytes = entry.parsed(out, parse_bytes).unwrap_or_default(),
         "pid" => spec.pid_mode = namespace(entry, out),

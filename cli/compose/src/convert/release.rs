@@ -5,7 +5,6 @@ use skep_model::{ReleasePolicy, RestartCondition, Schedule, ServiceSpec, Step, T
 
 use super::environment::environment;
 use super::restart::restart;
-use super::service::command;
 use crate::caller::Caller;
 use crate::keys::{EXTENSION, nearest};
 use crate::reader::{Field, Findings};
@@ -70,8 +69,8 @@ fn step(item: &Field<'_>, caller: Caller<'_>, out: &mut Findings) -> Step {
     let mut step = Step::default();
     for entry in item.entries(out) {
         match entry.key {
-            "command" => step.command = command(&entry, out),
-            "entrypoint" => step.entrypoint = command(&entry, out),
+            "command" => step.command = entry.command(out),
+            "entrypoint" => step.entrypoint = entry.command(out),
             "image" => step.image = entry.text(out).unwrap_or_default(),
             "user" => step.user = entry.word(out).unwrap_or_default(),
             "working_dir" => step.working_directory = entry.text(out).unwrap_or_default(),

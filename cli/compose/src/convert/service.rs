@@ -8,6 +8,7 @@ use super::declared::Declared;
 use super::dependency::dependencies;
 use super::deploy::deploy;
 use super::environment::{environment, keep_braces, labels};
+use super::host_settings::host_settings;
 use super::isolation::isolation;
 use super::network_mode::network_mode;
 use super::port::ports;
@@ -16,13 +17,11 @@ use super::release::release;
 use super::resources::Bounds;
 use super::restart::restart;
 use super::route::routes;
-use super::sharing::sharing;
 use super::static_address::static_addresses;
 use super::tmpfs::tmpfs;
 use super::volume::volumes;
 use crate::caller::{Caller, Dialect};
 use crate::reader::{Field, Findings};
-use crate::words::split_command;
 
 /// Label in which Docker's tools keep the image's name as written in the file.
 const IMAGE_LABEL: &str = "com.docker.stack.image";
@@ -94,14 +93,14 @@ fn container(
 ) {
     if process(entry, spec, caller, out)
         || isolation(entry, spec, caller, out)
-        || sharing(entry, &mut spec.host_settings, out)
+        || host_settings(entry, &mut spec.host_settings, out)
     {
         return;
     }
     match entry.key {
         "image" => spec.image = entry.text(out).unwrap_or_default(),
-        "command" => spec.command = command(entry, out),
-        "entrypoint" => spec.entrypoint = command(entry, out),
+        "command" => spec.command = entry.command(out),
+        "entrypoint" => spec.entrypoint = entry.command(out),
         "environment" => spec.environment = environment(entry, caller, out),
         "hostname" => spec.hostname = entry.text(out).unwrap_or_default(),
         "user" => spec.user = entry.word(out).unwrap_or_default(),
@@ -125,17 +124,6 @@ fn clear_entrypoint(field: &Field<'_>, spec: &mut ContainerSpec, out: &mut Findi
     spec.entrypoint = std::mem::take(&mut spec.command);
     if spec.entrypoint.is_empty() {
         field.warn(out, "has no effect without 'command': add it, or the image's entrypoint is used");
-    }
-}
-
-/// Reads a command line as a text or list. An empty one means the image's own.
-pub(super) fn command(field: &Field<'_>, out: &mut Findings) -> Vec<String> {
-    if field.node.is_null() {
-        Vec::new()
-    } else if field.is_list() {
-        field.items(out).iter().filter_map(|item| item.word(out)).collect()
-    } else {
-        field.parsed(out, split_command).unwrap_or_default()
     }
 }
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use skep_model::{
-    Invalid, ServiceSpec, StackContent, StackSpec, validate_content_spec, validate_network, validate_service,
-    validate_stack, validate_stack_name,
+    Invalid, SERVICE_SETTINGS, ServiceSpec, SettingRow, StackContent, StackSpec, validate_content_spec,
+    validate_network, validate_service, validate_stack, validate_stack_name,
 };
 
 use crate::caller::Caller;
@@ -25,7 +25,7 @@ pub(crate) fn validate(spec: &StackSpec, root: &Node, caller: Caller<'_>, out: &
     for service in &spec.services {
         if let Err(error) = validate_service(&service.clone().normalized()) {
             let path = service_path(service, caller, &error);
-            tell(root, &path, error.reason, out);
+            report(root, &path, error.reason, out);
         }
     }
     for network in &spec.networks {
@@ -37,7 +37,7 @@ pub(crate) fn validate(spec: &StackSpec, root: &Node, caller: Caller<'_>, out: &
                 "subnet" | "ip-range" | "gateway" => &["ipam", "config"],
                 _ => &[],
             };
-            tell(root, &[&["networks", name.as_str()], inner].concat(), error.reason, out);
+            report(root, &[&["networks", name.as_str()], inner].concat(), error.reason, out);
         }
     }
     for (section, contents) in [("secrets", &spec.secrets), ("configs", &spec.configs)] {
@@ -48,7 +48,7 @@ pub(crate) fn validate(spec: &StackSpec, root: &Node, caller: Caller<'_>, out: &
     if out.all.is_empty()
         && let Err(error) = validate_stack(&spec.clone().normalized())
     {
-        tell(root, &["services"], error.to_string(), out);
+        report(root, &["services"], error.to_string(), out);
     }
 }
 
@@ -63,11 +63,11 @@ fn validate_content(
         && let Err(error) = validate_content_spec(&content.spec)
     {
         let name = declared_as(root, section, &content.spec.name, caller);
-        tell(root, &[section, &name], error.reason, out);
+        report(root, &[section, &name], error.reason, out);
     }
 }
 
-fn tell(root: &Node, path: &[&str], message: String, out: &mut Findings) {
+fn report(root: &Node, path: &[&str], message: String, out: &mut Findings) {
     if out.all.len() >= ERRORS_MAX {
         return;
     }
@@ -87,45 +87,11 @@ fn short<'a>(name: &'a str, caller: Caller<'_>) -> &'a str {
 /// Translates the path of a field in the model to the path of its key in the file.
 fn service_path<'a>(service: &'a ServiceSpec, caller: Caller<'_>, error: &Invalid) -> Vec<&'a str> {
     let mut path = vec!["services", short(&service.name, caller)];
-    let known: [(&str, &[&str]); 34] = [
-        ("volume_policies", &["volumes"]),
-        ("routes", &["x-skep", "http"]),
-        ("canary", &["x-skep", "canary"]),
-        ("schedule", &["x-skep", "schedule"]),
-        ("pre_start", &["pre_start"]),
-        ("task.container.image", &["image"]),
-        ("task.container.environment", &["environment"]),
-        ("task.container.hostname", &["hostname"]),
-        ("task.container.mounts", &["volumes"]),
-        ("task.container.stop_signal", &["stop_signal"]),
-        ("task.container.devices", &["devices"]),
-        ("task.container.capability_add", &["cap_add"]),
-        ("task.container.capability_drop", &["cap_drop"]),
-        ("task.container.sysctls", &["sysctls"]),
-        ("task.container.ulimits", &["ulimits"]),
-        ("task.container.health", &["healthcheck"]),
-        ("task.container.secrets", &["secrets"]),
-        ("task.container.configs", &["configs"]),
-        ("task.container.shares.cpus", &["cpuset"]),
-        ("task.container.shares.cpu_shares", &["cpu_shares"]),
-        ("task.container.shares.swappiness", &["mem_swappiness"]),
-        ("task.container.shares.disk_weight", &["blkio_config"]),
-        ("task.container.host_settings.disks", &["blkio_config"]),
-        ("task.container.host_settings.domain", &["domainname"]),
-        ("task.log_driver", &["logging"]),
-        ("task.placement", &["deploy", "placement"]),
-        ("task.container.stop_grace", &["stop_grace_period"]),
-        ("task.resources.limits.nano_cpus", &["deploy", "resources", "limits", "cpus"]),
-        ("task.resources.limits.memory_bytes", &["deploy", "resources", "limits", "memory"]),
-        ("task.resources.reservations.nano_cpus", &["deploy", "resources", "reservations", "cpus"]),
-        ("task.resources.reservations.memory_bytes", &["deploy", "resources", "reservations", "memory"]),
-        ("replicas", &["deploy", "replicas"]),
-        ("endpoint.ports", &["ports"]),
-        ("endpoint.mode", &["deploy", "endpoint_mode"]),
-    ];
-    if let Some((_, inner)) = known.iter().find(|(model, _)| error.path.starts_with(model)) {
-        path.extend(*inner);
-    }
+    let rows = SettingRow::along(SERVICE_SETTINGS, &error.path);
+    // The number is a part of the field `mode`.
+    let replicas = (error.path == "replicas").then_some("deploy.replicas");
+    let key = replicas.or_else(|| rows.iter().map(|row| row.key).find(|key| !key.is_empty()));
+    path.extend(key.into_iter().flat_map(|key| key.split('.')));
     path
 }
 
@@ -155,7 +121,7 @@ fn twice_published(spec: &StackSpec, root: &Node, caller: Caller<'_>, out: &mut 
             }
         }
         if let Some(message) = clash {
-            tell(root, &["services", name, "ports"], message, out);
+            report(root, &["services", name, "ports"], message, out);
         }
     }
 }

@@ -4,7 +4,6 @@ use skep_model::units::parse_duration;
 use skep_model::{BackupPolicy, Schedule, VolumePolicy, check_volume_policy};
 
 use super::release::short_form;
-use super::service::command;
 use crate::reader::{Field, Findings};
 
 const WORDS: [&str; 5] = ["hourly", "daily", "weekly", "monthly", "yearly"];
@@ -52,7 +51,7 @@ fn backup(field: &Field<'_>, out: &mut Findings) -> BackupPolicy {
                 let keep = entry.word(out).map_or(Ok(backup.keep), |text| text.parse());
                 backup.keep = keep.map_err(|reason: String| entry.refuse(out, reason)).unwrap_or_default();
             }
-            "before" => backup.before = command(&entry, out),
+            "before" => backup.before = entry.command(out),
             _ => {}
         }
     }

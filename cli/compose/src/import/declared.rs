@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 use skep_model::STACK_LABEL;
 
-use super::fields::Fields;
 use super::network;
+use super::objects::SwarmObjects;
 use super::section::Section;
-use super::swarm::SwarmObjects;
 use crate::keys::EXTENSION;
+use crate::render::JsonFields;
 
 /// Directory beside the stack files with the contents of configs.
 const CONFIGS: &str = "configs";
@@ -100,7 +100,7 @@ impl<'s> Declared<'s> {
     pub(super) fn network(&mut self, name: &str) -> String {
         let found = self.swarm.networks.iter().find(|network| network["Name"] == name);
         let found = found.unwrap_or(&Value::Null);
-        let mut fields = Fields::new(found);
+        let mut fields = JsonFields::new(found);
         if self.owns(&found["Labels"]) {
             let settings = network::settings(&mut fields, &self.swarm.cluster);
             self.lost.extend(fields.left().iter().map(|left| format!("network {name}: {left}")));
@@ -135,7 +135,7 @@ impl<'s> Declared<'s> {
     pub(super) fn config(&mut self, name: &str) -> String {
         let found = self.swarm.configs.iter().find(|config| config["Spec"]["Name"] == name);
         let spec = found.map_or(&Value::Null, |config| &config["Spec"]);
-        let mut fields = Fields::new(spec);
+        let mut fields = JsonFields::new(spec);
         let driver = fields.within("Templating", |driver| driver.text("Name"));
         let file = format!("{CONFIGS}/{name}");
         self.saved.insert(name.to_owned());

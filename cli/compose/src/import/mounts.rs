@@ -3,12 +3,12 @@
 use skep_model::STACK_LABEL;
 
 use super::declared::Declared;
-use super::fields::Fields;
 use super::section::{Section, Written, mode, size};
+use crate::render::JsonFields;
 use crate::yaml::Node;
 
 /// Writes a mount, in the short form if that says all. One of an unknown type stays where it is.
-pub(super) fn mount(found: &mut Fields, declared: &mut Declared<'_>) -> Option<Node> {
+pub(super) fn mount(found: &mut JsonFields, declared: &mut Declared<'_>) -> Option<Node> {
     let kind = found.one_of("Type", &["bind", "volume", "tmpfs"])?;
     found.ignore(&["Consistency"]);
     let source = found.text("Source");
@@ -40,7 +40,7 @@ fn long(kind: &str, source: Option<String>, target: String, read_only: bool, opt
 }
 
 /// Declares a volume with the settings that it gets when it is created. Returns its key.
-fn volume(name: &str, found: &mut Fields, declared: &mut Declared<'_>) -> String {
+fn volume(name: &str, found: &mut JsonFields, declared: &mut Declared<'_>) -> String {
     let own = found.within("VolumeOptions", |options| {
         let mut labels = options.labels("Labels");
         let stack = labels.remove(STACK_LABEL);
@@ -56,7 +56,7 @@ fn volume(name: &str, found: &mut Fields, declared: &mut Declared<'_>) -> String
     declared.volume(name, own)
 }
 
-fn options(kind: &str, found: &mut Fields) -> Section {
+fn options(kind: &str, found: &mut JsonFields) -> Section {
     let mut section = Section::default();
     match kind {
         "bind" => found.within("BindOptions", |options| {

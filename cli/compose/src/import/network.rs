@@ -3,10 +3,10 @@
 use serde_json::Value;
 use skep_model::{Subnet, limits};
 
-use super::fields::Fields;
 use super::section::Section;
+use crate::render::JsonFields;
 
-/// Fields that say nothing about what the user wants.
+/// JsonFields that say nothing about what the user wants.
 const OBSERVED: [&str; 13] = [
     "Name",
     "Id",
@@ -24,7 +24,7 @@ const OBSERVED: [&str; 13] = [
 ];
 
 /// The settings of a network in a stack file. `cluster` is the answer to `GET /swarm`.
-pub(super) fn settings(network: &mut Fields, cluster: &Value) -> Section {
+pub(super) fn settings(network: &mut JsonFields, cluster: &Value) -> Section {
     let mut section = Section::default();
     network.ignore(&OBSERVED);
     section.put("internal", network.is_true("Internal"));
@@ -39,7 +39,7 @@ pub(super) fn settings(network: &mut Fields, cluster: &Value) -> Section {
 }
 
 /// The same settings as flags of `skep network create`.
-pub(super) fn flags(network: &mut Fields, cluster: &Value) -> String {
+pub(super) fn flags(network: &mut JsonFields, cluster: &Value) -> String {
     let mut flags = String::new();
     for (name, flag) in [("Internal", "internal"), ("Attachable", "attachable"), ("EnableIPv6", "ipv6")] {
         if network.is_true(name) {
@@ -56,7 +56,7 @@ pub(super) fn flags(network: &mut Fields, cluster: &Value) -> String {
 }
 
 /// Options without those in which Docker notes what it has allocated.
-fn options(network: &mut Fields) -> std::collections::BTreeMap<String, String> {
+fn options(network: &mut JsonFields) -> std::collections::BTreeMap<String, String> {
     let mut options = network.labels("Options");
     options.retain(|name, _| !name.starts_with("com.docker.network."));
     options
@@ -80,7 +80,7 @@ impl Range {
 
 /// The subnets that the user chose. The API shows allocated ones in the same way, so those that look like one from
 /// the swarm's pool are left out.
-fn ranges(network: &mut Fields, cluster: &Value) -> Vec<Range> {
+fn ranges(network: &mut JsonFields, cluster: &Value) -> Vec<Range> {
     let found = network.within("IPAM", |ipam| {
         ipam.ignore(&["Driver"]);
         ipam.each("Config", |config| {

@@ -26,13 +26,32 @@ impl Section {
         self.0.iter().any(|entry| entry.key == key)
     }
 
-    /// This mapping, or an empty one if it only says what is usual.
-    pub(super) fn unless_usual(self, usual: &[(&str, &str)]) -> Self {
-        let is_usual = |entry: &Entry| {
-            let text = entry.value.scalar().map(|scalar| scalar.text.as_str());
-            usual.iter().any(|(key, value)| *key == entry.key && Some(*value) == text)
+    /// Like `put`, for a key with dots between its levels.
+    pub(super) fn put_at(&mut self, path: &str, value: impl Written) {
+        let Some((key, below)) = path.split_once('.') else { return self.put(path, value) };
+        let index = self.0.iter().position(|entry| entry.key == key).unwrap_or(self.0.len());
+        let mut inner = self.take(key).map(Self::from).unwrap_or_default();
+        inner.put_at(below, value);
+        if let Some(value) = inner.written() {
+            self.0.insert(index, Entry { key: key.to_owned(), at: Position::default(), value });
+        }
+    }
+
+    pub(super) fn take(&mut self, key: &str) -> Option<Node> {
+        let index = self.0.iter().position(|entry| entry.key == key)?;
+        Some(self.0.remove(index).value)
+    }
+
+    /// Removes a key if its value, or every value in its mapping, is one of these defaults.
+    pub(super) fn remove_if_default(&mut self, key: &str, defaults: &[(&str, &str)]) {
+        let is_default = |entry: &Entry| {
+            entry.value.scalar().is_some_and(|scalar| defaults.contains(&(&entry.key, &scalar.text)))
         };
-        if self.0.iter().all(is_usual) { Self::default() } else { self }
+        self.0.retain(|entry| match &entry.value.kind {
+            _ if entry.key != key => true,
+            Kind::Mapping(inner) => !inner.iter().all(is_default),
+            _ => !is_default(entry),
+        });
     }
 
     /// Whether it has only this key, without a value.
@@ -48,6 +67,13 @@ impl Section {
 
     pub(super) fn into_node(self) -> Node {
         Node::new(Position::default(), Kind::Mapping(self.0))
+    }
+}
+
+impl From<Node> for Section {
+    /// The entries of a mapping; none for other values.
+    fn from(node: Node) -> Self {
+        if let Kind::Mapping(entries) = node.kind { Self(entries) } else { Self::default() }
     }
 }
 

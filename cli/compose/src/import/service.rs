@@ -1,68 +1,167 @@
 //! Writes a service of a stack file.
 
-use super::container::{container, environment};
+use std::collections::BTreeMap;
+
+use skep_model::{Compound, SERVICE_SETTINGS, SettingRow};
+
+use super::container::{content_file, device, host_names, security_options, ulimit};
 use super::declared::Declared;
-use super::deploy::deploy;
-use super::fields::Fields;
-use super::routes::{canary, route};
-use super::section::{Section, Written, duration, plain};
+use super::deploy::{generic_resource, mode, preference, without_defaults};
+use super::mounts::mount;
+use super::section::{Section, Written, cpus, duration, plain, size};
 use crate::keys::EXTENSION;
+use crate::render::{ComposeValue, JsonFields, render};
 use crate::yaml::Node;
 
 /// Writes a service from the spec that Docker's API shows. Returns its key and what it says.
-pub(super) fn service(spec: &mut Fields, declared: &mut Declared<'_>) -> (String, Section) {
+pub(super) fn service(spec: &mut JsonFields, declared: &mut Declared<'_>) -> (String, Section) {
     let name = spec.text("Name").unwrap_or_default();
     let key = declared.service(&name).to_owned();
     let mut section = Section::default();
-    spec.within("TaskTemplate", |task| {
-        task.within("ContainerSpec", |spec| container(spec, declared, &mut section));
-        task.ignore(&["ForceUpdate", "Runtime"]);
-        section.put("logging", task.within("LogDriver", logging));
-        networks(task, &key, declared, &mut section);
-    });
+    ServiceWriter { key: &key, declared }.write(SERVICE_SETTINGS, spec, &mut section);
     // The place of this field in old versions of the API.
     if !section.has("networks") && !section.has("network_mode") {
         networks(spec, &key, declared, &mut section);
     }
-    section.put("ports", spec.within("EndpointSpec", |endpoint| endpoint.each("Ports", port)));
-    section.put("depends_on", dependencies(spec, declared));
-    section.put("deploy", deploy(spec));
-    section.put(EXTENSION, extension(spec, declared));
-    spec.each("VolumePolicies", |policy| volume_policy(policy, declared));
+    spec.within("TaskTemplate", |task| {
+        task.ignore(&["Runtime"]);
+        task.within("ContainerSpec", |container| container.one_of("Isolation", &["default"]));
+    });
+    // What concerns the swarm comes after the container's settings.
+    for key in ["ports", "depends_on", "deploy", EXTENSION] {
+        match section.take(key) {
+            Some(deploy) if key == "deploy" => section.put(key, without_defaults(deploy.into())),
+            value => section.put(key, value),
+        }
+    }
     declared.lost.extend(spec.left().iter().map(|left| format!("service {name}: {left}")));
     (key, section)
 }
 
-/// Writes a policy where its volume is declared.
-fn volume_policy(policy: &mut Fields, declared: &mut Declared<'_>) {
-    let mut section = Section::default();
-    let backup = policy.within("Backup", |backup| {
-        let mut section = Section::default();
-        let zone = backup.text("Zone").map(|zone| format!(" {zone}")).unwrap_or_default();
-        section.put("schedule", backup.text("Cron").map(|cron| cron + &zone));
-        section.put("to", backup.text("Target"));
-        section.put("keep", backup.text("Keep"));
-        section.put("before", backup.words("Before"));
-        section
-    });
-    section.put("backup", backup);
-    section.put("copies", policy.some_number("Copies"));
-    section.put("failover", policy.text("Failover"));
-    for (key, field) in [("every", "Every"), ("max_loss", "MaxLoss"), ("freeze_limit", "FreezeLimit")] {
-        section.put(key, policy.number(field).map(duration));
-    }
-    declared.protect(&policy.text("Volume").unwrap_or_default(), section);
+struct ServiceWriter<'a, 's> {
+    /// The service's key in the file.
+    key: &'a str,
+    declared: &'a mut Declared<'s>,
 }
 
-fn logging(driver: &mut Fields) -> Section {
-    let mut section = Section::default();
-    section.put("driver", driver.text("Name"));
-    section.put("options", driver.labels("Options"));
-    section
+impl ServiceWriter<'_, '_> {
+    fn write(&mut self, rows: &'static [SettingRow], json: &mut JsonFields, section: &mut Section) {
+        render(rows, json, &mut |key, value| {
+            let node = match value {
+                ComposeValue::Text(text) => text.written(),
+                ComposeValue::Switch(is_on) => Some(plain(is_on.to_string())),
+                ComposeValue::Number(number) => number.written(),
+                ComposeValue::Nanoseconds(nanos) => duration(nanos).written(),
+                ComposeValue::Bytes(bytes) => size(bytes).written(),
+                ComposeValue::NanoCpus(nanos) => cpus(nanos).written(),
+                ComposeValue::Ratio(ratio) => ratio.written(),
+                ComposeValue::Percent(percent) => format!("{percent}%").written(),
+                ComposeValue::List(words) | ComposeValue::Command(words) => words.written(),
+                ComposeValue::Variables(entries) => variables(entries).written(),
+                ComposeValue::Map(map) => map.written(),
+                ComposeValue::Custom(kind, json, name) => {
+                    self.compound(kind, key.row.parts, json, name, section)
+                }
+            };
+            section.put_at(key.path, node);
+        });
+    }
+
+    /// The value for the setting's key. Settings that belong under other keys are written to `section`.
+    fn compound(
+        &mut self,
+        kind: Compound,
+        parts: &'static [SettingRow],
+        json: &mut JsonFields,
+        name: &str,
+        section: &mut Section,
+    ) -> Option<Node> {
+        let declared = &mut *self.declared;
+        match kind {
+            Compound::BackupSchedule => {
+                let zone = json.text("Zone").map(|zone| format!(" {zone}")).unwrap_or_default();
+                json.text(name).map(|cron| cron + &zone).written()
+            }
+            Compound::Configs => {
+                json.each(name, |it| content_file(it, "Config", |it| declared.config(it))).written()
+            }
+            Compound::Secrets => {
+                json.each(name, |it| content_file(it, "Secret", |it| declared.secret(it))).written()
+            }
+            Compound::Dependencies => dependencies(json, declared).written(),
+            Compound::Devices => json.each(name, device).written(),
+            Compound::ExtraHosts => {
+                Vec::from_iter(json.words(name).iter().flat_map(|it| host_names(it))).written()
+            }
+            Compound::GenericResources => json.each(name, generic_resource).written(),
+            Compound::Hooks => json.each(name, |hook| self.item(parts, hook)).written(),
+            Compound::Mounts => json.each(name, |found| mount(found, declared)).written(),
+            Compound::Ports => json.each(name, port).written(),
+            Compound::Preferences => json.each(name, preference).written(),
+            Compound::Privileges => json.within(name, security_options).written(),
+            Compound::Routes => json.each(name, |route| self.route(parts, route)).written(),
+            Compound::RouteSecret => json.within(name, route_secret).map(|it| declared.secret(&it)).written(),
+            Compound::Ulimits => BTreeMap::from_iter(json.each(name, ulimit)).written(),
+            Compound::Mode => {
+                json.within(name, |modes| mode(modes, section));
+                None
+            }
+            Compound::Networks => {
+                networks(json, self.key, declared, section);
+                None
+            }
+            Compound::PreStart => {
+                section.put_at("x-skep.pre_start", json.each(name, |step| self.item(parts, step)));
+                None
+            }
+            Compound::VolumePolicies => {
+                json.each(name, |policy| {
+                    let settings = self.item(parts, policy);
+                    self.declared.protect(&policy.text("Volume").unwrap_or_default(), settings);
+                });
+                None
+            }
+            // Whoever deploys the stack finds out for which platforms the image is.
+            Compound::Platforms | Compound::ForcedRestarts => {
+                json.ignore(&[name]);
+                None
+            }
+            // They stay in the JSON, and so are reported as lost.
+            Compound::ProjectFiles | Compound::Swap => None,
+        }
+    }
+
+    fn item(&mut self, parts: &'static [SettingRow], json: &mut JsonFields) -> Section {
+        let mut section = Section::default();
+        self.write(parts, json, &mut section);
+        section
+    }
+
+    fn route(&mut self, parts: &'static [SettingRow], route: &mut JsonFields) -> Section {
+        let mut section = Section::default();
+        section
+            .put("url", route.text("URL").map(|url| url.strip_prefix("https://").unwrap_or(&url).to_owned()));
+        self.write(parts, route, &mut section);
+        section
+    }
+}
+
+fn route_secret(secret: &mut JsonFields) -> Option<String> {
+    secret.ignore(&["SecretVersion"]);
+    secret.text("SecretName")
+}
+
+/// Variables by their names. One without a value removes that of the image.
+fn variables(entries: Vec<String>) -> BTreeMap<String, Option<String>> {
+    let split = |text: String| match text.split_once('=') {
+        Some((name, value)) => (name.to_owned(), Some(value.to_owned())),
+        None => (text, None),
+    };
+    entries.into_iter().map(split).collect()
 }
 
 /// Writes the networks, unless the service is only on the stack's own default one.
-fn networks(task: &mut Fields, key: &str, declared: &mut Declared<'_>, section: &mut Section) {
+fn networks(task: &mut JsonFields, key: &str, declared: &mut Declared<'_>, section: &mut Section) {
     let attached = task.each("Networks", |network| {
         let name = declared.network_name(&network.text("Target").unwrap_or_default());
         let mut aliases = network.words("Aliases");
@@ -87,7 +186,7 @@ fn networks(task: &mut Fields, key: &str, declared: &mut Declared<'_>, section: 
 }
 
 /// Writes a port, in the short form if that says all.
-fn port(port: &mut Fields) -> Option<Node> {
+fn port(port: &mut JsonFields) -> Option<Node> {
     let [target, published] = ["TargetPort", "PublishedPort"].map(|name| port.some_number(name));
     let protocol = port.text("Protocol").filter(|protocol| protocol != "tcp");
     let mode = port.text("PublishMode").filter(|mode| mode != "ingress");
@@ -108,7 +207,7 @@ fn port(port: &mut Fields) -> Option<Node> {
 }
 
 /// Writes what the service waits for. Docker has no such field, but Skep does.
-fn dependencies(spec: &mut Fields, declared: &Declared<'_>) -> Section {
+fn dependencies(spec: &mut JsonFields, declared: &Declared<'_>) -> Section {
     let mut all = Section::default();
     spec.each("DependsOn", |dependency| {
         let name = dependency.text("Service").unwrap_or_default();
@@ -120,35 +219,4 @@ fn dependencies(spec: &mut Fields, declared: &Declared<'_>) -> Section {
         all.put_always(declared.service(&name), settings);
     });
     all
-}
-
-/// Writes the steps, the schedule and the routes, which only Skep has.
-fn extension(spec: &mut Fields, declared: &mut Declared<'_>) -> Section {
-    let mut section = Section::default();
-    let steps = spec.each("PreStart", |step| {
-        let mut section = Section::default();
-        section.put("image", step.text("Image"));
-        section.put("entrypoint", step.words("Command"));
-        section.put("command", step.words("Args"));
-        section.put("user", step.text("User"));
-        section.put("working_dir", step.text("Dir"));
-        section.put("environment", environment(step));
-        section.put("privileged", step.is_true("Privileged"));
-        section.put("timeout", step.number("Timeout").map(duration));
-        section
-    });
-    section.put("pre_start", steps);
-    let schedule = spec.within("Schedule", |schedule| {
-        let mut section = Section::default();
-        section.put("cron", schedule.text("Cron"));
-        section.put("zone", schedule.text("Zone"));
-        section.put("overlap", schedule.text("Overlap"));
-        section.put("catch_up", schedule.number("CatchUp").map(duration));
-        section.put("timeout", schedule.number("Timeout").map(duration));
-        section
-    });
-    section.put("schedule", schedule);
-    section.put("http", spec.each("Routes", |own| route(own, declared)));
-    section.put("canary", spec.within("Canary", canary));
-    section
 }

@@ -1,45 +1,20 @@
 //! Sorts the services of a swarm into stacks.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde_json::Value;
 use skep_model::{STACK_LABEL, validate_name};
 
 use super::declared::Declared;
-use super::fields::Fields;
+use super::objects::SwarmObjects;
 use super::section::Section;
 use super::service::service;
 use super::stack_file::StackFile;
 use super::traefik::{Translated, translate};
+use crate::render::JsonFields;
 
 /// The stack for services that belong to none.
 const REST: &str = "rest";
-
-/// The objects of a swarm, each as Docker's API lists it.
-#[derive(Clone, Debug, Default)]
-pub struct SwarmObjects {
-    /// The swarm itself (`GET /swarm`).
-    pub cluster: Value,
-    /// The services (`GET /services`).
-    pub services: Vec<Value>,
-    /// The networks (`GET /networks`).
-    pub networks: Vec<Value>,
-    /// The configs (`GET /configs`).
-    pub configs: Vec<Value>,
-    /// Whether Traefik's labels become routes even if a service has ports 80 or 443, which routes need.
-    pub replaces_traefik: bool,
-}
-
-impl SwarmObjects {
-    /// The ids of networks that services use and that are not here. Docker does not list its network `host`.
-    pub fn missing_networks(&self) -> BTreeSet<String> {
-        let lists = self.services.iter().map(|service| &service["Spec"]["TaskTemplate"]["Networks"]);
-        let used =
-            lists.filter_map(Value::as_array).flatten().filter_map(|network| network["Target"].as_str());
-        let known = |id: &&str| self.networks.iter().any(|network| network["Id"] == *id);
-        used.filter(|id| !known(id)).map(str::to_owned).collect()
-    }
-}
 
 /// Writes one stack file for each stack of a swarm, and one more for the services without a stack.
 pub fn stack_files(swarm: &SwarmObjects) -> Vec<StackFile> {
@@ -57,7 +32,7 @@ fn stack_file(stack: &str, specs: &[&Value], swarm: &SwarmObjects) -> StackFile 
     let mut declared = Declared::new(stack, swarm);
     let written: BTreeMap<String, Section> = specs
         .iter()
-        .map(|spec| service(&mut Fields::new(&with_routes(spec, swarm, &mut declared)), &mut declared))
+        .map(|spec| service(&mut JsonFields::new(&with_routes(spec, swarm, &mut declared)), &mut declared))
         .collect();
     let mut services = Section::default();
     written.into_iter().for_each(|(key, section)| services.put(&key, section));

@@ -3,6 +3,7 @@
 use super::suggestion::nearest;
 use super::{EXTENSION, Key, Shape, Use};
 use crate::problem::Findings;
+use crate::words::parse_switch;
 use crate::yaml::{Kind, Node, join};
 
 /// Checks the keys of a mapping, or of a list of mappings. Unknown and refused keys are errors, ignored ones
@@ -118,19 +119,10 @@ fn settle_value(node: &mut Node, shape: Shape) {
             }
         }
         (Shape::Switch, Kind::Scalar(scalar)) => {
-            if let Some(flag) = switch(&scalar.text) {
+            if let Some(flag) = parse_switch(&scalar.text) {
                 (scalar.text, scalar.plain) = (flag.to_string(), true);
             }
         }
         _ => {}
-    }
-}
-
-/// Parses YAML 1.1's words for true and false.
-pub(crate) fn switch(word: &str) -> Option<bool> {
-    match word.to_ascii_lowercase().as_str() {
-        "true" | "yes" | "on" | "y" => Some(true),
-        "false" | "no" | "off" | "n" => Some(false),
-        _ => None,
     }
 }

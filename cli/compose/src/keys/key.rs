@@ -1,5 +1,12 @@
 //! The description of one key.
 
+use skep_model::HostSettings;
+
+use crate::reader::{Field, Findings};
+
+/// Reads the value of a key into a container's host settings.
+pub(crate) type ReadHostSetting = fn(&Field<'_>, &mut HostSettings, &mut Findings);
+
 /// A key of stack files.
 #[derive(Debug)]
 pub(crate) struct Key {
@@ -12,6 +19,8 @@ pub(crate) struct Key {
     /// What the key does, or why it has no effect and what to use instead. A sentence without its full stop,
     /// shown to users and in docs/compose.md.
     pub(crate) note: &'static str,
+    /// None for the keys that `convert` reads.
+    pub(crate) read: Option<ReadHostSetting>,
 }
 
 /// What Skep does with a key.
@@ -46,27 +55,32 @@ pub(crate) enum Shape {
 
 /// A key that works.
 pub(super) const fn honoured(name: &'static str, note: &'static str) -> Key {
-    Key { name, fate: Use::Honoured, shape: Shape::Any, note }
+    Key { name, fate: Use::Honoured, shape: Shape::Any, note, read: None }
 }
 
 /// A key that has nothing to change here.
 pub(super) const fn accepted(name: &'static str, note: &'static str) -> Key {
-    Key { name, fate: Use::Accepted, shape: Shape::Any, note }
+    Key { name, fate: Use::Accepted, shape: Shape::Any, note, read: None }
 }
 
 /// A key that has no effect.
 pub(super) const fn ignored(name: &'static str, note: &'static str) -> Key {
-    Key { name, fate: Use::Ignored, shape: Shape::Any, note }
+    Key { name, fate: Use::Ignored, shape: Shape::Any, note, read: None }
 }
 
 /// A key that is an error.
 pub(super) const fn refused(name: &'static str, note: &'static str) -> Key {
-    Key { name, fate: Use::Refused, shape: Shape::Any, note }
+    Key { name, fate: Use::Refused, shape: Shape::Any, note, read: None }
 }
 
 impl Key {
     /// The same key with values of this type.
     pub(super) const fn of(self, shape: Shape) -> Self {
         Self { shape, ..self }
+    }
+
+    /// The same key, which sets a host setting.
+    pub(super) const fn read_by(self, read: ReadHostSetting) -> Self {
+        Self { read: Some(read), ..self }
     }
 }

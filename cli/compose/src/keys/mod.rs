@@ -4,7 +4,7 @@
 //! ```text
 //! key.rs         one key
 //! file.rs        keys of a file, and of its networks, volumes, secrets and configs
-//! service.rs     keys of a service
+//! service.rs     keys of a service; reads the plain host settings
 //! deploy.rs      keys of `deploy`
 //! extension.rs   keys below `x-skep`
 //! parts.rs       keys of items in a service's lists and mappings
@@ -23,9 +23,10 @@ mod suggestion;
 #[cfg(test)]
 mod table_test;
 
-pub(crate) use check::{check, settle, switch};
+pub(crate) use check::{check, settle};
 pub(crate) use extension::EXTENSION;
 pub(crate) use file::FILE;
+pub(crate) use service::host_setting_reader;
 pub use suggestion::nearest;
 
 use key::{Key, Shape, Use, accepted, honoured, ignored, refused};

@@ -1,12 +1,15 @@
 //! The keys of a service.
 
+use skep_model::{DeviceRule, HOST_SETTINGS, SettingRow};
+
 use super::deploy::DEPLOY;
 use super::extension::{EXTENSION, OF_SERVICE, STEP};
-use super::key::accepted;
+use super::key::{ReadHostSetting, accepted};
 use super::parts::{
     BUILD, CONTENT, DEPENDENCY, DEVICE, ENV_FILE, HEALTH, HOOK, LIMIT, LOGGING, MOUNT, PLACE, PORT,
 };
-use super::{Key, Shape, honoured, ignored, refused};
+use super::{Key, Shape, Use, honoured, ignored, refused};
+use crate::reader::{Field, Findings};
 
 pub(super) const SERVICE: &[Key] = &[
     honoured("image", "The image; a service needs one, or `build`"),
@@ -73,16 +76,24 @@ pub(super) const SERVICE: &[Key] = &[
     honoured("mem_reservation", "Reserved memory; `deploy.resources` overrides it"),
     honoured("memswap_limit", "Maximum of memory and swap together; -1 means unlimited"),
     honoured("pids_limit", "Maximum number of processes; `deploy.resources` overrides it").of(Shape::Number),
-    honoured("cpu_shares", "Its weight when the node's CPUs are busy").of(Shape::Number),
-    honoured("cpuset", "The CPUs that it may use, e.g. `0-3`").of(Shape::Text),
-    honoured("mem_swappiness", "How readily its memory is swapped out; cgroup v1 only"),
+    honoured("cpu_shares", "Its weight when the node's CPUs are busy")
+        .of(Shape::Number)
+        .read_by(|entry, host, out| host.shares.cpu_shares = entry.number(out).unwrap_or_default()),
+    honoured("cpuset", "The CPUs that it may use, e.g. `0-3`")
+        .of(Shape::Text)
+        .read_by(|entry, host, out| host.shares.cpus = entry.word(out).unwrap_or_default()),
+    honoured("mem_swappiness", "How readily its memory is swapped out; cgroup v1 only")
+        .read_by(|entry, host, out| host.shares.swappiness = swappiness(entry, out)),
     honoured("oom_kill_disable", "Whether it waits for memory instead of being killed; cgroup v1 only")
-        .of(Shape::Switch),
+        .of(Shape::Switch)
+        .read_by(|entry, host, out| host.oom_kill_disabled = entry.switch(out).unwrap_or_default()),
     honoured("blkio_config", "Weights and limits for disks").of(Shape::Keys(DISKS)),
     honoured("gpus", "`all`, or a list of graphics cards; the node needs their CDI file")
         .of(Shape::Keys(GPU)),
-    honoured("cgroup", "`host` to see all cgroups of the node"),
-    honoured("domainname", "The container's domain name"),
+    honoured("cgroup", "`host` to see all cgroups of the node")
+        .read_by(|entry, host, out| host.node_cgroups = entry.parsed(out, is_of_node).unwrap_or_default()),
+    honoured("domainname", "The container's domain name")
+        .read_by(|entry, host, out| host.domain = entry.text(out).unwrap_or_default()),
     honoured("extends", "Another service that this one builds on").of(Shape::Keys(&[
         honoured("service", "Its name"),
         honoured("file", "Its file, if that is another one"),
@@ -111,7 +122,8 @@ pub(super) const SERVICE: &[Key] = &[
     ignored("runtime", "Skep is the runtime"),
     ignored("storage_opt", "A container's own files have no size limit"),
     ignored("use_api_socket", "Mount the socket under `volumes`"),
-    honoured("device_cgroup_rules", "Devices that it may create and use, e.g. `c 189:* rmw`"),
+    honoured("device_cgroup_rules", "Devices that it may create and use, e.g. `c 189:* rmw`")
+        .read_by(|entry, host, out| host.device_rules = device_rules(entry, out)),
     ignored("cpu_count", "Use `cpus`"),
     ignored("cpu_percent", "Use `cpus`"),
     honoured("cpu_quota", "Microseconds of CPU time in each period; `cpus` overrides it"),
@@ -142,3 +154,44 @@ const GPU: &[Key] = &[
     ignored("capabilities", "A card comes with all that its CDI file names"),
     ignored("options", "A card comes with all that its CDI file names"),
 ];
+
+/// What reads this key of a service, if it is a plain host setting.
+pub(crate) fn host_setting_reader(name: &str) -> Option<ReadHostSetting> {
+    SERVICE.iter().find(|key| key.name == name)?.read
+}
+
+/// Docker takes -1 for the node's value.
+fn swappiness(entry: &Field<'_>, out: &mut Findings) -> Option<u64> {
+    let is_of_node = entry.word(&mut Findings::default()).as_deref() == Some("-1");
+    if is_of_node { None } else { entry.number(out) }
+}
+
+fn is_of_node(text: &str) -> Result<bool, String> {
+    match text {
+        "host" | "private" => Ok(text == "host"),
+        _ => Err(format!("'{text}' is not a cgroup namespace: use host or private")),
+    }
+}
+
+fn device_rules(entry: &Field<'_>, out: &mut Findings) -> Vec<DeviceRule> {
+    let rule = |text: &str| text.parse::<DeviceRule>().map_err(|error| error.reason);
+    entry.items(out).iter().filter_map(|item| item.parsed(out, rule)).collect()
+}
+
+const _: () = assert!(
+    reads_all(HOST_SETTINGS),
+    "a host setting has a key in the table of settings: add that to SERVICE, with `read_by`"
+);
+
+/// Whether the keys of all these rows are honoured. Those with a field of their own in the JSON must be read here.
+const fn reads_all(rows: &[SettingRow]) -> bool {
+    let [row, others @ ..] = rows else { return true };
+    let (mut keys, mut is_read) = (SERVICE, row.key.is_empty());
+    while let [key, rest @ ..] = keys {
+        is_read |= key.name.eq_ignore_ascii_case(row.key)
+            && matches!(key.fate, Use::Honoured)
+            && (key.read.is_some() || row.json.name().is_none());
+        keys = rest;
+    }
+    is_read && reads_all(row.parts) && reads_all(others)
+}

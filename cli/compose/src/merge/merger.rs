@@ -1,20 +1,18 @@
-//! Takes each file through its steps, and merges it into those before it.
+//! Reads the files of a stack, each once, and prepares them for merging.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use skep_model::limits::STACK_FILE_BYTES_MAX;
 
-use super::extends::extend_all;
-use super::include::include_all;
-use super::overlay::{drop_repeats, overlay};
+use super::overlay::drop_repeats;
 use super::resets::Resets;
-use crate::caller::{Caller, Dialect, Source};
+use crate::caller::{Caller, Dialect};
 use crate::interpolate::interpolate_all;
 use crate::keys::{FILE, check, settle};
 use crate::long_form::{Spelling, spell_out};
 use crate::look_alike::warn_of_quotes;
-use crate::problem::{Findings, Position};
+use crate::problem::Findings;
 use crate::reader::Field;
 use crate::words::is_remote;
 use crate::yaml::{Node, documents, join};
@@ -31,15 +29,6 @@ pub(super) struct Merger<'o> {
     pub(super) including: Vec<String>,
 }
 
-/// Merges all files into one tree, with short forms expanded.
-pub(crate) fn merge(sources: &[Source<'_>], spelling: Spelling<'_>, out: &mut Findings) -> Node {
-    out.files = sources.iter().map(|source| source.shown.to_owned()).collect();
-    let mut merger = Merger { out, parsed: BTreeMap::new(), including: Vec::new() };
-    let parsed = sources.iter().enumerate().filter_map(|(index, source)| merger.parse(source.text, index));
-    let documents = parsed.flatten().collect();
-    merger.project(documents, spelling, spelling.caller.dialect)
-}
-
 /// Whether variables are replaced in a section. As in Docker, this leaves out extensions, which may contain
 /// dollar signs.
 pub(crate) fn has_variables(section: &str) -> bool {
@@ -49,23 +38,9 @@ pub(crate) fn has_variables(section: &str) -> bool {
     )
 }
 
-impl Merger<'_> {
-    /// Merges the files of one project, which share their directory and their variables.
-    pub(super) fn project(&mut self, documents: Vec<Node>, spelling: Spelling<'_>, rules: Dialect) -> Node {
-        let mut all = Node::plain(Position { file: 0, line: 1, column: 1 }, "");
-        for mut tree in documents {
-            let resets = self.prepare(&mut tree, spelling);
-            include_all(self, &mut tree, &resets, spelling);
-            extend_all(self, &mut tree, &resets, spelling);
-            resets.apply(&mut all);
-            overlay(&mut all, tree, rules);
-        }
-        for service in all.section_mut("services") {
-            if let Some(build) = service.value.get_mut("build").filter(|build| !build.is_null()) {
-                build.get_or_insert("context", Node::text(build.at, spelling.caller.absolute(".")));
-            }
-        }
-        all
+impl<'o> Merger<'o> {
+    pub(super) fn new(out: &'o mut Findings) -> Self {
+        Self { out, parsed: BTreeMap::new(), including: Vec::new() }
     }
 
     /// Does all that a file needs no other file for. Returns its tagged places.
@@ -118,7 +93,7 @@ impl Merger<'_> {
         place.spend(self.out, values, bytes).then(|| node.clone())
     }
 
-    fn parse(&mut self, text: &str, index: usize) -> Option<Vec<Node>> {
+    pub(super) fn parse(&mut self, text: &str, index: usize) -> Option<Vec<Node>> {
         let out = &mut *self.out;
         match documents(text, index, &out.budget) {
             Ok(documents) => return Some(documents),

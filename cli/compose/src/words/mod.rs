@@ -4,6 +4,7 @@ mod command;
 mod mode;
 mod port;
 mod remote;
+mod switch;
 
 pub use command::split_command;
 pub(crate) use mode::octal;
@@ -11,3 +12,4 @@ pub use mode::{Mode, parse_mode};
 pub(crate) use port::parse_address;
 pub use port::parse_ports;
 pub(crate) use remote::is_remote;
+pub(crate) use switch::parse_switch;

@@ -1,4 +1,5 @@
-//! Writes a tree as YAML.
+//! Writes a tree as YAML. serde_yaml does not fit: it leaves `yes`, `on` and `22:22` without quotes, which readers of
+//! YAML 1.1 take for booleans and numbers, and it cannot write a mode as `0440`.
 
 use super::{Kind, Node, Scalar};
 

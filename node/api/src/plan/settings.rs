@@ -1,141 +1,157 @@
-//! Turns a service's spec into settings with the keys of a stack file. It walks the spec's JSON, so a field without a rule
-//! keeps its own name, and none is left out.
+//! Lists a service's settings with the keys of a stack file, each in one line. A field that the table of settings gives no
+//! key keeps its own name, so none is left out.
+
+use std::collections::BTreeMap;
 
 use serde_json::Value;
-use skep_model::{ServiceSpec, UpdateConfig};
+use skep_compose::{ComposeKey, ComposeValue, JsonFields, render};
+use skep_model::{Compound, SERVICE_SETTINGS, ServiceSpec, SettingRow, UpdateConfig};
 use skep_rest::Setting;
 
 use super::units;
 
-/// The beginnings of paths in the JSON, and what stack files have in their place. The first that fits counts.
-const KEYS: &[(&str, &str)] = &[
-    ("container.args", "command"),
-    ("container.command", "entrypoint"),
-    ("container.env", "environment"),
-    ("container.dir", "working_dir"),
-    ("container.groups", "group_add"),
-    ("container.hosts", "extra_hosts"),
-    ("container.mounts", "volumes"),
-    ("container.open_stdin", "stdin_open"),
-    ("container.capability_add", "cap_add"),
-    ("container.capability_drop", "cap_drop"),
-    ("container.pid_mode", "pid"),
-    ("container.ipc_mode", "ipc"),
-    ("container.uts_mode", "uts"),
-    ("container.dns_config.nameservers", "dns"),
-    ("container.dns_config.search", "dns_search"),
-    ("container.dns_config.options", "dns_opt"),
-    ("container.privileges", "security_opt"),
-    ("container.host_config.", ""),
-    ("container.", ""),
-    ("task_template.networks", "networks"),
-    ("task_template.force_update", "forced restarts"),
-    ("task_template.log_driver.name", "logging.driver"),
-    ("task_template.log_driver", "logging"),
-    ("task_template.placement.platforms", "platform"),
-    ("task_template.placement.max_replicas", "deploy.placement.max_replicas_per_node"),
-    ("task_template.resources.swap_bytes", "memswap_limit"),
-    ("task_template.resources.limits.nano_cpus", "deploy.resources.limits.cpus"),
-    ("task_template.resources.limits.memory_bytes", "deploy.resources.limits.memory"),
-    ("task_template.resources.reservations.nano_cpus", "deploy.resources.reservations.cpus"),
-    ("task_template.resources.reservations.memory_bytes", "deploy.resources.reservations.memory"),
-    ("task_template.", "deploy."),
-    ("endpoint_spec.ports", "ports"),
-    ("endpoint_spec.mode", "deploy.endpoint_mode"),
-    ("labels", "deploy.labels"),
-    ("mode", "deploy.mode"),
-    ("update_config", "deploy.update_config"),
-    ("rollback_config", "deploy.rollback_config"),
-    ("schedule", "x-skep.schedule"),
-    ("volume_policies", "x-skep.volumes"),
-    ("routes", "x-skep.http"),
-    ("canary.period", "x-skep.canary.for"),
-    ("canary", "x-skep.canary"),
-];
-/// Settings for which 0 is not the same as nothing.
-const ZERO_MATTERS: [&str; 4] = ["parallelism", "restart_policy.delay", "stop_grace_period", "catch_up"];
+const CONTAINER: &str = "TaskTemplate.ContainerSpec.";
+/// A stack file can set these to 0, but that is not worth a line.
+const ZERO_IS_UNSET: [&str; 3] = ["max_attempts", "window", "monitor"];
 
-/// The spec's settings. Its networks must have names.
+/// The spec's settings, those of its container first. Its networks must have names.
 pub(crate) fn settings(spec: &ServiceSpec) -> Vec<Setting> {
     let mut spec = spec.clone();
     if !spec.mode.is_job() {
         let order = spec.update.get_or_insert_default().order;
         spec.rollback.get_or_insert(UpdateConfig { order, ..UpdateConfig::default() });
     }
-    let mut json = serde_json::to_value(skep_rest::ServiceSpec::from(&spec)).unwrap_or_default();
-    let container = json.pointer_mut("/TaskTemplate/ContainerSpec").map(Value::take).unwrap_or_default();
+    let json = serde_json::to_value(skep_rest::ServiceSpec::from(&spec)).unwrap_or_default();
+    let mut json = JsonFields::new(&json);
     let mut found = Vec::new();
-    walk(&container, "container", &mut found);
-    walk(&json, "", &mut found);
-    found
+    render(SERVICE_SETTINGS, &mut json, &mut |key, value| {
+        found.push((key.json_path.to_owned(), lines(key, value)));
+    });
+    let without_key = json.into_value()["TaskTemplate"]["ContainerSpec"]["HostConfig"].take();
+    for (name, value) in without_key.as_object().into_iter().flatten() {
+        found.push((format!("{CONTAINER}HostConfig.{name}"), fields(&units::key(name), value)));
+    }
+    found.sort_by_cached_key(|(path, _)| (!path.starts_with(CONTAINER), path.clone()));
+    found.into_iter().flat_map(|(_, lines)| lines).collect()
 }
 
-fn walk(value: &Value, path: &str, found: &mut Vec<Setting>) {
-    let renamed = KEYS.iter().find_map(|(from, to)| Some(format!("{to}{}", path.strip_prefix(from)?)));
-    let field = renamed.as_deref().unwrap_or(path);
-    if is_unset(value, field) || matches!(field, "name" | "isolation" | "deploy.runtime") {
-        return;
-    }
-    match (by_rule(field, value), value) {
-        (Some(settings), _) => found.extend(settings),
-        (None, Value::Object(fields)) => {
-            let dot = if path.is_empty() { "" } else { "." };
-            fields
-                .iter()
-                .for_each(|(name, inner)| walk(inner, &format!("{path}{dot}{}", units::key(name)), found));
+fn lines(key: ComposeKey<'_>, value: ComposeValue<'_>) -> Vec<Setting> {
+    let line = |item: &str, value: &str| Setting {
+        sensitive: key.row.sensitive,
+        ..setting(key.path, item, value.into())
+    };
+    let variable = |entry: &String| {
+        let (name, value) = entry.split_once('=').unwrap_or((entry, "(unset)"));
+        line(name, value)
+    };
+    match value {
+        ComposeValue::Number(0) | ComposeValue::Nanoseconds(0) if ZERO_IS_UNSET.contains(&key.row.key) => {
+            Vec::new()
         }
-        (None, _) => found.push(setting(field, "", shown(field, value))),
+        ComposeValue::Variables(entries) => entries.iter().map(variable).collect(),
+        ComposeValue::Map(map) => map.iter().map(|(name, value)| line(name, value)).collect(),
+        ComposeValue::Custom(kind, json, name) => compound(key, kind, &json.remove(name)),
+        value => vec![line("", &in_one_line(key, value))],
     }
 }
 
-fn by_rule(field: &str, value: &Value) -> Option<Vec<Setting>> {
+fn in_one_line(key: ComposeKey<'_>, value: ComposeValue<'_>) -> String {
+    match value {
+        ComposeValue::Text(name) if key.path == "image" => units::image(&name),
+        ComposeValue::Text(text) => text,
+        ComposeValue::Switch(is_on) => is_on.to_string(),
+        ComposeValue::Number(number) => number.to_string(),
+        ComposeValue::Nanoseconds(nanos) => units::duration(nanos.unsigned_abs()),
+        ComposeValue::Bytes(bytes) => units::size(bytes.unsigned_abs()),
+        ComposeValue::NanoCpus(nanos) => units::cpus(nanos.unsigned_abs()),
+        ComposeValue::Ratio(ratio) => Value::from(ratio).to_string(),
+        ComposeValue::Percent(percent) => format!("{percent}%"),
+        ComposeValue::List(words) => words.join(", "),
+        ComposeValue::Command(words) | ComposeValue::Variables(words) => units::command(&words),
+        ComposeValue::Map(map) => {
+            Vec::from_iter(map.iter().map(|(name, value)| format!("{name}={value}"))).join(" ")
+        }
+        ComposeValue::Custom(Compound::BackupSchedule, json, name) => {
+            Vec::from_iter([name, "Zone"].into_iter().filter_map(|name| json.text(name))).join(" ")
+        }
+        ComposeValue::Custom(Compound::RouteSecret, json, name) => content(&json.remove(name), "Secret").1,
+        ComposeValue::Custom(_, json, name) => shown(key.path, &json.remove(name)),
+    }
+}
+
+fn compound(key: ComposeKey<'_>, kind: Compound, value: &Value) -> Vec<Setting> {
+    let (field, parts) = (key.path, key.row.parts);
     let items = value.as_array().map_or(&[][..], Vec::as_slice);
-    let each = |describe: &dyn Fn(&Value) -> (String, String)| {
+    let each = |field: &str, describe: &dyn Fn(&Value) -> (String, String)| {
         items.iter().map(describe).map(|(item, value)| setting(field, &item, value)).collect()
     };
-    Some(match field {
-        "image" => vec![setting(field, "", units::image(text(value)))],
-        "command" | "entrypoint" | "healthcheck.test" => vec![setting(field, "", units::command(items))],
-        "deploy.mode" => mode(value),
-        "environment" => items.iter().map(variable).collect(),
-        "post_start" | "pre_stop" | "pre_start" => {
-            items.iter().zip(1..).flat_map(|(step, number)| hook(field, number, step)).collect()
+    match kind {
+        _ if is_unset(value) => Vec::new(),
+        Compound::Mode => mode(value),
+        Compound::Hooks | Compound::PreStart => {
+            items.iter().zip(1..).flat_map(|(item, number)| step(field, number, parts, item)).collect()
         }
-        "labels" | "deploy.labels" | "sysctls" | "logging.options" => {
-            let pairs = value.as_object()?.iter().filter(|(name, _)| !name.starts_with("com.docker.stack."));
-            let sensitive = field == "logging.options";
-            pairs
-                .map(|(name, value)| Setting { sensitive, ..setting(field, name, text(value).into()) })
-                .collect()
-        }
-        "volumes" => items.iter().flat_map(mount).collect(),
-        "project_files" => each(&|file| {
+        Compound::Mounts => items.iter().flat_map(mount).collect(),
+        Compound::ProjectFiles => each("project_files", &|file| {
             let digest = text(&file["Digest"]);
             let node = file["NodeID"].as_str().map(|id| format!(" on node {id:.12}")).unwrap_or_default();
             (text(&file["Target"]).into(), format!("{}{node}, version {digest:.12}", text(&file["Source"])))
         }),
-        "secrets" => each(&|file| content(file, "Secret")),
-        "configs" => each(&|file| content(file, "Config")),
-        "networks" => each(&|it| {
-            let aliases = it["Aliases"].as_array().map(|names| format!("as {}", units::command(names)));
+        Compound::Secrets => each(field, &|file| content(file, "Secret")),
+        Compound::Configs => each(field, &|file| content(file, "Config")),
+        Compound::Networks => each(field, &|it| {
+            let aliases = it["Aliases"].as_array().map(|names| Vec::from_iter(names.iter().map(text)));
+            let aliases = aliases.map(|names| format!("as {}", units::command(&names)));
             (text(&it["Target"]).into(), aliases.unwrap_or_else(|| "attached".into()))
         }),
-        "ports" => each(&port),
-        "x-skep.http" => items.iter().flat_map(route).collect(),
-        "x-skep.volumes" => items.iter().flat_map(super::volumes::policy).collect(),
-        "x-skep.canary.share" => vec![setting(field, "", format!("{}%", value.as_f64()?))],
-        "x-skep.canary.for" => vec![setting(field, "", units::number("timeout", value))],
-        "depends_on" => each(&|it| {
+        Compound::Ports => each(field, &port),
+        Compound::Routes => items.iter().flat_map(|item| route(field, parts, item)).collect(),
+        Compound::VolumePolicies => items.iter().flat_map(|item| volume_policy(parts, item)).collect(),
+        Compound::Dependencies => each(field, &|it| {
             let optional = if it["Required"] == false { ", optional" } else { "" };
             (text(&it["Service"]).into(), format!("{}{optional}", text(&it["Condition"])))
         }),
-        "platform" => {
-            let all: Vec<String> =
-                items.iter().map(|it| format!("{}/{}", text(&it["OS"]), text(&it["Architecture"]))).collect();
-            vec![setting(field, "", all.join(", "))]
+        Compound::Platforms => {
+            let all = items.iter().map(|it| format!("{}/{}", text(&it["OS"]), text(&it["Architecture"])));
+            vec![setting(field, "", Vec::from_iter(all).join(", "))]
         }
-        _ => return None,
-    })
+        Compound::ForcedRestarts => fields("forced restarts", value),
+        Compound::BackupSchedule
+        | Compound::Devices
+        | Compound::ExtraHosts
+        | Compound::GenericResources
+        | Compound::Preferences
+        | Compound::Privileges
+        | Compound::RouteSecret
+        | Compound::Swap
+        | Compound::Ulimits => fields(field, value),
+    }
+}
+
+/// The settings of one item of a list, each with the name of its JSON field.
+fn parts_of(rows: &'static [SettingRow], item: &Value) -> Vec<(String, Setting)> {
+    let mut found = Vec::new();
+    render(rows, &mut JsonFields::new(item), &mut |key, value| {
+        let part = Setting { sensitive: key.row.sensitive, ..setting(key.path, "", in_one_line(key, value)) };
+        found.extend((!part.value.is_empty()).then(|| (key.json_path.to_owned(), part)));
+    });
+    found
+}
+
+fn sorted_parts_of(rows: &'static [SettingRow], item: &Value) -> impl Iterator<Item = Setting> + use<> {
+    BTreeMap::from_iter(parts_of(rows, item)).into_values()
+}
+
+/// A line for each field of an object, or one for any other value.
+fn fields(field: &str, value: &Value) -> Vec<Setting> {
+    match value {
+        _ if is_unset(value) => Vec::new(),
+        Value::Object(inner) => inner
+            .iter()
+            .flat_map(|(name, value)| fields(&format!("{field}.{}", units::key(name)), value))
+            .collect(),
+        _ => vec![setting(field, "", shown(field, value))],
+    }
 }
 
 fn mode(modes: &Value) -> Vec<Setting> {
@@ -152,28 +168,20 @@ fn mode(modes: &Value) -> Vec<Setting> {
     [setting("deploy.mode", "", units::key(name).replace('_', "-"))].into_iter().chain(counts).collect()
 }
 
-fn variable(entry: &Value) -> Setting {
-    let (name, value) = text(entry).split_once('=').unwrap_or((text(entry), "(unset)"));
-    Setting { sensitive: true, ..setting("environment", name, value.into()) }
+/// A hook, or a step of `pre_start`.
+fn step(field: &str, number: usize, rows: &'static [SettingRow], step: &Value) -> Vec<Setting> {
+    let line =
+        |part: Setting| Setting { item: format!("{number} {}", part.field), field: field.into(), ..part };
+    sorted_parts_of(rows, step).map(line).collect()
 }
 
-fn hook(field: &str, number: usize, step: &Value) -> Vec<Setting> {
-    let part = |(name, value): (&String, &Value)| {
-        let key = match name.as_str() {
-            "Args" => "command".to_owned(),
-            "Command" if field == "pre_start" => "entrypoint".to_owned(),
-            "Env" => "environment".to_owned(),
-            "Dir" => "working_dir".to_owned(),
-            other => units::key(other),
-        };
-        let value = match value {
-            Value::Array(words) => units::command(words),
-            Value::String(name) => units::image(name),
-            other => shown(&key, other),
-        };
-        Setting { sensitive: name == "Env", ..setting(field, &format!("{number} {key}"), value) }
+fn volume_policy(rows: &'static [SettingRow], policy: &Value) -> Vec<Setting> {
+    let line = |(_, part): (String, Setting)| Setting {
+        field: format!("x-skep.{}", part.field.trim_end_matches(".schedule")),
+        item: text(&policy["Volume"]).into(),
+        ..part
     };
-    step.as_object().into_iter().flatten().map(part).collect()
+    parts_of(rows, policy).into_iter().map(line).collect()
 }
 
 fn mount(mount: &Value) -> Vec<Setting> {
@@ -196,36 +204,15 @@ fn mount(mount: &Value) -> Vec<Setting> {
     [setting("volumes", target, parts.join(", "))].into_iter().chain(driver).collect()
 }
 
-/// A route is one setting. The headers of its requests are another, since they may carry a token.
-fn route(route: &Value) -> Vec<Setting> {
-    let (url, mut parts, mut headers) = (text(&route["URL"]), Vec::new(), None);
-    let pairs = |value: &Value| {
-        let pairs =
-            value.as_object().into_iter().flatten().map(|(name, value)| format!("{name}={}", text(value)));
-        pairs.collect::<Vec<_>>().join(" ")
-    };
-    for (name, value) in route
-        .as_object()
-        .into_iter()
-        .flatten()
-        .filter(|(name, value)| *name != "URL" && !is_unset(value, name))
-    {
-        let key = units::key(name);
-        match key.as_str() {
-            "request_headers" => {
-                headers = Some(Setting {
-                    sensitive: true,
-                    ..setting("x-skep.http.request_headers", url, pairs(value))
-                })
-            }
-            "response_headers" => parts.push(format!("headers: {}", pairs(value))),
-            "basic_auth" | "certificate" => parts.push(format!("{key}: {}", content(value, "Secret").1)),
-            "max_body" => parts.push(format!("{key}: {}", units::number("memory", value))),
-            _ => parts.push(format!("{key}: {}", shown(&key, value))),
-        }
-    }
+/// A route is one setting. Its sensitive parts are others, so that they can be hidden alone.
+fn route(field: &str, rows: &'static [SettingRow], route: &Value) -> Vec<Setting> {
+    let url = text(&route["URL"]);
+    let (sensitive, public): (Vec<_>, Vec<_>) = sorted_parts_of(rows, route).partition(|part| part.sensitive);
+    let parts = Vec::from_iter(public.iter().map(|part| format!("{}: {}", part.field, part.value)));
     let value = if parts.is_empty() { "served".to_owned() } else { parts.join(", ") };
-    [setting("x-skep.http", url, value)].into_iter().chain(headers).collect()
+    let apart =
+        |part: Setting| Setting { field: format!("{field}.{}", part.field), item: url.into(), ..part };
+    [setting(field, url, value)].into_iter().chain(sensitive.into_iter().map(apart)).collect()
 }
 
 fn content(reference: &Value, kind: &str) -> (String, String) {
@@ -261,7 +248,7 @@ fn shown(field: &str, value: &Value) -> String {
             let set = fields
                 .iter()
                 .map(|(name, value)| (units::key(name), value))
-                .filter(|(key, value)| !is_unset(value, key));
+                .filter(|(_, value)| !is_unset(value));
             set.map(|(key, value)| format!("{key}: {}", shown(&key, value))).collect()
         }
         Value::Bool(_) | Value::Number(_) => vec![units::number(field, value)],
@@ -269,13 +256,11 @@ fn shown(field: &str, value: &Value) -> String {
     parts.join(", ")
 }
 
-fn is_unset(value: &Value, field: &str) -> bool {
+fn is_unset(value: &Value) -> bool {
     match value {
         Value::Null => true,
-        Value::Bool(on) => !on && field != "init",
-        Value::Number(number) => {
-            number.as_f64() == Some(0.0) && !ZERO_MATTERS.iter().any(|key| field.ends_with(key))
-        }
+        Value::Bool(is_on) => !is_on,
+        Value::Number(number) => number.as_f64() == Some(0.0),
         Value::String(text) => text.is_empty(),
         Value::Array(items) => items.is_empty(),
         Value::Object(fields) => fields.is_empty(),

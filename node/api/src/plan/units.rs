@@ -6,22 +6,20 @@ use serde_json::Value;
 
 /// Digits of a digest that are shown.
 const DIGEST_DIGITS: usize = 12;
-const DURATIONS: [&str; 7] = ["delay", "monitor", "window", "interval", "timeout", "period", "catch_up"];
 
 /// A number in the unit of the key that has it.
 pub(super) fn number(field: &str, value: &Value) -> String {
     let ends = |words: &[&str]| words.iter().any(|word| field.ends_with(word));
     match value.as_u64() {
-        Some(nanos) if ends(&DURATIONS) => duration(Duration::from_nanos(nanos)),
-        Some(bytes) if ends(&["memory", "bytes", "shm_size", "memswap_limit"]) => size(bytes),
-        Some(nanos) if ends(&[".cpus"]) => Duration::from_nanos(nanos).as_secs_f64().to_string(),
+        Some(bytes) if ends(&["bytes", "memswap_limit"]) => size(bytes),
         Some(bits) if ends(&["mode"]) => format!("0{bits:o}"),
         _ => value.to_string(),
     }
 }
 
 /// `1h30m`, `250ms`.
-fn duration(length: Duration) -> String {
+pub(super) fn duration(nanos: u64) -> String {
+    let length = Duration::from_nanos(nanos);
     if length < Duration::from_secs(1) {
         return if length.is_zero() { "0s".into() } else { format!("{length:?}") };
     }
@@ -32,11 +30,16 @@ fn duration(length: Duration) -> String {
 }
 
 /// With the largest unit that gives a whole number: `64M`.
-fn size(bytes: u64) -> String {
+pub(super) fn size(bytes: u64) -> String {
     let unit = [(30, 'G'), (20, 'M'), (10, 'K')]
         .into_iter()
         .find(|(bits, _)| bytes != 0 && bytes.trailing_zeros() >= *bits);
     unit.map_or_else(|| bytes.to_string(), |(bits, unit)| format!("{}{unit}", bytes >> bits))
+}
+
+/// Billionths of a CPU as a decimal number.
+pub(super) fn cpus(nanos: u64) -> String {
+    Duration::from_nanos(nanos).as_secs_f64().to_string()
 }
 
 pub(super) fn image(name: &str) -> String {
@@ -47,13 +50,12 @@ pub(super) fn image(name: &str) -> String {
 }
 
 /// A command line, with quotes where a word needs them.
-pub(super) fn command(words: &[Value]) -> String {
-    let is_plain =
-        |word: &&str| !word.is_empty() && !word.contains(|c: char| c.is_whitespace() || "\"'".contains(c));
-    let shown = words
-        .iter()
-        .map(|word| word.as_str().filter(is_plain).map_or_else(|| word.to_string(), str::to_owned));
-    shown.collect::<Vec<_>>().join(" ")
+pub(super) fn command(words: &[impl AsRef<str>]) -> String {
+    let shown = |word: &str| {
+        let is_plain = !word.is_empty() && !word.contains(|c: char| c.is_whitespace() || "\"'".contains(c));
+        if is_plain { word.to_owned() } else { Value::from(word).to_string() }
+    };
+    words.iter().map(|word| shown(word.as_ref())).collect::<Vec<_>>().join(" ")
 }
 
 /// `MaxAttempts` as `max_attempts`.

@@ -2,43 +2,10 @@
 
 use std::sync::Arc;
 
-use serde_json::Value;
 use skep_manager::{fit_together, user_of};
 use skep_model::{MountKind, Service, Tie, Volume};
-use skep_rest::{PlanStep, Setting};
+use skep_rest::PlanStep;
 use skep_store::View;
-
-use super::units;
-
-/// The settings of one volume's policy, from its JSON.
-pub(super) fn policy(policy: &Value) -> Vec<Setting> {
-    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    let time = |value: &Value| if value.is_null() { String::new() } else { units::number("timeout", value) };
-    let backup = &policy["Backup"];
-    let values = [
-        ("backup", format!("{} {}", text(&backup["Cron"]), text(&backup["Zone"])).trim().to_owned()),
-        ("backup.to", text(&backup["Target"])),
-        ("backup.keep", text(&backup["Keep"])),
-        ("backup.before", backup["Before"].as_array().map(|words| units::command(words)).unwrap_or_default()),
-        (
-            "copies",
-            policy["Copies"].as_u64().filter(|count| *count > 0).map(|it| it.to_string()).unwrap_or_default(),
-        ),
-        ("every", time(&policy["Every"])),
-        ("failover", text(&policy["Failover"])),
-        ("max_loss", time(&policy["MaxLoss"])),
-        ("freeze_limit", time(&policy["FreezeLimit"])),
-    ];
-    let set = values.into_iter().filter(|(_, value)| !value.is_empty());
-    let item = text(&policy["Volume"]);
-    set.map(|(key, value)| Setting {
-        field: format!("x-skep.{key}"),
-        item: item.clone(),
-        value,
-        sensitive: false,
-    })
-    .collect()
-}
 
 /// Notes the volumes that the service writes and that exist only once, and backups that have nowhere to go.
 pub(super) fn describe(view: &View, service: &Service, step: &mut PlanStep) {

@@ -1,26 +1,55 @@
-//! `include`: other projects whose services, networks, volumes, secrets and configs become part of a file.
+//! Merges the files of a project, with the projects that they `include`: the services, networks, volumes, secrets and
+//! configs of those become part of a file.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::path::Path;
 
+use super::extends::extend_all;
 use super::merger::{CHAIN_MAX, Merger};
-use super::overlay::{overlay_entry, put};
+use super::overlay::{overlay, overlay_entry, put};
 use super::resets::Resets;
-use crate::caller::{Caller, Dialect};
+use crate::caller::{Caller, Dialect, Source};
 use crate::dotenv::{Syntax, read_file};
 use crate::interpolate::metered;
 use crate::long_form::Spelling;
-use crate::problem::Findings;
+use crate::problem::{Findings, Position};
 use crate::reader::Field;
 use crate::yaml::{Entry, Kind, Node};
 
 /// The sections that are taken from an included project.
 const SECTIONS: [&str; 5] = ["services", "networks", "volumes", "secrets", "configs"];
 
+/// Merges all files into one tree, with short forms expanded.
+pub(crate) fn merge(sources: &[Source<'_>], spelling: Spelling<'_>, out: &mut Findings) -> Node {
+    out.files = sources.iter().map(|source| source.shown.to_owned()).collect();
+    let mut merger = Merger::new(out);
+    let parsed = sources.iter().enumerate().filter_map(|(index, source)| merger.parse(source.text, index));
+    let documents = parsed.flatten().collect();
+    project(&mut merger, documents, spelling, spelling.caller.dialect)
+}
+
+/// Merges the files of one project, which share their directory and their variables.
+fn project(merger: &mut Merger<'_>, documents: Vec<Node>, spelling: Spelling<'_>, rules: Dialect) -> Node {
+    let mut all = Node::plain(Position { file: 0, line: 1, column: 1 }, "");
+    for mut tree in documents {
+        let resets = merger.prepare(&mut tree, spelling);
+        include_all(merger, &mut tree, &resets, spelling);
+        extend_all(merger, &mut tree, &resets, spelling);
+        resets.apply(&mut all);
+        overlay(&mut all, tree, rules);
+    }
+    for service in all.section_mut("services") {
+        if let Some(build) = service.value.get_mut("build").filter(|build| !build.is_null()) {
+            build.get_or_insert("context", Node::text(build.at, spelling.caller.absolute(".")));
+        }
+    }
+    all
+}
+
 /// Replaces `include` with what the projects define. What the file or an earlier project has under the same name
 /// is merged over it.
-pub(super) fn include_all(merger: &mut Merger<'_>, tree: &mut Node, resets: &Resets, spelling: Spelling<'_>) {
+fn include_all(merger: &mut Merger<'_>, tree: &mut Node, resets: &Resets, spelling: Spelling<'_>) {
     let Some(list) = tree.take("include") else { return };
     for item in Field::of(&list, "").items(merger.out) {
         let Some(mut project) = included(merger, &item, spelling) else { continue };
@@ -75,7 +104,7 @@ fn included(merger: &mut Merger<'_>, item: &Field<'_>, spelling: Spelling<'_>) -
     let variable = |name: &str| (caller.variable)(name).or_else(|| metered(&own, &budget)(name));
     let caller = Caller { base_dir: &directory, variable: &variable, ..caller };
     merger.including.push(first);
-    let project = merger.project(documents, Spelling { caller, ..spelling }, Dialect::Compose);
+    let project = project(merger, documents, Spelling { caller, ..spelling }, Dialect::Compose);
     merger.including.pop();
     if !project.is_null() {
         Field::root(&project).entries(merger.out);

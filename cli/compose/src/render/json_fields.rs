@@ -6,10 +6,10 @@ use serde_json::{Map, Value};
 
 /// A JSON object from which known fields are taken. Those of an unexpected type stay, like unknown ones.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Fields(Map<String, Value>);
+pub struct JsonFields(Map<String, Value>);
 
-impl Fields {
-    pub(super) fn new(value: &Value) -> Self {
+impl JsonFields {
+    pub fn new(value: &Value) -> Self {
         Self(value.as_object().cloned().unwrap_or_default())
     }
 
@@ -21,71 +21,76 @@ impl Fields {
     }
 
     /// A text that is not empty.
-    pub(super) fn text(&mut self, name: &str) -> Option<String> {
+    pub fn text(&mut self, name: &str) -> Option<String> {
         self.take(name, |value| value.as_str().map(str::to_owned)).filter(|text| !text.is_empty())
     }
 
     /// A text that is one of these.
-    pub(super) fn one_of(&mut self, name: &str, known: &[&str]) -> Option<String> {
+    pub(crate) fn one_of(&mut self, name: &str, known: &[&str]) -> Option<String> {
         self.take(name, |value| value.as_str().filter(|text| known.contains(text)).map(str::to_owned))
     }
 
     /// A whole number, also 0.
-    pub(super) fn number(&mut self, name: &str) -> Option<i64> {
+    pub(crate) fn number(&mut self, name: &str) -> Option<i64> {
         self.take(name, Value::as_i64)
     }
 
     /// A whole number other than 0.
-    pub(super) fn some_number(&mut self, name: &str) -> Option<i64> {
+    pub(crate) fn some_number(&mut self, name: &str) -> Option<i64> {
         self.number(name).filter(|number| *number != 0)
     }
 
     /// Removes a number if it is this one.
-    pub(super) fn drop_number(&mut self, name: &str, expected: i64) {
+    pub(crate) fn drop_number(&mut self, name: &str, expected: i64) {
         self.take(name, |value| value.as_i64().filter(|number| *number == expected));
     }
 
     /// A fraction other than 0.
-    pub(super) fn ratio(&mut self, name: &str) -> Option<f64> {
+    pub(crate) fn ratio(&mut self, name: &str) -> Option<f64> {
         self.take(name, Value::as_f64).filter(|number| *number != 0.0)
     }
 
-    pub(super) fn is_true(&mut self, name: &str) -> bool {
+    pub(crate) fn is_true(&mut self, name: &str) -> bool {
         self.switch(name).unwrap_or_default()
     }
 
-    pub(super) fn switch(&mut self, name: &str) -> Option<bool> {
+    pub(crate) fn switch(&mut self, name: &str) -> Option<bool> {
         self.take(name, Value::as_bool)
     }
 
     /// A list of texts. Empty if there is none.
-    pub(super) fn words(&mut self, name: &str) -> Vec<String> {
+    pub(crate) fn words(&mut self, name: &str) -> Vec<String> {
         let word = |value: &Value| value.as_str().map(str::to_owned);
         self.take(name, |value| value.as_array()?.iter().map(word).collect()).unwrap_or_default()
     }
 
     /// An object whose values are texts. Empty if there is none.
-    pub(super) fn labels(&mut self, name: &str) -> BTreeMap<String, String> {
+    pub(crate) fn labels(&mut self, name: &str) -> BTreeMap<String, String> {
         let label = |(key, value): (&String, &Value)| Some((key.clone(), value.as_str()?.to_owned()));
         self.take(name, |value| value.as_object()?.iter().map(label).collect()).unwrap_or_default()
     }
 
     /// Like `labels`, without those that deploying a stack sets again.
-    pub(super) fn user_labels(&mut self, name: &str) -> BTreeMap<String, String> {
+    pub(crate) fn user_labels(&mut self, name: &str) -> BTreeMap<String, String> {
         let mut labels = self.labels(name);
         labels.retain(|key, _| !key.starts_with("com.docker.stack."));
         labels
     }
 
     /// Removes fields that have no meaning in a stack file.
-    pub(super) fn ignore(&mut self, names: &[&str]) {
+    pub fn ignore(&mut self, names: &[&str]) {
         for name in names {
             self.0.remove(*name);
         }
     }
 
+    /// Takes a field of any type; null if there is none.
+    pub fn remove(&mut self, name: &str) -> Value {
+        self.0.remove(name).unwrap_or_default()
+    }
+
     /// Reads an object inside this one. What `read` does not take stays.
-    pub(super) fn within<T>(&mut self, name: &str, read: impl FnOnce(&mut Self) -> T) -> T {
+    pub fn within<T>(&mut self, name: &str, read: impl FnOnce(&mut Self) -> T) -> T {
         let mut inner = self.0.get(name).map(Self::new).unwrap_or_default();
         let result = read(&mut inner);
         if self.0.get(name).is_some_and(Value::is_object) {
@@ -95,12 +100,12 @@ impl Fields {
     }
 
     /// Whether there is an object with this name.
-    pub(super) fn has(&self, name: &str) -> bool {
+    pub(crate) fn has(&self, name: &str) -> bool {
         self.0.get(name).is_some_and(Value::is_object)
     }
 
     /// Reads a list of objects. What `read` does not take stays.
-    pub(super) fn each<T>(&mut self, name: &str, mut read: impl FnMut(&mut Self) -> T) -> Vec<T> {
+    pub fn each<T>(&mut self, name: &str, mut read: impl FnMut(&mut Self) -> T) -> Vec<T> {
         let mut results = Vec::new();
         for item in self.0.get_mut(name).and_then(Value::as_array_mut).into_iter().flatten() {
             let mut inner = Self::new(item);
@@ -112,8 +117,13 @@ impl Fields {
         results
     }
 
+    /// The fields that nobody took.
+    pub fn into_value(self) -> Value {
+        Value::Object(self.0)
+    }
+
     /// The paths and values of the fields that nobody took, without empty ones.
-    pub(super) fn left(&self) -> Vec<String> {
+    pub(crate) fn left(&self) -> Vec<String> {
         let mut found = Vec::new();
         collect(&Value::Object(self.0.clone()), "", &mut found);
         found

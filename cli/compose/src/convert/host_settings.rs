@@ -3,19 +3,12 @@
 use skep_model::units::parse_bytes;
 use skep_model::{DiskLimit, DiskLimitKind, HostSettings, VendorDevice};
 
+use crate::keys::host_setting_reader;
 use crate::reader::{Field, Findings};
 
 /// Reads one of these keys. Returns false if the key is a different one.
-pub(super) fn sharing(entry: &Field<'_>, spec: &mut HostSettings, out: &mut Findings) -> bool {
+pub(super) fn host_settings(entry: &Field<'_>, spec: &mut HostSettings, out: &mut Findings) -> bool {
     match entry.key {
-        "cpu_shares" => spec.shares.cpu_shares = entry.number(out).unwrap_or_default(),
-        "cpuset" => spec.shares.cpus = entry.word(out).unwrap_or_default(),
-        // Docker takes -1 for the node's value.
-        "mem_swappiness" if entry.word(&mut Findings::default()).as_deref() == Some("-1") => {}
-        "mem_swappiness" => spec.shares.swappiness = entry.number(out),
-        "oom_kill_disable" => spec.oom_kill_disabled = entry.switch(out).unwrap_or_default(),
-        "domainname" => spec.domain = entry.text(out).unwrap_or_default(),
-        "cgroup" => spec.node_cgroups = entry.parsed(out, is_of_node).unwrap_or_default(),
         "blkio_config" => entry.entries(out).iter().for_each(|part| disks(part, spec, out)),
         "gpus" if entry.is_list() => {
             for item in entry.items(out) {
@@ -23,16 +16,12 @@ pub(super) fn sharing(entry: &Field<'_>, spec: &mut HostSettings, out: &mut Find
             }
         }
         "gpus" => spec.vendor_devices.extend(entry.parsed(out, count)),
-        _ => return false,
+        key => {
+            let Some(read) = host_setting_reader(key) else { return false };
+            read(entry, spec, out);
+        }
     }
     true
-}
-
-fn is_of_node(text: &str) -> Result<bool, String> {
-    match text {
-        "host" | "private" => Ok(text == "host"),
-        _ => Err(format!("'{text}' is not a cgroup namespace: use host or private")),
-    }
 }
 
 fn disks(part: &Field<'_>, spec: &mut HostSettings, out: &mut Findings) {

@@ -1,0 +1,31 @@
+//! What is read from a running swarm.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+/// The objects of a swarm, each as Docker's API lists it.
+#[derive(Clone, Debug, Default)]
+pub struct SwarmObjects {
+    /// The swarm itself (`GET /swarm`).
+    pub cluster: Value,
+    /// The services (`GET /services`).
+    pub services: Vec<Value>,
+    /// The networks (`GET /networks`).
+    pub networks: Vec<Value>,
+    /// The configs (`GET /configs`).
+    pub configs: Vec<Value>,
+    /// Whether Traefik's labels become routes even if a service has ports 80 or 443, which routes need.
+    pub replaces_traefik: bool,
+}
+
+impl SwarmObjects {
+    /// The ids of networks that services use and that are not here. Docker does not list its network `host`.
+    pub fn missing_networks(&self) -> BTreeSet<String> {
+        let lists = self.services.iter().map(|service| &service["Spec"]["TaskTemplate"]["Networks"]);
+        let used =
+            lists.filter_map(Value::as_array).flatten().filter_map(|network| network["Target"].as_str());
+        let known = |id: &&str| self.networks.iter().any(|network| network["Id"] == *id);
+        used.filter(|id| !known(id)).map(str::to_owned).collect()
+    }
+}
