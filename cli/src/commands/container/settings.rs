@@ -8,7 +8,7 @@ use skep_model::Ulimit;
 use skep_rest::{Device, DeviceRequest, HostConfig};
 
 use crate::commands::pairs;
-use crate::commands::service::flags::ulimit;
+use crate::commands::service::flags::{KernelFlags, ulimit};
 
 /// What the container may do on its node, and how much of it.
 #[derive(Debug, Args)]
@@ -16,12 +16,8 @@ pub(super) struct Settings {
     /// Give extended privileges to the container: nearly all that root may do on this host.
     #[arg(long)]
     privileged: bool,
-    /// Add Linux capabilities.
-    #[arg(long, value_name = "CAPABILITY")]
-    cap_add: Vec<String>,
-    /// Drop Linux capabilities.
-    #[arg(long, value_name = "CAPABILITY")]
-    cap_drop: Vec<String>,
+    #[command(flatten)]
+    kernel: KernelFlags,
     /// Security options: no-new-privileges, seccomp=FILE (a seccomp profile) or unconfined, apparmor=PROFILE or
     /// unconfined, systempaths=unconfined.
     #[arg(long, value_name = "OPTION")]
@@ -51,9 +47,6 @@ pub(super) struct Settings {
     /// Ulimit options.
     #[arg(long, value_name = "NAME=SOFT[:HARD]", value_parser = ulimit)]
     ulimit: Vec<Ulimit>,
-    /// Tune host's OOM preferences (-1000 to 1000).
-    #[arg(long, value_name = "NUMBER", allow_hyphen_values = true)]
-    oom_score_adj: Option<i32>,
     /// PID namespace to use: host, container:NAME, or one of its own.
     #[arg(long, value_name = "MODE")]
     pid: Option<String>,
@@ -95,8 +88,7 @@ impl Settings {
             (host.masked_paths, host.readonly_paths) = (Some(Vec::new()), Some(Vec::new()));
         }
         host.privileged = self.privileged;
-        host.cap_add = list(&self.cap_add);
-        host.cap_drop = list(&self.cap_drop);
+        self.kernel.put(host);
         let security = security.into_iter().map(with_profile).collect::<Result<Vec<_>, _>>()?;
         host.security_opt = list(&security);
         self.put_devices(host);
@@ -109,7 +101,6 @@ impl Settings {
         host.group_add = list(&self.group_add);
         host.sysctls = (!self.sysctl.is_empty()).then(|| pairs(&self.sysctl));
         host.ulimits = (!self.ulimit.is_empty()).then(|| self.ulimit.iter().map(Into::into).collect());
-        host.oom_score_adj = self.oom_score_adj.unwrap_or_default();
         (host.pid_mode, host.ipc_mode, host.uts_mode) = (text(&self.pid), text(&self.ipc), text(&self.uts));
         host.extra_hosts = list(&self.add_host);
         host.dns = list(&self.dns);

@@ -10,7 +10,7 @@ use super::finish::{self, Command, Parent};
 use super::root::Root;
 use super::{apparmor, hooks, mounts, neighbours, overlay, paths, standard, sys, terminal, user};
 use crate::cgroup::{Group, Hierarchies};
-use crate::config::{ContainerConfig, DeviceRule, Network};
+use crate::config::{ContainerConfig, DeviceRule, LaterSettings, Network};
 use crate::error::Step;
 use crate::{Failure, FailureKind};
 
@@ -27,20 +27,35 @@ pub(super) struct Plan<'a> {
 /// Sets up the container around this process, waits for the start and runs the command.
 pub(super) fn run(plan: &Plan<'_>, channel: &Channel) -> Result<Infallible, Failure> {
     let config = plan.config;
+    // Without `..`, so that a new setting does not compile until something applies it.
+    let LaterSettings {
+        network_at,
+        node_cgroups,
+        apparmor,
+        // See `hooks.rs` and `Group::add_later`.
+        hooks: _,
+        disk_weights: _,
+        oom_kill_disabled: _,
+        // The keeper handles these before it starts this process.
+        network_of: _,
+        ipc_of: _,
+        pid_of: _,
+        leased: _,
+    } = &config.later;
     let system = FailureKind::System;
     sys::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL as libc::c_ulong)
         .step(system, || "parent death signal")?;
     rustix::process::setsid().step(system, || "new session")?;
     rustix::process::umask(rustix::fs::Mode::empty());
     finish::set_oom_score(&config.process, channel);
-    if let Some(path) = &config.later.network_at {
+    if let Some(path) = network_at {
         neighbours::enter_network(path)?;
     }
     neighbours::enter(&config.neighbours)?;
     plan.group.create_v1(&config.resources, plan.rules)?;
     plan.group.add_later(&config.later)?;
     plan.group.join_v1()?;
-    if !config.later.node_cgroups {
+    if !node_cgroups {
         sys::unshare(libc::CLONE_NEWCGROUP).step(system, || "new cgroup namespace")?;
     }
     let parent = match config.process.init {
@@ -49,7 +64,7 @@ pub(super) fn run(plan: &Plan<'_>, channel: &Channel) -> Result<Infallible, Fail
     };
     let root = build_root(plan)?;
     hooks::run(config)?;
-    apparmor::enter_at_exec(config.later.apparmor.as_deref())?;
+    apparmor::enter_at_exec(apparmor.as_deref())?;
     let identity = user::resolve(&root, &config.process.user, &config.process.additional_groups)?;
     let console = match config.process.terminal {
         true => Some(terminal::open(&root, true).step(system, || "terminal")?),

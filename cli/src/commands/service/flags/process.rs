@@ -5,9 +5,9 @@ use std::time::Duration;
 use clap::Args;
 use skep_client::Failure;
 use skep_model::units::parse_duration;
-use skep_model::{ContainerSpec, ServiceSpec};
+use skep_model::ServiceSpec;
 
-use super::lists::add_words;
+use super::kernel::KernelFlags;
 
 /// Settings of the container's process.
 #[derive(Debug, Args)]
@@ -42,15 +42,8 @@ pub(crate) struct Process {
     /// Time to wait before force killing a container.
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     stop_grace_period: Option<Duration>,
-    /// Add Linux capabilities.
-    #[arg(long, value_name = "CAPABILITY")]
-    cap_add: Vec<String>,
-    /// Drop Linux capabilities.
-    #[arg(long, value_name = "CAPABILITY")]
-    cap_drop: Vec<String>,
-    /// Tune host's OOM preferences (-1000 to 1000).
-    #[arg(long, value_name = "NUMBER", allow_hyphen_values = true)]
-    oom_score_adj: Option<i32>,
+    #[command(flatten)]
+    kernel: KernelFlags,
     /// Docker's flag for Windows containers.
     #[arg(long, hide = true)]
     credential_spec: Option<String>,
@@ -76,30 +69,11 @@ impl Process {
         );
         set(&mut container.tty, self.tty.as_ref());
         set(&mut container.read_only, self.read_only.as_ref());
-        set(&mut container.oom_score_adj, self.oom_score_adj.as_ref());
         container.init = self.init.or(container.init);
         container.stop_grace = self.stop_grace_period.or(container.stop_grace);
-        self.capabilities(container);
+        self.kernel.apply(container);
         Ok(())
     }
-
-    /// Adding a capability removes it from the dropped ones, and the other way round.
-    fn capabilities(&self, container: &mut ContainerSpec) {
-        let (added, dropped) = (capabilities(&self.cap_add), capabilities(&self.cap_drop));
-        container.capability_drop.retain(|word| !added.contains(word));
-        container.capability_add.retain(|word| !dropped.contains(word));
-        add_words(&mut container.capability_add, &added);
-        add_words(&mut container.capability_drop, &dropped);
-    }
-}
-
-/// Capabilities in the form that Docker stores: `CAP_NET_ADMIN`, `ALL`.
-fn capabilities(words: &[String]) -> Vec<String> {
-    let whole = |word: &String| {
-        let word = word.to_ascii_uppercase();
-        if word == "ALL" || word.starts_with("CAP_") { word } else { format!("CAP_{word}") }
-    };
-    words.iter().map(whole).collect()
 }
 
 /// Replaces a value if a new one is given.

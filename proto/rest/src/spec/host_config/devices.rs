@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use skep_model::VendorDevice;
+use skep_model::{DeviceKind, DeviceRule, VendorDevice};
 
 use crate::Unsupported;
 
@@ -71,6 +71,32 @@ impl DeviceRequest {
                 Ok(count) if count > 0 => Ok(vec![VendorDevice::Gpus(Some(count))]),
                 _ => refused(format!("'{count}' is not a number of devices; -1 means all")),
             },
+        }
+    }
+}
+
+pub(super) fn parse_rule(text: &str) -> Result<DeviceRule, Unsupported> {
+    text.parse::<DeviceRule>()
+        .map_err(|error| Unsupported::value("HostConfig.DeviceCgroupRules", error.reason))
+}
+
+pub(super) fn rule_text(rule: &DeviceRule) -> String {
+    let kind = rule.kind.map_or('a', |kind| if kind == DeviceKind::Block { 'b' } else { 'c' });
+    let number = |number: Option<u32>| number.map_or_else(|| "*".into(), |number| number.to_string());
+    format!("{kind} {}:{} {}", number(rule.major), number(rule.minor), rule.permissions)
+}
+
+pub(super) fn device_request(device: &VendorDevice) -> DeviceRequest {
+    let gpu = DeviceRequest { capabilities: Some(vec![vec!["gpu".into()]]), ..DeviceRequest::default() };
+    match device {
+        VendorDevice::Named(name) => DeviceRequest {
+            driver: "cdi".into(),
+            device_ids: Some(vec![name.clone()]),
+            ..DeviceRequest::default()
+        },
+        VendorDevice::Gpu(name) => DeviceRequest { device_ids: Some(vec![name.clone()]), ..gpu },
+        VendorDevice::Gpus(count) => {
+            DeviceRequest { count: count.and_then(|count| count.try_into().ok()).unwrap_or(-1), ..gpu }
         }
     }
 }

@@ -2,8 +2,10 @@
 
 mod devices;
 mod fields;
-mod host_settings;
+mod neighbours;
+mod parts;
 mod process;
 
 pub use devices::{DeviceRequest, ThrottleDevice, WeightDevice};
-pub use fields::{HostConfig, LogDriver, PortBinding, RestartPolicyName};
+pub use fields::{HostConfig, TaskHostConfig};
+pub use parts::{LogDriver, PortBinding, RestartPolicyName};

@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use skep_model::{self as model, NamespaceMode, RestartMode, SeccompMode, Shares};
+use skep_model::{self as model, NamespaceMode, RestartMode, SeccompMode};
 
 use super::fields::HostConfig;
 use crate::Unsupported;
@@ -12,6 +12,18 @@ use crate::spec::namespace;
 const CPU_PERIOD_US: u64 = 100_000;
 
 impl HostConfig {
+    pub(crate) fn resources(&self) -> Result<model::Resources, Unsupported> {
+        let limits = model::Limits {
+            nano_cpus: self.cpu_limit(),
+            memory_bytes: self.memory,
+            pids: u64::try_from(self.pids_limit.unwrap_or_default()).unwrap_or_default(),
+            swap_bytes: self.swap()?,
+        };
+        let reservations =
+            model::Reservations { memory_bytes: self.memory_reservation, ..Default::default() };
+        Ok(model::Resources { limits, reservations })
+    }
+
     /// Puts the settings of its process into a container's spec.
     pub(crate) fn fill(&self, container: &mut model::ContainerSpec) -> Result<(), Unsupported> {
         let list = |list: &Option<Vec<String>>| list.clone().unwrap_or_default();
@@ -37,18 +49,6 @@ impl HostConfig {
         container.ipc_mode = of_node(&self.ipc_mode);
         container.uts_mode = namespace("HostConfig.UTSMode", &self.uts_mode)?;
         self.security_opt.iter().flatten().try_for_each(|option| secure(container, option))
-    }
-
-    pub(crate) fn shares(&self) -> Result<Shares, Unsupported> {
-        let swappiness = self.memory_swappiness.filter(|value| *value != -1).map(u64::try_from);
-        let wrong = |_| Unsupported::value("HostConfig.MemorySwappiness", "must be between 0 and 100, or -1");
-        Ok(Shares {
-            cpu_shares: self.cpu_shares,
-            cpus: self.cpuset_cpus.clone(),
-            memory_nodes: self.cpuset_mems.clone(),
-            disk_weight: self.blkio_weight,
-            swappiness: swappiness.transpose().map_err(wrong)?,
-        })
     }
 
     /// The limit on CPU time in billionths of a CPU, from either of the two ways to write it.

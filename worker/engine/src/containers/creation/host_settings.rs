@@ -65,26 +65,40 @@ impl Containers {
         neighbours: &Neighbours,
         config: &mut ContainerConfig,
     ) -> Result<StoredHostSettings, EngineError> {
+        // Without `..`, so that a new setting does not compile until it is passed on.
+        let HostSettings {
+            seccomp_profile,
+            node_cgroups,
+            domain,
+            device_rules,
+            vendor_devices,
+            disks,
+            oom_kill_disabled,
+            // They are in the configuration already.
+            shares: _,
+            masked_paths: _,
+            readonly_paths: _,
+        } = host_settings;
         let id = |name: &String| Ok::<_, EngineError>(self.table.find(name)?.info.id.clone());
         let ipc_of = match &neighbours.memory {
             SharedMemory::Container(other) => Some(self.shareable(other)?),
             SharedMemory::Private | SharedMemory::Shareable => None,
         };
-        if host_settings.oom_kill_disabled && read_host_facts().cgroup_version == 2 {
+        if *oom_kill_disabled && read_host_facts().cgroup_version == 2 {
             let reason = "this node has control groups of version 2, which cannot turn off the out-of-memory killer: use \
                           --oom-score-adj -1000, which lets it kill other processes first";
             return Err(EngineError::Invalid(reason.into()));
         }
-        if let Some(text) = &host_settings.seccomp_profile {
+        if let Some(text) = seccomp_profile {
             let refused = |failure: skep_keeper::Failure| EngineError::Invalid(failure.message);
             config.seccomp = Seccomp::Profile(Box::new(SeccompProfile::read(text).map_err(refused)?));
             check_profile(config).map_err(refused)?;
         }
-        if !host_settings.domain.is_empty() {
-            config.sysctls.entry(DOMAIN.into()).or_insert_with(|| host_settings.domain.clone());
+        if !domain.is_empty() {
+            config.sysctls.entry(DOMAIN.into()).or_insert_with(|| domain.clone());
         }
-        config.resources.device_rules.extend(host_settings.device_rules.iter().flat_map(rules));
-        let vendor_devices = self.cdi.names(&host_settings.vendor_devices)?;
+        config.resources.device_rules.extend(device_rules.iter().flat_map(rules));
+        let vendor_devices = self.cdi.names(vendor_devices)?;
         // The same happens at each start. A container that could never start is not created.
         self.cdi.add(&vendor_devices, &mut config.clone())?;
         let stored = StoredHostSettings {
@@ -92,13 +106,13 @@ impl Containers {
             later: LaterSettings {
                 ipc_of,
                 pid_of: neighbours.pid_of.as_ref().map(id).transpose()?,
-                node_cgroups: host_settings.node_cgroups,
-                oom_kill_disabled: host_settings.oom_kill_disabled,
+                node_cgroups: *node_cgroups,
+                oom_kill_disabled: *oom_kill_disabled,
                 ..LaterSettings::default()
             },
             shareable: neighbours.memory == SharedMemory::Shareable,
-            domain: host_settings.domain.clone(),
-            disks: host_settings.disks.iter().map(StoredDisk::of).collect(),
+            domain: domain.clone(),
+            disks: disks.iter().map(StoredDisk::of).collect(),
             vendor_devices,
         };
         stored.complete(config.clone())?;

@@ -1,62 +1,11 @@
-//! Settings of a single container that tie it to its node and to other containers there.
+//! What a standalone container shares with other containers of its node.
 
-use skep_model::{
-    DeviceRule, DiskLimit, DiskLimitKind, HostSettings, Neighbours, SharedMemory, VendorDevice, VolumesFrom,
-};
+use skep_model::{Neighbours, SharedMemory, VolumesFrom};
 
-use super::devices::{DeviceRequest, ThrottleDevice, WeightDevice};
 use super::fields::HostConfig;
 use crate::Unsupported;
 
 impl HostConfig {
-    pub(crate) fn host_settings(&self) -> Result<HostSettings, Unsupported> {
-        let only = |field: &str, value: &str, known: &[&str], reason: &str| match known.contains(&value) {
-            true => Ok(()),
-            false => Err(Unsupported::value(field, format!("'{value}': {reason}"))),
-        };
-        only(
-            "HostConfig.CgroupnsMode",
-            &self.cgroupns_mode,
-            &["", "private", "host"],
-            "use private or host",
-        )?;
-        only(
-            "HostConfig.UsernsMode",
-            &self.userns_mode,
-            &["", "host"],
-            "containers have no user namespaces: use host",
-        )?;
-        only("HostConfig.VolumeDriver", &self.volume_driver, &["", "local"], "volumes are local: use local")?;
-        only("HostConfig.Isolation", &self.isolation, &["", "default"], "Linux has only the default")?;
-        let runtimes = ["", crate::RUNTIME, "runc", "io.containerd.runc.v2"];
-        only(
-            "HostConfig.Runtime",
-            &self.runtime,
-            &runtimes,
-            "Skep runs containers itself, as runc does: leave it out",
-        )?;
-        // Older clients write a colon.
-        let options = self.security_opt.iter().flatten().filter_map(|option| option.split_once(['=', ':']));
-        let mut profiles =
-            options.filter(|(key, text)| *key == "seccomp" && text.trim_start().starts_with('{'));
-        let all = |list: &Option<Vec<String>>| list.clone().unwrap_or_default();
-        Ok(HostSettings {
-            seccomp_profile: profiles.next_back().map(|(_, text)| text.to_owned()),
-            shares: self.shares()?,
-            masked_paths: self.masked_paths.clone(),
-            readonly_paths: self.readonly_paths.clone(),
-            node_cgroups: self.cgroupns_mode == "host",
-            device_rules: all(&self.device_cgroup_rules)
-                .iter()
-                .map(|text| rule(text))
-                .collect::<Result<_, _>>()?,
-            vendor_devices: self.vendor_devices()?,
-            disks: self.disks(),
-            oom_kill_disabled: self.oom_kill_disable == Some(true),
-            domain: String::new(),
-        })
-    }
-
     pub(crate) fn neighbours(&self) -> Result<Neighbours, Unsupported> {
         Ok(Neighbours {
             volumes_from: self
@@ -92,31 +41,6 @@ impl HostConfig {
             }
         }
     }
-
-    fn disks(&self) -> Vec<DiskLimit> {
-        let rates = [
-            (&self.blkio_device_read_bps, DiskLimitKind::ReadBytes),
-            (&self.blkio_device_write_bps, DiskLimitKind::WriteBytes),
-            (&self.blkio_device_read_iops, DiskLimitKind::Reads),
-            (&self.blkio_device_write_iops, DiskLimitKind::Writes),
-        ];
-        let limit =
-            |disk: &ThrottleDevice, kind| DiskLimit { path: disk.path.clone(), kind, value: disk.rate };
-        let rates = rates
-            .into_iter()
-            .flat_map(|(disks, kind)| disks.iter().flatten().map(move |disk| limit(disk, kind)));
-        let weight = |disk: &WeightDevice| DiskLimit {
-            path: disk.path.clone(),
-            kind: DiskLimitKind::Weight,
-            value: disk.weight.into(),
-        };
-        rates.chain(self.blkio_weight_device.iter().flatten().map(weight)).collect()
-    }
-
-    fn vendor_devices(&self) -> Result<Vec<VendorDevice>, Unsupported> {
-        let wanted = self.device_requests.iter().flatten().map(DeviceRequest::read);
-        Ok(wanted.collect::<Result<Vec<_>, _>>()?.concat())
-    }
 }
 
 fn other(mode: &str) -> Option<String> {
@@ -140,13 +64,10 @@ fn from(text: &str) -> Result<VolumesFrom, Unsupported> {
     Ok(VolumesFrom { container: container.to_owned(), read_only })
 }
 
-fn rule(text: &str) -> Result<DeviceRule, Unsupported> {
-    text.parse::<DeviceRule>()
-        .map_err(|error| Unsupported::value("HostConfig.DeviceCgroupRules", error.reason))
-}
-
 #[cfg(test)]
 mod tests {
+    use skep_model::{DiskLimitKind, HostSettings, VendorDevice};
+
     use super::*;
 
     fn read(text: &str) -> Result<(HostSettings, Neighbours), String> {
