@@ -10,7 +10,7 @@ use skep_model::limits::VARIABLE_FILE_BYTES_MAX;
 use crate::caller::{Caller, Dialect};
 use crate::interpolate::{Variables, interpolate, metered};
 use crate::look_alike::variable_warnings;
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 /// What a file of variables says.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -54,7 +54,7 @@ pub(crate) fn read_file(
     syntax: Syntax<'_>,
     caller: Caller<'_>,
     place: &Field<'_>,
-    out: &mut Findings,
+    out: &mut Diagnostics,
 ) -> Vec<(String, Option<String>)> {
     match caller.text(path, VARIABLE_FILE_BYTES_MAX).map(|text| read(&text, syntax, &out.budget)) {
         Ok(Ok(VariableFile { variables, warnings })) => {
@@ -83,10 +83,10 @@ fn read(text: &str, syntax: Syntax<'_>, budget: &Budget) -> Result<VariableFile,
                 (syntax.above)(wanted).or_else(own).or_else(|| (syntax.below)(wanted))
             };
             let (value, mut warnings) = match value {
-                Value::Missing => (Ok(None), Vec::new()),
-                Value::Literal(text) => (Ok(Some(text)), Vec::new()),
-                Value::Bare(text) => some(interpolate(text, &known, budget)),
-                Value::Quoted(text) => some(interpolate(&unescaped(text, syntax.dialect), &known, budget)),
+                RawValue::Missing => (Ok(None), Vec::new()),
+                RawValue::Literal(text) => (Ok(Some(text)), Vec::new()),
+                RawValue::Bare(text) => some(interpolate(text, &known, budget)),
+                RawValue::Quoted(text) => some(interpolate(&unescaped(text, syntax.dialect), &known, budget)),
             };
             if stray {
                 warnings.push("the text after the closing quote is not part of the value".to_owned());
@@ -109,12 +109,12 @@ fn some<T>((value, warnings): (Result<String, String>, T)) -> (Result<Option<Str
 /// `NAME=value` as it is written.
 struct Statement<'t> {
     name: &'t str,
-    value: Value<'t>,
+    value: RawValue<'t>,
     /// Whether more than a comment follows the closing quote.
     stray: bool,
 }
 
-enum Value<'t> {
+enum RawValue<'t> {
     Missing,
     /// In single quotes, or in a raw file.
     Literal(String),
@@ -137,18 +137,19 @@ fn statement(text: &str, raw: bool) -> Result<(Option<Statement<'_>>, &str), Str
         return Err(format!("'{name}' is not a valid variable name: use NAME=value"));
     }
     let whole = |value| Ok((Some(Statement { name, value, stray: false }), after));
-    let Some((_, value)) = parts else { return whole(Value::Missing) };
+    let Some((_, value)) = parts else { return whole(RawValue::Missing) };
     if raw {
-        return whole(Value::Literal(value.trim_start().to_owned()));
+        return whole(RawValue::Literal(value.trim_start().to_owned()));
     }
     let Some(quote) = value.trim_start().chars().next().filter(|c| matches!(c, '\'' | '"')) else {
-        return whole(Value::Bare(without_comment(value).trim()));
+        return whole(RawValue::Bare(without_comment(value).trim()));
     };
     // A quoted value may continue on the following lines.
     let opened = text.split_once(quote).map_or("", |(_, opened)| opened);
     let (inner, tail) = closed(opened, quote).ok_or_else(|| format!("{name}: a {quote} is never closed"))?;
     let (tail, after) = tail.split_once('\n').unwrap_or((tail, ""));
-    let value = if quote == '"' { Value::Quoted(inner) } else { Value::Literal(inner.replace("\\'", "'")) };
+    let value =
+        if quote == '"' { RawValue::Quoted(inner) } else { RawValue::Literal(inner.replace("\\'", "'")) };
     Ok((Some(Statement { name, value, stray: !is_blank(tail) }), after))
 }
 

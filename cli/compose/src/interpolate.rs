@@ -6,8 +6,8 @@ use std::cell::RefCell;
 use skep_model::Budget;
 use skep_model::limits::{STACK_VALUE_BYTES_MAX, VARIABLE_DEPTH_MAX};
 
-use crate::problem::Findings;
-use crate::yaml::{Kind, Node, join};
+use crate::problem::Diagnostics;
+use crate::yaml::{Node, NodeKind, join};
 
 /// Looks up the value of a variable.
 pub(crate) type Variables<'a> = &'a dyn Fn(&str) -> Option<String>;
@@ -30,9 +30,9 @@ pub(crate) fn metered<'a>(env: Variables<'a>, budget: &'a Budget) -> impl Fn(&st
 }
 
 /// Replaces the variables in all values below a node. Keys are not changed.
-pub(crate) fn interpolate_all(node: &mut Node, path: &str, env: Variables<'_>, out: &mut Findings) {
+pub(crate) fn interpolate_all(node: &mut Node, path: &str, env: Variables<'_>, out: &mut Diagnostics) {
     match &mut node.kind {
-        Kind::Scalar(scalar) if scalar.text.contains('$') => {
+        NodeKind::Scalar(scalar) if scalar.text.contains('$') => {
             let (expanded, warnings) = interpolate(&scalar.text, env, &out.budget);
             match expanded {
                 Ok(text) => {
@@ -43,13 +43,13 @@ pub(crate) fn interpolate_all(node: &mut Node, path: &str, env: Variables<'_>, o
             }
             warnings.into_iter().for_each(|warning| out.warn(node.at, path, warning));
         }
-        Kind::Scalar(_) => {}
-        Kind::Sequence(items) => {
+        NodeKind::Scalar(_) => {}
+        NodeKind::Sequence(items) => {
             for (index, item) in items.iter_mut().enumerate() {
                 interpolate_all(item, &format!("{path}[{index}]"), env, out);
             }
         }
-        Kind::Mapping(entries) => {
+        NodeKind::Mapping(entries) => {
             for entry in entries {
                 interpolate_all(&mut entry.value, &join(path, &entry.key), env, out);
             }

@@ -9,11 +9,11 @@ use crate::Problem;
 use crate::caller::{Caller, Dialect, Source};
 use crate::convert::{StackBuild, convert};
 use crate::interpolate::{interpolate, metered};
-use crate::long_form::Spelling;
+use crate::long_form::LoadOptions;
 use crate::merge::{has_variables, merge};
-use crate::problem::{Finding, Findings, Position};
+use crate::problem::{Diagnostic, Diagnostics, Position};
 use crate::resolve::{HostPath, Profiles, add_aliases, add_names, host_paths, read_env_files, share_volumes};
-use crate::yaml::{Kind, Node, documents, write};
+use crate::yaml::{Node, NodeKind, documents, write};
 
 const START: Position = Position { file: 0, line: 1, column: 1 };
 
@@ -50,10 +50,14 @@ pub struct Outline {
 /// # Errors
 /// All mistakes in the files, in order: invalid syntax, unknown keys, wrong types and invalid values.
 pub fn load(sources: &[Source<'_>], caller: Caller<'_>) -> Result<Loaded, Vec<Problem>> {
-    finish(read(sources, Spelling { caller, variables_stay: false }, |mut tree, profiles, spelling, out| {
-        resolve(&mut tree, profiles, sources.len(), spelling, out);
-        convert(&tree, profiles, spelling.caller, out)
-    }))
+    finish(read(
+        sources,
+        LoadOptions { caller, variables_stay: false },
+        |mut tree, profiles, options, out| {
+            resolve(&mut tree, profiles, sources.len(), options, out);
+            convert(&tree, profiles, options.caller, out)
+        },
+    ))
 }
 
 /// The images that the files build for their services. [`load`] gives the warnings.
@@ -61,15 +65,16 @@ pub fn load(sources: &[Source<'_>], caller: Caller<'_>) -> Result<Loaded, Vec<Pr
 /// # Errors
 /// See [`load`].
 pub fn builds(sources: &[Source<'_>], caller: Caller<'_>) -> Result<Vec<StackBuild>, Vec<Problem>> {
-    let found = read(sources, Spelling { caller, variables_stay: false }, |tree, profiles, spelling, out| {
-        crate::convert::builds(&tree, profiles, spelling.caller, out)
-    });
+    let found =
+        read(sources, LoadOptions { caller, variables_stay: false }, |tree, profiles, options, out| {
+            crate::convert::builds(&tree, profiles, options.caller, out)
+        });
     Ok(finish(found)?.spec)
 }
 
 /// What the files say beside the spec. Skips what cannot be read; [`load`] reports why.
 pub fn outline(sources: &[Source<'_>], caller: Caller<'_>) -> Outline {
-    let found = read(sources, Spelling { caller, variables_stay: false }, |mut tree, profiles, _, out| {
+    let found = read(sources, LoadOptions { caller, variables_stay: false }, |mut tree, profiles, _, out| {
         share_volumes(&mut tree, profiles, out);
         let services = tree.section("services").iter().map(|service| service.key.clone()).collect();
         let has_policy = |service: &Node| {
@@ -108,10 +113,10 @@ pub fn config(
     caller: Caller<'_>,
     variables_stay: bool,
 ) -> Result<Loaded<String>, Vec<Problem>> {
-    finish(read(sources, Spelling { caller, variables_stay }, |mut tree, profiles, spelling, out| {
-        resolve(&mut tree, profiles, sources.len(), spelling, out);
+    finish(read(sources, LoadOptions { caller, variables_stay }, |mut tree, profiles, options, out| {
+        resolve(&mut tree, profiles, sources.len(), options, out);
         if !variables_stay {
-            convert(&tree, profiles, spelling.caller, out);
+            convert(&tree, profiles, options.caller, out);
             if caller.dialect == Dialect::Compose {
                 profiles.remove_inactive(&mut tree);
                 add_names(&mut tree, caller);
@@ -125,36 +130,42 @@ pub fn config(
 /// Merges the files and makes something of their tree, all within one budget.
 fn read<T: Default>(
     sources: &[Source<'_>],
-    spelling: Spelling<'_>,
-    make: impl FnOnce(Node, &Profiles, Spelling<'_>, &mut Findings) -> T,
-) -> (T, Findings) {
-    let mut out = Findings::default();
+    options: LoadOptions<'_>,
+    make: impl FnOnce(Node, &Profiles, LoadOptions<'_>, &mut Diagnostics) -> T,
+) -> (T, Diagnostics) {
+    let mut out = Diagnostics::default();
     let budget = Rc::clone(&out.budget);
-    let made = spelling.caller.metered(&budget, |caller| {
-        let spelling = Spelling { caller, ..spelling };
-        let tree = merge(sources, spelling, &mut out);
+    let made = options.caller.metered(&budget, |caller| {
+        let options = LoadOptions { caller, ..options };
+        let tree = merge(sources, options, &mut out);
         let profiles = Profiles::read(&tree, caller, &mut out);
-        if budget.check().is_ok() { make(tree, &profiles, spelling, &mut out) } else { T::default() }
+        if budget.check().is_ok() { make(tree, &profiles, options, &mut out) } else { T::default() }
     });
     (made, out)
 }
 
 /// Resolves what services say about other files and services.
-fn resolve(tree: &mut Node, profiles: &Profiles, sources: usize, spelling: Spelling<'_>, out: &mut Findings) {
-    read_env_files(tree, profiles, sources, spelling, out);
-    if !spelling.variables_stay {
+fn resolve(
+    tree: &mut Node,
+    profiles: &Profiles,
+    sources: usize,
+    options: LoadOptions<'_>,
+    out: &mut Diagnostics,
+) {
+    read_env_files(tree, profiles, sources, options, out);
+    if !options.variables_stay {
         share_volumes(tree, profiles, out);
-        add_aliases(tree, profiles, spelling.caller.dialect, out);
+        add_aliases(tree, profiles, options.caller.dialect, out);
     }
 }
 
 /// Returns the result with its warnings, or the errors if there are any.
-fn finish<T>((spec, mut out): (T, Findings)) -> Result<Loaded<T>, Vec<Problem>> {
+fn finish<T>((spec, mut out): (T, Diagnostics)) -> Result<Loaded<T>, Vec<Problem>> {
     let names = std::mem::take(&mut out.files);
-    let reported = |mut findings: Vec<Finding>| {
-        findings.sort();
-        findings.dedup();
-        findings.into_iter().map(|finding| finding.in_files(&names)).collect()
+    let reported = |mut diagnostics: Vec<Diagnostic>| {
+        diagnostics.sort();
+        diagnostics.dedup();
+        diagnostics.into_iter().map(|diagnostic| diagnostic.in_files(&names)).collect()
     };
     if !out.is_within_budget(START, "") {
         return Err(reported(Vec::from_iter(out.over_budget)));
@@ -170,9 +181,9 @@ fn finish<T>((spec, mut out): (T, Findings)) -> Result<Loaded<T>, Vec<Problem>> 
 pub(crate) fn escape(tree: &mut Node) {
     fn all(node: &mut Node) {
         match &mut node.kind {
-            Kind::Scalar(scalar) => scalar.text = scalar.text.replace('$', "$$"),
-            Kind::Sequence(items) => items.iter_mut().for_each(all),
-            Kind::Mapping(entries) => entries.iter_mut().for_each(|entry| all(&mut entry.value)),
+            NodeKind::Scalar(scalar) => scalar.text = scalar.text.replace('$', "$$"),
+            NodeKind::Sequence(items) => items.iter_mut().for_each(all),
+            NodeKind::Mapping(entries) => entries.iter_mut().for_each(|entry| all(&mut entry.value)),
         }
     }
     tree.entries_mut().iter_mut().filter(|entry| has_variables(&entry.key)).for_each(|entry| {

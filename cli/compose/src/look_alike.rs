@@ -1,8 +1,8 @@
 //! Characters that word processors and web pages put in place of those that a file needs. They look alike, so
 //! messages name them.
 
-use crate::problem::Findings;
-use crate::yaml::{Kind, Node, join};
+use crate::problem::Diagnostics;
+use crate::yaml::{Node, NodeKind, join};
 
 const QUOTES: [char; 8] = ['“', '”', '„', '‟', '‘', '’', '‚', '‛'];
 const SPACES: [char; 3] = ['\u{a0}', '\u{202f}', '\u{3000}'];
@@ -14,18 +14,18 @@ pub(crate) fn has_odd_space(text: &str) -> bool {
 }
 
 /// Warns about unquoted values in curly quotes.
-pub(crate) fn warn_of_quotes(node: &Node, path: &str, out: &mut Findings) {
+pub(crate) fn warn_of_quotes(node: &Node, path: &str, out: &mut Diagnostics) {
     match &node.kind {
-        Kind::Scalar(scalar) if scalar.plain && is_in_curly_quotes(&scalar.text) => {
+        NodeKind::Scalar(scalar) if scalar.plain && is_in_curly_quotes(&scalar.text) => {
             out.warn(node.at, path, PART_OF_TEXT);
         }
-        Kind::Scalar(_) => {}
-        Kind::Sequence(items) => {
+        NodeKind::Scalar(_) => {}
+        NodeKind::Sequence(items) => {
             for (index, item) in items.iter().enumerate() {
                 warn_of_quotes(item, &format!("{path}[{index}]"), out);
             }
         }
-        Kind::Mapping(entries) => {
+        NodeKind::Mapping(entries) => {
             for entry in entries {
                 warn_of_quotes(&entry.value, &join(path, &entry.key), out);
             }

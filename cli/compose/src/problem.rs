@@ -45,13 +45,13 @@ impl std::error::Error for Problem {}
 
 /// A problem that has the index of its file instead of the name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Finding {
+pub(crate) struct Diagnostic {
     pub(crate) at: Position,
     pub(crate) path: String,
     pub(crate) message: String,
 }
 
-impl Finding {
+impl Diagnostic {
     pub(crate) fn new(at: Position, path: &str, message: impl Into<String>) -> Self {
         Self { at, path: path.to_owned(), message: message.into() }
     }
@@ -70,34 +70,34 @@ impl Finding {
 
 /// All problems found while reading files.
 #[derive(Debug, Default)]
-pub(crate) struct Findings {
+pub(crate) struct Diagnostics {
     /// The names of the files, by their index: first the caller's, then those that they refer to.
     pub(crate) files: Vec<String>,
     /// Errors, which prevent the deployment.
-    pub(crate) all: Vec<Finding>,
+    pub(crate) all: Vec<Diagnostic>,
     /// Warnings about things that have no effect.
-    pub(crate) warnings: Vec<Finding>,
+    pub(crate) warnings: Vec<Diagnostic>,
     /// What the files may expand to, all together.
     pub(crate) budget: Rc<Budget>,
-    /// Where the budget was first found to be exceeded. Work is skipped from there on, so other findings may be wrong.
-    pub(crate) over_budget: Option<Finding>,
+    /// Where the budget was first found to be exceeded. Work is skipped from there on, so other diagnostics may be wrong.
+    pub(crate) over_budget: Option<Diagnostic>,
 }
 
-impl Findings {
+impl Diagnostics {
     pub(crate) fn refuse(&mut self, at: Position, path: &str, message: impl Into<String>) {
-        let finding = self.paid(Finding::new(at, path, message));
-        self.all.extend(finding);
+        let diagnostic = self.paid(Diagnostic::new(at, path, message));
+        self.all.extend(diagnostic);
     }
 
     pub(crate) fn warn(&mut self, at: Position, path: &str, message: impl Into<String>) {
-        let finding = self.paid(Finding::new(at, path, message));
-        self.warnings.extend(finding);
+        let diagnostic = self.paid(Diagnostic::new(at, path, message));
+        self.warnings.extend(diagnostic);
     }
 
     /// Draws on the budget for the value at this place. Returns false if it is exceeded.
     pub(crate) fn spend(&mut self, at: Position, path: &str, steps: usize, bytes: usize) -> bool {
         let Err(over) = self.budget.spend(steps, bytes) else { return true };
-        self.over_budget.get_or_insert_with(|| Finding::new(at, path, format!("the stack {over}")));
+        self.over_budget.get_or_insert_with(|| Diagnostic::new(at, path, format!("the stack {over}")));
         false
     }
 
@@ -106,9 +106,9 @@ impl Findings {
         self.spend(at, path, 0, 0)
     }
 
-    /// Findings draw on the budget, too: aliases can repeat a mistake any number of times.
-    fn paid(&mut self, finding: Finding) -> Option<Finding> {
-        let bytes = finding.path.len() + finding.message.len();
-        self.spend(finding.at, &finding.path, 1, bytes).then_some(finding)
+    /// Diagnostics draw on the budget, too: aliases can repeat a mistake any number of times.
+    fn paid(&mut self, diagnostic: Diagnostic) -> Option<Diagnostic> {
+        let bytes = diagnostic.path.len() + diagnostic.message.len();
+        self.spend(diagnostic.at, &diagnostic.path, 1, bytes).then_some(diagnostic)
     }
 }

@@ -1,10 +1,10 @@
 //! Reads typed values from the tree, and reports errors with their place.
 
 use crate::look_alike::has_odd_space;
-pub(crate) use crate::problem::Findings;
+pub(crate) use crate::problem::Diagnostics;
 use crate::problem::Position;
 use crate::words::{parse_switch, split_command};
-use crate::yaml::{Entry, Kind, Node, Scalar, join};
+use crate::yaml::{MappingEntry, Node, NodeKind, Scalar, join};
 
 /// A value with its key and path.
 #[derive(Clone)]
@@ -22,41 +22,41 @@ impl<'n> Field<'n> {
     }
 
     /// An entry of the mapping at this path.
-    pub(crate) fn of(entry: &'n Entry, parent: &str) -> Self {
+    pub(crate) fn of(entry: &'n MappingEntry, parent: &str) -> Self {
         Self { node: &entry.value, at: entry.at, path: join(parent, &entry.key), key: &entry.key }
     }
 
     /// Reports an error at the value.
-    pub(crate) fn refuse(&self, out: &mut Findings, message: impl Into<String>) {
+    pub(crate) fn refuse(&self, out: &mut Diagnostics, message: impl Into<String>) {
         out.refuse(self.node.at, &self.path, message);
     }
 
     /// Reports an error at the key.
-    pub(crate) fn refuse_key(&self, out: &mut Findings, message: impl Into<String>) {
+    pub(crate) fn refuse_key(&self, out: &mut Diagnostics, message: impl Into<String>) {
         out.refuse(self.at, &self.path, message);
     }
 
     /// Warns that the key or item has no effect, or not all of it.
-    pub(crate) fn warn(&self, out: &mut Findings, message: impl Into<String>) {
+    pub(crate) fn warn(&self, out: &mut Diagnostics, message: impl Into<String>) {
         out.warn(self.at, &self.path, message);
     }
 
     /// Draws on the budget for something that is copied to this place. Returns false if it is exceeded.
-    pub(crate) fn spend(&self, out: &mut Findings, steps: usize, bytes: usize) -> bool {
+    pub(crate) fn spend(&self, out: &mut Diagnostics, steps: usize, bytes: usize) -> bool {
         out.spend(self.at, &self.path, steps, bytes)
     }
 
-    fn wanted(&self, out: &mut Findings, what: &str) {
+    fn wanted(&self, out: &mut Diagnostics, what: &str) {
         let space = self.scalar().is_some_and(|scalar| has_odd_space(&scalar.text));
         let hint = if space { ": it has a no-break space, so write a normal one" } else { "" };
         self.refuse(out, format!("must be {what}, but it is {}{hint}", self.node.what()));
     }
 
     /// The entries of a mapping. Empty if there is no value.
-    pub(crate) fn entries(&self, out: &mut Findings) -> Vec<Field<'n>> {
+    pub(crate) fn entries(&self, out: &mut Diagnostics) -> Vec<Field<'n>> {
         match &self.node.kind {
-            Kind::Mapping(entries) => entries.iter().map(|entry| Field::of(entry, &self.path)).collect(),
-            Kind::Scalar(scalar) if scalar.is_null() => Vec::new(),
+            NodeKind::Mapping(entries) => entries.iter().map(|entry| Field::of(entry, &self.path)).collect(),
+            NodeKind::Scalar(scalar) if scalar.is_null() => Vec::new(),
             _ => {
                 self.wanted(out, "a mapping (key: value)");
                 Vec::new()
@@ -65,9 +65,9 @@ impl<'n> Field<'n> {
     }
 
     /// The items of a list. Empty if there is no value.
-    pub(crate) fn items(&self, out: &mut Findings) -> Vec<Field<'n>> {
+    pub(crate) fn items(&self, out: &mut Diagnostics) -> Vec<Field<'n>> {
         match &self.node.kind {
-            Kind::Sequence(items) => {
+            NodeKind::Sequence(items) => {
                 let field = |(index, node): (usize, &'n Node)| Field {
                     node,
                     at: node.at,
@@ -76,7 +76,7 @@ impl<'n> Field<'n> {
                 };
                 items.iter().enumerate().map(field).collect()
             }
-            Kind::Scalar(scalar) if scalar.is_null() => Vec::new(),
+            NodeKind::Scalar(scalar) if scalar.is_null() => Vec::new(),
             _ => {
                 self.wanted(out, "a list");
                 Vec::new()
@@ -85,27 +85,27 @@ impl<'n> Field<'n> {
     }
 
     /// The items of a list, or else the value itself.
-    pub(crate) fn one_or_more(&self, out: &mut Findings) -> Vec<Field<'n>> {
+    pub(crate) fn one_or_more(&self, out: &mut Diagnostics) -> Vec<Field<'n>> {
         if self.is_list() { self.items(out) } else { vec![self.clone()] }
     }
 
     pub(crate) fn is_list(&self) -> bool {
-        matches!(self.node.kind, Kind::Sequence(_))
+        matches!(self.node.kind, NodeKind::Sequence(_))
     }
 
     pub(crate) fn is_mapping(&self) -> bool {
-        matches!(self.node.kind, Kind::Mapping(_))
+        matches!(self.node.kind, NodeKind::Mapping(_))
     }
 
     fn scalar(&self) -> Option<&'n Scalar> {
         match &self.node.kind {
-            Kind::Scalar(scalar) => Some(scalar),
-            Kind::Sequence(_) | Kind::Mapping(_) => None,
+            NodeKind::Scalar(scalar) => Some(scalar),
+            NodeKind::Sequence(_) | NodeKind::Mapping(_) => None,
         }
     }
 
     /// A text. One that looks like a number or boolean must be quoted.
-    pub(crate) fn text(&self, out: &mut Findings) -> Option<String> {
+    pub(crate) fn text(&self, out: &mut Diagnostics) -> Option<String> {
         let found = self.scalar().filter(|text| !text.is_null() && !text.is_bool() && !text.is_number());
         if found.is_none() {
             let quotes = if self.scalar().is_some_and(|scalar| !scalar.is_null()) {
@@ -119,7 +119,7 @@ impl<'n> Field<'n> {
     }
 
     /// A text or number, as written.
-    pub(crate) fn word(&self, out: &mut Findings) -> Option<String> {
+    pub(crate) fn word(&self, out: &mut Diagnostics) -> Option<String> {
         let found = self.scalar().filter(|text| !text.is_null() && !text.is_bool());
         if found.is_none() {
             let quotes =
@@ -130,7 +130,7 @@ impl<'n> Field<'n> {
     }
 
     /// A whole number that is not negative.
-    pub(crate) fn number(&self, out: &mut Findings) -> Option<u64> {
+    pub(crate) fn number(&self, out: &mut Diagnostics) -> Option<u64> {
         let digits = self.scalar().map(Scalar::in_decimal);
         let digits = digits.filter(|text| text.starts_with(|c: char| c.is_ascii_digit()));
         let found = digits.and_then(|text| text.parse().ok());
@@ -141,7 +141,7 @@ impl<'n> Field<'n> {
     }
 
     /// A boolean.
-    pub(crate) fn switch(&self, out: &mut Findings) -> Option<bool> {
+    pub(crate) fn switch(&self, out: &mut Diagnostics) -> Option<bool> {
         let found = self.scalar().and_then(|scalar| parse_switch(&scalar.text));
         if found.is_none() {
             self.wrong(out, "true or false");
@@ -150,7 +150,7 @@ impl<'n> Field<'n> {
     }
 
     /// A command line as a text or list. An empty one means the image's own.
-    pub(crate) fn command(&self, out: &mut Findings) -> Vec<String> {
+    pub(crate) fn command(&self, out: &mut Diagnostics) -> Vec<String> {
         if self.node.is_null() {
             Vec::new()
         } else if self.is_list() {
@@ -160,7 +160,7 @@ impl<'n> Field<'n> {
         }
     }
 
-    fn wrong(&self, out: &mut Findings, what: &str) {
+    fn wrong(&self, out: &mut Diagnostics, what: &str) {
         match self.scalar().filter(|scalar| !scalar.is_null()) {
             Some(scalar) => self.refuse(out, format!("must be {what}, but it is '{}'", scalar.text)),
             None => self.wanted(out, what),
@@ -170,7 +170,7 @@ impl<'n> Field<'n> {
     /// A text or number that `parse` understands, for example a duration.
     pub(crate) fn parsed<T>(
         &self,
-        out: &mut Findings,
+        out: &mut Diagnostics,
         parse: impl FnOnce(&str) -> Result<T, String>,
     ) -> Option<T> {
         let word = self.word(out)?;

@@ -138,8 +138,11 @@ type Edit = fn(&mut ServiceSpec);
 const BEYOND: &[(&str, Edit)] = &[
     ("--setting privileged", |it| it.task.container.privileged = true),
     ("--setting privileged", |it| {
-        it.pre_start =
-            vec![skep_model::Step { privileged: true, command: vec!["true".into()], ..Default::default() }]
+        it.pre_start = vec![skep_model::PreStartStep {
+            privileged: true,
+            command: vec!["true".into()],
+            ..Default::default()
+        }]
     }),
     ("--setting pid", |it| it.task.container.pid_mode = skep_model::NamespaceMode::Host),
     ("--setting ipc", |it| it.task.container.ipc_mode = skep_model::NamespaceMode::Host),
@@ -187,7 +190,7 @@ const BEYOND: &[(&str, Edit)] = &[
     ("--network blog_net", |it| it.task.networks.push(network("blog_net"))),
     ("--image blog-web", |it| it.task.container.image = "blog-web".into()),
     ("--image blog-web", |it| {
-        it.pre_start = vec![skep_model::Step { image: "blog-web".into(), ..Default::default() }]
+        it.pre_start = vec![skep_model::PreStartStep { image: "blog-web".into(), ..Default::default() }]
     }),
     ("--port 22", |it| it.endpoint.ports = vec![port(22, PortMode::Ingress)]),
     ("--port 2377", |it| it.endpoint.ports = vec![port(2377, PortMode::Ingress)]),

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use skep_manager::{ControlApi, ControlError};
 use skep_model::{
-    ReleasePolicy, RestartCondition, STACK_LABEL, Schedule, ServiceMode, ServiceSpec, StackSpec, Step,
-    UpdateConfig,
+    PreStartStep, ReleasePolicy, RestartCondition, STACK_LABEL, Schedule, ServiceMode, ServiceSpec,
+    StackSpec, UpdateConfig,
 };
 
 use crate::owner::BAD_IMAGE;
@@ -59,7 +59,7 @@ fn stack(version: u64, bad: bool) -> StackSpec {
         spec
     };
     let update = Some(UpdateConfig { monitor: Duration::from_secs(2), ..UpdateConfig::default() });
-    let pre_start = vec![Step { command: vec![FINITE.into()], ..Step::default() }];
+    let pre_start = vec![PreStartStep { command: vec![FINITE.into()], ..PreStartStep::default() }];
     let api = ServiceSpec { update, pre_start, ..service("api", format!("api:{version}")) };
     let web = ServiceSpec {
         update,

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::environment::labels;
 use crate::caller::Caller;
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 use crate::words::is_remote;
 use crate::yaml::Node;
 
@@ -58,7 +58,7 @@ pub(super) fn build(
     service: &Field<'_>,
     secrets: Option<&Node>,
     caller: Caller<'_>,
-    out: &mut Findings,
+    out: &mut Diagnostics,
 ) -> Option<StackBuild> {
     let entries = service.entries(out);
     let find = |key: &str| entries.iter().find(|entry| entry.key == key && !entry.node.is_null());
@@ -87,7 +87,9 @@ pub(super) fn build(
             "additional_contexts" => {
                 build.contexts = entry.entries(out).iter().filter_map(|it| context(it, out)).collect()
             }
-            "ssh" if entry.node.scalar().is_some() => build.ssh.extend(entry.word(&mut Findings::default())),
+            "ssh" if entry.node.scalar().is_some() => {
+                build.ssh.extend(entry.word(&mut Diagnostics::default()))
+            }
             "ssh" => {
                 let agent = |(id, socket): (String, String)| {
                     if socket.is_empty() { id } else { format!("{id}={socket}") }
@@ -112,7 +114,7 @@ pub(super) fn build(
     Some(build)
 }
 
-fn context(field: &Field<'_>, out: &mut Findings) -> Option<String> {
+fn context(field: &Field<'_>, out: &mut Diagnostics) -> Option<String> {
     let source = field.word(out)?;
     if source.starts_with('/') || source.starts_with("docker-image://") {
         return Some(format!("{}={source}", field.key));
@@ -121,12 +123,16 @@ fn context(field: &Field<'_>, out: &mut Findings) -> Option<String> {
     None
 }
 
-fn words(field: &Field<'_>, out: &mut Findings) -> Vec<String> {
+fn words(field: &Field<'_>, out: &mut Diagnostics) -> Vec<String> {
     field.items(out).iter().filter_map(|item| item.word(out)).collect()
 }
 
-fn arguments(field: &Field<'_>, caller: Caller<'_>, out: &mut Findings) -> BTreeMap<String, Option<String>> {
-    let value = |entry: &Field<'_>, out: &mut Findings| match entry.node.is_null() {
+fn arguments(
+    field: &Field<'_>,
+    caller: Caller<'_>,
+    out: &mut Diagnostics,
+) -> BTreeMap<String, Option<String>> {
+    let value = |entry: &Field<'_>, out: &mut Diagnostics| match entry.node.is_null() {
         true => (caller.variable)(entry.key),
         false => entry.word(out),
     };
@@ -134,7 +140,7 @@ fn arguments(field: &Field<'_>, caller: Caller<'_>, out: &mut Findings) -> BTree
 }
 
 /// A secret of the top-level section, as `skep build` takes it.
-fn secret(item: &Field<'_>, declared: Option<&Node>, out: &mut Findings) -> Option<String> {
+fn secret(item: &Field<'_>, declared: Option<&Node>, out: &mut Diagnostics) -> Option<String> {
     let source = item.node.text_at("source").unwrap_or_default().to_owned();
     let id = item.node.text_at("target").unwrap_or(&source);
     let Some(declared) = declared.and_then(|secrets| secrets.entry(&source)) else {

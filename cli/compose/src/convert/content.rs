@@ -6,29 +6,29 @@ use skep_model::{ContentReference, ContentSpec, FileTarget, STACK_LABEL, StackCo
 
 use super::content_source::content;
 use super::environment::labels;
-use super::name::Name;
+use super::name::ObjectName;
 use crate::caller::Caller;
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 use crate::words::parse_mode;
 
 /// The secrets or configs that a file declares.
-pub(super) struct Contents {
+pub(super) struct DeclaredContents {
     /// Their names in the swarm, by their keys in the file.
     names: BTreeMap<String, String>,
     /// Those that are created with the stack.
     own: Vec<StackContent>,
 }
 
-impl Contents {
-    pub(super) fn secrets(entries: &[Field<'_>], caller: Caller<'_>, out: &mut Findings) -> Self {
+impl DeclaredContents {
+    pub(super) fn secrets(entries: &[Field<'_>], caller: Caller<'_>, out: &mut Diagnostics) -> Self {
         Self::read(entries, ("secret", limits::SECRET_BYTES_MAX), caller, out)
     }
 
-    pub(super) fn configs(entries: &[Field<'_>], caller: Caller<'_>, out: &mut Findings) -> Self {
+    pub(super) fn configs(entries: &[Field<'_>], caller: Caller<'_>, out: &mut Diagnostics) -> Self {
         Self::read(entries, ("config", limits::CONFIG_BYTES_MAX), caller, out)
     }
 
-    fn read(entries: &[Field<'_>], kind: (&str, usize), caller: Caller<'_>, out: &mut Findings) -> Self {
+    fn read(entries: &[Field<'_>], kind: (&str, usize), caller: Caller<'_>, out: &mut Diagnostics) -> Self {
         let mut all = Self { names: BTreeMap::new(), own: Vec::new() };
         for entry in entries {
             let (name, own) = declared(entry, kind, caller, out);
@@ -39,7 +39,7 @@ impl Contents {
     }
 
     /// Reads the secrets or configs that a service uses.
-    pub(super) fn references<I>(&self, field: &Field<'_>, out: &mut Findings) -> Vec<ContentReference<I>> {
+    pub(super) fn references<I>(&self, field: &Field<'_>, out: &mut Diagnostics) -> Vec<ContentReference<I>> {
         let mut found = Vec::new();
         for item in field.items(out) {
             let (source, file) = reference(&item, out);
@@ -62,7 +62,7 @@ impl Contents {
         &self,
         field: &Field<'_>,
         section: &str,
-        out: &mut Findings,
+        out: &mut Diagnostics,
     ) -> Option<ContentReference<I>> {
         let source = field.text(out)?;
         let name = self.names.get(&source).cloned();
@@ -84,9 +84,9 @@ fn declared(
     field: &Field<'_>,
     kind: (&str, usize),
     caller: Caller<'_>,
-    out: &mut Findings,
+    out: &mut Diagnostics,
 ) -> (String, Option<StackContent>) {
-    let Name { text: name, external } = Name::read(field, caller, out);
+    let ObjectName { text: name, external } = ObjectName::read(field, caller, out);
     if external {
         return (name, None);
     }
@@ -104,7 +104,7 @@ fn declared(
     (name, content.map(|content| StackContent { spec, content }))
 }
 
-fn is_template(field: &Field<'_>, out: &mut Findings) -> bool {
+fn is_template(field: &Field<'_>, out: &mut Diagnostics) -> bool {
     match field.text(out).as_deref() {
         None | Some("") => false,
         Some("golang") => true,
@@ -115,7 +115,7 @@ fn is_template(field: &Field<'_>, out: &mut Findings) -> bool {
     }
 }
 
-fn reference(item: &Field<'_>, out: &mut Findings) -> (Option<String>, FileTarget) {
+fn reference(item: &Field<'_>, out: &mut Diagnostics) -> (Option<String>, FileTarget) {
     let root = || "0".to_owned();
     let mut file =
         FileTarget { path: String::new(), uid: root(), gid: root(), mode: limits::FILE_MODE_DEFAULT };
@@ -140,7 +140,7 @@ fn reference(item: &Field<'_>, out: &mut Findings) -> (Option<String>, FileTarge
 }
 
 /// Mode bits; quotes and variables are allowed.
-pub(super) fn mode(field: &Field<'_>, out: &mut Findings) -> Option<u32> {
+pub(super) fn mode(field: &Field<'_>, out: &mut Diagnostics) -> Option<u32> {
     let mode = parse_mode(&field.word(out)?).map_err(|message| field.refuse(out, message)).ok()?;
     mode.doubt.into_iter().for_each(|doubt| field.warn(out, doubt));
     Some(mode.bits)

@@ -5,7 +5,7 @@ use std::path::Path;
 use skep_model::Content;
 
 use crate::caller::Caller;
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 /// The keys that say where the content comes from.
 const SOURCES: [&str; 3] = ["file", "environment", "content"];
@@ -17,7 +17,7 @@ pub(super) fn content(
     entries: &[Field<'_>],
     (noun, bytes_max): (&str, usize),
     caller: Caller<'_>,
-    out: &mut Findings,
+    out: &mut Diagnostics,
 ) -> Option<Content> {
     let sources: Vec<&Field<'_>> = entries.iter().filter(|entry| SOURCES.contains(&entry.key)).collect();
     let source = match sources.as_slice() {

@@ -6,7 +6,7 @@ use skep_model::{Dependency, DependencyCondition, RestartCondition, ServiceSpec}
 
 use crate::caller::Caller;
 use crate::keys::nearest;
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 use crate::resolve::Profiles;
 use crate::yaml::join;
 
@@ -15,7 +15,7 @@ pub(super) fn dependencies(
     field: &Field<'_>,
     caller: Caller<'_>,
     names: &[&str],
-    out: &mut Findings,
+    out: &mut Diagnostics,
 ) -> Vec<Dependency> {
     let mut found = Vec::new();
     for entry in field.entries(out) {
@@ -42,7 +42,7 @@ pub(super) fn dependencies(
 
 /// Reports a required service that is not in the stack. Docker's client deploys a plain list of names without
 /// checking it, so what such a list can say is only a warning.
-fn missing(entry: &Field<'_>, condition: DependencyCondition, names: &[&str], out: &mut Findings) {
+fn missing(entry: &Field<'_>, condition: DependencyCondition, names: &[&str], out: &mut Diagnostics) {
     let fact = format!("there is no service '{}' in the stack", entry.key);
     let hint = nearest(entry.key, names).map(|near| format!(": did you mean '{near}'?"));
     if condition == DependencyCondition::Started && entry.node.entry("required").is_none() {
@@ -54,7 +54,7 @@ fn missing(entry: &Field<'_>, condition: DependencyCondition, names: &[&str], ou
 }
 
 /// Warns of required services that their profiles leave out. They may be there from an earlier deployment.
-pub(super) fn warn_of_inactive(service: &Field<'_>, profiles: &Profiles, out: &mut Findings) {
+pub(super) fn warn_of_inactive(service: &Field<'_>, profiles: &Profiles, out: &mut Diagnostics) {
     for entry in service.node.section("depends_on").iter().filter(|entry| !profiles.is_active(&entry.key)) {
         if entry.value.text_at("required") != Some("false") {
             let message = "is left out by its profile, so tasks wait until it is deployed: set 'required: false' \
@@ -66,7 +66,7 @@ pub(super) fn warn_of_inactive(service: &Field<'_>, profiles: &Profiles, out: &m
 
 /// Makes services run once if others wait for them to complete. Swarm's default of always restarting would run them
 /// again and again, and they would never count as complete.
-pub(super) fn run_awaited_once(services: &mut [(&Field<'_>, ServiceSpec)], out: &mut Findings) {
+pub(super) fn run_awaited_once(services: &mut [(&Field<'_>, ServiceSpec)], out: &mut Diagnostics) {
     let all = services.iter().flat_map(|(_, spec)| &spec.depends_on);
     let awaited = all.filter(|dependency| dependency.condition == DependencyCondition::CompletedSuccessfully);
     let awaited: BTreeSet<String> = awaited.map(|dependency| dependency.service.clone()).collect();

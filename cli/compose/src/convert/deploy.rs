@@ -3,15 +3,15 @@
 use skep_model::{EndpointMode, Placement, ServiceSpec};
 
 use super::environment::labels;
-use super::mode::Mode;
+use super::mode::DeployMode;
 use super::placement::placement;
 use super::resources::resources;
 use super::restart::restart_policy;
 use super::rollout::rollout;
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
-pub(super) fn deploy(field: &Field<'_>, spec: &mut ServiceSpec, out: &mut Findings) {
-    let mut mode = Mode::default();
+pub(super) fn deploy(field: &Field<'_>, spec: &mut ServiceSpec, out: &mut Diagnostics) {
+    let mut mode = DeployMode::default();
     let mut restart = None;
     for entry in field.entries(out) {
         match entry.key {
@@ -36,7 +36,7 @@ pub(super) fn deploy(field: &Field<'_>, spec: &mut ServiceSpec, out: &mut Findin
     }
 }
 
-fn endpoint_mode(field: &Field<'_>, out: &mut Findings) -> EndpointMode {
+fn endpoint_mode(field: &Field<'_>, out: &mut Diagnostics) -> EndpointMode {
     match field.text(out).as_deref() {
         None | Some("vip") => EndpointMode::Vip,
         Some("dnsrr") => EndpointMode::Dnsrr,

@@ -6,11 +6,11 @@ use skep_model::template::{TemplateError, escape};
 use skep_model::{ServiceSpec, TaskTemplate, check_task_template};
 
 use crate::caller::Caller;
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 /// Reads `environment` as a mapping or list. A name without a value takes the caller's value. If the caller has
 /// none, the name stays alone, which removes the image's variable.
-pub(crate) fn environment(field: &Field<'_>, caller: Caller<'_>, out: &mut Findings) -> Vec<String> {
+pub(crate) fn environment(field: &Field<'_>, caller: Caller<'_>, out: &mut Diagnostics) -> Vec<String> {
     let mut variables: BTreeMap<String, Option<String>> = BTreeMap::new();
     if field.is_list() {
         for item in field.items(out) {
@@ -40,7 +40,7 @@ fn named(
     name: String,
     value: Option<String>,
     variables: &mut BTreeMap<String, Option<String>>,
-    out: &mut Findings,
+    out: &mut Diagnostics,
 ) {
     if name.is_empty() || name.contains(['=', '\0']) {
         return field.refuse(out, format!("'{name}' is not a valid variable name: use NAME=value"));
@@ -49,7 +49,7 @@ fn named(
 }
 
 /// Compose has no templates, so a value that is not a valid one reaches the program as it is written.
-pub(super) fn keep_braces(field: &Field<'_>, spec: &mut ServiceSpec, out: &mut Findings) {
+pub(super) fn keep_braces(field: &Field<'_>, spec: &mut ServiceSpec, out: &mut Diagnostics) {
     let budget = TaskTemplate::budget();
     let steps = spec.pre_start.iter_mut().flat_map(|step| &mut step.environment);
     for entry in spec.task.container.environment.iter_mut().chain(steps) {
@@ -70,7 +70,7 @@ pub(super) fn keep_braces(field: &Field<'_>, spec: &mut ServiceSpec, out: &mut F
 }
 
 /// Reads labels as a mapping or list.
-pub(crate) fn labels(field: &Field<'_>, out: &mut Findings) -> BTreeMap<String, String> {
+pub(crate) fn labels(field: &Field<'_>, out: &mut Diagnostics) -> BTreeMap<String, String> {
     let mut labels = BTreeMap::new();
     if field.is_list() {
         for item in field.items(out) {

@@ -3,9 +3,9 @@
 use skep_model::units::parse_duration;
 use skep_model::{HealthCheck, HealthTest};
 
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
-pub(super) fn health(field: &Field<'_>, out: &mut Findings) -> HealthCheck {
+pub(super) fn health(field: &Field<'_>, out: &mut Diagnostics) -> HealthCheck {
     let mut check = HealthCheck::default();
     let mut disabled = false;
     for entry in field.entries(out) {
@@ -33,7 +33,7 @@ pub(super) fn health(field: &Field<'_>, out: &mut Findings) -> HealthCheck {
     check
 }
 
-fn test(field: &Field<'_>, out: &mut Findings) -> HealthTest {
+fn test(field: &Field<'_>, out: &mut Diagnostics) -> HealthTest {
     if !field.is_list() {
         return field.text(out).map(HealthTest::Shell).unwrap_or_default();
     }

@@ -4,13 +4,13 @@ use skep_model::Hook;
 
 use super::environment::environment;
 use crate::caller::Caller;
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
-pub(super) fn hooks(field: &Field<'_>, caller: Caller<'_>, out: &mut Findings) -> Vec<Hook> {
+pub(super) fn hooks(field: &Field<'_>, caller: Caller<'_>, out: &mut Diagnostics) -> Vec<Hook> {
     field.items(out).iter().map(|item| hook(item, caller, out)).collect()
 }
 
-fn hook(item: &Field<'_>, caller: Caller<'_>, out: &mut Findings) -> Hook {
+fn hook(item: &Field<'_>, caller: Caller<'_>, out: &mut Diagnostics) -> Hook {
     let mut hook = Hook::default();
     for entry in item.entries(out) {
         match entry.key {

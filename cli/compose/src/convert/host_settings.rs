@@ -4,10 +4,10 @@ use skep_model::units::parse_bytes;
 use skep_model::{DiskLimit, DiskLimitKind, HostSettings, VendorDevice};
 
 use crate::keys::host_setting_reader;
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 /// Reads one of these keys. Returns false if the key is a different one.
-pub(super) fn host_settings(entry: &Field<'_>, spec: &mut HostSettings, out: &mut Findings) -> bool {
+pub(super) fn host_settings(entry: &Field<'_>, spec: &mut HostSettings, out: &mut Diagnostics) -> bool {
     match entry.key {
         "blkio_config" => entry.entries(out).iter().for_each(|part| disks(part, spec, out)),
         "gpus" if entry.is_list() => {
@@ -24,7 +24,7 @@ pub(super) fn host_settings(entry: &Field<'_>, spec: &mut HostSettings, out: &mu
     true
 }
 
-fn disks(part: &Field<'_>, spec: &mut HostSettings, out: &mut Findings) {
+fn disks(part: &Field<'_>, spec: &mut HostSettings, out: &mut Diagnostics) {
     let kind = match part.key {
         "weight" => {
             spec.shares.disk_weight =
@@ -52,7 +52,7 @@ fn disks(part: &Field<'_>, spec: &mut HostSettings, out: &mut Findings) {
 }
 
 /// The graphics cards that an item names, or else a number of them.
-fn cards(item: &Field<'_>, out: &mut Findings) -> Vec<VendorDevice> {
+fn cards(item: &Field<'_>, out: &mut Diagnostics) -> Vec<VendorDevice> {
     let entries = item.entries(out);
     let find = |key: &str| entries.iter().find(|entry| entry.key == key);
     match (find("device_ids"), find("count")) {

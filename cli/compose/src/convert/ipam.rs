@@ -4,10 +4,10 @@ use std::str::FromStr;
 
 use skep_model::{Invalid, NetworkSpec};
 
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 /// Reads `ipam`: at most one subnet for IPv4 and one for IPv6.
-pub(super) fn ipam(field: &Field<'_>, spec: &mut NetworkSpec, out: &mut Findings) {
+pub(super) fn ipam(field: &Field<'_>, spec: &mut NetworkSpec, out: &mut Diagnostics) {
     for entry in field.entries(out) {
         match entry.key {
             "driver" => {
@@ -32,7 +32,7 @@ pub(super) fn ipam(field: &Field<'_>, spec: &mut NetworkSpec, out: &mut Findings
     }
 }
 
-fn config(field: &Field<'_>, spec: &mut NetworkSpec, out: &mut Findings) {
+fn config(field: &Field<'_>, spec: &mut NetworkSpec, out: &mut Diagnostics) {
     for entry in field.entries(out) {
         match entry.key {
             "subnet" => spec.subnet = subnet(&entry, out),
@@ -51,12 +51,12 @@ fn config(field: &Field<'_>, spec: &mut NetworkSpec, out: &mut Findings) {
 
 /// Whether the entry is for IPv6: one of its values contains a colon.
 fn is_ipv6(field: &Field<'_>) -> bool {
-    let words = field.entries(&mut Findings::default());
-    words.iter().any(|entry| entry.word(&mut Findings::default()).is_some_and(|word| word.contains(':')))
+    let words = field.entries(&mut Diagnostics::default());
+    words.iter().any(|entry| entry.word(&mut Diagnostics::default()).is_some_and(|word| word.contains(':')))
 }
 
 /// Only the subnet can be set for IPv6, because each IPv6 address is derived from an IPv4 one.
-fn config6(field: &Field<'_>, spec: &mut NetworkSpec, out: &mut Findings) {
+fn config6(field: &Field<'_>, spec: &mut NetworkSpec, out: &mut Diagnostics) {
     for entry in field.entries(out) {
         match entry.key {
             "subnet" => spec.subnet6 = subnet(&entry, out),
@@ -71,13 +71,13 @@ fn config6(field: &Field<'_>, spec: &mut NetworkSpec, out: &mut Findings) {
     }
 }
 
-fn subnet<T: FromStr<Err = Invalid>>(field: &Field<'_>, out: &mut Findings) -> Option<T> {
+fn subnet<T: FromStr<Err = Invalid>>(field: &Field<'_>, out: &mut Diagnostics) -> Option<T> {
     let read = field.text(out)?.parse::<T>();
     read.inspect_err(|error| field.refuse(out, error.reason.clone())).ok()
 }
 
 /// Reads `driver_opts`. For Docker's `encrypted`, any value but `false` and `0` means true.
-pub(super) fn driver_opts(field: &Field<'_>, spec: &mut NetworkSpec, out: &mut Findings) {
+pub(super) fn driver_opts(field: &Field<'_>, spec: &mut NetworkSpec, out: &mut Diagnostics) {
     for entry in field.entries(out) {
         if entry.key == NetworkSpec::MTU_OPTION {
             spec.options.extend(entry.word(out).map(|bytes| (entry.key.to_owned(), bytes)));

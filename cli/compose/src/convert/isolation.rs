@@ -4,7 +4,7 @@ use skep_model::units::parse_bytes;
 use skep_model::{ContainerSpec, Device, NamespaceMode, PullPolicy, SeccompMode, VendorDevice};
 
 use crate::caller::Caller;
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 /// Docker's default seccomp profile has 13 KiB.
 const PROFILE_BYTES_MAX: u64 = 128 << 10;
@@ -14,14 +14,14 @@ pub(super) fn isolation(
     entry: &Field<'_>,
     spec: &mut ContainerSpec,
     caller: Caller<'_>,
-    out: &mut Findings,
+    out: &mut Diagnostics,
 ) -> bool {
     match entry.key {
         "privileged" => spec.privileged = entry.switch(out).unwrap_or_default(),
         "devices" => {
             for item in entry.items(out) {
                 match item
-                    .text(&mut Findings::default())
+                    .text(&mut Diagnostics::default())
                     .filter(|text| !text.starts_with('/') && text.contains('='))
                 {
                     Some(name) => spec.host_settings.vendor_devices.push(VendorDevice::Named(name)),
@@ -42,7 +42,7 @@ pub(super) fn isolation(
     true
 }
 
-fn namespace(field: &Field<'_>, out: &mut Findings) -> NamespaceMode {
+fn namespace(field: &Field<'_>, out: &mut Diagnostics) -> NamespaceMode {
     match field.text(out).as_deref() {
         Some("host") => return NamespaceMode::Host,
         None | Some("" | "private" | "shareable") => {}
@@ -52,7 +52,7 @@ fn namespace(field: &Field<'_>, out: &mut Findings) -> NamespaceMode {
 }
 
 /// A device as `SOURCE[:TARGET][:rwm]`, or a mapping with these parts.
-fn device(item: &Field<'_>, out: &mut Findings) -> Option<Device> {
+fn device(item: &Field<'_>, out: &mut Diagnostics) -> Option<Device> {
     let mut device = Device { permissions: "rwm".to_owned(), ..Device::default() };
     if item.is_mapping() {
         for entry in item.entries(out) {
@@ -79,7 +79,7 @@ fn device(item: &Field<'_>, out: &mut Findings) -> Option<Device> {
 }
 
 /// An option as `NAME=VALUE`, or with a colon as in older files.
-fn security(item: &Field<'_>, spec: &mut ContainerSpec, caller: Caller<'_>, out: &mut Findings) {
+fn security(item: &Field<'_>, spec: &mut ContainerSpec, caller: Caller<'_>, out: &mut Diagnostics) {
     let Some(text) = item.text(out) else { return };
     match text.split_once(['=', ':']).unwrap_or((&text, "true")) {
         ("no-new-privileges", value) => spec.no_new_privileges = value == "true",
@@ -107,7 +107,7 @@ fn seccomp_profile(path: &str, caller: Caller<'_>) -> Result<String, String> {
     Ok(serde_json::Value::Object(profile).to_string())
 }
 
-fn pull_policy(field: &Field<'_>, out: &mut Findings) -> PullPolicy {
+fn pull_policy(field: &Field<'_>, out: &mut Diagnostics) -> PullPolicy {
     match field.text(out).as_deref() {
         None | Some("missing" | "if_not_present") => {}
         Some("always") => return PullPolicy::Always,

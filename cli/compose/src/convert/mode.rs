@@ -2,16 +2,16 @@
 
 use skep_model::{RestartCondition, ServiceMode, ServiceSpec, limits};
 
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 /// `deploy.mode` and `deploy.replicas`, which only make sense together.
 #[derive(Default)]
-pub(super) struct Mode<'n> {
+pub(super) struct DeployMode<'n> {
     mode: Option<Field<'n>>,
     replicas: Option<Field<'n>>,
 }
 
-impl<'n> Mode<'n> {
+impl<'n> DeployMode<'n> {
     pub(super) fn mode(&mut self, field: Field<'n>) {
         self.mode = Some(field);
     }
@@ -21,7 +21,7 @@ impl<'n> Mode<'n> {
     }
 
     /// Sets the mode. Tasks of a job are only restarted if they fail.
-    pub(super) fn apply(&self, spec: &mut ServiceSpec, out: &mut Findings) {
+    pub(super) fn apply(&self, spec: &mut ServiceSpec, out: &mut Diagnostics) {
         let word = self.mode.as_ref().and_then(|field| field.text(out));
         let replicas = self.replicas.as_ref().and_then(|field| field.number(out));
         // `scale` may have set the number before.

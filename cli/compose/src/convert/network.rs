@@ -6,32 +6,32 @@ use skep_model::{Labels, LinkOptions, NetworkMode, NetworkSpec, NetworkTarget, S
 
 use super::environment::labels;
 use super::ipam::{driver_opts, ipam};
-use super::name::Name;
+use super::name::ObjectName;
 use crate::caller::{Caller, Dialect};
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 /// The network for services that name none.
 const DEFAULT: &str = "default";
 
 /// The networks of a file, by their keys.
-pub(super) struct Networks {
-    declared: BTreeMap<String, Declared>,
+pub(super) struct DeclaredNetworks {
+    declared: BTreeMap<String, DeclaredNetwork>,
     dialect: Dialect,
 }
 
-struct Declared {
+struct DeclaredNetwork {
     spec: NetworkSpec,
     external: bool,
     used: bool,
 }
 
-impl Networks {
-    pub(super) fn read(field: Option<&Field<'_>>, caller: Caller<'_>, out: &mut Findings) -> Self {
+impl DeclaredNetworks {
+    pub(super) fn read(field: Option<&Field<'_>>, caller: Caller<'_>, out: &mut Diagnostics) -> Self {
         let mut declared = BTreeMap::new();
         for entry in field.map(|field| field.entries(out)).unwrap_or_default() {
             declared.insert(entry.key.to_owned(), network(&entry, caller, out));
         }
-        declared.entry(DEFAULT.to_owned()).or_insert_with(|| Declared {
+        declared.entry(DEFAULT.to_owned()).or_insert_with(|| DeclaredNetwork {
             spec: stack_network(DEFAULT, caller),
             external: false,
             used: false,
@@ -46,7 +46,7 @@ impl Networks {
         field: Option<&Field<'_>>,
         service: &str,
         mode: &mut NetworkMode,
-        out: &mut Findings,
+        out: &mut Diagnostics,
     ) -> Vec<ServiceNetwork> {
         let before = out.all.len();
         let mut only_bridge = true;
@@ -111,13 +111,13 @@ fn stack_network(name: &str, caller: Caller<'_>) -> NetworkSpec {
     NetworkSpec { name: caller.full_name(name), labels, ..NetworkSpec::default() }
 }
 
-fn network(field: &Field<'_>, caller: Caller<'_>, out: &mut Findings) -> Declared {
+fn network(field: &Field<'_>, caller: Caller<'_>, out: &mut Diagnostics) -> DeclaredNetwork {
     let entries = field.entries(out);
-    let Name { text: name, external } = Name::read(field, caller, out);
+    let ObjectName { text: name, external } = ObjectName::read(field, caller, out);
     if external {
         // An external network is created elsewhere, so its other keys have no effect, as in Docker's client.
         let spec = NetworkSpec { name, ..NetworkSpec::default() };
-        return Declared { spec, external, used: false };
+        return DeclaredNetwork { spec, external, used: false };
     }
     let mut spec = stack_network(field.key, caller);
     for entry in &entries {
@@ -137,17 +137,17 @@ fn network(field: &Field<'_>, caller: Caller<'_>, out: &mut Findings) -> Declare
     }
     spec.labels.insert(STACK_LABEL.to_owned(), caller.project.to_owned());
     spec.name = name;
-    Declared { spec, external, used: false }
+    DeclaredNetwork { spec, external, used: false }
 }
 
-fn driver(field: &Field<'_>, out: &mut Findings) {
+fn driver(field: &Field<'_>, out: &mut Diagnostics) {
     if let Some(word) = field.text(out).filter(|word| !matches!(word.as_str(), "" | "overlay")) {
         field.warn(out, format!("'{word}' has no effect: the networks of services are overlay networks"));
     }
 }
 
 /// The driver options that an entry of `networks` has, or that keys of it or of a service stand for.
-pub(super) fn link_options(field: &Field<'_>, dialect: Dialect, out: &mut Findings) -> Labels {
+pub(super) fn link_options(field: &Field<'_>, dialect: Dialect, out: &mut Diagnostics) -> Labels {
     let mut all = Labels::new();
     for entry in field.entries(out).iter().filter(|entry| !entry.node.is_empty()) {
         let one = |key: &str, value: Option<String>| {
@@ -174,7 +174,7 @@ pub(super) fn link_options(field: &Field<'_>, dialect: Dialect, out: &mut Findin
     all
 }
 
-fn read_aliases(field: &Field<'_>, aliases: &mut Vec<String>, out: &mut Findings) {
+fn read_aliases(field: &Field<'_>, aliases: &mut Vec<String>, out: &mut Diagnostics) {
     let entries = field.entries(out);
     let listed = entries.iter().find(|entry| entry.key == "aliases").map(|entry| entry.items(out));
     let mut seen: BTreeSet<String> = aliases.iter().cloned().collect();

@@ -4,7 +4,7 @@ use skep_model::{Dependency, NetworkMode, ServiceSpec};
 
 use crate::caller::{Caller, Dialect};
 use crate::keys::nearest;
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 /// Keys that belong to the owner of a shared network namespace.
 const OF_OWNER: [&str; 5] = ["networks", "dns", "dns_search", "dns_opt", "extra_hosts"];
@@ -16,7 +16,7 @@ pub(super) fn network_mode(
     spec: &mut ServiceSpec,
     caller: Caller<'_>,
     names: &[&str],
-    out: &mut Findings,
+    out: &mut Diagnostics,
 ) {
     let find = |key: &str| entries.iter().find(|entry| entry.key == key);
     if let Some((field, word)) = find("network_mode").and_then(|field| Some((field, field.text(out)?))) {

@@ -1,10 +1,10 @@
 //! Converts `deploy.placement`.
 
-use skep_model::{Constraint, Placement, Subject};
+use skep_model::{Constraint, NodeProperty, Placement};
 
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
-pub(super) fn placement(field: &Field<'_>, out: &mut Findings) -> Placement {
+pub(super) fn placement(field: &Field<'_>, out: &mut Diagnostics) -> Placement {
     let mut placement = Placement::default();
     for entry in field.entries(out) {
         match entry.key {
@@ -27,7 +27,7 @@ pub(super) fn placement(field: &Field<'_>, out: &mut Findings) -> Placement {
     placement
 }
 
-fn constraint(item: &Field<'_>, out: &mut Findings) -> Option<String> {
+fn constraint(item: &Field<'_>, out: &mut Diagnostics) -> Option<String> {
     let read = |text: &str| {
         let constraint = text.parse::<Constraint>().map_err(|error| error.reason)?;
         Ok((text.to_owned(), constraint.warning()))
@@ -40,10 +40,10 @@ fn constraint(item: &Field<'_>, out: &mut Findings) -> Option<String> {
 }
 
 /// Reads a preference. One that names no property of nodes has no effect, as in Docker Swarm.
-fn preference(item: &Field<'_>, out: &mut Findings) -> Option<String> {
+fn preference(item: &Field<'_>, out: &mut Diagnostics) -> Option<String> {
     let spread = item.entries(out).into_iter().find(|entry| entry.key == "spread")?;
     let text = spread.text(out)?;
-    if Subject::of(&text) == Subject::Unknown {
+    if NodeProperty::of(&text) == NodeProperty::Unknown {
         spread.warn(out, format!("'{text}' has no effect: use node.labels.NAME or engine.labels.NAME"));
         return None;
     }

@@ -2,14 +2,14 @@
 
 use skep_model::{PortConfig, PortMode, Protocol};
 
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 use crate::words::parse_address;
 
-pub(super) fn ports(field: &Field<'_>, out: &mut Findings) -> Vec<PortConfig> {
+pub(super) fn ports(field: &Field<'_>, out: &mut Diagnostics) -> Vec<PortConfig> {
     field.items(out).iter().filter_map(|item| port_config(item, out)).collect()
 }
 
-fn port_config(item: &Field<'_>, out: &mut Findings) -> Option<PortConfig> {
+fn port_config(item: &Field<'_>, out: &mut Diagnostics) -> Option<PortConfig> {
     let (mut target, mut published, mut protocol) = (None, 0, Protocol::Tcp);
     let (mut mode, mut address) = (PortMode::Ingress, None);
     let before = out.all.len();
@@ -33,7 +33,7 @@ fn port_config(item: &Field<'_>, out: &mut Findings) -> Option<PortConfig> {
     Some(PortConfig { protocol, target: target?, published, mode, address })
 }
 
-fn port(field: &Field<'_>, out: &mut Findings) -> Option<u16> {
+fn port(field: &Field<'_>, out: &mut Diagnostics) -> Option<u16> {
     let number = field.number(out)?;
     let port = u16::try_from(number).ok();
     if port.is_none() {
@@ -42,7 +42,7 @@ fn port(field: &Field<'_>, out: &mut Findings) -> Option<u16> {
     port
 }
 
-fn port_mode(field: &Field<'_>, out: &mut Findings) -> PortMode {
+fn port_mode(field: &Field<'_>, out: &mut Diagnostics) -> PortMode {
     match field.text(out).as_deref() {
         None | Some("ingress") => PortMode::Ingress,
         Some("host") => PortMode::Host,

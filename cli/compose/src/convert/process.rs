@@ -6,14 +6,14 @@ use super::environment::labels;
 use super::health::health;
 use super::hook::hooks;
 use crate::caller::Caller;
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 /// Reads one of these keys. Returns false if the key is a different one.
 pub(super) fn process(
     entry: &Field<'_>,
     spec: &mut ContainerSpec,
     caller: Caller<'_>,
-    out: &mut Findings,
+    out: &mut Diagnostics,
 ) -> bool {
     match entry.key {
         "healthcheck" => spec.health = Some(health(entry, out)),
@@ -43,7 +43,7 @@ pub(super) fn process(
 }
 
 /// Reads `logging`.
-pub(super) fn logging(field: &Field<'_>, spec: &mut ServiceSpec, out: &mut Findings) {
+pub(super) fn logging(field: &Field<'_>, spec: &mut ServiceSpec, out: &mut Diagnostics) {
     let mut driver = LogDriver::default();
     for entry in field.entries(out) {
         match entry.key {
@@ -56,7 +56,7 @@ pub(super) fn logging(field: &Field<'_>, spec: &mut ServiceSpec, out: &mut Findi
 }
 
 /// A single word, or a list of words.
-fn words(field: &Field<'_>, out: &mut Findings) -> Vec<String> {
+fn words(field: &Field<'_>, out: &mut Diagnostics) -> Vec<String> {
     if field.is_list() {
         field.items(out).iter().filter_map(|item| item.word(out)).collect()
     } else {
@@ -65,7 +65,7 @@ fn words(field: &Field<'_>, out: &mut Findings) -> Vec<String> {
 }
 
 /// Capabilities in the form that Docker stores, such as `CAP_NET_ADMIN`.
-fn capabilities(field: &Field<'_>, out: &mut Findings) -> Vec<String> {
+fn capabilities(field: &Field<'_>, out: &mut Diagnostics) -> Vec<String> {
     let whole = |word: String| {
         let word = word.to_ascii_uppercase();
         if word == "ALL" || word.starts_with("CAP_") { word } else { format!("CAP_{word}") }
@@ -73,9 +73,9 @@ fn capabilities(field: &Field<'_>, out: &mut Findings) -> Vec<String> {
     words(field, out).into_iter().map(whole).collect()
 }
 
-fn ulimit(field: &Field<'_>, out: &mut Findings) -> Ulimit {
+fn ulimit(field: &Field<'_>, out: &mut Diagnostics) -> Ulimit {
     let mut limit = Ulimit { name: field.key.to_owned(), ..Ulimit::default() };
-    let bound = |field: &Field<'_>, out: &mut Findings| {
+    let bound = |field: &Field<'_>, out: &mut Diagnostics| {
         let wrong = |text: &str| format!("'{text}' is not a whole number, or -1 for unlimited");
         let read =
             |text: &str| text.parse::<i64>().ok().filter(|number| *number >= -1).ok_or_else(|| wrong(text));
@@ -96,7 +96,7 @@ fn ulimit(field: &Field<'_>, out: &mut Findings) -> Ulimit {
 }
 
 /// Converts `NAME:ADDRESS` items to lines of a hosts file.
-fn hosts(field: &Field<'_>, out: &mut Findings) -> Vec<String> {
+fn hosts(field: &Field<'_>, out: &mut Diagnostics) -> Vec<String> {
     let line = |text: &str| {
         let (name, address) = text.split_once(':').ok_or_else(|| format!("'{text}' is not NAME:ADDRESS"))?;
         let bare = address.trim().trim_start_matches('[').trim_end_matches(']');

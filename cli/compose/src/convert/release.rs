@@ -1,16 +1,16 @@
 //! Converts `pre_start`, and the keys below `x-skep`.
 
 use skep_model::units::parse_duration;
-use skep_model::{ReleasePolicy, RestartCondition, Schedule, ServiceSpec, Step, Ticks};
+use skep_model::{PreStartStep, ReleasePolicy, RestartCondition, Schedule, ServiceSpec, Ticks};
 
 use super::environment::environment;
 use super::restart::restart;
 use crate::caller::Caller;
 use crate::keys::{EXTENSION, nearest};
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 /// Reads the `x-skep` at the top of the file.
-pub(super) fn policy(field: &Field<'_>, out: &mut Findings) -> Option<ReleasePolicy> {
+pub(super) fn policy(field: &Field<'_>, out: &mut Diagnostics) -> Option<ReleasePolicy> {
     let mut policy = ReleasePolicy::default();
     for entry in field.entries(out) {
         match entry.key {
@@ -23,7 +23,12 @@ pub(super) fn policy(field: &Field<'_>, out: &mut Findings) -> Option<ReleasePol
 }
 
 /// Reads the steps and the schedule of a service with these entries.
-pub(super) fn release(entries: &[Field<'_>], spec: &mut ServiceSpec, caller: Caller<'_>, out: &mut Findings) {
+pub(super) fn release(
+    entries: &[Field<'_>],
+    spec: &mut ServiceSpec,
+    caller: Caller<'_>,
+    out: &mut Diagnostics,
+) {
     let find = |key: &str| entries.iter().find(|entry| entry.key == key);
     let own = find(EXTENSION).map(|field| field.entries(out)).unwrap_or_default();
     for field in entries.iter().chain(&own).filter(|entry| entry.key == "pre_start") {
@@ -49,7 +54,7 @@ pub(super) fn release(entries: &[Field<'_>], spec: &mut ServiceSpec, caller: Cal
     if policy.is_none() {
         // As with cron, a run that fails is over. Otherwise it would be tried forever, and keep all later ones from running.
         spec.task.restart.condition = RestartCondition::None;
-        restart(find("restart"), &mut spec.task.restart, &mut Findings::default());
+        restart(find("restart"), &mut spec.task.restart, &mut Diagnostics::default());
         let is_endless =
             spec.task.restart.condition != RestartCondition::None && spec.task.restart.attempts_max == 0;
         if let Some(field) = find("restart").filter(|_| is_endless) {
@@ -65,8 +70,8 @@ fn rolls_back(word: &str) -> Result<bool, String> {
     }
 }
 
-fn step(item: &Field<'_>, caller: Caller<'_>, out: &mut Findings) -> Step {
-    let mut step = Step::default();
+fn step(item: &Field<'_>, caller: Caller<'_>, out: &mut Diagnostics) -> PreStartStep {
+    let mut step = PreStartStep::default();
     for entry in item.entries(out) {
         match entry.key {
             "command" => step.command = entry.command(out),
@@ -90,7 +95,7 @@ fn step(item: &Field<'_>, caller: Caller<'_>, out: &mut Findings) -> Step {
 }
 
 /// None if it is wrong, which is then reported.
-fn schedule(field: &Field<'_>, out: &mut Findings) -> Option<Schedule> {
+fn schedule(field: &Field<'_>, out: &mut Diagnostics) -> Option<Schedule> {
     let entries = if field.is_mapping() { field.entries(out) } else { Vec::new() };
     let find = |key: &str| entries.iter().find(|entry| entry.key == key);
     if field.is_mapping() && find("cron").is_none() {

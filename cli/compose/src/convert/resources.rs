@@ -3,22 +3,22 @@
 use skep_model::units::{parse_bytes, parse_cpus, parse_duration};
 use skep_model::{GenericCount, Limits, Reservations, Resources};
 
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 /// The kernel's default period for CPU quotas, in microseconds.
 const CPU_PERIOD_DEFAULT: u64 = 100_000;
 
 /// Limits and reservations in Compose's keys for single containers, such as `mem_limit`.
 #[derive(Default)]
-pub(super) struct Bounds {
+pub(super) struct ContainerLimits {
     limits: Limits,
     reserved_bytes: u64,
     /// Maximum of memory and swap together, in bytes; -1 means unlimited.
     both_bytes: Option<i64>,
 }
 
-impl Bounds {
-    pub(super) fn read(service: &[Field<'_>], out: &mut Findings) -> Self {
+impl ContainerLimits {
+    pub(super) fn read(service: &[Field<'_>], out: &mut Diagnostics) -> Self {
         let mut bounds = Self::default();
         let (mut quota, mut period) = (0, 0);
         for entry in service {
@@ -83,7 +83,7 @@ fn signed(text: &str) -> Result<i64, String> {
 }
 
 /// Reads `deploy.resources`.
-pub(super) fn resources(field: &Field<'_>, resources: &mut Resources, out: &mut Findings) {
+pub(super) fn resources(field: &Field<'_>, resources: &mut Resources, out: &mut Diagnostics) {
     for entry in field.entries(out) {
         match entry.key {
             "limits" => limits(&entry, &mut resources.limits, out),
@@ -93,7 +93,7 @@ pub(super) fn resources(field: &Field<'_>, resources: &mut Resources, out: &mut 
     }
 }
 
-fn limits(field: &Field<'_>, limits: &mut Limits, out: &mut Findings) {
+fn limits(field: &Field<'_>, limits: &mut Limits, out: &mut Diagnostics) {
     for entry in field.entries(out) {
         match entry.key {
             "cpus" => limits.nano_cpus = entry.parsed(out, parse_cpus).unwrap_or_default(),
@@ -104,7 +104,7 @@ fn limits(field: &Field<'_>, limits: &mut Limits, out: &mut Findings) {
     }
 }
 
-fn reservations(field: &Field<'_>, reservations: &mut Reservations, out: &mut Findings) {
+fn reservations(field: &Field<'_>, reservations: &mut Reservations, out: &mut Diagnostics) {
     for entry in field.entries(out) {
         match entry.key {
             "cpus" => reservations.nano_cpus = entry.parsed(out, parse_cpus).unwrap_or_default(),
@@ -119,7 +119,7 @@ fn reservations(field: &Field<'_>, reservations: &mut Reservations, out: &mut Fi
 }
 
 /// Reads a generic resource: `discrete_resource_spec: {kind: GPU, value: 2}`.
-fn generic(item: &Field<'_>, out: &mut Findings) -> Option<GenericCount> {
+fn generic(item: &Field<'_>, out: &mut Diagnostics) -> Option<GenericCount> {
     let spec = item.entries(out).into_iter().find(|entry| entry.key == "discrete_resource_spec")?;
     let mut count = GenericCount { kind: String::new(), count: 1 };
     for part in spec.entries(out) {

@@ -3,14 +3,14 @@
 use skep_model::units::parse_duration;
 use skep_model::{RestartCondition, RestartPolicy};
 
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 /// Reads `restart`, Compose's key for single containers.
-pub(super) fn restart(field: Option<&Field<'_>>, policy: &mut RestartPolicy, out: &mut Findings) {
+pub(super) fn restart(field: Option<&Field<'_>>, policy: &mut RestartPolicy, out: &mut Diagnostics) {
     let Some(field) = field.filter(|field| !field.node.is_null()) else { return };
     // Some programs that write such files read an unquoted `no` as false.
     let word = field
-        .switch(&mut Findings::default())
+        .switch(&mut Diagnostics::default())
         .map_or_else(|| field.text(out), |on| Some(if on { "always" } else { "no" }.to_owned()));
     let Some(word) = word else { return };
     let (name, attempts) = word.split_once(':').unwrap_or((&word, "0"));
@@ -30,7 +30,7 @@ pub(super) fn restart(field: Option<&Field<'_>>, policy: &mut RestartPolicy, out
 }
 
 /// Reads `deploy.restart_policy`.
-pub(super) fn restart_policy(field: &Field<'_>, policy: &mut RestartPolicy, out: &mut Findings) {
+pub(super) fn restart_policy(field: &Field<'_>, policy: &mut RestartPolicy, out: &mut Diagnostics) {
     for entry in field.entries(out) {
         match entry.key {
             "condition" => {

@@ -3,9 +3,9 @@
 use skep_model::UpdateConfig;
 use skep_model::units::parse_duration;
 
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
-pub(super) fn rollout(field: &Field<'_>, out: &mut Findings) -> UpdateConfig {
+pub(super) fn rollout(field: &Field<'_>, out: &mut Diagnostics) -> UpdateConfig {
     let mut config = UpdateConfig::default();
     for entry in field.entries(out) {
         match entry.key {

@@ -5,14 +5,19 @@ use std::time::Duration;
 use skep_model::units::{parse_bytes, parse_duration};
 use skep_model::{Canary, Labels, MountKind, Route, ServiceSpec, UpdateOrder, check_route};
 
-use super::declared::Declared;
+use super::declared::DeclaredObjects;
 use crate::keys::EXTENSION;
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 const CANARY: Canary = Canary { share_ppm: 100_000, period: Duration::from_secs(300) };
 
 /// Reads the routes and the canary of a service with these entries.
-pub(super) fn routes(entries: &[Field<'_>], spec: &mut ServiceSpec, declared: &Declared, out: &mut Findings) {
+pub(super) fn routes(
+    entries: &[Field<'_>],
+    spec: &mut ServiceSpec,
+    declared: &DeclaredObjects,
+    out: &mut Diagnostics,
+) {
     let find = |key: &str| entries.iter().find(|entry| entry.key == key);
     for field in find(EXTENSION)
         .map(|field| field.entries(out))
@@ -49,7 +54,7 @@ fn can_run_twice(spec: &ServiceSpec) -> bool {
 }
 
 /// None if it is wrong, which is then reported.
-fn route(item: &Field<'_>, declared: &Declared, out: &mut Findings) -> Option<Route> {
+fn route(item: &Field<'_>, declared: &DeclaredObjects, out: &mut Diagnostics) -> Option<Route> {
     let entries = if item.is_mapping() { item.entries(out) } else { Vec::new() };
     let url = entries.iter().find(|entry| entry.key == "url");
     if item.is_mapping() && url.is_none() {
@@ -81,7 +86,7 @@ fn route(item: &Field<'_>, declared: &Declared, out: &mut Findings) -> Option<Ro
 }
 
 /// An empty list must not pass: it reads like "nobody", and would mean everybody.
-fn allowed(field: &Field<'_>, out: &mut Findings) -> Option<Vec<String>> {
+fn allowed(field: &Field<'_>, out: &mut Diagnostics) -> Option<Vec<String>> {
     let items = if field.node.is_null() { Vec::new() } else { field.one_or_more(out) };
     if items.is_empty() {
         field.refuse_key(out, "is empty: name an address or a range, or remove the key to allow all clients");
@@ -90,7 +95,7 @@ fn allowed(field: &Field<'_>, out: &mut Findings) -> Option<Vec<String>> {
     items.iter().map(|item| item.word(out)).collect()
 }
 
-fn headers(field: &Field<'_>, out: &mut Findings) -> Labels {
+fn headers(field: &Field<'_>, out: &mut Diagnostics) -> Labels {
     let entries = field.entries(out);
     let pair = |entry: &Field<'_>| {
         Some((entry.key.to_owned(), if entry.node.is_null() { String::new() } else { entry.word(out)? }))
@@ -114,7 +119,7 @@ fn is_h2c(word: &str) -> Result<bool, String> {
     }
 }
 
-fn canary(field: &Field<'_>, out: &mut Findings) -> Canary {
+fn canary(field: &Field<'_>, out: &mut Diagnostics) -> Canary {
     let mut canary = CANARY;
     for entry in field.entries(out) {
         match entry.key {

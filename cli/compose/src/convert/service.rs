@@ -4,7 +4,7 @@ use skep_model::units::parse_duration;
 use skep_model::{ContainerSpec, Platform, STACK_LABEL, ServiceMode, ServiceSpec};
 
 use super::build::image_name;
-use super::declared::Declared;
+use super::declared::DeclaredObjects;
 use super::dependency::dependencies;
 use super::deploy::deploy;
 use super::environment::{environment, keep_braces, labels};
@@ -14,14 +14,14 @@ use super::network_mode::network_mode;
 use super::port::ports;
 use super::process::{logging, process};
 use super::release::release;
-use super::resources::Bounds;
+use super::resources::ContainerLimits;
 use super::restart::restart;
 use super::route::routes;
 use super::static_address::static_addresses;
 use super::tmpfs::tmpfs;
 use super::volume::volumes;
 use crate::caller::{Caller, Dialect};
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 /// Label in which Docker's tools keep the image's name as written in the file.
 const IMAGE_LABEL: &str = "com.docker.stack.image";
@@ -30,8 +30,8 @@ const IMAGE_LABEL: &str = "com.docker.stack.image";
 pub(super) fn service(
     field: &Field<'_>,
     caller: Caller<'_>,
-    (declared, names): (&mut Declared, &[&str]),
-    out: &mut Findings,
+    (declared, names): (&mut DeclaredObjects, &[&str]),
+    out: &mut Diagnostics,
 ) -> ServiceSpec {
     let mut spec = ServiceSpec { name: caller.full_name(field.key), ..ServiceSpec::default() };
     let entries = field.entries(out);
@@ -51,7 +51,7 @@ pub(super) fn service(
     // Keys of `deploy` override the keys for single containers.
     let deployed = find("deploy").is_some_and(|entry| entry.node.entry("restart_policy").is_some());
     restart(find("restart").filter(|_| !deployed), &mut spec.task.restart, out);
-    Bounds::read(&entries, out).apply(&mut spec.task.resources);
+    ContainerLimits::read(&entries, out).apply(&mut spec.task.resources);
     if let Some(entry) = find("deploy") {
         deploy(entry, &mut spec, out);
     }
@@ -88,8 +88,8 @@ pub(super) fn service(
 fn container(
     entry: &Field<'_>,
     spec: &mut ContainerSpec,
-    (caller, declared): (Caller<'_>, &Declared),
-    out: &mut Findings,
+    (caller, declared): (Caller<'_>, &DeclaredObjects),
+    out: &mut Diagnostics,
 ) {
     if process(entry, spec, caller, out)
         || isolation(entry, spec, caller, out)
@@ -117,7 +117,7 @@ fn container(
 }
 
 /// For Compose, an empty entrypoint removes the image's. A spec says that by having its command as the entrypoint.
-fn clear_entrypoint(field: &Field<'_>, spec: &mut ContainerSpec, out: &mut Findings) {
+fn clear_entrypoint(field: &Field<'_>, spec: &mut ContainerSpec, out: &mut Diagnostics) {
     if field.node.is_null() || spec.entrypoint.iter().any(|word| !word.is_empty()) {
         return;
     }
@@ -128,7 +128,7 @@ fn clear_entrypoint(field: &Field<'_>, spec: &mut ContainerSpec, out: &mut Findi
 }
 
 /// Parses `OS[/ARCHITECTURE[/VARIANT]]`. The variant is ignored, because nodes do not report theirs.
-fn platform(field: &Field<'_>, out: &mut Findings) -> Option<Platform> {
+fn platform(field: &Field<'_>, out: &mut Diagnostics) -> Option<Platform> {
     let text = field.text(out)?;
     let (os, rest) = text.split_once('/').unwrap_or((&text, ""));
     let architecture = rest.split('/').next().unwrap_or_default();

@@ -3,39 +3,44 @@
 use skep_model::StackSpec;
 
 use super::build::{StackBuild, build};
-use super::content::Contents;
-use super::declared::Declared;
+use super::content::DeclaredContents;
+use super::declared::DeclaredObjects;
 use super::dependency::{run_awaited_once, warn_of_inactive};
-use super::network::Networks;
+use super::network::DeclaredNetworks;
 use super::release::policy;
 use super::service::service;
 use super::validate;
 use super::volume_names::VolumeNames;
 use crate::caller::Caller;
 use crate::keys::EXTENSION;
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 use crate::resolve::Profiles;
 use crate::yaml::Node;
 
 /// Converts the merged files to a stack's spec.
-pub(crate) fn convert(root: &Node, profiles: &Profiles, caller: Caller<'_>, out: &mut Findings) -> StackSpec {
+pub(crate) fn convert(
+    root: &Node,
+    profiles: &Profiles,
+    caller: Caller<'_>,
+    out: &mut Diagnostics,
+) -> StackSpec {
     let entries = Field::root(root).entries(out);
     let section = |key: &str| entries.iter().find(|entry| entry.key == key);
     if let Some(name) = section("name") {
         name.text(out);
     }
     // What only services use that are left out is not read.
-    let contents = |key: &str, out: &mut Findings| {
+    let contents = |key: &str, out: &mut Diagnostics| {
         let idle = profiles.idle(root, key);
         let mut entries = section(key).map(|field| field.entries(out)).unwrap_or_default();
         entries.retain(|entry| !idle.contains(entry.key));
         entries
     };
-    let mut declared = Declared {
-        networks: Networks::read(section("networks"), caller, out),
+    let mut declared = DeclaredObjects {
+        networks: DeclaredNetworks::read(section("networks"), caller, out),
         volumes: VolumeNames::read(section("volumes"), caller, out),
-        secrets: Contents::secrets(&contents("secrets", out), caller, out),
-        configs: Contents::configs(&contents("configs", out), caller, out),
+        secrets: DeclaredContents::secrets(&contents("secrets", out), caller, out),
+        configs: DeclaredContents::configs(&contents("configs", out), caller, out),
     };
     let mut spec = StackSpec { name: caller.project.to_owned(), ..StackSpec::default() };
     let services = section("services").map(|field| field.entries(out)).unwrap_or_default();
@@ -73,7 +78,7 @@ pub(crate) fn builds(
     root: &Node,
     profiles: &Profiles,
     caller: Caller<'_>,
-    out: &mut Findings,
+    out: &mut Diagnostics,
 ) -> Vec<StackBuild> {
     let entries = Field::root(root).entries(out);
     let section = |key: &str| entries.iter().find(|entry| entry.key == key);

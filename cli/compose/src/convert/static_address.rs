@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use skep_model::{ADDRESSES_LABEL, ServiceSpec};
 
 use crate::Dialect;
-use crate::problem::Findings;
+use crate::problem::Diagnostics;
 use crate::reader::Field;
 
 /// Reads the addresses in a service's `networks`.
@@ -13,7 +13,7 @@ pub(super) fn static_addresses(
     networks: &Field<'_>,
     spec: &mut ServiceSpec,
     dialect: Dialect,
-    out: &mut Findings,
+    out: &mut Diagnostics,
 ) {
     let mut addresses = Vec::new();
     for network in networks.entries(out) {

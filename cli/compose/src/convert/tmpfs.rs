@@ -3,11 +3,11 @@
 use skep_model::units::parse_bytes;
 use skep_model::{Mount, MountKind};
 
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 use crate::words::octal;
 
 /// Reads items like `/run` and `/run:size=64m,mode=755,exec`.
-pub(super) fn tmpfs(field: &Field<'_>, out: &mut Findings) -> Vec<Mount> {
+pub(super) fn tmpfs(field: &Field<'_>, out: &mut Diagnostics) -> Vec<Mount> {
     let mut mounts = Vec::new();
     for item in field.items(out) {
         let Some(text) = item.text(out) else { continue };

@@ -8,18 +8,18 @@ use skep_model::{
 };
 
 use crate::caller::Caller;
-use crate::problem::Finding;
-use crate::reader::Findings;
-use crate::yaml::{Kind, Node};
+use crate::problem::Diagnostic;
+use crate::reader::Diagnostics;
+use crate::yaml::{Node, NodeKind};
 
 /// No more errors are looked for after this many: finding the place of one searches the file and the other errors.
 const ERRORS_MAX: usize = 200;
 
 /// Validates the spec with the model's rules.
-pub(crate) fn validate(spec: &StackSpec, root: &Node, caller: Caller<'_>, out: &mut Findings) {
+pub(crate) fn validate(spec: &StackSpec, root: &Node, caller: Caller<'_>, out: &mut Diagnostics) {
     if let Err(error) = validate_stack_name(caller.project) {
         let message = format!("the stack's name cannot be used: {}", error.reason);
-        out.all.push(Finding::new(root.locate(&["name"]), "name", message));
+        out.all.push(Diagnostic::new(root.locate(&["name"]), "name", message));
         return;
     }
     for service in &spec.services {
@@ -57,7 +57,7 @@ fn validate_content(
     content: &StackContent,
     root: &Node,
     caller: Caller<'_>,
-    out: &mut Findings,
+    out: &mut Diagnostics,
 ) {
     if out.all.len() < ERRORS_MAX
         && let Err(error) = validate_content_spec(&content.spec)
@@ -67,16 +67,17 @@ fn validate_content(
     }
 }
 
-fn report(root: &Node, path: &[&str], message: String, out: &mut Findings) {
+fn report(root: &Node, path: &[&str], message: String, out: &mut Diagnostics) {
     if out.all.len() >= ERRORS_MAX {
         return;
     }
     let at = root.locate(path);
     let path = path.join(".");
     // Errors of single values were already reported when they were read.
-    let reported = |finding: &Finding| finding.path == path || finding.path.starts_with(&format!("{path}["));
+    let reported =
+        |diagnostic: &Diagnostic| diagnostic.path == path || diagnostic.path.starts_with(&format!("{path}["));
     if !out.all.iter().any(reported) {
-        out.all.push(Finding::new(at, &path, message));
+        out.all.push(Diagnostic::new(at, &path, message));
     }
 }
 
@@ -97,7 +98,7 @@ fn service_path<'a>(service: &'a ServiceSpec, caller: Caller<'_>, error: &Invali
 
 /// The key under which the file declares an object with this name in the swarm.
 fn declared_as(root: &Node, section: &str, name: &str, caller: Caller<'_>) -> String {
-    let Some(Kind::Mapping(entries)) = root.entry(section).map(|entry| &entry.value.kind) else {
+    let Some(NodeKind::Mapping(entries)) = root.entry(section).map(|entry| &entry.value.kind) else {
         return short(name, caller).to_owned();
     };
     let found = entries.iter().find(|entry| entry.value.text_at("name") == Some(name));
@@ -105,7 +106,7 @@ fn declared_as(root: &Node, section: &str, name: &str, caller: Caller<'_>) -> St
 }
 
 /// Reports ports that two services publish. A node's port can only lead to one service.
-fn twice_published(spec: &StackSpec, root: &Node, caller: Caller<'_>, out: &mut Findings) {
+fn twice_published(spec: &StackSpec, root: &Node, caller: Caller<'_>, out: &mut Diagnostics) {
     let mut owners: BTreeMap<_, &str> = BTreeMap::new();
     for service in &spec.services {
         let name = short(&service.name, caller);

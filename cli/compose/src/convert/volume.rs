@@ -7,13 +7,13 @@ use super::content::mode;
 use super::environment::labels;
 use super::volume_names::VolumeNames;
 use crate::caller::Dialect;
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 pub(super) fn volumes(
     field: &Field<'_>,
     names: &VolumeNames,
     dialect: Dialect,
-    out: &mut Findings,
+    out: &mut Diagnostics,
 ) -> Vec<Mount> {
     let items = field.items(out);
     items.iter().for_each(|item| warn_of_difference(item, dialect, out));
@@ -21,7 +21,7 @@ pub(super) fn volumes(
 }
 
 /// Warns where a mount does less than it would with Compose.
-fn warn_of_difference(item: &Field<'_>, dialect: Dialect, out: &mut Findings) {
+fn warn_of_difference(item: &Field<'_>, dialect: Dialect, out: &mut Diagnostics) {
     let creates = item.node.get("bind").and_then(|bind| bind.text_at("create_host_path")) == Some("true");
     if creates && dialect == Dialect::Stack {
         item.warn(out, "create_host_path has no effect: only 'skep up' creates directories");
@@ -29,7 +29,7 @@ fn warn_of_difference(item: &Field<'_>, dialect: Dialect, out: &mut Findings) {
 }
 
 #[derive(Default)]
-struct Parts {
+struct MountParts {
     kind: Option<String>,
     source: Option<String>,
     target: Option<String>,
@@ -45,9 +45,9 @@ struct Parts {
     options: Option<&'static str>,
 }
 
-fn volume(item: &Field<'_>, names: &VolumeNames, out: &mut Findings) -> Option<Mount> {
+fn volume(item: &Field<'_>, names: &VolumeNames, out: &mut Diagnostics) -> Option<Mount> {
     let before = out.all.len();
-    let mut parts = Parts::default();
+    let mut parts = MountParts::default();
     for entry in item.entries(out) {
         match entry.key {
             "type" => parts.kind = entry.text(out),
@@ -67,7 +67,7 @@ fn volume(item: &Field<'_>, names: &VolumeNames, out: &mut Findings) -> Option<M
     mount(parts, names).map_err(|message| item.refuse(out, message)).ok()
 }
 
-fn source(field: &Field<'_>, out: &mut Findings) -> Option<String> {
+fn source(field: &Field<'_>, out: &mut Diagnostics) -> Option<String> {
     let text = field.text(out)?;
     if text.is_empty() {
         let kept = "data in it is lost with each update";
@@ -77,7 +77,7 @@ fn source(field: &Field<'_>, out: &mut Findings) -> Option<String> {
     Some(text)
 }
 
-fn tmpfs(field: &Field<'_>, parts: &mut Parts, out: &mut Findings) {
+fn tmpfs(field: &Field<'_>, parts: &mut MountParts, out: &mut Diagnostics) {
     parts.options = Some("tmpfs");
     for entry in field.entries(out) {
         match entry.key {
@@ -88,7 +88,7 @@ fn tmpfs(field: &Field<'_>, parts: &mut Parts, out: &mut Findings) {
     }
 }
 
-fn bind(field: &Field<'_>, parts: &mut Parts, out: &mut Findings) {
+fn bind(field: &Field<'_>, parts: &mut MountParts, out: &mut Diagnostics) {
     parts.options = Some("bind");
     for entry in field.entries(out) {
         match entry.key {
@@ -114,7 +114,7 @@ fn bind(field: &Field<'_>, parts: &mut Parts, out: &mut Findings) {
     }
 }
 
-fn of_volume(field: &Field<'_>, parts: &mut Parts, out: &mut Findings) {
+fn of_volume(field: &Field<'_>, parts: &mut MountParts, out: &mut Diagnostics) {
     parts.options = Some("volume");
     for entry in field.entries(out) {
         match entry.key {
@@ -126,7 +126,7 @@ fn of_volume(field: &Field<'_>, parts: &mut Parts, out: &mut Findings) {
     }
 }
 
-fn mount(parts: Parts, names: &VolumeNames) -> Result<Mount, String> {
+fn mount(parts: MountParts, names: &VolumeNames) -> Result<Mount, String> {
     let target = parts.target.ok_or("the path in the container is missing: add 'target: /path'")?;
     let kind = parts.kind.ok_or("the type is missing: add 'type: volume', 'type: bind' or 'type: tmpfs'")?;
     if let Some(other) = parts.options.filter(|other| *other != kind) {

@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use skep_model::{STACK_LABEL, ServiceSpec, VolumeMount, VolumePolicy};
 
 use super::environment::labels;
-use super::name::Name;
+use super::name::ObjectName;
 use super::volume_policy::volume_policy;
 use crate::caller::Caller;
 use crate::keys::EXTENSION;
-use crate::reader::{Field, Findings};
-use crate::yaml::{Entry, Node};
+use crate::reader::{Diagnostics, Field};
+use crate::yaml::{MappingEntry, Node};
 
 /// The volumes that a file declares, by their keys.
 #[derive(Default)]
@@ -22,7 +22,7 @@ pub(super) struct VolumeNames {
 }
 
 impl VolumeNames {
-    pub(super) fn read(field: Option<&Field<'_>>, caller: Caller<'_>, out: &mut Findings) -> Self {
+    pub(super) fn read(field: Option<&Field<'_>>, caller: Caller<'_>, out: &mut Diagnostics) -> Self {
         let entries = field.map(|field| field.entries(out)).unwrap_or_default();
         let declared: BTreeMap<String, VolumeMount> =
             entries.iter().map(|entry| (entry.key.to_owned(), declared(entry, caller, out))).collect();
@@ -51,11 +51,11 @@ impl VolumeNames {
     }
 
     /// Warns of policies that no service takes with it.
-    pub(super) fn warn_of_unused(&self, field: &Field<'_>, services: &[ServiceSpec], out: &mut Findings) {
+    pub(super) fn warn_of_unused(&self, field: &Field<'_>, services: &[ServiceSpec], out: &mut Diagnostics) {
         let used: BTreeSet<&String> =
             services.iter().flat_map(|it| &it.volume_policies).map(|it| &it.volume).collect();
         let is_unused = |name: &String| self.policies.contains_key(name) && !used.contains(name);
-        for entry in field.entries(&mut Findings::default()) {
+        for entry in field.entries(&mut Diagnostics::default()) {
             if self.declared.get(entry.key).is_some_and(|volume| is_unused(&volume.name)) {
                 entry.warn(out, "no service mounts it, so it gets no backups or copies");
             }
@@ -81,9 +81,9 @@ impl VolumeNames {
 
 /// The names of the volumes that are certainly not external, by their keys.
 pub(crate) fn own_volumes(root: &Node, caller: Caller<'_>) -> BTreeMap<String, String> {
-    let own = |entry: &Entry| {
-        let mut out = Findings::default();
-        let name = Name::read(&Field::of(entry, "volumes"), caller, &mut out);
+    let own = |entry: &MappingEntry| {
+        let mut out = Diagnostics::default();
+        let name = ObjectName::read(&Field::of(entry, "volumes"), caller, &mut out);
         (!name.external && out.all.is_empty()).then(|| (entry.key.clone(), name.text))
     };
     root.section("volumes").iter().filter_map(own).collect()
@@ -99,8 +99,8 @@ fn size(volume: &VolumeMount, policy: Option<&VolumePolicy>) -> (usize, usize) {
     pairs.fold(own, |(values, bytes), (key, value)| (values + 1, bytes + key.len() + value.len()))
 }
 
-fn declared(field: &Field<'_>, caller: Caller<'_>, out: &mut Findings) -> VolumeMount {
-    let Name { text: name, external } = Name::read(field, caller, out);
+fn declared(field: &Field<'_>, caller: Caller<'_>, out: &mut Diagnostics) -> VolumeMount {
+    let ObjectName { text: name, external } = ObjectName::read(field, caller, out);
     let entries = field.entries(out);
     if external {
         let conflicts = entries.iter().filter(|entry| !matches!(entry.key, "external" | "name" | EXTENSION));

@@ -4,12 +4,12 @@ use skep_model::units::parse_duration;
 use skep_model::{BackupPolicy, Schedule, VolumePolicy, check_volume_policy};
 
 use super::release::short_form;
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 const WORDS: [&str; 5] = ["hourly", "daily", "weekly", "monthly", "yearly"];
 
 /// The policy for the volume with this name; none if it asks for nothing, or is wrong.
-pub(super) fn volume_policy(field: &Field<'_>, name: &str, out: &mut Findings) -> Option<VolumePolicy> {
+pub(super) fn volume_policy(field: &Field<'_>, name: &str, out: &mut Diagnostics) -> Option<VolumePolicy> {
     let (mut policy, before) = (VolumePolicy::default(), out.all.len());
     for entry in field.entries(out).iter().filter(|entry| !entry.node.is_null()) {
         match entry.key {
@@ -38,7 +38,7 @@ fn is_automatic(word: &str) -> Result<bool, String> {
     }
 }
 
-fn backup(field: &Field<'_>, out: &mut Findings) -> BackupPolicy {
+fn backup(field: &Field<'_>, out: &mut Diagnostics) -> BackupPolicy {
     let (mut backup, mut line) = (BackupPolicy::default(), None);
     if !field.is_mapping() {
         line = field.word(out);

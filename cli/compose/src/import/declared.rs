@@ -16,17 +16,17 @@ const CONFIGS: &str = "configs";
 
 /// One section of a stack file that services refer to, by its keys.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Names(BTreeMap<String, (String, Section)>);
+pub(super) struct DeclarationsByKey(BTreeMap<String, (String, Section)>);
 
 /// The networks, volumes, secrets and configs of one stack.
 #[derive(Debug)]
-pub(super) struct Declared<'s> {
+pub(super) struct Declarations<'s> {
     stack: &'s str,
     swarm: &'s SwarmObjects,
-    pub(super) networks: Names,
-    pub(super) volumes: Names,
-    pub(super) secrets: Names,
-    pub(super) configs: Names,
+    pub(super) networks: DeclarationsByKey,
+    pub(super) volumes: DeclarationsByKey,
+    pub(super) secrets: DeclarationsByKey,
+    pub(super) configs: DeclarationsByKey,
     /// Commands that create what the stack needs but does not own.
     pub(super) commands: BTreeSet<String>,
     /// The names of the configs whose content is saved beside the stack file.
@@ -35,7 +35,7 @@ pub(super) struct Declared<'s> {
     pub(super) lost: Vec<String>,
 }
 
-impl Names {
+impl DeclarationsByKey {
     pub(super) fn into_section(self) -> Section {
         let mut all = Section::default();
         self.0.into_iter().for_each(|(key, (_, settings))| all.put_always(&key, settings));
@@ -65,15 +65,15 @@ impl Names {
     }
 }
 
-impl<'s> Declared<'s> {
+impl<'s> Declarations<'s> {
     pub(super) fn new(stack: &'s str, swarm: &'s SwarmObjects) -> Self {
         Self {
             stack,
             swarm,
-            networks: Names::default(),
-            volumes: Names::default(),
-            secrets: Names::default(),
-            configs: Names::default(),
+            networks: DeclarationsByKey::default(),
+            volumes: DeclarationsByKey::default(),
+            secrets: DeclarationsByKey::default(),
+            configs: DeclarationsByKey::default(),
             commands: BTreeSet::new(),
             saved: BTreeSet::new(),
             lost: Vec::new(),

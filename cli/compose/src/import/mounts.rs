@@ -2,13 +2,13 @@
 
 use skep_model::STACK_LABEL;
 
-use super::declared::Declared;
-use super::section::{Section, Written, mode, size};
+use super::declared::Declarations;
+use super::section::{IntoYaml, Section, mode, size};
 use crate::render::JsonFields;
 use crate::yaml::Node;
 
 /// Writes a mount, in the short form if that says all. One of an unknown type stays where it is.
-pub(super) fn mount(found: &mut JsonFields, declared: &mut Declared<'_>) -> Option<Node> {
+pub(super) fn mount(found: &mut JsonFields, declared: &mut Declarations<'_>) -> Option<Node> {
     let kind = found.one_of("Type", &["bind", "volume", "tmpfs"])?;
     found.ignore(&["Consistency"]);
     let source = found.text("Source");
@@ -22,11 +22,11 @@ pub(super) fn mount(found: &mut JsonFields, declared: &mut Declared<'_>) -> Opti
         let source = source.map(|source| format!("{source}:")).unwrap_or_default();
         let suffix = if read_only { ":ro" } else { "" };
         if !(source.is_empty() && read_only) {
-            return format!("{source}{target}{suffix}").written();
+            return format!("{source}{target}{suffix}").into_yaml();
         }
-        return long(&kind, None, target, read_only, options).written();
+        return long(&kind, None, target, read_only, options).into_yaml();
     }
-    long(&kind, source, target, read_only, options).written()
+    long(&kind, source, target, read_only, options).into_yaml()
 }
 
 fn long(kind: &str, source: Option<String>, target: String, read_only: bool, options: Section) -> Section {
@@ -40,7 +40,7 @@ fn long(kind: &str, source: Option<String>, target: String, read_only: bool, opt
 }
 
 /// Declares a volume with the settings that it gets when it is created. Returns its key.
-fn volume(name: &str, found: &mut JsonFields, declared: &mut Declared<'_>) -> String {
+fn volume(name: &str, found: &mut JsonFields, declared: &mut Declarations<'_>) -> String {
     let own = found.within("VolumeOptions", |options| {
         let mut labels = options.labels("Labels");
         let stack = labels.remove(STACK_LABEL);

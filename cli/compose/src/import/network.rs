@@ -32,7 +32,7 @@ pub(super) fn settings(network: &mut JsonFields, cluster: &Value) -> Section {
     section.put("enable_ipv6", network.is_true("EnableIPv6"));
     section.put("driver_opts", options(network));
     let mut ipam = Section::default();
-    ipam.put("config", ranges(network, cluster).into_iter().map(Range::section).collect::<Vec<_>>());
+    ipam.put("config", ranges(network, cluster).into_iter().map(AddressRange::section).collect::<Vec<_>>());
     section.put("ipam", ipam);
     section.put("labels", network.user_labels("Labels"));
     section
@@ -62,13 +62,13 @@ fn options(network: &mut JsonFields) -> std::collections::BTreeMap<String, Strin
     options
 }
 
-struct Range {
+struct AddressRange {
     subnet: String,
     ip_range: Option<String>,
     gateway: Option<String>,
 }
 
-impl Range {
+impl AddressRange {
     fn section(self) -> Section {
         let mut section = Section::default();
         section.put("subnet", self.subnet);
@@ -80,13 +80,13 @@ impl Range {
 
 /// The subnets that the user chose. The API shows allocated ones in the same way, so those that look like one from
 /// the swarm's pool are left out.
-fn ranges(network: &mut JsonFields, cluster: &Value) -> Vec<Range> {
+fn ranges(network: &mut JsonFields, cluster: &Value) -> Vec<AddressRange> {
     let found = network.within("IPAM", |ipam| {
         ipam.ignore(&["Driver"]);
         ipam.each("Config", |config| {
             let subnet = config.text("Subnet").unwrap_or_default();
             let gateway = config.text("Gateway").filter(|gateway| !is_usual(gateway, &subnet));
-            Range { subnet, ip_range: config.text("IPRange"), gateway }
+            AddressRange { subnet, ip_range: config.text("IPRange"), gateway }
         })
     });
     found.into_iter().filter(|range| !range.subnet.is_empty() && !is_allocated(range, cluster)).collect()
@@ -99,7 +99,7 @@ fn is_usual(gateway: &str, subnet: &str) -> bool {
     first.is_none_or(|first| gateway == first.to_string())
 }
 
-fn is_allocated(range: &Range, cluster: &Value) -> bool {
+fn is_allocated(range: &AddressRange, cluster: &Value) -> bool {
     let Ok(subnet) = range.subnet.parse::<Subnet>() else { return false };
     let pools = cluster["DefaultAddrPool"].as_array().into_iter().flatten();
     let pools: Vec<Subnet> = pools.filter_map(|pool| pool.as_str()?.parse().ok()).collect();

@@ -3,23 +3,23 @@
 use std::collections::BTreeMap;
 
 use crate::problem::Position;
-use crate::yaml::{Entry, Kind, Node};
+use crate::yaml::{MappingEntry, Node, NodeKind};
 
 /// A mapping that is being written. Values that are missing or empty get no key.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Section(Vec<Entry>);
+pub(super) struct Section(Vec<MappingEntry>);
 
 impl Section {
-    pub(super) fn put(&mut self, key: &str, value: impl Written) {
-        if let Some(value) = value.written() {
-            self.0.push(Entry { key: key.to_owned(), at: Position::default(), value });
+    pub(super) fn put(&mut self, key: &str, value: impl IntoYaml) {
+        if let Some(value) = value.into_yaml() {
+            self.0.push(MappingEntry { key: key.to_owned(), at: Position::default(), value });
         }
     }
 
     /// Adds a key also if its value is empty, as for a volume without settings.
-    pub(super) fn put_always(&mut self, key: &str, value: impl Written) {
-        let value = value.written().unwrap_or_else(|| plain("null"));
-        self.0.push(Entry { key: key.to_owned(), at: Position::default(), value });
+    pub(super) fn put_always(&mut self, key: &str, value: impl IntoYaml) {
+        let value = value.into_yaml().unwrap_or_else(|| plain("null"));
+        self.0.push(MappingEntry { key: key.to_owned(), at: Position::default(), value });
     }
 
     pub(super) fn has(&self, key: &str) -> bool {
@@ -27,13 +27,13 @@ impl Section {
     }
 
     /// Like `put`, for a key with dots between its levels.
-    pub(super) fn put_at(&mut self, path: &str, value: impl Written) {
+    pub(super) fn put_at(&mut self, path: &str, value: impl IntoYaml) {
         let Some((key, below)) = path.split_once('.') else { return self.put(path, value) };
         let index = self.0.iter().position(|entry| entry.key == key).unwrap_or(self.0.len());
         let mut inner = self.take(key).map(Self::from).unwrap_or_default();
         inner.put_at(below, value);
-        if let Some(value) = inner.written() {
-            self.0.insert(index, Entry { key: key.to_owned(), at: Position::default(), value });
+        if let Some(value) = inner.into_yaml() {
+            self.0.insert(index, MappingEntry { key: key.to_owned(), at: Position::default(), value });
         }
     }
 
@@ -44,12 +44,12 @@ impl Section {
 
     /// Removes a key if its value, or every value in its mapping, is one of these defaults.
     pub(super) fn remove_if_default(&mut self, key: &str, defaults: &[(&str, &str)]) {
-        let is_default = |entry: &Entry| {
+        let is_default = |entry: &MappingEntry| {
             entry.value.scalar().is_some_and(|scalar| defaults.contains(&(&entry.key, &scalar.text)))
         };
         self.0.retain(|entry| match &entry.value.kind {
             _ if entry.key != key => true,
-            Kind::Mapping(inner) => !inner.iter().all(is_default),
+            NodeKind::Mapping(inner) => !inner.iter().all(is_default),
             _ => !is_default(entry),
         });
     }
@@ -66,84 +66,84 @@ impl Section {
     }
 
     pub(super) fn into_node(self) -> Node {
-        Node::new(Position::default(), Kind::Mapping(self.0))
+        Node::new(Position::default(), NodeKind::Mapping(self.0))
     }
 }
 
 impl From<Node> for Section {
     /// The entries of a mapping; none for other values.
     fn from(node: Node) -> Self {
-        if let Kind::Mapping(entries) = node.kind { Self(entries) } else { Self::default() }
+        if let NodeKind::Mapping(entries) = node.kind { Self(entries) } else { Self::default() }
     }
 }
 
 /// A value that can be written in a stack file.
-pub(super) trait Written {
+pub(super) trait IntoYaml {
     /// Its node; none if it is missing or empty.
-    fn written(self) -> Option<Node>;
+    fn into_yaml(self) -> Option<Node>;
 }
 
-impl Written for Node {
-    fn written(self) -> Option<Node> {
+impl IntoYaml for Node {
+    fn into_yaml(self) -> Option<Node> {
         Some(self)
     }
 }
 
-impl Written for Section {
-    fn written(self) -> Option<Node> {
+impl IntoYaml for Section {
+    fn into_yaml(self) -> Option<Node> {
         (!self.0.is_empty()).then(|| self.into_node())
     }
 }
 
-impl Written for bool {
+impl IntoYaml for bool {
     /// False is the default everywhere.
-    fn written(self) -> Option<Node> {
+    fn into_yaml(self) -> Option<Node> {
         self.then(|| plain("true"))
     }
 }
 
-impl Written for i64 {
-    fn written(self) -> Option<Node> {
+impl IntoYaml for i64 {
+    fn into_yaml(self) -> Option<Node> {
         Some(plain(self.to_string()))
     }
 }
 
-impl Written for f64 {
-    fn written(self) -> Option<Node> {
+impl IntoYaml for f64 {
+    fn into_yaml(self) -> Option<Node> {
         Some(plain(self.to_string()))
     }
 }
 
-impl Written for &str {
-    fn written(self) -> Option<Node> {
+impl IntoYaml for &str {
+    fn into_yaml(self) -> Option<Node> {
         Some(Node::text(Position::default(), self))
     }
 }
 
-impl Written for String {
-    fn written(self) -> Option<Node> {
-        self.as_str().written()
+impl IntoYaml for String {
+    fn into_yaml(self) -> Option<Node> {
+        self.as_str().into_yaml()
     }
 }
 
-impl<T: Written> Written for Option<T> {
-    fn written(self) -> Option<Node> {
-        self?.written()
+impl<T: IntoYaml> IntoYaml for Option<T> {
+    fn into_yaml(self) -> Option<Node> {
+        self?.into_yaml()
     }
 }
 
-impl<T: Written> Written for Vec<T> {
-    fn written(self) -> Option<Node> {
-        let items: Vec<Node> = self.into_iter().filter_map(Written::written).collect();
-        (!items.is_empty()).then(|| Node::new(Position::default(), Kind::Sequence(items)))
+impl<T: IntoYaml> IntoYaml for Vec<T> {
+    fn into_yaml(self) -> Option<Node> {
+        let items: Vec<Node> = self.into_iter().filter_map(IntoYaml::into_yaml).collect();
+        (!items.is_empty()).then(|| Node::new(Position::default(), NodeKind::Sequence(items)))
     }
 }
 
-impl<T: Written> Written for BTreeMap<String, T> {
-    fn written(self) -> Option<Node> {
+impl<T: IntoYaml> IntoYaml for BTreeMap<String, T> {
+    fn into_yaml(self) -> Option<Node> {
         let mut section = Section::default();
         self.into_iter().for_each(|(key, value)| section.put_always(&key, value));
-        section.written()
+        section.into_yaml()
     }
 }
 

@@ -5,16 +5,16 @@ use std::collections::BTreeMap;
 use skep_model::{Compound, SERVICE_SETTINGS, SettingRow};
 
 use super::container::{content_file, device, host_names, security_options, ulimit};
-use super::declared::Declared;
+use super::declared::Declarations;
 use super::deploy::{generic_resource, mode, preference, without_defaults};
 use super::mounts::mount;
-use super::section::{Section, Written, cpus, duration, plain, size};
+use super::section::{IntoYaml, Section, cpus, duration, plain, size};
 use crate::keys::EXTENSION;
 use crate::render::{ComposeValue, JsonFields, render};
 use crate::yaml::Node;
 
 /// Writes a service from the spec that Docker's API shows. Returns its key and what it says.
-pub(super) fn service(spec: &mut JsonFields, declared: &mut Declared<'_>) -> (String, Section) {
+pub(super) fn service(spec: &mut JsonFields, declared: &mut Declarations<'_>) -> (String, Section) {
     let name = spec.text("Name").unwrap_or_default();
     let key = declared.service(&name).to_owned();
     let mut section = Section::default();
@@ -41,24 +41,24 @@ pub(super) fn service(spec: &mut JsonFields, declared: &mut Declared<'_>) -> (St
 struct ServiceWriter<'a, 's> {
     /// The service's key in the file.
     key: &'a str,
-    declared: &'a mut Declared<'s>,
+    declared: &'a mut Declarations<'s>,
 }
 
 impl ServiceWriter<'_, '_> {
     fn write(&mut self, rows: &'static [SettingRow], json: &mut JsonFields, section: &mut Section) {
         render(rows, json, &mut |key, value| {
             let node = match value {
-                ComposeValue::Text(text) => text.written(),
+                ComposeValue::Text(text) => text.into_yaml(),
                 ComposeValue::Switch(is_on) => Some(plain(is_on.to_string())),
-                ComposeValue::Number(number) => number.written(),
-                ComposeValue::Nanoseconds(nanos) => duration(nanos).written(),
-                ComposeValue::Bytes(bytes) => size(bytes).written(),
-                ComposeValue::NanoCpus(nanos) => cpus(nanos).written(),
-                ComposeValue::Ratio(ratio) => ratio.written(),
-                ComposeValue::Percent(percent) => format!("{percent}%").written(),
-                ComposeValue::List(words) | ComposeValue::Command(words) => words.written(),
-                ComposeValue::Variables(entries) => variables(entries).written(),
-                ComposeValue::Map(map) => map.written(),
+                ComposeValue::Number(number) => number.into_yaml(),
+                ComposeValue::Nanoseconds(nanos) => duration(nanos).into_yaml(),
+                ComposeValue::Bytes(bytes) => size(bytes).into_yaml(),
+                ComposeValue::NanoCpus(nanos) => cpus(nanos).into_yaml(),
+                ComposeValue::Ratio(ratio) => ratio.into_yaml(),
+                ComposeValue::Percent(percent) => format!("{percent}%").into_yaml(),
+                ComposeValue::List(words) | ComposeValue::Command(words) => words.into_yaml(),
+                ComposeValue::Variables(entries) => variables(entries).into_yaml(),
+                ComposeValue::Map(map) => map.into_yaml(),
                 ComposeValue::Custom(kind, json, name) => {
                     self.compound(kind, key.row.parts, json, name, section)
                 }
@@ -80,28 +80,30 @@ impl ServiceWriter<'_, '_> {
         match kind {
             Compound::BackupSchedule => {
                 let zone = json.text("Zone").map(|zone| format!(" {zone}")).unwrap_or_default();
-                json.text(name).map(|cron| cron + &zone).written()
+                json.text(name).map(|cron| cron + &zone).into_yaml()
             }
             Compound::Configs => {
-                json.each(name, |it| content_file(it, "Config", |it| declared.config(it))).written()
+                json.each(name, |it| content_file(it, "Config", |it| declared.config(it))).into_yaml()
             }
             Compound::Secrets => {
-                json.each(name, |it| content_file(it, "Secret", |it| declared.secret(it))).written()
+                json.each(name, |it| content_file(it, "Secret", |it| declared.secret(it))).into_yaml()
             }
-            Compound::Dependencies => dependencies(json, declared).written(),
-            Compound::Devices => json.each(name, device).written(),
+            Compound::Dependencies => dependencies(json, declared).into_yaml(),
+            Compound::Devices => json.each(name, device).into_yaml(),
             Compound::ExtraHosts => {
-                Vec::from_iter(json.words(name).iter().flat_map(|it| host_names(it))).written()
+                Vec::from_iter(json.words(name).iter().flat_map(|it| host_names(it))).into_yaml()
             }
-            Compound::GenericResources => json.each(name, generic_resource).written(),
-            Compound::Hooks => json.each(name, |hook| self.item(parts, hook)).written(),
-            Compound::Mounts => json.each(name, |found| mount(found, declared)).written(),
-            Compound::Ports => json.each(name, port).written(),
-            Compound::Preferences => json.each(name, preference).written(),
-            Compound::Privileges => json.within(name, security_options).written(),
-            Compound::Routes => json.each(name, |route| self.route(parts, route)).written(),
-            Compound::RouteSecret => json.within(name, route_secret).map(|it| declared.secret(&it)).written(),
-            Compound::Ulimits => BTreeMap::from_iter(json.each(name, ulimit)).written(),
+            Compound::GenericResources => json.each(name, generic_resource).into_yaml(),
+            Compound::Hooks => json.each(name, |hook| self.item(parts, hook)).into_yaml(),
+            Compound::Mounts => json.each(name, |found| mount(found, declared)).into_yaml(),
+            Compound::Ports => json.each(name, port).into_yaml(),
+            Compound::Preferences => json.each(name, preference).into_yaml(),
+            Compound::Privileges => json.within(name, security_options).into_yaml(),
+            Compound::Routes => json.each(name, |route| self.route(parts, route)).into_yaml(),
+            Compound::RouteSecret => {
+                json.within(name, route_secret).map(|it| declared.secret(&it)).into_yaml()
+            }
+            Compound::Ulimits => BTreeMap::from_iter(json.each(name, ulimit)).into_yaml(),
             Compound::Mode => {
                 json.within(name, |modes| mode(modes, section));
                 None
@@ -161,7 +163,7 @@ fn variables(entries: Vec<String>) -> BTreeMap<String, Option<String>> {
 }
 
 /// Writes the networks, unless the service is only on the stack's own default one.
-fn networks(task: &mut JsonFields, key: &str, declared: &mut Declared<'_>, section: &mut Section) {
+fn networks(task: &mut JsonFields, key: &str, declared: &mut Declarations<'_>, section: &mut Section) {
     let attached = task.each("Networks", |network| {
         let name = declared.network_name(&network.text("Target").unwrap_or_default());
         let mut aliases = network.words("Aliases");
@@ -195,7 +197,7 @@ fn port(port: &mut JsonFields) -> Option<Node> {
     if mode.is_none() && address.is_none() {
         let published = published.map(|port| format!("{port}:")).unwrap_or_default();
         let protocol = protocol.map(|protocol| format!("/{protocol}")).unwrap_or_default();
-        return format!("{published}{}{protocol}", target.unwrap_or_default()).written();
+        return format!("{published}{}{protocol}", target.unwrap_or_default()).into_yaml();
     }
     let mut long = Section::default();
     long.put("target", target);
@@ -203,11 +205,11 @@ fn port(port: &mut JsonFields) -> Option<Node> {
     long.put("protocol", protocol);
     long.put("mode", mode);
     long.put("host_ip", address);
-    long.written()
+    long.into_yaml()
 }
 
 /// Writes what the service waits for. Docker has no such field, but Skep does.
-fn dependencies(spec: &mut JsonFields, declared: &Declared<'_>) -> Section {
+fn dependencies(spec: &mut JsonFields, declared: &Declarations<'_>) -> Section {
     let mut all = Section::default();
     spec.each("DependsOn", |dependency| {
         let name = dependency.text("Service").unwrap_or_default();

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::declared::Declared;
+use super::declared::Declarations;
 use super::section::Section;
 use crate::Problem;
 use crate::caller::{Caller, Dialect, Source};
@@ -27,7 +27,7 @@ pub struct StackFile {
 }
 
 impl StackFile {
-    pub(super) fn new(stack: &str, services: Section, declared: Declared<'_>) -> Self {
+    pub(super) fn new(stack: &str, services: Section, declared: Declarations<'_>) -> Self {
         let mut file = Section::default();
         file.put("name", stack);
         file.put("services", services);

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 use skep_model::{STACK_LABEL, validate_name};
 
-use super::declared::Declared;
+use super::declared::Declarations;
 use super::objects::SwarmObjects;
 use super::section::Section;
 use super::service::service;
 use super::stack_file::StackFile;
-use super::traefik::{Translated, translate};
+use super::traefik::{TranslatedRoutes, translate};
 use crate::render::JsonFields;
 
 /// The stack for services that belong to none.
@@ -29,7 +29,7 @@ pub fn stack_files(swarm: &SwarmObjects) -> Vec<StackFile> {
 }
 
 fn stack_file(stack: &str, specs: &[&Value], swarm: &SwarmObjects) -> StackFile {
-    let mut declared = Declared::new(stack, swarm);
+    let mut declared = Declarations::new(stack, swarm);
     let written: BTreeMap<String, Section> = specs
         .iter()
         .map(|spec| service(&mut JsonFields::new(&with_routes(spec, swarm, &mut declared)), &mut declared))
@@ -40,8 +40,8 @@ fn stack_file(stack: &str, specs: &[&Value], swarm: &SwarmObjects) -> StackFile 
 }
 
 /// The spec with routes in place of Traefik's labels. The labels stay if not all could be translated.
-fn with_routes(spec: &Value, swarm: &SwarmObjects, declared: &mut Declared<'_>) -> Value {
-    let (mut spec, Translated { routes, mut lost }) = (spec.clone(), translate(spec, &swarm.services));
+fn with_routes(spec: &Value, swarm: &SwarmObjects, declared: &mut Declarations<'_>) -> Value {
+    let (mut spec, TranslatedRoutes { routes, mut lost }) = (spec.clone(), translate(spec, &swarm.services));
     let is_web = |port: &Value| port["PublishedPort"] == 80 || port["PublishedPort"] == 443;
     let has_web_port = |spec: &&Value| {
         spec["EndpointSpec"]["Ports"].as_array().is_some_and(|ports| ports.iter().any(is_web))

@@ -11,14 +11,14 @@ type Labels = BTreeMap<String, String>;
 
 /// The routes of a service, in the form of Skep's API, and what could not be translated.
 #[derive(Debug, Default)]
-pub(super) struct Translated {
+pub(super) struct TranslatedRoutes {
     pub(super) routes: Vec<Value>,
     pub(super) lost: Vec<String>,
 }
 
 /// `services` are those of the whole swarm, since any of them may define a middleware.
-pub(super) fn translate(spec: &Value, services: &[Value]) -> Translated {
-    let (own, mut done) = (labels(spec), Translated::default());
+pub(super) fn translate(spec: &Value, services: &[Value]) -> TranslatedRoutes {
+    let (own, mut done) = (labels(spec), TranslatedRoutes::default());
     let routers: Vec<&str> =
         own.keys().filter_map(|key| key.strip_prefix("routers.")?.strip_suffix(".rule")).collect();
     if routers.is_empty() || spec["Labels"]["traefik.enable"] == "false" {

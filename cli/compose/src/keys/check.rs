@@ -1,22 +1,22 @@
 //! Compares a file with the list of known keys.
 
 use super::suggestion::nearest;
-use super::{EXTENSION, Key, Shape, Use};
-use crate::problem::Findings;
+use super::{EXTENSION, Key, Support, ValueType};
+use crate::problem::Diagnostics;
 use crate::words::parse_switch;
-use crate::yaml::{Kind, Node, join};
+use crate::yaml::{Node, NodeKind, join};
 
 /// Checks the keys of a mapping, or of a list of mappings. Unknown and refused keys are errors, ignored ones
 /// are warnings.
-pub(crate) fn check(node: &Node, keys: &'static [Key], path: &str, out: &mut Findings) {
+pub(crate) fn check(node: &Node, keys: &'static [Key], path: &str, out: &mut Diagnostics) {
     match &node.kind {
-        Kind::Scalar(_) => {}
-        Kind::Sequence(items) => {
+        NodeKind::Scalar(_) => {}
+        NodeKind::Sequence(items) => {
             for (index, item) in items.iter().enumerate() {
                 check(item, keys, &format!("{path}[{index}]"), out);
             }
         }
-        Kind::Mapping(entries) => {
+        NodeKind::Mapping(entries) => {
             let is_own = path.split('.').enumerate().any(|(depth, key)| key == EXTENSION && depth != 1);
             for entry in entries {
                 let path = join(path, &entry.key);
@@ -41,11 +41,11 @@ pub(crate) fn check(node: &Node, keys: &'static [Key], path: &str, out: &mut Fin
                     }
                     continue;
                 };
-                match key.fate {
-                    Use::Honoured | Use::Accepted => inside(&entry.value, key, &path, out),
-                    Use::Ignored if entry.value.is_empty() => {}
-                    Use::Ignored => out.warn(entry.at, &path, format!("has no effect: {}", key.advice())),
-                    Use::Refused => {
+                match key.support {
+                    Support::Honoured | Support::Accepted => inside(&entry.value, key, &path, out),
+                    Support::Ignored if entry.value.is_empty() => {}
+                    Support::Ignored => out.warn(entry.at, &path, format!("has no effect: {}", key.advice())),
+                    Support::Refused => {
                         out.refuse(entry.at, &path, format!("is not supported: {}", key.advice()));
                     }
                 }
@@ -54,12 +54,12 @@ pub(crate) fn check(node: &Node, keys: &'static [Key], path: &str, out: &mut Fin
     }
 }
 
-fn inside(node: &Node, key: &Key, path: &str, out: &mut Findings) {
-    match key.shape {
-        Shape::Any | Shape::Text | Shape::Number | Shape::Switch => {}
-        Shape::Keys(keys) => check(node, keys, path, out),
-        Shape::Named(keys) => {
-            if let Kind::Mapping(entries) = &node.kind {
+fn inside(node: &Node, key: &Key, path: &str, out: &mut Diagnostics) {
+    match key.value_type {
+        ValueType::Any | ValueType::Text | ValueType::Number | ValueType::Switch => {}
+        ValueType::Keys(keys) => check(node, keys, path, out),
+        ValueType::Named(keys) => {
+            if let NodeKind::Mapping(entries) = &node.kind {
                 entries.iter().for_each(|entry| check(&entry.value, keys, &join(path, &entry.key), out));
             }
         }
@@ -67,7 +67,8 @@ fn inside(node: &Node, key: &Key, path: &str, out: &mut Findings) {
 }
 
 fn unknown(word: &str, keys: &'static [Key]) -> String {
-    let known: Vec<&str> = keys.iter().filter(|key| key.fate != Use::Refused).map(|key| key.name).collect();
+    let known: Vec<&str> =
+        keys.iter().filter(|key| key.support != Support::Refused).map(|key| key.name).collect();
     match nearest(word, &known) {
         Some(near) => format!("is not a key of stack files: did you mean '{near}'?"),
         None if known.len() <= 12 => {
@@ -90,35 +91,35 @@ impl Key {
 
 /// Converts values to the type of their key: numbers and booleans in quotes or from variables become plain
 /// ones, and texts that look like either become texts.
-pub(crate) fn settle(node: &mut Node, keys: &'static [Key]) {
+pub(crate) fn coerce_types(node: &mut Node, keys: &'static [Key]) {
     match &mut node.kind {
-        Kind::Scalar(_) => {}
-        Kind::Sequence(items) => items.iter_mut().for_each(|item| settle(item, keys)),
-        Kind::Mapping(entries) => {
+        NodeKind::Scalar(_) => {}
+        NodeKind::Sequence(items) => items.iter_mut().for_each(|item| coerce_types(item, keys)),
+        NodeKind::Mapping(entries) => {
             for entry in entries {
                 if let Some(key) = keys.iter().find(|key| key.name == entry.key) {
-                    settle_value(&mut entry.value, key.shape);
+                    coerce_type(&mut entry.value, key.value_type);
                 }
             }
         }
     }
 }
 
-fn settle_value(node: &mut Node, shape: Shape) {
-    match (shape, &mut node.kind) {
-        (Shape::Keys(keys), _) => settle(node, keys),
-        (Shape::Named(keys), Kind::Mapping(entries)) => {
-            entries.iter_mut().for_each(|entry| settle(&mut entry.value, keys));
+fn coerce_type(node: &mut Node, value_type: ValueType) {
+    match (value_type, &mut node.kind) {
+        (ValueType::Keys(keys), _) => coerce_types(node, keys),
+        (ValueType::Named(keys), NodeKind::Mapping(entries)) => {
+            entries.iter_mut().for_each(|entry| coerce_types(&mut entry.value, keys));
         }
-        (Shape::Text, Kind::Scalar(scalar)) if !scalar.is_null() => scalar.plain = false,
-        (Shape::Number, Kind::Scalar(scalar)) => {
+        (ValueType::Text, NodeKind::Scalar(scalar)) if !scalar.is_null() => scalar.plain = false,
+        (ValueType::Number, NodeKind::Scalar(scalar)) => {
             // A leading zero only means octal if the number is written without quotes or variables.
             let number = if scalar.plain { scalar.integer() } else { scalar.text.parse().ok() };
             if let Some(number) = number {
                 (scalar.text, scalar.plain) = (number.to_string(), true);
             }
         }
-        (Shape::Switch, Kind::Scalar(scalar)) => {
+        (ValueType::Switch, NodeKind::Scalar(scalar)) => {
             if let Some(flag) = parse_switch(&scalar.text) {
                 (scalar.text, scalar.plain) = (flag.to_string(), true);
             }

@@ -1,6 +1,6 @@
 //! The keys below `x-skep`, which only Skep reads, and those of `pre_start`.
 
-use super::{Key, Shape, honoured};
+use super::{Key, ValueType, honoured};
 
 /// Docker passes over keys that begin with `x-`.
 pub(crate) const EXTENSION: &str = "x-skep";
@@ -15,18 +15,18 @@ pub(super) const OF_FILE: &[Key] = &[
 
 pub(super) const OF_SERVICE: &[Key] = &[
     honoured("http", "One route or a list: a URL like `shop.example.com/api`, or the long form")
-        .of(Shape::Keys(ROUTE)),
-    honoured("canary", "Tries a new version on some clients first").of(Shape::Keys(CANARY)),
+        .of(ValueType::Keys(ROUTE)),
+    honoured("canary", "Tries a new version on some clients first").of(ValueType::Keys(CANARY)),
     honoured("schedule", "When a job runs, e.g. `0 3 * * * Europe/Berlin`, `@daily` or `@every 10m`")
-        .of(Shape::Keys(SCHEDULE)),
+        .of(ValueType::Keys(SCHEDULE)),
     honoured("pre_start", "The same as `pre_start`, for files that `docker stack deploy` must load")
-        .of(Shape::Keys(STEP)),
+        .of(ValueType::Keys(STEP)),
 ];
 
 pub(super) const OF_VOLUME: &[Key] = &[
     honoured("backup", "`hourly`, `daily`, `weekly`, a schedule like that of a job, or the long form")
-        .of(Shape::Keys(BACKUP)),
-    honoured("copies", "The number of other nodes that keep a copy").of(Shape::Number),
+        .of(ValueType::Keys(BACKUP)),
+    honoured("copies", "The number of other nodes that keep a copy").of(ValueType::Number),
     honoured("every", "The time between two copies; `1m` by default"),
     honoured("failover", "`auto` starts the task from a copy when its node is lost; `manual` is the default"),
     honoured("max_loss", "A failover that would lose more is refused; with `auto`, `5m` by default"),
@@ -42,8 +42,8 @@ const BACKUP: &[Key] = &[
 
 const ROUTE: &[Key] = &[
     honoured("url", "Host name and path prefix; with `http://` it has no TLS"),
-    honoured("port", "The port of the tasks; by default the one that they listen on").of(Shape::Number),
-    honoured("strip", "Removes the path prefix from requests").of(Shape::Switch),
+    honoured("port", "The port of the tasks; by default the one that they listen on").of(ValueType::Number),
+    honoured("strip", "Removes the path prefix from requests").of(ValueType::Switch),
     honoured("redirect", "Redirects to this URL instead"),
     honoured("protocol", "`h2c` for HTTP/2 to the tasks, as gRPC needs"),
     honoured("allow", "The addresses and ranges of the clients that may use it"),
@@ -54,8 +54,8 @@ const ROUTE: &[Key] = &[
     honoured("max_body", "The largest request body"),
     honoured("timeout", "The longest silence before a response begins"),
     honoured("idle_timeout", "The longest silence after that"),
-    honoured("sticky", "Keeps a client on its task, with a cookie").of(Shape::Switch),
-    honoured("access_log", "Logs each request").of(Shape::Switch),
+    honoured("sticky", "Keeps a client on its task, with a cookie").of(ValueType::Switch),
+    honoured("access_log", "Logs each request").of(ValueType::Switch),
     honoured("maintenance_page", "The HTML that is served while the route is paused"),
 ];
 
@@ -76,10 +76,10 @@ pub(super) const STEP: &[Key] = &[
     honoured("command", "The command"),
     honoured("entrypoint", "Replaces the service's entrypoint"),
     honoured("image", "Another image than the service's"),
-    honoured("user", "The user that runs it").of(Shape::Text),
+    honoured("user", "The user that runs it").of(ValueType::Text),
     honoured("working_dir", "Its working directory"),
     honoured("environment", "Additional environment variables"),
-    honoured("privileged", "Whether it has nearly all of root's privileges").of(Shape::Switch),
-    honoured("per_replica", "Only `false`: a step runs once for the service").of(Shape::Switch),
+    honoured("privileged", "Whether it has nearly all of root's privileges").of(ValueType::Switch),
+    honoured("per_replica", "Only `false`: a step runs once for the service").of(ValueType::Switch),
     honoured("timeout", "Its time limit; only Skep has this key"),
 ];

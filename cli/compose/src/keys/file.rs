@@ -2,20 +2,20 @@
 
 use super::extension::{EXTENSION, OF_FILE, OF_VOLUME};
 use super::service::SERVICE;
-use super::{Key, Shape, accepted, honoured, ignored, refused};
+use super::{Key, ValueType, accepted, honoured, ignored, refused};
 
 /// The top-level keys of a stack file.
 pub(crate) const FILE: &[Key] = &[
     accepted("version", "All versions are read the same way"),
     honoured("name", "The stack's name for `skep up`; `skep stack deploy` takes it from its command line"),
-    honoured("services", "The services of the stack").of(Shape::Named(SERVICE)),
-    honoured("networks", "Networks that services use").of(Shape::Named(NETWORK)),
-    honoured("volumes", "Volumes that services mount").of(Shape::Named(VOLUME)),
-    honoured("secrets", "Secrets that services read").of(Shape::Named(SECRET)),
-    honoured("configs", "Configs that services read").of(Shape::Named(CONFIG)),
+    honoured("services", "The services of the stack").of(ValueType::Named(SERVICE)),
+    honoured("networks", "Networks that services use").of(ValueType::Named(NETWORK)),
+    honoured("volumes", "Volumes that services mount").of(ValueType::Named(VOLUME)),
+    honoured("secrets", "Secrets that services read").of(ValueType::Named(SECRET)),
+    honoured("configs", "Configs that services read").of(ValueType::Named(CONFIG)),
     honoured("include", "Other projects whose services, networks, volumes, secrets and configs are added")
-        .of(Shape::Keys(INCLUDE)),
-    honoured(EXTENSION, "Settings that only Skep has").of(Shape::Keys(OF_FILE)),
+        .of(ValueType::Keys(INCLUDE)),
+    honoured(EXTENSION, "Settings that only Skep has").of(ValueType::Keys(OF_FILE)),
     ignored("models", "Skep runs no models"),
 ];
 
@@ -33,20 +33,20 @@ const NETWORK: &[Key] = &[
     honoured("external", "True if it already exists; only `name` has an effect then").of(EXTERNAL),
     honoured("driver", "Only `overlay`: all networks are overlay networks"),
     honoured("driver_opts", "`encrypted` and `com.docker.network.driver.mtu`"),
-    honoured("attachable", "Whether standalone containers may join").of(Shape::Switch),
-    honoured("internal", "Whether it has no access to the outside").of(Shape::Switch),
+    honoured("attachable", "Whether standalone containers may join").of(ValueType::Switch),
+    honoured("internal", "Whether it has no access to the outside").of(ValueType::Switch),
     honoured("labels", "Its labels"),
-    honoured("enable_ipv6", "Whether it also has IPv6 addresses").of(Shape::Switch),
+    honoured("enable_ipv6", "Whether it also has IPv6 addresses").of(ValueType::Switch),
     ignored("enable_ipv4", "Every network has IPv4 addresses"),
-    honoured("ipam", "Its addresses").of(Shape::Keys(IPAM)),
+    honoured("ipam", "Its addresses").of(ValueType::Keys(IPAM)),
 ];
 
-const EXTERNAL: Shape = Shape::Keys(&[honoured("name", "The old way to write `name`")]);
+const EXTERNAL: ValueType = ValueType::Keys(&[honoured("name", "The old way to write `name`")]);
 
 const IPAM: &[Key] = &[
     honoured("driver", "Only `default`: Skep assigns addresses itself"),
     ignored("options", "They are for other drivers"),
-    honoured("config", "One subnet for IPv4 and one for IPv6").of(Shape::Keys(&[
+    honoured("config", "One subnet for IPv4 and one for IPv6").of(ValueType::Keys(&[
         honoured("subnet", "The subnet"),
         honoured("ip_range", "The range in it from which tasks get addresses; IPv4 only"),
         honoured("gateway", "The gateway's address, which no task gets; IPv4 only"),
@@ -61,7 +61,7 @@ const VOLUME: &[Key] = &[
     honoured("driver", "Tasks wait for a node that has the driver; Skep's own is `local`"),
     honoured("driver_opts", "For `local`: `type`, `device` and `o`; `size` has no effect"),
     honoured("labels", "Its labels"),
-    honoured(EXTENSION, "Its backups, copies and failover").of(Shape::Keys(OF_VOLUME)),
+    honoured(EXTENSION, "Its backups, copies and failover").of(ValueType::Keys(OF_VOLUME)),
     ignored("x-cluster-spec", "Skep has no cluster volumes"),
 ];
 

@@ -2,10 +2,10 @@
 
 use skep_model::HostSettings;
 
-use crate::reader::{Field, Findings};
+use crate::reader::{Diagnostics, Field};
 
 /// Reads the value of a key into a container's host settings.
-pub(crate) type ReadHostSetting = fn(&Field<'_>, &mut HostSettings, &mut Findings);
+pub(crate) type ReadHostSetting = fn(&Field<'_>, &mut HostSettings, &mut Diagnostics);
 
 /// A key of stack files.
 #[derive(Debug)]
@@ -13,9 +13,9 @@ pub(crate) struct Key {
     /// The key as written in files.
     pub(crate) name: &'static str,
     /// What Skep does with the key.
-    pub(crate) fate: Use,
+    pub(crate) support: Support,
     /// The type of its value.
-    pub(crate) shape: Shape,
+    pub(crate) value_type: ValueType,
     /// What the key does, or why it has no effect and what to use instead. A sentence without its full stop,
     /// shown to users and in docs/compose.md.
     pub(crate) note: &'static str,
@@ -25,7 +25,7 @@ pub(crate) struct Key {
 
 /// What Skep does with a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Use {
+pub(crate) enum Support {
     /// The key works.
     Honoured,
     /// The key has nothing to change here, so it needs no warning.
@@ -38,7 +38,7 @@ pub(crate) enum Use {
 
 /// The type of a value, as far as it matters before the value is read.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Shape {
+pub(crate) enum ValueType {
     /// Any value. It is checked where it is used.
     Any,
     /// A text, even if it looks like a number.
@@ -55,28 +55,28 @@ pub(crate) enum Shape {
 
 /// A key that works.
 pub(super) const fn honoured(name: &'static str, note: &'static str) -> Key {
-    Key { name, fate: Use::Honoured, shape: Shape::Any, note, read: None }
+    Key { name, support: Support::Honoured, value_type: ValueType::Any, note, read: None }
 }
 
 /// A key that has nothing to change here.
 pub(super) const fn accepted(name: &'static str, note: &'static str) -> Key {
-    Key { name, fate: Use::Accepted, shape: Shape::Any, note, read: None }
+    Key { name, support: Support::Accepted, value_type: ValueType::Any, note, read: None }
 }
 
 /// A key that has no effect.
 pub(super) const fn ignored(name: &'static str, note: &'static str) -> Key {
-    Key { name, fate: Use::Ignored, shape: Shape::Any, note, read: None }
+    Key { name, support: Support::Ignored, value_type: ValueType::Any, note, read: None }
 }
 
 /// A key that is an error.
 pub(super) const fn refused(name: &'static str, note: &'static str) -> Key {
-    Key { name, fate: Use::Refused, shape: Shape::Any, note, read: None }
+    Key { name, support: Support::Refused, value_type: ValueType::Any, note, read: None }
 }
 
 impl Key {
     /// The same key with values of this type.
-    pub(super) const fn of(self, shape: Shape) -> Self {
-        Self { shape, ..self }
+    pub(super) const fn of(self, value_type: ValueType) -> Self {
+        Self { value_type, ..self }
     }
 
     /// The same key, which sets a host setting.

@@ -23,10 +23,10 @@ mod suggestion;
 #[cfg(test)]
 mod table_test;
 
-pub(crate) use check::{check, settle};
+pub(crate) use check::{check, coerce_types};
 pub(crate) use extension::EXTENSION;
 pub(crate) use file::FILE;
 pub(crate) use service::host_setting_reader;
 pub use suggestion::nearest;
 
-use key::{Key, Shape, Use, accepted, honoured, ignored, refused};
+use key::{Key, Support, ValueType, accepted, honoured, ignored, refused};

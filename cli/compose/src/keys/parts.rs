@@ -1,11 +1,11 @@
 //! The keys of items in a service's lists and mappings.
 
-use super::{Key, Shape, accepted, honoured, ignored};
+use super::{Key, ValueType, accepted, honoured, ignored};
 
 /// An item of `env_file`.
 pub(super) const ENV_FILE: &[Key] = &[
     honoured("path", "The file"),
-    honoured("required", "False if the file may be missing").of(Shape::Switch),
+    honoured("required", "False if the file may be missing").of(ValueType::Switch),
     honoured("format", "`raw` to leave quotes and variables in values unchanged"),
 ];
 
@@ -15,14 +15,14 @@ pub(super) const BUILD: &[Key] = &[
     honoured("dockerfile", "The Dockerfile, if it is not the one in that directory"),
     honoured("dockerfile_inline", "The Dockerfile's text"),
     honoured("args", "Build arguments; without a value, that of the environment is used"),
-    honoured("target", "The stage to build").of(Shape::Text),
+    honoured("target", "The stage to build").of(ValueType::Text),
     honoured("labels", "Labels of the image"),
     honoured("network", "The network of `RUN`: `default`, `none`, `host`, or one of the node"),
     honoured("extra_hosts", "Additional host names for `RUN`"),
-    honoured("no_cache", "Whether every step runs again").of(Shape::Switch),
-    honoured("pull", "Whether base images are always pulled").of(Shape::Switch),
+    honoured("no_cache", "Whether every step runs again").of(ValueType::Switch),
+    honoured("pull", "Whether base images are always pulled").of(ValueType::Switch),
     honoured("tags", "Additional names of the image"),
-    honoured("secrets", "Secrets for `RUN --mount=type=secret`").of(Shape::Keys(CONTENT)),
+    honoured("secrets", "Secrets for `RUN --mount=type=secret`").of(ValueType::Keys(CONTENT)),
     honoured("additional_contexts", "Directories, or `docker-image://IMAGE`, by their names"),
     honoured("cache_from", "Images whose steps are used as a cache"),
     ignored("cache_to", "Results of earlier builds are kept anyway"),
@@ -40,7 +40,7 @@ pub(super) const BUILD: &[Key] = &[
 
 /// An item of `ports`.
 pub(super) const PORT: &[Key] = &[
-    honoured("target", "The port in the container").of(Shape::Number),
+    honoured("target", "The port in the container").of(ValueType::Number),
     honoured("published", "The port on the nodes; chosen automatically if it is missing"),
     honoured("protocol", "`tcp` or `udp`"),
     honoured("mode", "`ingress` for every node, `host` for the nodes with a task"),
@@ -72,23 +72,25 @@ pub(super) const MOUNT: &[Key] = &[
     honoured("src", "The same as `source`"),
     honoured("target", "The path in the container"),
     honoured("dst", "The same as `target`"),
-    honoured("read_only", "Whether the container may not write to it").of(Shape::Switch),
+    honoured("read_only", "Whether the container may not write to it").of(ValueType::Switch),
     accepted("consistency", "It is for Docker Desktop"),
-    honoured("bind", "Options of bind mounts").of(Shape::Keys(&[
+    honoured("bind", "Options of bind mounts").of(ValueType::Keys(&[
         honoured("propagation", "How mounts below it propagate"),
         honoured("recursive", "`enabled`, `disabled`, `writable` or `readonly`"),
         accepted("selinux", "Skep sets no SELinux labels"),
         honoured("create_host_path", "Whether `skep up` creates a missing directory on its own host")
-            .of(Shape::Switch),
+            .of(ValueType::Switch),
     ])),
-    honoured("volume", "Options of volumes").of(Shape::Keys(&[
+    honoured("volume", "Options of volumes").of(ValueType::Keys(&[
         honoured("nocopy", "Whether a new volume stays empty instead of getting the image's files")
-            .of(Shape::Switch),
+            .of(ValueType::Switch),
         honoured("subpath", "The directory of the volume that is mounted"),
         honoured("labels", "Labels of a new volume"),
     ])),
-    honoured("tmpfs", "Options of in-memory file systems")
-        .of(Shape::Keys(&[honoured("size", "Maximum size"), honoured("mode", "The mode bits, e.g. `0755`")])),
+    honoured("tmpfs", "Options of in-memory file systems").of(ValueType::Keys(&[
+        honoured("size", "Maximum size"),
+        honoured("mode", "The mode bits, e.g. `0755`"),
+    ])),
     ignored("cluster", "Skep has no cluster volumes"),
     ignored("image", "Skep does not mount images"),
 ];
@@ -97,15 +99,15 @@ pub(super) const MOUNT: &[Key] = &[
 pub(super) const CONTENT: &[Key] = &[
     honoured("source", "Its key in the top-level section"),
     honoured("target", "The file in the container"),
-    honoured("uid", "The owner's user id").of(Shape::Text),
-    honoured("gid", "The group id").of(Shape::Text),
+    honoured("uid", "The owner's user id").of(ValueType::Text),
+    honoured("gid", "The group id").of(ValueType::Text),
     honoured("mode", "The mode bits, e.g. `0440`"),
 ];
 
 /// An entry of `depends_on`.
 pub(super) const DEPENDENCY: &[Key] = &[
     honoured("condition", "`service_started`, `service_healthy` or `service_completed_successfully`"),
-    honoured("required", "False if the other service may be missing").of(Shape::Switch),
+    honoured("required", "False if the other service may be missing").of(ValueType::Switch),
     ignored("restart", "An update replaces the tasks of its own service only"),
 ];
 
@@ -114,16 +116,16 @@ pub(super) const HEALTH: &[Key] = &[
     honoured("test", "The check: a shell command line, or a list that starts with `CMD` or `CMD-SHELL`"),
     honoured("interval", "Time between checks"),
     honoured("timeout", "Maximum time for one check"),
-    honoured("retries", "Consecutive failures that make a container unhealthy").of(Shape::Number),
+    honoured("retries", "Consecutive failures that make a container unhealthy").of(ValueType::Number),
     honoured("start_period", "Time after the start in which failures do not count"),
     honoured("start_interval", "Time between checks in that period"),
-    honoured("disable", "True to turn off the check, including the image's own").of(Shape::Switch),
+    honoured("disable", "True to turn off the check, including the image's own").of(ValueType::Switch),
 ];
 
 /// An item of `post_start` or `pre_stop`.
 pub(super) const HOOK: &[Key] = &[
     honoured("command", "The program with its arguments"),
-    honoured("user", "The user that runs it").of(Shape::Text),
+    honoured("user", "The user that runs it").of(ValueType::Text),
     honoured("working_dir", "Its working directory"),
     honoured("environment", "Additional environment variables"),
     ignored("privileged", "It has the container's privileges"),
@@ -131,8 +133,8 @@ pub(super) const HOOK: &[Key] = &[
 
 /// An entry of `ulimits`.
 pub(super) const LIMIT: &[Key] = &[
-    honoured("soft", "The limit that applies").of(Shape::Number),
-    honoured("hard", "The maximum to which a process may raise it").of(Shape::Number),
+    honoured("soft", "The limit that applies").of(ValueType::Number),
+    honoured("hard", "The maximum to which a process may raise it").of(ValueType::Number),
 ];
 
 /// `logging`.

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::{FILE, Key, Shape, Use};
+use super::{FILE, Key, Support, ValueType};
 
 /// Marks the start of the table in the document. The text before it is written by hand.
 const MARK: &str = "<!-- The rest is made by a test of cli/compose. -->\n";
@@ -10,17 +10,17 @@ const MARK: &str = "<!-- The rest is made by a test of cli/compose. -->\n";
 fn rows(keys: &[Key], path: &str, out: &mut String) {
     for key in keys {
         let path = if path.is_empty() { key.name.to_owned() } else { format!("{path}.{}", key.name) };
-        let fate = match key.fate {
-            Use::Honoured => "supported",
-            Use::Accepted => "accepted, no effect",
-            Use::Ignored => "ignored with a warning",
-            Use::Refused => "refused",
+        let support = match key.support {
+            Support::Honoured => "supported",
+            Support::Accepted => "accepted, no effect",
+            Support::Ignored => "ignored with a warning",
+            Support::Refused => "refused",
         };
-        out.push_str(&format!("| `{path}` | {fate} | {} |\n", key.note));
-        match key.shape {
-            Shape::Keys(inner) => rows(inner, &path, out),
-            Shape::Named(inner) => rows(inner, &format!("{path}.*"), out),
-            Shape::Any | Shape::Text | Shape::Number | Shape::Switch => {}
+        out.push_str(&format!("| `{path}` | {support} | {} |\n", key.note));
+        match key.value_type {
+            ValueType::Keys(inner) => rows(inner, &path, out),
+            ValueType::Named(inner) => rows(inner, &format!("{path}.*"), out),
+            ValueType::Any | ValueType::Text | ValueType::Number | ValueType::Switch => {}
         }
     }
 }

@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use crate::yaml::{Entry, Kind, Node, Scalar};
+use crate::yaml::{MappingEntry, Node, NodeKind, Scalar};
 
 /// Expands `[A=1, B]` to `{A: "1", B: null}`, and converts all values to texts.
 pub(super) fn pairs(node: &mut Node) {
-    if let Kind::Sequence(items) = &node.kind {
-        let Some(entries) = items.iter().map(pair).collect::<Option<Vec<Entry>>>() else { return };
-        node.kind = Kind::Mapping(last_of_each(entries));
+    if let NodeKind::Sequence(items) = &node.kind {
+        let Some(entries) = items.iter().map(pair).collect::<Option<Vec<MappingEntry>>>() else { return };
+        node.kind = NodeKind::Mapping(last_of_each(entries));
     }
     for entry in node.entries_mut() {
-        if let Kind::Scalar(scalar) = &mut entry.value.kind
+        if let NodeKind::Scalar(scalar) = &mut entry.value.kind
             && !scalar.is_null()
         {
             text_of(scalar);
@@ -20,7 +20,7 @@ pub(super) fn pairs(node: &mut Node) {
 }
 
 /// Keeps only the last entry with each key.
-fn last_of_each(mut entries: Vec<Entry>) -> Vec<Entry> {
+fn last_of_each(mut entries: Vec<MappingEntry>) -> Vec<MappingEntry> {
     let mut seen = BTreeSet::new();
     entries.reverse();
     entries.retain(|entry| seen.insert(entry.key.clone()));
@@ -28,13 +28,13 @@ fn last_of_each(mut entries: Vec<Entry>) -> Vec<Entry> {
     entries
 }
 
-fn pair(item: &Node) -> Option<Entry> {
+fn pair(item: &Node) -> Option<MappingEntry> {
     let text = &item.scalar()?.text;
     let (key, value) = match text.split_once('=') {
         Some((key, value)) => (key, Node::text(item.at, value)),
         None => (text.as_str(), Node::plain(item.at, "null")),
     };
-    Some(Entry { key: key.to_owned(), at: item.at, value })
+    Some(MappingEntry { key: key.to_owned(), at: item.at, value })
 }
 
 fn text_of(scalar: &mut Scalar) {
@@ -47,19 +47,19 @@ fn text_of(scalar: &mut Scalar) {
 /// Expands `a` to `[a]`.
 pub(super) fn list(node: &mut Node) {
     if node.scalar().is_some() {
-        node.kind = Kind::Sequence(vec![node.clone()]);
+        node.kind = NodeKind::Sequence(vec![node.clone()]);
     }
 }
 
 /// Expands `[a, b]` to `{a: VALUE, b: VALUE}`.
 pub(super) fn named(node: &mut Node, value: impl Fn(&Node) -> Node) {
-    if let Kind::Sequence(items) = &node.kind {
+    if let NodeKind::Sequence(items) = &node.kind {
         let entry = |item: &Node| {
             let key = item.scalar()?.text.clone();
-            Some(Entry { key, at: item.at, value: value(item) })
+            Some(MappingEntry { key, at: item.at, value: value(item) })
         };
         if let Some(entries) = items.iter().map(entry).collect() {
-            node.kind = Kind::Mapping(entries);
+            node.kind = NodeKind::Mapping(entries);
         }
     }
 }
@@ -67,9 +67,9 @@ pub(super) fn named(node: &mut Node, value: impl Fn(&Node) -> Node) {
 /// Converts `{a: b}`, `{a: [b]}` and `["a=b"]` to `["a:b"]`.
 pub(super) fn joined(node: &mut Node) {
     match &mut node.kind {
-        Kind::Mapping(entries) => {
+        NodeKind::Mapping(entries) => {
             let mut items = Vec::new();
-            for Entry { key, at, value } in entries.iter() {
+            for MappingEntry { key, at, value } in entries.iter() {
                 let values =
                     if value.items().is_empty() { std::slice::from_ref(value) } else { value.items() };
                 for value in values {
@@ -80,17 +80,17 @@ pub(super) fn joined(node: &mut Node) {
                     items.push(Node::text(*at, format!("{key}:{}", value.text)));
                 }
             }
-            node.kind = Kind::Sequence(items);
+            node.kind = NodeKind::Sequence(items);
         }
-        Kind::Sequence(items) => {
+        NodeKind::Sequence(items) => {
             for item in items {
-                if let Kind::Scalar(scalar) = &mut item.kind
+                if let NodeKind::Scalar(scalar) = &mut item.kind
                     && let Some((name, value)) = scalar.text.split_once('=')
                 {
                     scalar.text = format!("{name}:{value}");
                 }
             }
         }
-        Kind::Scalar(_) => {}
+        NodeKind::Scalar(_) => {}
     }
 }

@@ -9,16 +9,16 @@
 //! port.rs       an item of `ports`
 //! mount.rs      an item of `volumes`
 //! lists.rs      lists and mappings that can be written in several ways
-//! spelling.rs   options for expanding a file
+//! options.rs    options for expanding a file
 //! ```
 
 mod file;
 mod lists;
 mod mount;
+mod options;
 mod port;
-mod spelling;
 mod variables;
 
-pub(crate) use file::spell_out;
-pub(crate) use spelling::Spelling;
+pub(crate) use file::expand_short_forms;
+pub(crate) use options::LoadOptions;
 pub(crate) use variables::inherited;

@@ -2,34 +2,34 @@
 
 use skep_model::Propagation;
 
-use super::Spelling;
+use super::LoadOptions;
 use crate::caller::Dialect;
-use crate::problem::Findings;
-use crate::yaml::{Kind, Node};
+use crate::problem::Diagnostics;
+use crate::yaml::{Node, NodeKind};
 
 /// Mount options that have no meaning here: SELinux labels, and cache modes of Docker Desktop.
 const WITHOUT_MEANING: [&str; 5] = ["z", "Z", "cached", "delegated", "consistent"];
 
 /// Expands the items of `volumes`, and makes paths on the node absolute.
-pub(super) fn mounts(node: &mut Node, spelling: Spelling<'_>, path: &str, out: &mut Findings) {
-    let Kind::Sequence(items) = &mut node.kind else { return };
+pub(super) fn mounts(node: &mut Node, options: LoadOptions<'_>, path: &str, out: &mut Diagnostics) {
+    let NodeKind::Sequence(items) = &mut node.kind else { return };
     for (index, item) in items.iter_mut().enumerate() {
         let path = format!("{path}[{index}]");
         if let Some(text) = item.scalar().map(|scalar| scalar.text.clone()) {
-            if spelling.is_open(&text) {
+            if options.is_open(&text) {
                 continue;
             }
             match short(&text, item, &path, out) {
-                Ok(long) => *item = with_host_path(long, spelling),
+                Ok(long) => *item = with_host_path(long, options),
                 Err(message) => out.refuse(item.at, &path, message),
             }
         }
-        settle(item, spelling, &path, out);
+        normalize(item, options, &path, out);
     }
 }
 
 /// Expands `[SOURCE:]TARGET[:OPTIONS]`.
-fn short(text: &str, item: &Node, path: &str, out: &mut Findings) -> Result<Node, String> {
+fn short(text: &str, item: &Node, path: &str, out: &mut Diagnostics) -> Result<Node, String> {
     if is_windows_path(text) {
         return Err(format!(
             "'{text}' starts with a Windows path, but containers run on Linux: write the path on the node, like /data"
@@ -75,13 +75,13 @@ fn short(text: &str, item: &Node, path: &str, out: &mut Findings) -> Result<Node
 }
 
 /// For Compose, the short form of a bind mount asks for a missing directory to be created.
-fn with_host_path(mut mount: Node, spelling: Spelling<'_>) -> Node {
+fn with_host_path(mut mount: Node, options: LoadOptions<'_>) -> Node {
     let at = mount.at;
-    if spelling.caller.dialect == Dialect::Compose
+    if options.caller.dialect == Dialect::Compose
         && mount.text_at("type") == Some("bind")
-        && let Some(options) = mount.get_or_insert("bind", Node::mapping(at, []))
+        && let Some(bind) = mount.get_or_insert("bind", Node::mapping(at, []))
     {
-        options.get_or_insert("create_host_path", Node::plain(at, "true"));
+        bind.get_or_insert("create_host_path", Node::plain(at, "true"));
     }
     mount
 }
@@ -93,7 +93,7 @@ fn is_windows_path(text: &str) -> bool {
 }
 
 /// Replaces alternative keys of the long form with the usual ones, and makes paths absolute.
-fn settle(item: &mut Node, spelling: Spelling<'_>, path: &str, out: &mut Findings) {
+fn normalize(item: &mut Node, options: LoadOptions<'_>, path: &str, out: &mut Diagnostics) {
     let is_bind = item.text_at("type") == Some("bind");
     for entry in item.entries_mut() {
         let long = match entry.key.as_str() {
@@ -102,12 +102,12 @@ fn settle(item: &mut Node, spelling: Spelling<'_>, path: &str, out: &mut Finding
             _ => entry.key.as_str(),
         };
         entry.key = long.to_owned();
-        let Kind::Scalar(scalar) = &mut entry.value.kind else { continue };
-        if spelling.is_open(&scalar.text) || scalar.text.starts_with("{{") || scalar.is_null() {
+        let NodeKind::Scalar(scalar) = &mut entry.value.kind else { continue };
+        if options.is_open(&scalar.text) || scalar.text.starts_with("{{") || scalar.is_null() {
             continue;
         }
         if is_bind && entry.key == "source" {
-            scalar.text = spelling.caller.absolute(&scalar.text);
+            scalar.text = options.caller.absolute(&scalar.text);
         }
         if entry.key == "target" && !scalar.text.starts_with('/') {
             let text = scalar.text.trim_start_matches("./");

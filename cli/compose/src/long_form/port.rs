@@ -2,21 +2,21 @@
 
 use skep_model::{PortConfig, PortMode};
 
-use super::Spelling;
-use crate::problem::Findings;
+use super::LoadOptions;
+use crate::problem::Diagnostics;
 use crate::words::parse_ports;
-use crate::yaml::{Kind, Node, Scalar};
+use crate::yaml::{Node, NodeKind, Scalar};
 
 /// The most values in the long form of one port.
 const VALUES_PER_PORT: usize = 5;
 
 /// Expands short items of `ports`. A range becomes one item for each port.
-pub(super) fn ports(node: &mut Node, spelling: Spelling<'_>, path: &str, out: &mut Findings) {
-    let Kind::Sequence(items) = &mut node.kind else { return };
+pub(super) fn ports(node: &mut Node, options: LoadOptions<'_>, path: &str, out: &mut Diagnostics) {
+    let NodeKind::Sequence(items) = &mut node.kind else { return };
     let mut all = Vec::new();
     for (index, item) in std::mem::take(items).into_iter().enumerate() {
         let text = item.scalar().map(Scalar::in_decimal);
-        match text.filter(|text| !spelling.is_open(text)).map(|text| parse_ports(&text)) {
+        match text.filter(|text| !options.is_open(text)).map(|text| parse_ports(&text)) {
             None => all.push(item),
             Some(Ok(ports)) => {
                 if !out.spend(item.at, path, ports.len() * VALUES_PER_PORT, 0) {

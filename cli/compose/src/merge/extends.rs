@@ -8,12 +8,17 @@ use super::overlay::overlay_entry;
 use super::resets::Resets;
 use crate::caller::Caller;
 use crate::keys::nearest;
-use crate::long_form::Spelling;
+use crate::long_form::LoadOptions;
 use crate::reader::Field;
-use crate::yaml::{Entry, Kind, Node, join};
+use crate::yaml::{MappingEntry, Node, NodeKind, join};
 
 /// Merges each service of a file over the one that it extends.
-pub(super) fn extend_all(merger: &mut Merger<'_>, tree: &mut Node, resets: &Resets, spelling: Spelling<'_>) {
+pub(super) fn extend_all(
+    merger: &mut Merger<'_>,
+    tree: &mut Node,
+    resets: &Resets,
+    options: LoadOptions<'_>,
+) {
     let services = tree.section_mut("services");
     let extending: Vec<usize> =
         (0..services.len()).filter(|index| services[*index].value.entry("extends").is_some()).collect();
@@ -21,14 +26,14 @@ pub(super) fn extend_all(merger: &mut Merger<'_>, tree: &mut Node, resets: &Rese
         return;
     }
     let places = services.iter().enumerate().map(|(index, service)| (service.key.clone(), index)).collect();
-    let mut chain = Chain { merger, services, places, resets, links: Vec::new() };
-    extending.into_iter().for_each(|index| chain.extend_own(index, spelling));
+    let mut chain = ExtendsChain { merger, services, places, resets, links: Vec::new() };
+    extending.into_iter().for_each(|index| chain.extend_own(index, options));
 }
 
 /// Follows `extends` from the services of one file.
-struct Chain<'a, 'o> {
+struct ExtendsChain<'a, 'o> {
     merger: &'a mut Merger<'o>,
-    services: &'a mut [Entry],
+    services: &'a mut [MappingEntry],
     /// The index of each service.
     places: BTreeMap<String, usize>,
     resets: &'a Resets,
@@ -36,11 +41,11 @@ struct Chain<'a, 'o> {
     links: Vec<(Option<String>, String)>,
 }
 
-impl Chain<'_, '_> {
-    fn extend_own(&mut self, index: usize, spelling: Spelling<'_>) {
+impl ExtendsChain<'_, '_> {
+    fn extend_own(&mut self, index: usize, options: LoadOptions<'_>) {
         let Some(extends) = self.services[index].value.take("extends") else { return };
         let name = self.services[index].key.clone();
-        if let Some(base) = self.base(&extends, (None, name), spelling) {
+        if let Some(base) = self.base(&extends, (None, name), options) {
             build_on(&mut self.services[index], base, self.resets);
         }
     }
@@ -48,9 +53,9 @@ impl Chain<'_, '_> {
     /// The service that `extends` names, with all that it extends itself. `link` is the service that has the key.
     fn base(
         &mut self,
-        extends: &Entry,
+        extends: &MappingEntry,
         link: (Option<String>, String),
-        spelling: Spelling<'_>,
+        options: LoadOptions<'_>,
     ) -> Option<Node> {
         let field = Field::of(extends, &join("services", &link.1));
         let out = &mut *self.merger.out;
@@ -62,10 +67,10 @@ impl Chain<'_, '_> {
         };
         let name = service.word(out)?;
         let file = match (find("file"), &link.0) {
-            (Some(file), _) => Some(self.merger.referred(file, spelling.caller)?),
+            (Some(file), _) => Some(self.merger.referred(file, options.caller)?),
             (None, Some(own)) => {
                 let own = Node::text(field.at, own);
-                Some(self.merger.referred(&Field { node: &own, ..field.clone() }, spelling.caller)?)
+                Some(self.merger.referred(&Field { node: &own, ..field.clone() }, options.caller)?)
             }
             (None, None) => None,
         };
@@ -76,21 +81,19 @@ impl Chain<'_, '_> {
                 service.refuse(self.merger.out, fault);
                 None
             }
-            (None, Some((path, documents))) => {
-                self.of_other_file(service, &name, &path, &documents, spelling)
-            }
-            (None, None) => self.of_own_file(service, &name, spelling),
+            (None, Some((path, documents))) => self.of_other_file(service, &name, &path, &documents, options),
+            (None, None) => self.of_own_file(service, &name, options),
         };
         self.links.pop();
         base
     }
 
-    fn of_own_file(&mut self, field: &Field<'_>, name: &str, spelling: Spelling<'_>) -> Option<Node> {
+    fn of_own_file(&mut self, field: &Field<'_>, name: &str, options: LoadOptions<'_>) -> Option<Node> {
         let Some(index) = self.places.get(name).copied() else {
             missing(self.merger, field, name, self.services, "this file");
             return None;
         };
-        self.extend_own(index, spelling);
+        self.extend_own(index, options);
         self.merger.copy(&self.services[index].value, field)
     }
 
@@ -101,7 +104,7 @@ impl Chain<'_, '_> {
         name: &str,
         path: &str,
         documents: &[Node],
-        spelling: Spelling<'_>,
+        options: LoadOptions<'_>,
     ) -> Option<Node> {
         let [document] = documents else {
             field.refuse(
@@ -112,18 +115,19 @@ impl Chain<'_, '_> {
         };
         let services = document.section("services");
         field.spend(self.merger.out, 1, services.len()).then_some(())?;
-        let Some(Entry { key, at, value }) = services.iter().find(|service| service.key == name) else {
+        let Some(MappingEntry { key, at, value }) = services.iter().find(|service| service.key == name)
+        else {
             missing(self.merger, field, name, services, path);
             return None;
         };
-        let service = Entry { key: key.clone(), at: *at, value: self.merger.copy(value, field)? };
-        let mut file = Node::mapping(*at, [("services", Node::new(*at, Kind::Mapping(vec![service])))]);
-        let caller = Caller { base_dir: Path::new(path).parent()?, ..spelling.caller };
-        let spelling = Spelling { caller, ..spelling };
-        let resets = self.merger.prepare(&mut file, spelling);
+        let service = MappingEntry { key: key.clone(), at: *at, value: self.merger.copy(value, field)? };
+        let mut file = Node::mapping(*at, [("services", Node::new(*at, NodeKind::Mapping(vec![service])))]);
+        let caller = Caller { base_dir: Path::new(path).parent()?, ..options.caller };
+        let options = LoadOptions { caller, ..options };
+        let resets = self.merger.prepare(&mut file, options);
         let mut service = file.get_mut("services")?.take(name)?;
         if let Some(extends) = service.value.take("extends") {
-            let base = self.base(&extends, (Some(path.to_owned()), name.to_owned()), spelling)?;
+            let base = self.base(&extends, (Some(path.to_owned()), name.to_owned()), options)?;
             build_on(&mut service, base, &resets);
         }
         Some(service.value)
@@ -141,13 +145,13 @@ impl Chain<'_, '_> {
     }
 }
 
-fn build_on(service: &mut Entry, mut base: Node, resets: &Resets) {
+fn build_on(service: &mut MappingEntry, mut base: Node, resets: &Resets) {
     resets.apply_to_base(&service.key, &mut base);
     let own = std::mem::replace(&mut service.value, base);
     overlay_entry(&mut service.value, own, "services");
 }
 
-fn missing(merger: &mut Merger<'_>, field: &Field<'_>, name: &str, services: &[Entry], file: &str) {
+fn missing(merger: &mut Merger<'_>, field: &Field<'_>, name: &str, services: &[MappingEntry], file: &str) {
     if field.spend(merger.out, services.len(), 0) {
         let names: Vec<&str> = services.iter().map(|service| service.key.as_str()).collect();
         let hint = nearest(name, &names).map(|near| format!(": did you mean '{near}'?")).unwrap_or_default();

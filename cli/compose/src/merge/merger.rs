@@ -9,10 +9,10 @@ use super::overlay::drop_repeats;
 use super::resets::Resets;
 use crate::caller::{Caller, Dialect};
 use crate::interpolate::interpolate_all;
-use crate::keys::{FILE, check, settle};
-use crate::long_form::{Spelling, spell_out};
+use crate::keys::{FILE, check, coerce_types};
+use crate::long_form::{LoadOptions, expand_short_forms};
 use crate::look_alike::warn_of_quotes;
-use crate::problem::Findings;
+use crate::problem::Diagnostics;
 use crate::reader::Field;
 use crate::words::is_remote;
 use crate::yaml::{Node, documents, join};
@@ -22,7 +22,7 @@ pub(super) const CHAIN_MAX: usize = 32;
 
 /// What is kept while the files of one stack are merged.
 pub(super) struct Merger<'o> {
-    pub(super) out: &'o mut Findings,
+    pub(super) out: &'o mut Diagnostics,
     /// The documents of the files that were referred to, by their absolute paths. None if a file is no valid YAML.
     parsed: BTreeMap<String, Option<Rc<Vec<Node>>>>,
     /// The files whose `include` is being read, outermost first.
@@ -39,19 +39,19 @@ pub(crate) fn has_variables(section: &str) -> bool {
 }
 
 impl<'o> Merger<'o> {
-    pub(super) fn new(out: &'o mut Findings) -> Self {
+    pub(super) fn new(out: &'o mut Diagnostics) -> Self {
         Self { out, parsed: BTreeMap::new(), including: Vec::new() }
     }
 
     /// Does all that a file needs no other file for. Returns its tagged places.
-    pub(super) fn prepare(&mut self, tree: &mut Node, spelling: Spelling<'_>) -> Resets {
+    pub(super) fn prepare(&mut self, tree: &mut Node, options: LoadOptions<'_>) -> Resets {
         let resets = Resets::take(tree, self.out);
         warn_of_quotes(tree, "", self.out);
-        put_in_variables(tree, spelling, self.out);
+        put_in_variables(tree, options, self.out);
         check(tree, FILE, "", self.out);
-        settle(tree, FILE);
-        spell_out(tree, spelling, self.out);
-        if spelling.caller.dialect == Dialect::Compose {
+        coerce_types(tree, FILE);
+        expand_short_forms(tree, options, self.out);
+        if options.caller.dialect == Dialect::Compose {
             drop_repeats(tree, self.out);
         }
         resets
@@ -97,20 +97,20 @@ impl<'o> Merger<'o> {
         let out = &mut *self.out;
         match documents(text, index, &out.budget) {
             Ok(documents) => return Some(documents),
-            Err(findings) if out.budget.check().is_err() => {
-                out.over_budget = out.over_budget.take().or(findings.into_iter().next());
+            Err(diagnostics) if out.budget.check().is_err() => {
+                out.over_budget = out.over_budget.take().or(diagnostics.into_iter().next());
             }
-            Err(findings) => out.all.extend(findings),
+            Err(diagnostics) => out.all.extend(diagnostics),
         }
         None
     }
 }
 
 /// Replaces variables. If they are to stay, only those that are needed to find other files are replaced.
-fn put_in_variables(tree: &mut Node, spelling: Spelling<'_>, out: &mut Findings) {
-    let env = spelling.caller.variable;
+fn put_in_variables(tree: &mut Node, options: LoadOptions<'_>, out: &mut Diagnostics) {
+    let env = options.caller.variable;
     for section in tree.entries_mut().iter_mut().filter(|section| has_variables(&section.key)) {
-        if !spelling.variables_stay || section.key == "include" {
+        if !options.variables_stay || section.key == "include" {
             interpolate_all(&mut section.value, &section.key, env, out);
         } else if section.key == "services" {
             for service in section.value.entries_mut() {

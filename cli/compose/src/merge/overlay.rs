@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::caller::Dialect;
-use crate::problem::Findings;
-use crate::yaml::{Entry, Kind, Node, join};
+use crate::problem::Diagnostics;
+use crate::yaml::{MappingEntry, Node, NodeKind, join};
 
 /// The lists of a service in which Compose keeps only the last of several items for the same thing.
 const UNIQUE: [&str; 6] = ["ports", "volumes", "secrets", "configs", "devices", "tmpfs"];
@@ -24,10 +24,10 @@ pub(super) fn overlay_entry(base: &mut Node, over: Node, section: &str) {
 }
 
 /// Keeps one item for each port, mount point and the like in the services of one file, as Compose does.
-pub(super) fn drop_repeats(root: &mut Node, out: &mut Findings) {
+pub(super) fn drop_repeats(root: &mut Node, out: &mut Diagnostics) {
     for service in root.section_mut("services") {
-        for Entry { key, value, .. } in service.value.entries_mut() {
-            let Kind::Sequence(items) = &mut value.kind else { continue };
+        for MappingEntry { key, value, .. } in service.value.entries_mut() {
+            let NodeKind::Sequence(items) = &mut value.kind else { continue };
             if !UNIQUE.contains(&key.as_str()) {
                 continue;
             }
@@ -53,15 +53,15 @@ fn merge(base: &mut Node, over: Node, path: &mut Vec<String>, dialect: Dialect) 
         return;
     }
     match (&mut base.kind, over.kind) {
-        (Kind::Mapping(entries), Kind::Mapping(new)) => {
-            let identity = |entry: &Entry| entry.key.clone();
+        (NodeKind::Mapping(entries), NodeKind::Mapping(new)) => {
+            let identity = |entry: &MappingEntry| entry.key.clone();
             put(entries, new, identity, |known, entry| {
                 path.push(entry.key);
                 merge(&mut known.value, entry.value, path, dialect);
                 path.pop();
             });
         }
-        (Kind::Sequence(items), Kind::Sequence(new)) => {
+        (NodeKind::Sequence(items), NodeKind::Sequence(new)) => {
             let is_subnet = matches!(words.as_slice(), ["networks", _, "ipam", "config"]);
             put(items, new, identity(&words, dialect), |known, item| match is_subnet {
                 true => merge(known, item, &mut Vec::new(), dialect),
@@ -172,7 +172,7 @@ fn file_name(item: &Node) -> &str {
 }
 
 fn words(item: &Node, keys: &[&str], first: &str) -> String {
-    if !matches!(item.kind, Kind::Mapping(_)) {
+    if !matches!(item.kind, NodeKind::Mapping(_)) {
         return shown(item);
     }
     keys.iter().fold(first.to_owned(), |all, key| format!("{all}\n{}", item.text_at(key).unwrap_or_default()))
@@ -181,13 +181,13 @@ fn words(item: &Node, keys: &[&str], first: &str) -> String {
 /// The value as text, without its position.
 fn shown(node: &Node) -> String {
     match &node.kind {
-        Kind::Scalar(scalar) => scalar.text.clone(),
+        NodeKind::Scalar(scalar) => scalar.text.clone(),
         // Lengths keep the parts apart. Quotes would not do: their escapes double with each level of nesting.
-        Kind::Sequence(items) => {
+        NodeKind::Sequence(items) => {
             format!("[{}]", items.iter().map(|item| sized(&shown(item))).collect::<String>())
         }
-        Kind::Mapping(entries) => {
-            let entry = |entry: &Entry| sized(&entry.key) + &sized(&shown(&entry.value));
+        NodeKind::Mapping(entries) => {
+            let entry = |entry: &MappingEntry| sized(&entry.key) + &sized(&shown(&entry.value));
             format!("{{{}}}", entries.iter().map(entry).collect::<String>())
         }
     }

@@ -12,36 +12,36 @@ use super::resets::Resets;
 use crate::caller::{Caller, Dialect, Source};
 use crate::dotenv::{Syntax, read_file};
 use crate::interpolate::metered;
-use crate::long_form::Spelling;
-use crate::problem::{Findings, Position};
+use crate::long_form::LoadOptions;
+use crate::problem::{Diagnostics, Position};
 use crate::reader::Field;
-use crate::yaml::{Entry, Kind, Node};
+use crate::yaml::{MappingEntry, Node, NodeKind};
 
 /// The sections that are taken from an included project.
 const SECTIONS: [&str; 5] = ["services", "networks", "volumes", "secrets", "configs"];
 
 /// Merges all files into one tree, with short forms expanded.
-pub(crate) fn merge(sources: &[Source<'_>], spelling: Spelling<'_>, out: &mut Findings) -> Node {
+pub(crate) fn merge(sources: &[Source<'_>], options: LoadOptions<'_>, out: &mut Diagnostics) -> Node {
     out.files = sources.iter().map(|source| source.shown.to_owned()).collect();
     let mut merger = Merger::new(out);
     let parsed = sources.iter().enumerate().filter_map(|(index, source)| merger.parse(source.text, index));
     let documents = parsed.flatten().collect();
-    project(&mut merger, documents, spelling, spelling.caller.dialect)
+    project(&mut merger, documents, options, options.caller.dialect)
 }
 
 /// Merges the files of one project, which share their directory and their variables.
-fn project(merger: &mut Merger<'_>, documents: Vec<Node>, spelling: Spelling<'_>, rules: Dialect) -> Node {
+fn project(merger: &mut Merger<'_>, documents: Vec<Node>, options: LoadOptions<'_>, rules: Dialect) -> Node {
     let mut all = Node::plain(Position { file: 0, line: 1, column: 1 }, "");
     for mut tree in documents {
-        let resets = merger.prepare(&mut tree, spelling);
-        include_all(merger, &mut tree, &resets, spelling);
-        extend_all(merger, &mut tree, &resets, spelling);
+        let resets = merger.prepare(&mut tree, options);
+        include_all(merger, &mut tree, &resets, options);
+        extend_all(merger, &mut tree, &resets, options);
         resets.apply(&mut all);
         overlay(&mut all, tree, rules);
     }
     for service in all.section_mut("services") {
         if let Some(build) = service.value.get_mut("build").filter(|build| !build.is_null()) {
-            build.get_or_insert("context", Node::text(build.at, spelling.caller.absolute(".")));
+            build.get_or_insert("context", Node::text(build.at, options.caller.absolute(".")));
         }
     }
     all
@@ -49,21 +49,21 @@ fn project(merger: &mut Merger<'_>, documents: Vec<Node>, spelling: Spelling<'_>
 
 /// Replaces `include` with what the projects define. What the file or an earlier project has under the same name
 /// is merged over it.
-fn include_all(merger: &mut Merger<'_>, tree: &mut Node, resets: &Resets, spelling: Spelling<'_>) {
+fn include_all(merger: &mut Merger<'_>, tree: &mut Node, resets: &Resets, options: LoadOptions<'_>) {
     let Some(list) = tree.take("include") else { return };
     for item in Field::of(&list, "").items(merger.out) {
-        let Some(mut project) = included(merger, &item, spelling) else { continue };
+        let Some(mut project) = included(merger, &item, options) else { continue };
         resets.apply(&mut project);
         for section in SECTIONS {
-            let Some(Entry { at, value, .. }) = project.take(section) else { continue };
+            let Some(MappingEntry { at, value, .. }) = project.take(section) else { continue };
             Field { node: &value, at, path: section.to_owned(), key: section }.entries(merger.out);
-            let Kind::Mapping(new) = value.kind else { continue };
+            let NodeKind::Mapping(new) = value.kind else { continue };
             let own = tree.get_or_insert(section, Node::mapping(at, []));
-            let Some(Node { kind: Kind::Mapping(own), .. }) = own else { continue };
+            let Some(Node { kind: NodeKind::Mapping(own), .. }) = own else { continue };
             if !item.spend(merger.out, own.len(), 0) {
                 return;
             }
-            let identity = |entry: &Entry| entry.key.clone();
+            let identity = |entry: &MappingEntry| entry.key.clone();
             put(own, new, identity, |known, base| {
                 let over = std::mem::replace(&mut known.value, base.value);
                 overlay_entry(&mut known.value, over, section);
@@ -73,8 +73,8 @@ fn include_all(merger: &mut Merger<'_>, tree: &mut Node, resets: &Resets, spelli
 }
 
 /// Loads the project of one item, with its own directory and variables.
-fn included(merger: &mut Merger<'_>, item: &Field<'_>, spelling: Spelling<'_>) -> Option<Node> {
-    let caller = spelling.caller;
+fn included(merger: &mut Merger<'_>, item: &Field<'_>, options: LoadOptions<'_>) -> Option<Node> {
+    let caller = options.caller;
     let entries = if item.is_mapping() { item.entries(merger.out) } else { Vec::new() };
     let find = |key: &str| entries.iter().find(|entry| entry.key == key && !entry.node.is_null());
     let paths = if item.is_mapping() { find("path") } else { Some(item) };
@@ -104,7 +104,7 @@ fn included(merger: &mut Merger<'_>, item: &Field<'_>, spelling: Spelling<'_>) -
     let variable = |name: &str| (caller.variable)(name).or_else(|| metered(&own, &budget)(name));
     let caller = Caller { base_dir: &directory, variable: &variable, ..caller };
     merger.including.push(first);
-    let project = project(merger, documents, Spelling { caller, ..spelling }, Dialect::Compose);
+    let project = project(merger, documents, LoadOptions { caller, ..options }, Dialect::Compose);
     merger.including.pop();
     if !project.is_null() {
         Field::root(&project).entries(merger.out);
@@ -126,7 +126,7 @@ fn variables(
     files: Option<&Field<'_>>,
     directory: &Path,
     caller: Caller<'_>,
-    out: &mut Findings,
+    out: &mut Diagnostics,
 ) -> BTreeMap<String, String> {
     let named = files.map(|files| files.one_or_more(out)).unwrap_or_default();
     let mut paths: Vec<String> =

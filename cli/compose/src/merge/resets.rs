@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::problem::Findings;
-use crate::yaml::{Kind, Node, Tag, join};
+use crate::problem::Diagnostics;
+use crate::yaml::{Node, NodeKind, Tag, join};
 
 /// The tagged places below a value.
 #[derive(Debug, Default)]
@@ -15,7 +15,7 @@ pub(super) struct Resets {
 
 /// Where a value is.
 #[derive(Clone, Copy)]
-struct Place<'a> {
+struct ValuePath<'a> {
     path: &'a str,
     depth: usize,
     /// In a list, whose items do not correspond to those of other files.
@@ -26,13 +26,13 @@ struct Place<'a> {
 
 impl Resets {
     /// Takes the tags out of a file, and with them the values that have `!reset`. Refuses unknown tags.
-    pub(super) fn take(root: &mut Node, out: &mut Findings) -> Self {
-        Self::below(root, Place { path: "", depth: 0, in_list: false, in_extension: false }, out)
+    pub(super) fn take(root: &mut Node, out: &mut Diagnostics) -> Self {
+        Self::below(root, ValuePath { path: "", depth: 0, in_list: false, in_extension: false }, out)
     }
 
     /// Removes the tagged places below a value from an earlier one.
     pub(super) fn apply(&self, earlier: &mut Node) {
-        let Kind::Mapping(entries) = &mut earlier.kind else { return };
+        let NodeKind::Mapping(entries) = &mut earlier.kind else { return };
         entries.retain_mut(|entry| {
             let Some(inner) = self.inner.get(&entry.key) else { return true };
             inner.apply(&mut entry.value);
@@ -47,7 +47,7 @@ impl Resets {
         }
     }
 
-    fn below(node: &mut Node, place: Place<'_>, out: &mut Findings) -> Self {
+    fn below(node: &mut Node, place: ValuePath<'_>, out: &mut Diagnostics) -> Self {
         let mut resets = Self::default();
         match node.tag.take() {
             None => {}
@@ -67,22 +67,25 @@ impl Resets {
         }
         let depth = place.depth + 1;
         match &mut node.kind {
-            Kind::Scalar(_) => {}
-            Kind::Sequence(items) => {
+            NodeKind::Scalar(_) => {}
+            NodeKind::Sequence(items) => {
                 let mut indexes = 0..;
                 items.retain_mut(|item| {
                     let path = format!("{}[{}]", place.path, indexes.next().unwrap_or(0));
                     let stays = item.tag != Some(Tag::Reset);
-                    Self::below(item, Place { path: &path, depth, in_list: true, ..place }, out);
+                    Self::below(item, ValuePath { path: &path, depth, in_list: true, ..place }, out);
                     stays
                 });
             }
-            Kind::Mapping(entries) => entries.retain_mut(|entry| {
+            NodeKind::Mapping(entries) => entries.retain_mut(|entry| {
                 // The keys at depth 1 are names that the user chose.
                 let in_extension = place.in_extension || (place.depth != 1 && entry.key.starts_with("x-"));
                 let (path, stays) = (join(place.path, &entry.key), entry.value.tag != Some(Tag::Reset));
-                let inner =
-                    Self::below(&mut entry.value, Place { path: &path, depth, in_extension, ..place }, out);
+                let inner = Self::below(
+                    &mut entry.value,
+                    ValuePath { path: &path, depth, in_extension, ..place },
+                    out,
+                );
                 if inner.whole || !inner.inner.is_empty() {
                     resets.inner.insert(entry.key.clone(), inner);
                 }

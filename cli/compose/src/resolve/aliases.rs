@@ -6,12 +6,12 @@ use skep_model::validate_name;
 
 use super::Profiles;
 use crate::caller::Dialect;
-use crate::reader::{Field, Findings};
-use crate::yaml::{Entry, Kind, Node};
+use crate::reader::{Diagnostics, Field};
+use crate::yaml::{MappingEntry, Node, NodeKind};
 
 /// Adds these names to the aliases of the services that they stand for. `docker stack deploy` ignores both keys, so
 /// its dialect gives warnings instead.
-pub(crate) fn add_aliases(root: &mut Node, profiles: &Profiles, dialect: Dialect, out: &mut Findings) {
+pub(crate) fn add_aliases(root: &mut Node, profiles: &Profiles, dialect: Dialect, out: &mut Diagnostics) {
     let names: BTreeSet<&str> = root.section("services").iter().map(|service| service.key.as_str()).collect();
     let mut aliases: BTreeMap<String, Vec<Node>> = BTreeMap::new();
     for service in profiles.active(root) {
@@ -33,7 +33,11 @@ pub(crate) fn add_aliases(root: &mut Node, profiles: &Profiles, dialect: Dialect
 }
 
 /// The names that a service gives, each with its place and the service that it stands for.
-fn asked<'n>(service: &'n Entry, dialect: Dialect, out: &mut Findings) -> Vec<(Field<'n>, String, String)> {
+fn asked<'n>(
+    service: &'n MappingEntry,
+    dialect: Dialect,
+    out: &mut Diagnostics,
+) -> Vec<(Field<'n>, String, String)> {
     let mut found = Vec::new();
     let keys = service
         .value
@@ -59,7 +63,7 @@ fn asked<'n>(service: &'n Entry, dialect: Dialect, out: &mut Findings) -> Vec<(F
 }
 
 /// Adds aliases on all networks of a service.
-fn add(service: &mut Entry, aliases: &[Node], out: &mut Findings) {
+fn add(service: &mut MappingEntry, aliases: &[Node], out: &mut Diagnostics) {
     let at = service.at;
     let mode = service.value.text_at("network_mode").unwrap_or_default();
     if matches!(mode, "host" | "none") || mode.starts_with("service:") {
@@ -70,8 +74,8 @@ fn add(service: &mut Entry, aliases: &[Node], out: &mut Findings) {
         *networks = Node::mapping(at, [("default", Node::plain(at, "null"))]);
     }
     for network in networks.entries_mut() {
-        let list = network.value.get_or_insert("aliases", Node::new(at, Kind::Sequence(Vec::new())));
-        if let Some(Node { kind: Kind::Sequence(known), .. }) = list
+        let list = network.value.get_or_insert("aliases", Node::new(at, NodeKind::Sequence(Vec::new())));
+        if let Some(Node { kind: NodeKind::Sequence(known), .. }) = list
             && out.spend(at, "services", aliases.len(), 0)
         {
             let text = |alias: &Node| alias.scalar().map(|scalar| scalar.text.clone());

@@ -7,29 +7,29 @@ use super::Profiles;
 use crate::caller::Dialect;
 use crate::dotenv::{Syntax, read_file};
 use crate::interpolate::metered;
-use crate::long_form::{Spelling, inherited};
-use crate::reader::{Field, Findings};
-use crate::yaml::{Entry, Kind, Node, join};
+use crate::long_form::{LoadOptions, inherited};
+use crate::reader::{Diagnostics, Field};
+use crate::yaml::{MappingEntry, Node, NodeKind, join};
 
 /// Reads the files of the services that are deployed. `sources` is the number of files that the caller gave.
 pub(crate) fn read_env_files(
     root: &mut Node,
     profiles: &Profiles,
     sources: usize,
-    spelling: Spelling<'_>,
-    out: &mut Findings,
+    options: LoadOptions<'_>,
+    out: &mut Diagnostics,
 ) {
-    for Entry { key, value: service, .. } in root.section_mut("services") {
-        let is_open = |item: &Node| item.text_at("path").is_some_and(|path| spelling.is_open(path));
+    for MappingEntry { key, value: service, .. } in root.section_mut("services") {
+        let is_open = |item: &Node| item.text_at("path").is_some_and(|path| options.is_open(path));
         if !profiles.is_active(key) || service.list("env_file").iter().any(is_open) {
             continue;
         }
         let Some(files) = service.take("env_file") else { continue };
         let environment = service.get_or_insert("environment", Node::mapping(files.at, []));
-        let Some(Node { kind: Kind::Mapping(entries), .. }) = environment else { continue };
+        let Some(Node { kind: NodeKind::Mapping(entries), .. }) = environment else { continue };
         let places = entries.iter().enumerate().map(|(index, entry)| (entry.key.clone(), index)).collect();
         let from_file = vec![false; entries.len()];
-        let mut environment = Environment { entries, places, from_file, sources, spelling };
+        let mut environment = Environment { entries, places, from_file, sources, options };
         for item in Field::of(&files, &join("services", key)).items(out) {
             environment.add_file(&item, out);
         }
@@ -38,28 +38,28 @@ pub(crate) fn read_env_files(
 
 /// The variables of one service.
 struct Environment<'a> {
-    entries: &'a mut Vec<Entry>,
+    entries: &'a mut Vec<MappingEntry>,
     /// The index of each variable.
     places: BTreeMap<String, usize>,
     /// For each variable, whether it is from `env_file`.
     from_file: Vec<bool>,
     sources: usize,
-    spelling: Spelling<'a>,
+    options: LoadOptions<'a>,
 }
 
 impl Environment<'_> {
-    fn add_file(&mut self, item: &Field<'_>, out: &mut Findings) {
+    fn add_file(&mut self, item: &Field<'_>, out: &mut Diagnostics) {
         for (name, value) in self.read(item, out) {
             let value = match value {
-                Some(value) => Node::text(item.at, self.spelling.literal(&value)),
+                Some(value) => Node::text(item.at, self.options.literal(&value)),
                 None => Node::plain(item.at, "null"),
             };
-            let value = inherited(&name, &value, self.spelling).unwrap_or(value);
-            if value.is_null() && self.spelling.caller.dialect == Dialect::Compose {
+            let value = inherited(&name, &value, self.options).unwrap_or(value);
+            if value.is_null() && self.options.caller.dialect == Dialect::Compose {
                 continue;
             }
             let place = *self.places.entry(name.clone()).or_insert(self.entries.len());
-            let entry = Entry { key: name, at: item.at, value };
+            let entry = MappingEntry { key: name, at: item.at, value };
             if place == self.entries.len() {
                 self.entries.push(entry);
                 self.from_file.push(true);
@@ -69,12 +69,12 @@ impl Environment<'_> {
         }
     }
 
-    fn read(&self, item: &Field<'_>, out: &mut Findings) -> Vec<(String, Option<String>)> {
+    fn read(&self, item: &Field<'_>, out: &mut Diagnostics) -> Vec<(String, Option<String>)> {
         let Some(path) = item.node.text_at("path") else {
             item.refuse(out, "the path of the file is missing");
             return Vec::new();
         };
-        let (caller, budget) = (self.spelling.caller, out.budget.clone());
+        let (caller, budget) = (self.options.caller, out.budget.clone());
         let dialect = match item.node.text_at("format") {
             Some("raw") => None,
             None | Some("") => Some(caller.dialect),
@@ -103,7 +103,7 @@ impl Environment<'_> {
     fn wins(&self, new: &Node, place: usize) -> bool {
         let known = &self.entries[place].value;
         let (ours, theirs) = (new.at.file, known.at.file);
-        if self.spelling.caller.dialect == Dialect::Compose
+        if self.options.caller.dialect == Dialect::Compose
             || ours == theirs
             || ours.max(theirs) >= self.sources
         {

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use crate::caller::Caller;
-use crate::reader::{Field, Findings};
-use crate::yaml::{Entry, Kind, Node};
+use crate::reader::{Diagnostics, Field};
+use crate::yaml::{MappingEntry, Node, NodeKind};
 
 /// The services that their profiles leave out.
 #[derive(Debug, Default)]
@@ -14,7 +14,7 @@ pub(crate) struct Profiles {
 
 impl Profiles {
     /// Warns of each service that is left out.
-    pub(crate) fn read(root: &Node, caller: Caller<'_>, out: &mut Findings) -> Self {
+    pub(crate) fn read(root: &Node, caller: Caller<'_>, out: &mut Diagnostics) -> Self {
         let asked = (caller.variable)("COMPOSE_PROFILES").unwrap_or_default();
         let asked: BTreeSet<&str> = asked.split(',').map(str::trim).collect();
         let mut inactive = BTreeSet::new();
@@ -42,7 +42,7 @@ impl Profiles {
     }
 
     /// The services that are deployed.
-    pub(crate) fn active<'n>(&self, root: &'n Node) -> impl Iterator<Item = &'n Entry> {
+    pub(crate) fn active<'n>(&self, root: &'n Node) -> impl Iterator<Item = &'n MappingEntry> {
         root.section("services").iter().filter(|service| self.is_active(&service.key))
     }
 
@@ -62,7 +62,7 @@ impl Profiles {
     pub(crate) fn remove_inactive(&self, root: &mut Node) {
         let (secrets, configs) = (self.idle(root, "secrets"), self.idle(root, "configs"));
         for (section, keys) in [("services", &self.inactive), ("secrets", &secrets), ("configs", &configs)] {
-            if let Some(Node { kind: Kind::Mapping(entries), .. }) = root.get_mut(section) {
+            if let Some(Node { kind: NodeKind::Mapping(entries), .. }) = root.get_mut(section) {
                 entries.retain(|entry| !keys.contains(&entry.key));
             }
         }

@@ -7,22 +7,29 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Profiles;
 use crate::merge::mount_point;
-use crate::reader::{Field, Findings};
-use crate::yaml::{Entry, Kind, Node, join};
+use crate::reader::{Diagnostics, Field};
+use crate::yaml::{MappingEntry, Node, NodeKind, join};
 
 /// The longest chain of services that take volumes from each other.
 const CHAIN_MAX: usize = 32;
 
 /// Resolves `volumes_from` of the services that are deployed.
-pub(crate) fn share_volumes(root: &mut Node, profiles: &Profiles, out: &mut Findings) {
+pub(crate) fn share_volumes(root: &mut Node, profiles: &Profiles, out: &mut Diagnostics) {
     if profiles.active(root).all(|service| service.value.entry("volumes_from").is_none()) {
         return;
     }
     let declared = root.section("volumes").iter().map(|volume| volume.key.clone()).collect();
     let services = root.section_mut("services");
     let places = services.iter().enumerate().map(|(index, service)| (service.key.clone(), index)).collect();
-    let mut sharing =
-        Sharing { services, places, profiles, declared, named: Vec::new(), chain: Vec::new(), out };
+    let mut sharing = VolumesFromResolver {
+        services,
+        places,
+        profiles,
+        declared,
+        named: Vec::new(),
+        chain: Vec::new(),
+        out,
+    };
     for index in 0..sharing.services.len() {
         if profiles.is_active(&sharing.services[index].key) {
             sharing.resolve(index);
@@ -30,28 +37,28 @@ pub(crate) fn share_volumes(root: &mut Node, profiles: &Profiles, out: &mut Find
     }
     let named = sharing.named;
     if let Some(at) = named.first().map(|volume| volume.at)
-        && let Some(Node { kind: Kind::Mapping(volumes), .. }) =
+        && let Some(Node { kind: NodeKind::Mapping(volumes), .. }) =
             root.get_or_insert("volumes", Node::mapping(at, []))
     {
         volumes.extend(named);
     }
 }
 
-struct Sharing<'a> {
-    services: &'a mut [Entry],
+struct VolumesFromResolver<'a> {
+    services: &'a mut [MappingEntry],
     /// The index of each service.
     places: BTreeMap<String, usize>,
     profiles: &'a Profiles,
     /// The keys of all volumes.
     declared: BTreeSet<String>,
     /// The volumes that were anonymous.
-    named: Vec<Entry>,
+    named: Vec<MappingEntry>,
     /// The services that wait for the volumes of the next one.
     chain: Vec<usize>,
-    out: &'a mut Findings,
+    out: &'a mut Diagnostics,
 }
 
-impl Sharing<'_> {
+impl VolumesFromResolver<'_> {
     fn resolve(&mut self, index: usize) {
         let Some(list) = self.services[index].value.take("volumes_from") else { return };
         let field = Field::of(&list, &join("services", &self.services[index].key));
@@ -100,12 +107,12 @@ impl Sharing<'_> {
 
     /// Copies of the volumes and bind mounts of a service. Its anonymous volumes get names first.
     fn mounts_of(&mut self, source: usize, item: &Field<'_>) -> Vec<Node> {
-        let Entry { key: service, value, .. } = &mut self.services[source];
+        let MappingEntry { key: service, value, .. } = &mut self.services[source];
         let Some(list) = value.get_mut("volumes").filter(|_| item.spend(self.out, 0, 0)) else {
             return Vec::new();
         };
         let (values, bytes) = list.cost();
-        let Kind::Sequence(mounts) = &mut list.kind else { return Vec::new() };
+        let NodeKind::Sequence(mounts) = &mut list.kind else { return Vec::new() };
         if !item.spend(self.out, values, bytes + service.len() * mounts.len()) {
             return Vec::new();
         }
@@ -124,7 +131,7 @@ impl Sharing<'_> {
             }
             mount.take("source");
             mount.get_or_insert("source", Node::text(at, &key));
-            self.named.push(Entry { key, at, value: Node::plain(at, "null") });
+            self.named.push(MappingEntry { key, at, value: Node::plain(at, "null") });
         }
         mounts.iter().filter(|mount| mount.text_at("type") != Some("tmpfs")).cloned().collect()
     }
@@ -141,8 +148,8 @@ impl Sharing<'_> {
             let message = "a volume is on one node: tasks of this service on other nodes get an empty one";
             item.warn(self.out, message);
         }
-        if let Some(Node { kind: Kind::Sequence(own), .. }) =
-            service.get_or_insert("volumes", Node::new(at, Kind::Sequence(Vec::new())))
+        if let Some(Node { kind: NodeKind::Sequence(own), .. }) =
+            service.get_or_insert("volumes", Node::new(at, NodeKind::Sequence(Vec::new())))
             && item.spend(self.out, own.len(), 0)
         {
             let taken: BTreeSet<String> = own.iter().map(|mount| mount_point(mount).to_owned()).collect();

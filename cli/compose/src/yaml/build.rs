@@ -7,9 +7,9 @@ use skep_model::Budget;
 use skep_model::limits::{STACK_FILE_BYTES_MAX, STACK_FILE_DEPTH_MAX, STACK_FILE_VALUES_MAX};
 
 use super::merge::merge;
-use super::{Entry, Kind, Node, Scalar, Tag};
+use super::{MappingEntry, Node, NodeKind, Scalar, Tag};
 use crate::look_alike::likely_cause;
-use crate::problem::{Finding, Position};
+use crate::problem::{Diagnostic, Position};
 
 /// The length at which a path is cut, in bytes. Every value has a path, so a long key must not be copied into each.
 const PATH_BYTES_MAX: usize = 512;
@@ -19,26 +19,26 @@ const PATH_BYTES_MAX: usize = 512;
 ///
 /// # Errors
 /// The first syntax error, or all duplicate keys.
-pub(crate) fn documents(text: &str, file: usize, budget: &Budget) -> Result<Vec<Node>, Vec<Finding>> {
-    let mut builder = Builder::new(file, budget);
-    if let Err(finding) = builder.run(text) {
-        let repaired = super::brackets::with_brackets_indented(text).ok_or_else(|| vec![finding])?;
-        builder = Builder::new(file, budget);
-        builder.run(&repaired).map_err(|finding| vec![finding])?;
+pub(crate) fn documents(text: &str, file: usize, budget: &Budget) -> Result<Vec<Node>, Vec<Diagnostic>> {
+    let mut builder = TreeBuilder::new(file, budget);
+    if let Err(diagnostic) = builder.run(text) {
+        let repaired = super::brackets::with_brackets_indented(text).ok_or_else(|| vec![diagnostic])?;
+        builder = TreeBuilder::new(file, budget);
+        builder.run(&repaired).map_err(|diagnostic| vec![diagnostic])?;
     }
     builder.documents.retain(|root| !root.is_null());
-    if builder.findings.is_empty() { Ok(builder.documents) } else { Err(builder.findings) }
+    if builder.diagnostics.is_empty() { Ok(builder.documents) } else { Err(builder.diagnostics) }
 }
 
 /// The last document of a text, or null.
 #[cfg(test)]
-pub(crate) fn parse(text: &str, file: usize) -> Result<Node, Vec<Finding>> {
+pub(crate) fn parse(text: &str, file: usize) -> Result<Node, Vec<Diagnostic>> {
     let last = documents(text, file, &Budget::default())?.pop();
     Ok(last.unwrap_or_else(|| Node::plain(Position::default(), "")))
 }
 
 /// A list or mapping that is not complete yet.
-enum Open {
+enum OpenCollection {
     Sequence { anchor: usize, at: Position, tag: Option<Tag>, items: Vec<Node> },
     Mapping(OpenMapping),
 }
@@ -48,7 +48,7 @@ struct OpenMapping {
     anchor: usize,
     at: Position,
     tag: Option<Tag>,
-    entries: Vec<Entry>,
+    entries: Vec<MappingEntry>,
     seen: BTreeMap<String, Position>,
     key: Option<(Scalar, Position)>,
     /// The values of its merge keys.
@@ -57,38 +57,38 @@ struct OpenMapping {
 
 /// What a copy of a value costs.
 #[derive(Clone, Copy)]
-pub(super) struct Size {
+pub(super) struct TreeSize {
     pub(super) values: usize,
     pub(super) bytes: usize,
     /// Levels of lists and mappings.
     depth: usize,
 }
 
-struct Builder<'a> {
+struct TreeBuilder<'a> {
     file: usize,
     budget: &'a Budget,
-    open: Vec<Open>,
+    open: Vec<OpenCollection>,
     documents: Vec<Node>,
-    anchors: BTreeMap<usize, (Node, Size)>,
+    anchors: BTreeMap<usize, (Node, TreeSize)>,
     nodes: usize,
-    findings: Vec<Finding>,
+    diagnostics: Vec<Diagnostic>,
 }
 
-impl<'a> Builder<'a> {
+impl<'a> TreeBuilder<'a> {
     fn new(file: usize, budget: &'a Budget) -> Self {
-        let (open, anchors, findings) = Default::default();
-        Self { file, budget, open, documents: Vec::new(), anchors, nodes: 0, findings }
+        let (open, anchors, diagnostics) = Default::default();
+        Self { file, budget, open, documents: Vec::new(), anchors, nodes: 0, diagnostics }
     }
 
-    fn run(&mut self, text: &str) -> Result<(), Finding> {
+    fn run(&mut self, text: &str) -> Result<(), Diagnostic> {
         let start = Position { file: self.file, line: 1, column: 1 };
         if text.len() > STACK_FILE_BYTES_MAX {
             let message = format!("the file has more than {} MiB", STACK_FILE_BYTES_MAX / 1024 / 1024);
-            return Err(Finding::new(start, "", message));
+            return Err(Diagnostic::new(start, "", message));
         }
         if let Some(offset) = text.find('\0') {
             let line = text.get(..offset).map_or(1, |before| before.matches('\n').count() + 1);
-            return Err(Finding::new(Position { line, ..start }, "", "not text: it contains a zero byte"));
+            return Err(Diagnostic::new(Position { line, ..start }, "", "not text: it contains a zero byte"));
         }
         for event in Parser::new_from_str(text) {
             let (event, span) = event.map_err(|error| syntax(text, self.file, &error))?;
@@ -97,20 +97,23 @@ impl<'a> Builder<'a> {
         Ok(())
     }
 
-    fn take(&mut self, event: Event<'_>, at: Position) -> Result<(), Finding> {
+    fn take(&mut self, event: Event<'_>, at: Position) -> Result<(), Diagnostic> {
         match event {
             Event::Scalar(text, style, anchor, tag) => {
                 let plain = style == ScalarStyle::Plain && tag.as_deref().is_none_or(Tag::keeps_type);
-                let kind = Kind::Scalar(Scalar { text: text.into_owned(), plain });
+                let kind = NodeKind::Scalar(Scalar { text: text.into_owned(), plain });
                 self.close(Node { at, kind, tag: tag.as_deref().and_then(Tag::of) }, anchor, 1)
             }
             Event::SequenceStart(anchor, tag) => {
                 let tag = tag.as_deref().and_then(Tag::of);
-                self.push(Open::Sequence { anchor, at, tag, items: Vec::new() }, at)
+                self.push(OpenCollection::Sequence { anchor, at, tag, items: Vec::new() }, at)
             }
             Event::MappingStart(anchor, tag) => {
                 let tag = tag.as_deref().and_then(Tag::of);
-                self.push(Open::Mapping(OpenMapping { anchor, at, tag, ..OpenMapping::default() }), at)
+                self.push(
+                    OpenCollection::Mapping(OpenMapping { anchor, at, tag, ..OpenMapping::default() }),
+                    at,
+                )
             }
             Event::SequenceEnd | Event::MappingEnd => self.end(),
             Event::Alias(anchor) => self.alias(anchor, at),
@@ -118,9 +121,9 @@ impl<'a> Builder<'a> {
         }
     }
 
-    fn push(&mut self, open: Open, at: Position) -> Result<(), Finding> {
-        if matches!(self.open.last(), Some(Open::Mapping(mapping)) if mapping.key.is_none()) {
-            return Err(Finding::new(at, &self.path(), "a key must be a text, not a list or mapping"));
+    fn push(&mut self, open: OpenCollection, at: Position) -> Result<(), Diagnostic> {
+        if matches!(self.open.last(), Some(OpenCollection::Mapping(mapping)) if mapping.key.is_none()) {
+            return Err(Diagnostic::new(at, &self.path(), "a key must be a text, not a list or mapping"));
         }
         if self.open.len() >= STACK_FILE_DEPTH_MAX {
             return Err(too_deep(at));
@@ -129,22 +132,22 @@ impl<'a> Builder<'a> {
         Ok(())
     }
 
-    fn end(&mut self) -> Result<(), Finding> {
+    fn end(&mut self) -> Result<(), Diagnostic> {
         match self.open.pop() {
-            Some(Open::Sequence { anchor, at, tag, items }) => {
-                self.close(Node { at, kind: Kind::Sequence(items), tag }, anchor, 1)
+            Some(OpenCollection::Sequence { anchor, at, tag, items }) => {
+                self.close(Node { at, kind: NodeKind::Sequence(items), tag }, anchor, 1)
             }
-            Some(Open::Mapping(OpenMapping { anchor, at, tag, mut entries, merged, .. })) => {
-                merge(&mut entries, merged, &mut self.findings);
-                self.close(Node { at, kind: Kind::Mapping(entries), tag }, anchor, 1)
+            Some(OpenCollection::Mapping(OpenMapping { anchor, at, tag, mut entries, merged, .. })) => {
+                merge(&mut entries, merged, &mut self.diagnostics);
+                self.close(Node { at, kind: NodeKind::Mapping(entries), tag }, anchor, 1)
             }
             None => Ok(()),
         }
     }
 
-    fn alias(&mut self, anchor: usize, at: Position) -> Result<(), Finding> {
+    fn alias(&mut self, anchor: usize, at: Position) -> Result<(), Diagnostic> {
         let Some((node, size)) = self.anchors.get(&anchor) else {
-            return Err(Finding::new(at, &self.path(), "an anchor cannot be used inside itself"));
+            return Err(Diagnostic::new(at, &self.path(), "an anchor cannot be used inside itself"));
         };
         if self.open.len() + size.depth > STACK_FILE_DEPTH_MAX {
             return Err(too_deep(at));
@@ -155,21 +158,21 @@ impl<'a> Builder<'a> {
     }
 
     /// Copies a value, if the limits allow it.
-    fn copy(&self, node: &Node, size: Size, at: Position) -> Result<Node, Finding> {
+    fn copy(&self, node: &Node, size: TreeSize, at: Position) -> Result<Node, Diagnostic> {
         if self.nodes + size.values > STACK_FILE_VALUES_MAX {
-            return Err(Finding::new(at, &self.path(), too_large()));
+            return Err(Diagnostic::new(at, &self.path(), too_large()));
         }
         let spent = self.budget.spend(size.values, size.bytes);
-        spent.map_err(|over| Finding::new(at, &self.path(), format!("the stack {over}")))?;
+        spent.map_err(|over| Diagnostic::new(at, &self.path(), format!("the stack {over}")))?;
         Ok(node.clone())
     }
 
     /// Adds a complete value to the list or mapping that contains it. `added` is the number of new values in
     /// it.
-    fn close(&mut self, node: Node, anchor: usize, added: usize) -> Result<(), Finding> {
+    fn close(&mut self, node: Node, anchor: usize, added: usize) -> Result<(), Diagnostic> {
         self.nodes += added;
         if self.nodes > STACK_FILE_VALUES_MAX {
-            return Err(Finding::new(node.at, "", too_large()));
+            return Err(Diagnostic::new(node.at, "", too_large()));
         }
         if anchor != 0 {
             let size = size(&node);
@@ -178,10 +181,10 @@ impl<'a> Builder<'a> {
         }
         match self.open.last_mut() {
             None => self.documents.push(node),
-            Some(Open::Sequence { items, .. }) => items.push(node),
-            Some(Open::Mapping(mapping)) => match mapping.key.take() {
+            Some(OpenCollection::Sequence { items, .. }) => items.push(node),
+            Some(OpenCollection::Mapping(mapping)) => match mapping.key.take() {
                 Some((key, _)) if is_merge(&key, &node) => mapping.merged.push(node),
-                Some((key, at)) => mapping.entries.push(Entry { key: key.text, at, value: node }),
+                Some((key, at)) => mapping.entries.push(MappingEntry { key: key.text, at, value: node }),
                 None => return self.start_entry(node),
             },
         }
@@ -189,24 +192,24 @@ impl<'a> Builder<'a> {
     }
 
     /// Starts an entry of the innermost mapping with this key. A duplicate key is reported, but parsing continues.
-    fn start_entry(&mut self, key: Node) -> Result<(), Finding> {
-        let Kind::Scalar(scalar) = key.kind else {
-            return Err(Finding::new(key.at, &self.path(), "a key must be a text"));
+    fn start_entry(&mut self, key: Node) -> Result<(), Diagnostic> {
+        let NodeKind::Scalar(scalar) = key.kind else {
+            return Err(Diagnostic::new(key.at, &self.path(), "a key must be a text"));
         };
         if matches!(key.tag, Some(Tag::Reset | Tag::Override)) {
-            return Err(Finding::new(
+            return Err(Diagnostic::new(
                 key.at,
                 &self.path(),
                 "a key cannot have this tag: put it after the colon",
             ));
         }
-        let Some(Open::Mapping(mapping)) = self.open.last_mut() else { return Ok(()) };
+        let Some(OpenCollection::Mapping(mapping)) = self.open.last_mut() else { return Ok(()) };
         let first = mapping.seen.get(&scalar.text).copied().filter(|_| scalar.text != "<<");
         mapping.seen.entry(scalar.text.clone()).or_insert(key.at);
         mapping.key = Some((scalar, key.at));
         if let Some(first) = first {
             let message = format!("duplicate key, first used in line {}: remove one of them", first.line);
-            self.findings.push(Finding::new(key.at, &self.path(), message));
+            self.diagnostics.push(Diagnostic::new(key.at, &self.path(), message));
         }
         Ok(())
     }
@@ -216,8 +219,8 @@ impl<'a> Builder<'a> {
         let mut path = String::new();
         for open in &self.open {
             match open {
-                Open::Sequence { items, .. } => path.push_str(&format!("[{}]", items.len())),
-                Open::Mapping(mapping) => {
+                OpenCollection::Sequence { items, .. } => path.push_str(&format!("[{}]", items.len())),
+                OpenCollection::Mapping(mapping) => {
                     if let Some((key, _)) = &mapping.key {
                         path = join(&path, &key.text);
                     }
@@ -230,7 +233,7 @@ impl<'a> Builder<'a> {
 
 /// Whether an entry merges other mappings into its own. With quotes and a single value, `<<` is an ordinary key.
 fn is_merge(key: &Scalar, value: &Node) -> bool {
-    key.text == "<<" && (key.plain || !matches!(value.kind, Kind::Scalar(_)))
+    key.text == "<<" && (key.plain || !matches!(value.kind, NodeKind::Scalar(_)))
 }
 
 /// Appends a key to a path. A very long path is cut.
@@ -247,21 +250,21 @@ fn too_large() -> String {
     format!("the file expands to more than {STACK_FILE_VALUES_MAX} values: use fewer aliases (*name)")
 }
 
-fn too_deep(at: Position) -> Finding {
-    Finding::new(at, "", format!("nested more than {STACK_FILE_DEPTH_MAX} levels deep"))
+fn too_deep(at: Position) -> Diagnostic {
+    Diagnostic::new(at, "", format!("nested more than {STACK_FILE_DEPTH_MAX} levels deep"))
 }
 
-pub(super) fn size(node: &Node) -> Size {
-    let add = |all: Size, (key, value): (&str, &Node)| {
+pub(super) fn size(node: &Node) -> TreeSize {
+    let add = |all: TreeSize, (key, value): (&str, &Node)| {
         let inner = size(value);
         let (values, bytes) = (all.values + inner.values, all.bytes + key.len() + inner.bytes);
-        Size { values, bytes, depth: all.depth.max(inner.depth + 1) }
+        TreeSize { values, bytes, depth: all.depth.max(inner.depth + 1) }
     };
-    let empty = Size { values: 1, bytes: 0, depth: 1 };
+    let empty = TreeSize { values: 1, bytes: 0, depth: 1 };
     match &node.kind {
-        Kind::Scalar(scalar) => Size { values: 1, bytes: scalar.text.len(), depth: 0 },
-        Kind::Sequence(items) => items.iter().map(|item| ("", item)).fold(empty, add),
-        Kind::Mapping(entries) => {
+        NodeKind::Scalar(scalar) => TreeSize { values: 1, bytes: scalar.text.len(), depth: 0 },
+        NodeKind::Sequence(items) => items.iter().map(|item| ("", item)).fold(empty, add),
+        NodeKind::Mapping(entries) => {
             entries.iter().map(|entry| (entry.key.as_str(), &entry.value)).fold(empty, add)
         }
     }
@@ -271,7 +274,7 @@ fn position(file: usize, marker: &Marker) -> Position {
     Position { file, line: marker.line().max(1), column: marker.col() + 1 }
 }
 
-fn syntax(text: &str, file: usize, error: &ScanError) -> Finding {
+fn syntax(text: &str, file: usize, error: &ScanError) -> Diagnostic {
     let at = position(file, error.marker()).min(end(text, file));
     let cause = likely_cause(text, at.line).unwrap_or_else(|| match error.info() {
         info if info.starts_with("while parsing a block") => {
@@ -279,7 +282,7 @@ fn syntax(text: &str, file: usize, error: &ScanError) -> Finding {
         }
         info => info.to_owned(),
     });
-    Finding::new(at, "", format!("invalid YAML: {cause}"))
+    Diagnostic::new(at, "", format!("invalid YAML: {cause}"))
 }
 
 /// The position after the last visible character: where an incomplete text is wrong.

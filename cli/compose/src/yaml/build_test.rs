@@ -4,7 +4,7 @@ use proptest::prelude::*;
 
 use super::*;
 
-fn parse(text: &str) -> Result<Node, Vec<Finding>> {
+fn parse(text: &str) -> Result<Node, Vec<Diagnostic>> {
     super::parse(text, 0)
 }
 
@@ -31,10 +31,10 @@ fn oracle(value: &serde_yaml::Value) -> String {
 
 fn shown(node: &Node) -> String {
     match &node.kind {
-        Kind::Scalar(_) if node.is_null() => "~".into(),
-        Kind::Scalar(scalar) => scalar.text.clone(),
-        Kind::Sequence(items) => items.iter().map(|item| format!("[{}]", shown(item))).collect(),
-        Kind::Mapping(entries) => {
+        NodeKind::Scalar(_) if node.is_null() => "~".into(),
+        NodeKind::Scalar(scalar) => scalar.text.clone(),
+        NodeKind::Sequence(items) => items.iter().map(|item| format!("[{}]", shown(item))).collect(),
+        NodeKind::Mapping(entries) => {
             entries.iter().map(|entry| format!("{{{}={}}}", entry.key, shown(&entry.value))).collect()
         }
     }
@@ -65,18 +65,18 @@ fn a_merged_block_and_serde_yaml_agree() {
 
 #[test]
 fn duplicate_keys_are_reported_with_both_places() {
-    let findings = parse("services:\n  web: {}\n  api: {}\n  web: {}\n").unwrap_err();
-    assert_eq!(findings.len(), 1);
-    assert_eq!(findings[0].at, Position { file: 0, line: 4, column: 3 });
-    assert_eq!(findings[0].path, "services.web");
-    assert!(findings[0].message.contains("line 2"), "{}", findings[0].message);
+    let diagnostics = parse("services:\n  web: {}\n  api: {}\n  web: {}\n").unwrap_err();
+    assert_eq!(diagnostics.len(), 1);
+    assert_eq!(diagnostics[0].at, Position { file: 0, line: 4, column: 3 });
+    assert_eq!(diagnostics[0].path, "services.web");
+    assert!(diagnostics[0].message.contains("line 2"), "{}", diagnostics[0].message);
 }
 
 #[test]
 fn syntax_errors_have_a_place() {
     for bad in ["a: [1, 2", "a: b: c", "a:\n\t- x", "\"open", "a: *nowhere", "{a: 1}}"] {
-        let findings = parse(bad).unwrap_err();
-        assert!(findings[0].at.line >= 1 && findings[0].at.column >= 1, "{bad}: {findings:?}");
+        let diagnostics = parse(bad).unwrap_err();
+        assert!(diagnostics[0].at.line >= 1 && diagnostics[0].at.column >= 1, "{bad}: {diagnostics:?}");
     }
 }
 
@@ -88,8 +88,8 @@ fn a_few_lines_that_unfold_to_billions_are_refused() {
         let items = vec![previous; 9].join(", ");
         text.push_str(&format!("a{level}: &a{level} [{items}]\n"));
     }
-    let findings = parse(&text).unwrap_err();
-    assert!(findings[0].message.contains("expands to"), "{findings:?}");
+    let diagnostics = parse(&text).unwrap_err();
+    assert!(diagnostics[0].message.contains("expands to"), "{diagnostics:?}");
 }
 
 #[test]

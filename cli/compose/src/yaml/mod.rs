@@ -10,6 +10,6 @@ mod write;
 #[cfg(test)]
 pub(crate) use build::parse;
 pub(crate) use build::{documents, join};
-pub(crate) use node::{Entry, Kind, Node, Scalar};
+pub(crate) use node::{MappingEntry, Node, NodeKind, Scalar};
 pub(crate) use tag::Tag;
 pub(crate) use write::write;

@@ -8,16 +8,16 @@ use crate::problem::Position;
 pub(crate) struct Node {
     /// Where the value starts.
     pub(crate) at: Position,
-    pub(crate) kind: Kind,
+    pub(crate) kind: NodeKind,
     pub(crate) tag: Option<Tag>,
 }
 
 /// The content of a value.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Kind {
+pub(crate) enum NodeKind {
     Scalar(Scalar),
     Sequence(Vec<Node>),
-    Mapping(Vec<Entry>),
+    Mapping(Vec<MappingEntry>),
 }
 
 /// A text. Without quotes it may also be a number, a boolean or null.
@@ -30,7 +30,7 @@ pub(crate) struct Scalar {
 
 /// A key and its value.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Entry {
+pub(crate) struct MappingEntry {
     pub(crate) key: String,
     /// Where the key starts.
     pub(crate) at: Position,
@@ -86,69 +86,69 @@ impl Scalar {
 
 impl Node {
     /// A value without a tag.
-    pub(crate) fn new(at: Position, kind: Kind) -> Self {
+    pub(crate) fn new(at: Position, kind: NodeKind) -> Self {
         Self { at, kind, tag: None }
     }
 
     /// A quoted text, even if it looks like a number.
     pub(crate) fn text(at: Position, text: impl Into<String>) -> Self {
-        Self::new(at, Kind::Scalar(Scalar { text: text.into(), plain: false }))
+        Self::new(at, NodeKind::Scalar(Scalar { text: text.into(), plain: false }))
     }
 
     /// An unquoted number, boolean or null.
     pub(crate) fn plain(at: Position, text: impl Into<String>) -> Self {
-        Self::new(at, Kind::Scalar(Scalar { text: text.into(), plain: true }))
+        Self::new(at, NodeKind::Scalar(Scalar { text: text.into(), plain: true }))
     }
 
     /// A mapping whose entries all have the same position as itself.
     pub(crate) fn mapping(at: Position, entries: impl IntoIterator<Item = (&'static str, Self)>) -> Self {
-        let entries = entries.into_iter().map(|(key, value)| Entry { key: key.to_owned(), at, value });
-        Self::new(at, Kind::Mapping(entries.collect()))
+        let entries = entries.into_iter().map(|(key, value)| MappingEntry { key: key.to_owned(), at, value });
+        Self::new(at, NodeKind::Mapping(entries.collect()))
     }
 
     pub(crate) fn is_null(&self) -> bool {
-        matches!(&self.kind, Kind::Scalar(scalar) if scalar.is_null())
+        matches!(&self.kind, NodeKind::Scalar(scalar) if scalar.is_null())
     }
 
     /// Whether it is null, or an empty list or mapping.
     pub(crate) fn is_empty(&self) -> bool {
         match &self.kind {
-            Kind::Scalar(scalar) => scalar.is_null(),
-            Kind::Sequence(items) => items.is_empty(),
-            Kind::Mapping(entries) => entries.is_empty(),
+            NodeKind::Scalar(scalar) => scalar.is_null(),
+            NodeKind::Sequence(items) => items.is_empty(),
+            NodeKind::Mapping(entries) => entries.is_empty(),
         }
     }
 
     /// A description of its type, for messages.
     pub(crate) fn what(&self) -> &'static str {
         match &self.kind {
-            Kind::Mapping(_) => "a mapping",
-            Kind::Sequence(_) => "a list",
-            Kind::Scalar(scalar) if scalar.is_null() => "nothing",
-            Kind::Scalar(scalar) if scalar.is_bool() => "true or false",
-            Kind::Scalar(scalar) if scalar.is_number() => "a number",
-            Kind::Scalar(_) => "a text",
+            NodeKind::Mapping(_) => "a mapping",
+            NodeKind::Sequence(_) => "a list",
+            NodeKind::Scalar(scalar) if scalar.is_null() => "nothing",
+            NodeKind::Scalar(scalar) if scalar.is_bool() => "true or false",
+            NodeKind::Scalar(scalar) if scalar.is_number() => "a number",
+            NodeKind::Scalar(_) => "a text",
         }
     }
 
     /// The scalar, if it is one and not null.
     pub(crate) fn scalar(&self) -> Option<&Scalar> {
         match &self.kind {
-            Kind::Scalar(scalar) if !scalar.is_null() => Some(scalar),
+            NodeKind::Scalar(scalar) if !scalar.is_null() => Some(scalar),
             _ => None,
         }
     }
 
     /// The items of a list; empty for other values.
     pub(crate) fn items(&self) -> &[Self] {
-        if let Kind::Sequence(items) = &self.kind { items } else { &[] }
+        if let NodeKind::Sequence(items) = &self.kind { items } else { &[] }
     }
 
     /// The entry of a mapping with this key, if any.
-    pub(crate) fn entry(&self, key: &str) -> Option<&Entry> {
+    pub(crate) fn entry(&self, key: &str) -> Option<&MappingEntry> {
         match &self.kind {
-            Kind::Mapping(entries) => entries.iter().find(|entry| entry.key == key),
-            Kind::Scalar(_) | Kind::Sequence(_) => None,
+            NodeKind::Mapping(entries) => entries.iter().find(|entry| entry.key == key),
+            NodeKind::Scalar(_) | NodeKind::Sequence(_) => None,
         }
     }
 
@@ -168,8 +168,8 @@ impl Node {
     }
 
     /// Removes a mapping's entry with this key, and returns it.
-    pub(crate) fn take(&mut self, key: &str) -> Option<Entry> {
-        let Kind::Mapping(entries) = &mut self.kind else { return None };
+    pub(crate) fn take(&mut self, key: &str) -> Option<MappingEntry> {
+        let NodeKind::Mapping(entries) = &mut self.kind else { return None };
         let index = entries.iter().position(|entry| entry.key == key)?;
         Some(entries.remove(index))
     }
@@ -178,29 +178,29 @@ impl Node {
     /// this is no mapping.
     pub(crate) fn get_or_insert(&mut self, key: &str, value: Self) -> Option<&mut Self> {
         if self.is_null() {
-            self.kind = Kind::Mapping(Vec::new());
+            self.kind = NodeKind::Mapping(Vec::new());
         }
-        let Kind::Mapping(entries) = &mut self.kind else { return None };
+        let NodeKind::Mapping(entries) = &mut self.kind else { return None };
         match entries.iter_mut().find(|entry| entry.key == key) {
             Some(entry) if entry.value.is_null() => entry.value = value,
             Some(_) => {}
-            None => entries.push(Entry { key: key.to_owned(), at: value.at, value }),
+            None => entries.push(MappingEntry { key: key.to_owned(), at: value.at, value }),
         }
         self.get_mut(key)
     }
 
     /// The entries of a mapping; empty for other values.
-    pub(crate) fn entries(&self) -> &[Entry] {
-        if let Kind::Mapping(entries) = &self.kind { entries } else { &[] }
+    pub(crate) fn entries(&self) -> &[MappingEntry] {
+        if let NodeKind::Mapping(entries) = &self.kind { entries } else { &[] }
     }
 
     /// The entries of the mapping with this key, such as the services of a file.
-    pub(crate) fn section(&self, key: &str) -> &[Entry] {
+    pub(crate) fn section(&self, key: &str) -> &[MappingEntry] {
         self.get(key).map_or(&[], Self::entries)
     }
 
     /// The same for changes.
-    pub(crate) fn section_mut(&mut self, key: &str) -> &mut [Entry] {
+    pub(crate) fn section_mut(&mut self, key: &str) -> &mut [MappingEntry] {
         self.get_mut(key).map(Self::entries_mut).unwrap_or_default()
     }
 
@@ -216,16 +216,16 @@ impl Node {
     }
 
     /// The entries of a mapping for changes; empty for other values.
-    pub(crate) fn entries_mut(&mut self) -> &mut [Entry] {
-        if let Kind::Mapping(entries) = &mut self.kind { entries } else { &mut [] }
+    pub(crate) fn entries_mut(&mut self) -> &mut [MappingEntry] {
+        if let NodeKind::Mapping(entries) = &mut self.kind { entries } else { &mut [] }
     }
 
     /// Removes the value at a path as in messages, e.g. `services.web.ports[1]`. Returns false if there is none.
     pub(crate) fn remove(&mut self, path: &str) -> bool {
         match &mut self.kind {
-            Kind::Mapping(entries) => {
+            NodeKind::Mapping(entries) => {
                 // A key may contain dots itself.
-                let is_next = |entry: &Entry| {
+                let is_next = |entry: &MappingEntry| {
                     path.strip_prefix(&entry.key)
                         .is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
                 };
@@ -237,7 +237,7 @@ impl Node {
                 }
                 entries[at].value.remove(rest.trim_start_matches('.'))
             }
-            Kind::Sequence(items) => {
+            NodeKind::Sequence(items) => {
                 let parts = path.strip_prefix('[').and_then(|path| path.split_once(']'));
                 let index = parts.and_then(|(index, _)| index.parse().ok()).filter(|at| *at < items.len());
                 let (Some(index), Some((_, rest))) = (index, parts) else { return false };
@@ -247,7 +247,7 @@ impl Node {
                 }
                 items[index].remove(rest.trim_start_matches('.'))
             }
-            Kind::Scalar(_) => false,
+            NodeKind::Scalar(_) => false,
         }
     }
 

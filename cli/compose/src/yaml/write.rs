@@ -1,7 +1,7 @@
 //! Writes a tree as YAML. serde_yaml does not fit: it leaves `yes`, `on` and `22:22` without quotes, which readers of
 //! YAML 1.1 take for booleans and numbers, and it cannot write a mode as `0440`.
 
-use super::{Kind, Node, Scalar};
+use super::{Node, NodeKind, Scalar};
 
 /// Writes a tree as YAML that gives the same tree when read, in any version of YAML.
 pub(crate) fn write(root: &Node) -> String {
@@ -27,17 +27,17 @@ enum ValueStart {
 fn value(node: &Node, depth: usize, start: ValueStart, out: &mut String) {
     let blank = if start == ValueStart::Key { " " } else { "" };
     match &node.kind {
-        Kind::Scalar(scalar) => out.push_str(&format!("{blank}{}\n", word(scalar))),
-        Kind::Sequence(items) if items.is_empty() => out.push_str(&format!("{blank}[]\n")),
-        Kind::Mapping(entries) if entries.is_empty() => out.push_str(&format!("{blank}{{}}\n")),
-        Kind::Sequence(items) => {
+        NodeKind::Scalar(scalar) => out.push_str(&format!("{blank}{}\n", word(scalar))),
+        NodeKind::Sequence(items) if items.is_empty() => out.push_str(&format!("{blank}[]\n")),
+        NodeKind::Mapping(entries) if entries.is_empty() => out.push_str(&format!("{blank}{{}}\n")),
+        NodeKind::Sequence(items) => {
             for (index, item) in items.iter().enumerate() {
                 begin(index, depth, start, out);
                 out.push_str("- ");
                 value(item, depth + 1, ValueStart::Dash, out);
             }
         }
-        Kind::Mapping(entries) => {
+        NodeKind::Mapping(entries) => {
             for (index, entry) in entries.iter().enumerate() {
                 begin(index, depth, start, out);
                 out.push_str(&format!("{}:", quoted_if_needed(&entry.key)));
@@ -100,7 +100,7 @@ mod tests {
 
     use super::*;
     use crate::problem::Position;
-    use crate::yaml::{Entry, parse};
+    use crate::yaml::{MappingEntry, parse};
 
     fn tree() -> impl Strategy<Value = Node> {
         let at = Position::default();
@@ -113,13 +113,13 @@ mod tests {
         ];
         leaf.prop_recursive(4, 24, 4, move |inner| {
             let keyed = prop::collection::btree_map("[a-z0-9 :#-]{1,5}", inner.clone(), 0..4);
-            let entry = move |(key, value)| Entry { key, at, value };
+            let entry = move |(key, value)| MappingEntry { key, at, value };
             prop_oneof![
                 prop::collection::vec(inner, 0..4)
-                    .prop_map(move |items| Node::new(at, Kind::Sequence(items))),
+                    .prop_map(move |items| Node::new(at, NodeKind::Sequence(items))),
                 keyed.prop_map(move |all| {
                     let entries = all.into_iter().map(entry).collect();
-                    Node::new(at, Kind::Mapping(entries))
+                    Node::new(at, NodeKind::Mapping(entries))
                 }),
             ]
         })
@@ -128,12 +128,12 @@ mod tests {
     /// The tree as text without positions, for comparison. Quoted and plain values stay distinguishable.
     fn shown(node: &Node) -> String {
         match &node.kind {
-            Kind::Scalar(scalar) if scalar.is_null() => "~".into(),
-            Kind::Scalar(scalar) => {
+            NodeKind::Scalar(scalar) if scalar.is_null() => "~".into(),
+            NodeKind::Scalar(scalar) => {
                 format!("{:?}{}", scalar.text, scalar.is_bool() || scalar.is_number())
             }
-            Kind::Sequence(items) => format!("{:?}", items.iter().map(shown).collect::<Vec<_>>()),
-            Kind::Mapping(entries) => {
+            NodeKind::Sequence(items) => format!("{:?}", items.iter().map(shown).collect::<Vec<_>>()),
+            NodeKind::Mapping(entries) => {
                 let all = entries.iter().map(|entry| format!("{:?}={}", entry.key, shown(&entry.value)));
                 format!("{{{}}}", all.collect::<Vec<_>>().join(";"))
             }

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use skep_client::{Client, Failure};
 use skep_compose::HostPath;
-use skep_model::{Constraint, MountKind, ServiceSpec, StackSpec, Subject};
+use skep_model::{Constraint, MountKind, NodeProperty, ServiceSpec, StackSpec};
 use skep_rest::{Info, Node};
 
 use super::deployed;
@@ -56,7 +56,9 @@ pub(super) async fn create(
             spec.services.iter().filter(|own| own.name == *service && own.mode.replicas() == Some(1));
         let starts_here = own.any(|own| own.project_node().is_some_and(|id| id.to_string() == node.id));
         if !starts_here
-            && !constraints.iter().any(|it| it.equal && matches!(it.subject, Subject::Id | Subject::Hostname))
+            && !constraints
+                .iter()
+                .any(|it| it.equal && matches!(it.subject, NodeProperty::Id | NodeProperty::Hostname))
         {
             output::warning(&format!(
                 "WARNING: {shown} is created only on {host}. Tasks of {service} fail on nodes that do not have it: \
@@ -96,12 +98,14 @@ fn mounts(service: &ServiceSpec, path: &Path) -> bool {
 /// Whether a constraint on names, roles or labels keeps tasks off the node.
 fn excludes(constraint: &Constraint, node: &Node) -> bool {
     let value = match &constraint.subject {
-        Subject::Id => Some(&node.id),
-        Subject::Hostname => Some(&node.description.hostname),
-        Subject::Role => Some(&node.spec.role),
-        Subject::NodeLabel(label) => node.spec.labels.get(label),
-        Subject::EngineLabel(label) => node.description.engine.labels.get(label),
-        Subject::Ip | Subject::Os | Subject::Architecture | Subject::Unknown => return false,
+        NodeProperty::Id => Some(&node.id),
+        NodeProperty::Hostname => Some(&node.description.hostname),
+        NodeProperty::Role => Some(&node.spec.role),
+        NodeProperty::NodeLabel(label) => node.spec.labels.get(label),
+        NodeProperty::EngineLabel(label) => node.description.engine.labels.get(label),
+        NodeProperty::Ip | NodeProperty::Os | NodeProperty::Architecture | NodeProperty::Unknown => {
+            return false;
+        }
     };
     value.map_or("", String::as_str).eq_ignore_ascii_case(&constraint.value) != constraint.equal
 }

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
-use skep_model::Subject;
+use skep_model::NodeProperty;
 
 use super::node_set::Counted;
 
@@ -38,7 +38,7 @@ enum Inner {
 impl Branch {
     /// Builds the tree for these labels, outermost first. Nodes without a label form the branch with the
     /// empty value.
-    pub(super) fn new(nodes: &[Counted<'_>], leaves: Vec<Leaf>, spread: &[Subject]) -> Self {
+    pub(super) fn new(nodes: &[Counted<'_>], leaves: Vec<Leaf>, spread: &[NodeProperty]) -> Self {
         let tasks = leaves.iter().map(|leaf| leaf.rank.1).sum();
         let Some((label, inner)) = spread.split_first() else {
             let open = leaves.iter().filter(|leaf| leaf.open).map(|leaf| Reverse(leaf.rank));

@@ -1,6 +1,6 @@
 //! The requirements of a spec on the node of its tasks.
 
-use skep_model::{LOG_DRIVERS, MountKind, PortConfig, Reservations, ServiceId, ServiceSpec, Subject};
+use skep_model::{LOG_DRIVERS, MountKind, NodeProperty, PortConfig, Reservations, ServiceId, ServiceSpec};
 
 use crate::node_matcher::NodeMatcher;
 use crate::slots::is_reached;
@@ -22,7 +22,7 @@ pub(crate) struct Requirements {
     /// Maximum number of active tasks of the service per node; 0 means unlimited.
     pub(crate) replicas_max: u64,
     /// The labels over whose values tasks are spread, outermost first.
-    pub(crate) spread: Vec<Subject>,
+    pub(crate) spread: Vec<NodeProperty>,
     /// The named volumes whose data exists only on one node, as a slot that no service has would name them.
     pub(crate) volumes: Vec<String>,
     /// Whether others connect to its tasks, over a network or a published port.
@@ -34,8 +34,9 @@ pub(crate) struct Requirements {
 impl Requirements {
     pub(crate) fn of(service: ServiceId, spec: &ServiceSpec) -> Self {
         let placement = &spec.task.placement;
-        let labels = placement.spread.iter().map(|key| Subject::of(key));
-        let labels = labels.filter(|key| matches!(key, Subject::NodeLabel(_) | Subject::EngineLabel(_)));
+        let labels = placement.spread.iter().map(|key| NodeProperty::of(key));
+        let labels =
+            labels.filter(|key| matches!(key, NodeProperty::NodeLabel(_) | NodeProperty::EngineLabel(_)));
         Self {
             reserved: spec.task.resources.reservations.clone(),
             ports: fixed_ports(spec).copied().collect(),

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Change, DataId, Kind, LeftCopy, Node, NodeState, NodeVolume, ObjectKey, PROJECT_PATHS_LABEL, Service,
-    SlotPath, Task, TaskId, TaskState, TaskStatus, Tie, Timestamp, Volume, limits,
+    BindingRule, Change, DataId, Kind, LeftCopy, Node, NodeState, NodeVolume, ObjectKey, PROJECT_PATHS_LABEL,
+    Service, SlotPath, Task, TaskId, TaskState, TaskStatus, Timestamp, Volume, limits,
 };
 use skep_store::View;
 
@@ -148,9 +148,10 @@ fn revised(view: &View, record: &Volume, now: Timestamp, plan: &mut Plan) -> Opt
             && !node.has_volume(&record.name);
         return if is_unmade { unreported(view, next, now, plan) } else { Some(next) };
     };
-    let tie =
-        || Some(Slot::of_service(view, view.service_named(&record.service)?, record.slot).mount(&name)?.tie);
-    if dispensable && !record.data.is_known() && tie() != Some(Tie::Always) {
+    let binding = || {
+        Some(Slot::of_service(view, view.service_named(&record.service)?, record.slot).mount(&name)?.binding)
+    };
+    if dispensable && !record.data.is_known() && binding() != Some(BindingRule::Always) {
         return None;
     }
     let id = if is_aside(&name, record.mounted_name()) {

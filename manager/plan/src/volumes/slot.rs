@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use skep_model::{
-    BoundVolume, Change, DataId, DataMount, LeftCopy, Meta, Mount, MountKind, Node, ObjectKey, STOPPED_LABEL,
-    Service, ServiceId, ServiceSpec, Task, TaskData, TaskId, Tie, Timestamp, Volume, clean_path,
+    BindingRule, BoundVolume, Change, DataId, DataMount, LeftCopy, Meta, Mount, MountKind, Node, ObjectKey,
+    STOPPED_LABEL, Service, ServiceId, ServiceSpec, Task, TaskData, TaskId, Timestamp, Volume, clean_path,
 };
 use skep_store::View;
 
@@ -55,7 +55,10 @@ impl<'v> Slot<'v> {
         let visible =
             anonymous.filter(|it| !spec.task.container.mounts.iter().any(|mount| hides(mount, &it.target)));
         mounts.extend(
-            visible.map(|it| DataMount { name: it.mounted_name().to_owned(), tie: Tie::OnceWritten }),
+            visible.map(|it| DataMount {
+                name: it.mounted_name().to_owned(),
+                binding: BindingRule::OnceWritten,
+            }),
         );
         Self { view, service, current, number, mounts }
     }
@@ -182,7 +185,7 @@ impl<'v> Slot<'v> {
             changes.extend(
                 sharers.map(|it| Change::Remove { key: ObjectKey::Volume(it.id), version: it.meta.version }),
             );
-            if ties(mount, node) || (lost.is_some() && mount.tie == Tie::OnceWritten) {
+            if ties(mount, node) || (lost.is_some() && mount.binding == BindingRule::OnceWritten) {
                 let left = lost.map(|lost| LeftCopy {
                     hostname: lost.hostname.clone(),
                     at: now,
@@ -219,11 +222,11 @@ fn claims<'v>(view: &'v View, node: &'v Node, name: &'v str) -> impl Iterator<It
 /// Whether a task on this node binds its slot to the volume there.
 pub(super) fn ties(mount: &DataMount, node: &Node) -> bool {
     let is_data = node.volume(&mount.name).map(|volume| !volume.dispensable);
-    match mount.tie {
-        Tie::Always => true,
-        Tie::IfLocal => is_data.unwrap_or(node.description.data.is_some()),
-        Tie::OnceWritten => is_data == Some(true),
-        Tie::WithWriter => false,
+    match mount.binding {
+        BindingRule::Always => true,
+        BindingRule::IfLocal => is_data.unwrap_or(node.description.data.is_some()),
+        BindingRule::OnceWritten => is_data == Some(true),
+        BindingRule::WithWriter => false,
     }
 }
 

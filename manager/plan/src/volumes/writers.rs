@@ -1,6 +1,6 @@
 //! Finds tasks that still write to a volume while they stop.
 
-use skep_model::{NodeId, SlotVolume, Task, Tie};
+use skep_model::{BindingRule, NodeId, SlotVolume, Task};
 use skep_store::View;
 
 use super::Slot;
@@ -44,8 +44,10 @@ pub(crate) fn write_together(view: &View, one: &Task, other: &Task) -> bool {
 /// The named volumes that a task may write, and the other places that its slot has written.
 fn written(view: &View, task: &Task) -> Vec<SlotVolume> {
     let Some((spec, slot)) = view.task_spec(task).zip(Slot::of_task(view, task)) else { return Vec::new() };
-    let others =
-        slot.mounts.iter().filter(|it| it.tie == Tie::OnceWritten && slot.record(&it.name).is_some());
+    let others = slot
+        .mounts
+        .iter()
+        .filter(|it| it.binding == BindingRule::OnceWritten && slot.record(&it.name).is_some());
     let others = others.map(|mount| SlotVolume { name: mount.name.clone(), binds: true, writes: true });
     spec.slot_volumes(task.service, task.slot).into_iter().filter(|it| it.writes).chain(others).collect()
 }

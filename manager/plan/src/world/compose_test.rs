@@ -1,8 +1,8 @@
 //! Tests of services that follow Compose's rules: first health checks and static addresses.
 
 use skep_model::{
-    ADDRESSES_LABEL, COMPOSE_LABEL, Change, NetworkId, NetworkSpec, NetworkTarget, NodeState, STACK_LABEL,
-    Service, ServiceSpec, Step, Task, TaskState, UpdateConfig,
+    ADDRESSES_LABEL, COMPOSE_LABEL, Change, NetworkId, NetworkSpec, NetworkTarget, NodeState, PreStartStep,
+    STACK_LABEL, Service, ServiceSpec, Task, TaskState, UpdateConfig,
 };
 
 use super::fixture::{World, is_to_run, network, spec};
@@ -44,7 +44,7 @@ fn a_task_that_has_never_been_healthy_outlasts_a_failed_step() {
     let mut web = ServiceSpec { labels: [(COMPOSE_LABEL.into(), "true".into())].into(), ..spec(1) };
     let id = world.deploy(web.clone());
     world.report(TaskState::Starting, is_to_run);
-    (web.task.container.image, web.pre_start) = ("web:2".into(), vec![Step::default()]);
+    (web.task.container.image, web.pre_start) = ("web:2".into(), vec![PreStartStep::default()]);
     world.deploy(web);
     world.report(TaskState::Failed, |task| task.service == id.steps());
     assert_eq!(world.count(|task| task.is_wanted() && task.status.state == TaskState::Starting), 1);
@@ -125,7 +125,8 @@ fn a_pruned_service_keeps_its_address_until_the_steps_of_its_successor_are_done(
         ..Service::clone(world.view().service(old).unwrap())
     };
     world.write(vec![Change::Update(pruned.into())]);
-    let new = world.deploy_as(81, ServiceSpec { pre_start: vec![Step::default()], ..in_stack("new") });
+    let new =
+        world.deploy_as(81, ServiceSpec { pre_start: vec![PreStartStep::default()], ..in_stack("new") });
     world.work();
     assert_eq!(world.view().task_counts(old).running, 1);
     world.report(TaskState::Complete, |task| task.service == new.steps());

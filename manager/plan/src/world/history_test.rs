@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    Change, Dependency, DependencyCondition, FailureAction, ReleasePolicy, RevisionCause, RevisionOutcome,
-    STACK_LABEL, Service, ServiceId, ServiceSpec, Step, Task, TaskState, UpdateConfig, UpdateOrder,
-    UpdateState, UpdateStatus,
+    Change, Dependency, DependencyCondition, FailureAction, PreStartStep, ReleasePolicy, RevisionCause,
+    RevisionOutcome, STACK_LABEL, Service, ServiceId, ServiceSpec, Task, TaskState, UpdateConfig,
+    UpdateOrder, UpdateState, UpdateStatus,
 };
 use skep_store::Scratch;
 
@@ -169,7 +169,7 @@ fn a_paused_update_replaces_no_further_task_and_is_no_version_to_go_back_to() {
 
 fn migrating(tag: u32) -> ServiceSpec {
     ServiceSpec {
-        pre_start: vec![Step { command: vec!["migrate".into()], ..Step::default() }],
+        pre_start: vec![PreStartStep { command: vec!["migrate".into()], ..PreStartStep::default() }],
         ..service(1, tag)
     }
 }
@@ -249,7 +249,10 @@ fn roll_back_first_service(world: &mut World) {
 }
 
 fn with_step(spec: ServiceSpec) -> ServiceSpec {
-    ServiceSpec { pre_start: vec![Step { command: vec!["migrate".into()], ..Step::default() }], ..spec }
+    ServiceSpec {
+        pre_start: vec![PreStartStep { command: vec!["migrate".into()], ..PreStartStep::default() }],
+        ..spec
+    }
 }
 
 #[test]

@@ -1,7 +1,8 @@
 //! Tests that healing and an operator's commands act on the release that has served.
 
 use skep_model::{
-    Change, Dependency, DependencyCondition, Service, ServiceId, ServiceSpec, Step, TaskState, UpdateState,
+    Change, Dependency, DependencyCondition, PreStartStep, Service, ServiceId, ServiceSpec, TaskState,
+    UpdateState,
 };
 
 use super::fixture::{World, is_to_run, spec};
@@ -15,7 +16,7 @@ fn version(tag: u32, replicas: u64) -> ServiceSpec {
 
 fn migrating(tag: u32) -> ServiceSpec {
     ServiceSpec {
-        pre_start: vec![Step { command: vec!["migrate".into()], ..Step::default() }],
+        pre_start: vec![PreStartStep { command: vec!["migrate".into()], ..PreStartStep::default() }],
         ..version(tag, 2)
     }
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use skep_model::{
     Change, Dependency, DependencyCondition, FailureAction, Mount, MountKind, NodeState, ObjectKey,
-    ServiceId, ServiceSpec, Step, Task, TaskState, UpdateConfig, UpdateState, VolumeMount,
+    PreStartStep, ServiceId, ServiceSpec, Task, TaskState, UpdateConfig, UpdateState, VolumeMount,
 };
 
 use super::fixture::{World, spec};
@@ -13,7 +13,7 @@ use crate::{Reconciler, Scheduler, Transition, cancelled_step, rollback_target};
 const WEB: ServiceId = ServiceId::new(77);
 
 fn version(tag: u32) -> ServiceSpec {
-    let step = |word: &str| Step { command: vec![word.into()], ..Step::default() };
+    let step = |word: &str| PreStartStep { command: vec![word.into()], ..PreStartStep::default() };
     let mut spec = ServiceSpec { pre_start: vec![step("migrate"), step("seed")], ..spec(2) };
     spec.task.container.image = format!("web:{tag}");
     spec.task.restart.delay = Duration::ZERO;

@@ -19,5 +19,5 @@ mod volumes;
 
 pub(crate) use changes::changes;
 pub(crate) use settings::settings;
-pub(crate) use steps::{Services, between_revisions, between_views, with_names};
+pub(crate) use steps::{StackServices, between_revisions, between_views, with_names};
 pub(crate) use volumes::abandoned;

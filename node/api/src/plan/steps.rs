@@ -27,9 +27,9 @@ const ESSENTIAL: [&str; 8] = [
 ];
 
 /// The services of a stack by name. Their specs name networks.
-pub(crate) struct Services(BTreeMap<String, ServiceSpec>);
+pub(crate) struct StackServices(BTreeMap<String, ServiceSpec>);
 
-impl Services {
+impl StackServices {
     pub(crate) fn running(view: &View, stack: &str) -> Self {
         Self(
             view.stack_services(stack)
@@ -52,7 +52,7 @@ impl Services {
 }
 
 /// The services that differ between two revisions, or one and the present.
-pub(crate) fn between_revisions(view: &View, from: &Services, to: &Services) -> Vec<PlanStep> {
+pub(crate) fn between_revisions(view: &View, from: &StackServices, to: &StackServices) -> Vec<PlanStep> {
     let names: BTreeSet<&String> = from.0.keys().chain(to.0.keys()).collect();
     let mut steps: Vec<PlanStep> =
         names.into_iter().map(|name| service(view, name, from.0.get(name), to.0.get(name))).collect();
@@ -71,7 +71,7 @@ pub(crate) fn between_views(before: &View, after: &View, stack: &str, now: Times
     let deployed = before
         .stack_records(stack)
         .rfind(|record| record.cause.is_whole())
-        .map(|record| Services::of(before, record));
+        .map(|record| StackServices::of(before, record));
     let is_changed = |service: &&Arc<Service>| before.service(service.id) != Some(*service);
     let changed: Vec<_> = after.services().filter(is_changed).collect();
     let waiting = unplaceable(after, &changed.iter().map(|it| it.id).collect::<Vec<ServiceId>>(), now);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use skep_manager::{fit_together, user_of};
-use skep_model::{MountKind, Service, Tie, Volume};
+use skep_model::{BindingRule, MountKind, Service, Volume};
 use skep_rest::PlanStep;
 use skep_store::View;
 
@@ -82,7 +82,10 @@ fn places(service: &Service) -> Vec<String> {
 fn separate(view: &View, service: &Service) -> Vec<String> {
     let mounts = |service: &Service, slot| service.spec.data_mounts(service.id, slot, &service.spec);
     let (spec, second, mut notes) = (&service.spec, mounts(service, 2), Vec::new());
-    for mount in mounts(service, 1).into_iter().filter(|it| it.tie == Tie::Always && !spec.mode.is_global()) {
+    for mount in mounts(service, 1)
+        .into_iter()
+        .filter(|it| it.binding == BindingRule::Always && !spec.mode.is_global())
+    {
         let name = &mount.name;
         if spec.mode.replicas() > Some(1) && second.contains(&mount) {
             notes.push(format!(

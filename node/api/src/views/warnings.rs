@@ -6,7 +6,7 @@ use std::net::{IpAddr, UdpSocket};
 use axum::http::{HeaderMap, header};
 use skep_manager::doctor::pool_warning;
 use skep_model::{
-    HostFacts, HostRanges, Mount, MountKind, NodeId, NodeRole, ServiceId, ServiceSpec, Subject, Subnet,
+    HostFacts, HostRanges, Mount, MountKind, NodeId, NodeProperty, NodeRole, ServiceId, ServiceSpec, Subnet,
     UpdateOrder,
 };
 use skep_rest::{HostConfig, Node, RaftSettings};
@@ -107,8 +107,9 @@ pub(crate) fn of_service(spec: &ServiceSpec) -> Option<String> {
 
 /// Warns of placement preferences that have no effect: as in Docker, tasks are spread only over labels.
 pub(crate) fn of_spread(spec: &ServiceSpec) -> impl Iterator<Item = String> {
-    let is_label =
-        |key: &&String| matches!(Subject::of(key), Subject::NodeLabel(_) | Subject::EngineLabel(_));
+    let is_label = |key: &&String| {
+        matches!(NodeProperty::of(key), NodeProperty::NodeLabel(_) | NodeProperty::EngineLabel(_))
+    };
     let others = spec.task.placement.spread.iter().filter(move |key| !is_label(key));
     others.map(|key| {
         format!("service {} is not spread over '{key}': name a label, like node.labels.NAME", spec.name)

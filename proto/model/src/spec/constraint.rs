@@ -13,7 +13,7 @@ use crate::{Invalid, Node};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Constraint {
     /// The property of the node that is compared.
-    pub subject: Subject,
+    pub subject: NodeProperty,
     /// True for `==`, false for `!=`.
     pub equal: bool,
     /// The value to compare with.
@@ -23,7 +23,7 @@ pub struct Constraint {
 
 /// A property of nodes that constraints can use.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Subject {
+pub enum NodeProperty {
     /// `node.id`.
     Id,
     /// `node.hostname`.
@@ -44,7 +44,7 @@ pub enum Subject {
     Unknown,
 }
 
-impl Subject {
+impl NodeProperty {
     /// The property with this name. Case is ignored, except in label names.
     pub fn of(key: &str) -> Self {
         let after = |prefix: &str| {
@@ -82,7 +82,7 @@ impl Subject {
 impl Constraint {
     /// A warning for a constraint that no node can meet because its key is unknown. Docker Swarm accepts these.
     pub fn warning(&self) -> Option<String> {
-        (self.subject == Subject::Unknown).then(|| {
+        (self.subject == NodeProperty::Unknown).then(|| {
             format!(
                 "no node can meet the constraint '{self}', so the tasks will stay pending: use node.id, \
                  node.hostname, node.ip, node.role, node.platform.os, node.platform.arch, node.labels.NAME or \
@@ -95,19 +95,19 @@ impl Constraint {
     pub fn is_met_by(&self, node: &Node) -> bool {
         let same = |text: &str| text.eq_ignore_ascii_case(&self.value);
         let equal = match &self.subject {
-            Subject::Id => same(&node.id.to_string()),
-            Subject::Hostname => same(&node.description.hostname),
-            Subject::Ip => match is_within(&node.status.address, &self.value) {
+            NodeProperty::Id => same(&node.id.to_string()),
+            NodeProperty::Hostname => same(&node.description.hostname),
+            NodeProperty::Ip => match is_within(&node.status.address, &self.value) {
                 Some(within) => within,
                 None => return false,
             },
-            Subject::Role => same(&node.role.to_string()),
-            Subject::Os => same(&node.description.os),
-            Subject::Architecture => same(&node.description.architecture),
-            label @ (Subject::NodeLabel(_) | Subject::EngineLabel(_)) => {
+            NodeProperty::Role => same(&node.role.to_string()),
+            NodeProperty::Os => same(&node.description.os),
+            NodeProperty::Architecture => same(&node.description.architecture),
+            label @ (NodeProperty::NodeLabel(_) | NodeProperty::EngineLabel(_)) => {
                 same(label.label(node).unwrap_or_default())
             }
-            Subject::Unknown => return false,
+            NodeProperty::Unknown => return false,
         };
         equal == self.equal
     }
@@ -151,7 +151,7 @@ impl FromStr for Constraint {
         if !is_value(value) {
             return wrong(format!("value '{value}' is invalid"));
         }
-        let subject = Subject::of(key);
+        let subject = NodeProperty::of(key);
         Ok(Self { subject, equal, value: value.to_owned(), key: key.to_owned() })
     }
 }

@@ -13,12 +13,12 @@ pub const PROJECT_NODE_LABEL: &str = "skep.project-node";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DataMount {
     pub name: String,
-    pub tie: Tie,
+    pub binding: BindingRule,
 }
 
 /// When a mount binds its slot to the data on a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Tie {
+pub enum BindingRule {
     /// A plain named volume.
     Always,
     /// A volume that is bound to a directory: unless the node finds that on a shared file system.
@@ -65,24 +65,26 @@ impl ServiceSpec {
     /// The named volumes and project directories of a slot. `current` is the service's spec, which may be newer.
     pub fn data_mounts(&self, service: ServiceId, slot: u32, current: &Self) -> Vec<DataMount> {
         let of_mount = |mount: &Mount| {
-            let if_writable = |tie| if mount.read_only { Tie::WithWriter } else { tie };
+            let if_writable = |binding| if mount.read_only { BindingRule::WithWriter } else { binding };
             let MountKind::Volume(volume) = &mount.kind else {
                 let path = self.slot_name(service, slot, current.project_path(mount)?)?;
-                return Some(DataMount { name: directory_volume(&path), tie: if_writable(Tie::OnceWritten) });
+                return Some(DataMount {
+                    name: directory_volume(&path),
+                    binding: if_writable(BindingRule::OnceWritten),
+                });
             };
-            let tie = match volume.options.is_empty() {
-                true => Tie::Always,
-                false => {
-                    (volume.is_directory() && !current.is_leased()).then(|| if_writable(Tie::IfLocal))?
-                }
+            let binding = match volume.options.is_empty() {
+                true => BindingRule::Always,
+                false => (volume.is_directory() && !current.is_leased())
+                    .then(|| if_writable(BindingRule::IfLocal))?,
             };
             Some(DataMount {
                 name: self.slot_name(service, slot, &volume.name).filter(|it| !it.is_empty())?,
-                tie,
+                binding,
             })
         };
         let mut mounts: Vec<DataMount> = self.task.container.mounts.iter().filter_map(of_mount).collect();
-        mounts.sort_by(|one, other| (&one.name, one.tie).cmp(&(&other.name, other.tie)));
+        mounts.sort_by(|one, other| (&one.name, one.binding).cmp(&(&other.name, other.binding)));
         mounts.dedup_by(|one, other| one.name == other.name);
         mounts
     }
@@ -151,10 +153,14 @@ mod tests {
         new.labels = [(KEEP_DATA_LABEL, "true"), (PROJECT_PATHS_LABEL, "/x:/d")]
             .map(|it| (it.0.into(), it.1.into()))
             .into();
-        let ties =
-            |current| Vec::from_iter(old.data_mounts(ServiceId::new(1), 1, current).iter().map(|it| it.tie));
-        assert_eq!(ties(&old), [Tie::Always, Tie::IfLocal, Tie::WithWriter]);
-        assert_eq!(ties(&new), [Tie::Always, Tie::IfLocal, Tie::WithWriter, Tie::OnceWritten]);
+        let rules = |current| {
+            Vec::from_iter(old.data_mounts(ServiceId::new(1), 1, current).iter().map(|it| it.binding))
+        };
+        assert_eq!(rules(&old), [BindingRule::Always, BindingRule::IfLocal, BindingRule::WithWriter]);
+        assert_eq!(
+            rules(&new),
+            [BindingRule::Always, BindingRule::IfLocal, BindingRule::WithWriter, BindingRule::OnceWritten]
+        );
         assert_eq!(spec().protected_like(&new), new);
     }
 

@@ -43,7 +43,7 @@ mod volume_policy;
 pub use balance::{BALANCE_LABEL, Balance, PREFER_LOCAL_LABEL};
 pub use cluster::ClusterSpec;
 pub use compose_rules::{ADDRESSES_LABEL, COMPOSE_LABEL, NEVER_HEALTHY};
-pub use constraint::{Constraint, Subject};
+pub use constraint::{Constraint, NodeProperty};
 pub use container::ContainerSpec;
 pub use content::ContentSpec;
 pub use content_reference::{ConfigReference, ContentReference, FileTarget, SecretReference};
@@ -56,7 +56,7 @@ pub use host_settings::{
     DeviceKind, DeviceRule, DiskLimit, DiskLimitKind, HostSettings, Shares, VendorDevice,
 };
 pub use isolation::{Device, NamespaceMode, NetworkMode, SeccompMode};
-pub use kept_data::{DataMount, KEEP_DATA_LABEL, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL, Tie};
+pub use kept_data::{BindingRule, DataMount, KEEP_DATA_LABEL, PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL};
 pub use link_options::LinkOptions;
 pub use log_files::{LOG_DRIVERS, LogFiles};
 pub use mount::{Mount, MountKind, Propagation, Recursion, VolumeMount};
@@ -82,7 +82,7 @@ pub use stack::{ReleasePolicy, STACK_LABEL, StackContent, StackSpec};
 pub use standalone::{
     ImageCommand, ImageMount, NamedNetwork, RequestedNetwork, RestartMode, StandaloneNetwork, StandaloneSpec,
 };
-pub use step::Step;
+pub use step::PreStartStep;
 pub use update::{FailureAction, UpdateConfig, UpdateOrder};
 
 /// Names and values that users attach to objects.

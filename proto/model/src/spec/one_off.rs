@@ -1,6 +1,6 @@
 //! One-off commands (`skep service run`).
 
-use crate::{ExecSpec, ServiceId, ServiceSpec, Step};
+use crate::{ExecSpec, PreStartStep, ServiceId, ServiceSpec};
 
 /// A command that runs in a new container of a service. What it does not set is the service's.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -17,13 +17,13 @@ impl ServiceSpec {
     pub fn of_one_off(&self, service: ServiceId, one_off: &OneOff) -> Self {
         let given = one_off.process.command.clone();
         let inherits = given.command.is_empty() && one_off.entrypoint.is_empty();
-        let step = Step {
+        let step = PreStartStep {
             command: if inherits { self.task.container.command.clone() } else { given.command },
             entrypoint: one_off.entrypoint.clone(),
             user: given.user,
             working_directory: given.working_directory,
             environment: given.environment,
-            ..Step::default()
+            ..PreStartStep::default()
         };
         let mut spec = self.of_step(service, &step);
         spec.name = format!("{}-run", self.name);

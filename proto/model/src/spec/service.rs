@@ -3,8 +3,8 @@
 use crate::image_name::familiar_image;
 use crate::{
     Canary, ContainerSpec, ContentKey, Dependency, EndpointSpec, Labels, LogDriver, NetworkMode, Placement,
-    Resources, RestartCondition, RestartPolicy, Route, STACK_LABEL, Schedule, SecretReference, ServiceMode,
-    ServiceNetwork, Step, UpdateConfig, VolumePolicy,
+    PreStartStep, Resources, RestartCondition, RestartPolicy, Route, STACK_LABEL, Schedule, SecretReference,
+    ServiceMode, ServiceNetwork, UpdateConfig, VolumePolicy,
 };
 
 /// The label of a stopped service, with the number of replicas that it had. A job's schedule rests while it has this label.
@@ -31,7 +31,7 @@ pub struct ServiceSpec {
     /// The services that must be ready before its tasks start.
     pub depends_on: Vec<Dependency>,
     /// What runs once for each new version, before its tasks.
-    pub pre_start: Vec<Step>,
+    pub pre_start: Vec<PreStartStep>,
     /// When a job runs. With none, it runs when it is deployed.
     pub schedule: Option<Box<Schedule>>,
     /// The URLs under which the nodes' proxies offer it.

@@ -11,7 +11,7 @@ use crate::{
 /// service's.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
-pub struct Step {
+pub struct PreStartStep {
     /// Replaces the service's command; the image's if empty.
     pub command: Vec<String>,
     pub entrypoint: Vec<String>,
@@ -29,7 +29,7 @@ impl ServiceSpec {
     /// The spec of the task that runs one of the steps of this service. It has the volumes of the first slot, and gets no
     /// traffic.
     #[must_use]
-    pub fn of_step(&self, service: ServiceId, step: &Step) -> Self {
+    pub fn of_step(&self, service: ServiceId, step: &PreStartStep) -> Self {
         let mut task = self.task.clone();
         let container = &mut task.container;
         container.command.clone_from(&step.command);

@@ -4,8 +4,8 @@ use serde::de::{DeserializeOwned, Deserializer, Error as _};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::fault::{Fault, RequestError};
-use super::reader::{Reader, Unknown};
+use super::error::{DecodeError, RequestError};
+use super::reader::{Reader, RefusedFields};
 
 /// Parses the JSON of a request. Nothing and `null` give the type's default.
 ///
@@ -20,7 +20,7 @@ pub fn read_request<T: DeserializeOwned + Default>(json: &[u8]) -> Result<T, Req
     if value.is_null() {
         return Ok(T::default());
     }
-    T::deserialize(Reader::new(value, Unknown::Listed)).map_err(Fault::into_error)
+    T::deserialize(Reader::new(value, RefusedFields::Listed)).map_err(DecodeError::into_error)
 }
 
 /// A part of an answer that a client changes and sends back. Reading it fails if it has fields that this
@@ -32,7 +32,7 @@ pub struct Whole<T>(pub T);
 impl<'de, T: DeserializeOwned> Deserialize<'de> for Whole<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let value = Value::deserialize(deserializer)?;
-        let read = T::deserialize(Reader::new(value, Unknown::Every));
-        read.map(Self).map_err(|fault| D::Error::custom(fault.into_error()))
+        let read = T::deserialize(Reader::new(value, RefusedFields::Every));
+        read.map(Self).map_err(|error| D::Error::custom(error.into_error()))
     }
 }

@@ -6,12 +6,12 @@
 //! read them in answers.
 
 mod body;
-mod fault;
+mod error;
 mod missing;
 mod reader;
 
 pub use body::{Whole, read_request};
-pub use fault::RequestError;
+pub use error::RequestError;
 pub use missing::{MISSING_FIELDS, MissingFields, way_around};
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use serde::de::{
 };
 use serde_json::{Map, Value, json};
 
-use super::fault::Fault;
+use super::error::DecodeError;
 use super::missing::is_missing;
 
 /// The largest integer that Docker's clients can read.
@@ -16,7 +16,7 @@ const INTEGER_MAX: u64 = i64::MAX.unsigned_abs();
 
 /// Which unknown fields are refused if they have a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Unknown {
+pub(super) enum RefusedFields {
     /// Those of Docker's that Skep does not support.
     Listed,
     /// All of them.
@@ -27,11 +27,11 @@ pub(super) enum Unknown {
 #[derive(Debug)]
 pub(super) struct Reader {
     value: Value,
-    unknown: Unknown,
+    unknown: RefusedFields,
 }
 
 impl Reader {
-    pub(super) fn new(value: Value, unknown: Unknown) -> Self {
+    pub(super) fn new(value: Value, unknown: RefusedFields) -> Self {
         Self { value, unknown }
     }
 
@@ -46,15 +46,15 @@ impl Reader {
         name: &'static str,
         known: &'static [&'static str],
         expected: &dyn Expected,
-    ) -> Result<Fields, Fault> {
+    ) -> Result<StructFields, DecodeError> {
         let fields = match self.value.take() {
             Value::Null => Vec::new(),
             Value::Object(given) => self.fields(name, known, given)?,
             // Some languages write an empty object as `[]`.
             Value::Array(items) => known.iter().copied().zip(items).collect(),
-            other => return Err(Fault::invalid_type(unexpected(&other), expected)),
+            other => return Err(DecodeError::invalid_type(unexpected(&other), expected)),
         };
-        Ok(Fields { fields: fields.into_iter(), unknown: self.unknown, next: None })
+        Ok(StructFields { fields: fields.into_iter(), unknown: self.unknown, next: None })
     }
 
     /// The fields of a struct under the names that `known` has for them. Null means that a field is missing.
@@ -63,14 +63,14 @@ impl Reader {
         name: &'static str,
         known: &'static [&'static str],
         given: Map<String, Value>,
-    ) -> Result<Vec<(&'static str, Value)>, Fault> {
+    ) -> Result<Vec<(&'static str, Value)>, DecodeError> {
         let mut fields: Vec<(&'static str, Value)> = Vec::with_capacity(given.len());
         for (key, value) in given.into_iter().filter(|(_, value)| !value.is_null()) {
             let exact = known.iter().find(|field| **field == key);
             let alike = || known.iter().find(|field| field.eq_ignore_ascii_case(&key));
             let Some(field) = exact.or_else(alike) else {
                 if self.refuses(name, &key, &value) {
-                    return Err(Fault::unsupported(key));
+                    return Err(DecodeError::unsupported(key));
                 }
                 continue;
             };
@@ -86,8 +86,8 @@ impl Reader {
 
     fn refuses(&self, name: &str, key: &str, value: &Value) -> bool {
         match self.unknown {
-            Unknown::Listed => is_missing(name, key, value),
-            Unknown::Every => !asks_for_nothing(value),
+            RefusedFields::Listed => is_missing(name, key, value),
+            RefusedFields::Every => !asks_for_nothing(value),
         }
     }
 }
@@ -121,14 +121,14 @@ pub(super) fn asks_for_nothing(value: &Value) -> bool {
 /// Deserializes null as the zero value of the requested type.
 macro_rules! null_is {
     ($($method:ident: $zero:expr,)*) => {
-        $(fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Fault> {
+        $(fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, DecodeError> {
             self.or($zero).deserialize_any(visitor)
         })*
     };
 }
 
 impl<'de> Deserializer<'de> for Reader {
-    type Error = Fault;
+    type Error = DecodeError;
 
     null_is! {
         deserialize_bool: false.into(),
@@ -148,16 +148,16 @@ impl<'de> Deserializer<'de> for Reader {
         deserialize_map: json!({}),
     }
 
-    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Fault> {
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, DecodeError> {
         let unknown = self.unknown;
         match self.value {
             Value::Null => visitor.visit_unit(),
             Value::Bool(flag) => visitor.visit_bool(flag),
             Value::String(text) => visitor.visit_string(text),
             Value::Number(number) => match (number.as_u64(), number.as_i64()) {
-                (Some(large), _) if large > INTEGER_MAX => {
-                    Err(Fault::custom(format!("{large} is too large: the largest number is {INTEGER_MAX}")))
-                }
+                (Some(large), _) if large > INTEGER_MAX => Err(DecodeError::custom(format!(
+                    "{large} is too large: the largest number is {INTEGER_MAX}"
+                ))),
                 (Some(positive), _) => visitor.visit_u64(positive),
                 (None, Some(negative)) => visitor.visit_i64(negative),
                 (None, None) => visitor.visit_f64(number.as_f64().unwrap_or_default()),
@@ -173,7 +173,7 @@ impl<'de> Deserializer<'de> for Reader {
         }
     }
 
-    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Fault> {
+    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, DecodeError> {
         if self.value.is_null() { visitor.visit_none() } else { visitor.visit_some(self) }
     }
 
@@ -182,7 +182,7 @@ impl<'de> Deserializer<'de> for Reader {
         name: &'static str,
         known: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, Fault> {
+    ) -> Result<V::Value, DecodeError> {
         let fields = self.into_fields(name, known, &visitor)?;
         visitor.visit_map(fields)
     }
@@ -191,7 +191,7 @@ impl<'de> Deserializer<'de> for Reader {
         self,
         _name: &'static str,
         visitor: V,
-    ) -> Result<V::Value, Fault> {
+    ) -> Result<V::Value, DecodeError> {
         visitor.visit_newtype_struct(self)
     }
 
@@ -200,8 +200,8 @@ impl<'de> Deserializer<'de> for Reader {
         name: &'static str,
         variants: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, Fault> {
-        self.value.deserialize_enum(name, variants, visitor).map_err(Fault::custom)
+    ) -> Result<V::Value, DecodeError> {
+        self.value.deserialize_enum(name, variants, visitor).map_err(DecodeError::custom)
     }
 
     serde::forward_to_deserialize_any! {
@@ -209,7 +209,7 @@ impl<'de> Deserializer<'de> for Reader {
     }
 }
 
-impl<'de> IntoDeserializer<'de, Fault> for Reader {
+impl<'de> IntoDeserializer<'de, DecodeError> for Reader {
     type Deserializer = Self;
 
     fn into_deserializer(self) -> Self {
@@ -218,24 +218,24 @@ impl<'de> IntoDeserializer<'de, Fault> for Reader {
 }
 
 /// The fields of a struct.
-struct Fields {
+struct StructFields {
     fields: vec::IntoIter<(&'static str, Value)>,
-    unknown: Unknown,
+    unknown: RefusedFields,
     next: Option<(&'static str, Value)>,
 }
 
-impl<'de> MapAccess<'de> for Fields {
-    type Error = Fault;
+impl<'de> MapAccess<'de> for StructFields {
+    type Error = DecodeError;
 
-    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, Fault> {
+    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, DecodeError> {
         self.next = self.fields.next();
         let key = self.next.as_ref().map(|(field, _)| BorrowedStrDeserializer::new(field));
         key.map(|key| seed.deserialize(key)).transpose()
     }
 
-    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Fault> {
+    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, DecodeError> {
         let (field, value) = self.next.take().unwrap_or_default();
         let reader = Reader::new(value, self.unknown);
-        seed.deserialize(reader).map_err(|fault| fault.within(field))
+        seed.deserialize(reader).map_err(|error| error.within(field))
     }
 }

@@ -93,9 +93,9 @@ impl TryFrom<Schedule> for model::Schedule {
     }
 }
 
-impl From<&model::Step> for Step {
-    fn from(step: &model::Step) -> Self {
-        let model::Step {
+impl From<&model::PreStartStep> for Step {
+    fn from(step: &model::PreStartStep) -> Self {
+        let model::PreStartStep {
             command,
             entrypoint,
             image,
@@ -119,7 +119,7 @@ impl From<&model::Step> for Step {
     }
 }
 
-impl From<Step> for model::Step {
+impl From<Step> for model::PreStartStep {
     fn from(step: Step) -> Self {
         let Step { command, args, image, user, dir, env, privileged, timeout } = step;
         let timeout = timeout.map(Duration::from_nanos);

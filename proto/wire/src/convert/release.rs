@@ -7,7 +7,7 @@ defaulted_words!(RunResult { Running, Succeeded, Failed, Replaced, Skipped, Miss
 defaulted_words!(RevisionCause { Deployment, Rollback, AutomaticRollback, ServiceChange, ServiceRollback });
 defaulted_words!(RevisionOutcome { InProgress, Succeeded, Failed, RolledBack, Superseded });
 
-message!(Step { command, entrypoint, image, user, working_directory, environment, privileged, timeout });
+message!(PreStartStep as Step { command, entrypoint, image, user, working_directory, environment, privileged, timeout });
 message!(PreStart { version, steps, done, holds_tasks, failure });
 message!(Schedule { cron, zone, overlap, timeout } nested { catch_up });
 message!(JobHistory { next_at, planned_at, used, records, succeeded_at, failures, misses });

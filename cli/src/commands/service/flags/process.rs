@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use clap::Args;
 use skep_client::Failure;
-use skep_model::units::parse_duration;
 use skep_model::ServiceSpec;
+use skep_model::units::parse_duration;
 
 use super::kernel::KernelFlags;
 

@@ -10,7 +10,7 @@ use crate::context::api::Api;
 use crate::http::body::JsonBody;
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
-use crate::plan::{Services, between_revisions, between_views};
+use crate::plan::{StackServices, between_revisions, between_views};
 
 /// `GET /stacks/{name}/history?changes=`: newest first.
 pub(crate) async fn history(
@@ -27,9 +27,9 @@ pub(crate) async fn history(
     for record in visible.stack_records(&name) {
         let mut entry = HistoryEntry::from(&**record);
         if params.flag("changes") {
-            let services = Services::of(&view, record);
-            let from =
-                before.or_else(|| (record.revision == view.removed_revision(&name) + 1).then(Services::none));
+            let services = StackServices::of(&view, record);
+            let from = before
+                .or_else(|| (record.revision == view.removed_revision(&name) + 1).then(StackServices::none));
             entry.steps = from.map(|from| shown(&api, between_revisions(&view, &from, &services)));
             before = Some(services);
         }
@@ -55,8 +55,8 @@ pub(crate) async fn diff(
     let before =
         || view.stack_records(&name).map(|record| record.revision).rfind(|revision| *revision < last);
     let from = number("from")?.or_else(before).unwrap_or(last);
-    let of = |revision| find_revision(&view, &name, revision).map(|record| Services::of(&view, record));
-    let new = to.map_or_else(|| Ok(Services::running(&view, &name)), of)?;
+    let of = |revision| find_revision(&view, &name, revision).map(|record| StackServices::of(&view, record));
+    let new = to.map_or_else(|| Ok(StackServices::running(&view, &name)), of)?;
     Ok(Json(StackDiff { from, to, steps: shown(&api, between_revisions(&view, &of(from)?, &new)) }))
 }
 

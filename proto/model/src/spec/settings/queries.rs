@@ -37,7 +37,7 @@ impl ContainerSpec {
 #[cfg(test)]
 mod tests {
     use crate::{
-        Hook, Mount, MountKind, Route, SERVICE_SETTINGS, ServiceSpec, SettingRow, Step, VolumeMount,
+        Hook, Mount, MountKind, PreStartStep, Route, SERVICE_SETTINGS, ServiceSpec, SettingRow, VolumeMount,
     };
 
     #[test]
@@ -55,7 +55,7 @@ mod tests {
         let hook = Hook { environment: environment.clone(), ..Hook::default() };
         let options = crate::Labels::from([("o".to_owned(), "password".to_owned())]);
         let mut spec = ServiceSpec::default();
-        spec.pre_start.push(Step { environment: environment.clone(), ..Step::default() });
+        spec.pre_start.push(PreStartStep { environment: environment.clone(), ..PreStartStep::default() });
         spec.routes.push(Route { request_headers: options.clone(), ..Route::default() });
         let kind = MountKind::Volume(VolumeMount { options, ..VolumeMount::default() });
         let container = &mut spec.task.container;

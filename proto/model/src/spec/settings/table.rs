@@ -21,8 +21,9 @@ use super::row::{Compound, SettingRow};
 use super::{grants, redaction};
 use crate::{
     BackupPolicy, Canary, ContainerSpec, DnsConfig, EndpointSpec, Grant, HealthCheck, Hook, HostSettings,
-    Invalid, Limits, LogDriver, Mount, MountKind, NetworkMode, Placement, Reservations, Resources,
-    RestartPolicy, Route, Schedule, ServiceSpec, Shares, Step, TaskSpec, Ticks, UpdateConfig, VolumePolicy,
+    Invalid, Limits, LogDriver, Mount, MountKind, NetworkMode, Placement, PreStartStep, Reservations,
+    Resources, RestartPolicy, Route, Schedule, ServiceSpec, Shares, TaskSpec, Ticks, UpdateConfig,
+    VolumePolicy,
 };
 
 /// The rows of [`ServiceSpec`], with all others as their parts.
@@ -51,7 +52,7 @@ settings! {
         update: "deploy.update_config", Object("UpdateConfig"), original, free, public, parts UpdateConfig;
         rollback: "deploy.rollback_config", Object("RollbackConfig"), original, free, public, parts UpdateConfig;
         pre_start: "pre_start", Custom("PreStart", Compound::PreStart), since(6, "pre_start"), free, public,
-            parts Step;
+            parts PreStartStep;
         schedule: "x-skep.schedule", Object("Schedule"), since(6, "a schedule"), free, public, parts Schedule;
         routes: "x-skep.http", Custom("Routes", Compound::Routes), since(6, "a route"), by_ownership, public,
             parts Route;
@@ -230,7 +231,7 @@ settings! {
         max_failure_ppm: "max_failure_ratio", Ratio("MaxFailureRatio"), original, free, public;
         order: "order", Text("Order"), original, free, public;
     }
-    Step {
+    PreStartStep {
         image: "image", Text("Image"), original, by_ownership, public;
         entrypoint: "entrypoint", Command("Command"), original, free, public;
         command: "command", Command("Args"), original, free, public;

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use skep_executor::fake::NEVER_READY;
 use skep_model::{
-    Canary, Dependency, DependencyCondition, FailureAction, FileTarget, ReleasePolicy, RestartCondition,
-    Route, STACK_LABEL, Schedule, SecretReference, Service, ServiceMode, ServiceSpec, StackSpec, Step,
-    UpdateConfig, UpdateOrder,
+    Canary, Dependency, DependencyCondition, FailureAction, FileTarget, PreStartStep, ReleasePolicy,
+    RestartCondition, Route, STACK_LABEL, Schedule, SecretReference, Service, ServiceMode, ServiceSpec,
+    StackSpec, UpdateConfig, UpdateOrder,
 };
 use skep_store::View;
 
@@ -90,7 +90,7 @@ impl ShopFile {
     pub(super) fn spec(&self) -> StackSpec {
         let mut web = self.service(&self.web(), ServiceMode::Replicated { replicas: 3 }, self.kind);
         let migration = if self.kind == BAD_MIGRATION { CRASH } else { SLOW };
-        web.pre_start.push(Step { command: vec![migration.into()], ..Step::default() });
+        web.pre_start.push(PreStartStep { command: vec![migration.into()], ..PreStartStep::default() });
         web.routes.push(Route { host: "shop.internal".into(), plain: true, port: 80, ..Route::default() });
         web.canary = self.has_canary.then_some(Canary { share_ppm: 100_000, period: Duration::from_secs(5) });
         let file = FileTarget { path: SECRET.into(), uid: "0".into(), gid: "0".into(), mode: 0o444 };

@@ -18,29 +18,29 @@ pub enum RequestError {
     Unsupported(#[from] Unsupported),
 }
 
-/// A fault in a request, with the path of its field.
+/// An error in a request, with the path of its field.
 #[derive(Debug)]
-pub(super) struct Fault {
+pub(super) struct DecodeError {
     /// The names of the fields that lead to it, innermost first.
     path: Vec<String>,
-    kind: Kind,
+    kind: DecodeErrorKind,
 }
 
 #[derive(Debug)]
-enum Kind {
+enum DecodeErrorKind {
     /// The value does not have the field's type.
     Type(String),
     /// The field is not supported.
     Field,
 }
 
-impl Fault {
+impl DecodeError {
     /// A field that is not supported.
     pub(super) fn unsupported(field: String) -> Self {
-        Self { path: vec![field], kind: Kind::Field }
+        Self { path: vec![field], kind: DecodeErrorKind::Field }
     }
 
-    /// Adds the field in which the fault was found.
+    /// Adds the field in which the error was found.
     pub(super) fn within(mut self, field: &str) -> Self {
         self.path.push(field.to_owned());
         self
@@ -48,11 +48,11 @@ impl Fault {
 
     pub(super) fn into_error(self) -> RequestError {
         match self.kind {
-            Kind::Field => match self.path.first().and_then(|name| way_around(name)) {
+            DecodeErrorKind::Field => match self.path.first().and_then(|name| way_around(name)) {
                 Some(way) => Unsupported::Instead { field: self.field(), way }.into(),
                 None => Unsupported::Field { field: self.field() }.into(),
             },
-            Kind::Type(_) => RequestError::Invalid(self.to_string()),
+            DecodeErrorKind::Type(_) => RequestError::Invalid(self.to_string()),
         }
     }
 
@@ -61,20 +61,20 @@ impl Fault {
     }
 }
 
-impl Display for Fault {
+impl Display for DecodeError {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.kind {
-            Kind::Type(reason) if self.path.is_empty() => out.write_str(reason),
-            Kind::Type(reason) => write!(out, "{}: {reason}", self.field()),
-            Kind::Field => write!(out, "{} is not supported", self.field()),
+            DecodeErrorKind::Type(reason) if self.path.is_empty() => out.write_str(reason),
+            DecodeErrorKind::Type(reason) => write!(out, "{}: {reason}", self.field()),
+            DecodeErrorKind::Field => write!(out, "{} is not supported", self.field()),
         }
     }
 }
 
-impl std::error::Error for Fault {}
+impl std::error::Error for DecodeError {}
 
-impl serde::de::Error for Fault {
+impl serde::de::Error for DecodeError {
     fn custom<T: Display>(reason: T) -> Self {
-        Self { path: Vec::new(), kind: Kind::Type(reason.to_string()) }
+        Self { path: Vec::new(), kind: DecodeErrorKind::Type(reason.to_string()) }
     }
 }

@@ -1,17 +1,17 @@
 //! Options for expanding a file.
 
 use crate::caller::Caller;
-use crate::yaml::{Kind, Node};
+use crate::yaml::{Node, NodeKind};
 
 /// How to expand a file.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Spelling<'a> {
+pub(crate) struct LoadOptions<'a> {
     pub(crate) caller: Caller<'a>,
     /// Whether variables are kept. Values that contain one are then left unchanged.
     pub(crate) variables_stay: bool,
 }
 
-impl Spelling<'_> {
+impl LoadOptions<'_> {
     /// Whether a text contains variables and so cannot be expanded yet.
     pub(crate) fn is_open(&self, text: &str) -> bool {
         self.variables_stay && text.contains('$')
@@ -19,7 +19,7 @@ impl Spelling<'_> {
 
     /// Makes a value absolute if it is a path.
     pub(super) fn make_absolute(&self, node: Option<&mut Node>) {
-        if let Some(Node { kind: Kind::Scalar(path), .. }) = node
+        if let Some(Node { kind: NodeKind::Scalar(path), .. }) = node
             && !path.is_null()
             && !self.is_open(&path.text)
         {
