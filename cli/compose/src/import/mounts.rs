@@ -1,9 +1,10 @@
 //! Writes the mounts of a service.
 
 use skep_model::STACK_LABEL;
+use skep_model::units::exact_size;
 
 use super::declared::Declarations;
-use super::section::{IntoYaml, Section, mode, size};
+use super::section::{IntoYaml, Section, mode};
 use crate::render::JsonFields;
 use crate::yaml::Node;
 
@@ -75,7 +76,7 @@ fn options(kind: &str, found: &mut JsonFields) -> Section {
             section.put("subpath", options.text("Subpath"));
         }),
         _ => found.within("TmpfsOptions", |options| {
-            section.put("size", options.some_number("SizeBytes").map(size));
+            section.put("size", options.some_number("SizeBytes").map(exact_size));
             section.put("mode", options.some_number("Mode").map(mode));
         }),
     }

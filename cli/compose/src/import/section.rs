@@ -157,23 +157,6 @@ pub(super) fn mode(bits: i64) -> Node {
     plain(format!("0{bits:o}"))
 }
 
-/// Nanoseconds as a duration, e.g. `10s`.
-pub(super) fn duration(nanos: i64) -> String {
-    match nanos {
-        0 => "0s".to_owned(),
-        _ if nanos % 1_000_000_000 == 0 => format!("{}s", nanos / 1_000_000_000),
-        _ if nanos % 1_000_000 == 0 => format!("{}ms", nanos / 1_000_000),
-        _ => format!("{nanos}ns"),
-    }
-}
-
-/// Bytes with the largest unit that gives a whole number, e.g. `64M`.
-pub(super) fn size(bytes: i64) -> String {
-    let units = [(30, "G"), (20, "M"), (10, "K")];
-    let unit = units.into_iter().find(|(bits, _)| bytes != 0 && bytes % (1 << bits) == 0);
-    unit.map_or_else(|| bytes.to_string(), |(bits, name)| format!("{}{name}", bytes >> bits))
-}
-
 /// Billionths of a CPU as a decimal number, e.g. `0.5`.
 pub(super) fn cpus(nanos: i64) -> String {
     let text = format!("{}.{:09}", nanos / 1_000_000_000, nanos % 1_000_000_000);

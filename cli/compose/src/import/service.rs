@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use skep_model::units::{exact_size, single_unit_duration};
 use skep_model::{Compound, SERVICE_SETTINGS, SettingRow};
 
 use super::container::{content_file, device, host_names, security_options, ulimit};
 use super::declared::Declarations;
 use super::deploy::{generic_resource, mode, preference, without_defaults};
 use super::mounts::mount;
-use super::section::{IntoYaml, Section, cpus, duration, plain, size};
+use super::section::{IntoYaml, Section, cpus, plain};
 use crate::keys::EXTENSION;
 use crate::render::{ComposeValue, JsonFields, render};
 use crate::yaml::Node;
@@ -51,8 +52,8 @@ impl ServiceWriter<'_, '_> {
                 ComposeValue::Text(text) => text.into_yaml(),
                 ComposeValue::Switch(is_on) => Some(plain(is_on.to_string())),
                 ComposeValue::Number(number) => number.into_yaml(),
-                ComposeValue::Nanoseconds(nanos) => duration(nanos).into_yaml(),
-                ComposeValue::Bytes(bytes) => size(bytes).into_yaml(),
+                ComposeValue::Nanoseconds(nanos) => single_unit_duration(nanos).into_yaml(),
+                ComposeValue::Bytes(bytes) => exact_size(bytes).into_yaml(),
                 ComposeValue::NanoCpus(nanos) => cpus(nanos).into_yaml(),
                 ComposeValue::Ratio(ratio) => ratio.into_yaml(),
                 ComposeValue::Percent(percent) => format!("{percent}%").into_yaml(),

@@ -2,9 +2,11 @@
 //! key keeps its own name, so none is left out.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use serde_json::Value;
 use skep_compose::{ComposeKey, ComposeValue, JsonFields, render};
+use skep_model::units::{compact_duration, exact_size};
 use skep_model::{Compound, SERVICE_SETTINGS, ServiceSpec, SettingRow, UpdateConfig};
 use skep_rest::Setting;
 
@@ -61,8 +63,8 @@ fn in_one_line(key: ComposeKey<'_>, value: ComposeValue<'_>) -> String {
         ComposeValue::Text(text) => text,
         ComposeValue::Switch(is_on) => is_on.to_string(),
         ComposeValue::Number(number) => number.to_string(),
-        ComposeValue::Nanoseconds(nanos) => units::duration(nanos.unsigned_abs()),
-        ComposeValue::Bytes(bytes) => units::size(bytes.unsigned_abs()),
+        ComposeValue::Nanoseconds(nanos) => compact_duration(Duration::from_nanos(nanos.unsigned_abs())),
+        ComposeValue::Bytes(bytes) => exact_size(bytes),
         ComposeValue::NanoCpus(nanos) => units::cpus(nanos.unsigned_abs()),
         ComposeValue::Ratio(ratio) => Value::from(ratio).to_string(),
         ComposeValue::Percent(percent) => format!("{percent}%"),

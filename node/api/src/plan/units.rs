@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use serde_json::Value;
+use skep_model::units::exact_size;
 
 /// Digits of a digest that are shown.
 const DIGEST_DIGITS: usize = 12;
@@ -11,30 +12,10 @@ const DIGEST_DIGITS: usize = 12;
 pub(super) fn number(field: &str, value: &Value) -> String {
     let ends = |words: &[&str]| words.iter().any(|word| field.ends_with(word));
     match value.as_u64() {
-        Some(bytes) if ends(&["bytes", "memswap_limit"]) => size(bytes),
+        Some(bytes) if ends(&["bytes", "memswap_limit"]) => exact_size(bytes),
         Some(bits) if ends(&["mode"]) => format!("0{bits:o}"),
         _ => value.to_string(),
     }
-}
-
-/// `1h30m`, `250ms`.
-pub(super) fn duration(nanos: u64) -> String {
-    let length = Duration::from_nanos(nanos);
-    if length < Duration::from_secs(1) {
-        return if length.is_zero() { "0s".into() } else { format!("{length:?}") };
-    }
-    let (whole, rest) = (length.as_secs(), Duration::new(length.as_secs() % 60, length.subsec_nanos()));
-    let large = [(whole / 3600, 'h'), (whole / 60 % 60, 'm')].into_iter().filter(|part| part.0 > 0);
-    let seconds = (!rest.is_zero()).then(|| format!("{}s", rest.as_secs_f64()));
-    large.map(|(amount, unit)| format!("{amount}{unit}")).chain(seconds).collect()
-}
-
-/// With the largest unit that gives a whole number: `64M`.
-pub(super) fn size(bytes: u64) -> String {
-    let unit = [(30, 'G'), (20, 'M'), (10, 'K')]
-        .into_iter()
-        .find(|(bits, _)| bytes != 0 && bytes.trailing_zeros() >= *bits);
-    unit.map_or_else(|| bytes.to_string(), |(bits, unit)| format!("{}{unit}", bytes >> bits))
 }
 
 /// Billionths of a CPU as a decimal number.
