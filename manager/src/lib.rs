@@ -88,5 +88,5 @@ pub use skep_plan::{
     unfinished_tasks, unplaceable, user_of,
 };
 pub use skep_raft::{Metrics as RaftMetrics, ReadError, RekeyError};
-pub use skep_store::{ProposeError, View};
+pub use skep_store::{ProposeError, Store, View};
 pub use skep_wire::Certified;

@@ -28,10 +28,9 @@ mod membership;
 mod proxy;
 mod state;
 
-pub use config::options::DaemonOptions;
+pub use config::options::{DaemonOptions, TlsFiles};
 pub use daemon::purge::purge;
 pub use daemon::run::run;
-pub use daemon::tls_ports::TlsFiles;
 pub use error::DaemonError;
 pub use skep_engine::FirewallMode;
 pub use skep_registry::Settings as RegistrySettings;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_engine::{EngineError, Progress, Sending, Sent, Source};
+use skep_engine::{EngineError, Progress, SendRequest, Sent, Source};
 use skep_identity::node_channel;
 use skep_manager::backups::locate;
 use skep_model::{NodeId, VolumeOrder};
@@ -47,7 +47,7 @@ impl DataWorker {
                 () = left_behind(&self.links.env, any_done) => return Err("the other node does not answer".into()),
             };
             let (stream, pumping) = pipe(incoming, outgoing);
-            let what = Sending { key: &key, volumes: &order.volumes, source, label: &label };
+            let what = SendRequest { key: &key, volumes: &order.volumes, source, label: &label };
             let sending = self.data.send(what, stream, Arc::clone(&progress));
             match futures::future::join(sending, pumping).await.0 {
                 Ok(sent) => {

@@ -15,7 +15,7 @@ use crate::state::node::Node;
 pub(crate) async fn check(node: &Node, inquiry: Inquiry) -> Result<Diagnosis, HostError> {
     let began = node.env.uptime();
     let took = || node.env.uptime().saturating_sub(began);
-    let member = node.member(|member| (member.contacts(), Arc::clone(&member.engine)));
+    let member = node.state.member(|member| (member.contacts(), Arc::clone(&member.engine)));
     match member {
         Some(member) => Ok(as_member(node, member, inquiry, took).await),
         None if inquiry.is_passive() => Ok(Diagnosis::default()),
@@ -32,7 +32,7 @@ pub(crate) async fn check_here(node: &Node, check: HostCheck) -> Vec<Finding> {
         }
         HostCheck::NodePorts(mut ports) => {
             if let Some(port) = ports.iter_mut().find(|port| **port == (Protocol::Udp, 0))
-                && let Some(engine) = node.member(|member| Arc::clone(&member.engine))
+                && let Some(engine) = node.state.member(|member| Arc::clone(&member.engine))
             {
                 port.1 = engine.data_path_port().await;
             }

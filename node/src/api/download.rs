@@ -16,13 +16,13 @@ const PIECES_WAITING: usize = 4;
 pub(crate) fn download<E: std::error::Error + Send + Sync + 'static>(
     env: &Env,
     what: &'static str,
-    write: impl FnOnce(&mut BufWriter<Pieces>) -> Result<(), E> + Send + 'static,
+    write: impl FnOnce(&mut BufWriter<ChunkWriter>) -> Result<(), E> + Send + 'static,
 ) -> Download {
     let (sender, receiver) = mpsc::channel(PIECES_WAITING);
     let working = env.clone();
     let writing = async move {
         let write = move || {
-            let mut out = BufWriter::with_capacity(PIECE_BYTES, Pieces(sender.clone()));
+            let mut out = BufWriter::with_capacity(PIECE_BYTES, ChunkWriter(sender.clone()));
             let written = write(&mut out).map_err(io::Error::other).and_then(|()| out.flush());
             // A client that has disconnected needs no answer.
             if let Err(error) = written
@@ -42,9 +42,9 @@ pub(crate) fn download<E: std::error::Error + Send + Sync + 'static>(
 }
 
 /// Sends what is written to it as pieces.
-pub(crate) struct Pieces(mpsc::Sender<io::Result<Bytes>>);
+pub(crate) struct ChunkWriter(mpsc::Sender<io::Result<Bytes>>);
 
-impl Write for Pieces {
+impl Write for ChunkWriter {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let sent = self.0.blocking_send(Ok(Bytes::copy_from_slice(bytes)));
         sent.map(|()| bytes.len()).map_err(|_| io::ErrorKind::BrokenPipe.into())

@@ -1,23 +1,35 @@
 //! The API's calls for what this node measures.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use skep_api::{HostError, HostErrorKind, Monitoring};
+use skep_api::{HostError, HostErrorKind, MonitoringHost};
 use skep_macros::boxed_async;
 use skep_manager::{Delays, RaftMetrics};
-use skep_model::{CallPiece, NodeCall, ProxyStatus, Traffic};
+use skep_model::Traffic;
 use skep_rest::UsageHistory;
-use skep_runtime::Duplex;
+use skep_runtime::{Env, Latest};
 use skep_usage::{History, Reading, Subject, Window};
 
+use crate::config::directories::Directories;
 use crate::housekeeping::usage;
-use crate::member::running::Member;
-use crate::state::node::Node;
+use crate::state::engine::NodeEngine;
+use crate::state::local::LocalState;
+
+/// What this node measures.
+#[derive(Debug)]
+pub(crate) struct NodeMonitoring {
+    pub(crate) env: Env,
+    pub(crate) engine: Arc<NodeEngine>,
+    pub(crate) state: Arc<LocalState>,
+    pub(crate) directories: Directories,
+    pub(crate) traffic: Latest<BTreeMap<String, Traffic>>,
+}
 
 #[boxed_async]
-impl Monitoring for Node {
+impl MonitoringHost for NodeMonitoring {
     async fn reading(&self) -> Reading {
-        usage::read(self).await
+        usage::read(&self.env, &self.engine, &self.directories.data_root).await
     }
 
     async fn history(&self, subject: Subject, window: Window) -> Result<UsageHistory, HostError> {
@@ -29,18 +41,11 @@ impl Monitoring for Node {
     }
 
     fn manager_figures(&self) -> Option<(RaftMetrics, Option<Delays>)> {
-        self.member(|member| member.manager.as_ref().map(|manager| (manager.metrics(), manager.delays())))?
+        self.state
+            .member(|member| member.manager.as_ref().map(|manager| (manager.metrics(), manager.delays())))?
     }
 
     fn route_traffic(&self) -> BTreeMap<String, Traffic> {
-        self.setup.proxy.counted.get()
-    }
-
-    async fn proxy_status(&self) -> Option<ProxyStatus> {
-        skep_manager::routes::status(&self.member(Member::contacts)?).await.ok()
-    }
-
-    async fn next_relayed_call(&self) -> Option<(NodeCall, Duplex<CallPiece>)> {
-        self.relayed_calls.lock().await.recv().await
+        self.traffic.get()
     }
 }

@@ -6,14 +6,18 @@ use skep_macros::boxed_async;
 use skep_model::{NamedNetwork, NetworkSpec};
 use skep_rest::{Network, NetworkContainer};
 
-use super::containers::inspect::refused;
-use super::containers::lifecycle::{attachments, engine, known, through};
-use crate::state::node::Node;
+use super::engine::{EngineAccess, refused};
+
+/// The networks of this node alone.
+#[derive(Debug)]
+pub(crate) struct NodeNetworks {
+    pub(crate) engine: EngineAccess,
+}
 
 #[boxed_async]
-impl NetworkHost for Node {
+impl NetworkHost for NodeNetworks {
     fn local_networks(&self) -> Vec<Network> {
-        let Some(engine) = self.engine() else { return vec![shown(&default_network())] };
+        let Some(engine) = self.engine.running() else { return vec![shown(&default_network())] };
         let networks = engine.networks.all();
         networks.iter().map(|network| with_containers(&engine, network)).collect()
     }
@@ -23,8 +27,10 @@ impl NetworkHost for Node {
         spec: NetworkSpec,
         rules: skep_model::LocalAddressing,
     ) -> Result<String, HostError> {
-        let engine = engine(self).await?;
-        through(self, async move { Ok(engine.networks.create(spec, rules).await?.id.to_string()) }).await
+        let engine = self.engine.started().await?;
+        self.engine
+            .detached(async move { Ok(engine.networks.create(spec, rules).await?.id.to_string()) })
+            .await
     }
 
     fn host_ranges(&self) -> skep_model::HostRanges {
@@ -32,25 +38,29 @@ impl NetworkHost for Node {
     }
 
     async fn network_remove(&self, reference: &str) -> Result<(), HostError> {
-        let (engine, reference) = (engine(self).await?, reference.to_owned());
-        through(self, async move { engine.networks.remove(&reference).await }).await
+        let (engine, reference) = (self.engine.started().await?, reference.to_owned());
+        self.engine.detached(async move { engine.networks.remove(&reference).await }).await
     }
 
     async fn networks_prune(&self, wanted: Vec<String>) -> Result<Vec<String>, HostError> {
-        let Some(engine) = self.engine() else { return Ok(Vec::new()) };
+        let Some(engine) = self.engine.running() else { return Ok(Vec::new()) };
         engine.networks.prune(|network| wanted.contains(&network.id.to_string())).await.map_err(refused)
     }
 
     async fn network_connect(&self, container: &str, place: NamedNetwork) -> Result<(), HostError> {
-        let (containers, attachments) = (known(self, container)?, attachments(self));
+        let (containers, attachments) = (self.engine.containers(container)?, self.engine.attachments());
         let container = container.to_owned();
-        through(self, async move { containers.connect_network(&container, place, &*attachments).await }).await
+        self.engine
+            .detached(async move { containers.connections.connect(&container, place, &*attachments).await })
+            .await
     }
 
     async fn network_disconnect(&self, container: &str, network: &str) -> Result<(), HostError> {
-        let containers = known(self, container)?;
+        let containers = self.engine.containers(container)?;
         let (container, network) = (container.to_owned(), network.to_owned());
-        through(self, async move { containers.disconnect_network(&container, &network).await }).await
+        self.engine
+            .detached(async move { containers.connections.disconnect(&container, &network).await })
+            .await
     }
 }
 
@@ -75,7 +85,7 @@ fn with_containers(engine: &Engine, network: &skep_model::Network) -> Network {
         };
         Some((info.id.clone(), shown))
     };
-    let containers = engine.containers.all();
+    let containers = engine.containers.store.all();
     let mut shown = shown(network);
     shown.ipam.show_local(&engine.networks.addressing(network.id));
     Network {

@@ -3,20 +3,25 @@
 use skep_api::{HostError, HostErrorKind};
 use skep_manager::relay::{RelayCallError, call};
 use skep_model::{CallPiece, NodeCall, NodeId};
-use skep_runtime::Duplex;
+use skep_runtime::{Duplex, Env};
 
 use crate::member::running::Member;
-use crate::state::node::Node;
+use crate::state::local::LocalState;
 
 /// Calls another node through the leader.
-pub(crate) async fn ask(own: &Node, node: NodeId, what: NodeCall) -> Result<Duplex<CallPiece>, HostError> {
-    if let Some(call) = own.member(|member| member.manager.as_ref()?.call_node(node, &what)).flatten() {
-        return call.begun(&own.env).await.map_err(refused);
+pub(crate) async fn ask(
+    env: &Env,
+    state: &LocalState,
+    node: NodeId,
+    what: NodeCall,
+) -> Result<Duplex<CallPiece>, HostError> {
+    if let Some(call) = state.member(|member| member.manager.as_ref()?.call_node(node, &what)).flatten() {
+        return call.begun(env).await.map_err(refused);
     }
-    let Some(contacts) = own.member(Member::contacts) else {
+    let Some(contacts) = state.member(Member::contacts) else {
         return Err(HostError::new(HostErrorKind::NotInSwarm, "this node is not part of a swarm"));
     };
-    call(&own.env, &contacts, node, &what).await.map_err(refused)
+    call(env, &contacts, node, &what).await.map_err(refused)
 }
 
 fn refused(error: RelayCallError) -> HostError {

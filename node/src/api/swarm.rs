@@ -1,23 +1,62 @@
 //! The node's state in the swarm, for the API.
 
 use std::net::IpAddr;
+use std::sync::Arc;
 
-use skep_api::{HostError, HostErrorKind, SwarmState};
+use skep_api::{HostError, HostErrorKind, SwarmHost, SwarmState};
+use skep_macros::boxed_async;
 use skep_manager::{Manager, ProposeError};
-use skep_model::NodeId;
+use skep_model::{CallPiece, NodeCall, NodeId, ProxyStatus};
+use skep_runtime::{Duplex, Env};
 
+use super::relay;
 use crate::member::running::Member;
 use crate::membership::removed::REMOVED;
-use crate::state::node::{LocalNodeState, Node};
+use crate::state::local::{LocalNodeState, LocalState};
+use crate::state::node::RelayedCalls;
 
-/// The node's state in the swarm.
-pub(crate) fn state(node: &Node) -> SwarmState {
-    match node.local_state() {
-        LocalNodeState::Inactive => SwarmState::Inactive,
-        LocalNodeState::Starting(id) => SwarmState::Starting(id),
-        LocalNodeState::Locked(..) => SwarmState::Locked,
-        LocalNodeState::Error(id, reason) => SwarmState::Error(id, reason),
-        LocalNodeState::Active(_) => node.member(of_member).unwrap_or(SwarmState::Inactive),
+/// This node's place in a swarm.
+#[derive(Debug)]
+pub(crate) struct NodeSwarm {
+    pub(crate) env: Env,
+    pub(crate) state: Arc<LocalState>,
+    pub(crate) relayed_calls: RelayedCalls,
+}
+
+#[boxed_async]
+impl SwarmHost for NodeSwarm {
+    fn swarm(&self) -> SwarmState {
+        match self.state.get() {
+            LocalNodeState::Inactive => SwarmState::Inactive,
+            LocalNodeState::Starting(id) => SwarmState::Starting(id),
+            LocalNodeState::Locked(_) => SwarmState::Locked,
+            LocalNodeState::Error(id, reason) => SwarmState::Error(id, reason),
+            LocalNodeState::Active(_) => self.state.member(of_member).unwrap_or(SwarmState::Inactive),
+        }
+    }
+
+    async fn read_barrier(&self) -> Result<(), HostError> {
+        let quorum = self.state.member(|member| member.manager.as_ref().map(Manager::quorum)).flatten();
+        let Some(quorum) = quorum else {
+            return Err(HostError::new(HostErrorKind::NotInSwarm, "This node is not a manager of a swarm"));
+        };
+        quorum.catch_up().await.map_err(|error| match error {
+            // Its own text speaks of a write.
+            ProposeError::Stopped { reason } => HostError::new(HostErrorKind::Unavailable, reason),
+            other => HostError::new(HostErrorKind::Unavailable, other),
+        })
+    }
+
+    async fn node_call(&self, node: NodeId, what: NodeCall) -> Result<Duplex<CallPiece>, HostError> {
+        relay::ask(&self.env, &self.state, node, what).await
+    }
+
+    async fn next_relayed_call(&self) -> Option<(NodeCall, Duplex<CallPiece>)> {
+        self.relayed_calls.lock().await.recv().await
+    }
+
+    async fn proxy_status(&self) -> Option<ProxyStatus> {
+        skep_manager::routes::status(&self.state.member(Member::contacts)?).await.ok()
     }
 }
 
@@ -52,17 +91,4 @@ fn member(member: &Member) -> skep_api::Member {
 fn leader(manager: &Manager) -> Option<NodeId> {
     let leader = manager.quorum().leadership().leader?.id;
     manager.control().view().member(leader).map(|node| node.id)
-}
-
-/// Waits until this manager has received every change that was acknowledged so far.
-pub(crate) async fn read_barrier(node: &Node) -> Result<(), HostError> {
-    let quorum = node.member(|member| member.manager.as_ref().map(Manager::quorum)).flatten();
-    let Some(quorum) = quorum else {
-        return Err(HostError::new(HostErrorKind::NotInSwarm, "This node is not a manager of a swarm"));
-    };
-    quorum.catch_up().await.map_err(|error| match error {
-        // Its own text speaks of a write.
-        ProposeError::Stopped { reason } => HostError::new(HostErrorKind::Unavailable, reason),
-        other => HostError::new(HostErrorKind::Unavailable, other),
-    })
 }

@@ -1,13 +1,13 @@
 //! The daemon's directories and their permissions.
 
 use std::fs::{self, Permissions};
-use std::io;
+use std::io::{self, ErrorKind};
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
+use nix::mount::{MntFlags, umount2};
 use sha2::{Digest, Sha256};
 
-use crate::daemon::purge;
 use crate::error::DaemonError;
 
 /// For directories that only root may enter: layers contain set-user-ID programs and device nodes, and records
@@ -64,10 +64,10 @@ impl Directories {
     /// Removes what is ours in the data directory, and the directory if nothing else is in it.
     pub(crate) fn remove_data(&self) -> Result<(), DaemonError> {
         for part in PARTS.iter().chain(&LATER_PARTS) {
-            purge::remove(&self.data_root.join(part))?;
+            remove(&self.data_root.join(part))?;
         }
         for file in [self.keys(), self.firewall(), self.audit_position()] {
-            purge::ignore_missing(fs::remove_file(&file)).map_err(DaemonError::file("remove", &file))?;
+            ignore_missing(fs::remove_file(&file)).map_err(DaemonError::file("remove", &file))?;
         }
         if let Err(error) = fs::remove_dir(&self.data_root) {
             tracing::warn!(path = %self.data_root.display(), %error, "the data directory itself stays");
@@ -127,6 +127,29 @@ fn make(path: &Path, mode: u32) -> io::Result<()> {
 
 fn close(path: &Path) -> io::Result<()> {
     fs::set_permissions(path, Permissions::from_mode(CLOSED))
+}
+
+/// Removes a directory with all mounts in it.
+pub(crate) fn remove(directory: &Path) -> Result<(), DaemonError> {
+    unmount(directory)
+        .and_then(|()| skep_files::remove(directory))
+        .map_err(DaemonError::file("remove", directory))
+}
+
+fn unmount(directory: &Path) -> io::Result<()> {
+    let table = fs::read_to_string("/proc/self/mounts")?;
+    let places = table.lines().filter_map(|line| line.split(' ').nth(1)).map(Path::new);
+    let places: Vec<&Path> =
+        places.filter(|place| *place != directory && place.starts_with(directory)).collect();
+    // Later mounts may be inside of earlier ones.
+    places.into_iter().rev().try_for_each(|place| Ok(umount2(place, MntFlags::MNT_DETACH)?))
+}
+
+pub(crate) fn ignore_missing(removed: io::Result<()>) -> io::Result<()> {
+    match removed {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+        removed => removed,
+    }
 }
 
 #[cfg(test)]

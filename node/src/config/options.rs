@@ -1,11 +1,12 @@
 //! The daemon's options.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use skep_engine::FirewallMode;
 use skep_model::{GenericResource, Ulimit};
 
-use crate::daemon::tls_ports::TlsFiles;
+use crate::error::DaemonError;
 
 /// The daemon's options.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,4 +54,43 @@ impl DaemonOptions {
     pub(crate) fn lowest_level(&self) -> &str {
         if self.debug { "debug" } else { &self.log_level }
     }
+}
+
+/// The files with the certificates for TCP ports, in PEM format.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TlsFiles {
+    /// The CA that signs the clients' certificates.
+    pub ca: PathBuf,
+    /// The daemon's certificate.
+    pub cert: PathBuf,
+    /// The key of the daemon's certificate.
+    pub key: PathBuf,
+}
+
+/// The node's settings that can change while it runs.
+#[derive(Clone, Debug)]
+pub(crate) struct Settings {
+    pub(crate) labels: Vec<String>,
+    pub(crate) debug: bool,
+    /// 0 means unlimited.
+    pub(crate) image_budget_bytes: u64,
+}
+
+impl From<&DaemonOptions> for Settings {
+    fn from(options: &DaemonOptions) -> Self {
+        Self {
+            labels: options.labels.clone(),
+            debug: options.debug,
+            image_budget_bytes: options.image_budget,
+        }
+    }
+}
+
+/// Splits labels into key and value.
+pub(crate) fn labels(texts: &[String]) -> Result<BTreeMap<String, String>, DaemonError> {
+    let pair = |text: &String| match text.split_once('=') {
+        Some((key, value)) if !key.is_empty() => Ok((key.to_owned(), value.to_owned())),
+        _ => Err(DaemonError::Option(format!("'{text}' is not a label: write KEY=VALUE"))),
+    };
+    texts.iter().map(pair).collect()
 }

@@ -3,10 +3,10 @@
 //! Each entry is sent at least once. A file says how far that has got, so a restart of either side loses none.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
-use skep_api::{Host, SwarmState};
+use skep_api::{SwarmHost, SwarmState};
 use skep_engine::SyslogServer;
 use skep_manager::View;
 use skep_model::{AuditClass, AuditEntry, Kind};
@@ -21,21 +21,25 @@ const RETRY: Duration = Duration::from_secs(5);
 const TAG: &str = "skep-audit";
 
 /// Sends as long as the result is kept.
-pub(crate) fn start(options: &DaemonOptions, node: &Arc<Node>) -> Result<Option<Task<()>>, DaemonError> {
+pub(crate) fn start(
+    options: &DaemonOptions,
+    node: &Node,
+    swarm: Arc<dyn SwarmHost>,
+) -> Result<Option<Task<()>>, DaemonError> {
     let Some(address) = &options.audit_syslog else { return Ok(None) };
-    let server = SyslogServer::new(address, TAG, &node.facts().host.hostname);
+    let server = SyslogServer::new(address, TAG, &node.facts.hostname);
     let server = server.map_err(|reason| DaemonError::Option(format!("invalid --audit-syslog: {reason}")))?;
     let position = node.directories.audit_position();
-    Ok(Some(node.env.spawn("audit", follow(Arc::downgrade(node), node.env.clone(), server, position))))
+    Ok(Some(node.env.spawn("audit", follow(swarm, node.env.clone(), server, position))))
 }
 
-async fn follow(node: Weak<Node>, env: Env, mut server: SyslogServer, position: PathBuf) {
+async fn follow(swarm: Arc<dyn SwarmHost>, env: Env, mut server: SyslogServer, position: PathBuf) {
     let (mut seen, mut is_failing) = (None, false);
     loop {
-        let view = node.upgrade().and_then(|node| match node.swarm() {
+        let view = match swarm.swarm() {
             SwarmState::Member(member) => member.control.map(|control| control.view()),
             _ => None,
-        });
+        };
         if let Some(view) = view.filter(|view| Some(view.changed_at(Kind::AuditEntry)) != seen) {
             match send(&view, &mut server, &position).await {
                 Ok(()) => (seen, is_failing) = (Some(view.changed_at(Kind::AuditEntry)), false),

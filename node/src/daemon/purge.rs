@@ -1,17 +1,12 @@
 //! Removes everything that a daemon has left on the host.
 
-use std::fs;
-use std::io::{self, ErrorKind};
-use std::path::Path;
 use std::time::Duration;
 
-use nix::mount::{MntFlags, umount2};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, Uid};
-use skep_engine::Engine;
 use skep_runtime::{Env, telemetry};
 
-use crate::config::directories::Directories;
+use crate::config::directories::{Directories, remove};
 use crate::config::options::DaemonOptions;
 use crate::daemon::pidfile::PidFile;
 use crate::error::DaemonError;
@@ -77,29 +72,6 @@ async fn end_daemon(options: &DaemonOptions) -> Result<PidFile, DaemonError> {
 async fn end_containers(options: &DaemonOptions, directories: Directories) -> Result<(), DaemonError> {
     let (api_listeners, _none) = tokio::sync::mpsc::channel(1);
     let node = Node::open(options, directories, api_listeners, tokio::sync::mpsc::channel(1).0)?;
-    let engine = Engine::open(node.setup.engine.clone()).await?;
+    let engine = node.engine.take().await?;
     Ok(engine.end_all().await?)
-}
-
-/// Removes a directory with all mounts in it.
-pub(crate) fn remove(directory: &Path) -> Result<(), DaemonError> {
-    unmount(directory)
-        .and_then(|()| skep_files::remove(directory))
-        .map_err(DaemonError::file("remove", directory))
-}
-
-fn unmount(directory: &Path) -> io::Result<()> {
-    let table = fs::read_to_string("/proc/self/mounts")?;
-    let places = table.lines().filter_map(|line| line.split(' ').nth(1)).map(Path::new);
-    let places: Vec<&Path> =
-        places.filter(|place| *place != directory && place.starts_with(directory)).collect();
-    // Later mounts may be inside of earlier ones.
-    places.into_iter().rev().try_for_each(|place| Ok(umount2(place, MntFlags::MNT_DETACH)?))
-}
-
-pub(crate) fn ignore_missing(removed: io::Result<()>) -> io::Result<()> {
-    match removed {
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
-        removed => removed,
-    }
 }

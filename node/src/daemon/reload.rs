@@ -3,27 +3,9 @@
 use skep_runtime::telemetry;
 
 use crate::config::options::DaemonOptions;
+use crate::config::options::labels;
 use crate::error::DaemonError;
-use crate::state::node::{Node, labels};
-
-/// The node's settings that can change while it runs.
-#[derive(Clone, Debug)]
-pub(crate) struct Settings {
-    pub(crate) labels: Vec<String>,
-    pub(crate) debug: bool,
-    /// 0 means unlimited.
-    pub(crate) image_budget_bytes: u64,
-}
-
-impl From<&DaemonOptions> for Settings {
-    fn from(options: &DaemonOptions) -> Self {
-        Self {
-            labels: options.labels.clone(),
-            debug: options.debug,
-            image_budget_bytes: options.image_budget,
-        }
-    }
-}
+use crate::state::node::Node;
 
 /// Applies what can change while the daemon runs. Returns the names of the other settings that differ from those
 /// that the daemon was started with.

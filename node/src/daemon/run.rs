@@ -1,26 +1,29 @@
 //! Starts, runs and stops the daemon.
 
+use std::os::unix::process::CommandExt;
+use std::path::Path;
+use std::process::Command;
 use std::sync::Arc;
 
 use futures::{StreamExt, stream};
 use nix::unistd::Uid;
 use skep_api::{Host, RemoteClient};
 use skep_model::deadlines;
-use skep_runtime::{Latest, Shutdown, Task, telemetry};
+use skep_runtime::{Env, Latest, Shutdown, Task, telemetry};
 use skep_usage::History;
 use tokio::net::TcpListener;
 
+use crate::api::host::host;
 use crate::config::directories::Directories;
 use crate::config::options::DaemonOptions;
-use crate::daemon::audit_syslog;
 use crate::daemon::pidfile::PidFile;
-use crate::daemon::signals::{Signals, Wish};
+use crate::daemon::signals::{SignalRequest, Signals};
 use crate::daemon::sockets::{self, Sockets};
-use crate::daemon::{process, reload, systemd, tls_ports};
+use crate::daemon::{audit_syslog, process, reload, systemd, tls_ports};
 use crate::error::DaemonError;
-use crate::housekeeping::image_budget;
-use crate::housekeeping::usage;
+use crate::housekeeping::{image_budget, usage};
 use crate::member::running::Departure;
+use crate::membership::resume::resume;
 use crate::state::node::Node;
 use crate::state::successor::Successor;
 
@@ -55,7 +58,15 @@ pub fn run(
         .map_err(|source| DaemonError::File { what: "start threads".into(), source })?;
     let successor = runtime.block_on(serve(&options, reread))?;
     drop(runtime);
-    successor.take_over()
+    successor.program().map_or(Ok(()), take_over)
+}
+
+/// Runs another version of the program in this process.
+#[expect(clippy::disallowed_methods, reason = "it is our own binary")]
+fn take_over(program: &Path) -> Result<(), DaemonError> {
+    process::undo();
+    let failed = Command::new(program).args(std::env::args_os().skip(1)).exec();
+    Err(DaemonError::file("run", program)(failed))
 }
 
 /// Runs the daemon to its end. Returns the program that may replace it.
@@ -78,19 +89,20 @@ async fn serve(
     let of_managers =
         stream::poll_fn(move |context| of_managers.poll_recv(context)).map(RemoteClient::Unknown);
     let remote = stream::select(of_managers, stream::poll_fn(move |context| of_ports.poll_recv(context)));
-    let _audit = audit_syslog::start(options, &node)?;
-    let _metrics = serve_metrics(options, &node).await?;
+    let host = host(&node);
+    let _audit = audit_syslog::start(options, &node, Arc::clone(&host.swarm))?;
+    let _metrics = serve_metrics(options, &host, &env).await?;
     let _memory = env.spawn("memory", process::give_back(env.clone()));
     let _budget = env.spawn("image budget", image_budget::keep(Arc::downgrade(&node)));
     // Until then, connections wait in the socket, so that a command after a restart sees the resumed node.
-    let resuming = resume(&node);
+    let resuming = resume_in_background(&node);
     if env.timeout(deadlines::NODE_RESUMED, resuming.wait_for(|ready| *ready)).await.is_err() {
         tracing::warn!("the node is not ready yet; API calls are answered anyway");
     }
     let history = History::new(node.directories.usage());
     let _usage = env.spawn("usage", usage::record(Arc::downgrade(&node), env.clone(), history));
     let shutdown = Shutdown::new();
-    let host: Arc<dyn Host> = Arc::clone(&node) as _;
+
     let serving = env.spawn("api", skep_api::serve(host, env.clone(), listeners, remote, shutdown.clone()));
     tracing::info!(
         hosts = options.hosts.join(" "),
@@ -116,12 +128,12 @@ async fn until_stopped(node: &Node, signals: &mut Signals, status: &str, reload:
         systemd::ready(status);
         tokio::select! {
             biased;
-            wish = signals.next() => match wish {
-                Wish::End(departure) => {
+            request = signals.next() => match request {
+                SignalRequest::End(departure) => {
                     systemd::stopping();
                     return departure;
                 }
-                Wish::Reload => {
+                SignalRequest::Reload => {
                     systemd::reloading();
                     reload();
                 }
@@ -136,7 +148,11 @@ async fn until_stopped(node: &Node, signals: &mut Signals, status: &str, reload:
 }
 
 /// Opens the port for metrics, if there is to be one.
-async fn serve_metrics(options: &DaemonOptions, node: &Arc<Node>) -> Result<Option<Task<()>>, DaemonError> {
+async fn serve_metrics(
+    options: &DaemonOptions,
+    host: &Host,
+    env: &Env,
+) -> Result<Option<Task<()>>, DaemonError> {
     let Some(address) = &options.metrics_address else { return Ok(None) };
     // As with dockerd, a port alone means all addresses.
     let all = if address.starts_with(':') { "0.0.0.0" } else { "" };
@@ -145,16 +161,16 @@ async fn serve_metrics(options: &DaemonOptions, node: &Arc<Node>) -> Result<Opti
             "cannot serve metrics on '{address}': {error}; use ADDRESS:PORT with a free port"
         ))
     })?;
-    let serving = skep_api::serve_metrics(Arc::clone(node) as _, node.env.clone(), listener);
-    Ok(Some(node.env.spawn("metrics", serving)))
+    let serving = skep_api::serve_metrics(host.clone(), env.clone(), listener);
+    Ok(Some(env.spawn("metrics", serving)))
 }
 
 /// Resumes the node's membership in the background; the value becomes true when that is done.
-fn resume(node: &Arc<Node>) -> Latest<bool> {
+fn resume_in_background(node: &Arc<Node>) -> Latest<bool> {
     let ready = Latest::new(false);
     let (own, done) = (Arc::clone(node), ready.clone());
     let resuming = async move {
-        if let Err(error) = own.resume().await {
+        if let Err(error) = resume(&own).await {
             tracing::error!(%error, "this node cannot resume its membership in the swarm");
         }
         done.set(true);

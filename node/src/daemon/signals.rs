@@ -7,7 +7,7 @@ use crate::member::running::Departure;
 
 /// What a signal asks of the daemon.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Wish {
+pub(crate) enum SignalRequest {
     /// SIGTERM or SIGINT: end, and leave the containers running. Only SIGTERM announces a restart.
     End(Departure),
     /// SIGHUP: read the configuration file again.
@@ -35,12 +35,12 @@ impl Signals {
     }
 
     /// Waits for the next signal.
-    pub(crate) async fn next(&mut self) -> Wish {
+    pub(crate) async fn next(&mut self) -> SignalRequest {
         tokio::select! {
             biased;
-            _ = self.terminate.recv() => Wish::End(Departure::Restart),
-            _ = self.interrupt.recv() => Wish::End(Departure::Unannounced),
-            _ = self.hangup.recv() => Wish::Reload,
+            _ = self.terminate.recv() => SignalRequest::End(Departure::Restart),
+            _ = self.interrupt.recv() => SignalRequest::End(Departure::Unannounced),
+            _ = self.hangup.recv() => SignalRequest::Reload,
         }
     }
 }

@@ -63,7 +63,8 @@ pub(crate) async fn show_life(node: Weak<Node>, socket: PathBuf, period: Duratio
 
 /// Whether the API accepts and answers a call, and the node's state is not locked forever.
 async fn answers(node: &Node, socket: &Path) -> std::io::Result<()> {
-    let _ = node.engine();
+    node.state.member(|_| ());
+    let _ = node.engine.running();
     let mut connection = UnixStream::connect(socket).await?;
     connection.write_all(PING).await?;
     let mut answer = [0; ANSWER.len()];

@@ -4,7 +4,7 @@
 
 use std::fs;
 use std::net::{SocketAddr, TcpListener as StdListener, ToSocketAddrs};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,24 +19,13 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc::Sender;
 use tokio_rustls::TlsAcceptor;
 
-use crate::config::options::DaemonOptions;
+use crate::config::options::{DaemonOptions, TlsFiles};
 use crate::error::DaemonError;
 
 /// How long a client may take for the TLS handshake.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Pause after a connection could not be accepted, for example because there are too many open files.
 const PAUSE: Duration = Duration::from_millis(100);
-
-/// The files with the certificates for TCP ports, in PEM format.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TlsFiles {
-    /// The CA that signs the clients' certificates.
-    pub ca: PathBuf,
-    /// The daemon's certificate.
-    pub cert: PathBuf,
-    /// The key of the daemon's certificate.
-    pub key: PathBuf,
-}
 
 /// Whether this address is a TCP port.
 pub(crate) fn is_port(host: &str) -> bool {

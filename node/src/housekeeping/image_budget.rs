@@ -10,6 +10,7 @@ use skep_manager::needed;
 use skep_model::ImageReference;
 
 use crate::member::running::Member;
+use crate::state::local::LocalState;
 use crate::state::node::Node;
 
 /// How often the size of the images is checked.
@@ -39,11 +40,11 @@ async fn tidy(node: &Arc<Node>, budget_bytes: u64) {
     }
     // Images that services name may be needed on this node at any moment, so nothing is removed if no manager
     // answers.
-    let Some(named) = named(node).await else { return };
+    let Some(named) = named(&node.state).await else { return };
     let own = Arc::clone(node);
     // Asked under the store's lock, so that a container that has just been created counts.
     let collected = node.env.spawn_blocking("image budget", move || {
-        own.images.collect(budget_bytes, |image| is_used(image, &named, own.engine().as_deref()))
+        own.images.collect(budget_bytes, |image| is_used(image, &named, own.engine.running().as_deref()))
     });
     match collected.await {
         Ok(Ok(removed)) if !removed.is_empty() => {
@@ -58,8 +59,8 @@ async fn tidy(node: &Arc<Node>, budget_bytes: u64) {
 
 /// The image names that services of the swarm use, in all forms in which the store may know them; none if no
 /// manager answers.
-pub(crate) async fn named(node: &Node) -> Option<BTreeSet<String>> {
-    let Some(contacts) = node.member(Member::contacts) else { return Some(BTreeSet::new()) };
+pub(crate) async fn named(state: &LocalState) -> Option<BTreeSet<String>> {
+    let Some(contacts) = state.member(Member::contacts) else { return Some(BTreeSet::new()) };
     let names = needed(&contacts).await.inspect_err(|error| {
         tracing::debug!(%error, "no manager could return the images used by services");
     });
@@ -83,7 +84,7 @@ pub(crate) fn is_named(image: &Image, named: &BTreeSet<String>) -> bool {
 
 fn is_used(image: &Image, named: &BTreeSet<String>, engine: Option<&Engine>) -> bool {
     is_named(image, named)
-        || engine.is_some_and(|engine| engine.containers.image_user(&image.id.to_string()).is_some())
+        || engine.is_some_and(|engine| engine.containers.store.image_user(&image.id.to_string()).is_some())
 }
 
 #[cfg(test)]

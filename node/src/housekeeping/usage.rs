@@ -10,6 +10,7 @@ use skep_model::{SERVICE_ID_LABEL, STACK_LABEL, Timestamp};
 use skep_runtime::Env;
 use skep_usage::{ContainerReading, Counters, History, Reading, host_counters, is_hardware_link};
 
+use crate::state::engine::NodeEngine;
 use crate::state::node::Node;
 
 /// Records the history until it is dropped.
@@ -19,7 +20,10 @@ pub(crate) async fn record(node: Weak<Node>, env: Env, mut history: History) {
     loop {
         // A timer may end a moment before the clock has reached the second.
         let now = clock().as_secs_f64().round() as u64;
-        let Some(reading) = node.upgrade().map(|node| read(&node)) else { return };
+        let Some(reading) = node.upgrade().map(|node| read(&env, &node.engine, &node.directories.data_root))
+        else {
+            return;
+        };
         let reading = reading.await;
         let Ok((added, back)) =
             env.spawn_blocking("history", move || (history.add(reading, now), history)).await
@@ -36,17 +40,21 @@ pub(crate) async fn record(node: Weak<Node>, env: Env, mut history: History) {
 }
 
 /// Reads all counters now.
-pub(crate) fn read(node: &Node) -> impl Future<Output = Reading> + use<> {
-    let (engine, env, data_root) = (node.engine(), node.env.clone(), node.directories.data_root.clone());
+pub(crate) fn read(
+    env: &Env,
+    engine: &NodeEngine,
+    data_root: &Path,
+) -> impl Future<Output = Reading> + use<> {
+    let (engine, clock, data_root) = (engine.running(), env.clone(), data_root.to_owned());
     let work = move || {
-        let (at, now) = (env.uptime(), env.now());
+        let (at, now) = (clock.uptime(), clock.now());
         let (node, disk_size_bytes) = of_host(&data_root);
-        let usages = engine.iter().flat_map(|engine| engine.containers.usages());
+        let usages = engine.iter().flat_map(|engine| engine.containers.meter.usages());
         let containers =
             usages.map(|(one, usage)| (one.info.id.clone(), of_container(&one, &usage, now))).collect();
         Reading { at, node, disk_size_bytes, containers }
     };
-    let env = node.env.clone();
+    let env = env.clone();
     async move { env.spawn_blocking("usage", work).await.unwrap_or_default() }
 }
 

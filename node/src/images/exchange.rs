@@ -6,9 +6,8 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use parking_lot::{Mutex, MutexGuard};
-use skep_data::DataWorker;
 use skep_engine::SwarmImages;
-use skep_exchange::{Exchange, ExchangeError, ExchangeOptions, FetchProgress};
+use skep_exchange::{Exchange, ExchangeError, FetchProgress};
 use skep_identity::LiveIdentity;
 use skep_image::{BUILD_LABEL, Image, ImageId, ImageStore};
 use skep_manager::{Contacts, images};
@@ -16,10 +15,7 @@ use skep_model::protocol::IMAGE_PORT;
 use skep_model::{
     Check, Finding, FoundImage, HeldImage, ImageReference, NodeId, SwarmView, Timestamp, is_builtin_image,
 };
-use skep_runtime::{Backoff, Env, Latest, Task};
-
-use crate::member::running::{Member, MemberSetup};
-use crate::state::node::Node;
+use skep_runtime::{Backoff, Env, Latest};
 
 /// First delay after the managers could not be reached; it grows.
 const RETRY_FIRST: Duration = Duration::from_millis(500);
@@ -44,10 +40,10 @@ pub(crate) struct MemberImages {
     pub(crate) images: ImageStore,
     /// Changes with each change to the node's images.
     pub(crate) changed: Latest<u64>,
-    /// See [`Member::private_images`].
-    private: Latest<BTreeSet<String>>,
+    /// The images of services with a registry login, which a manager offers to other nodes.
+    pub(crate) private: Latest<BTreeSet<String>>,
     /// Why the last image did not arrive, and when.
-    failure: Mutex<Option<(Timestamp, String)>>,
+    pub(crate) failure: Mutex<Option<(Timestamp, String)>>,
 }
 
 impl MemberImages {
@@ -131,48 +127,6 @@ impl MemberImages {
     }
 }
 
-impl Member {
-    /// Starts to exchange images with other nodes, and to receive their volumes on the same port.
-    pub(crate) fn share_images(
-        &mut self,
-        setup: &MemberSetup,
-        volumes: &Arc<DataWorker>,
-    ) -> Option<Task<()>> {
-        let (env, transfers) = (self.env.clone(), &setup.engine.transfers);
-        let images = transfers.images().clone();
-        let exchange = Exchange::start(ExchangeOptions {
-            env: env.clone(),
-            cluster: self.cluster,
-            identity: self.identity.clone(),
-            images: images.clone(),
-            listen: self.membership.listen.ip(),
-            dir: setup.engine.data_root.join("images/arriving"),
-            downloads: Arc::clone(transfers.downloads()),
-            uploads: Arc::clone(transfers.uploads()),
-            others: volumes.routes(),
-        });
-        let exchange = exchange.inspect_err(|error| {
-            tracing::error!(%error, "this node has no port to exchange images with other nodes");
-        });
-        let (identity, managers) = (self.identity.clone(), self.managers.clone());
-        let changed = setup.images_changed.clone();
-        let own = MemberImages {
-            env,
-            exchange: exchange.ok()?,
-            identity,
-            managers,
-            images,
-            changed,
-            private: self.private_images.clone(),
-            failure: Mutex::default(),
-        };
-        let own = Arc::new(own);
-        self.swarm_images = Some(Arc::downgrade(&own) as _);
-        self.engine.images.set_swarm_images(Some(Arc::clone(&own) as _));
-        Some(self.env.spawn("images", own.keep(self.swarm.clone())))
-    }
-}
-
 #[async_trait]
 impl SwarmImages for MemberImages {
     async fn fetch(
@@ -251,9 +205,15 @@ impl MemberImages {
 
 /// An image that no registry has: one of this node, or else one of another node. With `certain`, see
 /// [`SwarmImages::fetch`].
-pub(crate) async fn find(node: &Node, name: &ImageReference, certain: bool) -> Option<FoundImage> {
-    let images = (node.images.clone(), name.to_string());
-    let own = node.env.spawn_blocking("images", move || images.0.find(&images.1)).await.ok()?;
+pub(crate) async fn find(
+    env: &Env,
+    store: &ImageStore,
+    contacts: Option<Contacts>,
+    name: &ImageReference,
+    certain: bool,
+) -> Option<FoundImage> {
+    let images = (store.clone(), name.to_string());
+    let own = env.spawn_blocking("images", move || images.0.find(&images.1)).await.ok()?;
     if let Ok(own) = own {
         let repository = format!("{}@", name.repository());
         let is_pushed = |known: &String| known.starts_with(&repository) && !known.ends_with(own.id.digits());
@@ -264,7 +224,7 @@ pub(crate) async fn find(node: &Node, name: &ImageReference, certain: bool) -> O
         let HeldImage { id, platform, .. } = held(&own);
         return is_local.then(|| FoundImage { id, platform, certain: true, holders: Vec::new() });
     }
-    let contacts = node.member(Member::contacts)?;
+    let contacts = contacts?;
     let found = images::find(&contacts, &wanted(&name.to_string())).await.ok()?;
     (!found.id.is_empty() && (found.certain || !certain)).then_some(found)
 }

@@ -7,11 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_manager::View;
+use skep_engine::Images;
+use skep_manager::{Store, View};
 use skep_model::{Content, Kind, PullPolicy};
-use skep_runtime::Task;
-
-use crate::member::running::{Member, MemberSetup};
+use skep_runtime::{Env, Latest, Task};
 
 /// Shortest time between two looks at the services.
 const PAUSE: Duration = Duration::from_millis(250);
@@ -19,54 +18,47 @@ const PAUSE: Duration = Duration::from_millis(250);
 const RETRY: Duration = Duration::from_mins(10);
 
 /// An image and the login for it.
-type Wanted = (String, Vec<u8>);
+type ImageLogin = (String, Vec<u8>);
 
-impl Member {
-    /// Keeps these images while this member is a manager.
-    pub(crate) fn keep_private_images(&mut self, setup: &MemberSetup) {
-        self.pulling = None;
-        self.private_images.set(BTreeSet::new());
-        let Some(manager) = &self.manager else { return };
-        let store = Arc::clone(manager.control().store());
-        let env = self.env.clone();
-        let images = Arc::clone(&self.engine.images);
-        let offered = self.private_images.clone();
-        let changed = setup.images_changed.clone();
-        let pull = move |(image, login): Wanted| {
-            let images = Arc::clone(&images);
-            let clock = env.clone();
-            env.spawn("image of a job", async move {
-                while let Err(error) =
-                    images.prefetch(&image, PullPolicy::Missing, &Content(login.clone())).await
-                {
-                    tracing::warn!(image, %error, "cannot keep the image of a scheduled job");
-                    clock.sleep(RETRY).await;
-                }
-            })
-        };
-        let env = self.env.clone();
-        self.pulling = Some(self.env.spawn("private images", async move {
-            let mut pulls = BTreeMap::<Wanted, Task<()>>::new();
-            loop {
-                let seen = store.view().changed_at(Kind::Service);
-                let (names, wanted) = with_logins(&store.view());
-                if offered.read(|known| *known != names) {
-                    offered.set(names);
-                    changed.update(|count| *count += 1);
-                }
-                pulls.retain(|key, _| wanted.contains(key));
-                for key in wanted {
-                    pulls.entry(key).or_insert_with_key(|key| pull(key.clone()));
-                }
-                env.sleep(PAUSE).await;
-                store.version().until(|_| store.view().changed_at(Kind::Service) != seen).await;
+/// Keeps `offered` up to date and pulls the images of scheduled jobs, until it is dropped. `changed` counts the changes.
+pub(crate) async fn keep(
+    env: Env,
+    store: Arc<Store>,
+    images: Arc<Images>,
+    offered: Latest<BTreeSet<String>>,
+    changed: Latest<u64>,
+) {
+    let pull = |(image, login): ImageLogin| {
+        let images = Arc::clone(&images);
+        let clock = env.clone();
+        env.spawn("image of a job", async move {
+            while let Err(error) = images.prefetch(&image, PullPolicy::Missing, &Content(login.clone())).await
+            {
+                tracing::warn!(image, %error, "cannot keep the image of a scheduled job");
+                clock.sleep(RETRY).await;
             }
-        }));
+        })
+    };
+
+    let mut pulls = BTreeMap::<ImageLogin, Task<()>>::new();
+    loop {
+        let seen = store.view().changed_at(Kind::Service);
+        let (names, wanted) = with_logins(&store.view());
+        if offered.read(|known| *known != names) {
+            offered.set(names);
+            changed.update(|count| *count += 1);
+        }
+        pulls.retain(|key, _| wanted.contains(key));
+        for key in wanted {
+            pulls.entry(key).or_insert_with_key(|key| pull(key.clone()));
+        }
+        env.sleep(PAUSE).await;
+        store.version().until(|_| store.view().changed_at(Kind::Service) != seen).await;
     }
 }
 
 /// The images of services with a login, and those of them to pull.
-fn with_logins(view: &View) -> (BTreeSet<String>, BTreeSet<Wanted>) {
+fn with_logins(view: &View) -> (BTreeSet<String>, BTreeSet<ImageLogin>) {
     let services = || view.services().filter(|service| !service.registry_login.0.is_empty());
     let wanted =
         services().filter_map(|it| Some((it.prefetched_image()?.to_owned(), it.registry_login.0.clone())));

@@ -12,7 +12,7 @@ use thiserror::Error;
 
 use super::key_file::KeyFile;
 use super::secrets::Secrets;
-use super::stored::{Content, Stored};
+use super::stored::{StoredKeys, StoredSecrets};
 
 /// Why the member's keys cannot be read or saved.
 #[derive(Debug, Error)]
@@ -55,14 +55,14 @@ pub(crate) struct KeyStore {
 #[derive(Debug)]
 struct Inner {
     file: KeyFile,
-    state: State,
+    state: KeyState,
 }
 
 #[derive(Debug)]
-enum State {
+enum KeyState {
     /// This node is not a member of a swarm.
     Absent,
-    Locked(Stored),
+    Locked(StoredKeys),
     Open {
         secrets: Secrets,
         /// The key that the file is locked with, if any.
@@ -76,10 +76,10 @@ impl KeyStore {
         let failed = |source| KeyError::File { path: path.clone(), source };
         let file = KeyFile::open(path.clone()).map_err(failed)?;
         let state = match file.read().map_err(failed)? {
-            None => State::Absent,
+            None => KeyState::Absent,
             Some(bytes) => {
                 let unreadable = |reason| KeyError::Unreadable { path: path.clone(), reason };
-                State::of(Stored::read(&bytes).map_err(unreadable)?)
+                KeyState::of(StoredKeys::read(&bytes).map_err(unreadable)?)
             }
         };
         Ok(Self { inner: Arc::new(Mutex::new(Inner { file, state })), env })
@@ -87,16 +87,16 @@ impl KeyStore {
 
     /// Whether the unlock key is needed.
     pub(crate) fn is_locked(&self) -> bool {
-        matches!(self.inner.lock().state, State::Locked(_))
+        matches!(self.inner.lock().state, KeyState::Locked(_))
     }
 
     /// The secrets; an error if they are locked or missing.
     pub(crate) fn secrets(&self) -> Result<Secrets, KeyError> {
         let inner = self.inner.lock();
         match &inner.state {
-            State::Open { secrets, .. } => Ok(secrets.clone()),
-            State::Locked(_) => Err(KeyError::Locked),
-            State::Absent => Err(inner.missing()),
+            KeyState::Open { secrets, .. } => Ok(secrets.clone()),
+            KeyState::Locked(_) => Err(KeyError::Locked),
+            KeyState::Absent => Err(inner.missing()),
         }
     }
 
@@ -108,9 +108,9 @@ impl KeyStore {
     /// Unlocks the secrets in memory. Returns false and changes nothing if the key is wrong.
     pub(crate) fn unlock(&self, key: &KeyEncryptionKey) -> bool {
         let mut inner = self.inner.lock();
-        let State::Locked(stored) = &inner.state else { return true };
+        let KeyState::Locked(stored) = &inner.state else { return true };
         let Some(secrets) = stored.opened(key) else { return false };
-        inner.state = State::Open { secrets, lock: Some(key.clone()) };
+        inner.state = KeyState::Open { secrets, lock: Some(key.clone()) };
         true
     }
 
@@ -118,7 +118,7 @@ impl KeyStore {
     /// unencrypted before, the log gets a new one; see [`KeyStore::unfinished_log_key`].
     pub(crate) fn follow(&self, wanted: Option<KeyEncryptionKey>) -> Result<(), KeyError> {
         let mut inner = self.inner.lock();
-        let State::Open { secrets, lock } = &inner.state else { return Ok(()) };
+        let KeyState::Open { secrets, lock } = &inner.state else { return Ok(()) };
         if *lock == wanted {
             return Ok(());
         }
@@ -132,7 +132,7 @@ impl KeyStore {
     /// The key to encrypt the whole log with, as long as some of its files may still need an older one.
     pub(crate) fn unfinished_log_key(&self) -> Option<LogKey> {
         match &self.inner.lock().state {
-            State::Open { secrets, .. } => secrets.unfinished_log_key(),
+            KeyState::Open { secrets, .. } => secrets.unfinished_log_key(),
             _ => None,
         }
     }
@@ -140,7 +140,7 @@ impl KeyStore {
     /// Deletes the older log keys. Call this when the whole log is encrypted with its newest key.
     pub(crate) fn forget_older_log_keys(&self) -> Result<(), KeyError> {
         let mut inner = self.inner.lock();
-        let State::Open { secrets, lock } = &inner.state else { return Ok(()) };
+        let KeyState::Open { secrets, lock } = &inner.state else { return Ok(()) };
         let (secrets, lock) = (secrets.clone().without_older_log_keys(), lock.clone());
         inner.keep(secrets, lock, &self.env)
     }
@@ -149,7 +149,7 @@ impl KeyStore {
     /// already are.
     pub(crate) fn settle_for_worker(&self) -> Result<(), KeyError> {
         let mut inner = self.inner.lock();
-        let State::Open { secrets, lock: Some(_) } = &inner.state else { return Ok(()) };
+        let KeyState::Open { secrets, lock: Some(_) } = &inner.state else { return Ok(()) };
         let secrets = secrets.clone().without_older_log_keys();
         inner.keep(secrets, None, &self.env)
     }
@@ -157,16 +157,16 @@ impl KeyStore {
     /// Deletes the keys when the node is no longer a member.
     pub(crate) fn forget(&self) -> Result<(), KeyError> {
         let mut inner = self.inner.lock();
-        inner.state = State::Absent;
+        inner.state = KeyState::Absent;
         inner.file.remove().map_err(|source| inner.failed(source))
     }
 }
 
-impl State {
-    fn of(stored: Stored) -> Self {
+impl KeyState {
+    fn of(stored: StoredKeys) -> Self {
         match stored.content {
-            Content::Clear(secrets) => Self::Open { secrets, lock: None },
-            Content::Locked(_) => Self::Locked(stored),
+            StoredSecrets::Clear(secrets) => Self::Open { secrets, lock: None },
+            StoredSecrets::Locked(_) => Self::Locked(stored),
         }
     }
 }
@@ -175,13 +175,13 @@ impl Inner {
     /// Writes the file first, so that the keys in memory are always on disk.
     fn keep(&mut self, secrets: Secrets, lock: Option<KeyEncryptionKey>, env: &Env) -> Result<(), KeyError> {
         let stored = match &lock {
-            None => Some(Stored::clear(secrets.clone())),
-            Some(key) => Stored::locked(&secrets, key, env.random().bytes()),
+            None => Some(StoredKeys::clear(secrets.clone())),
+            Some(key) => StoredKeys::locked(&secrets, key, env.random().bytes()),
         };
         let bytes = stored.ok_or(KeyError::Crypto)?.bytes();
         let bytes = bytes.map_err(|reason| self.failed(io::Error::other(reason)))?;
         self.file.write(&bytes).map_err(|source| self.failed(source))?;
-        self.state = State::Open { secrets, lock };
+        self.state = KeyState::Open { secrets, lock };
         Ok(())
     }
 

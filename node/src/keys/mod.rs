@@ -6,8 +6,7 @@
 //!   ├─ stored.rs     the file's content
 //!   ├─ key_file.rs   the file: replaced in one step, its old content overwritten
 //!   └─ secrets.rs    the secrets
-//! follow.rs      does what the swarm requires: lock, lock with another key, unlock
-//! unlock.rs      lets a locked member continue
+//! autolock.rs    does what the swarm requires: lock, lock with another key, unlock
 //! ```
 //!
 //! Guaranteed: at any moment, even after a crash, the file opens with its key from before or after a change.

@@ -14,45 +14,45 @@ const CONTEXT: &[u8] = b"skep key file 1";
 
 /// The content of the key file.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Stored {
+pub(super) struct StoredKeys {
     format: u8,
-    pub(super) content: Content,
+    pub(super) content: StoredSecrets,
 }
 
 /// The secrets.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum Content {
+pub(super) enum StoredSecrets {
     /// Unencrypted.
     Clear(Secrets),
     /// Encrypted with the unlock key.
     Locked(Vec<u8>),
 }
 
-impl fmt::Debug for Stored {
+impl fmt::Debug for StoredKeys {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let locked = matches!(self.content, Content::Locked(_));
+        let locked = matches!(self.content, StoredSecrets::Locked(_));
         out.debug_struct("Stored").field("locked", &locked).finish_non_exhaustive()
     }
 }
 
-impl Stored {
+impl StoredKeys {
     /// Stores the secrets unencrypted.
     pub(super) fn clear(secrets: Secrets) -> Self {
-        Self { format: FORMAT, content: Content::Clear(secrets) }
+        Self { format: FORMAT, content: StoredSecrets::Clear(secrets) }
     }
 
     /// Encrypts the secrets with this key; `salt` must be new random bytes. None if encryption fails.
     pub(super) fn locked(secrets: &Secrets, key: &KeyEncryptionKey, salt: [u8; 32]) -> Option<Self> {
         let plain = serde_json::to_vec(secrets).ok()?;
         let sealed = key.seal(salt, CONTEXT, &plain)?;
-        Some(Self { format: FORMAT, content: Content::Locked(sealed) })
+        Some(Self { format: FORMAT, content: StoredSecrets::Locked(sealed) })
     }
 
     /// Decrypts the secrets; none if they were encrypted with another key, or modified.
     pub(super) fn opened(&self, key: &KeyEncryptionKey) -> Option<Secrets> {
         match &self.content {
-            Content::Clear(secrets) => Some(secrets.clone()),
-            Content::Locked(sealed) => {
+            StoredSecrets::Clear(secrets) => Some(secrets.clone()),
+            StoredSecrets::Locked(sealed) => {
                 let plain = key.open(CONTEXT, sealed)?;
                 serde_json::from_slice(&plain).ok()
             }

@@ -43,7 +43,7 @@ impl Attachments for MemberAttachments {
         let noting = Arc::clone(&self.noting).lock_owned().await;
         let attached = attach(&self.contacts(), &request).await.map_err(|error| {
             // The managers may have created the attachment although the call failed.
-            self.engine.containers.attachments_changed();
+            self.engine.containers.store.attachments_changed();
             refused(error)
         })?;
         let ipv6 = self.engine.has_ipv6();
@@ -71,7 +71,7 @@ impl MemberAttachments {
     /// Tells managers which attachments this node has: at the start, after each end of an attachment, and at
     /// intervals.
     pub(crate) async fn keep(self, env: Env) {
-        let ended = self.engine.containers.ended_attachments();
+        let ended = self.engine.containers.store.ended_attachments();
         let mut backoff = Backoff::new(RETRY_FIRST, RETRY_LONGEST);
         loop {
             let (seen, _) = ended.get_versioned();
@@ -97,7 +97,7 @@ impl MemberAttachments {
     async fn tell(&self) -> Result<bool, AttachmentCallError> {
         let _noting = self.noting.lock().await;
         let held: BTreeSet<AttachmentId> =
-            self.engine.containers.attachments().iter().filter_map(|id| id.parse().ok()).collect();
+            self.engine.containers.store.attachments().iter().filter_map(|id| id.parse().ok()).collect();
         for id in keep(&self.contacts(), &held, self.engine.host_id).await? {
             tracing::warn!(
                 attachment = %id,

@@ -4,3 +4,4 @@ pub(crate) mod address;
 pub(crate) mod attachments;
 pub(crate) mod record;
 pub(crate) mod running;
+pub(crate) mod tasks;

@@ -161,12 +161,12 @@ impl Membership {
 
 /// The node's own records in its database.
 #[derive(Clone, Debug)]
-pub(crate) struct Records {
+pub(crate) struct NodeRecords {
     tree: Tree,
     directories: Directories,
 }
 
-impl Records {
+impl NodeRecords {
     pub(crate) fn open(database: &Database, directories: &Directories) -> Result<Self, DaemonError> {
         Ok(Self { tree: database.tree("node")?, directories: directories.clone() })
     }

@@ -108,17 +108,6 @@ impl Member {
     /// Starts a member from the state on disk, or one that has just joined.
     pub(crate) async fn start(
         setup: &MemberSetup,
-        membership: Membership,
-        ids: (ClusterId, NodeId),
-    ) -> Result<Self, MemberError> {
-        // The engine starts first, so that containers are found and have connections even if the rest fails.
-        let engine = Engine::open(setup.engine.clone()).await?;
-        Self::start_on(setup, engine, membership, ids).await
-    }
-
-    /// The same with an engine that already runs.
-    pub(crate) async fn start_on(
-        setup: &MemberSetup,
         engine: Arc<Engine>,
         membership: Membership,
         ids: (ClusterId, NodeId),
@@ -197,7 +186,7 @@ impl Member {
         let keeping = member.attachments().keep(member.env.clone());
         member.attaching = Some(member.env.spawn("attachments", keeping));
         let restarting =
-            Arc::clone(&member.engine.containers).keep_restarting(Arc::new(member.attachments()));
+            Arc::clone(&member.engine.containers.standalone).keep_restarting(Arc::new(member.attachments()));
         member.restarting = Some(member.env.spawn("restarts", restarting));
         Ok(member)
     }

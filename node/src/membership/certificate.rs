@@ -8,7 +8,7 @@ use skep_model::{NodeCertificate, SwarmView};
 
 use crate::member::record::Membership;
 use crate::member::running::Member;
-use crate::membership::reconcile::FollowError;
+use crate::membership::errors::FollowError;
 use crate::state::node::Node;
 
 /// What a member must do about its certificate.
@@ -51,7 +51,7 @@ pub(crate) fn in_use(membership: &Membership) -> NodeCertificate {
 /// present certificate: managers do not accept it if it has expired or was signed by a replaced root.
 pub(crate) async fn renew(node: &Node, membership: &Membership) -> Result<Certified, FollowError> {
     // Its own manager is asked last, because it may be about to stop.
-    let contacts = node.member(Member::contacts).ok_or(FollowError::Nobody)?.own_last();
+    let contacts = node.state.member(Member::contacts).ok_or(FollowError::Nobody)?.own_last();
     let identity = contacts.identity();
     let renewal = &Renewal {
         address: membership.advertise.to_string(),
@@ -60,7 +60,8 @@ pub(crate) async fn renew(node: &Node, membership: &Membership) -> Result<Certif
     };
     let ended = identity.get().peer()?.not_after <= node.env.now();
     let mut last = FollowError::Nobody;
-    if ended && let Some(ca) = node.member(|member| member.manager.as_ref().map(Manager::ca)).flatten() {
+    if ended && let Some(ca) = node.state.member(|member| member.manager.as_ref().map(Manager::ca)).flatten()
+    {
         // With an expired certificate this node can connect to nobody, not even to itself. If it needs no
         // other manager, it renews its own certificate.
         match ca.renew_own(&identity.get(), renewal).await {
@@ -94,7 +95,7 @@ pub(crate) async fn report(
     if (NodeCertificate { renewal_asked_at: None, ..known }) == *own {
         return Ok(());
     }
-    let contacts = node.member(Member::contacts).ok_or(FollowError::Nobody)?;
+    let contacts = node.state.member(Member::contacts).ok_or(FollowError::Nobody)?;
     let identity = contacts.identity();
     let reported = contacts.ask(|address| async move { client::report(identity, &address, own).await }).await;
     reported.map_err(|errors| errors.into_iter().next_back().map_or(FollowError::Nobody, FollowError::from))
@@ -106,7 +107,7 @@ pub(crate) async fn report(
 /// # Errors
 /// When a manager's certificate has a root that is not linked to the trusted one. Then a user has to act.
 pub(crate) async fn missed_rotation(node: &Node, membership: &Membership) -> Result<bool, FollowError> {
-    let contacts = node.member(Member::contacts).ok_or(FollowError::Nobody)?.own_last();
+    let contacts = node.state.member(Member::contacts).ok_or(FollowError::Nobody)?.own_last();
     let replaced = contacts.ask(|address| async move {
         match client::root(&membership.root_pem, &address).await {
             Ok(root) if root != membership.root_pem => Ok(()),

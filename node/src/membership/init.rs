@@ -1,22 +1,26 @@
 //! Starts a new swarm.
 
-use std::fs;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use skep_api::{HostError, HostErrorKind};
 use skep_identity::{KeyEncryptionKey, LiveIdentity};
 use skep_manager::ca::{FirstNode, NewSwarm, new_swarm};
 use skep_manager::{Certified, Manager, ManagerError};
-use skep_model::{NodeDescription, NodeRole, NodeSpec, validate_cluster};
+use skep_model::{NodeRole, NodeSpec, validate_cluster};
 use skep_rest::SwarmInit;
 
+use super::enter::{enter, until_ready};
 use crate::keys::Secrets;
 use crate::member::address;
 use crate::member::record::Membership;
-use crate::member::running::{Member, MemberError, MemberSetup, start_manager};
-use crate::membership::{join, leave, recover};
-use crate::state::node::{LocalNodeState, Node};
+use crate::member::running::{Member, MemberError, start_manager};
+use crate::membership::enter::description;
+use crate::membership::errors::{already_member, internal, invalid};
+use crate::membership::old_log::remove_raft;
+use crate::membership::{leave, recover};
+use crate::state::local::LocalNodeState;
+use crate::state::node::Node;
 
 /// How long the node may take to become the leader of its new swarm.
 const LEAD_TIMEOUT: Duration = Duration::from_secs(20);
@@ -26,8 +30,8 @@ pub(crate) async fn init(node: &Node, request: SwarmInit) -> Result<String, Host
     if request.force_new_cluster {
         return recover::force_new_cluster(node, &request).await;
     }
-    let _alone = node.changing.lock().await;
-    if !matches!(node.local_state(), LocalNodeState::Inactive) {
+    let _alone = node.state.changing.lock().await;
+    if !matches!(node.state.get(), LocalNodeState::Inactive) {
         return Err(already_member());
     }
     let (first, addresses) = first_node(node, &request)?;
@@ -48,8 +52,8 @@ pub(crate) async fn init(node: &Node, request: SwarmInit) -> Result<String, Host
     }
     match assemble(node, membership, &swarm, (identity, manager)).await {
         Ok(member) => {
-            node.enter(member);
-            join::until_ready(node).await;
+            enter(node, member);
+            until_ready(node).await;
             Ok(swarm.node.to_string())
         }
         Err(error) => {
@@ -78,13 +82,6 @@ fn first_node(node: &Node, request: &SwarmInit) -> Result<(FirstNode, (SocketAdd
     let data_path = address::data_path(&request.data_path_addr, &host).map_err(invalid)?;
     let description = description(node, data_path);
     Ok((FirstNode { description, spec, address: advertise.to_string() }, (listen, advertise)))
-}
-
-/// What the swarm knows of this node until its first session. It has the host's routes, so that networks can make
-/// way before the node gets any of them.
-pub(crate) fn description(node: &Node, data_path: Option<Ipv4Addr>) -> NodeDescription {
-    let ranges = skep_engine::host_ranges().ok();
-    NodeDescription { ranges, ..node.facts.description(node.setup.engine.labels.get(), data_path) }
 }
 
 fn membership(node: &Node, swarm: &NewSwarm, addresses: (SocketAddr, SocketAddr)) -> Membership {
@@ -139,7 +136,7 @@ async fn assemble(
     swarm: &NewSwarm,
     (identity, manager): (LiveIdentity, Manager),
 ) -> Result<Member, MemberError> {
-    let engine = match node.hand_over().await {
+    let engine = match node.engine.take().await {
         Ok(engine) => engine,
         Err(error) => {
             manager.stop().await;
@@ -151,27 +148,4 @@ async fn assemble(
     }
     let ids = (swarm.cluster, swarm.node);
     Member::assemble(&node.setup, membership, ids, engine, identity, Some(manager))
-}
-
-/// Removes the logs and snapshots of previous swarms.
-pub(crate) fn remove_raft(setup: &MemberSetup) -> Result<(), HostError> {
-    let failed = |what: &str, error| internal(format!("{what} {}: {error}", setup.raft.display()));
-    skep_files::remove(&setup.raft).map_err(|error| failed("remove", error))?;
-    fs::create_dir_all(&setup.raft).map_err(|error| failed("create", error))
-}
-
-/// The error for a node that is already in a swarm.
-pub(crate) fn already_member() -> HostError {
-    HostError::new(
-        HostErrorKind::AlreadyInSwarm,
-        "This node is already part of a swarm. Use \"skep swarm leave\" to leave this swarm and join another one.",
-    )
-}
-
-pub(crate) fn invalid(error: impl std::fmt::Display) -> HostError {
-    HostError::new(HostErrorKind::Invalid, error)
-}
-
-pub(crate) fn internal(error: impl std::fmt::Display) -> HostError {
-    HostError::new(HostErrorKind::Internal, error)
 }

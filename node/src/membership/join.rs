@@ -1,7 +1,6 @@
 //! Joins an existing swarm.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
-use std::time::Duration;
 
 use skep_api::{HostError, HostErrorKind};
 use skep_identity::NodeIdentity;
@@ -13,19 +12,17 @@ use skep_rest::SwarmJoin;
 use crate::keys::Secrets;
 use crate::member::address;
 use crate::member::record::Membership;
-use crate::member::running::Member;
-use crate::membership::init::{already_member, description, internal, invalid, remove_raft};
-use crate::membership::leave;
-use crate::state::node::{LocalNodeState, Node};
-
-/// How long a join waits until the swarm sees the new node as ready, and until a new manager has caught up.
-/// After that it succeeds anyway.
-const READY_TIMEOUT: Duration = Duration::from_secs(15);
+use crate::membership::enter::description;
+use crate::membership::enter::{enter_new, until_ready};
+use crate::membership::errors::{already_member, internal, invalid};
+use crate::membership::old_log::remove_raft;
+use crate::state::local::LocalNodeState;
+use crate::state::node::Node;
 
 /// Joins the swarm of the manager that the request names.
 pub(crate) async fn join(node: &Node, request: SwarmJoin) -> Result<(), HostError> {
-    let _alone = node.changing.lock().await;
-    if !matches!(node.local_state(), LocalNodeState::Inactive) {
+    let _alone = node.state.changing.lock().await;
+    if !matches!(node.state.get(), LocalNodeState::Inactive) {
         return Err(already_member());
     }
     let data_path = address::data_path(&request.data_path_addr, &address::of_host()).map_err(invalid)?;
@@ -41,22 +38,6 @@ pub(crate) async fn join(node: &Node, request: SwarmJoin) -> Result<(), HostErro
     })?;
     tracing::info!(manager, "this node joined a swarm");
     until_ready(node).await;
-    Ok(())
-}
-
-/// Starts the node as the member that the records describe. If that fails, removes everything of it.
-pub(crate) async fn enter_new(node: &Node, membership: Membership) -> Result<(), HostError> {
-    let ids = membership.ids().map_err(internal)?;
-    let engine = node.hand_over().await.map_err(internal)?;
-    match Member::start_on(&node.setup, engine, membership, ids).await {
-        Ok(member) => node.enter(member),
-        Err(error) => {
-            if let Err(left) = leave::finish(node).await {
-                tracing::warn!(%left, "cannot clean up after this node failed to start as a member");
-            }
-            return Err(internal(error));
-        }
-    }
     Ok(())
 }
 
@@ -142,32 +123,6 @@ fn with_port(address: &str) -> String {
         (!host.contains(':') || host.ends_with(']')) && port.parse::<u16>().is_ok()
     });
     if has_port { address.to_owned() } else { format!("{address}:{}", limits::CLUSTER_PORT_DEFAULT) }
-}
-
-/// Waits until managers have contacted this node. If it is a manager, also waits until its own manager has
-/// caught up and may vote.
-pub(crate) async fn until_ready(node: &Node) {
-    let Some((swarm, quorum)) =
-        node.member(|member| (member.swarm.clone(), member.manager.as_ref().map(|manager| manager.quorum())))
-    else {
-        return;
-    };
-    let ready = async {
-        swarm.wait_for(Option::is_some).await;
-        match quorum {
-            Some(quorum) => {
-                let current = quorum.read_barrier(READY_TIMEOUT).await.is_ok();
-                if current {
-                    quorum.until_voting().await;
-                }
-                current
-            }
-            None => true,
-        }
-    };
-    if !node.env.timeout(READY_TIMEOUT, ready).await.unwrap_or(false) {
-        tracing::warn!("this node has joined the swarm, but is not ready yet");
-    }
 }
 
 #[cfg(test)]

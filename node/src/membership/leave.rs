@@ -9,8 +9,10 @@ use skep_manager::{Contacts, Manager};
 use skep_model::deadlines;
 use skep_worker::DurableStorage;
 
-use crate::membership::init::remove_raft;
-use crate::state::node::{LocalNodeState, Node};
+use super::errors::internal;
+use crate::membership::old_log::remove_raft;
+use crate::state::local::LocalNodeState;
+use crate::state::node::Node;
 
 /// The error for a locked node that leaves, in Docker's words.
 const LOCKED: &str =
@@ -19,15 +21,15 @@ const LOCKED: &str =
 /// Leaves the swarm. First records on disk that the node is leaving (unless the disk is full), so that it
 /// also leaves after a crash in the middle.
 pub(crate) async fn leave(node: &Node, force: bool) -> Result<(), HostError> {
-    let _alone = node.changing.lock().await;
+    let _alone = node.state.changing.lock().await;
     let records = node.records.clone();
     let stored = records.membership().map_err(internal)?;
-    let Some(mut membership) = stored.filter(|_| !matches!(node.local_state(), LocalNodeState::Inactive))
+    let Some(mut membership) = stored.filter(|_| !matches!(node.state.get(), LocalNodeState::Inactive))
     else {
         return Err(HostError::new(HostErrorKind::NotInSwarm, "This node is not part of a swarm"));
     };
-    let locked = match node.local_state() {
-        LocalNodeState::Locked(_, engine) => Some(engine),
+    let locked = match node.state.get() {
+        LocalNodeState::Locked(_) => node.engine.running(),
         _ => None,
     };
     if !force {
@@ -42,13 +44,13 @@ pub(crate) async fn leave(node: &Node, force: bool) -> Result<(), HostError> {
     if let Some(engine) = locked {
         return wipe(node, &engine).await;
     }
-    let Some(member) = node.take() else { return finish(node).await };
+    let Some(member) = node.take_member() else { return finish(node).await };
     match member.leave().await {
         Ok(engine) => forget(node, engine).await,
         Err(error) => {
             let text = format!("could not finish leaving the swarm: {error}; try again");
             if let Ok((_, id)) = membership.ids() {
-                node.set_local_state(LocalNodeState::Error(id, text.clone()));
+                node.state.set(LocalNodeState::Error(id, text.clone()));
             }
             Err(internal(text))
         }
@@ -57,10 +59,10 @@ pub(crate) async fn leave(node: &Node, force: bool) -> Result<(), HostError> {
 
 /// Checks that leaving does no harm. A worker may leave at any time, but managers need a warning.
 fn harmless(node: &Node) -> Result<(), HostError> {
-    if matches!(node.local_state(), LocalNodeState::Locked(..)) {
+    if matches!(node.state.get(), LocalNodeState::Locked(_)) {
         return Err(HostError::new(HostErrorKind::NotInSwarm, LOCKED));
     }
-    let warning = node.member(|member| {
+    let warning = node.state.member(|member| {
         let control = member.manager.as_ref().map(Manager::control);
         control.and_then(|control| control.leave_warning(member.node))
     });
@@ -73,9 +75,10 @@ fn harmless(node: &Node) -> Result<(), HostError> {
 /// Tells the managers, if there are others. They then show the node as down at once, and a leaving manager
 /// loses its vote.
 async fn tell(node: &Node) {
-    let known = node.member(|member| (member.identity.clone(), member.managers.get(), member.engine.host_id));
+    let known =
+        node.state.member(|member| (member.identity.clone(), member.managers.get(), member.engine.host_id));
     let Some((identity, managers, host_id)) = known else { return };
-    let own = node.member(|member| member.manager.is_some()).unwrap_or_default();
+    let own = node.state.member(|member| member.manager.is_some()).unwrap_or_default();
     // A manager's own address comes first; the others are other nodes. A single manager has nobody to tell.
     let others = managers.into_iter().skip(usize::from(own));
     let contacts = Contacts::new(identity, others.collect());
@@ -94,7 +97,7 @@ async fn tell(node: &Node) {
 
 /// Removes what is left of a swarm that the node could not enter, or left only partly.
 pub(crate) async fn finish(node: &Node) -> Result<(), HostError> {
-    let engine = node.hand_over().await.map_err(internal)?;
+    let engine = node.engine.take().await.map_err(internal)?;
     wipe(node, &engine).await
 }
 
@@ -112,13 +115,10 @@ async fn forget(node: &Node, engine: Option<Arc<Engine>>) -> Result<(), HostErro
     remove_raft(&node.setup)?;
     node.records.forget().map_err(internal)?;
     node.setup.keys.forget().map_err(internal)?;
-    node.set_local_state(LocalNodeState::Inactive);
+    node.engine.withdraw();
+    node.state.set(LocalNodeState::Inactive);
     if let Some(engine) = engine {
-        node.run_alone(engine);
+        node.engine.run_alone(engine);
     }
     Ok(())
-}
-
-fn internal(error: impl std::fmt::Display) -> HostError {
-    HostError::new(HostErrorKind::Internal, error)
 }

@@ -2,6 +2,8 @@
 //! certificate that managers ask for. One runs at a time.
 
 pub(crate) mod certificate;
+pub(crate) mod enter;
+pub(crate) mod errors;
 pub(crate) mod init;
 pub(crate) mod join;
 pub(crate) mod leave;
@@ -10,4 +12,5 @@ pub(crate) mod reconcile;
 pub(crate) mod recover;
 pub(crate) mod removed;
 pub(crate) mod restore;
+pub(crate) mod resume;
 pub(crate) mod unlock;

@@ -3,9 +3,12 @@
 use std::fs;
 use std::io::ErrorKind;
 
+use skep_api::HostError;
 use skep_manager::raft_directory;
 
 use crate::member::record::Membership;
+use crate::member::running::MemberSetup;
+use crate::membership::errors::internal;
 use crate::state::node::Node;
 
 /// Removes the log of a manager that was demoted. It is not needed any more, because a new promotion makes
@@ -33,4 +36,11 @@ pub(crate) fn set_aside(node: &Node, raft_id: u64) {
         Err(error) if error.kind() == ErrorKind::NotFound => {}
         Err(error) => tracing::warn!(%error, "cannot set aside the old log of this manager"),
     }
+}
+
+/// Removes the logs and snapshots of previous swarms.
+pub(crate) fn remove_raft(setup: &MemberSetup) -> Result<(), HostError> {
+    let failed = |what: &str, error| internal(format!("{what} {}: {error}", setup.raft.display()));
+    skep_files::remove(&setup.raft).map_err(|error| failed("remove", error))?;
+    fs::create_dir_all(&setup.raft).map_err(|error| failed("create", error))
 }

@@ -6,16 +6,12 @@ use std::time::Duration;
 
 use skep_identity::NodeIdentity;
 use skep_manager::Manager;
-use skep_manager::ca::CaError;
-use skep_manager::ca::client::CaCallError;
 use skep_model::{NodeRole, SwarmView, Timestamp, deadlines};
 use skep_runtime::Env;
-use thiserror::Error;
 
-use crate::error::DaemonError;
-use crate::keys::KeyError;
+use super::errors::FollowError;
 use crate::member::record::Membership;
-use crate::member::running::{Member, MemberError, reached, start_manager};
+use crate::member::running::{Member, reached, start_manager};
 use crate::membership::certificate::{self, CertificateStep, in_use, next_step};
 use crate::membership::{old_log, removed};
 use crate::state::node::Node;
@@ -27,41 +23,19 @@ const RENEW_FROM: f64 = 0.5;
 /// The range of renewal times, as a fraction of the lifetime, so that not all nodes renew at once.
 const RENEW_SPREAD: f64 = 0.3;
 
-/// Why a member could not follow the managers' instructions.
-#[derive(Debug, Error)]
-pub(crate) enum FollowError {
-    #[error("{0}")]
-    Ca(#[from] CaCallError),
-    #[error("{0}")]
-    OwnCa(#[from] CaError),
-    #[error("{0}")]
-    Records(#[from] DaemonError),
-    #[error("{0}")]
-    Keys(#[from] KeyError),
-    #[error("{0}")]
-    Identity(#[from] skep_identity::IdentityError),
-    #[error("this node cannot become a manager: {0}")]
-    Manager(#[from] MemberError),
-    #[error("no manager is known")]
-    Nobody,
-    #[error("the new certificate is not for the role that this node should have")]
-    OtherRole,
-    #[error("the new certificate was not signed by the swarm's present root")]
-    OtherRoot,
-}
-
 /// Runs as long as the node is a member.
 pub(crate) async fn follow(node: Weak<Node>, env: Env) {
     let (mut seen, mut heard) = (0, false);
     let spread = env.random().fraction();
     loop {
         let Some(own) = node.upgrade() else { return };
-        let Some((swarm, membership, identity)) =
-            own.member(|member| (member.swarm.clone(), member.membership.clone(), member.identity.get()))
+        let Some((swarm, membership, identity)) = own
+            .state
+            .member(|member| (member.swarm.clone(), member.membership.clone(), member.identity.get()))
         else {
             return;
         };
-        let lost = own.member(|member| member.manager.as_ref().map(Manager::disk_lost)).flatten();
+        let lost = own.state.member(|member| member.manager.as_ref().map(Manager::disk_lost)).flatten();
         drop(own);
         let renew_at = renewal_time(&membership, &identity, spread);
         let (mut view, mut silent) = (None, false);
@@ -103,8 +77,8 @@ fn renewal_time(membership: &Membership, identity: &NodeIdentity, spread: f64) -
 
 /// Carries out the managers' instructions.
 async fn settle(node: &Node, view: Option<SwarmView>, due: bool) -> Result<(), FollowError> {
-    let _alone = node.changing.lock().await;
-    let Some(mut membership) = node.member(|member| member.membership.clone()) else { return Ok(()) };
+    let _alone = node.state.changing.lock().await;
+    let Some(mut membership) = node.state.member(|member| member.membership.clone()) else { return Ok(()) };
     if let Some(view) = &view
         && view.managers != membership.managers
         && !view.managers.is_empty()
@@ -116,7 +90,7 @@ async fn settle(node: &Node, view: Option<SwarmView>, due: bool) -> Result<(), F
         membership.is_clone = false;
         keep(node, &membership)?;
     }
-    if node.member(Member::lost_its_disk).unwrap_or(false) && !membership.lost {
+    if node.state.member(Member::lost_its_disk).unwrap_or(false) && !membership.lost {
         membership.lost = true;
         keep(node, &membership)?;
         change_role(node, &membership).await?;
@@ -157,7 +131,7 @@ fn check(membership: &Membership, view: &SwarmView) -> Result<(), FollowError> {
 
 /// Checks whether managers are silent because they removed this node. If so, there is nothing left to follow.
 async fn was_removed(node: &Node) -> bool {
-    let Some(membership) = node.member(|member| member.membership.clone()) else { return false };
+    let Some(membership) = node.state.member(|member| member.membership.clone()) else { return false };
     let removed = removed::is_removed(node, &membership).await;
     if removed {
         removed::dismiss(node).await;
@@ -168,8 +142,8 @@ async fn was_removed(node: &Node) -> bool {
 /// Gets a certificate with the new root if the swarm's root was replaced while this node was away. With the
 /// old one, managers refuse connections.
 async fn catch_up(node: &Node) -> Result<(), FollowError> {
-    let _alone = node.changing.lock().await;
-    let Some(membership) = node.member(|member| member.membership.clone()) else { return Ok(()) };
+    let _alone = node.state.changing.lock().await;
+    let Some(membership) = node.state.member(|member| member.membership.clone()) else { return Ok(()) };
     if certificate::missed_rotation(node, &membership).await? {
         renew(node, membership).await?;
         tracing::info!("the swarm's root certificate was replaced while this node was away");
@@ -193,7 +167,7 @@ async fn renew(node: &Node, membership: Membership) -> Result<Membership, Follow
 fn keep(node: &Node, membership: &Membership) -> Result<(), FollowError> {
     let identity = membership.identity(&node.setup.keys.secrets()?);
     node.records.keep(membership)?;
-    let set = node.change_member(|member| {
+    let set = node.state.change_member(|member| {
         member.managers.set(reached(membership));
         member.membership = membership.clone();
         member.identity.set(identity)
@@ -212,7 +186,7 @@ fn has_role(membership: &Membership, view: &SwarmView) -> bool {
 
 /// Stops a manager that should not run, and starts the one that should. The node's tasks continue.
 async fn change_role(node: &Node, membership: &Membership) -> Result<(), FollowError> {
-    let Some((cluster, identity, runs)) = node.member(|member| {
+    let Some((cluster, identity, runs)) = node.state.member(|member| {
         let runs = member.manager.as_ref().map(|manager| manager.metrics().id);
         (member.cluster, member.identity.clone(), runs)
     }) else {
@@ -224,7 +198,7 @@ async fn change_role(node: &Node, membership: &Membership) -> Result<(), FollowE
     }
     if wanted.is_some() && wanted != runs {
         let manager = start_manager(&node.env, cluster, membership, &identity, &node.setup).await?;
-        node.change_member(|member| {
+        node.state.change_member(|member| {
             member.manager = Some(manager);
             member.follow_lock(&node.setup.keys);
             member.look_after_backups(&node.setup);
@@ -240,7 +214,7 @@ async fn change_role(node: &Node, membership: &Membership) -> Result<(), FollowE
 }
 
 async fn stop_manager(node: &Node, membership: &Membership) {
-    let manager = node.change_member(|member| {
+    let manager = node.state.change_member(|member| {
         let manager = member.manager.take();
         member.follow_lock(&node.setup.keys);
         member.look_after_backups(&node.setup);

@@ -4,18 +4,19 @@ use skep_api::{HostError, HostErrorKind};
 use skep_manager::{RecoverError, Survivor, raft_directory};
 use skep_rest::SwarmInit;
 
+use super::enter::{enter, start_member, until_ready};
 use crate::member::address;
 use crate::member::record::Membership;
-use crate::member::running::{Departure, Member};
-use crate::membership::init::{internal, invalid};
-use crate::membership::join;
+use crate::member::running::Departure;
+use crate::membership::errors::{internal, invalid};
 use crate::membership::unlock::refuse_locked;
-use crate::state::node::{LocalNodeState, Node};
+use crate::state::local::LocalNodeState;
+use crate::state::node::Node;
 
 /// Makes this manager the only one of its swarm, with the state that it knows. No container is restarted.
 /// Returns the node's id.
 pub(crate) async fn force_new_cluster(node: &Node, request: &SwarmInit) -> Result<String, HostError> {
-    let _alone = node.changing.lock().await;
+    let _alone = node.state.changing.lock().await;
     refuse_locked(node)?;
     let stored = node.records.membership().map_err(internal)?.filter(|membership| !membership.leaving);
     let Some(before) = stored else {
@@ -31,10 +32,10 @@ pub(crate) async fn force_new_cluster(node: &Node, request: &SwarmInit) -> Resul
     };
     let after = recovered(before.clone(), request)?;
     let ids = before.ids().map_err(internal)?;
-    if let Some(member) = node.take() {
+    if let Some(member) = node.take_member() {
         member.stop(Departure::Unannounced).await;
     }
-    node.set_local_state(LocalNodeState::Starting(ids.1));
+    node.state.set(LocalNodeState::Starting(ids.1));
     let survivor = Survivor {
         env: node.env.clone(),
         cluster: ids.0,
@@ -53,9 +54,9 @@ pub(crate) async fn force_new_cluster(node: &Node, request: &SwarmInit) -> Resul
     };
     let outcome = skep_manager::recover(survivor, keep).await;
     let membership = if outcome.is_ok() { after.clone() } else { before };
-    match Member::start(&node.setup, membership, ids).await {
-        Ok(member) => node.enter(member),
-        Err(error) => node.set_local_state(LocalNodeState::Error(ids.1, error.to_string())),
+    match start_member(node, membership, ids).await {
+        Ok(member) => enter(node, member),
+        Err(error) => node.state.set(LocalNodeState::Error(ids.1, error.to_string())),
     }
     let kept = outcome.map_err(|error| internal(format!("the swarm was not recovered: {error}")))?;
     tracing::warn!(
@@ -63,7 +64,7 @@ pub(crate) async fn force_new_cluster(node: &Node, request: &SwarmInit) -> Resul
         kept = %kept.display(),
         "the swarm was recovered with this node as its only manager; the log as it was is kept"
     );
-    join::until_ready(node).await;
+    until_ready(node).await;
     Ok(ids.1.to_string())
 }
 

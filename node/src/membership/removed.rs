@@ -16,7 +16,7 @@ pub(crate) const REMOVED: &str = "this node was removed from its swarm, and the 
 
 /// Whether the managers say that this node is not in the swarm.
 pub(crate) async fn is_removed(node: &Node, membership: &Membership) -> bool {
-    let Some(contacts) = node.member(Member::contacts) else { return false };
+    let Some(contacts) = node.state.member(Member::contacts) else { return false };
     let contacts = contacts.own_last();
     let (identity, certificate) = (contacts.identity(), &in_use(membership));
     let renewal = &Renewal { address: membership.advertise.to_string(), ..Renewal::default() };
@@ -37,7 +37,7 @@ fn is_unknown<T>(answer: &Result<T, CaCallError>) -> bool {
 /// Stops the node's worker and its tasks, which other nodes have taken over. Standalone containers keep
 /// running.
 pub(crate) async fn dismiss(node: &Node) {
-    let taken = node.change_member(|member| {
+    let taken = node.state.change_member(|member| {
         (member.removed, member.routing) = (true, None);
         (member.worker.take(), Arc::clone(&member.engine))
     });

@@ -5,17 +5,20 @@ use futures::TryStreamExt;
 use skep_api::{HostError, Upload};
 use skep_manager::RestoringNode;
 
+use super::enter::until_ready;
 use crate::keys::Secrets;
 use crate::member::address;
 use crate::member::record::Membership;
-use crate::membership::init::{already_member, internal, invalid, remove_raft};
-use crate::membership::join::{self, enter_new};
-use crate::state::node::{LocalNodeState, Node};
+use crate::membership::enter::enter_new;
+use crate::membership::errors::{already_member, internal, invalid};
+use crate::membership::old_log::remove_raft;
+use crate::state::local::LocalNodeState;
+use crate::state::node::Node;
 
 /// Makes this node the only manager of the swarm in the backup; returns the node's id.
 pub(crate) async fn restore(node: &Node, backup: Upload, advertise: &str) -> Result<String, HostError> {
-    let _alone = node.changing.lock().await;
-    if !matches!(node.local_state(), LocalNodeState::Inactive) {
+    let _alone = node.state.changing.lock().await;
+    if !matches!(node.state.get(), LocalNodeState::Inactive) {
         return Err(already_member());
     }
     let backup: Vec<Bytes> = backup.try_collect().await.map_err(invalid)?;
@@ -38,6 +41,6 @@ pub(crate) async fn restore(node: &Node, backup: Upload, advertise: &str) -> Res
     let membership = Membership::new(ids, restored.certified, (listen, advertise));
     node.records.keep(&membership).map_err(internal)?;
     enter_new(node, membership).await?;
-    join::until_ready(node).await;
+    until_ready(node).await;
     Ok(id.to_string())
 }

@@ -4,15 +4,16 @@ use skep_api::{HostError, HostErrorKind, SWARM_LOCKED};
 use skep_identity::KeyEncryptionKey;
 use skep_model::UnlockKey;
 
-use crate::member::running::Member;
-use crate::membership::init::{internal, invalid};
-use crate::state::node::{LocalNodeState, Node};
+use super::enter::{enter, start_member};
+use crate::membership::errors::{internal, invalid};
+use crate::state::local::LocalNodeState;
+use crate::state::node::Node;
 
 /// Unlocks a locked member and starts it. Its containers keep running meanwhile.
 pub(crate) async fn unlock(node: &Node, key: String) -> Result<(), HostError> {
-    let _alone = node.changing.lock().await;
-    let (id, engine) = match node.local_state() {
-        LocalNodeState::Locked(id, engine) => (id, engine),
+    let _alone = node.state.changing.lock().await;
+    let id = match node.state.get() {
+        LocalNodeState::Locked(id) => id,
         LocalNodeState::Inactive => {
             return Err(HostError::new(HostErrorKind::NotInSwarm, "This node is not part of a swarm"));
         }
@@ -30,15 +31,15 @@ pub(crate) async fn unlock(node: &Node, key: String) -> Result<(), HostError> {
         let text = "swarm could not be unlocked: invalid key provided";
         return Err(HostError::new(HostErrorKind::Unauthorized, text));
     }
-    node.set_local_state(LocalNodeState::Starting(id));
-    match Member::start_on(&node.setup, engine, membership, ids).await {
+    node.state.set(LocalNodeState::Starting(id));
+    match start_member(node, membership, ids).await {
         Ok(member) => {
-            node.enter(member);
+            enter(node, member);
             tracing::info!("this node was unlocked");
             Ok(())
         }
         Err(error) => {
-            node.set_local_state(LocalNodeState::Error(id, error.to_string()));
+            node.state.set(LocalNodeState::Error(id, error.to_string()));
             Err(internal(format!("this node was unlocked, but cannot take part in its swarm: {error}")))
         }
     }
@@ -46,8 +47,8 @@ pub(crate) async fn unlock(node: &Node, key: String) -> Result<(), HostError> {
 
 /// Fails for actions that a locked member cannot do.
 pub(crate) fn refuse_locked(node: &Node) -> Result<(), HostError> {
-    match node.local_state() {
-        LocalNodeState::Locked(..) => Err(HostError::new(HostErrorKind::NotInSwarm, SWARM_LOCKED)),
+    match node.state.get() {
+        LocalNodeState::Locked(_) => Err(HostError::new(HostErrorKind::NotInSwarm, SWARM_LOCKED)),
         _ => Ok(()),
     }
 }

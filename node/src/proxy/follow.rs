@@ -7,12 +7,11 @@ use skep_identity::LiveIdentity;
 use skep_manager::{Contacts, routes};
 use skep_model::{ProxyReport, SwarmView};
 use skep_proxy::Table;
-use skep_runtime::{Backoff, Env, Latest, Task};
+use skep_runtime::{Backoff, Env, Latest};
 
 use super::ProxySetup;
-use super::process::Process;
-use super::served::Served;
-use crate::member::running::Member;
+use super::process::ProxyProcess;
+use super::served::RouteTable;
 
 const RETRY_FIRST: Duration = Duration::from_millis(200);
 const RETRY_LONGEST: Duration = Duration::from_secs(3);
@@ -20,25 +19,19 @@ const RETRY_LONGEST: Duration = Duration::from_secs(3);
 const LOOK: Duration = Duration::from_secs(1);
 const LOOK_DRAINING: Duration = Duration::from_millis(50);
 
-struct Follower {
-    env: Env,
-    identity: LiveIdentity,
-    managers: Latest<Vec<String>>,
+/// Follows the routes that the leader sends.
+pub(crate) struct RouteFollower {
+    pub(crate) env: Env,
+    pub(crate) identity: LiveIdentity,
+    pub(crate) managers: Latest<Vec<String>>,
     /// It is set anew with each session, and so with each leader.
-    swarm: Latest<Option<SwarmView>>,
+    pub(crate) swarm: Latest<Option<SwarmView>>,
 }
 
-impl Member {
-    pub(crate) fn follow_routes(&self, setup: ProxySetup) -> Task<()> {
-        let (identity, managers, swarm) = (self.identity.clone(), self.managers.clone(), self.swarm.clone());
-        self.env.spawn("proxy", Follower { env: self.env.clone(), identity, managers, swarm }.run(setup))
-    }
-}
-
-impl Follower {
-    async fn run(self, setup: ProxySetup) {
+impl RouteFollower {
+    pub(crate) async fn run(self, setup: ProxySetup) {
         let (mut process, mut backoff) =
-            (Process::resume(setup).await, Backoff::new(RETRY_FIRST, RETRY_LONGEST));
+            (ProxyProcess::resume(setup).await, Backoff::new(RETRY_FIRST, RETRY_LONGEST));
         loop {
             let (seen, swarm) = self.swarm.get_versioned();
             let has_routes = swarm.map(|swarm| swarm.has_routes);
@@ -59,7 +52,7 @@ impl Follower {
     }
 
     /// Follows one leader, until it is gone or the node hears of another. Returns false if none answers.
-    async fn follow(&self, process: &mut Process, seen: u64) -> bool {
+    async fn follow(&self, process: &mut ProxyProcess, seen: u64) -> bool {
         let opened = routes::follow(&Contacts::new(self.identity.clone(), self.managers.get())).await;
         let Ok((reports, mut updates)) =
             opened.inspect_err(|error| tracing::debug!(%error, "no manager sends the routes"))
@@ -67,7 +60,7 @@ impl Follower {
             return false;
         };
         let (mut served, mut reported, mut look_at) =
-            (Served::default(), ProxyReport::default(), self.env.uptime());
+            (RouteTable::default(), ProxyReport::default(), self.env.uptime());
         loop {
             let is_draining = reported.drained.len() < served.leaving.len();
             let pause = if is_draining { LOOK_DRAINING } else { look_at.saturating_sub(self.env.uptime()) };

@@ -10,4 +10,5 @@ mod follow;
 mod process;
 mod served;
 
+pub(crate) use follow::RouteFollower;
 pub(crate) use process::ProxySetup;

@@ -10,12 +10,12 @@ use skep_proxy::{Error, Options, Problem, Proxy, Table};
 use skep_runtime::Latest;
 
 /// The requests of each route since the daemon started.
-pub(crate) type Counted = BTreeMap<String, Traffic>;
+pub(crate) type TrafficByRoute = BTreeMap<String, Traffic>;
 
 #[derive(Clone, Debug)]
 pub(crate) struct ProxySetup {
     pub(crate) options: Options,
-    pub(crate) counted: Latest<Counted>,
+    pub(crate) counted: Latest<TrafficByRoute>,
 }
 
 impl ProxySetup {
@@ -29,7 +29,7 @@ impl ProxySetup {
         let arguments = vec!["proxy".into(), directory.clone().into()];
         Self {
             options: Options::new(directory, program, arguments, build),
-            counted: Latest::new(Counted::new()),
+            counted: Latest::new(TrafficByRoute::new()),
         }
     }
 
@@ -43,7 +43,7 @@ impl ProxySetup {
 
 /// The proxy, while there is something to serve. Dropping this leaves it running.
 #[derive(Debug)]
-pub(super) struct Process {
+pub(super) struct ProxyProcess {
     setup: ProxySetup,
     table: Table,
     running: Option<Proxy>,
@@ -54,7 +54,7 @@ pub(super) struct Process {
     read: BTreeMap<(String, Option<u64>), Traffic>,
 }
 
-impl Process {
+impl ProxyProcess {
     /// Serves the table that is on the disk, if there is one.
     pub(super) async fn resume(setup: ProxySetup) -> Self {
         let stored = Proxy::stored_table(&setup.options.directory).await;
@@ -74,7 +74,7 @@ impl Process {
         process.repair().await;
         // These requests were reported before.
         process.traffic().await;
-        process.setup.counted.set(Counted::new());
+        process.setup.counted.set(TrafficByRoute::new());
         process
     }
 

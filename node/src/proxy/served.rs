@@ -10,7 +10,7 @@ use skep_proxy::{Action, Backend, Canary, Certificate, Forward, HeaderRules, Poo
 
 /// The sum of the updates of one stream.
 #[derive(Debug, Default)]
-pub(super) struct Served {
+pub(super) struct RouteTable {
     pub(super) version: u64,
     pub(super) leaving: Vec<LeavingTask>,
     routes: BTreeMap<String, Arc<ServedRoute>>,
@@ -18,7 +18,7 @@ pub(super) struct Served {
     trusted_proxies: Vec<String>,
 }
 
-impl Served {
+impl RouteTable {
     pub(super) fn merge(&mut self, update: ProxyUpdate) {
         let ProxyUpdate {
             version,

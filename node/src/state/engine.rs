@@ -1,81 +1,95 @@
-//! The engine of a node outside a swarm. It starts with the first container, and a swarm that the node enters takes
-//! it over with its containers.
+//! The node's one engine. Outside a swarm it starts with the first container, and a swarm that the node enters takes it
+//! over with its containers.
 
 use std::sync::Arc;
 
-use skep_engine::{Engine, EngineError};
+use parking_lot::Mutex;
+use skep_engine::{Engine, EngineError, EngineOptions};
 use skep_runtime::Task;
 
+use super::local::{LocalNodeState, LocalState};
 use crate::member::attachments::NoAttachments;
-use crate::state::node::{LocalNodeState, Node};
 
-/// The engine, and what starts its containers again.
+/// Opens the engine, and offers it to the API while it can be used.
 #[derive(Debug)]
-pub(crate) struct Alone {
-    engine: Arc<Engine>,
-    _restarting: Task<()>,
+pub(crate) struct NodeEngine {
+    options: EngineOptions,
+    state: Arc<LocalState>,
+    offered: Mutex<Option<OfferedEngine>>,
 }
 
-impl Node {
-    /// The engine. Outside a swarm it is started if it does not run yet; none if this node cannot use it now.
-    ///
-    /// # Errors
-    /// When it cannot be started.
-    pub(crate) async fn ready_engine(&self) -> Result<Option<Arc<Engine>>, EngineError> {
-        if let Some(engine) = self.engine() {
-            return Ok(Some(engine));
-        }
-        let _alone = self.changing.lock().await;
-        if self.engine().is_none() && matches!(self.local_state(), LocalNodeState::Inactive) {
-            self.open_alone().await?;
-        }
-        Ok(self.engine())
+#[derive(Debug)]
+struct OfferedEngine {
+    engine: Arc<Engine>,
+    /// Starts containers again outside a swarm. A member does that itself.
+    _restarting: Option<Task<()>>,
+}
+
+impl NodeEngine {
+    pub(crate) fn new(options: EngineOptions, state: Arc<LocalState>) -> Self {
+        Self { options, state, offered: Mutex::default() }
     }
 
-    /// Starts the engine if this host has containers or networks from before.
+    /// The engine, if it runs and the node is not just entering or leaving a swarm with it.
+    pub(crate) fn running(&self) -> Option<Arc<Engine>> {
+        self.offered.lock().as_ref().map(|offered| Arc::clone(&offered.engine))
+    }
+
+    /// The engine. Outside a swarm it is started if it does not run yet; none if this node cannot use it now.
+    pub(crate) async fn started(&self) -> Result<Option<Arc<Engine>>, EngineError> {
+        if let Some(engine) = self.running() {
+            return Ok(Some(engine));
+        }
+        let _alone = self.state.changing.lock().await;
+        if self.running().is_none() && matches!(self.state.get(), LocalNodeState::Inactive) {
+            self.open_alone().await?;
+        }
+        Ok(self.running())
+    }
+
+    /// Starts the engine outside a swarm, if this host has containers or networks from before.
     pub(crate) async fn resume_alone(&self) -> Result<(), EngineError> {
         let needed = self.has_files("containers") || self.has_files("networks");
         if needed { self.open_alone().await } else { Ok(()) }
     }
 
+    /// The engine for a change of the node's state: the one that runs, or a new one. Nobody else gets it until it is
+    /// offered again.
+    pub(crate) async fn take(&self) -> Result<Arc<Engine>, EngineError> {
+        let taken = self.offered.lock().take();
+        match taken.map(|offered| offered.engine) {
+            Some(engine) => Ok(engine),
+            None => Engine::open(self.options.clone()).await,
+        }
+    }
+
+    /// Offers the engine of a member, also of a locked one.
+    pub(crate) fn offer(&self, engine: Arc<Engine>) {
+        *self.offered.lock() = Some(OfferedEngine { engine, _restarting: None });
+    }
+
+    /// Offers the engine outside a swarm, and applies the restart policies of its containers.
+    pub(crate) fn run_alone(&self, engine: Arc<Engine>) {
+        let restarting = Arc::clone(&engine.containers.standalone).keep_restarting(Arc::new(NoAttachments));
+        let restarting = Some(self.options.env.spawn("restarts", restarting));
+        *self.offered.lock() = Some(OfferedEngine { engine, _restarting: restarting });
+    }
+
+    /// Stops offering the engine.
+    pub(crate) fn withdraw(&self) {
+        *self.offered.lock() = None;
+    }
+
     /// Whether there is something in a directory of the engine's.
     pub(crate) fn has_files(&self, dir: &str) -> bool {
-        let entries = std::fs::read_dir(self.setup.engine.data_root.join(dir));
+        let entries = std::fs::read_dir(self.options.data_root.join(dir));
         entries.is_ok_and(|mut entries| entries.next().is_some())
     }
 
     async fn open_alone(&self) -> Result<(), EngineError> {
-        let engine = Engine::open(self.setup.engine.clone()).await?;
+        let engine = self.take().await?;
         engine.forget_services().await?;
         self.run_alone(engine);
         Ok(())
-    }
-
-    /// Keeps the engine outside a swarm.
-    pub(crate) fn run_alone(&self, engine: Arc<Engine>) {
-        let restarting = Arc::clone(&engine.containers).keep_restarting(Arc::new(NoAttachments));
-        let restarting = self.env.spawn("restarts", restarting);
-        *self.alone() = Some(Alone { engine, _restarting: restarting });
-    }
-
-    /// The engine while this node is outside a swarm, if it runs.
-    pub(crate) fn lone_engine(&self) -> Option<Arc<Engine>> {
-        self.alone().as_ref().map(|alone| Arc::clone(&alone.engine))
-    }
-
-    /// The engine for a swarm that this node enters: the one that runs, or a new one.
-    ///
-    /// # Errors
-    /// When it cannot be started.
-    pub(crate) async fn hand_over(&self) -> Result<Arc<Engine>, EngineError> {
-        let taken = self.alone().take();
-        match taken {
-            Some(alone) => Ok(alone.engine),
-            None => Engine::open(self.setup.engine.clone()).await,
-        }
-    }
-
-    fn alone(&self) -> parking_lot::MutexGuard<'_, Option<Alone>> {
-        self.alone.lock()
     }
 }

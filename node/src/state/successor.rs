@@ -1,17 +1,11 @@
 //! Replaces the daemon by the program that is installed now. Its process stays the same, so whoever started it does
 //! not notice.
 
-use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::Duration;
 
 use skep_api::{HostError, HostErrorKind};
-use skep_runtime::Latest;
-
-use crate::daemon::process;
-use crate::error::DaemonError;
-use crate::state::node::Node;
+use skep_runtime::{Env, Latest};
 
 /// How long the installed program may take to say its version.
 const VERSION_SAID: Duration = Duration::from_secs(5);
@@ -29,46 +23,39 @@ impl Successor {
         Self { program, wanted: Latest::new(false) }
     }
 
+    /// Requests a restart, if the installed program works and is not older than this one.
+    pub(crate) async fn request(&self, env: &Env) -> Result<String, HostError> {
+        let program = &self.program;
+        let refused = |reason: String| HostError::new(HostErrorKind::Conflict, reason);
+        let installed = installed_version(env, program).await.map_err(|reason| {
+            refused(format!("the installed program {} does not work: {reason}", program.display()))
+        })?;
+        let own = env!("CARGO_PKG_VERSION");
+        if numbers(&installed) < numbers(own) {
+            return Err(refused(format!(
+                "the installed program {} has version {installed}, the daemon {own}: an older version may not be able to \
+                 read this node's data. Install {own} or a newer one",
+                program.display()
+            )));
+        }
+        self.wanted.set(true);
+        Ok(installed)
+    }
+
+    /// The program to run in this process, if a restart was requested.
+    pub(crate) fn program(&self) -> Option<&Path> {
+        self.wanted.get().then_some(self.program.as_path())
+    }
+
     /// Waits until a restart is requested.
     pub(crate) async fn requested(&self) {
         self.wanted.wait_for(|wanted| *wanted).await;
     }
-
-    /// Runs the program in this process if a restart was requested.
-    #[expect(clippy::disallowed_methods, reason = "it is our own binary")]
-    pub(crate) fn take_over(&self) -> Result<(), DaemonError> {
-        if !self.wanted.get() {
-            return Ok(());
-        }
-        process::undo();
-        let mut program = Command::new(&self.program);
-        let failed = program.args(std::env::args_os().skip(1)).exec();
-        Err(DaemonError::file("run", &self.program)(failed))
-    }
 }
 
-/// Requests a restart, if the installed program works and is not older than this one.
-pub(crate) async fn restart(node: &Node) -> Result<String, HostError> {
-    let program = &node.successor.program;
-    let refused = |reason: String| HostError::new(HostErrorKind::Conflict, reason);
-    let installed = installed_version(node, program).await.map_err(|reason| {
-        refused(format!("the installed program {} does not work: {reason}", program.display()))
-    })?;
-    let own = env!("CARGO_PKG_VERSION");
-    if numbers(&installed) < numbers(own) {
-        return Err(refused(format!(
-            "the installed program {} has version {installed}, the daemon {own}: an older version may not be able to \
-             read this node's data. Install {own} or a newer one",
-            program.display()
-        )));
-    }
-    node.successor.wanted.set(true);
-    Ok(installed)
-}
-
-async fn installed_version(node: &Node, program: &Path) -> Result<String, String> {
+async fn installed_version(env: &Env, program: &Path) -> Result<String, String> {
     let asked = tokio::process::Command::new(program).arg("--version").kill_on_drop(true).output();
-    let answer = node.env.timeout(VERSION_SAID, asked).await.map_err(|_| "it does not answer".to_owned())?;
+    let answer = env.timeout(VERSION_SAID, asked).await.map_err(|_| "it does not answer".to_owned())?;
     let answer = answer.map_err(|error| error.to_string())?;
     let text = String::from_utf8_lossy(&answer.stdout);
     let version = text.strip_prefix("skep ").map(|version| version.trim().to_owned());

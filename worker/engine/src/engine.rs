@@ -2,64 +2,25 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
-use skep_durable::Database;
-use skep_model::{EndpointTable, GenericResource, Labels, Ulimit};
-use skep_network::FirewallMode;
+use skep_model::{EndpointTable, GenericResource, Labels};
 use skep_runtime::{Env, Latest};
-use skep_transfer::Transfers;
 use tokio::sync::RwLock;
 
-use crate::build;
+use crate::containers::Containers;
+use crate::containers::dependencies::Dependencies;
 use crate::containers::model::container::Container;
 use crate::containers::model::standalone::StandaloneRecord;
 use crate::containers::model::state::Phase;
-use crate::containers::mounts::api_socket::ApiListeners;
 use crate::containers::store::table::ContainerTable;
-use crate::containers::{Containers, Parts};
 use crate::error::EngineError;
-use crate::event::EngineEvents;
 use crate::host::apparmor::AppArmor;
-use crate::images::Images;
+use crate::images::{Images, merged_view};
 use crate::networks::Networks;
-use crate::tasks::ApiCalls;
+use crate::options::{ApiCalls, EngineOptions};
 use crate::volume_data::VolumeData;
 use crate::volumes::Volumes;
-
-/// Options for opening an engine.
-#[derive(Clone, Debug)]
-pub struct EngineOptions {
-    /// Time and random numbers.
-    pub env: Env,
-    /// The node's images, and the client for registries.
-    pub transfers: Transfers,
-    /// Directory for containers' files.
-    pub data_root: PathBuf,
-    /// Directory for sockets and state that a reboot may remove.
-    pub exec_root: PathBuf,
-    /// The executable that is started as `keeper`.
-    pub binary: PathBuf,
-    /// Distinguishes this daemon's cgroups from those of other daemons on the same machine.
-    pub instance: String,
-    /// The daemon's labels. They can change.
-    pub labels: Latest<Labels>,
-    /// The node's database.
-    pub database: Database,
-    /// Generic resources that the operator declares for this node.
-    pub generic: Vec<GenericResource>,
-    /// Directories with files that describe devices (Container Device Interface).
-    pub cdi_directories: Vec<PathBuf>,
-    /// What is let through the host's other firewalls.
-    pub firewall: FirewallMode,
-    /// Limits for processes whose container does not set them.
-    pub default_ulimits: Vec<Ulimit>,
-    /// Receives the engine's events.
-    pub events: EngineEvents,
-    /// Receives the sockets on which containers reach the API.
-    pub api_listeners: ApiListeners,
-    /// Receives the calls of managers that the node's API answers.
-    pub api_calls: ApiCalls,
-}
 
 /// The containers, images, volumes and networks of this node.
 #[derive(Debug)]
@@ -97,11 +58,11 @@ impl Engine {
         let volumes = Arc::new(volumes.await?);
         let networks =
             Arc::new(Networks::open(env, events, options.data_root.join("networks"), table.clone())?);
-        let parts =
-            Parts { table, images: images.clone(), volumes: volumes.clone(), networks: networks.clone() };
-        let containers = Containers::open(&options, parts).await?;
+        let opened = Dependencies::open(&options, table, images.clone(), volumes.clone(), networks.clone());
+        let (shared, records) = opened.await?;
+        let containers = Containers::open(shared, &records).await?;
         let volume_data =
-            VolumeData::open(volumes.clone(), containers.table.clone(), containers.clone()).await?;
+            VolumeData::open(volumes.clone(), containers.table.clone(), containers.exec.clone()).await?;
         volumes.start_watching().await;
         let EngineOptions { env, data_root, exec_root, labels, generic, api_calls, .. } = options;
         let engine = Arc::new(Self {
@@ -119,7 +80,7 @@ impl Engine {
             api_calls,
             builds: Arc::default(),
         });
-        build::remove_left(&engine).await;
+        engine.remove_interrupted_builds().await;
         Ok(engine)
     }
 
@@ -145,13 +106,13 @@ impl Engine {
             let done = match &container.info.standalone {
                 // Also one that waits to be started again.
                 Some(standalone) if self.is_on_swarm(standalone) => {
-                    self.containers.stop(&container.info.id, None, None).await.map(drop)
+                    self.containers.standalone.stop(&container.info.id, None, None).await.map(drop)
                 }
                 Some(_) => Ok(()),
                 None if container.damage.is_some() => Ok(()),
                 None => {
                     let _turn = container.turn.lock().await;
-                    self.containers.destroy(&container.info.id, true).await
+                    self.containers.cleanup.destroy(&container.info.id, true).await
                 }
             };
             first = first.and(done);
@@ -192,7 +153,7 @@ impl Engine {
         let tasks = self.containers.table.all().into_iter().filter(|container| container.info.task.is_some());
         let stop = async |container: Arc<Container>| {
             let grace = std::time::Duration::from_millis(container.info.stop_grace_ms);
-            if let Err(error) = self.containers.end_process(&container, grace).await {
+            if let Err(error) = self.containers.processes.stop(&container, grace).await {
                 tracing::warn!(container = container.info.id, %error, "a service's container was not stopped");
             }
         };
@@ -224,10 +185,23 @@ impl Engine {
     /// # Errors
     /// When something cannot be removed.
     pub async fn end_all(self: &Arc<Self>) -> Result<(), EngineError> {
-        self.containers.drain(None).await;
+        self.containers.processes.drain(None).await;
         self.end_keeper().await?;
         AppArmor::unload();
         Ok(())
+    }
+
+    /// Removes what the builds of a previous daemon have left.
+    async fn remove_interrupted_builds(&self) {
+        let mounts = self.exec_root.join("builds");
+        // An error means that the daemon is shutting down.
+        let _ = self.env.spawn_blocking("leftovers", move || merged_view::sweep(&mounts)).await;
+        for container in self.containers.table.all().iter().filter(|container| container.info.of_build) {
+            let id = &container.info.id;
+            if let Err(error) = self.containers.standalone.remove(id, true, true).await {
+                tracing::warn!(container = id, %error, "cannot remove the container of an interrupted build");
+            }
+        }
     }
 
     /// Removes the network, and ends the keeper with what it still runs.
@@ -235,5 +209,24 @@ impl Engine {
         self.containers.api_socket.close();
         self.host_network().close().await?;
         self.containers.keeper.retire().await
+    }
+
+    /// Lets leased containers run until `asked_at + length`. A lease is never shortened.
+    pub async fn renew_lease(&self, asked_at: Instant, length: Duration) {
+        let keeper = &self.containers.keeper;
+        let until = keeper.lease.extend(asked_at, length);
+        let depends =
+            |container: &Container| container.info.leased && container.state.get().phase != Phase::Exited;
+        // One that starts later takes the lease along.
+        if !self.containers.table.all().iter().any(|container| depends(container)) {
+            return;
+        }
+        let renew = || keeper.call(move |client| client.renew_lease(until));
+        // The first connection may be one that the keeper has closed.
+        if renew().await.is_err()
+            && let Err(error) = renew().await
+        {
+            tracing::warn!(%error, "the lease was not renewed; its containers are stopped when it expires");
+        }
     }
 }

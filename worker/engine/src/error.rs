@@ -93,7 +93,7 @@ pub enum EngineError {
     Port(#[from] skep_network::PortInUse),
     /// The container cannot be attached to a network of the swarm.
     #[error(transparent)]
-    Attach(#[from] crate::containers::standalone::AttachError),
+    Attach(#[from] AttachError),
     /// The node's database failed.
     #[error(transparent)]
     Database(#[from] skep_durable::Error),
@@ -162,6 +162,20 @@ impl From<skep_runtime::Lost> for EngineError {
     fn from(_: skep_runtime::Lost) -> Self {
         Self::Stopped
     }
+}
+
+/// Why a container cannot be attached to a network.
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+pub enum AttachError {
+    /// There is no such network.
+    #[error("{0}")]
+    NotFound(String),
+    /// The managers refused it.
+    #[error("{0}")]
+    Refused(String),
+    /// No manager answers.
+    #[error("{0}")]
+    Unavailable(String),
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use skep_manager::access::{Call, check_inside};
 use skep_model::AuditResult;
 use skep_store::View;
 
-use super::{Audit, Peer, Rule, Scope};
+use super::{Audit, Peer, Rule, Scope, record};
 use crate::context::api::Api;
 use crate::http::incoming::Incoming;
 use crate::http::refusal::Refusal;
@@ -40,7 +40,7 @@ pub(crate) async fn gate(
         if !needs_barrier {
             return Ok(caller);
         }
-        api.host.read_barrier().await?;
+        api.swarm.read_barrier().await?;
         peer.caller(&api, &parts.headers).await
     };
     let mut call = match identified.await {
@@ -60,7 +60,7 @@ pub(crate) async fn gate(
         if rule.scope == Scope::Inside && !call.caller.rights.is_root() {
             enter(&api, &call, &reference)?;
         }
-        api.recorder.before(&api, rule.audit, &parts.uri).await
+        record::before(&api, rule.audit, &parts.uri).await
     };
     let response = match admitted.await {
         Ok(()) => {
@@ -137,21 +137,21 @@ async fn after(api: &Api, rule: &Rule, call: &Call, response: Response) -> Respo
     let status = response.status();
     match response.extensions().get::<Refusal>().filter(|_| api.is_remote) {
         Some(refusal) if refusal.is_denial() => {
-            api.recorder.refusal(api, AuditResult::Denied, &refusal.message).await
+            record::refusal(api, AuditResult::Denied, &refusal.message).await
         }
         // The message may repeat a secret value of the request.
         Some(_)
             if !matches!(rule.audit, Audit::Read | Audit::Named)
                 && status != StatusCode::SERVICE_UNAVAILABLE =>
         {
-            api.recorder.refusal(api, AuditResult::Failed, &status.to_string()).await;
+            record::refusal(api, AuditResult::Failed, &status.to_string()).await;
         }
         None if api.is_remote && rule.audit == Audit::Change && !call.is_recorded() => {
-            api.recorder.unchanged(api).await;
+            record::unchanged(api).await;
         }
         // Such as a network of this node alone.
         None if rule.audit == Audit::Change && status.is_success() && !call.is_recorded() => {
-            super::record::to_own_log(call, AuditResult::Allowed, "no change to the swarm's state");
+            record::to_own_log(call, AuditResult::Allowed, "no change to the swarm's state");
         }
         _ => {}
     }

@@ -9,6 +9,8 @@ use skep_rest::AuthConfig;
 
 use crate::context::api::Api;
 use crate::host::builds::ImageBuild;
+use crate::host::images::ImageHost;
+use crate::host::registries::RegistryHost;
 use crate::http::refusal::Refusal;
 
 /// Number of images for which registries are asked at the same time.
@@ -17,6 +19,7 @@ const AT_ONCE: usize = 8;
 /// Tells the write that follows which new images of these specs the caller has shown to be allowed.
 pub(crate) async fn prove_images<'r>(
     api: &Api,
+    registry_host: &dyn RegistryHost,
     specs: &[ServiceSpec],
     login: impl Fn(&ServiceSpec) -> Option<&'r AuthConfig>,
 ) -> Result<(), Refusal> {
@@ -36,7 +39,7 @@ pub(crate) async fn prove_images<'r>(
     }
     drop(view);
     let proving = stream::iter(open).for_each_concurrent(AT_ONCE, |((stack, image), login)| async move {
-        if api.host.image_origin(&image, login).await.is_open_to(&stack) {
+        if registry_host.image_origin(&image, login).await.is_open_to(&stack) {
             call.prove_image(&stack, &image);
         }
     });
@@ -46,7 +49,11 @@ pub(crate) async fn prove_images<'r>(
 
 /// Makes the build one of a stack, unless the caller has all rights. The label `skep.stack` says which; without it, the
 /// image's name does.
-pub(crate) async fn confine_build(api: &Api, build: &mut ImageBuild) -> Result<(), Refusal> {
+pub(crate) async fn confine_build(
+    api: &Api,
+    image_host: &dyn ImageHost,
+    build: &mut ImageBuild,
+) -> Result<(), Refusal> {
     let Some(call) = api.confined() else { return Ok(()) };
     let (view, rights) = (api.managing()?.control.view(), &call.caller.rights);
     let Some(first) = build.names.first() else {
@@ -83,7 +90,7 @@ pub(crate) async fn confine_build(api: &Api, build: &mut ImageBuild) -> Result<(
         .filter(|name| !access.allows(&skep_model::Grant::new(skep_model::GrantKind::Image, name)))
     {
         let labels =
-            api.host.image(name).await.ok().and_then(|image| image.config.labels).unwrap_or_default();
+            image_host.image(name).await.ok().and_then(|image| image.config.labels).unwrap_or_default();
         if labels.get(StackAccess::IMAGE_LABEL).is_some_and(|owner| *owner != stack && !is_removed(owner)) {
             return Err(Refusal::denied(format!(
                 "permission denied: image {name} belongs to another stack: choose another name"

@@ -13,13 +13,12 @@
 mod gate;
 mod images;
 mod peer;
-mod record;
+pub(crate) mod record;
 mod rule;
 mod session;
 
 pub(crate) use gate::gate;
 pub(crate) use images::{confine_build, prove_images};
 pub(crate) use peer::Peer;
-pub(crate) use record::Recorder;
 pub(crate) use rule::{Audit, Rule, Scope};
-pub(crate) use session::{CatchUp, Session};
+pub(crate) use session::Session;

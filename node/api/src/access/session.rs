@@ -11,12 +11,11 @@ use skep_manager::{Binding, Proof, Throttle};
 use skep_model::{Credential, Kind};
 use skep_rest::rfc3339;
 use skep_runtime::Latest;
-use tokio::sync::Mutex;
 
+use super::record;
 use crate::context::api::Api;
 use crate::context::majority::is_led;
-use crate::http::refusal::Refusal;
-use crate::http::refusal::unavailable;
+use crate::http::refusal::{Refusal, unavailable};
 
 /// How long a client may take to say who it is.
 const PROOF_TIMEOUT: Duration = Duration::from_secs(10);
@@ -33,25 +32,6 @@ pub(crate) struct Session {
     binding: Binding,
     throttle: Throttle,
     proof: Latest<Option<Proof>>,
-}
-
-/// The uptime at which the leader was last asked because of an unknown credential, and whether it answered.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct CatchUp(Arc<Mutex<(Duration, bool)>>);
-
-impl CatchUp {
-    /// Whether this manager now has all that was written before the call. Calls at the same time share one question.
-    async fn run(&self, api: &Api) -> bool {
-        let asked = api.env.uptime();
-        let mut last = self.0.lock().await;
-        if last.0 <= asked {
-            api.env.sleep((last.0 + CATCH_UP_PAUSE).saturating_sub(api.env.uptime())).await;
-            // Set first, because the client may hang up meanwhile.
-            last.0 = api.env.uptime();
-            last.1 = is_led(&*api.host, &api.env).await;
-        }
-        last.1
-    }
 }
 
 impl Session {
@@ -73,7 +53,7 @@ impl Session {
         };
         let mut found = find(api, &proof)?;
         if found.is_none() {
-            if !api.catch_up.run(api).await {
+            if !catch_up(api).await {
                 self.throttle.failed(self.address, api.env.uptime());
                 return Err(unavailable(
                     "this manager does not reach a leader, so it cannot check the credential",
@@ -109,15 +89,14 @@ impl Session {
         }
         if let Some(managing) = api.managing().ok().filter(|managing| managing.leader.is_some()) {
             // If this fails, the next request tries again.
-            let _ =
-                api.env.timeout(super::record::PATIENCE, managing.control.record_use(credential.id)).await;
+            let _ = api.env.timeout(record::PATIENCE, managing.control.record_use(credential.id)).await;
         }
         Ok(caller)
     }
 
     async fn refuse(&self, api: &Api, caller: Option<Caller>, reason: &str) -> Refusal {
         self.throttle.failed(self.address, api.env.uptime());
-        api.recorder.unknown(api, caller, self.address, reason).await;
+        record::unknown(api, caller, self.address, reason).await;
         Refusal::new(StatusCode::UNAUTHORIZED, reason)
     }
 
@@ -157,8 +136,21 @@ async fn cut_off(api: &Api) {
     let mut confirmed = api.env.uptime();
     while api.env.uptime().saturating_sub(confirmed) < UNCONFIRMED_MAX {
         api.env.sleep(UNCONFIRMED_MAX / 4).await;
-        if is_led(&*api.host, &api.env).await {
+        if is_led(&*api.swarm, &api.env).await {
             confirmed = api.env.uptime();
         }
     }
+}
+
+/// Whether this manager now has all that was written before the call. Calls at the same time share one question.
+async fn catch_up(api: &Api) -> bool {
+    let asked = api.env.uptime();
+    let mut last = api.catch_up.0.lock().await;
+    if last.0 <= asked {
+        api.env.sleep((last.0 + CATCH_UP_PAUSE).saturating_sub(api.env.uptime())).await;
+        // Set first, because the client may hang up meanwhile.
+        last.0 = api.env.uptime();
+        last.1 = is_led(&*api.swarm, &api.env).await;
+    }
+    last.1
 }

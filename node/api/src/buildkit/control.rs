@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use futures::stream::BoxStream;
-use futures::{FutureExt, StreamExt, TryFutureExt, stream};
+use futures::stream::{self, BoxStream};
+use futures::{FutureExt, StreamExt, TryFutureExt};
 use hyper::body::Incoming;
 use hyper::{Request, Response};
 use prost::Message;
@@ -17,15 +17,15 @@ use tonic::Status;
 use tonic::body::Body;
 use tonic_prost::ProstCodec;
 
-use super::jobs::{Job, Jobs, Running};
+use super::jobs::{Job, Jobs, ProgressGuard};
 use super::messages::{
     Build, BuildEnded, Capability, Outcome, Platform, Pong, Progress, PruneRequest, Pruned, Reference,
     Return, Solve, Solved, StatusRequest, Worker, Workers,
 };
-use super::options::{Wanted, unsupported};
+use super::options::{BuildOptions, unsupported};
 use super::progress::Vertices;
-use super::{solve, tunnel};
-use crate::context::api::Api;
+use super::solve::{self, Builder};
+use super::tunnel;
 use crate::host::builds::BuildEvent;
 
 /// The header that says to which build a call of `LLBBridge` belongs.
@@ -36,13 +36,13 @@ type Answers<T> = Result<BoxStream<'static, T>, Status>;
 /// The calls of one connection.
 #[derive(Clone)]
 pub(super) struct Control {
-    api: Api,
+    builder: Builder,
     jobs: Jobs,
 }
 
 impl Control {
-    pub(super) fn new(api: Api) -> Self {
-        Self { api, jobs: Jobs::default() }
+    pub(super) fn new(builder: Builder) -> Self {
+        Self { builder, jobs: Jobs::default() }
     }
 
     pub(super) async fn answer(self, call: Request<Incoming>) -> Response<Body> {
@@ -53,7 +53,7 @@ impl Control {
             "Control/ListWorkers" => unary(call, async |()| Ok(workers())).boxed().await,
             "Control/Solve" => unary(call, move |request| self.build(request)).boxed().await,
             "Control/Status" => streaming(call, async move |request| self.status(&request)).boxed().await,
-            "Control/Session" => tunnel::session(self.api, call).boxed().await,
+            "Control/Session" => tunnel::session(self.builder, call).boxed().await,
             "Control/Prune" => streaming(call, move |request| self.prune(request)).boxed().await,
             "frontend.LLBBridge/Ping" => unary(call, async |()| Ok(pong())).boxed().await,
             "frontend.LLBBridge/Solve" => {
@@ -67,7 +67,7 @@ impl Control {
     }
 
     async fn build(self, request: Build) -> Result<BuildEnded, Status> {
-        let running = Running(self.jobs.get(&request.reference)?);
+        let running = ProgressGuard(self.jobs.get(&request.reference)?);
         let (job, request) = (&running.0, Arc::new(request));
         job.request.set(Some(Arc::clone(&request)));
         if request.frontend.is_empty() {
@@ -104,10 +104,10 @@ impl Control {
         request: &Build,
         (frontend, options): (&str, &BTreeMap<String, String>),
     ) -> Result<String, Status> {
-        let Wanted { build, source, warnings } = Wanted::read(request, frontend, options)?;
-        let mut vertices = Vertices::new(&self.api.env, &build.names);
+        let BuildOptions { build, source, warnings } = BuildOptions::read(request, frontend, options)?;
+        let mut vertices = Vertices::new(&self.builder.api.env, &build.names);
         job.report(vertices.loading()).await;
-        let events = solve::start(&self.api, &request.session, build, source).await;
+        let events = solve::start(&self.builder, &request.session, build, source).await;
         let events =
             events.unwrap_or_else(|error| stream::iter([BuildEvent::Failed(error.message().into())]).boxed());
         let mut events = stream::iter(warnings).map(BuildEvent::Warning).chain(events);
@@ -131,7 +131,7 @@ impl Control {
             return Err(unsupported("choosing what to remove of the build cache"));
         }
         let (ids, bytes) =
-            self.api.host.builds_prune().await.map_err(|error| Status::unknown(error.to_string()))?;
+            self.builder.builds.builds_prune().await.map_err(|error| Status::unknown(error.to_string()))?;
         // Only the sum is known.
         let sizes = [bytes.cast_signed()].into_iter().chain(std::iter::repeat(0));
         Ok(stream::iter(ids.into_iter().zip(sizes).map(|(id, size)| Pruned { id, size })).boxed())

@@ -32,7 +32,7 @@ pub(super) struct Job {
 }
 
 /// Ends a job's progress when it is dropped.
-pub(super) struct Running(pub(super) Arc<Job>);
+pub(super) struct ProgressGuard(pub(super) Arc<Job>);
 
 impl Jobs {
     pub(super) fn get(&self, reference: &str) -> Result<Arc<Job>, Status> {
@@ -76,7 +76,7 @@ impl Job {
     }
 }
 
-impl Drop for Running {
+impl Drop for ProgressGuard {
     fn drop(&mut self) {
         self.0.sender.lock().take();
     }

@@ -9,6 +9,7 @@
 //! jobs.rs       what the calls of one build share
 //! options.rs    reads the options of a build
 //! solve.rs      gets a build's files, and starts it
+//! keys.rs       the secrets and logins of a client; client_files.rs reads its Dockerfile and contexts
 //! progress.rs   the progress in BuildKit's form
 //! sessions.rs   the sessions that are open
 //! tunnel.rs     a session inside a call, in place of a connection of its own
@@ -17,9 +18,11 @@
 //! messages.rs   the messages, with the fields that are used here
 //! ```
 
+pub(crate) mod client_files;
 mod control;
 mod jobs;
-mod messages;
+pub(crate) mod keys;
+pub(crate) mod messages;
 mod options;
 mod progress;
 mod session;
@@ -31,5 +34,5 @@ mod upgrade;
 
 pub(crate) use progress::Vertices;
 pub(crate) use sessions::Sessions;
-pub(crate) use solve::{Source, start};
+pub(crate) use solve::{Builder, ContextSource, start};
 pub(crate) use upgrade::{grpc, session};

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use tonic::Status;
 
 use super::messages::Build;
-use super::solve::Source;
+use super::solve::ContextSource;
 use crate::host::builds::ImageBuild;
 
 /// How the URL of a context begins that the client reads from its standard input.
@@ -14,13 +14,13 @@ const OFFERED: &str = "http://buildkit-session";
 const HINTS: &[&str] = &["dockerfilekey", "frontend.caps", "local-sessionid", "sharedkey", "vcs"];
 
 /// A build as a client asks for it.
-pub(super) struct Wanted {
+pub(super) struct BuildOptions {
     pub(super) build: ImageBuild,
-    pub(super) source: Source,
+    pub(super) source: ContextSource,
     pub(super) warnings: Vec<String>,
 }
 
-impl Wanted {
+impl BuildOptions {
     pub(super) fn read(
         request: &Build,
         frontend: &str,
@@ -41,7 +41,7 @@ impl Wanted {
         };
         let build =
             ImageBuild { names: names(request)?, dockerfile: "Dockerfile".into(), ..ImageBuild::default() };
-        let source = Source::Directories(session("context"), session("dockerfile"));
+        let source = ContextSource::Directories(session("context"), session("dockerfile"));
         let mut wanted = Self { build, source, warnings: Vec::new() };
         options.iter().try_for_each(|(key, value)| wanted.set(key, value.clone()))?;
         let caches = request.cache.clone().unwrap_or_default();
@@ -73,7 +73,7 @@ impl Wanted {
                 build.extra_hosts = value.split(',').map(|host| host.replacen('=', ":", 1)).collect()
             }
             ("context", "") => match value.strip_prefix(OFFERED) {
-                Some(path) => self.source = Source::Offered(path.to_owned()),
+                Some(path) => self.source = ContextSource::Offered(path.to_owned()),
                 None => return Err(unsupported("a URL or Git repository as the build context")),
             },
             ("context", name) => drop(build.contexts.insert(name.to_owned(), value)),
@@ -110,16 +110,20 @@ mod tests {
     use super::super::messages::Exporter;
     use super::*;
 
-    fn read(exporter: &str, options: &[(&str, &str)]) -> Result<Wanted, Status> {
+    fn read(exporter: &str, options: &[(&str, &str)]) -> Result<BuildOptions, Status> {
         let exporter = Exporter { kind: exporter.into(), options: [("name".into(), "a:1,b".into())].into() };
         let options = options.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
-        Wanted::read(&Build { exporters: vec![exporter], ..Build::default() }, "dockerfile.v0", &options)
+        BuildOptions::read(
+            &Build { exporters: vec![exporter], ..Build::default() },
+            "dockerfile.v0",
+            &options,
+        )
     }
 
     #[test]
     fn every_option_is_obeyed_or_named() {
         let options = [("label:a:b", "c"), ("add-hosts", "db=::1"), ("shm-size", "1"), ("vcs:source", "x")];
-        let Wanted { build, warnings, .. } = read("moby", &options).unwrap();
+        let BuildOptions { build, warnings, .. } = read("moby", &options).unwrap();
         assert_eq!((build.names, build.extra_hosts), (vec!["a:1".into(), "b".into()], vec!["db:::1".into()]));
         assert_eq!(
             (&build.labels["a:b"][..], warnings),

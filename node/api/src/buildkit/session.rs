@@ -2,23 +2,17 @@
 
 use std::io;
 
-use async_trait::async_trait;
 use axum::http::uri::{PathAndQuery, Uri};
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 use hyper::client::conn::http2::SendRequest;
 use prost::Message;
-use skep_rest::AuthConfig;
-use tokio::io::AsyncWriteExt;
-use tokio::net::UnixStream;
-use tokio_util::io::ReaderStream;
 use tonic::body::Body;
 use tonic::metadata::MetadataMap;
 use tonic::{Request, Status, Streaming};
 use tonic_prost::ProstCodec;
 
-use super::messages::{Data, Login, Name};
-use crate::host::builds::BuildKeys;
-use crate::host::traits::Upload;
+use super::messages::{Data, Name};
+use crate::host::streams::Upload;
 
 /// A client's session.
 #[derive(Clone, Debug)]
@@ -57,46 +51,12 @@ impl Session {
     }
 
     /// None if the client has nothing of this name, or does not offer the call.
-    async fn ask<In: Message + Default + 'static>(&self, method: &'static str, name: &str) -> Option<In> {
+    pub(super) async fn ask<In: Message + Default + 'static>(
+        &self,
+        method: &'static str,
+        name: &str,
+    ) -> Option<In> {
         let question = stream::iter([Name { name: name.to_owned() }]);
         self.call(method, MetadataMap::new(), question).await.ok()?.message().await.ok()?
-    }
-}
-
-#[async_trait]
-impl BuildKeys for Session {
-    async fn has_agent(&self, id: &str) -> bool {
-        self.ask::<()>("/moby.sshforward.v1.SSH/CheckAgent", id).await.is_some()
-    }
-
-    async fn forward_agent(&self, id: &str, command: UnixStream) -> io::Result<()> {
-        let mut metadata = MetadataMap::new();
-        metadata.insert("buildkit.ssh.id", id.parse().map_err(io::Error::other)?);
-        let (reader, mut writer) = command.into_split();
-        let questions =
-            ReaderStream::new(reader).map(|piece| Data { data: piece.unwrap_or_default().into() });
-        let answers = self.call::<Data, Data>("/moby.sshforward.v1.SSH/ForwardAgent", metadata, questions);
-        let mut answers = answers.await.map_err(io::Error::other)?;
-        while let Some(answer) = answers.message().await.map_err(io::Error::other)? {
-            writer.write_all(&answer.data).await?;
-        }
-        Ok(())
-    }
-
-    async fn directory(&self, name: &str) -> Result<Upload, String> {
-        super::solve::directory(self, name).await.map_err(|status| status.message().to_owned())
-    }
-
-    async fn secret(&self, id: &str) -> Option<Vec<u8>> {
-        self.ask::<Data>("/moby.buildkit.secrets.v1.Secrets/GetSecret", id).await.map(|secret| secret.data)
-    }
-
-    async fn login(&self, registry: &str) -> Option<AuthConfig> {
-        let host = if registry == "docker.io" { "registry-1.docker.io" } else { registry };
-        let Login { username, secret } = self.ask("/moby.filesync.v1.Auth/Credentials", host).await?;
-        Some(match username.is_empty() {
-            true => AuthConfig { identity_token: secret, ..AuthConfig::default() },
-            false => AuthConfig { username, password: secret, ..AuthConfig::default() },
-        })
     }
 }

@@ -1,6 +1,7 @@
 //! The sessions that clients have open.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::http::HeaderMap;
@@ -18,11 +19,11 @@ const SESSION_HEADER: &str = "x-docker-expose-session-uuid";
 const PATIENCE: Duration = Duration::from_secs(30);
 
 /// The open sessions by their ids.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(crate) struct Sessions(Latest<BTreeMap<String, Session>>);
 
 /// Removes a session from the list when it is dropped.
-struct Listed(Sessions, String);
+struct SessionGuard(Arc<Sessions>, String);
 
 impl Default for Sessions {
     fn default() -> Self {
@@ -38,10 +39,14 @@ impl Sessions {
     }
 
     /// Lists a session as long as its connection lasts.
-    pub(super) async fn serve(self, id: String, connection: Box<dyn Connection>) -> hyper::Result<()> {
+    pub(super) async fn serve(
+        self: Arc<Self>,
+        id: String,
+        connection: Box<dyn Connection>,
+    ) -> hyper::Result<()> {
         let (calls, connection) = handshake(TokioExecutor::new(), TokioIo::new(connection)).await?;
         self.0.update(|all| drop(all.insert(id.clone(), Session::new(calls))));
-        let _listed = Listed(self, id);
+        let _listed = SessionGuard(self, id);
         connection.await
     }
 
@@ -53,7 +58,7 @@ impl Sessions {
     }
 }
 
-impl Drop for Listed {
+impl Drop for SessionGuard {
     fn drop(&mut self) {
         self.0.0.update(|all| drop(all.remove(&self.1)));
     }

@@ -21,7 +21,7 @@ use tonic::metadata::MetadataMap;
 
 use super::messages::{Packet, Stat};
 use super::session::Session;
-use crate::host::traits::Upload;
+use crate::host::streams::Upload;
 
 /// The kinds of packets.
 const STAT: i32 = 0;

@@ -12,16 +12,18 @@ use hyper_util::rt::{TokioExecutor, TokioIo};
 
 use super::control::Control;
 use super::sessions::Sessions;
+use super::solve::Builder;
 use crate::context::api::Api;
+use crate::context::uses::Uses;
 use crate::http::hijack::{Connection, switching, taken_over};
 use crate::http::refusal::Refusal;
 
 type Ended = Result<(), Box<dyn Error + Send + Sync>>;
 
 /// `POST /grpc`: the client calls the daemon.
-pub(crate) async fn grpc(api: Api, request: Request) -> Result<Response, Refusal> {
-    let control = Control::new(api.clone());
-    upgrade(&api, request, async move |connection| {
+pub(crate) async fn grpc(builder: Builder, request: Request) -> Result<Response, Refusal> {
+    let control = Control::new(builder.clone());
+    upgrade(&builder.api, request, async move |connection| {
         let calls = service_fn(move |call| control.clone().answer(call).map(Ok::<_, Infallible>));
         let server = hyper::server::conn::http2::Builder::new(TokioExecutor::new());
         Ok(server.serve_connection(connection, calls).await?)
@@ -29,9 +31,13 @@ pub(crate) async fn grpc(api: Api, request: Request) -> Result<Response, Refusal
 }
 
 /// `POST /session`: the daemon calls the client.
-pub(crate) async fn session(api: Api, request: Request) -> Result<Response, Refusal> {
+pub(crate) async fn session(
+    api: Api,
+    Uses(sessions): Uses<Sessions>,
+    request: Request,
+) -> Result<Response, Refusal> {
     let id = Sessions::id_in(request.headers()).map_err(|status| Refusal::malformed(status.message()))?;
-    let sessions = api.sessions.clone();
+
     upgrade(&api, request, async move |connection| Ok(sessions.serve(id, connection.into_inner()).await?))
 }
 

@@ -1,22 +1,22 @@
 //! The state that all API calls share, and this node's role as a manager.
 
 use std::collections::BTreeSet;
+use std::fmt;
 use std::sync::Arc;
 
+use axum::Router;
 use axum::extract::FromRequestParts;
 use axum::http::StatusCode;
 use axum::http::request::Parts;
+use parking_lot::Mutex;
 use skep_manager::ControlApi;
 use skep_manager::access::{Call, Caller};
 use skep_model::NodeId;
 use skep_runtime::{Env, Shutdown};
 use skep_store::View;
 
-use crate::access::{CatchUp, Recorder};
-use crate::buildkit::Sessions;
-use crate::events::history::EventHistory;
-use crate::exec::ExecBook;
-use crate::host::traits::{Host, SwarmState};
+use super::rate_limits::{CatchUp, RecentAudit};
+use crate::host::swarm::{SwarmHost, SwarmState};
 use crate::http::refusal::Refusal;
 
 /// The error for calls on the swarm while this node is locked. The text is Docker's, with our command names.
@@ -26,18 +26,13 @@ pub const SWARM_LOCKED: &str = "Swarm is encrypted and needs to be unlocked befo
 /// The state that every call can use.
 #[derive(Clone, Debug)]
 pub(crate) struct Api {
-    pub(crate) host: Arc<dyn Host>,
+    pub(crate) swarm: Arc<dyn SwarmHost>,
     pub(crate) env: Env,
     /// Ends open streams when the daemon shuts down.
     pub(crate) shutdown: Shutdown,
-    /// The latest events.
-    pub(crate) events: EventHistory,
-    /// Commands that clients run in containers with `exec`.
-    pub(crate) execs: ExecBook,
-    /// The sessions in which clients offer what their builds need.
-    pub(crate) sessions: Sessions,
     pub(crate) hostname: Arc<str>,
-    pub(crate) recorder: Recorder,
+    pub(crate) reports: ReportRouter,
+    pub(crate) audited: Arc<Mutex<RecentAudit>>,
     pub(crate) catch_up: CatchUp,
     /// The request that is being answered; none for local reads and the daemon's own calls.
     pub(crate) call: Option<Arc<Call>>,
@@ -45,6 +40,16 @@ pub(crate) struct Api {
     pub(crate) is_remote: bool,
     /// Whether this manager has caught up with the leader since it came.
     pub(crate) is_fresh: bool,
+}
+
+/// Routes the calls about this node that managers may make through the relay.
+#[derive(Clone)]
+pub(crate) struct ReportRouter(pub(crate) Arc<dyn Fn(&Api) -> Router + Send + Sync>);
+
+impl fmt::Debug for ReportRouter {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str("ReportRouter")
+    }
 }
 
 /// Only the gate of a route provides it.
@@ -77,18 +82,21 @@ impl Managing {
 }
 
 impl Api {
-    pub(crate) fn new(host: Arc<dyn Host>, env: Env, shutdown: Shutdown, events: EventHistory) -> Self {
-        let (execs, sessions, recorder, catch_up, call, is_remote, is_fresh) = Default::default();
-        let hostname = host.facts().host.hostname.into();
+    pub(crate) fn new(
+        swarm: Arc<dyn SwarmHost>,
+        hostname: &str,
+        env: Env,
+        shutdown: Shutdown,
+        reports: ReportRouter,
+    ) -> Self {
+        let (audited, catch_up, call, is_remote, is_fresh) = Default::default();
         Self {
-            host,
+            swarm,
             env,
             shutdown,
-            events,
-            execs,
-            sessions,
-            hostname,
-            recorder,
+            hostname: hostname.into(),
+            reports,
+            audited,
             catch_up,
             call,
             is_remote,
@@ -113,7 +121,7 @@ impl Api {
     /// This node as a manager, for calls that change something. Fails if it is not one.
     pub(crate) fn managing(&self) -> Result<Managing, Refusal> {
         let unavailable = |text: &str| Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, text));
-        match self.host.swarm() {
+        match self.swarm.swarm() {
             SwarmState::Inactive => unavailable(
                 "This node is not a swarm manager. Use \"skep swarm init\" to make it the first manager of a swarm and \
                  try again.",
@@ -142,7 +150,7 @@ impl Api {
     pub(crate) async fn reading(&self) -> Result<Managing, Refusal> {
         self.managing()?;
         if !self.is_fresh {
-            self.host.read_barrier().await?;
+            self.swarm.read_barrier().await?;
         }
         // The leader may have changed during the wait.
         self.managing()

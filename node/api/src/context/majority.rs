@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use skep_runtime::Env;
 
-use crate::host::traits::Host;
+use crate::host::swarm::SwarmHost;
 
 /// Longer than an election takes.
 const PATIENCE: Duration = Duration::from_secs(3);
 
 /// Whether this node is a manager and reaches a leader that has a majority. Raft's own state does not tell: a manager
 /// names its last leader until another one is elected.
-pub(crate) async fn is_led(host: &dyn Host, env: &Env) -> bool {
-    matches!(env.timeout(PATIENCE, host.read_barrier()).await, Ok(Ok(())))
+pub(crate) async fn is_led(swarm: &dyn SwarmHost, env: &Env) -> bool {
+    matches!(env.timeout(PATIENCE, swarm.read_barrier()).await, Ok(Ok(())))
 }

@@ -2,3 +2,5 @@
 
 pub(crate) mod api;
 pub(crate) mod majority;
+pub(crate) mod rate_limits;
+pub(crate) mod uses;

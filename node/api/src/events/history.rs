@@ -12,7 +12,8 @@ use skep_rest::Event;
 use skep_runtime::{Env, Latest};
 
 use crate::context::api::Api;
-use crate::host::traits::Host;
+use crate::context::uses::Uses;
+use crate::host::daemon::DaemonHost;
 use crate::http::body::{json_line, streamed};
 use crate::http::filters::Filters;
 use crate::http::params::Params;
@@ -50,7 +51,7 @@ impl EventHistory {
     }
 
     /// Records the node's events until there are no more.
-    pub(crate) async fn record(self, host: Arc<dyn Host>) {
+    pub(crate) async fn record(self, host: Arc<dyn DaemonHost>) {
         let mut events = host.events();
         while let Some(event) = events.next().await {
             self.push(event);
@@ -97,12 +98,16 @@ impl EventHistory {
 }
 
 /// Streams events from `since` to `until` (default: shutdown). Without both, only new events.
-pub(crate) async fn events(api: Api, params: Params) -> Result<Response, Refusal> {
+pub(crate) async fn events(
+    api: Api,
+    events: Uses<EventHistory>,
+    params: Params,
+) -> Result<Response, Refusal> {
     let filters = params.filters(&[FILTERS, OBJECTS].concat())?;
     let now = api.env.now();
     let moment = |key: &str| params.get(key).map(|text| parse_time(key, text, now)).transpose();
     let (since, until) = (moment("since")?, moment("until")?);
-    let (newest, mut past) = api.events.past();
+    let (newest, mut past) = events.past();
     let own = api.clone();
     let wanted = move |event: &Event| {
         let at = Timestamp::from_nanos(event.time_nano);
@@ -120,7 +125,8 @@ pub(crate) async fn events(api: Api, params: Params) -> Result<Response, Refusal
             None => std::future::pending().await,
         }
     };
-    let live = api.events.after(newest).filter(move |event| std::future::ready(wanted(event)));
+    let live =
+        EventHistory::clone(&events).after(newest).filter(move |event| std::future::ready(wanted(event)));
     let all = stream::iter(past).chain(live.take_until(Box::pin(end))).take_until(Box::pin(ended));
     Ok(streamed("application/json", all.map(|event| json_line(&event))))
 }

@@ -11,13 +11,13 @@ use skep_runtime::Env;
 use skep_store::{Event as Change, Store};
 
 use crate::events::history::EventHistory;
-use crate::host::traits::{Host, SwarmState};
+use crate::host::swarm::{SwarmHost, SwarmState};
 
 /// How often to check whether this node is still a manager of the same swarm.
 const LOOK: Duration = Duration::from_secs(1);
 
 /// Records changes to the swarm's objects while this node is a manager.
-pub(crate) async fn record(history: EventHistory, host: Arc<dyn Host>, env: Env) {
+pub(crate) async fn record(history: EventHistory, host: Arc<dyn SwarmHost>, env: Env) {
     loop {
         // Read this before checking for a store. If the node enters a swarm in between, the wait below ends
         // at once.
@@ -36,7 +36,7 @@ pub(crate) async fn record(history: EventHistory, host: Arc<dyn Host>, env: Env)
 }
 
 /// Only the store is kept: holding more of the manager would keep its log open.
-fn store(host: &dyn Host) -> Option<Arc<Store>> {
+fn store(host: &dyn SwarmHost) -> Option<Arc<Store>> {
     match host.swarm() {
         SwarmState::Member(member) => member.control.map(|control| Arc::clone(control.store())),
         _ => None,
@@ -44,7 +44,7 @@ fn store(host: &dyn Host) -> Option<Arc<Store>> {
 }
 
 /// Records changes until this node is no longer a manager of this swarm.
-async fn follow(history: &EventHistory, host: &dyn Host, env: &Env, own: &Arc<Store>) {
+async fn follow(history: &EventHistory, host: &dyn SwarmHost, env: &Env, own: &Arc<Store>) {
     let mut watch = own.watch(own.view().version());
     history.following.set(true);
     loop {

@@ -10,12 +10,10 @@ use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::sync::mpsc;
 
 use super::Exec;
-use crate::host::log_line::LogOrigin;
-use crate::http::hijack::{Typed, type_in};
+use super::instances::LOST;
+use crate::host::logs::LogOrigin;
+use crate::http::hijack::{InputEnd, type_in};
 use crate::logs::framed;
-
-/// Exit code if the connection to the command was lost, so that the real one is unknown.
-pub(super) const LOST: i32 = 255;
 
 /// Copies data between a client's connection and a command until the command ends. If the client disconnects or
 /// detaches, the command keeps running. With `raw`, the output has no frames.
@@ -30,7 +28,7 @@ pub(crate) async fn carry(
     let typing = async {
         if exec.spec.stdin {
             let keys = exec.spec.tty.then(|| exec.detach.clone());
-            if type_in(reading, keys, &outgoing, CallPiece::Input).await == Typed::Detach {
+            if type_in(reading, keys, &outgoing, CallPiece::Input).await == InputEnd::Detach {
                 return;
             }
             // An error means that the command has ended.

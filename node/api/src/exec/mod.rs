@@ -1,7 +1,7 @@
 //! Commands that clients run in containers on this node, or in tasks on other nodes.
 
-mod book;
 mod carry;
+pub(crate) mod instances;
 
-pub(crate) use book::{Exec, ExecBook, Target};
 pub(crate) use carry::{carry, drain, output};
+pub(crate) use instances::{Exec, ExecInstances, Target};

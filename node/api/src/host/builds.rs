@@ -1,6 +1,7 @@
 //! The interface to image builds behind the API.
 
 use std::collections::BTreeMap;
+use std::fmt::Debug;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -10,7 +11,7 @@ use skep_rest::AuthConfig;
 use tokio::net::UnixStream;
 
 use crate::host::error::HostError;
-use crate::host::traits::Upload;
+use crate::host::streams::Upload;
 
 /// The progress of a build. The last event is `Built` or `Failed`.
 pub type BuildEvents = BoxStream<'static, BuildEvent>;
@@ -124,7 +125,7 @@ impl std::fmt::Debug for ImageBuild {
 
 /// Builds images on this node.
 #[boxed_async]
-pub trait BuildHost {
+pub trait BuildHost: Debug + Send + Sync {
     /// Builds an image from a tar archive with the context. Dropping the returned stream ends the build.
     ///
     /// # Errors

@@ -2,7 +2,7 @@
 
 use thiserror::Error;
 
-/// The kind of an error; `status.rs` maps each kind to an HTTP status.
+/// The kind of an error; `http/status.rs` maps each kind to an HTTP status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HostErrorKind {
     /// The request is malformed.

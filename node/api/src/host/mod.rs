@@ -1,14 +1,20 @@
 //! The traits that the node implements for the API, one for each subject, and their types.
 
+pub(crate) mod containers;
+pub(crate) mod daemon;
+
 pub(crate) mod builds;
-pub(crate) mod container_calls;
-pub(crate) mod container_files;
-pub(crate) mod daemon_calls;
-pub(crate) mod daemon_facts;
 pub(crate) mod error;
-pub(crate) mod host_check;
-pub(crate) mod log_line;
+pub(crate) mod files;
+pub(crate) mod images;
+pub(crate) mod logs;
 pub(crate) mod monitoring;
 pub(crate) mod networks;
+pub(crate) mod parts;
 pub(crate) mod registries;
-pub(crate) mod traits;
+pub(crate) mod streams;
+pub(crate) mod swarm;
+pub(crate) mod volumes;
+
+#[cfg(any(test, feature = "testing"))]
+pub(crate) mod fake;

@@ -1,5 +1,7 @@
 //! The interface to the networks of this node alone.
 
+use std::fmt::Debug;
+
 use skep_macros::boxed_async;
 use skep_model::{HostRanges, NamedNetwork, NetworkSpec};
 use skep_rest::Network;
@@ -8,7 +10,7 @@ use crate::host::error::HostError;
 
 /// Networks of this node alone, for standalone containers.
 #[boxed_async]
-pub trait NetworkHost {
+pub trait NetworkHost: Debug + Send + Sync {
     /// All of them, with their containers. Docker's default network is the first.
     fn local_networks(&self) -> Vec<Network>;
 

@@ -1,5 +1,7 @@
 //! The interface to image registries behind the API.
 
+use std::fmt::Debug;
+
 use futures::stream::BoxStream;
 use skep_macros::boxed_async;
 use skep_rest::{AuthConfig, DistributionInspect, LoginAnswer, TransferLine};
@@ -33,9 +35,26 @@ pub struct ImagePush {
     pub login: Option<AuthConfig>,
 }
 
+/// Where an image comes from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ImageOrigin {
+    /// Its registry gives it out, or it is built into Skep.
+    Public,
+    /// This node has built it for this stack.
+    Stack(String),
+    /// It is somebody else's, or there is none.
+    Other,
+}
+
+impl ImageOrigin {
+    pub fn is_open_to(&self, stack: &str) -> bool {
+        matches!(self, Self::Stack(own) if own == stack) || *self == Self::Public
+    }
+}
+
 /// Operations of this node on image registries.
 #[boxed_async]
-pub trait RegistryHost {
+pub trait RegistryHost: Debug + Send + Sync {
     /// Pulls an image. Dropping the returned stream cancels the pull.
     ///
     /// # Errors
@@ -66,21 +85,4 @@ pub trait RegistryHost {
 
     /// Where an image of this name comes from, for somebody with this login.
     async fn image_origin(&self, image: &str, login: Option<AuthConfig>) -> ImageOrigin;
-}
-
-/// Where an image comes from.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ImageOrigin {
-    /// Its registry gives it out, or it is built into Skep.
-    Public,
-    /// This node has built it for this stack.
-    Stack(String),
-    /// It is somebody else's, or there is none.
-    Other,
-}
-
-impl ImageOrigin {
-    pub fn is_open_to(&self, stack: &str) -> bool {
-        matches!(self, Self::Stack(own) if own == stack) || *self == Self::Public
-    }
 }

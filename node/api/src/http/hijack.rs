@@ -39,7 +39,7 @@ pub(crate) fn detach_keys(text: &str) -> Result<DetachKeys, Refusal> {
 
 /// How a client's input has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Typed {
+pub(crate) enum InputEnd {
     /// It has no more, or nobody takes it.
     End,
     /// It has typed the keys that detach.
@@ -52,7 +52,7 @@ pub(crate) async fn type_in<T>(
     mut keys: Option<DetachKeys>,
     input: &Sender<T>,
     piece: impl Fn(Vec<u8>) -> T,
-) -> Typed {
+) -> InputEnd {
     let mut buffer = vec![0; TYPED_BYTES];
     while let Ok(length @ 1..) = reading.read(&mut buffer).await {
         let read = buffer.get(..length).unwrap_or_default();
@@ -62,10 +62,10 @@ pub(crate) async fn type_in<T>(
             break;
         }
         if detaches {
-            return Typed::Detach;
+            return InputEnd::Detach;
         }
     }
-    Typed::End
+    InputEnd::End
 }
 
 /// The response (status 101) after which the connection carries raw data.

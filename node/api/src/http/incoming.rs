@@ -9,7 +9,7 @@ use bytes::Bytes;
 use futures::{Stream, StreamExt};
 use parking_lot::Mutex;
 
-use crate::host::traits::Upload;
+use crate::host::streams::Upload;
 use crate::http::refusal::Refusal;
 
 /// Maximum number of bytes to read and discard after a refusal. Docker's client only shows the response once

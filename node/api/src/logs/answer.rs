@@ -7,11 +7,11 @@ use bytes::Bytes;
 use futures::{Stream, StreamExt};
 
 use super::frame::{failure, framed, prefixed};
-use super::merge::Merge;
+use super::merge::LogMerge;
 use super::request::LogRequest;
 use crate::context::api::Api;
 use crate::host::error::HostError;
-use crate::host::log_line::LogLine;
+use crate::host::logs::LogLine;
 use crate::http::body::streamed;
 use crate::http::version::ApiVersion;
 
@@ -20,7 +20,7 @@ const MULTIPLEXED: &str = "application/vnd.docker.multiplexed-stream";
 
 /// How log lines are encoded in a response.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct LogForm {
+pub(crate) struct LogFormat {
     /// The request's parameters.
     pub(crate) request: LogRequest,
     /// The API version that the client uses.
@@ -29,9 +29,9 @@ pub(crate) struct LogForm {
     pub(crate) terminal: bool,
 }
 
-impl LogForm {
+impl LogFormat {
     /// A response that streams the lines until they end or the daemon shuts down.
-    pub(crate) fn answer(self, api: &Api, lines: Merge) -> Response {
+    pub(crate) fn answer(self, api: &Api, lines: LogMerge) -> Response {
         let has_prefixes = self.request.timestamps || self.request.details;
         streamed(self.content_type(), self.pieces(api, lines.with_whole_lines(has_prefixes)))
     }

@@ -12,15 +12,15 @@ use skep_model::DetachKeys;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::sync::mpsc::Sender;
 
-use super::answer::LogForm;
+use super::answer::LogFormat;
 use super::frame::{failure, framed};
-use super::merge::{Merge, Source};
+use super::merge::{LogMerge, LogSource};
 use super::request::LogRequest;
-use crate::context::api::Api;
-use crate::host::log_line::LogOptions;
-use crate::host::traits::Console;
+use crate::context::uses::uses;
+use crate::host::containers::{Console, ContainerHost, ExecHost};
+use crate::host::logs::LogOptions;
 use crate::http::body::streamed;
-use crate::http::hijack::{Typed, detach_keys, switching, taken_over, type_in};
+use crate::http::hijack::{InputEnd, detach_keys, switching, taken_over, type_in};
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
 use crate::http::version::ApiVersion;
@@ -28,26 +28,32 @@ use crate::http::version::ApiVersion;
 /// Takes a container's input.
 type Input = Sender<Vec<u8>>;
 
+uses! {
+    /// What attaching to a container needs.
+    Attach { containers: dyn ContainerHost, exec: dyn ExecHost }
+}
+
 /// `POST /containers/{id}/attach`. Docker's clients upgrade the connection (status 101) and send input over
 /// it. Other clients read the output as a streamed body.
 pub(crate) async fn attach(
-    api: Api,
+    parts: Attach,
     Path(reference): Path<String>,
     Extension(version): Extension<ApiVersion>,
     params: Params,
     request: Request,
 ) -> Result<Response, Refusal> {
-    let container = api.host.container(&reference)?;
+    let api = &parts.api;
+    let container = parts.containers.container(&reference)?;
     let has = |key: &str| container.config.get(key).and_then(Value::as_bool).unwrap_or_default();
     let upgrades = request.headers().contains_key(header::UPGRADE);
     // Input travels only over an upgraded connection, and only to a container that reads it. Other clients get
     // the output alone, as in Docker.
     let (terminal, types) = (has("Tty"), params.flag("stdin") && upgrades && has("OpenStdin"));
-    let form = LogForm { request: LogRequest::attached(&params)?, version, terminal };
+    let form = LogFormat { request: LogRequest::attached(&params)?, version, terminal };
     let keys = Some(detach_keys(params.get("detachKeys").unwrap_or_default())?).filter(|_| terminal);
     let (pieces, input) = match params.flag("logs") {
-        true if !params.flag("stream") => (logged(&api, &container.id, form, 0).await?, None),
-        with_log => live(&api, &container.id, form, types, with_log).await?,
+        true if !params.flag("stream") => (logged(&parts, &container.id, form, 0).await?, None),
+        with_log => live(&parts, &container.id, form, types, with_log).await?,
     };
     if !upgrades {
         return Ok(streamed(form.content_type(), pieces));
@@ -73,15 +79,16 @@ pub(crate) async fn attach(
 /// The container's output from now on, which does not pass through its log, and with `types` its input.
 /// `with_log` puts what it wrote before in front.
 async fn live(
-    api: &Api,
+    parts: &Attach,
     container: &str,
-    form: LogForm,
+    form: LogFormat,
     types: bool,
     with_log: bool,
 ) -> Result<(BoxStream<'static, Bytes>, Option<Input>), Refusal> {
-    let Console { output, input, since_ns } = api.host.container_console(container, types, with_log).await?;
+    let Console { output, input, since_ns } =
+        parts.exec.container_console(container, types, with_log).await?;
     let past = if with_log {
-        logged(api, container, form, since_ns).await?
+        logged(parts, container, form, since_ns).await?
     } else {
         futures::stream::empty().boxed()
     };
@@ -92,18 +99,22 @@ async fn live(
             Err(error) => Some(failure(&error)),
         })
     });
-    Ok((past.chain(shown).take_until(api.shutdown.clone().cancelled_owned()).boxed(), types.then_some(input)))
+    Ok((
+        past.chain(shown).take_until(parts.api.shutdown.clone().cancelled_owned()).boxed(),
+        types.then_some(input),
+    ))
 }
 
 /// The lines of the container's log before a time; all for 0.
 async fn logged(
-    api: &Api,
+    parts: &Attach,
     container: &str,
-    form: LogForm,
+    form: LogFormat,
     until_ns: u64,
 ) -> Result<BoxStream<'static, Bytes>, Refusal> {
-    let lines = api.host.container_logs(container, LogOptions { until_ns, ..LogOptions::default() }).await?;
-    Ok(form.pieces(api, Merge::ending(vec![Source::new("", lines)])).boxed())
+    let lines =
+        parts.containers.container_logs(container, LogOptions { until_ns, ..LogOptions::default() }).await?;
+    Ok(form.pieces(&parts.api, LogMerge::ending(vec![LogSource::new("", lines)])).boxed())
 }
 
 /// Copies data until the output ends, or the client detaches or stops reading. The end of the client's input
@@ -117,7 +128,7 @@ async fn carry(
     let (reading, writing) = tokio::io::split(connection);
     let typing = async {
         if let Some(input) = input
-            && type_in(reading, keys, &input, |bytes| bytes).await == Typed::Detach
+            && type_in(reading, keys, &input, |bytes| bytes).await == InputEnd::Detach
         {
             return;
         }

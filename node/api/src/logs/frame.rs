@@ -6,7 +6,7 @@ use skep_rest::rfc3339;
 
 use super::request::LogRequest;
 use crate::host::error::HostError;
-use crate::host::log_line::{LogLine, LogOrigin};
+use crate::host::logs::{LogLine, LogOrigin};
 
 const STDOUT: u8 = 1;
 const STDERR: u8 = 2;

@@ -8,14 +8,14 @@ use futures::stream::BoxStream;
 use futures::{Stream, StreamExt};
 
 use crate::host::error::HostError;
-use crate::host::log_line::LogLine;
-use crate::host::traits::LogStream;
+use crate::host::logs::LogLine;
+use crate::host::logs::LogStream;
 
 /// Longest line that is put together from its pieces.
 const WHOLE_LINE_BYTES_MAX: usize = 1024 * 1024;
 
 /// The log of one container.
-pub(crate) struct Source {
+pub(crate) struct LogSource {
     /// The attributes that `details` adds to each line.
     pub(crate) attributes: Arc<str>,
     pub(crate) lines: LogStream,
@@ -24,7 +24,7 @@ pub(crate) struct Source {
     open: Vec<LogLine>,
 }
 
-impl Source {
+impl LogSource {
     pub(crate) fn new(attributes: impl Into<Arc<str>>, lines: LogStream) -> Self {
         // After its end, it is asked again for each line that lacks its line end.
         Self { attributes: attributes.into(), lines: lines.fuse().boxed(), head: None, open: Vec::new() }
@@ -57,22 +57,22 @@ impl Source {
 
 /// Merges log lines, oldest first. Logs that end are merged in exact order. Logs that are followed are merged
 /// from the lines at hand, so that a quiet log does not delay the others.
-pub(crate) struct Merge {
-    sources: Vec<Source>,
+pub(crate) struct LogMerge {
+    sources: Vec<LogSource>,
     /// Whether the pieces of a long line are put together.
     whole_lines: bool,
-    task_logs: Option<BoxStream<'static, Source>>,
+    task_logs: Option<BoxStream<'static, LogSource>>,
     live: bool,
 }
 
-impl Merge {
+impl LogMerge {
     /// Merges logs that all have an end, in exact order.
-    pub(crate) fn ending(sources: Vec<Source>) -> Self {
+    pub(crate) fn ending(sources: Vec<LogSource>) -> Self {
         Self { sources, whole_lines: false, task_logs: None, live: false }
     }
 
     /// Merges logs that are followed, including those that `task_logs` adds later.
-    pub(crate) fn live(sources: Vec<Source>, task_logs: BoxStream<'static, Source>) -> Self {
+    pub(crate) fn live(sources: Vec<LogSource>, task_logs: BoxStream<'static, LogSource>) -> Self {
         Self { sources, whole_lines: false, task_logs: Some(task_logs), live: true }
     }
 
@@ -119,7 +119,7 @@ impl Merge {
     }
 }
 
-impl Stream for Merge {
+impl Stream for LogMerge {
     type Item = Result<(Arc<str>, LogLine), HostError>;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {

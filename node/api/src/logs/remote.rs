@@ -7,8 +7,8 @@ use skep_store::View;
 
 use crate::context::api::Api;
 use crate::host::error::{HostError, HostErrorKind};
-use crate::host::log_line::{LogLine, LogOptions, LogOrigin};
-use crate::host::traits::LogStream;
+use crate::host::logs::LogStream;
+use crate::host::logs::{LogLine, LogOptions, LogOrigin};
 
 /// Opens the log of a task's container on another node. Returns `None` if it has no container (yet).
 pub(super) fn open(api: &Api, view: &View, task: &Task, options: LogOptions) -> Option<LogStream> {
@@ -24,7 +24,7 @@ pub(super) fn open(api: &Api, view: &View, task: &Task, options: LogOptions) -> 
     let LogOptions { since_ns, until_ns, tail, follow } = options;
     let call = NodeCall::Logs(task.id, LogQuery { since_ns, until_ns, tail, follow });
     let lines = async move {
-        match api.host.node_call(id, call).await {
+        match api.swarm.node_call(id, call).await {
             Ok(line) => {
                 let pieces =
                     stream::unfold(line, |mut line| async move { Some((line.incoming.recv().await?, line)) });

@@ -3,7 +3,7 @@
 use axum::http::StatusCode;
 use skep_model::Timestamp;
 
-use crate::host::log_line::{LogLine, LogOptions, LogOrigin};
+use crate::host::logs::{LogLine, LogOptions, LogOrigin};
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
 use crate::http::time_parameter::parse_time;

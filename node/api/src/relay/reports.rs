@@ -20,9 +20,8 @@ use tower::ServiceExt;
 
 use crate::context::api::Api;
 use crate::host::error::HostErrorKind;
-use crate::host::traits::Download;
+use crate::host::streams::Download;
 use crate::http::refusal::{Refusal, unavailable};
-use crate::server::router::report_router;
 
 /// Largest part of an answer in one message of the relay.
 const PIECE_BYTES_MAX: usize = 64 << 10;
@@ -58,7 +57,7 @@ async fn remote(api: &Api, node: NodeId, path: &str) -> Result<Download, Refusal
     if api.managing()?.view().node(node).is_none_or(|node| !node.may_be_there()) {
         return Err(unavailable("the node is down"));
     }
-    let line = match api.host.node_call(node, NodeCall::Report(path.to_owned())).await {
+    let line = match api.swarm.node_call(node, NodeCall::Report(path.to_owned())).await {
         Err(error) if error.kind == HostErrorKind::NotFound => {
             return Err(unavailable("the node or the leader runs an older version of Skep"));
         }
@@ -78,7 +77,7 @@ async fn own(api: &Api, path: &str) -> Result<Download, Refusal> {
     let (method, path) = path.split_once(' ').unwrap_or(("GET", path));
     let request =
         Request::builder().method(method).uri(path).body(Body::empty()).map_err(Refusal::malformed)?;
-    let Ok(answer) = report_router(&Api { call: None, ..api.clone() }).oneshot(request).await;
+    let Ok(answer) = (api.reports.0)(&Api { call: None, ..api.clone() }).oneshot(request).await;
     let status = answer.status();
     if status.is_success() {
         return Ok(answer.into_body().into_data_stream().map_err(io::Error::other).boxed());

@@ -4,15 +4,14 @@ use axum::http::StatusCode;
 use skep_model::{PortConfig, ServiceSpec};
 use skep_store::View;
 
-use crate::host::host_check::HostCheck;
-use crate::host::traits::Host;
+use crate::host::daemon::{DaemonHost, HostCheck};
 use crate::http::refusal::Refusal;
 use crate::views::warnings;
 
 /// Fails if this host cannot publish a port of these services, and otherwise returns warnings about them. Skips
 /// ports that a service already publishes: the control API checks for conflicts between services.
 pub(crate) async fn check_ports(
-    host: &dyn Host,
+    host: &dyn DaemonHost,
     view: &View,
     specs: &[ServiceSpec],
 ) -> Result<Vec<String>, Refusal> {
@@ -36,7 +35,7 @@ pub(crate) async fn check_ports(
 }
 
 /// Warnings about ports that this host's firewall keeps closed, or that open although it does not list them.
-pub(crate) async fn firewall_warnings(host: &dyn Host, ports: &[PortConfig]) -> Vec<String> {
+pub(crate) async fn firewall_warnings(host: &dyn DaemonHost, ports: &[PortConfig]) -> Vec<String> {
     let is_public =
         |port: &&PortConfig| port.published != 0 && port.address.is_none_or(|address| !address.is_loopback());
     let ports = ports.iter().filter(is_public).map(|port| (port.protocol, port.published)).collect();

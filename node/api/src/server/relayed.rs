@@ -3,15 +3,16 @@
 use futures::{StreamExt, stream};
 use skep_model::NodeCall;
 
-use crate::context::api::Api;
-use crate::relay::{reach, reports};
+use crate::relay::reach::{self, TaskAccess};
+use crate::relay::reports;
 
 /// Runs until it is dropped.
-pub(crate) async fn serve(api: Api) {
-    let calls = stream::unfold((), |()| async { Some((api.host.next_relayed_call().await?, ())) });
+pub(crate) async fn serve(access: TaskAccess) {
+    let api = &access.api;
+    let calls = stream::unfold((), |()| async { Some((api.swarm.next_relayed_call().await?, ())) });
     let answer = async |(call, line)| match call {
-        NodeCall::Report(path) => reports::answer(&api, path, line).await,
-        NodeCall::Reach(task, what) => reach::answer(&api, task, what, line),
+        NodeCall::Report(path) => reports::answer(api, path, line).await,
+        NodeCall::Reach(task, what) => reach::answer(&access, task, what, line),
         // The engine answers these itself.
         NodeCall::Logs(..) | NodeCall::Exec(..) => {}
     };

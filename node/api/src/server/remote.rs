@@ -19,7 +19,7 @@ use tokio_util::io::InspectReader;
 
 use crate::access::{Peer, Session};
 use crate::context::api::Api;
-use crate::server::sockets::connection;
+use crate::server::connection::connection;
 
 /// More connections than this are closed at once.
 const CONNECTIONS_MAX: usize = 4096;

@@ -3,13 +3,17 @@
 //! A line has the method, the path and the handler; then the role, the stacks for which it is needed and how the call is
 //! recorded (`access/rule.rs`), and the call's name. There is no other way to add a route.
 
+use std::sync::Arc;
+
 use axum::extract::Request;
 use axum::routing::{MethodFilter, MethodRouter, on};
 use axum::{Router, middleware};
 use skep_model::{ConfigId, Role, SecretId};
+use skep_runtime::{Env, Shutdown};
 
+use super::parts::Parts;
 use crate::access::{Audit, Rule, Scope, gate};
-use crate::context::api::Api;
+use crate::context::api::{Api, ReportRouter};
 use crate::http::incoming::Incoming;
 use crate::http::refusal::Refusal;
 use crate::http::version::negotiate;
@@ -24,7 +28,7 @@ pub(crate) struct Route {
     pub(crate) method: &'static str,
     pub(crate) path: &'static str,
     pub(crate) rule: Rule,
-    handler: fn() -> MethodRouter,
+    handler: fn() -> MethodRouter<Arc<Parts>>,
 }
 
 macro_rules! routes {
@@ -251,23 +255,28 @@ pub(crate) fn all_routes() -> impl Iterator<Item = &'static Route> {
     [NODE, REPORTS, SWARM, RELEASES, DATA, TEAM].into_iter().flatten()
 }
 
+/// What every call on this node starts from.
+pub(crate) fn context(parts: &Arc<Parts>, env: Env, shutdown: Shutdown) -> Api {
+    let own = Arc::clone(parts);
+    let reports = ReportRouter(Arc::new(move |api| gated(api, &own, REPORTS.iter())));
+    let hostname = parts.host.daemon.facts().host.hostname;
+    Api::new(Arc::clone(&parts.host.swarm), &hostname, env, shutdown, reports)
+}
+
 /// Routes all calls, with and without an API version in the path.
-pub(crate) fn router(api: &Api) -> Router {
-    let calls = gated(api, all_routes()).fallback(no_call).method_not_allowed_fallback(no_call);
+pub(crate) fn router(api: &Api, parts: &Arc<Parts>) -> Router {
+    let calls = gated(api, parts, all_routes()).fallback(no_call).method_not_allowed_fallback(no_call);
     // This layer removes the version from the path before the inner router matches it.
     Router::new().fallback_service(calls).layer(middleware::from_fn(negotiate))
 }
 
-pub(crate) fn report_router(api: &Api) -> Router {
-    gated(api, REPORTS.iter())
-}
-
-fn gated(api: &Api, routes: impl Iterator<Item = &'static Route>) -> Router {
-    let api = std::sync::Arc::new(api.clone());
-    routes.fold(Router::new(), |router, route| {
-        let gate = middleware::from_fn_with_state((std::sync::Arc::clone(&api), &route.rule), gate);
+fn gated(api: &Api, parts: &Arc<Parts>, routes: impl Iterator<Item = &'static Route>) -> Router {
+    let api = Arc::new(api.clone());
+    let router = routes.fold(Router::new(), |router, route| {
+        let gate = middleware::from_fn_with_state((Arc::clone(&api), &route.rule), gate);
         router.route(route.path, (route.handler)().route_layer(gate))
-    })
+    });
+    router.with_state(Arc::clone(parts))
 }
 
 async fn no_call(request: Request) -> Result<(), Refusal> {

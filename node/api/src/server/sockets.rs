@@ -4,23 +4,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
-use axum::body::Body;
 use futures::future::join_all;
 use futures::{Stream, StreamExt};
-use hyper::body::Incoming;
-use hyper::{Request, server::conn::http1};
-use hyper_util::rt::{TokioIo, TokioTimer};
 use skep_model::deadlines;
 use skep_runtime::{Env, Shutdown, Task};
 use tokio::net::{UnixListener, UnixStream};
-use tower::ServiceExt as _;
 
+use super::parts::Parts;
+use super::router::context;
 use crate::access::Peer;
-use crate::context::api::Api;
 use crate::events::history::EventHistory;
 use crate::events::swarm;
-use crate::host::traits::Host;
-use crate::http::hijack::Connection;
+use crate::host::parts::Host;
+use crate::relay::reach::TaskAccess;
+use crate::server::connection::connection;
 use crate::server::remote::{self, RemoteClient};
 use crate::server::router::router;
 
@@ -31,19 +28,20 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 /// Then streams end, calls in progress get
 /// [`deadlines::API_CALLS_ENDED`] to finish, and all connections are closed.
 pub async fn serve(
-    host: Arc<dyn Host>,
+    host: Host,
     env: Env,
     listeners: impl Stream<Item = UnixListener>,
     remote: impl Stream<Item = RemoteClient> + Send + 'static,
     shutdown: Shutdown,
 ) {
-    let events = EventHistory::new();
-    let recording = env.spawn("api events", events.clone().record(Arc::clone(&host)));
-    let swarm = swarm::record(events.clone(), Arc::clone(&host), env.clone());
+    let parts = Parts::new(host.clone());
+    let events = || EventHistory::clone(&parts.events);
+    let recording = env.spawn("api events", events().record(Arc::clone(&host.daemon)));
+    let swarm = swarm::record(events(), Arc::clone(&host.swarm), env.clone());
     let recording = (recording, env.spawn("swarm events", swarm));
-    let api = Api::new(host, env.clone(), shutdown.clone(), events);
-    let _answering = env.spawn("relayed calls", crate::server::relayed::serve(api.clone()));
-    let router = router(&api);
+    let api = context(&parts, env.clone(), shutdown.clone());
+    let _answering = env.spawn("relayed calls", super::relayed::serve(TaskAccess::new(api.clone(), &host)));
+    let router = router(&api, &parts);
     let mut serving = vec![env.spawn("api clients", remote::serve(api, router.clone(), remote.boxed()))];
     let mut listeners = std::pin::pin!(listeners);
     loop {
@@ -105,36 +103,5 @@ impl Acceptor {
         let peer = Peer::Socket { uid: credentials.uid(), pid: credentials.pid(), name: Default::default() };
         let serving = connection(stream, peer, self.router.clone(), self.shutdown.clone());
         self.open.push(self.env.spawn("api connection", serving));
-    }
-}
-
-pub(crate) async fn connection(
-    stream: impl Connection + 'static,
-    peer: Peer,
-    router: Router,
-    shutdown: Shutdown,
-) {
-    let peer = Arc::new(peer);
-    let service = hyper::service::service_fn(move |mut request: Request<Incoming>| {
-        request.extensions_mut().insert(Arc::clone(&peer));
-        router.clone().oneshot(request.map(Body::new))
-    });
-    let mut http = http1::Builder::new();
-    http.timer(TokioTimer::new());
-    let mut serving = std::pin::pin!(http.serve_connection(TokioIo::new(stream), service).with_upgrades());
-    let ended = tokio::select! {
-        biased;
-        () = shutdown.cancelled() => None,
-        ended = serving.as_mut() => Some(ended),
-    };
-    let ended = match ended {
-        Some(ended) => ended,
-        None => {
-            serving.as_mut().graceful_shutdown();
-            serving.await
-        }
-    };
-    if let Err(error) = ended {
-        tracing::debug!(%error, "a connection to the API was interrupted");
     }
 }

@@ -16,9 +16,10 @@ use tower::ServiceExt;
 
 use crate::context::api::Api;
 use crate::events::history::EventHistory;
-use crate::host::traits::Host;
-use crate::server::router::router;
-use crate::testing::FakeHost;
+use crate::host::fake::node::FakeHost;
+use crate::server::parts::Parts;
+use crate::server::router::{context, router};
+
 pub(super) use crate::testing::{NODE, node};
 
 /// A router with a fake node.
@@ -61,10 +62,20 @@ impl Bench {
         let env = Env::real();
         let writer = DirectProposer::writer(env.clone());
         let control = ControlApi::new(env.clone(), writer.clone());
-        let (host, shutdown, events) = (Arc::new(FakeHost::default()), Shutdown::new(), EventHistory::new());
-        let recording = env.spawn("events", events.clone().record(Arc::clone(&host) as Arc<dyn Host>));
-        let api = Api::new(host.clone(), env.clone(), shutdown.clone(), events);
-        Self { host, control, shutdown, env, writer, router: router(&api), api, _recording: recording }
+        let (host, shutdown) = (Arc::new(FakeHost::default()), Shutdown::new());
+        let parts = Parts::new(host.host());
+        let recording = env.spawn("events", EventHistory::clone(&parts.events).record(host.clone()));
+        let api = context(&parts, env.clone(), shutdown.clone());
+        Self {
+            host,
+            control,
+            shutdown,
+            env,
+            writer,
+            router: router(&api, &parts),
+            api,
+            _recording: recording,
+        }
     }
 
     /// The only manager of a swarm.

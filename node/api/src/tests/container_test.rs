@@ -1,7 +1,7 @@
 //! Tests calls that change single containers.
 
 use super::bench::Bench;
-use crate::host::log_line::{LogLine, LogOrigin};
+use crate::host::logs::{LogLine, LogOrigin};
 
 #[tokio::test]
 async fn a_container_is_made_started_stopped_and_removed() {

@@ -6,7 +6,7 @@ use tokio::net::UnixListener;
 use tokio::process::Command;
 
 use super::bench::Bench;
-use crate::host::log_line::{LogLine, LogOrigin};
+use crate::host::logs::{LogLine, LogOrigin};
 
 /// Runs the client. Returns whether it succeeded, and its output from both streams.
 async fn docker(directory: &Path, words: &str) -> std::io::Result<(bool, String)> {
@@ -54,7 +54,7 @@ async fn content(directory: &Path, calls: impl IntoIterator<Item = Call>) {
     let listener = UnixListener::bind(directory.join("api.sock")).unwrap();
     let listeners = futures::stream::iter([listener]);
     let serving = crate::serve(
-        bench.host.clone(),
+        bench.host.host(),
         bench.env.clone(),
         listeners,
         futures::stream::empty(),

@@ -2,7 +2,7 @@
 
 use super::bench::Bench;
 use crate::context::api::SWARM_LOCKED;
-use crate::host::traits::SwarmState;
+use crate::host::swarm::SwarmState;
 
 async fn update(bench: &Bench, parameters: &str, autolock: bool) -> u16 {
     let swarm = bench.get("/swarm").await.json();

@@ -7,8 +7,9 @@ use http_body_util::BodyExt;
 use skep_model::{CallPiece, NodeId, NodeState};
 use skep_rest::ContainerSummary;
 
-use super::bench::{Bench, NODE};
-use crate::host::log_line::{LogLine, LogOrigin};
+use super::bench::Bench;
+use crate::host::fake::swarm::NODE;
+use crate::host::logs::{LogLine, LogOrigin};
 
 const SECOND_NS: u64 = 1_000_000_000;
 

@@ -11,8 +11,9 @@ use skep_rest::{ContainerSummary, PATH_STAT_HEADER, PathStat};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, UnixListener, UnixStream};
 
-use super::bench::{Bench, NODE, update};
-use crate::relay::reach::Call;
+use super::bench::{Bench, update};
+use crate::host::fake::swarm::NODE;
+use crate::relay::reach::{Call, TaskAccess};
 
 const OTHER: NodeId = NodeId::new(101);
 
@@ -37,7 +38,7 @@ async fn forward(bench: &Bench, port: u16) -> (u16, UnixStream) {
     let socket = directory.path().join("api.sock");
     let listeners = futures::stream::iter([UnixListener::bind(&socket).unwrap()]);
     let serving = crate::serve(
-        bench.host.clone(),
+        bench.host.host(),
         bench.env.clone(),
         listeners,
         futures::stream::empty(),
@@ -105,7 +106,8 @@ async fn a_client_that_does_not_read_stops_the_server() {
 #[tokio::test]
 async fn an_interrupted_call_resets_the_connection_to_the_server() {
     let ((bench, _), (listener, port)) = (with_task().await, server().await);
-    let mut call = Call::open(&bench.api, "web.1", Reach::Port(port)).await.unwrap();
+    let access = TaskAccess::new(bench.api.clone(), &bench.host.host());
+    let mut call = Call::open(&access, "web.1", Reach::Port(port)).await.unwrap();
     call.answer().await.unwrap();
     let (server, _) = listener.accept().await.unwrap();
     drop(call);

@@ -6,7 +6,7 @@ use skep_runtime::{Env, Shutdown};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{UnixListener, UnixStream};
 
-use crate::testing::FakeHost;
+use crate::host::fake::node::FakeHost;
 
 #[tokio::test]
 async fn connections_are_served_until_shutdown_which_ends_open_streams() {
@@ -18,7 +18,7 @@ async fn connections_are_served_until_shutdown_which_ends_open_streams() {
     let serving = env.spawn(
         "serve",
         crate::serve(
-            Arc::new(FakeHost::default()),
+            Arc::new(FakeHost::default()).host(),
             env.clone(),
             listeners,
             futures::stream::empty(),

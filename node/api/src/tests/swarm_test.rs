@@ -6,7 +6,7 @@ use skep_model::{Change, Node, NodeId, NodeState, Task, TaskState, Timestamp};
 
 use super::bench::{Answer, Bench, node, update};
 use crate::host::error::{HostError, HostErrorKind};
-use crate::host::traits::{Member, SwarmState};
+use crate::host::swarm::{Member, SwarmState};
 
 fn count(answer: &Answer) -> usize {
     answer.json().as_array().unwrap_or_else(|| panic!("{}", answer.text())).len()

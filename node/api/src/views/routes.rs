@@ -19,7 +19,7 @@ pub(crate) async fn all(api: &Api, view: &View) -> Vec<RouteStatus> {
     if !view.has_routes() {
         return Vec::new();
     }
-    let (proxies, now) = (api.host.proxy_status().await.unwrap_or_default(), api.env.now());
+    let (proxies, now) = (api.swarm.proxy_status().await.unwrap_or_default(), api.env.now());
     let traffic: BTreeMap<&String, &Traffic> =
         proxies.traffic.iter().map(|it| (&it.route, &it.traffic)).collect();
     let each = view.routes().map(|(service, route)| {

@@ -2,7 +2,7 @@
 
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use skep_api::{BuildKeys, RegistryHost};
@@ -12,17 +12,17 @@ use skep_build::{
 use skep_engine::BuildMachine;
 use skep_model::{Grant, GrantKind, ImageName, StackAccess};
 
-use crate::state::node::Node;
+use crate::api::registries::calls::NodeRegistries;
 
 /// A machine without the host's network, other stacks' images, or their caches.
-pub(crate) struct Confined<'m> {
+pub(crate) struct ConfinedBuild<'m> {
     pub(crate) machine: &'m BuildMachine,
     pub(crate) access: StackAccess,
-    pub(crate) node: Weak<Node>,
+    pub(crate) registries: Arc<NodeRegistries>,
     pub(crate) keys: Option<Arc<dyn BuildKeys>>,
 }
 
-impl Confined<'_> {
+impl ConfinedBuild<'_> {
     fn need(&self, what: &str, grant: &Grant) -> Result<(), BuildError> {
         let stack = &self.access.stack;
         match self.access.allows(grant) {
@@ -40,7 +40,7 @@ impl Confined<'_> {
 }
 
 #[async_trait]
-impl BuildHost for Confined<'_> {
+impl BuildHost for ConfinedBuild<'_> {
     async fn base(&self, written: &str, fresh: bool, output: &StepOutput<'_>) -> Result<Base, BuildError> {
         let name = self.machine.base_name(written);
         let grant = Grant::new(GrantKind::Image, name);
@@ -51,8 +51,7 @@ impl BuildHost for Confined<'_> {
                 }
                 None => None,
             };
-            let node = self.node.upgrade().ok_or_else(|| BuildError::build_host("the daemon is stopping"))?;
-            if !node.image_origin(name, login).await.is_open_to(&self.access.stack) {
+            if !self.registries.image_origin(name, login).await.is_open_to(&self.access.stack) {
                 self.need(
                     &format!(
                         "image {name} was not built for the stack, and its registry does not give it to you"

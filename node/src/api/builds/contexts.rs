@@ -9,14 +9,13 @@ use skep_image::UnpackedDirectory;
 use skep_model::protocol::CONTEXT_PREFIX;
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
-use crate::api::images::store::receiving;
-use crate::state::node::Node;
+use crate::api::images::store::NodeImages;
 
 const EMPTY_ARCHIVE: [u8; 1024] = [0; 1024];
 
 /// Adds them to the request. Their files stay as long as the result does.
 pub(crate) async fn add(
-    node: &Node,
+    images: &NodeImages,
     request: &mut BuildRequest,
     sources: BTreeMap<String, String>,
     client: Option<&dyn BuildKeys>,
@@ -32,9 +31,10 @@ pub(crate) async fn add(
         }
         let directory = if let Some((directory, client)) = source.strip_prefix("local:").zip(client) {
             let archive = StreamReader::new(client.directory(directory).await.map_err(invalid)?);
-            receiving(node, move |images| images.unpack_directory(SyncIoBridge::new(archive))).await?
+            images.receiving(move |images| images.unpack_directory(SyncIoBridge::new(archive))).await?
         } else if source.strip_prefix(CONTEXT_PREFIX).is_some_and(|number| number.parse::<u32>().is_ok()) {
-            let empty = receiving(node, |images| images.unpack_directory(Cursor::new(EMPTY_ARCHIVE))).await?;
+            let empty =
+                images.receiving(|images| images.unpack_directory(Cursor::new(EMPTY_ARCHIVE))).await?;
             // Only a directory can replace one, so a link is refused.
             std::fs::rename(request.context.join(&source), empty.path())
                 .map_err(|error| invalid(error.to_string()))?;

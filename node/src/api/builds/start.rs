@@ -11,83 +11,89 @@ use skep_build::{
 use skep_engine::BuildMachine;
 use skep_image::UnpackedDirectory;
 use skep_macros::boxed_async;
+use skep_runtime::Env;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
-use super::confined::Confined;
-use crate::api::containers::inspect::refused;
-use crate::api::containers::lifecycle::engine;
-use crate::api::images::store::{announce, receiving};
-use crate::state::node::Node;
+use super::confined::ConfinedBuild;
+use crate::api::engine::{EngineAccess, refused};
+use crate::api::images::store::NodeImages;
+use crate::api::registries::calls::NodeRegistries;
 
 /// How many lines of progress may wait for a slow client. Beyond that, the build waits.
 const LINES_WAITING: usize = 64;
 
+/// Builds images on this node.
+#[derive(Debug)]
+pub(crate) struct NodeBuilds {
+    pub(crate) env: Env,
+    pub(crate) engine: EngineAccess,
+    pub(crate) images: Arc<NodeImages>,
+    pub(crate) registries: Arc<NodeRegistries>,
+}
+
 #[boxed_async]
-impl BuildHost for Node {
+impl BuildHost for NodeBuilds {
     async fn image_build(&self, build: ImageBuild, context: Upload) -> Result<BuildEvents, HostError> {
-        start(self, build, context).await
+        let engine = self.engine.started().await?;
+        let (access, keys) = (build.confined.clone(), build.keys.clone());
+        let bases = build.bases.clone();
+        let quota = build.quota.clone();
+        let contexts = build.contexts.clone();
+        let network = Some(build.network.clone())
+            .filter(|name| !["", "default", "bridge", "none", "host"].contains(&name.as_str()));
+        if let Some(name) = &network
+            && !engine.networks.all().iter().any(|it| it.spec.name == *name || it.id.to_string() == *name)
+        {
+            let text = format!(
+                "network {name} not found on this node: use default, none, host, or one with the driver bridge"
+            );
+            return Err(HostError::new(HostErrorKind::Invalid, text));
+        }
+        let archive = Box::pin(StreamReader::new(context.into_stream()));
+        let unpacked = self.images.receiving(move |images| {
+            let dir = images.unpack_directory(SyncIoBridge::new(archive))?;
+            Ok(request(&build, &dir).map(|request| (request, dir)))
+        });
+        let (mut request, dir) = unpacked.await??;
+        let directories = super::contexts::add(&self.images, &mut request, contexts, keys.as_deref()).await?;
+        let mut machine = BuildMachine::open(engine, dir, request.keyring.clone()).await.map_err(refused)?;
+        machine.bases = bases;
+        machine.quota = quota;
+        machine.network = network;
+        let (sender, receiver) = channel(LINES_WAITING);
+        let lines = ProgressSender(sender.clone());
+        let (images, registries) = (Arc::clone(&self.images), Arc::clone(&self.registries));
+        let building = async move {
+            let names = request.names.clone();
+            let confined = access.map(|access| ConfinedBuild { machine: &machine, access, registries, keys });
+            let host = confined.as_ref().map_or(&machine as &dyn skep_build::BuildHost, |confined| confined);
+            let outcome = tokio::select! {
+                outcome = skep_build::build(request, host, &lines) => Some(outcome),
+                () = sender.closed() => None,
+            };
+            machine.close().await;
+            // Fails if the daemon is stopping.
+            let _ = skep_runtime::spawn_blocking(move || drop(directories)).await;
+            let Some(outcome) = outcome else { return };
+            if let Ok(built) = &outcome {
+                names.iter().for_each(|name| images.announce("tag", &built.id, Some(name)));
+            }
+            let last = outcome.map_or_else(
+                |error| BuildEvent::Failed(error.to_string()),
+                |built| BuildEvent::Built(built.id),
+            );
+            // Fails if the client has disconnected.
+            let _ = sender.send(last).await;
+        };
+        self.env.spawn("build", building).detach();
+        let next = |mut receiver: Receiver<_>| async { receiver.recv().await.map(|line| (line, receiver)) };
+        Ok(stream::unfold(receiver, next).boxed())
     }
 
     async fn builds_prune(&self) -> Result<(Vec<String>, u64), HostError> {
-        engine(self).await?.prune_builds().await.map_err(refused)
+        self.engine.started().await?.prune_builds().await.map_err(refused)
     }
-}
-
-/// Starts a build. It ends when nobody reads its progress any more.
-async fn start(node: &Node, build: ImageBuild, context: Upload) -> Result<BuildEvents, HostError> {
-    let engine = engine(node).await?;
-    let (access, keys) = (build.confined.clone(), build.keys.clone());
-    let bases = build.bases.clone();
-    let quota = build.quota.clone();
-    let contexts = build.contexts.clone();
-    let network = Some(build.network.clone())
-        .filter(|name| !["", "default", "bridge", "none", "host"].contains(&name.as_str()));
-    if let Some(name) = &network
-        && !engine.networks.all().iter().any(|it| it.spec.name == *name || it.id.to_string() == *name)
-    {
-        let text = format!(
-            "network {name} not found on this node: use default, none, host, or one with the driver bridge"
-        );
-        return Err(HostError::new(HostErrorKind::Invalid, text));
-    }
-    let archive = Box::pin(StreamReader::new(context.into_stream()));
-    let unpacked = receiving(node, move |images| {
-        let dir = images.unpack_directory(SyncIoBridge::new(archive))?;
-        Ok(request(&build, &dir).map(|request| (request, dir)))
-    });
-    let (mut request, dir) = unpacked.await??;
-    let directories = super::contexts::add(node, &mut request, contexts, keys.as_deref()).await?;
-    let mut machine = BuildMachine::open(engine, dir, request.keyring.clone()).await.map_err(refused)?;
-    machine.bases = bases;
-    machine.quota = quota;
-    machine.network = network;
-    let (sender, receiver) = channel(LINES_WAITING);
-    let lines = Lines(sender.clone());
-    let own = node.own();
-    let building = async move {
-        let names = request.names.clone();
-        let confined = access.map(|access| Confined { machine: &machine, access, node: own.clone(), keys });
-        let host = confined.as_ref().map_or(&machine as &dyn skep_build::BuildHost, |confined| confined);
-        let outcome = tokio::select! {
-            outcome = skep_build::build(request, host, &lines) => Some(outcome),
-            () = sender.closed() => None,
-        };
-        machine.close().await;
-        // Fails if the daemon is stopping.
-        let _ = skep_runtime::spawn_blocking(move || drop(directories)).await;
-        let Some(outcome) = outcome else { return };
-        if let (Ok(built), Some(node)) = (&outcome, own.upgrade()) {
-            names.iter().for_each(|name| announce(&node, "tag", &built.id, Some(name)));
-        }
-        let last = outcome
-            .map_or_else(|error| BuildEvent::Failed(error.to_string()), |built| BuildEvent::Built(built.id));
-        // Fails if the client has disconnected.
-        let _ = sender.send(last).await;
-    };
-    node.env.spawn("build", building).detach();
-    let next = |mut receiver: Receiver<_>| async { receiver.recv().await.map(|line| (line, receiver)) };
-    Ok(stream::unfold(receiver, next).boxed())
 }
 
 /// Blocks.
@@ -153,10 +159,10 @@ impl Keyring for ClientKeys {
 }
 
 /// Sends the progress to the client.
-struct Lines(Sender<BuildEvent>);
+struct ProgressSender(Sender<BuildEvent>);
 
 #[async_trait]
-impl Output for Lines {
+impl Output for ProgressSender {
     async fn report(&self, progress: Progress<'_>) {
         let event = match progress {
             Progress::Started(step) => BuildEvent::Started { step: step.id, name: step.to_string() },
@@ -181,7 +187,7 @@ mod tests {
     #[test]
     fn a_build_waits_for_a_client_that_does_not_read() {
         let (sender, mut receiver) = channel(LINES_WAITING);
-        let lines = Lines(sender);
+        let lines = ProgressSender(sender);
         let is_taken = || lines.report(Progress::Finished { id: 1 }).now_or_never().is_some();
         assert!((0..LINES_WAITING).all(|_| is_taken()) && !is_taken());
         assert_eq!(receiver.try_recv().unwrap(), BuildEvent::Finished { step: 1 });

@@ -3,10 +3,7 @@
 use std::path::Path;
 
 use serde_json::json;
-use skep_api::{HostError, HostErrorKind};
-use skep_engine::{
-    AttachError, Container, ContainerState, EngineError, Health, HealthResult, HealthStatus, Phase,
-};
+use skep_engine::{Container, ContainerState, Health, HealthResult, HealthStatus, Phase};
 use skep_model::Timestamp;
 use skep_model::units::human_duration;
 use skep_rest::{ContainerInspect, ContainerSummary, HealthSummary, rfc3339};
@@ -83,7 +80,7 @@ pub(crate) fn inspect(container: &Container, log_path: &Path) -> ContainerInspec
         restart_count: info.standalone.as_ref().map_or(0, |standalone| standalone.restarts.count),
         driver: "overlayfs".into(),
         platform: "linux".into(),
-        app_armor_profile: skep_engine::shown_profile(container),
+        app_armor_profile: container.apparmor_profile(),
         log_path: log_path.display().to_string(),
         resolv_conf_path: beside_log("resolv.conf"),
         hostname_path: beside_log("hostname"),
@@ -94,38 +91,6 @@ pub(crate) fn inspect(container: &Container, log_path: &Path) -> ContainerInspec
         mounts: mounts(info),
         ..ContainerInspect::default()
     }
-}
-
-/// The error for a container that does not exist.
-pub(crate) fn missing(reference: &str) -> HostError {
-    HostError::new(HostErrorKind::NotFound, EngineError::NoContainer(reference.to_owned()))
-}
-
-/// Converts an engine error to the kind that the API uses.
-pub(crate) fn refused(error: EngineError) -> HostError {
-    let kind = match &error {
-        EngineError::NoContainer(_)
-        | EngineError::NoVolume(_)
-        | EngineError::NoNetwork(_)
-        | EngineError::NoFile { .. } => HostErrorKind::NotFound,
-        EngineError::ReadOnly(_) => HostErrorKind::Forbidden,
-        EngineError::Ambiguous(_) => HostErrorKind::Invalid,
-        EngineError::State(_)
-        | EngineError::NameTaken { .. }
-        | EngineError::VolumeInUse { .. }
-        | EngineError::Port(_) => HostErrorKind::Conflict,
-        EngineError::NoRoom(_) => HostErrorKind::Unavailable,
-        EngineError::Invalid(_) | EngineError::Spec(_) | EngineError::Start { .. } => HostErrorKind::Invalid,
-        EngineError::Image(skep_image::Error::NotFound(_)) => HostErrorKind::NotFound,
-        EngineError::Image(_) => HostErrorKind::Invalid,
-        EngineError::Attach(AttachError::NotFound(_)) => HostErrorKind::NotFound,
-        EngineError::Attach(AttachError::Refused(_)) => HostErrorKind::Invalid,
-        EngineError::Attach(AttachError::Unavailable(_)) => HostErrorKind::Unavailable,
-        EngineError::Stopped => HostErrorKind::Unavailable,
-        _ => HostErrorKind::Internal,
-    };
-    let exit_code = error.exit_code();
-    HostError::new(kind, error).with_exit_code(exit_code)
 }
 
 fn damage_note(container: &Container) -> &'static str {

@@ -4,7 +4,7 @@ use futures::StreamExt;
 use skep_api::{HostError, HostErrorKind, LogLine, LogOptions, LogOrigin, LogStream};
 use skep_engine::{Containers, EngineError, LogLines, LogRequest};
 
-use super::inspect;
+use crate::api::engine::refused;
 
 /// A container's log as a stream.
 pub(crate) async fn read(
@@ -14,7 +14,7 @@ pub(crate) async fn read(
 ) -> Result<LogStream, HostError> {
     let LogOptions { since_ns, until_ns, tail, follow } = options;
     let request = LogRequest { since_ns, until_ns, tail, follow };
-    let lines = containers.logs(reference, request).await.map_err(inspect::refused)?;
+    let lines = containers.logs.read(reference, request).await.map_err(refused)?;
     Ok(futures::stream::unfold(Some(lines), next).boxed())
 }
 

@@ -1,5 +1,4 @@
 //! The API's calls for the image store, and images in the API's format.
 
-pub(crate) mod archives;
 pub(crate) mod inspect;
 pub(crate) mod store;

@@ -1,58 +1,69 @@
 //! The API's calls that access registries.
 
+use std::sync::Arc;
+
 use futures::{StreamExt, stream};
 use serde_json::json;
 use skep_api::{HostError, HostErrorKind, ImageOrigin, ImagePull, ImagePush, RegistryHost, TransferLines};
-use skep_engine::EngineEvents;
 use skep_image::builtin;
 use skep_macros::boxed_async;
-use skep_model::StackAccess;
-use skep_model::{FoundImage, ImageReference, is_builtin_image};
+use skep_model::{FoundImage, ImageReference, StackAccess, is_builtin_image};
 use skep_registry::Credentials;
 use skep_rest::{
     AuthConfig, DistributionDescriptor, DistributionInspect, DistributionPlatform, LoginAnswer, TransferLine,
 };
 use skep_runtime::Env;
-use skep_transfer::{Platform, PullRequest, Pulled, PushRequest, Pushed, TransferError, Transfers};
+use skep_transfer::{Platform, PullRequest, Pulled, PushRequest, Pushed, Transfers};
 
 use super::lines;
 use super::progress::{TransferTexts, follow};
-use crate::api::images::store::{announce_to, blocking};
+use crate::api::images::store::NodeImages;
+use crate::api::registries::progress::refused;
 use crate::images::exchange;
-use crate::state::node::Node;
+use crate::member::running::Member;
+use crate::state::local::LocalState;
+
+/// Pulls images from registries, and pushes them.
+#[derive(Clone, Debug)]
+pub(crate) struct NodeRegistries {
+    pub(crate) env: Env,
+    pub(crate) transfers: Transfers,
+    pub(crate) images: Arc<NodeImages>,
+    pub(crate) state: Arc<LocalState>,
+}
 
 #[boxed_async]
-impl RegistryHost for Node {
+impl RegistryHost for NodeRegistries {
     async fn image_pull(&self, pull: ImagePull) -> Result<TransferLines, HostError> {
         let image: ImageReference = pull.image.parse().map_err(malformed)?;
         let platform = pull.platform.as_deref().map(str::parse::<Platform>).transpose();
         let platform = platform.map_err(|error| refused(&error))?;
         // Whatever a registry has under this name is another image.
         if is_builtin_image(&pull.image) {
-            blocking(self, builtin::ensure).await?;
+            self.images.blocking(builtin::ensure).await?;
             let line = TransferLine::status("", format!("Status: Image is up to date for {image}"));
             return Ok(stream::iter([line]).boxed());
         }
-        let (mover, login) = (Mover::of(self), pull.login.map(credentials));
+        let (this, login) = (self.clone(), pull.login.map(credentials));
         if !pull.all_tags {
-            return mover.pull(PullRequest { image, platform, login }).await;
+            return this.pull(PullRequest { image, platform, login }).await;
         }
         let tags = self.transfers.tags(&image, login.clone()).await.map_err(|error| refused(&error))?;
         Ok(one_after_the_other(tags, move |tag| {
             let image = image.with_tag(&tag);
             let request = PullRequest { image, platform: platform.clone(), login: login.clone() };
-            let mover = mover.clone();
-            async move { mover.pull(request).await }
+            let this = this.clone();
+            async move { this.pull(request).await }
         }))
     }
 
     async fn image_push(&self, push: ImagePush) -> Result<TransferLines, HostError> {
         let image: ImageReference = push.image.parse().map_err(malformed)?;
-        let (mover, login) = (Mover::of(self), push.login.map(credentials));
+        let (this, login) = (self.clone(), push.login.map(credentials));
         if !push.all_tags {
-            return mover.push(PushRequest { image, login }).await;
+            return this.push(PushRequest { image, login }).await;
         }
-        let here = self.images.list().into_iter().flat_map(|image| image.references);
+        let here = self.images.store.list().into_iter().flat_map(|image| image.references);
         let here = here.filter_map(|name| name.parse::<ImageReference>().ok());
         let same = |other: &ImageReference| other.domain() == image.domain() && other.path() == image.path();
         let tagged: Vec<ImageReference> = here.filter(same).collect();
@@ -61,8 +72,8 @@ impl RegistryHost for Node {
             return Err(HostError::new(HostErrorKind::NotFound, message));
         }
         Ok(one_after_the_other(tagged, move |image| {
-            let (mover, request) = (mover.clone(), PushRequest { image, login: login.clone() });
-            async move { mover.push(request).await }
+            let (this, request) = (this.clone(), PushRequest { image, login: login.clone() });
+            async move { this.push(request).await }
         }))
     }
 
@@ -72,14 +83,14 @@ impl RegistryHost for Node {
         login: Option<AuthConfig>,
     ) -> Result<DistributionInspect, HostError> {
         let image: ImageReference = image.parse().map_err(malformed)?;
-        if let Some(found) = exchange::find(self, &image, true).await {
+        if let Some(found) = self.in_swarm(&image, true).await {
             return Ok(without_registry(found));
         }
         let found = self.transfers.look_up(&image, login.map(credentials)).await;
         let (found, platforms) = match found {
             Ok(found) => found,
             Err(error) => {
-                let found = exchange::find(self, &image, false).await;
+                let found = self.in_swarm(&image, false).await;
                 return found.map(without_registry).ok_or_else(|| refused(&error));
             }
         };
@@ -99,7 +110,7 @@ impl RegistryHost for Node {
         if is_builtin_image(image) {
             return ImageOrigin::Public;
         }
-        let (images, name) = (self.images.clone(), image.to_owned());
+        let (images, name) = (self.images.store.clone(), image.to_owned());
         let own =
             self.env.spawn_blocking("images", move || images.find(&name)).await.ok().and_then(Result::ok);
         // Docker's client adds the digest to its name.
@@ -122,7 +133,7 @@ impl RegistryHost for Node {
                 .map_or(ImageOrigin::Other, ImageOrigin::Stack);
         }
         let Ok(image) = image.parse::<ImageReference>() else { return ImageOrigin::Other };
-        let is_public = exchange::find(self, &image, false).await.is_none()
+        let is_public = self.in_swarm(&image, false).await.is_none()
             && self.transfers.look_up(&image, login.map(credentials)).await.is_ok();
         if is_public { ImageOrigin::Public } else { ImageOrigin::Other }
     }
@@ -167,27 +178,20 @@ where
     up_to_failure.boxed()
 }
 
-/// The parts of the node that a transfer needs. It may outlive the call that started it.
-#[derive(Clone)]
-struct Mover {
-    env: Env,
-    transfers: Transfers,
-    events: EngineEvents,
-}
-
-impl Mover {
-    fn of(node: &Node) -> Self {
-        let events = node.setup.engine.events.clone();
-        Self { env: node.env.clone(), transfers: node.transfers.clone(), events }
+impl NodeRegistries {
+    /// An image that no registry has, but this node or another one.
+    async fn in_swarm(&self, name: &ImageReference, certain: bool) -> Option<FoundImage> {
+        exchange::find(&self.env, &self.images.store, self.state.member(Member::contacts), name, certain)
+            .await
     }
 
     async fn pull(&self, request: PullRequest) -> Result<TransferLines, HostError> {
         let image = request.image.clone();
         let asked = image.tag().or_else(|| image.digest()).unwrap_or("latest");
         let first = TransferLine::status(asked, format!("Pulling from {}", image.path()));
-        let (events, env) = (self.events.clone(), self.env.clone());
+        let images = Arc::clone(&self.images);
         let last = move |Pulled { id, digest, is_new }: Pulled| {
-            announce_to(&events, env.now(), "pull", (&id.to_string(), Some(&image.to_string())));
+            images.announce("pull", &id.to_string(), Some(&image.to_string()));
             let status = match is_new {
                 true => format!("Status: Downloaded newer image for {image}"),
                 false => format!("Status: Image is up to date for {image}"),
@@ -202,9 +206,9 @@ impl Mover {
         let image = request.image.clone();
         let place = format!("{}/{}", image.domain(), image.path());
         let first = TransferLine::status("", format!("The push refers to repository [{place}]"));
-        let (events, env) = (self.events.clone(), self.env.clone());
+        let images = Arc::clone(&self.images);
         let last = move |Pushed { id, digest, size }: Pushed| {
-            announce_to(&events, env.now(), "push", (&id.to_string(), Some(&image.to_string())));
+            images.announce("push", &id.to_string(), Some(&image.to_string()));
             let tag = image.tag().unwrap_or("latest");
             let aux = json!({ "Tag": tag, "Digest": digest, "Size": size });
             let said = TransferLine::status("", format!("{tag}: digest: {digest} size: {size}"));
@@ -226,20 +230,4 @@ fn credentials(login: AuthConfig) -> Credentials {
 
 fn malformed(error: skep_model::InvalidReference) -> HostError {
     HostError::new(HostErrorKind::Invalid, error)
-}
-
-/// Converts a transfer's error to the kind that the API uses.
-pub(crate) fn refused(error: &TransferError) -> HostError {
-    use skep_registry::Error as Registry;
-    let kind = match error {
-        TransferError::Registry(Registry::NotFound { .. }) | TransferError::Platform { .. } => {
-            HostErrorKind::NotFound
-        }
-        TransferError::Registry(Registry::Unauthorized { .. }) => HostErrorKind::Unauthorized,
-        TransferError::Image(skep_image::Error::NotFound(_)) => HostErrorKind::NotFound,
-        TransferError::PlatformName(_) | TransferError::Artifact { .. } => HostErrorKind::Invalid,
-        TransferError::Stopped => HostErrorKind::Unavailable,
-        _ => HostErrorKind::Internal,
-    };
-    HostError::new(kind, error)
 }

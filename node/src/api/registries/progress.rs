@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use futures::{StreamExt, stream};
-use skep_api::{HostError, TransferLines};
+use skep_api::{HostError, HostErrorKind, TransferLines};
 use skep_rest::TransferLine;
 use skep_runtime::Env;
-use skep_transfer::{Snapshot, Transfer};
+use skep_transfer::{Snapshot, Transfer, TransferError};
 
-use super::calls::refused;
 use super::lines::{self, LayerTexts};
 
 /// Interval at which lines are sent.
@@ -73,4 +72,20 @@ impl<T: Clone + Send + Sync + 'static> ProgressReport<T> {
         }
         (delta, self)
     }
+}
+
+/// Converts a transfer's error to the kind that the API uses.
+pub(crate) fn refused(error: &TransferError) -> HostError {
+    use skep_registry::Error as Registry;
+    let kind = match error {
+        TransferError::Registry(Registry::NotFound { .. }) | TransferError::Platform { .. } => {
+            HostErrorKind::NotFound
+        }
+        TransferError::Registry(Registry::Unauthorized { .. }) => HostErrorKind::Unauthorized,
+        TransferError::Image(skep_image::Error::NotFound(_)) => HostErrorKind::NotFound,
+        TransferError::PlatformName(_) | TransferError::Artifact { .. } => HostErrorKind::Invalid,
+        TransferError::Stopped => HostErrorKind::Unavailable,
+        _ => HostErrorKind::Internal,
+    };
+    HostError::new(kind, error)
 }

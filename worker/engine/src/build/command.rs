@@ -20,8 +20,9 @@ use crate::containers::exec::console::Console;
 use crate::containers::model::container::{ContainerInfo, HiddenVariables};
 use crate::containers::model::standalone::StandaloneRecord;
 use crate::containers::secrets::ContentFile;
-use crate::containers::standalone::{AssignedAddresses, AttachError, Attachments};
+use crate::containers::standalone::{AssignedAddresses, Attachments};
 use crate::engine::Engine;
+use crate::error::AttachError;
 use crate::error::EngineError;
 
 /// The name that such containers show as their image.
@@ -31,16 +32,16 @@ const OWN_TARGETS: [&str; 7] =
     [".dockerenv", "etc/hosts", "etc/hostname", "etc/resolv.conf", "proc", "sys", "dev"];
 
 /// A container that is removed with its files when this is dropped.
-struct Passing {
+struct StepContainer {
     engine: Arc<Engine>,
     id: String,
 }
 
-impl Drop for Passing {
+impl Drop for StepContainer {
     fn drop(&mut self) {
         let (engine, id) = (Arc::clone(&self.engine), self.id.clone());
         let remove = async move {
-            if let Err(error) = engine.containers.remove_standalone(&id, true, true).await {
+            if let Err(error) = engine.containers.standalone.remove(&id, true, true).await {
                 tracing::warn!(container = id, %error, "cannot remove the container of a build");
             }
         };
@@ -73,13 +74,15 @@ impl BuildMachine {
         let created = self
             .engine
             .containers
-            .create_of(None, &spec(&command, self.network.clone()), (&image, dirs.clone()), complete)
+            .standalone
+            .create_from_image(None, &spec(&command, self.network.clone()), (&image, dirs.clone()), complete)
             .await;
         let id = created.map_err(BuildError::build_host)?;
-        let container = Passing { engine: Arc::clone(&self.engine), id: id.clone() };
+        let container = StepContainer { engine: Arc::clone(&self.engine), id: id.clone() };
         self.add_files(&id, &command.mounts).await.map_err(BuildError::build_host)?;
-        let console = self.engine.containers.console(&id, false).await.map_err(BuildError::build_host)?;
-        match self.engine.containers.start_standalone(&id, &NoNetworks).await {
+        let console =
+            self.engine.containers.consoles.console(&id, false).await.map_err(BuildError::build_host)?;
+        match self.engine.containers.standalone.start(&id, &NoNetworks).await {
             Ok(_) => {}
             Err(EngineError::Start { reason, exit_code }) => {
                 output.line(Channel::Stderr, &reason).await;
@@ -132,7 +135,7 @@ impl BuildMachine {
                 output.line(channel, line.trim_end_matches('\r')).await;
             }
         }
-        Ok(self.engine.containers.wait(id, WaitCondition::NotRunning)?.await)
+        Ok(self.engine.containers.standalone.wait(id, WaitCondition::NotRunning)?.await)
     }
 
     /// Mounts secrets from memory, and scripts from the container's directory.
@@ -143,12 +146,13 @@ impl BuildMachine {
         if binds.is_empty() {
             return Ok(());
         }
-        let container = self.engine.containers.find(id)?;
+        let container = self.engine.containers.store.find(id)?;
         let Some(mut standalone) = container.info.standalone.clone() else { return Ok(()) };
         let StandaloneRecord { config, .. } = &mut *standalone;
         config.mounts.extend(binds.into_iter().map(KeeperMount::Bind));
         self.engine
             .containers
+            .store
             .rewrite_record(ContainerInfo { standalone: Some(standalone), ..container.info.clone() }, None)
             .await
     }

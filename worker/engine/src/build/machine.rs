@@ -17,10 +17,10 @@ use skep_model::{Content, ImageReference, PullPolicy, Quota};
 use skep_runtime::Latest;
 use tokio::sync::OwnedRwLockReadGuard;
 
-use super::view::{MergedView, view};
 use crate::engine::Engine;
 use crate::error::EngineError;
 use crate::images::ImageRequest;
+use crate::images::merged_view::{MergedView, view};
 
 /// How long the result of a step is remembered.
 const STEP_KEPT: Duration = Duration::from_secs(30 * 24 * 3600);

@@ -5,12 +5,8 @@
 
 mod command;
 mod download;
-mod left;
 mod machine;
 mod prune;
 mod targets;
-mod view;
 
-pub(crate) use left::remove_left;
 pub use machine::BuildMachine;
-pub(crate) use view::sweep;

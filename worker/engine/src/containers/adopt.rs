@@ -5,16 +5,70 @@ use std::sync::Arc;
 
 use skep_keeper::protocol::{Record, Status};
 use skep_network::namespace_of;
+use skep_runtime::Env;
 
-use crate::containers::Containers;
-use crate::containers::model::container::{Container, ContainerInfo};
-use crate::containers::model::damage::{Damage, rescue};
+use super::api_socket::ApiSocket;
+use super::dependencies::Dependencies;
+use super::health_check::HealthChecks;
+use crate::containers::files::commit::ContainerCommits;
+use crate::containers::lifecycle::cleanup::Cleanup;
+use crate::containers::logs::read::ContainerLogs;
+use crate::containers::model::container::StoredContainer;
+use crate::containers::model::container::{Container, ContainerInfo, Damage};
 use crate::containers::model::sandbox;
 use crate::containers::model::state::{ContainerState, Phase};
-use crate::containers::store::directory::{FoundContainer, StoredContainer};
+use crate::containers::secrets::Contents;
+use crate::containers::store::damage::rescue;
+use crate::containers::store::directory::{Directories, FoundContainer};
+use crate::containers::store::records::ContainerStore;
+use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
+use crate::images::Images;
+use crate::networks::{Links, Networks};
 
-impl Containers {
+/// Takes over the containers of a previous daemon, once at the start.
+#[derive(Debug)]
+pub(crate) struct Adoption {
+    env: Env,
+    images: Arc<Images>,
+    networks: Arc<Networks>,
+    table: Arc<ContainerTable>,
+    links: Arc<Links>,
+    directories: Arc<Directories>,
+    contents: Arc<Contents>,
+    api_socket: Arc<ApiSocket>,
+    store: Arc<ContainerStore>,
+    logs: Arc<ContainerLogs>,
+    health_checks: Arc<HealthChecks>,
+    cleanup: Arc<Cleanup>,
+    commits: Arc<ContainerCommits>,
+}
+
+impl Adoption {
+    pub(crate) fn new(
+        shared: &Dependencies,
+        logs: &Arc<ContainerLogs>,
+        health_checks: &Arc<HealthChecks>,
+        cleanup: &Arc<Cleanup>,
+        commits: &Arc<ContainerCommits>,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            env: shared.env.clone(),
+            images: shared.images.clone(),
+            networks: shared.networks.clone(),
+            table: shared.table.clone(),
+            links: shared.links.clone(),
+            directories: shared.directories.clone(),
+            contents: shared.contents.clone(),
+            api_socket: shared.api_socket.clone(),
+            store: shared.store.clone(),
+            logs: logs.clone(),
+            health_checks: health_checks.clone(),
+            cleanup: cleanup.clone(),
+            commits: commits.clone(),
+        })
+    }
+
     /// Registers the containers that a previous daemon left, and restores their networks.
     pub(crate) async fn adopt(self: &Arc<Self>, records: &[Record]) -> Result<(), EngineError> {
         for image in self.images.store.unreadable() {
@@ -23,8 +77,8 @@ impl Containers {
         }
         let (mut live, mut rest) = (BTreeSet::new(), Vec::new());
         let now = self.env.now().as_nanos();
-        let (containers, known) = (Arc::clone(self), records.to_vec());
-        let all = self.env.spawn_blocking("containers", move || containers.all_found(&known)).await??;
+        let (this, known) = (Arc::clone(self), records.to_vec());
+        let all = self.env.spawn_blocking("containers", move || this.all_found(&known)).await??;
         for FoundContainer { stored: StoredContainer { info, ended }, damage } in all {
             let record = records.iter().find(|record| record.id == info.id);
             let (state, end) = found(&info, ended, record, now);
@@ -38,21 +92,21 @@ impl Containers {
             let damage = damage.map(Arc::new);
             let container = self.table.insert_found(Container { damage, ..Container::new(info, state) });
             if let Some(end) = end {
-                self.note_end(&container, end);
+                self.store.record_exit(&container, end);
             }
             let pid = container.state.get().pid.and_then(|pid| i32::try_from(pid).ok());
             // The container of a task keeps its address until it is removed.
             if pid.is_some() || container.info.standalone.is_none() {
                 self.networks.local.hold(&container.info.networks);
             }
-            self.thaw_after_commit(&container).await;
+            self.commits.thaw_after_commit(&container).await;
             let Some(pid) = pid else {
                 rest.push(container);
                 continue;
             };
             if container.state.get().phase == Phase::Running {
-                self.watch_health(&container, true);
-                self.forward_log(&container);
+                self.health_checks.watch(&container, true);
+                self.logs.forward(&container);
             }
             let id = container.info.id.clone();
             match self.readopt(&container, pid).await {
@@ -64,10 +118,10 @@ impl Containers {
         }
         self.links.host.collect(&live).await?;
         for container in rest.iter().filter(|container| container.info.standalone.is_some()) {
-            self.settle_standalone(container).await;
+            self.cleanup.after_daemon_restart(container).await;
         }
-        let containers = Arc::clone(self);
-        Ok(self.env.spawn_blocking("leftovers", move || containers.sweep()).await?)
+        let this = Arc::clone(self);
+        Ok(self.env.spawn_blocking("leftovers", move || this.sweep()).await?)
     }
 
     /// Removes the mounts that belong to no container, and takes over the containers' API socket. Blocks.
@@ -135,7 +189,7 @@ mod tests {
     use skep_keeper::config::{ContainerConfig, LogConfig, ProcessConfig, RootFs};
 
     use super::*;
-    use crate::containers::creation::StoredHostSettings;
+    use crate::containers::model::host_settings::StoredHostSettings;
     use crate::containers::model::standalone::{StandaloneRecord, StoredNetwork};
 
     fn info(started: Option<bool>) -> ContainerInfo {
@@ -145,7 +199,7 @@ mod tests {
         let standalone = started.map(|started| {
             Box::new(StandaloneRecord {
                 stdin_stays_open: false,
-                restarts: crate::containers::standalone::Restarts::default(),
+                restarts: crate::containers::model::restart_policy::Restarts::default(),
                 requested: String::new(),
                 requested_config: String::new(),
                 config: ContainerConfig::new("one", root, ProcessConfig::new(["true"]), log),

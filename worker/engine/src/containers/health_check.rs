@@ -10,11 +10,14 @@ use std::time::Duration;
 
 use skep_runtime::Env;
 
+use super::dependencies::Dependencies;
 use super::model::health::{Health, HealthResult};
 use super::model::health_plan::HealthPlan;
-use crate::containers::Containers;
+use crate::containers::exec::run_program::ContainerExec;
 use crate::containers::model::container::Container;
 use crate::containers::model::state::{ContainerState, Phase};
+use crate::containers::store::records::ContainerStore;
+use crate::volumes::Volumes;
 
 /// How long a failed check waits for the keeper to report that the container has exited.
 const EXIT_REPORT_WAIT: Duration = Duration::from_secs(30);
@@ -22,13 +25,31 @@ const EXIT_REPORT_WAIT: Duration = Duration::from_secs(30);
 /// for longer than the time between two copies would never count.
 const FROZEN_REPEATS_MAX: usize = 2;
 
-impl Containers {
+/// Runs the health checks of containers.
+#[derive(Debug)]
+pub(crate) struct HealthChecks {
+    env: Env,
+    volumes: Arc<Volumes>,
+    store: Arc<ContainerStore>,
+    exec: Arc<ContainerExec>,
+}
+
+impl HealthChecks {
+    pub(crate) fn new(shared: &Dependencies, exec: &Arc<ContainerExec>) -> Arc<Self> {
+        Arc::new(Self {
+            env: shared.env.clone(),
+            volumes: shared.volumes.clone(),
+            store: shared.store.clone(),
+            exec: exec.clone(),
+        })
+    }
+
     /// Starts the checks of a running container. With `before`, a previous daemon has checked it already, and
     /// the first check runs at once.
-    pub(crate) fn watch_health(self: &Arc<Self>, container: &Arc<Container>, before: bool) {
+    pub(crate) fn watch(self: &Arc<Self>, container: &Arc<Container>, before: bool) {
         let Some(plan) = container.info.programs.health.clone() else { return };
         container.health.set(Some(Health::default()));
-        let (containers, env, container) = (Arc::downgrade(self), self.env.clone(), Arc::clone(container));
+        let (checks, env, container) = (Arc::downgrade(self), self.env.clone(), Arc::clone(container));
         let watching = async move {
             let started_ns = container.state.get().started_ns;
             let over = |state: &ContainerState| {
@@ -37,7 +58,7 @@ impl Containers {
             tokio::select! {
                 biased;
                 _ = container.state.wait_for(over) => {}
-                () = check(&containers, &env, &container, (&plan, before)) => {}
+                () = check(&checks, &env, &container, (&plan, before)) => {}
             }
         };
         self.env.spawn("health", watching).detach();
@@ -58,20 +79,23 @@ impl Containers {
 
     async fn check_once(&self, container: &Container, plan: &HealthPlan) -> HealthResult {
         let began_ns = self.env.now().as_nanos();
-        let (exit_code, output) = match self.run_in(&container.info.id, &plan.process, plan.timeout).await {
-            Ok(ended) => match ended.exit_code {
-                Some(code) => (code, ended.text()),
-                None => (-1, format!("Health check exceeded timeout ({:?}): {}", plan.timeout, ended.text())),
-            },
-            Err(error) => (-1, error.to_string()),
-        };
+        let (exit_code, output) =
+            match self.exec.run_in(&container.info.id, &plan.process, plan.timeout).await {
+                Ok(ended) => match ended.exit_code {
+                    Some(code) => (code, ended.text()),
+                    None => {
+                        (-1, format!("Health check exceeded timeout ({:?}): {}", plan.timeout, ended.text()))
+                    }
+                },
+                Err(error) => (-1, error.to_string()),
+            };
         HealthResult { began_ns, ended_ns: self.env.now().as_nanos(), exit_code, output }
     }
 }
 
 /// Runs until the engine is gone.
 async fn check(
-    containers: &Weak<Containers>,
+    checks: &Weak<HealthChecks>,
     env: &Env,
     container: &Container,
     (plan, before): (&HealthPlan, bool),
@@ -85,9 +109,9 @@ async fn check(
     loop {
         env.sleep(pause).await;
         container.state.wait_for(|state| !state.paused).await;
-        let Some(containers) = containers.upgrade() else { return };
+        let Some(checks) = checks.upgrade() else { return };
         let began = runs();
-        let result = containers.check_thawed(container, plan).await;
+        let result = checks.check_thawed(container, plan).await;
         if result.exit_code != 0 && container.state.get().pid.is_some_and(is_exiting) {
             // The exit made the check fail. Its report ends this loop, and is the real cause.
             env.sleep(EXIT_REPORT_WAIT).await;
@@ -96,7 +120,7 @@ async fn check(
         health.note(plan, result, began);
         container.health.set(Some(health.clone()));
         if health.status != status {
-            containers.announce(health.status.event(), container);
+            checks.store.announce(health.status.event(), container);
         }
         pause = plan.pause(health.status, runs());
     }

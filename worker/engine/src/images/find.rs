@@ -176,6 +176,26 @@ impl Images {
             }
         }
     }
+
+    /// Sets from where the engine gets images that no registry has; none outside a swarm.
+    pub fn set_swarm_images(&self, source: Option<std::sync::Arc<dyn SwarmImages>>) {
+        self.swarm.set(source);
+    }
+
+    /// Gets an image from other nodes; none if no other node has it. See [`SwarmImages::fetch`].
+    pub(crate) async fn image_of_swarm(
+        &self,
+        name: &str,
+        certain: bool,
+        progress: &Latest<String>,
+    ) -> Result<Option<Image>, EngineError> {
+        let Some(source) = self.swarm.get() else { return Ok(None) };
+        let fetched = source.fetch(name, certain, progress).await;
+        match fetched.map_err(|reason| EngineError::Fetch { image: name.to_owned(), reason })? {
+            Some(id) => self.find(&id.to_string()).await.map(Some),
+            None => Ok(None),
+        }
+    }
 }
 
 /// Whether the node has the very image that the name gives by its id. No registry has another version of it.

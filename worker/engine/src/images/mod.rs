@@ -1,6 +1,7 @@
 //! Gets the images of containers: from the node's store, a registry, or other nodes.
 
 mod find;
+pub(crate) mod merged_view;
 mod pulls;
 mod swarm_images;
 

@@ -4,10 +4,6 @@ use std::time::{Duration, Instant};
 
 use parking_lot::{Mutex, MutexGuard};
 
-use crate::containers::model::container::Container;
-use crate::containers::model::state::Phase;
-use crate::engine::Engine;
-
 /// The end of the lease, on the keeper's clock.
 #[derive(Debug)]
 pub(crate) struct Lease(Mutex<Clocks>);
@@ -30,7 +26,7 @@ impl Lease {
         self.clocks().until
     }
 
-    fn extend(&self, asked_at: Instant, length: Duration) -> Duration {
+    pub(crate) fn extend(&self, asked_at: Instant, length: Duration) -> Duration {
         let mut clocks = self.clocks();
         let (after, before) =
             (asked_at.duration_since(clocks.instant), clocks.instant.duration_since(asked_at));
@@ -47,27 +43,6 @@ impl Lease {
 impl Clocks {
     fn now(until: Option<Duration>) -> Self {
         Self { until, since_boot: skep_keeper::since_boot(), instant: Instant::now() }
-    }
-}
-
-impl Engine {
-    /// Lets leased containers run until `asked_at + length`. A lease is never shortened.
-    pub async fn renew_lease(&self, asked_at: Instant, length: Duration) {
-        let keeper = &self.containers.keeper;
-        let until = keeper.lease.extend(asked_at, length);
-        let depends =
-            |container: &Container| container.info.leased && container.state.get().phase != Phase::Exited;
-        // One that starts later takes the lease along.
-        if !self.containers.table.all().iter().any(|container| depends(container)) {
-            return;
-        }
-        let renew = || keeper.call(move |client| client.renew_lease(until));
-        // The first connection may be one that the keeper has closed.
-        if renew().await.is_err()
-            && let Err(error) = renew().await
-        {
-            tracing::warn!(%error, "the lease was not renewed; its containers are stopped when it expires");
-        }
     }
 }
 

@@ -9,9 +9,6 @@ use crate::containers::logs::read::LogRequest;
 use crate::engine::Engine;
 use crate::error::EngineError;
 
-/// Takes the calls that the node's API answers, each with the line to the caller.
-pub type ApiCalls = tokio::sync::mpsc::Sender<(NodeCall, Duplex<CallPiece>)>;
-
 impl Engine {
     /// Serves a call until it is done or the caller has gone.
     pub(crate) async fn serve(self: &Arc<Self>, call: NodeCall, mut line: Duplex<CallPiece>) {
@@ -43,7 +40,7 @@ impl Engine {
     ) -> Result<(), EngineError> {
         let LogQuery { since_ns, until_ns, tail, follow } = query;
         let request = LogRequest { since_ns, until_ns, tail, follow };
-        let mut lines = self.containers.logs(&self.containers.table.id_for(task), request).await?;
+        let mut lines = self.containers.logs.read(&self.containers.table.id_for(task), request).await?;
         if line.outgoing.send(CallPiece::Begun).await.is_err() {
             return Ok(());
         }
@@ -66,7 +63,7 @@ impl Engine {
         spec: &ExecSpec,
         line: &mut Duplex<CallPiece>,
     ) -> Result<(), EngineError> {
-        let mut own = self.containers.exec(&self.containers.table.id_for(task), spec).await?;
+        let mut own = self.containers.exec.exec(&self.containers.table.id_for(task), spec).await?;
         if line.outgoing.send(CallPiece::Begun).await.is_err() {
             return Ok(());
         }

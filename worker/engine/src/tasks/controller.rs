@@ -17,15 +17,15 @@ use skep_model::{
 use skep_runtime::Latest;
 
 use super::connections::connections;
-use super::executor::temporary;
 use super::listening::{OpenPorts, PortWatch};
-use super::project_files::Copies;
+use super::project_files::ProjectFileCopies;
 use super::readiness::Readiness;
 use super::task_spec;
 use crate::containers::Containers;
-use crate::containers::creation::{Described, Launch, Order, with_image_volumes};
+use crate::containers::creation::{ContainerRequest, PreparedContainer, with_image_volumes};
 use crate::containers::model::container::{Container, ContainerInfo};
 use crate::containers::model::health::HealthStatus;
+use crate::containers::model::host_settings::Launch;
 use crate::containers::model::state::{ContainerState, Phase};
 use crate::containers::secrets::{ContentError, ContentFile};
 use crate::engine::Engine;
@@ -40,8 +40,6 @@ use crate::networks::ports::chosen;
 const HOOKS_DONE: &str = "hooked";
 /// Marks a container that clients could not reach yet. Only such a one is stopped because nothing listens.
 const NOT_READY: &str = "not-ready";
-/// How much later than the owner of a network namespace the tasks that share it may be told to stop.
-const SHARER_STOP_DELAY: Duration = Duration::from_secs(3);
 
 /// Drives the container of a task.
 #[derive(Debug)]
@@ -99,20 +97,6 @@ impl ContainerController {
         self.containers.table.get(&self.containers.table.id_for(self.assignment.network_of?))
     }
 
-    /// Lets the tasks that share this one's network namespace stop first, so that they can still reach others. Managers
-    /// stop them together with this one.
-    async fn until_sharers_have_stopped(&self) {
-        for sharer in self.containers.table.tasks_sharing_network(&self.id) {
-            let stopped = sharer.state.wait_for(|state| state.phase != Phase::Running);
-            // One that is still running then has lost its managers.
-            let _ = self
-                .engine
-                .env
-                .timeout(Duration::from_millis(sharer.info.stop_grace_ms) + SHARER_STOP_DELAY, stopped)
-                .await;
-        }
-    }
-
     /// Waits for the container whose network namespace this one is to share, if any. If that has ended, managers are
     /// about to replace this task.
     async fn until_network_owner_runs(&self) -> Result<(), ControllerError> {
@@ -146,26 +130,37 @@ impl ContainerController {
             return Ok(());
         }
         let mut image = self.image().await?;
-        let copies = Copies::obtain(&self.engine.images, &self.assignment, &self.progress);
+        let copies = ProjectFileCopies::obtain(&self.engine.images, &self.assignment, &self.progress);
         let copies = Box::pin(copies).await.map_err(temporary)?;
         image.config.volumes.retain(|path| !copies.cover(path));
         self.until_network_owner_runs().await?;
         self.engine.volume_data().check_task(&self.assignment.data).await.map_err(rejected)?;
-        let _turn = self.containers.making.acquire().await.map_err(|_| temporary(EngineError::Stopped))?;
+        let _turn = self
+            .containers
+            .processes
+            .start_permits
+            .acquire()
+            .await
+            .map_err(|_| temporary(EngineError::Stopped))?;
         // Another node may have room.
         check_room(&self.engine.data_root).map_err(|error| ControllerError::Rejected(error.to_string()))?;
         Box::pin(self.make(&image, copies, may_put_off)).await
     }
 
     /// Creates the container and its process, which waits to be started.
-    async fn make(&self, image: &Image, copies: Copies, may_put_off: bool) -> Result<(), ControllerError> {
+    async fn make(
+        &self,
+        image: &Image,
+        copies: ProjectFileCopies,
+        may_put_off: bool,
+    ) -> Result<(), ControllerError> {
         let (spec, files) = self.on_node()?;
         let mut spec = with_image_volumes(spec, &image.config).map_err(|error| rejected(error.into()))?;
         let data = self.engine.volume_data();
         let reused = data.reused(self.in_slot(), &spec, image.id.to_string()).await.map_err(temporary)?;
         reused.mount_in(&mut spec);
         let described = self.describe(spec, image).await.map_err(rejected)?;
-        let Described { mut info, launch, spec } = copies.mount_in(described, &self.containers);
+        let PreparedContainer { mut info, launch, spec } = copies.mount_in(described, &self.containers);
         if reused.may_change && may_put_off {
             self.is_put_off.store(true, Ordering::Relaxed);
             return Ok(());
@@ -173,18 +168,18 @@ impl ContainerController {
         info.mounts.iter_mut().for_each(|mount| mount.anonymous |= reused.names.contains_key(&mount.target));
         // An earlier attempt may have left parts of the container.
         if self.container().is_some() {
-            self.containers.destroy(&self.id, true).await.map_err(temporary)?;
+            self.containers.cleanup.destroy(&self.id, true).await.map_err(temporary)?;
         }
         let container = self.containers.table.insert(self.connected(info)?, ContainerState::default());
         if let Err(error) = self.create(&container, (spec, launch), files).await {
-            if let Err(error) = self.containers.destroy(&self.id, true).await {
+            if let Err(error) = self.containers.cleanup.destroy(&self.id, true).await {
                 tracing::warn!(container = self.id, %error, "cannot remove a container that could not be created");
             }
             return Err(rejected(error));
         }
         // It may have been killed already.
         container.state.update(|state| state.phase = state.phase.max(Phase::Created));
-        self.containers.announce("create", &container);
+        self.containers.store.announce("create", &container);
         Ok(())
     }
 
@@ -211,9 +206,9 @@ impl ContainerController {
         Ok((spec, files))
     }
 
-    async fn describe(&self, spec: ContainerSpec, image: &Image) -> Result<Described, EngineError> {
+    async fn describe(&self, spec: ContainerSpec, image: &Image) -> Result<PreparedContainer, EngineError> {
         let (task, layers) = (&self.assignment.spec.task, self.engine.images.layers(image).await?);
-        self.containers.describe(Order {
+        self.containers.factory.describe(ContainerRequest {
             id: self.id.clone(),
             name: self.assignment.container_name(),
             spec,
@@ -259,15 +254,15 @@ impl ContainerController {
         (spec, mut launch): (ContainerSpec, Launch),
         files: Vec<ContentFile>,
     ) -> Result<(), EngineError> {
-        let early = self.containers.begin_network(&container.info, &launch);
-        self.containers.write_new(container.info.clone(), spec).await?;
+        let early = self.containers.launcher.begin_network(&container.info, &launch);
+        self.containers.factory.create(container.info.clone(), spec).await?;
         if !files.is_empty() {
             let (containers, id) = (Arc::clone(&self.containers), self.id.clone());
             let write = move || containers.contents.write(&id, &files);
             let contents = self.engine.env.spawn_blocking("secrets", write).await??;
             launch.config.mounts.extend(contents.into_iter().map(KeeperMount::Bind));
         }
-        self.containers.launch(container, launch, early).await
+        self.containers.launcher.launch(container, launch, early).await
     }
 
     /// None if the task has no ports to wait for, or no process.
@@ -308,7 +303,7 @@ impl ContainerController {
             let ran = tokio::select! {
                 biased;
                 _ = container.state.wait_for(|state| state.phase == Phase::Exited) => return Ok(()),
-                ran = self.containers.run_hook(container, hook) => ran,
+                ran = self.containers.exec.run_hook(container, hook) => ran,
             };
             if let Err(reason) = ran {
                 return Err(self
@@ -353,7 +348,7 @@ impl ContainerController {
         reason: &str,
     ) -> Result<ControllerError, ControllerError> {
         let grace = Duration::from_millis(container.info.stop_grace_ms);
-        self.containers.end_process(container, grace).await.map_err(temporary)?;
+        self.containers.processes.stop(container, grace).await.map_err(temporary)?;
         let exit_code = container.state.get().exit_code;
         let reason = match exit_code.unwrap_or_default() {
             0 => format!("task: {reason}"),
@@ -389,7 +384,11 @@ impl Controller for ContainerController {
             if self.assignment.expected_ports.must_listen {
                 self.containers.directories.of(&self.id).mark(NOT_READY).map_err(temporary)?;
             }
-            self.containers.run_process(&container).await.map_err(|error| start_error(error, &container))?;
+            self.containers
+                .processes
+                .start(&container)
+                .await
+                .map_err(|error| start_error(error, &container))?;
         }
         self.run_hooks(&container).await?;
         if container.info.programs.health.is_some() {
@@ -426,17 +425,17 @@ impl Controller for ContainerController {
         let Some(container) = self.container() else { return Ok(()) };
         let grace = Duration::from_millis(container.info.stop_grace_ms);
         let stopped = match container.state.get().phase {
-            Phase::Making => self.containers.destroy(&self.id, true).await,
+            Phase::Making => self.containers.cleanup.destroy(&self.id, true).await,
             _ => {
-                self.until_sharers_have_stopped().await;
-                self.containers.end_process(&container, grace).await
+                self.containers.processes.until_sharers_have_stopped(&self.id).await;
+                self.containers.processes.stop(&container, grace).await
             }
         };
         stopped.map_err(temporary)
     }
 
     async fn remove(&self) -> Result<(), ControllerError> {
-        self.containers.destroy(&self.id, true).await.map_err(temporary)
+        self.containers.cleanup.destroy(&self.id, true).await.map_err(temporary)
     }
 
     async fn status(&self) -> Option<ContainerStatus> {
@@ -447,7 +446,7 @@ impl Controller for ContainerController {
 
     async fn log_tail(&self) -> Vec<String> {
         let Some(container) = self.made() else { return Vec::new() };
-        self.containers.log_tail(&container).await.unwrap_or_else(|error| {
+        self.containers.logs.log_tail(&container).await.unwrap_or_else(|error| {
             tracing::debug!(container = self.id, %error, "the last lines of its output cannot be read");
             Vec::new()
         })
@@ -484,4 +483,9 @@ fn start_error(error: EngineError, container: &Container) -> ControllerError {
         }
         other => temporary(other),
     }
+}
+
+/// An error that may not come again at the next attempt.
+pub(crate) fn temporary(error: impl Into<EngineError>) -> ControllerError {
+    ControllerError::Temporary(error.into().to_string())
 }

@@ -15,11 +15,10 @@ use skep_model::{
 use skep_runtime::Duplex;
 
 use crate::engine::Engine;
-use crate::error::EngineError;
 use crate::host::disk_space::DiskSpace;
 use crate::host::facts::read_host_facts;
-use crate::tasks::controller::ContainerController;
-use crate::volumes::Report;
+use crate::tasks::controller::{ContainerController, temporary};
+use crate::volumes::VolumeReport;
 
 /// Delay before changed volumes are reported: they come and go together with a service's tasks, so that one
 /// report covers all.
@@ -32,15 +31,15 @@ const DISK_PERIOD: Duration = Duration::from_secs(2);
 pub struct EngineExecutor {
     engine: Arc<Engine>,
     data_path: Option<Ipv4Addr>,
-    described: Arc<Mutex<Described>>,
+    described: Arc<Mutex<LastDescription>>,
 }
 
 /// The values in the last description that can change.
 #[derive(Clone, Debug, Default)]
-struct Described {
+struct LastDescription {
     /// The key for encrypted networks.
     key: Option<TunnelKey>,
-    volumes: Report,
+    volumes: VolumeReport,
     labels: Labels,
     disk_full: bool,
     leaving: bool,
@@ -58,7 +57,7 @@ impl EngineExecutor {
         DiskSpace::of(&self.engine.data_root).is_ok_and(|room| room.counts_as_full(before))
     }
 
-    fn described(&self) -> parking_lot::MutexGuard<'_, Described> {
+    fn described(&self) -> parking_lot::MutexGuard<'_, LastDescription> {
         self.described.lock()
     }
 }
@@ -70,9 +69,9 @@ impl Executor for EngineExecutor {
         let volumes = self.engine.volumes.report().get();
         let before = self.described().disk_full;
         let disk_full = self.disk_full(before);
-        let leaving = self.engine.containers.leaving.begun.get();
+        let leaving = self.engine.containers.processes.leaving.begun.get();
         let labels = self.engine.labels.get();
-        *self.described() = Described {
+        *self.described() = LastDescription {
             key: Some(key),
             volumes: volumes.clone(),
             labels: labels.clone(),
@@ -123,7 +122,8 @@ impl Executor for EngineExecutor {
                 self.engine.volume_data().make_room().await;
             }
         };
-        let leaving = self.engine.containers.leaving.begun.wait_for(|leaving| *leaving != described.leaving);
+        let leaving =
+            self.engine.containers.processes.leaving.begun.wait_for(|leaving| *leaving != described.leaving);
         tokio::select! {
             biased;
             _ = leaving => {}
@@ -164,7 +164,7 @@ impl Executor for EngineExecutor {
             tasks.iter().map(|task| self.engine.containers.table.id_for(*task)).collect();
         for container in self.engine.containers.table.all() {
             if container.info.task.is_some() && !wanted.contains(&container.info.id) {
-                self.engine.containers.destroy(&container.info.id, true).await.map_err(temporary)?;
+                self.engine.containers.cleanup.destroy(&container.info.id, true).await.map_err(temporary)?;
             }
         }
         Ok(())
@@ -201,9 +201,4 @@ impl EngineExecutor {
             (network.id, EndpointNetwork { subnet6, ..network.clone() })
         }));
     }
-}
-
-/// An error that may not come again at the next attempt.
-pub(crate) fn temporary(error: impl Into<EngineError>) -> ControllerError {
-    ControllerError::Temporary(error.into().to_string())
 }

@@ -19,5 +19,4 @@ mod readiness;
 mod readiness_test;
 mod task_spec;
 
-pub use calls::ApiCalls;
 pub use executor::EngineExecutor;

@@ -18,7 +18,8 @@ impl Engine {
         line: &mut Duplex<CallPiece>,
     ) -> Result<(), EngineError> {
         let container = self.containers.table.find(&self.containers.table.id_for(task))?;
-        let Console { mut output, input, .. } = self.containers.console_of(&container, true, false).await?;
+        let Console { mut output, input, .. } =
+            self.containers.consoles.console_of(&container, true, false).await?;
         let Duplex { incoming, outgoing } = line;
         // Sending fails only if the client has gone or the command has ended, and either ends the call.
         let _ = outgoing.send(CallPiece::Begun).await;
@@ -32,7 +33,7 @@ impl Engine {
                     }
                     (CallPiece::InputEnd, _) => input = None,
                     (CallPiece::Resize { rows, columns }, _) => {
-                        drop(self.containers.resize(&container.info.id, rows, columns).await)
+                        drop(self.containers.consoles.resize(&container.info.id, rows, columns).await)
                     }
                     _ => {}
                 }

@@ -7,15 +7,15 @@ use skep_model::{ImageMount, ProjectFile, TaskAssignment};
 use skep_runtime::Latest;
 
 use crate::containers::Containers;
-use crate::containers::creation::Described;
+use crate::containers::creation::PreparedContainer;
 use crate::containers::standalone::mount_image;
 use crate::error::EngineError;
 use crate::images::Images;
 
 /// The mounts, each with its image and the layers of that.
-pub(super) struct Copies(Vec<(ImageMount, (Image, Vec<PathBuf>))>);
+pub(super) struct ProjectFileCopies(Vec<(ImageMount, (Image, Vec<PathBuf>))>);
 
-impl Copies {
+impl ProjectFileCopies {
     /// Finds the images on this node or on others. No registry is asked.
     pub(super) async fn obtain(
         images: &Images,
@@ -48,7 +48,11 @@ impl Copies {
         self.0.iter().any(|(mount, _)| Path::new(&mount.target) == Path::new("/").join(target))
     }
 
-    pub(super) fn mount_in(self, mut container: Described, containers: &Containers) -> Described {
+    pub(super) fn mount_in(
+        self,
+        mut container: PreparedContainer,
+        containers: &Containers,
+    ) -> PreparedContainer {
         let directory = containers.directories.of(&container.info.id);
         self.0.into_iter().for_each(|(mount, image)| mount_image(&mut container, &directory, &mount, image));
         container

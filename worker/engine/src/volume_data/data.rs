@@ -9,13 +9,13 @@ use skep_model::{BoundVolume, DataId, validate_volume_name};
 use skep_snapshot::{Roots, Stop};
 
 use super::writers::Writers;
+use crate::containers::api_socket::DOCKER;
 use crate::containers::model::container::Container;
 use crate::containers::model::state::Phase;
-use crate::containers::mounts::api_socket::DOCKER;
 use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
 use crate::host::disk_space::DiskSpace;
-use crate::volumes::{Closed, Gates, Volume, Volumes};
+use crate::volumes::{ClosedGates, Gates, Volume, Volumes};
 
 pub(super) type Result<T> = std::result::Result<T, EngineError>;
 
@@ -33,16 +33,16 @@ pub struct VolumeData {
 
 /// The two kinds of copies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Shelf {
+pub(super) enum CopyKind {
     Mirrors,
     Replicas,
 }
 
 /// The directory of a mirror or a replica, which nobody else uses while this exists.
 #[derive(Debug)]
-pub(super) struct Turn {
+pub(super) struct LockedCopy {
     pub(super) directory: PathBuf,
-    _closed: Closed,
+    _closed: ClosedGates,
 }
 
 struct CancelOnDrop(Stop);
@@ -62,8 +62,8 @@ impl VolumeData {
     ) -> Result<Self> {
         let data = Self { volumes, writers, table, turns: Arc::default() };
         let finish = |data: &Self, _: &Stop| {
-            for key in data.keys(Shelf::Replicas) {
-                if let Err(error) = data.finish_promotion(&data.shelf(Shelf::Replicas).join(&key)) {
+            for key in data.keys(CopyKind::Replicas) {
+                if let Err(error) = data.finish_promotion(&data.directory(CopyKind::Replicas).join(&key)) {
                     tracing::warn!(key, %error, "cannot finish turning a copy into volumes");
                 }
             }
@@ -75,10 +75,10 @@ impl VolumeData {
 
     /// Removes the mirrors and replicas with other keys. It waits for those that are in use.
     pub async fn keep_only(&self, mirrors: &BTreeSet<String>, replicas: &BTreeSet<String>) {
-        for (shelf, kept) in [(Shelf::Mirrors, mirrors), (Shelf::Replicas, replicas)] {
-            let keys = self.blocking(move |data, _| Ok(data.keys(shelf))).await.unwrap_or_default();
+        for (kind, kept) in [(CopyKind::Mirrors, mirrors), (CopyKind::Replicas, replicas)] {
+            let keys = self.blocking(move |data, _| Ok(data.keys(kind))).await.unwrap_or_default();
             for key in keys.iter().filter(|key| !kept.contains(*key)) {
-                if let Err(error) = self.remove(shelf, key).await {
+                if let Err(error) = self.remove(kind, key).await {
                     tracing::warn!(key, %error, "cannot remove a copy of volumes that is no longer needed");
                 }
             }
@@ -96,8 +96,8 @@ impl VolumeData {
 
     /// Blocks.
     pub(super) fn drop_idle_mirrors(&self) -> Result<()> {
-        for key in self.keys(Shelf::Mirrors) {
-            if let Some(Ok(turn)) = self.turn(Shelf::Mirrors, &key).now_or_never() {
+        for key in self.keys(CopyKind::Mirrors) {
+            if let Some(Ok(turn)) = self.lock_copy(CopyKind::Mirrors, &key).now_or_never() {
                 self.volumes.discard(&turn.directory)?;
             }
         }
@@ -177,8 +177,8 @@ impl VolumeData {
         Ok(())
     }
 
-    async fn remove(&self, shelf: Shelf, key: &str) -> Result<()> {
-        let turn = self.turn(shelf, key).await?;
+    async fn remove(&self, kind: CopyKind, key: &str) -> Result<()> {
+        let turn = self.lock_copy(kind, key).await?;
         self.blocking(move |data, _| {
             let turn = turn;
             data.finish_promotion(&turn.directory)?;
@@ -187,23 +187,23 @@ impl VolumeData {
         .await
     }
 
-    pub(super) async fn turn(&self, shelf: Shelf, key: &str) -> Result<Turn> {
+    pub(super) async fn lock_copy(&self, kind: CopyKind, key: &str) -> Result<LockedCopy> {
         if !(1..=255).contains(&key.len()) || key.contains(['/', '\0']) || key == "." || key == ".." {
             return Err(EngineError::Invalid(format!("{key:?} cannot be the name of a copy's directory")));
         }
-        let closed = self.turns.close(&[format!("{shelf:?}/{key}")]).await;
-        Ok(Turn { directory: self.shelf(shelf).join(key), _closed: closed })
+        let closed = self.turns.close(&[format!("{kind:?}/{key}")]).await;
+        Ok(LockedCopy { directory: self.directory(kind).join(key), _closed: closed })
     }
 
-    fn shelf(&self, shelf: Shelf) -> PathBuf {
-        self.volumes.root().join(match shelf {
-            Shelf::Mirrors => ".mirrors",
-            Shelf::Replicas => ".replicas",
+    fn directory(&self, kind: CopyKind) -> PathBuf {
+        self.volumes.root().join(match kind {
+            CopyKind::Mirrors => ".mirrors",
+            CopyKind::Replicas => ".replicas",
         })
     }
 
-    fn keys(&self, shelf: Shelf) -> Vec<String> {
-        let entries = std::fs::read_dir(self.shelf(shelf)).into_iter().flatten().flatten();
+    fn keys(&self, kind: CopyKind) -> Vec<String> {
+        let entries = std::fs::read_dir(self.directory(kind)).into_iter().flatten().flatten();
         entries.filter_map(|entry| entry.file_name().into_string().ok()).collect()
     }
 

@@ -16,8 +16,8 @@ use skep_runtime::Env;
 
 use super::data::Result;
 use super::writers::Writers;
-use super::{PointOptions, Sending, Sent, Source, VolumeData};
-use crate::containers::exec::run_program::Ended;
+use super::{PointOptions, SendRequest, Sent, Source, VolumeData};
+use crate::containers::exec::run_program::ProgramResult;
 use crate::containers::model::container::ContainerInfo;
 use crate::containers::model::state::{ContainerState, Phase};
 use crate::containers::store::table::ContainerTable;
@@ -30,9 +30,9 @@ struct Calls(Mutex<Vec<String>>);
 
 #[async_trait]
 impl Writers for Calls {
-    async fn run(&self, id: &str, process: &ProcessConfig, _: Duration) -> Result<Ended> {
+    async fn run(&self, id: &str, process: &ProcessConfig, _: Duration) -> Result<ProgramResult> {
         self.0.lock().push(format!("run {id}"));
-        let mut ended = Ended::default();
+        let mut ended = ProgramResult::default();
         ended.exit_code = process.args[0].parse().ok();
         Ok(ended)
     }
@@ -109,7 +109,7 @@ impl Node {
         label: &str,
     ) -> (Result<Sent>, Result<()>) {
         let ((ours, theirs), volumes) = (UnixStream::pair().unwrap(), group());
-        let sending = Sending { key: "k", volumes: &volumes, source, label };
+        let sending = SendRequest { key: "k", volumes: &volumes, source, label };
         tokio::join!(self.data.send(sending, ours, Arc::default()), to.data.receive("k", &volumes, theirs))
     }
 }

@@ -29,4 +29,4 @@ pub use data::VolumeData;
 pub use point::{Point, PointOptions};
 pub use skep_snapshot::{Progress, Sent};
 pub use staging::Staging;
-pub use transfer::{Sending, Source};
+pub use transfer::{SendRequest, Source};

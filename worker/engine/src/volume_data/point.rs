@@ -8,10 +8,10 @@ use skep_keeper::config::ProcessConfig;
 use skep_snapshot::{Mirror, Roots, Stop};
 
 use super::VolumeData;
-use super::data::{Result, Shelf, Turn};
+use super::data::{CopyKind, LockedCopy, Result};
 use crate::containers::model::state::Phase;
 use crate::error::EngineError;
-use crate::volumes::Closed;
+use crate::volumes::ClosedGates;
 
 /// How a point in time is taken.
 #[derive(Clone, Debug)]
@@ -27,7 +27,7 @@ pub struct PointOptions {
 /// Copies of volumes as they were at one moment. They stay unchanged while this exists.
 #[derive(Debug)]
 pub struct Point {
-    pub(super) turn: Arc<Turn>,
+    pub(super) turn: Arc<LockedCopy>,
     pub(super) roots: Roots,
     trees: PathBuf,
     taken_at: SystemTime,
@@ -63,7 +63,7 @@ impl VolumeData {
         volumes: &[String],
         options: &PointOptions,
     ) -> Result<Point> {
-        let turn = self.turn(Shelf::Mirrors, key).await?;
+        let turn = self.lock_copy(CopyKind::Mirrors, key).await?;
         let sources = self.roots(volumes)?;
         for (command, volume) in &options.before {
             let mounted = volume.as_ref().map_or(volumes, std::slice::from_ref);
@@ -112,7 +112,7 @@ impl VolumeData {
         &self,
         mirror: &mut Mirror,
         volumes: &[String],
-        closed: Closed,
+        closed: ClosedGates,
         limit: Duration,
         stop: &Stop,
     ) -> Result<(SystemTime, Duration)> {

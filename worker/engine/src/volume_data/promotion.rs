@@ -13,8 +13,8 @@ use skep_model::{BoundVolume, DataId, Labels};
 use skep_snapshot::Replica;
 
 use super::VolumeData;
-use super::data::{Result, Shelf, are_unrelated};
-use super::transfer::{IDS, Note};
+use super::data::{CopyKind, Result, are_unrelated};
+use super::transfer::{CopyMetadata, IDS};
 use crate::error::EngineError;
 use crate::volumes::{KEPT_FROM, Replacement, rename_synced, write_synced};
 
@@ -25,15 +25,15 @@ struct Promotion {
     order: String,
     label: String,
     aside_suffix: String,
-    volumes: Note,
+    volumes: CopyMetadata,
     /// What each of the volumes is made of. Version 0.4.0 did not write it.
     #[serde(default)]
-    parts: BTreeMap<String, Part>,
+    parts: BTreeMap<String, PromotedTree>,
 }
 
 /// One tree of a copy.
 #[derive(Debug, Serialize, Deserialize)]
-struct Part {
+struct PromotedTree {
     tree: String,
     #[serde(with = "crate::volumes::as_text")]
     id: DataId,
@@ -54,7 +54,7 @@ impl VolumeData {
         order: &str,
         aside_suffix: &str,
     ) -> Result<String> {
-        let turn = self.turn(Shelf::Replicas, key).await?;
+        let turn = self.lock_copy(CopyKind::Replicas, key).await?;
         let volumes: Vec<String> = wanted.iter().map(|volume| volume.name.clone()).collect();
         let closed = self.volumes.gates.close(&volumes).await;
         let (wanted, label) = (wanted.to_vec(), label.map(str::to_owned));
@@ -69,7 +69,7 @@ impl VolumeData {
                 return Ok(done.label);
             }
             let (label, mut note, mut rest) = whole_copy(&turn.directory, &volumes, label.as_deref())?;
-            let (store, mut labels, mut parts) = (&data.volumes.store, Note::new(), BTreeMap::new());
+            let (store, mut labels, mut parts) = (&data.volumes.store, CopyMetadata::new(), BTreeMap::new());
             for (volume, mut part) in wanted.iter().zip(take_parts(&wanted, &mut rest)?) {
                 data.check_target(&volume.name)?;
                 data.volumes.check_aside(&volume.name, &aside_suffix)?;
@@ -87,7 +87,7 @@ impl VolumeData {
                     name = store.free_name(&name, "-copy")?;
                 }
                 labels.insert(name.clone(), Labels::from([(KEPT_FROM.to_owned(), part.tree.clone())]));
-                parts.insert(name, Part { id: store.known_or_new(part.id), ..part });
+                parts.insert(name, PromotedTree { id: store.known_or_new(part.id), ..part });
             }
             let promotion = Promotion { order, label, aside_suffix, volumes: labels, parts };
             write_synced(&turn.directory.join(RECORD), &promotion)?;
@@ -135,7 +135,7 @@ fn whole_copy(
     directory: &Path,
     volumes: &[String],
     wanted: Option<&str>,
-) -> Result<(String, Note, Vec<Part>)> {
+) -> Result<(String, CopyMetadata, Vec<PromotedTree>)> {
     let names = volumes.join(", ");
     let none = || EngineError::State(format!("this node has no whole copy of {names}"));
     if !directory.exists() {
@@ -150,19 +150,20 @@ fn whole_copy(
         )));
     }
     // The note is from another node: it must not decide which volumes are replaced.
-    let mut note: Note = serde_json::from_slice(&whole.note).unwrap_or_default();
+    let mut note: CopyMetadata = serde_json::from_slice(&whole.note).unwrap_or_default();
     let ids = note.remove(IDS).unwrap_or_default();
     let id_of = |tree: &str| ids.get(tree).and_then(|id| id.parse::<DataId>().ok()).unwrap_or_default();
-    let parts = trees.into_iter().map(|tree| Part { tree: tree.to_owned(), id: id_of(tree) }).collect();
+    let parts =
+        trees.into_iter().map(|tree| PromotedTree { tree: tree.to_owned(), id: id_of(tree) }).collect();
     Ok((whole.label.clone(), note, parts))
 }
 
 /// Takes the tree for each volume. Its history counts before its name, because it may have been renamed.
-fn take_parts(wanted: &[BoundVolume], rest: &mut Vec<Part>) -> Result<Vec<Part>> {
-    let mut found: Vec<Option<Part>> = wanted.iter().map(|_| None).collect();
+fn take_parts(wanted: &[BoundVolume], rest: &mut Vec<PromotedTree>) -> Result<Vec<PromotedTree>> {
+    let mut found: Vec<Option<PromotedTree>> = wanted.iter().map(|_| None).collect();
     for (by_history, by_name) in [(true, true), (true, false), (false, true)] {
         for (volume, own) in wanted.iter().zip(&mut found).filter(|(_, own)| own.is_none()) {
-            let fits = |part: &Part| {
+            let fits = |part: &PromotedTree| {
                 let are_known = volume.id.is_known() && part.id.is_known();
                 let likeness = (are_known, part.tree == volume.name);
                 likeness == (by_history, by_name) && !are_unrelated(volume.id, part.id)

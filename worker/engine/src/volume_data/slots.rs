@@ -10,20 +10,20 @@ use super::data::Result;
 use crate::containers::model::container::Container;
 use crate::containers::model::state::Phase;
 use crate::volumes::stored_mount::StoredMount;
-use crate::volumes::{ANONYMOUS, Owner, Unwritten, Volume};
+use crate::volumes::{ANONYMOUS, InitialContent, Owner, Volume};
 
 const SERVICE_LABEL: &str = "com.docker.swarm.service.name";
 
 /// The existing volumes that a task mounts in place of anonymous ones.
 #[derive(Debug, Default)]
-pub(crate) struct Reused {
+pub(crate) struct ReusedVolumes {
     /// By the path in the container.
     pub(crate) names: BTreeMap<String, String>,
     /// Whether one was passed over as unwritten, although a running container can still write it.
     pub(crate) may_change: bool,
 }
 
-impl Reused {
+impl ReusedVolumes {
     pub(crate) fn mount_in(&self, spec: &mut ContainerSpec) {
         for mount in &mut spec.mounts {
             if let (MountKind::Volume(volume), Some(name)) = (&mut mount.kind, self.names.get(&mount.target))
@@ -82,16 +82,16 @@ impl VolumeData {
         task: AdoptedTask,
         spec: &ContainerSpec,
         image_id: String,
-    ) -> Result<Reused> {
+    ) -> Result<ReusedVolumes> {
         let anonymous = spec.mounts.iter().filter(|mount| {
             matches!(&mount.kind, MountKind::Volume(volume) if volume.name.is_empty() && volume.options.is_empty())
         });
         let targets: Vec<String> = anonymous.map(|mount| mount.target.clone()).collect();
         if targets.is_empty() {
-            return Ok(Reused::default());
+            return Ok(ReusedVolumes::default());
         }
         self.blocking(move |data, _| {
-            let mut reused = Reused::default();
+            let mut reused = ReusedVolumes::default();
             for target in targets {
                 let mut bound =
                     task.data.volumes.iter().filter(|own| Path::new(&own.target) == Path::new(&target));
@@ -129,10 +129,10 @@ impl VolumeData {
     }
 
     /// The keeper fills volumes before the start. If a power cut has lost the time of that, every file counts as written.
-    fn filling(&self, container: &Container) -> Unwritten {
+    fn filling(&self, container: &Container) -> InitialContent {
         let state = container.state.get();
         let filled_ns = if state.phase == Phase::Created { self.volumes.now_ns() } else { state.started_ns };
-        Unwritten { image_id: container.info.image_id.clone(), filled_ns }
+        InitialContent { image_id: container.info.image_id.clone(), filled_ns }
     }
 }
 

@@ -7,13 +7,13 @@ use std::sync::Arc;
 use skep_model::Labels;
 use skep_snapshot::{Offer, Progress, Replica, Roots, Sent, refuse};
 
-use super::data::{Result, Shelf};
+use super::data::{CopyKind, Result};
 use super::{Point, VolumeData};
 use crate::containers::model::state::Phase;
 use crate::error::EngineError;
 
 /// What a copy carries besides the data: the labels of each volume, as JSON.
-pub(super) type Note = BTreeMap<String, Labels>;
+pub(super) type CopyMetadata = BTreeMap<String, Labels>;
 /// The entry of a note that has the id of each volume. No volume has this name, so version 0.4.0 ignores it.
 pub(super) const IDS: &str = ".ids";
 
@@ -29,7 +29,7 @@ pub enum Source<'a> {
 
 /// What is sent.
 #[derive(Clone, Copy, Debug)]
-pub struct Sending<'a> {
+pub struct SendRequest<'a> {
     pub key: &'a str,
     pub volumes: &'a [String],
     pub source: Source<'a>,
@@ -46,7 +46,7 @@ impl VolumeData {
     /// The failure of either side.
     pub async fn send(
         &self,
-        what: Sending<'_>,
+        what: SendRequest<'_>,
         stream: impl Read + Write + Send + 'static,
         progress: Arc<Progress>,
     ) -> Result<Sent> {
@@ -70,8 +70,8 @@ impl VolumeData {
     }
 
     /// The directories to read, and the note.
-    fn prepare(&self, what: Sending<'_>) -> Result<(Roots, Vec<u8>)> {
-        let mut note = Note::new();
+    fn prepare(&self, what: SendRequest<'_>) -> Result<(Roots, Vec<u8>)> {
+        let mut note = CopyMetadata::new();
         for name in what.volumes {
             let volume = self.source(name)?;
             note.entry(IDS.to_owned()).or_default().insert(name.clone(), volume.id.to_string());
@@ -110,7 +110,7 @@ impl VolumeData {
         volumes: &[String],
         stream: impl Read + Write + Send + 'static,
     ) -> Result<()> {
-        let (turn, volumes) = (self.turn(Shelf::Replicas, key).await, volumes.to_vec());
+        let (turn, volumes) = (self.lock_copy(CopyKind::Replicas, key).await, volumes.to_vec());
         self.blocking(move |data, stop| {
             let ready = turn.and_then(|turn| {
                 volumes.iter().try_for_each(|name| data.check_target(name))?;

@@ -6,14 +6,18 @@ use std::time::Duration;
 use async_trait::async_trait;
 use skep_keeper::config::ProcessConfig;
 
-use crate::containers::Containers;
-use crate::containers::exec::run_program::Ended;
+use crate::containers::exec::run_program::{ContainerExec, ProgramResult};
 use crate::error::EngineError;
 
 #[async_trait]
 pub(crate) trait Writers: fmt::Debug + Send + Sync {
     /// Runs a program in a container, and kills it at the limit.
-    async fn run(&self, id: &str, process: &ProcessConfig, limit: Duration) -> Result<Ended, EngineError>;
+    async fn run(
+        &self,
+        id: &str,
+        process: &ProcessConfig,
+        limit: Duration,
+    ) -> Result<ProgramResult, EngineError>;
 
     /// Freezes containers for at most `limit`, and returns the number of the freeze. Blocks.
     fn freeze(&self, ids: &[String], limit: Duration) -> skep_keeper::Result<u64>;
@@ -23,8 +27,13 @@ pub(crate) trait Writers: fmt::Debug + Send + Sync {
 }
 
 #[async_trait]
-impl Writers for Containers {
-    async fn run(&self, id: &str, process: &ProcessConfig, limit: Duration) -> Result<Ended, EngineError> {
+impl Writers for ContainerExec {
+    async fn run(
+        &self,
+        id: &str,
+        process: &ProcessConfig,
+        limit: Duration,
+    ) -> Result<ProgramResult, EngineError> {
         self.run_in(id, process, limit).await
     }
 

@@ -23,39 +23,39 @@ struct Gate {
 
 /// Gates that cannot be closed while this exists.
 #[derive(Debug)]
-pub(crate) struct Passing(Vec<(Arc<Gate>, OwnedRwLockReadGuard<()>)>);
+pub(crate) struct OpenGates(Vec<(Arc<Gate>, OwnedRwLockReadGuard<()>)>);
 
 /// Gates that are closed while this exists.
 #[derive(Debug)]
-pub(crate) struct Closed {
+pub(crate) struct ClosedGates {
     _held: Vec<(Arc<Gate>, OwnedRwLockWriteGuard<()>)>,
 }
 
 /// Gates that were open, and how often they had been closed until then.
 #[derive(Debug)]
-pub(crate) struct Watched(Vec<(Arc<Gate>, u64)>);
+pub(crate) struct GateWatch(Vec<(Arc<Gate>, u64)>);
 
 impl Gates {
     /// Waits until the gates of a container's volumes are open.
-    pub(crate) async fn pass(&self, mounts: &[StoredMount]) -> Passing {
+    pub(crate) async fn pass(&self, mounts: &[StoredMount]) -> OpenGates {
         let names: Vec<String> = mounts.iter().filter_map(StoredMount::volume).collect();
         let mut held = Vec::new();
         for gate in self.named(names.iter().map(String::as_str).collect()) {
             let guard = Arc::clone(&gate.lock).read_owned().await;
             held.push((gate, guard));
         }
-        Passing(held)
+        OpenGates(held)
     }
 
     /// Waits for those who are passing, and closes the gates.
-    pub(crate) async fn close(&self, names: &[String]) -> Closed {
+    pub(crate) async fn close(&self, names: &[String]) -> ClosedGates {
         let mut held = Vec::new();
         for gate in self.named(names.iter().map(String::as_str).collect()) {
             let guard = Arc::clone(&gate.lock).write_owned().await;
             gate.closings.fetch_add(1, Ordering::Relaxed);
             held.push((gate, guard));
         }
-        Closed { _held: held }
+        ClosedGates { _held: held }
     }
 
     fn named(&self, names: BTreeSet<&str>) -> Vec<Arc<Gate>> {
@@ -65,18 +65,18 @@ impl Gates {
     }
 }
 
-impl Passing {
+impl OpenGates {
     /// Lets others close the gates again, and notices if they do.
-    pub(crate) fn watch(self) -> Watched {
+    pub(crate) fn watch(self) -> GateWatch {
         let count = |(gate, _guard): (Arc<Gate>, _)| {
             let closings = gate.closings.load(Ordering::Relaxed);
             (gate, closings)
         };
-        Watched(self.0.into_iter().map(count).collect())
+        GateWatch(self.0.into_iter().map(count).collect())
     }
 }
 
-impl Watched {
+impl GateWatch {
     pub(crate) fn were_closed(&self) -> bool {
         self.0.iter().any(|(gate, closings)| gate.closings.load(Ordering::Relaxed) != *closings)
     }

@@ -1,47 +1,16 @@
 //! The ids of the volumes' data, and what managers hear of them.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use parking_lot::MutexGuard;
-use serde::{Deserialize, Serialize};
-use skep_durable::Tree;
 use skep_model::{BoundVolume, DataId, NodeData, NodeVolume, SlotPath};
 
+use super::data_ids::{DataNotes, NOTES_KEY, REMOVED_FOR_NS, REMOVED_MAX, VolumeReport};
 use super::disks::{inode_of, is_on_disk, is_unmounted, other_disk};
-use super::origin::{read_json, write_synced};
 use super::store::{VolumeStore, encoded};
 use super::{Owner, Volume, data_of};
 use crate::error::EngineError;
-
-/// The file beside `_data`.
-const ID_FILE: &str = "id.json";
-const NOTES_KEY: &[u8] = b"notes";
-const REMOVED_MAX: usize = 256;
-const REMOVED_FOR_NS: u64 = 7 * 24 * 3600 * 1_000_000_000;
-
-/// The volumes at one moment.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Report {
-    /// Those that are not anonymous, sorted.
-    pub(crate) names: Vec<String>,
-    pub(crate) data: NodeData,
-}
-
-/// What is stored about data that has no volume.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Notes {
-    /// The ids that users have removed, and when; the newest last.
-    removed: Vec<(String, u64)>,
-    /// The directories that become volumes once they are written, and when their first and last containers were made.
-    pub(super) directories: BTreeMap<String, (u64, u64)>,
-}
-
-impl Notes {
-    pub(super) fn read(tree: &Tree) -> Result<Self, EngineError> {
-        Ok(tree.get(NOTES_KEY)?.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default())
-    }
-}
+use crate::volumes::data_ids::{read_id, write_id};
 
 /// Stores an id in its text form.
 pub(crate) mod as_text {
@@ -55,15 +24,6 @@ pub(crate) mod as_text {
     pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<DataId, D::Error> {
         Ok(String::deserialize(from)?.parse::<DataId>().unwrap_or_default())
     }
-}
-
-/// `directory` is the one that contains `_data`.
-pub(super) fn read_id(directory: &Path) -> Option<DataId> {
-    read_json::<String>(&directory.join(ID_FILE))?.parse::<DataId>().ok().filter(|id| id.is_known())
-}
-
-pub(super) fn write_id(directory: &Path, id: DataId) -> Result<(), EngineError> {
-    write_synced(&directory.join(ID_FILE), &id.to_string())
 }
 
 impl VolumeStore {
@@ -186,9 +146,9 @@ impl VolumeStore {
         }
     }
 
-    pub(super) fn change_notes(&self, change: impl FnOnce(&mut Notes)) {
+    pub(super) fn change_notes(&self, change: impl FnOnce(&mut DataNotes)) {
         let mut notes = self.notes();
-        let before = Notes::clone(&notes);
+        let before = DataNotes::clone(&notes);
         change(&mut notes);
         if *notes != before
             && let Ok(bytes) = serde_json::to_vec(&*notes)
@@ -198,7 +158,7 @@ impl VolumeStore {
         }
     }
 
-    pub(super) fn notes(&self) -> MutexGuard<'_, Notes> {
+    pub(super) fn notes(&self) -> MutexGuard<'_, DataNotes> {
         self.notes.lock()
     }
 
@@ -213,7 +173,7 @@ impl VolumeStore {
         let removed = ids.filter(|id| volumes.iter().all(|volume| volume.id != *id)).collect();
         let named = known.values().filter(|volume| !volume.is_anonymous());
         let names = named.map(|volume| volume.name.clone()).collect();
-        self.report.set(Report { names, data: NodeData { volumes, removed } });
+        self.report.set(VolumeReport { names, data: NodeData { volumes, removed } });
         self.has_unwritten
             .set(!notes.directories.is_empty() || known.values().any(|volume| volume.unwritten.is_some()));
     }

@@ -7,7 +7,7 @@
 //! ```text
 //! store.rs       the volumes, on disk and in the database
 //! mounting.rs    file systems mounted as a volume (options `type`, `device`, `o`)
-//! identity.rs    the ids of their data, and the report for managers; disks.rs: which directories are on this host
+//! identity.rs    the ids of their data (data_ids.rs), and the report for managers; disks.rs: which directories are on this host
 //! watching.rs    the first write to a slot's anonymous volume or a project's directory
 //! swap.rs        restores into a directory of the host
 //! locks.rs       one operation at a time on the same volume
@@ -23,7 +23,9 @@
 //! A volume is deleted only on request. An anonymous one is also deleted with the container of its task, or
 //! with one that was created with `--rm`. One that belongs to a slot stops being anonymous when it is written.
 
+pub(crate) mod data_ids;
 mod disks;
+pub(crate) mod files;
 mod gates;
 mod identity;
 mod locks;
@@ -38,16 +40,19 @@ mod swap;
 mod volume;
 mod watching;
 
+pub(crate) use data_ids::VolumeReport;
 pub(crate) use disks::inode_of;
-pub(crate) use gates::{Closed, Gates};
-pub(crate) use identity::{Report, as_text};
-pub(crate) use operations::VolumeUsers;
+pub(crate) use files::{rename_synced, write_synced};
+pub(crate) use gates::{ClosedGates, Gates};
+pub(crate) use identity::as_text;
 pub use operations::Volumes;
-pub(crate) use origin::{rename_synced, was_installed, write_synced};
+pub(crate) use origin::was_installed;
 pub use replacing::KEPT_FROM;
 pub(crate) use replacing::Replacement;
-pub(crate) use swap::{Swap, discard_staging};
+pub(crate) use replacing::discard_staging;
+pub(crate) use swap::Swap;
 pub use volume::Volume;
+pub(crate) use volume::VolumeUsers;
 #[cfg(test)]
 pub(crate) use volume::bind_options;
-pub(crate) use volume::{ANONYMOUS, Owner, Unwritten, data_of, volume_name};
+pub(crate) use volume::{ANONYMOUS, InitialContent, Owner, data_of, volume_name};

@@ -1,7 +1,6 @@
 //! The operations on volumes, for containers and for users.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -9,25 +8,17 @@ use skep_durable::Database;
 use skep_model::{ContainerSpec, Labels, MountKind, validate_volume_name, validate_volume_options};
 use skep_runtime::{Env, Latest};
 
+use super::data_ids::VolumeReport;
+use super::files::delete;
 use super::gates::Gates;
-use super::identity::Report;
 use super::origin::Origin;
-use super::replacing::{Replacement, STAGING};
-use super::store::{GOING, VolumeStore, delete};
-use super::volume::{Volume, volume_name};
+use super::replacing::Replacement;
+use super::store::{GOING, STAGING, VolumeStore};
+use super::volume::{Volume, VolumeUsers, volume_name};
 use crate::error::EngineError;
 use crate::event::{EngineEvent, EngineEvents};
 use crate::volumes::sizes::measured;
 use crate::volumes::stored_mount::StoredMount;
-
-/// Knows which containers use a volume.
-pub(crate) trait VolumeUsers: fmt::Debug + Send + Sync {
-    /// Their ids, whether they run or not.
-    fn of_volume(&self, name: &str) -> Vec<String>;
-
-    /// The names of those that run or may run again.
-    fn holding_volume(&self, name: &str) -> Vec<String>;
-}
 
 /// The volumes of this node.
 #[derive(Debug)]
@@ -59,7 +50,7 @@ impl Volumes {
     }
 
     /// What managers hear of the volumes.
-    pub(crate) fn report(&self) -> &Latest<Report> {
+    pub(crate) fn report(&self) -> &Latest<VolumeReport> {
         &self.store.report
     }
 

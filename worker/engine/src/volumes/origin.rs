@@ -1,15 +1,13 @@
 //! The file beside a volume's data that says which restore or move has put it there.
 
-use std::fs;
-use std::io;
 use std::path::Path;
 
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::Volume;
 use super::swap::Swap;
 use crate::error::EngineError;
+use crate::volumes::files::{read_json, write_synced};
 
 pub(super) const NAME: &str = "origin.json";
 
@@ -42,20 +40,4 @@ impl Origin {
 /// Whether the volume with this data directory was restored or moved here. Then it is empty only if its original was.
 pub(crate) fn was_installed(data: &Path) -> bool {
     data.with_file_name(NAME).exists()
-}
-
-pub(super) fn read_json<T: DeserializeOwned>(path: &Path) -> Option<T> {
-    serde_json::from_slice(&fs::read(path).ok()?).ok()
-}
-
-/// Replaces a JSON file, and returns when it is on disk.
-pub(crate) fn write_synced(path: &Path, value: &impl Serialize) -> Result<(), EngineError> {
-    let write = || -> io::Result<()> { skep_files::replace(path, &serde_json::to_vec(value)?) };
-    write().map_err(EngineError::file(format!("write {}", path.display())))
-}
-
-/// Renames a file or directory, and returns when the new name is on disk.
-pub(crate) fn rename_synced(from: &Path, to: &Path) -> Result<(), EngineError> {
-    let renamed = skep_files::rename_synced(from, to);
-    renamed.map_err(EngineError::file(format!("rename {} to {}", from.display(), to.display())))
 }

@@ -5,18 +5,19 @@ use std::path::Path;
 use skep_durable::Batch;
 use skep_model::{DataId, Labels, validate_volume_name};
 
-use super::identity::write_id;
-use super::origin::{Origin, rename_synced};
+use super::data_ids::write_id;
+use super::files::rename_synced;
+use super::origin::Origin;
 use super::store::{VolumeStore, encoded};
-use super::swap::{Swap, discard_staging};
+use super::swap::Swap;
 use super::volume::bind_options;
 use super::{ANONYMOUS, Volume, VolumeUsers, data_of, mounting};
 use crate::error::EngineError;
+use crate::volumes::files::{delete, numbered};
+use crate::volumes::origin;
 
 /// The label of a volume that was set aside; its value is the earlier name.
 pub const KEPT_FROM: &str = "skep.volume.kept-from";
-/// Prefix of directories with data that is not a volume yet; no volume name starts with it.
-pub(super) const STAGING: &str = ".staging-";
 
 /// New data for a volume.
 #[derive(Clone, Copy, Debug)]
@@ -233,12 +234,6 @@ impl VolumeStore {
     }
 }
 
-/// The wanted name, or the first free one with a number after it.
-pub(super) fn numbered(wanted: &str, is_free: impl Fn(&str) -> bool) -> String {
-    let others = (2..).map(|number| format!("{wanted}-{number}"));
-    std::iter::once(wanted.to_owned()).chain(others).find(|name| is_free(name)).unwrap_or_default()
-}
-
 fn check_unheld(name: &str, action: &str, users: &dyn VolumeUsers) -> Result<(), EngineError> {
     let holders = users.holding_volume(name);
     if holders.is_empty() {
@@ -248,4 +243,12 @@ fn check_unheld(name: &str, action: &str, users: &dyn VolumeUsers) -> Result<(),
         "volume {name} cannot be {action} while containers use it: remove {} first",
         holders.join(", ")
     )))
+}
+
+/// Removes a staging directory with its data, wherever that is.
+pub(crate) fn discard_staging(staging: &Path) -> Result<(), EngineError> {
+    // With this file, the next start would install what a crash leaves.
+    delete(&staging.join(origin::NAME))?;
+    Swap::discard(staging)?;
+    delete(staging)
 }

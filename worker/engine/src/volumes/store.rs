@@ -1,25 +1,26 @@
 //! The node's volumes on disk and in the database.
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use parking_lot::{Mutex, MutexGuard};
 use skep_durable::{Database, Tree};
 use skep_model::DataId;
 use skep_runtime::{Env, Latest};
 
-use super::identity::{Notes, Report, read_id, write_id};
+use super::data_ids::{DataNotes, VolumeReport, read_id, write_id};
 use super::locks::VolumeLocks;
 use super::origin::{Origin, was_installed};
-use super::replacing::STAGING;
 use super::volume::Volume;
 use super::{data_of, mounting};
 use crate::error::EngineError;
+use crate::volumes::files::delete;
 
 /// Prefix of directories that are being removed; no volume name starts with it.
 pub(super) const GOING: &str = ".going-";
+/// Prefix of directories with data that is not a volume yet; no volume name starts with it.
+pub(super) const STAGING: &str = ".staging-";
 
 /// The node's volumes. All calls except plain lookups block: on the disk, on a file server, or on another
 /// operation on the same volume.
@@ -31,9 +32,9 @@ pub(crate) struct VolumeStore {
     pub(super) locks: VolumeLocks,
     pub(super) env: Env,
     /// Locked before `known`.
-    pub(super) notes: Mutex<Notes>,
+    pub(super) notes: Mutex<DataNotes>,
     pub(super) notes_tree: Tree,
-    pub(super) report: Latest<Report>,
+    pub(super) report: Latest<VolumeReport>,
     /// Whether a volume or directory waits for its first write.
     pub(super) has_unwritten: Latest<bool>,
 }
@@ -59,9 +60,9 @@ impl VolumeStore {
             known: Mutex::new(known),
             locks: VolumeLocks::default(),
             env,
-            notes: Mutex::new(Notes::read(&notes_tree)?),
+            notes: Mutex::new(DataNotes::read(&notes_tree)?),
             notes_tree,
-            report: Latest::new(Report::default()),
+            report: Latest::new(VolumeReport::default()),
             has_unwritten: Latest::new(false),
         };
         volumes.finish_renames();
@@ -265,10 +266,6 @@ pub(super) fn encoded(volume: &Volume) -> Result<Vec<u8>, EngineError> {
 /// Whether an empty directory in place of a missing one would hide a loss, and replace the volume's copies.
 fn holds_data(volume: &Volume) -> bool {
     volume.options.is_empty() && !volume.is_anonymous()
-}
-
-pub(super) fn delete(path: &Path) -> Result<(), EngineError> {
-    skep_files::remove(path).map_err(EngineError::file(format!("remove {}", path.display())))
 }
 
 #[cfg(test)]

@@ -7,9 +7,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use super::disks::has_mounts;
-use super::origin::{self, read_json, rename_synced, write_synced};
-use super::replacing::numbered;
-use super::store::delete;
+use super::files::{delete, numbered, read_json, rename_synced, write_synced};
 use crate::error::EngineError;
 
 /// The file in a staging directory that says where its data is.
@@ -89,17 +87,12 @@ impl Swap {
         Ok(())
     }
 
+    /// Removes the data that a staging directory has noted, if any.
+    pub(super) fn discard(staging: &Path) -> Result<(), EngineError> {
+        read_json::<Self>(&staging.join(NAME)).map_or(Ok(()), |swap| delete(&swap.staged))
+    }
+
     fn data(&self) -> PathBuf {
         self.staged.join("_data")
     }
-}
-
-/// Removes a staging directory with its data, wherever that is.
-pub(crate) fn discard_staging(staging: &Path) -> Result<(), EngineError> {
-    // With this file, the next start would install what a crash leaves.
-    delete(&staging.join(origin::NAME))?;
-    if let Some(swap) = read_json::<Swap>(&staging.join(NAME)) {
-        delete(&swap.staged)?;
-    }
-    delete(staging)
 }

@@ -1,5 +1,6 @@
 //! One volume's record.
 
+use std::fmt;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -27,7 +28,7 @@ pub struct Volume {
     pub(crate) owner: Option<Owner>,
     /// Set while it belongs to a slot and has only the image's files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) unwritten: Option<Unwritten>,
+    pub(crate) unwritten: Option<InitialContent>,
     /// Its previous name, which its directory may still have after a crash.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) renamed_from: Option<String>,
@@ -52,7 +53,7 @@ pub(crate) struct Owner {
 
 /// How a volume was filled.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Unwritten {
+pub(crate) struct InitialContent {
     pub(crate) image_id: String,
     /// No file from the image has a later ctime.
     pub(crate) filled_ns: u64,
@@ -124,4 +125,13 @@ pub(crate) fn volume_name(container: &str, volume: &VolumeMount, target: &str) -
     }
     let digest = Sha256::digest(format!("volume {container} {target}"));
     hex::encode(digest)
+}
+
+/// Knows which containers use a volume.
+pub(crate) trait VolumeUsers: fmt::Debug + Send + Sync {
+    /// Their ids, whether they run or not.
+    fn of_volume(&self, name: &str) -> Vec<String>;
+
+    /// The names of those that run or may run again.
+    fn holding_volume(&self, name: &str) -> Vec<String>;
 }

@@ -15,11 +15,11 @@ use rustix::io::Errno;
 use skep_files::{Cursor, Walk, WalkEvent};
 use skep_model::{SlotPath, directory_volume};
 
+use super::data_ids::write_id;
 use super::disks::is_on_disk;
-use super::identity::write_id;
 use super::store::VolumeStore;
 use super::volume::bind_options;
-use super::{ANONYMOUS, Owner, Unwritten, Volume, Volumes, data_of};
+use super::{ANONYMOUS, InitialContent, Owner, Volume, Volumes, data_of};
 use crate::error::EngineError;
 
 const PERIOD: Duration = Duration::from_secs(1);
@@ -31,11 +31,11 @@ const TICK_NS: u64 = 10_000_000;
 const REST: u32 = 100;
 
 /// When each volume or directory is looked at again.
-type Due = BTreeMap<String, Instant>;
+type NextChecks = BTreeMap<String, Instant>;
 
 impl VolumeStore {
     /// Gives a volume to a slot, unless one has it.
-    pub(crate) fn claim(&self, name: &str, owner: Owner, mut filled: Unwritten) {
+    pub(crate) fn claim(&self, name: &str, owner: Owner, mut filled: InitialContent) {
         self.locks.with(name, || {
             let Some(old) = self.get(name).filter(|old| old.owner.is_none() && old.options.is_empty()) else {
                 return;
@@ -84,7 +84,7 @@ impl VolumeStore {
     /// Makes a slot's volume a named one if it was written. The caller has its lock.
     pub(super) fn look_now(&self, name: &str) {
         if let Some(mut volume) = self.get(name)
-            && let Some(Unwritten { filled_ns, .. }) = volume.unwritten.take()
+            && let Some(InitialContent { filled_ns, .. }) = volume.unwritten.take()
             && is_written(&data_of(self.root(), name), filled_ns, volume.created_ns.saturating_sub(TICK_NS))
         {
             volume.labels.remove(ANONYMOUS);
@@ -103,7 +103,11 @@ impl Volumes {
         let volumes = Arc::clone(self);
         let name = name.to_owned();
         let given = skep_runtime::spawn_blocking(move || {
-            volumes.store.claim(&name, owner.clone(), Unwritten { image_id: String::new(), filled_ns: 0 });
+            volumes.store.claim(
+                &name,
+                owner.clone(),
+                InitialContent { image_id: String::new(), filled_ns: 0 },
+            );
             match volumes.get(&name).and_then(|volume| volume.owner) == Some(owner) {
                 true => Ok(()),
                 false => {
@@ -117,7 +121,7 @@ impl Volumes {
     /// Looks at everything once, and goes on in the background. The containers must be known.
     pub(crate) async fn start_watching(self: &Arc<Self>) {
         let (env, volumes) = (&self.store.env, Arc::clone(self));
-        let first = skep_runtime::spawn_blocking(move || volumes.look_at_all(&Due::new()));
+        let first = skep_runtime::spawn_blocking(move || volumes.look_at_all(&NextChecks::new()));
         let mut due = env.timeout(FIRST_LOOK, first).await.ok().and_then(Result::ok).unwrap_or_default();
         let (weak, has_work) = (Arc::downgrade(self), self.store.has_unwritten.clone());
         let watching = async move {
@@ -133,13 +137,13 @@ impl Volumes {
     }
 
     /// Each tree gets an equal share of the time, so that a big one does not delay the others. Blocks.
-    pub(crate) fn look_at_all(&self, due: &Due) -> Due {
+    pub(crate) fn look_at_all(&self, due: &NextChecks) -> NextChecks {
         let name = |volume: &Volume| volume.unwritten.as_ref().map(|_| volume.name.clone());
         let names: Vec<String> = self.store.lock().values().filter_map(name).collect();
         let directories = self.store.notes().directories.clone();
         let rest = REST.saturating_mul(u32::try_from(names.len() + directories.len()).unwrap_or(u32::MAX));
         let worked = || ClockId::CLOCK_THREAD_CPUTIME_ID.now().map(Duration::from).unwrap_or_default();
-        let mut next = Due::new();
+        let mut next = NextChecks::new();
         for key in names.iter().chain(directories.keys()) {
             let at = due.get(key).copied().filter(|at| *at > Instant::now()).unwrap_or_else(|| {
                 let before = worked();

@@ -3,10 +3,10 @@
 use skep_usage::{ContainerReading, Counters, Reading};
 
 use super::sheet::{Labels, Sheet, Values, labels};
-use crate::host::traits::Host;
+use crate::host::parts::Host;
 
-pub(super) fn daemon(sheet: &mut Sheet, host: &dyn Host) {
-    let facts = host.facts();
+pub(super) fn daemon(sheet: &mut Sheet, host: &Host) {
+    let facts = host.daemon.facts();
     let info = labels([
         ("architecture", &facts.host.architecture),
         ("daemon_id", &facts.id),
@@ -18,7 +18,7 @@ pub(super) fn daemon(sheet: &mut Sheet, host: &dyn Host) {
     sheet.gauges("engine_daemon_engine_info", "Versions of Skep and its host.", [(info, 1)]);
     sheet.gauge("engine_daemon_engine_cpus_cpus", "CPUs of the host.", facts.host.cpus);
     sheet.gauge("engine_daemon_engine_memory_bytes", "Memory of the host.", facts.host.memory_bytes);
-    let containers = host.containers();
+    let containers = host.containers.containers();
     let count = |state: &str| containers.iter().filter(|container| container.state == state).count();
     let (running, paused) = (count("running"), count("paused"));
     let states = [("running", running), ("paused", paused), ("stopped", containers.len() - running - paused)];

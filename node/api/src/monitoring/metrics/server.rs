@@ -1,6 +1,5 @@
 //! Answers `GET /metrics`. Whoever reaches the port may ask, so connections are few and short.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -17,7 +16,7 @@ use tokio_stream::wrappers::TcpListenerStream;
 use super::sheet::Sheet;
 use super::{node, routes, swarm};
 use crate::context::majority::is_led;
-use crate::host::traits::Host;
+use crate::host::parts::Host;
 
 const CONNECTIONS_MAX: usize = 64;
 /// A connection that has sent no request gives way when this many newer ones have come, so that idle connections cannot
@@ -32,7 +31,7 @@ const ACCEPT_PAUSE: Duration = Duration::from_secs(1);
 const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
 /// Serves the node's metrics until it is dropped.
-pub async fn serve_metrics(host: Arc<dyn Host>, env: Env, listener: TcpListener) {
+pub async fn serve_metrics(host: Host, env: Env, listener: TcpListener) {
     // One answer is made at a time, so that callers cannot take all threads of the daemon.
     let turn = Mutex::new(());
     let count = Latest::new(0_u64);
@@ -49,7 +48,7 @@ pub async fn serve_metrics(host: Arc<dyn Host>, env: Env, listener: TcpListener)
         };
         tokio::select! {
             biased;
-            _ = env.timeout(PATIENCE, connection(&*host, &env, (&turn, &asked), stream)) => {}
+            _ = env.timeout(PATIENCE, connection(&host, &env, (&turn, &asked), stream)) => {}
             () = gives_way => {}
         }
     };
@@ -58,7 +57,7 @@ pub async fn serve_metrics(host: Arc<dyn Host>, env: Env, listener: TcpListener)
 
 /// Answers one request. `asked` is set when it has arrived.
 async fn connection(
-    host: &dyn Host,
+    host: &Host,
     env: &Env,
     (turn, asked): (&Mutex<()>, &AtomicBool),
     stream: TcpStream,
@@ -67,7 +66,7 @@ async fn connection(
         asked.store(true, Ordering::Relaxed);
         match (request.method(), request.uri().path()) {
             (&Method::GET | &Method::HEAD, "/metrics") => {
-                let led = is_led(host, env).await;
+                let led = is_led(&*host.swarm, env).await;
                 let _turn = turn.lock().await;
                 answer(host, env, led).await
             }
@@ -77,11 +76,11 @@ async fn connection(
     http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service).await
 }
 
-async fn answer(host: &dyn Host, env: &Env, led: bool) -> Result<Response, std::fmt::Error> {
+async fn answer(host: &Host, env: &Env, led: bool) -> Result<Response, std::fmt::Error> {
     let mut sheet = Sheet::default();
     node::daemon(&mut sheet, host);
-    node::usage(&mut sheet, &host.reading().await);
-    routes::requests(&mut sheet, &host.route_traffic());
+    node::usage(&mut sheet, &host.monitoring.reading().await);
+    routes::requests(&mut sheet, &host.monitoring.route_traffic());
     swarm::all(&mut sheet, host, led, env.now());
     Ok(([(header::CONTENT_TYPE, OPEN_METRICS)], sheet.text()?).into_response())
 }

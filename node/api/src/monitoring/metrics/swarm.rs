@@ -5,12 +5,13 @@ use skep_model::{NodeState, STACK_LABEL, Service, TaskState};
 use skep_store::View;
 
 use super::sheet::{Sheet, Values, labels};
-use crate::host::traits::{Host, SwarmState};
+use crate::host::parts::Host;
+use crate::host::swarm::SwarmState;
 use crate::monitoring::overview::counts;
 
 /// `led` says whether a leader with a majority answers.
-pub(super) fn all(sheet: &mut Sheet, host: &dyn Host, led: bool, now: skep_model::Timestamp) {
-    let member = if let SwarmState::Member(member) = host.swarm() { Some(member) } else { None };
+pub(super) fn all(sheet: &mut Sheet, host: &Host, led: bool, now: skep_model::Timestamp) {
+    let member = if let SwarmState::Member(member) = host.swarm.swarm() { Some(member) } else { None };
     let view = member.as_ref().and_then(|member| Some(member.control.as_ref()?.view()));
     let leads = led && member.is_some_and(|member| member.leader == Some(member.node));
     sheet.gauge("swarm_node_manager", "1 on a manager.", view.is_some().into());
@@ -22,7 +23,7 @@ pub(super) fn all(sheet: &mut Sheet, host: &dyn Host, led: bool, now: skep_model
     super::releases::all(sheet, &view);
     super::volumes::all(sheet, &view, now);
     super::routes::states(sheet, &view, now);
-    let Some((state, delays)) = host.manager_figures() else { return };
+    let Some((state, delays)) = host.monitoring.manager_figures() else { return };
     raft(sheet, &view, &state);
     if let Some(Delays { sum, counts }) = delays {
         let values = Values::Histogram(sum.as_secs_f64(), Delays::BOUNDS.into_iter().zip(counts).collect());

@@ -56,7 +56,7 @@ pub(super) fn pause_after(work: Duration) -> Duration {
 
 async fn check_leader(api: Api, led: Latest<bool>) {
     loop {
-        led.set(is_led(&*api.host, &api.env).await);
+        led.set(is_led(&*api.swarm, &api.env).await);
         api.env.sleep(LEADER_CHECK).await;
     }
 }

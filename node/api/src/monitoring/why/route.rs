@@ -26,7 +26,7 @@ pub(crate) async fn explain_url(api: &Api, view: &View, reference: &str) -> Opti
         let is_url = reference.contains("://") || !paths.is_empty();
         return is_url.then(|| Err(Refusal::not_found(format!("no route matches {reference}: {others}"))));
     };
-    let (proxies, now) = (api.host.proxy_status().await.unwrap_or_default(), api.env.now());
+    let (proxies, now) = (api.swarm.proxy_status().await.unwrap_or_default(), api.env.now());
     let state = route_state(view, service, route, &proxies.problems, now);
     let traffic = proxies.traffic.iter().find(|it| it.route == route.name()).map(|it| &it.traffic);
     let status = shown(service, route, &state, traffic, &proxies);

@@ -13,13 +13,28 @@ use tokio_stream::wrappers::ReceiverStream;
 
 use super::data::{received, send_all, send_read};
 use crate::context::api::Api;
-use crate::host::container_files::FilesUpload;
-use crate::host::traits::Upload;
+use crate::context::uses::uses;
+use crate::host::containers::{ContainerHost, ExecHost};
+use crate::host::files::{FileHost, FilesUpload};
+use crate::host::parts::Host;
+use crate::host::streams::Upload;
 use crate::http::refusal::Refusal;
 
+uses! {
+    /// What answers the calls into the tasks of this node.
+    TaskAccess { containers: dyn ContainerHost, exec: dyn ExecHost, files: dyn FileHost }
+}
+
+impl TaskAccess {
+    pub(crate) fn new(api: Api, host: &Host) -> Self {
+        Self { api, containers: host.containers.clone(), exec: host.exec.clone(), files: host.files.clone() }
+    }
+}
+
 /// Answers a call in the background, until it is done, the caller has gone, or the daemon shuts down.
-pub(crate) fn answer(api: &Api, task: TaskId, what: Reach, line: Duplex<CallPiece>) {
-    let (Duplex { incoming, outgoing }, own) = (line, api.clone());
+pub(crate) fn answer(access: &TaskAccess, task: TaskId, what: Reach, line: Duplex<CallPiece>) {
+    let Duplex { incoming, outgoing } = line;
+    let own = access.clone();
     let answering = async move {
         let served = async {
             let input = received(ReceiverStream::new(incoming));
@@ -29,17 +44,17 @@ pub(crate) fn answer(api: &Api, task: TaskId, what: Reach, line: Duplex<CallPiec
         };
         tokio::select! {
             biased;
-            () = own.shutdown.cancelled() => {}
+            () = own.api.shutdown.cancelled() => {}
             () = outgoing.closed() => {}
             () = served => {}
         }
     };
-    api.env.spawn("call into a task", answering).detach();
+    access.api.env.spawn("call into a task", answering).detach();
 }
 
 /// An error means that no answer was sent yet.
 async fn serve(
-    api: &Api,
+    access: &TaskAccess,
     task: TaskId,
     what: Reach,
     input: Upload,
@@ -47,27 +62,34 @@ async fn serve(
 ) -> Result<(), Refusal> {
     // If this fails, the caller has gone, and the call is dropped.
     let _ = line.send(CallPiece::Begun).await;
-    let container = api.host.task_container(task);
+    let container = access.containers.task_container(task);
     let container = container.ok_or_else(|| Refusal::not_found(format!("task {task} has no container")))?;
     match what {
         Reach::Port(port) => {
             let mut server =
-                Server { stream: api.host.container_connect(&container, port).await?, has_ended: false };
+                Server { stream: access.exec.container_connect(&container, port).await?, has_ended: false };
             send_answer(line, StatusCode::OK, String::new()).await;
             server.has_ended = carry(&mut server.stream, input, line).await.is_ok();
         }
         Reach::Stat(path) => {
-            send_answer(line, StatusCode::OK, api.host.container_path(&container, &path).await?.to_header())
-                .await;
+            send_answer(
+                line,
+                StatusCode::OK,
+                access.files.container_path(&container, &path).await?.to_header(),
+            )
+            .await;
         }
         Reach::Pack(path) => {
-            let (stat, archive) = api.host.container_archive(&container, &path).await?;
+            let (stat, archive) = access.files.container_archive(&container, &path).await?;
             send_answer(line, StatusCode::OK, stat.to_header()).await;
             // The failure is logged where the archive is made, and the caller misses the end.
             let _ = send_all(archive, line).await;
         }
         Reach::Unpack { path, keeps_kinds, to_user } => {
-            api.host.container_unpack(FilesUpload { container, path, keeps_kinds, to_user }, input).await?;
+            access
+                .files
+                .container_unpack(FilesUpload { container, path, keeps_kinds, to_user }, input)
+                .await?;
             send_answer(line, StatusCode::OK, String::new()).await;
         }
     }

@@ -12,10 +12,10 @@ use skep_runtime::Duplex;
 use tokio::sync::mpsc::Sender;
 use tokio_stream::wrappers::ReceiverStream;
 
+use super::answer::TaskAccess;
 use crate::context::api::Api;
 use crate::host::error::HostErrorKind;
-use crate::http::refusal::Refusal;
-use crate::http::refusal::unavailable;
+use crate::http::refusal::{Refusal, unavailable};
 use crate::views::tasks::find_task;
 
 /// Messages queued in each direction for a task on this node.
@@ -32,7 +32,8 @@ pub(crate) struct Call {
 
 impl Call {
     /// Calls the node of a task. Its files can be reached as long as it has a container, its ports while it runs.
-    pub(crate) async fn open(api: &Api, reference: &str, what: Reach) -> Result<Self, Refusal> {
+    pub(crate) async fn open(access: &TaskAccess, reference: &str, what: Reach) -> Result<Self, Refusal> {
+        let api = &access.api;
         let managing = api.reading().await?;
         let (task, state, node) = {
             let view = managing.view();
@@ -46,7 +47,7 @@ impl Call {
         };
         if node.id == managing.node {
             let (Duplex { incoming, outgoing }, there) = Duplex::new(PIECES_QUEUED);
-            super::answer(api, task, what, there);
+            super::answer(access, task, what, there);
             return Ok(Self { incoming: ReceiverStream::new(incoming).boxed(), outgoing });
         }
         let name = &node.description.hostname;
@@ -54,7 +55,7 @@ impl Call {
             return Err(unavailable(format!("task {task} is on node {name}, which is down")));
         }
         let Duplex { incoming, outgoing } = match api
-            .host
+            .swarm
             .node_call(node.id, NodeCall::Reach(task, what))
             .await
         {

@@ -9,7 +9,7 @@ use tokio::io::AsyncRead;
 use tokio::sync::mpsc::Sender;
 use tokio_util::io::ReaderStream;
 
-use crate::host::traits::Download;
+use crate::host::streams::Download;
 
 /// Most bytes in one message of the relay.
 const PIECE_BYTES_MAX: usize = 64 << 10;

@@ -8,6 +8,6 @@ mod answer;
 mod call;
 mod data;
 
-pub(crate) use answer::answer;
+pub(crate) use answer::{TaskAccess, answer};
 pub(crate) use call::Call;
 pub(crate) use data::{received, send_all, send_read};

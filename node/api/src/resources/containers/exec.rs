@@ -9,9 +9,12 @@ use axum::response::{IntoResponse, Response};
 use skep_model::{CallPiece, TaskState};
 use skep_rest::{ExecCreate, ExecCreated, ExecInspect, ExecProcess, ExecStart};
 
+use crate::access::record;
 use crate::context::api::Api;
-use crate::exec::{Exec, Target, carry, drain, output};
-use crate::host::traits::SwarmState;
+use crate::context::uses::Uses;
+use crate::exec::{Exec, ExecInstances, Target, carry, drain, output};
+use crate::host::containers::{ContainerHost, ExecHost};
+use crate::host::swarm::SwarmState;
 use crate::http::body::{JsonBody, streamed};
 use crate::http::hijack::{switching, taken_over};
 use crate::http::params::Params;
@@ -24,10 +27,12 @@ const MULTIPLEXED: &str = "application/vnd.docker.multiplexed-stream";
 /// `POST /containers/{id}/exec`.
 pub(crate) async fn create(
     api: Api,
+    container_host: Uses<dyn ContainerHost>,
+    execs: Uses<ExecInstances>,
     Path(reference): Path<String>,
     JsonBody(body): JsonBody<ExecCreate>,
 ) -> Result<(StatusCode, Json<ExecCreated>), Refusal> {
-    let container = api.host.container(&reference)?;
+    let container = container_host.container(&reference)?;
     let exec = Exec::new(new_id(&api), Target::Here(container.id.clone()), body)?;
     if !container.state.running {
         let message = format!("container {} is not running", container.id);
@@ -37,12 +42,14 @@ pub(crate) async fn create(
         let message = format!("Container {reference} is paused, unpause the container before exec");
         return Err(Refusal::new(StatusCode::CONFLICT, message));
     }
-    made(&api, exec).await
+    made(&api, &execs, exec).await
 }
 
 /// `POST /tasks/{id}/exec`: runs a command in a task's container on any node. Docker has no such call.
 pub(crate) async fn create_in_task(
     api: Api,
+    container_host: Uses<dyn ContainerHost>,
+    execs: Uses<ExecInstances>,
     Path(reference): Path<String>,
     JsonBody(body): JsonBody<ExecCreate>,
 ) -> Result<(StatusCode, Json<ExecCreated>), Refusal> {
@@ -54,13 +61,13 @@ pub(crate) async fn create_in_task(
         let message = format!("task {} is {state}: it has no running container", task.id);
         return Err(Refusal::new(StatusCode::CONFLICT, message));
     };
-    let here = matches!(api.host.swarm(), SwarmState::Member(own) if own.node == node);
-    let target = match api.host.task_container(task.id) {
+    let here = matches!(api.swarm.swarm(), SwarmState::Member(own) if own.node == node);
+    let target = match container_host.task_container(task.id) {
         Some(container) => Target::Here(container),
         None if here => return Err(Refusal::not_found(format!("task {} has no container", task.id))),
         None => Target::There(node, task.id),
     };
-    made(&api, Exec::new(new_id(&api), target, body)?).await
+    made(&api, &execs, Exec::new(new_id(&api), target, body)?).await
 }
 
 pub(crate) fn new_id(api: &Api) -> String {
@@ -69,17 +76,21 @@ pub(crate) fn new_id(api: &Api) -> String {
 }
 
 /// The arguments are not recorded, because they may hold a password.
-pub(crate) async fn made(api: &Api, mut exec: Exec) -> Result<(StatusCode, Json<ExecCreated>), Refusal> {
-    api.recorder.access(api, exec.spec.command.command.first().map_or("", String::as_str)).await?;
+pub(crate) async fn made(
+    api: &Api,
+    execs: &ExecInstances,
+    mut exec: Exec,
+) -> Result<(StatusCode, Json<ExecCreated>), Refusal> {
+    record::access(api, exec.spec.command.command.first().map_or("", String::as_str)).await?;
     let id = exec.id.clone();
     exec.owner = api.call.as_ref().and_then(|call| call.caller.credential);
-    api.execs.add(exec);
+    execs.add(exec);
     Ok((StatusCode::CREATED, Json(ExecCreated { id })))
 }
 
 /// Events show the ids of commands, so knowing one is not enough.
-fn find(api: &Api, id: &str) -> Result<Arc<Exec>, Refusal> {
-    let exec = api.execs.find(id)?;
+fn find(api: &Api, execs: &ExecInstances, id: &str) -> Result<Arc<Exec>, Refusal> {
+    let exec = execs.find(id)?;
     match api.confined().is_none_or(|call| call.caller.credential == exec.owner) {
         true => Ok(exec),
         false => Err(Refusal::denied("permission denied: somebody else has created this exec instance")),
@@ -88,36 +99,42 @@ fn find(api: &Api, id: &str) -> Result<Arc<Exec>, Refusal> {
 
 /// `POST /exec/{id}/start`: runs the command, detached or with its output in the answer. If the client upgrades
 /// its connection (status 101), that carries input and output.
-pub(crate) async fn start(api: Api, Path(id): Path<String>, request: Request) -> Result<Response, Refusal> {
-    let exec = find(&api, &id)?;
+pub(crate) async fn start(
+    api: Api,
+    exec_host: Uses<dyn ExecHost>,
+    execs: Uses<ExecInstances>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let exec = find(&api, &execs, &id)?;
     let (mut parts, body) = request.into_parts();
     let taken = parts.extensions.remove::<hyper::upgrade::OnUpgrade>();
     let wants = parts.headers.contains_key(header::UPGRADE);
-    let JsonBody(wish) = JsonBody::<ExecStart>::read(body).await?;
+    let JsonBody(options) = JsonBody::<ExecStart>::read(body).await?;
     exec.claim()?;
-    let line = match exec.start(&api).await {
+    let line = match exec.start(&api, &*exec_host).await {
         Ok(line) => line,
-        Err(refused) if wish.detach => return Err(refused),
+        Err(refused) if options.detach => return Err(refused),
         // Docker's client shows no error that comes instead of the output, so the reason is the output.
         Err(refused) => exec.not_started(&refused.message),
     };
-    if let Some([rows, columns]) = wish.console_size.filter(|_| exec.spec.tty) {
+    if let Some([rows, columns]) = options.console_size.filter(|_| exec.spec.tty) {
         // An error means that the command has ended already.
         let _ = line.outgoing.send(CallPiece::Resize { rows, columns }).await;
     }
-    if wish.detach {
+    if options.detach {
         api.env.spawn("exec", async move { drain(&exec, line.incoming).await }).detach();
         return Ok(StatusCode::OK.into_response());
     }
-    let kind = if wish.tty { RAW } else { MULTIPLEXED };
+    let kind = if options.tty { RAW } else { MULTIPLEXED };
     let Some(taken) = taken.filter(|_| wants) else {
-        return Ok(streamed(kind, output(&api.env, exec, wish.tty, line)));
+        return Ok(streamed(kind, output(&api.env, exec, options.tty, line)));
     };
     let (shutdown, env) = (api.shutdown.clone(), api.env.clone());
     let carrying = async move {
         let carried = async {
             match taken_over(&env, taken).await {
-                Ok(connection) => carry(exec, wish.tty, line, connection).await,
+                Ok(connection) => carry(exec, options.tty, line, connection).await,
                 Err(error) => tracing::debug!(%error, "a client did not upgrade its connection"),
             }
         };
@@ -132,10 +149,15 @@ pub(crate) async fn start(api: Api, Path(id): Path<String>, request: Request) ->
 }
 
 /// `GET /exec/{id}/json`.
-pub(crate) async fn inspect(api: Api, Path(id): Path<String>) -> Result<Json<ExecInspect>, Refusal> {
-    let mut shown = shown(&find(&api, &id)?);
+pub(crate) async fn inspect(
+    api: Api,
+    container_host: Uses<dyn ContainerHost>,
+    execs: Uses<ExecInstances>,
+    Path(id): Path<String>,
+) -> Result<Json<ExecInspect>, Refusal> {
+    let mut shown = shown(&find(&api, &execs, &id)?);
     if shown.process_config.user.is_empty()
-        && let Ok(container) = api.host.container(&shown.container_id)
+        && let Ok(container) = container_host.container(&shown.container_id)
     {
         container.config["User"].as_str().unwrap_or_default().clone_into(&mut shown.process_config.user);
     }
@@ -143,8 +165,13 @@ pub(crate) async fn inspect(api: Api, Path(id): Path<String>) -> Result<Json<Exe
 }
 
 /// `POST /exec/{id}/resize?h=&w=`.
-pub(crate) async fn resize(api: Api, Path(id): Path<String>, params: Params) -> Result<StatusCode, Refusal> {
-    let exec = find(&api, &id)?;
+pub(crate) async fn resize(
+    api: Api,
+    execs: Uses<ExecInstances>,
+    Path(id): Path<String>,
+    params: Params,
+) -> Result<StatusCode, Refusal> {
+    let exec = find(&api, &execs, &id)?;
     let number = |key: &str| {
         let text = params.get(key).unwrap_or_default();
         text.parse()

@@ -7,35 +7,35 @@ use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use skep_rest::{FileChange, PATH_STAT_HEADER, PathStat};
 
-use crate::context::api::Api;
-use crate::host::container_files::FilesUpload;
+use crate::context::uses::Uses;
+use crate::host::files::{FileHost, FilesUpload};
 use crate::http::incoming::Incoming;
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
 
 /// `HEAD /containers/{id}/archive?path=`.
 pub(crate) async fn stat(
-    api: Api,
+    file_host: Uses<dyn FileHost>,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Response, Refusal> {
-    let stat = api.host.container_path(&reference, path(&params)?).await?;
+    let stat = file_host.container_path(&reference, path(&params)?).await?;
     Ok(described(&stat, Body::empty()))
 }
 
 /// `GET /containers/{id}/archive?path=`.
 pub(crate) async fn archive(
-    api: Api,
+    file_host: Uses<dyn FileHost>,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Response, Refusal> {
-    let (stat, archive) = api.host.container_archive(&reference, path(&params)?).await?;
+    let (stat, archive) = file_host.container_archive(&reference, path(&params)?).await?;
     Ok(described(&stat, Body::from_stream(archive)))
 }
 
 /// `PUT /containers/{id}/archive?path=&noOverwriteDirNonDir=&copyUIDGID=`.
 pub(crate) async fn unpack(
-    api: Api,
+    file_host: Uses<dyn FileHost>,
     Path(container): Path<String>,
     params: Params,
     body: Body,
@@ -49,7 +49,7 @@ pub(crate) async fn unpack(
                 keeps_kinds: params.flag("noOverwriteDirNonDir"),
                 to_user: params.flag("copyUIDGID"),
             };
-            api.host.container_unpack(upload, body.upload()).await.map_err(Refusal::from)
+            file_host.container_unpack(upload, body.upload()).await.map_err(Refusal::from)
         }
         Err(refusal) => Err(refusal),
     };
@@ -59,15 +59,18 @@ pub(crate) async fn unpack(
 
 /// `GET /containers/{id}/changes`.
 pub(crate) async fn changes(
-    api: Api,
+    file_host: Uses<dyn FileHost>,
     Path(reference): Path<String>,
 ) -> Result<Json<Vec<FileChange>>, Refusal> {
-    Ok(Json(api.host.container_changes(&reference).await?))
+    Ok(Json(file_host.container_changes(&reference).await?))
 }
 
 /// `GET /containers/{id}/export`.
-pub(crate) async fn export(api: Api, Path(reference): Path<String>) -> Result<Response, Refusal> {
-    let archive = api.host.container_export(&reference).await?;
+pub(crate) async fn export(
+    file_host: Uses<dyn FileHost>,
+    Path(reference): Path<String>,
+) -> Result<Response, Refusal> {
+    let archive = file_host.container_export(&reference).await?;
     let kind = HeaderValue::from_static("application/octet-stream");
     Ok(([(header::CONTENT_TYPE, kind)], Body::from_stream(archive)).into_response())
 }

@@ -11,6 +11,9 @@ use skep_model::{StandaloneSpec, WaitCondition};
 use skep_rest::{ContainerCreate, ContainerCreated, ContainersPruned, ExitResult};
 
 use crate::context::api::Api;
+use crate::context::uses::Uses;
+use crate::host::containers::{ContainerHost, ExecHost, LifecycleHost};
+use crate::host::daemon::DaemonHost;
 use crate::http::body::{JsonBody, json_line, streamed};
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
@@ -23,14 +26,16 @@ const PRUNE_FILTERS: &[&str] = &["label", "label!", "until"];
 /// `POST /containers/create`.
 pub(crate) async fn create(
     api: Api,
+    daemon_host: Uses<dyn DaemonHost>,
+    lifecycle_host: Uses<dyn LifecycleHost>,
     params: Params,
     JsonBody(body): JsonBody<ContainerCreate>,
 ) -> Result<(StatusCode, Json<ContainerCreated>), Refusal> {
     let warnings =
-        body.host_config.as_ref().map(|wanted| warnings::of_container(&api.host.facts().host, wanted));
+        body.host_config.as_ref().map(|wanted| warnings::of_container(&daemon_host.facts().host, wanted));
     let mut spec = StandaloneSpec::try_from(body)?;
     params.get("platform").unwrap_or_default().clone_into(&mut spec.platform);
-    let id = api.host.container_create(params.get("name"), &spec).await?;
+    let id = lifecycle_host.container_create(params.get("name"), &spec).await?;
     let mut warnings = warnings.unwrap_or_default();
     if let skep_model::StandaloneNetwork::Named(places) = &spec.network {
         warnings.extend(skep_model::LinkOptions::warnings(places.iter().map(|place| &place.options)));
@@ -40,50 +45,50 @@ pub(crate) async fn create(
             .into_iter()
             .flat_map(|it| warnings::of_mounts(&it.view(), it.node, &spec.container.mounts)),
     );
-    warnings.extend(firewall_warnings(&*api.host, &spec.ports).await);
+    warnings.extend(firewall_warnings(&*daemon_host, &spec.ports).await);
     Ok((StatusCode::CREATED, Json(ContainerCreated { id, warnings })))
 }
 
 /// `POST /containers/{id}/start`.
 pub(crate) async fn start(
-    api: Api,
+    lifecycle_host: Uses<dyn LifecycleHost>,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
     if let Some(checkpoint) = params.get("checkpoint") {
         return Err(Refusal::unsupported(format!("starting from a checkpoint ({checkpoint})")));
     }
-    Ok(changed(api.host.container_start(&reference).await?))
+    Ok(changed(lifecycle_host.container_start(&reference).await?))
 }
 
 /// `POST /containers/{id}/stop`.
 pub(crate) async fn stop(
-    api: Api,
+    lifecycle_host: Uses<dyn LifecycleHost>,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
     let grace = grace(&params)?;
-    Ok(changed(api.host.container_stop(&reference, grace, params.get("signal")).await?))
+    Ok(changed(lifecycle_host.container_stop(&reference, grace, params.get("signal")).await?))
 }
 
 /// `POST /containers/{id}/restart`.
 pub(crate) async fn restart(
-    api: Api,
+    lifecycle_host: Uses<dyn LifecycleHost>,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
     let grace = grace(&params)?;
-    api.host.container_restart(&reference, grace, params.get("signal")).await?;
+    lifecycle_host.container_restart(&reference, grace, params.get("signal")).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// `POST /containers/{id}/kill`.
 pub(crate) async fn kill(
-    api: Api,
+    lifecycle_host: Uses<dyn LifecycleHost>,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
-    api.host.container_kill(&reference, params.get("signal").unwrap_or_default()).await?;
+    lifecycle_host.container_kill(&reference, params.get("signal").unwrap_or_default()).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -91,6 +96,7 @@ pub(crate) async fn kill(
 /// begun.
 pub(crate) async fn wait(
     api: Api,
+    lifecycle_host: Uses<dyn LifecycleHost>,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Response, Refusal> {
@@ -100,7 +106,7 @@ pub(crate) async fn wait(
         Some("removed") => WaitCondition::Removed,
         Some(other) => return Err(Refusal::malformed(format!("invalid condition: \"{other}\""))),
     };
-    let ended = api.host.container_wait(&reference, condition)?;
+    let ended = lifecycle_host.container_wait(&reference, condition)?;
     let answer = async move {
         let status_code = ended.await;
         json_line(&ExitResult { status_code })
@@ -111,7 +117,7 @@ pub(crate) async fn wait(
 
 /// `POST /containers/{id}/resize`.
 pub(crate) async fn resize(
-    api: Api,
+    exec_host: Uses<dyn ExecHost>,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
@@ -120,32 +126,37 @@ pub(crate) async fn resize(
         let wrong = |_| Refusal::malformed(format!("invalid value '{text}' for {key}: use a number"));
         text.parse::<u16>().map_err(wrong)
     };
-    api.host.container_resize(&reference, size("h")?, size("w")?).await?;
+    exec_host.container_resize(&reference, size("h")?, size("w")?).await?;
     Ok(StatusCode::OK)
 }
 
 /// `DELETE /containers/{id}?force=&v=`. With `v`, the container's anonymous volumes are removed too.
 pub(crate) async fn remove(
-    api: Api,
+    lifecycle_host: Uses<dyn LifecycleHost>,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
     params.refuse("link", "removing links (link=1)")?;
-    api.host.container_remove(&reference, params.flag("force"), params.flag("v")).await?;
+    lifecycle_host.container_remove(&reference, params.flag("force"), params.flag("v")).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// `POST /containers/prune`.
-pub(crate) async fn prune(api: Api, params: Params) -> Result<Json<ContainersPruned>, Refusal> {
+pub(crate) async fn prune(
+    api: Api,
+    container_host: Uses<dyn ContainerHost>,
+    lifecycle_host: Uses<dyn LifecycleHost>,
+    params: Params,
+) -> Result<Json<ContainersPruned>, Refusal> {
     let filters = params.filters(PRUNE_FILTERS)?;
     let until = filters.values("until").and_then(|all| all.first().cloned());
     let until = until.map(|text| parse_time("until", &text, api.env.now())).transpose()?;
-    let wanted = api.host.containers().into_iter().filter(|container| {
+    let wanted = container_host.containers().into_iter().filter(|container| {
         let age = until.is_none_or(|until| container.created < seconds(until.as_nanos()));
         age && filters.labels("label", &container.labels)
     });
     let wanted = wanted.map(|container| container.id).collect();
-    let (removed, space_reclaimed) = api.host.containers_prune(wanted).await?;
+    let (removed, space_reclaimed) = lifecycle_host.containers_prune(wanted).await?;
     let containers_deleted = (!removed.is_empty()).then_some(removed);
     Ok(Json(ContainersPruned { containers_deleted, space_reclaimed }))
 }

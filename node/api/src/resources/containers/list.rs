@@ -5,13 +5,22 @@ use axum::extract::Path;
 use skep_rest::{ContainerInspect, ContainerSummary};
 
 use super::filters::ContainerFilters;
-use crate::context::api::Api;
+use crate::context::uses::Uses;
+use crate::exec::ExecInstances;
+use crate::host::containers::ContainerHost;
+use crate::host::files::FileHost;
+use crate::host::images::ImageHost;
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
 use crate::resources::system::disk_usage;
 
 /// `GET /containers/json`.
-pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<ContainerSummary>>, Refusal> {
+pub(crate) async fn list(
+    container_host: Uses<dyn ContainerHost>,
+    file_host: Uses<dyn FileHost>,
+    image_host: Uses<dyn ImageHost>,
+    params: Params,
+) -> Result<Json<Vec<ContainerSummary>>, Refusal> {
     let filters = ContainerFilters::of(&params)?;
     let limit = limit(&params)?;
     let all = params.flag("all") || limit.is_some() || filters.ask_for_states();
@@ -19,27 +28,31 @@ pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<ContainerS
         (all || matches!(container.state.as_str(), "running" | "paused" | "restarting"))
             && filters.fit(container)
     };
-    let found = api.host.containers().into_iter().filter(shown).take(limit.unwrap_or(usize::MAX)).collect();
+    let found =
+        container_host.containers().into_iter().filter(shown).take(limit.unwrap_or(usize::MAX)).collect();
     if !params.flag("size") {
         return Ok(Json(found));
     }
-    let (used, images) = (api.host.disk_use(true, false).await?, api.host.images().await?);
+    let (used, images) = (file_host.disk_use(true, false).await?, image_host.images().await?);
     Ok(Json(disk_usage::sized(found, &images, &used)))
 }
 
 /// `GET /containers/{id}/json`.
 pub(crate) async fn inspect(
-    api: Api,
+    container_host: Uses<dyn ContainerHost>,
+    file_host: Uses<dyn FileHost>,
+    image_host: Uses<dyn ImageHost>,
+    execs: Uses<ExecInstances>,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Json<ContainerInspect>, Refusal> {
-    let mut container = api.host.container(&reference)?;
-    container.exec_ids = Some(api.execs.open_in(&container.id)).filter(|ids| !ids.is_empty());
+    let mut container = container_host.container(&reference)?;
+    container.exec_ids = Some(execs.open_in(&container.id)).filter(|ids| !ids.is_empty());
     if !params.flag("size") {
         return Ok(Json(container));
     }
-    let own = api.host.containers().into_iter().filter(|one| one.id == container.id).collect();
-    let (used, images) = (api.host.disk_use(true, false).await?, api.host.images().await?);
+    let own = container_host.containers().into_iter().filter(|one| one.id == container.id).collect();
+    let (used, images) = (file_host.disk_use(true, false).await?, image_host.images().await?);
     let sized = disk_usage::sized(own, &images, &used).pop().unwrap_or_default();
     Ok(Json(ContainerInspect { size_rw: sized.size_rw, size_root_fs: sized.size_root_fs, ..container }))
 }

@@ -6,65 +6,74 @@ use axum::http::StatusCode;
 use serde_json::{Value, json};
 use skep_rest::{ContainerCreate, ContainerUpdated, HostConfig};
 
-use crate::context::api::Api;
-use crate::host::container_calls::ContainerCommit;
+use crate::context::uses::Uses;
+use crate::host::containers::{ContainerHost, LifecycleHost};
+use crate::host::daemon::DaemonHost;
+use crate::host::files::{ContainerCommit, FileHost};
 use crate::http::body::JsonBody;
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
-use crate::resources::images::store::target;
+use crate::resources::images::archives::target;
 
 /// `POST /containers/{id}/rename?name=`.
 pub(crate) async fn rename(
-    api: Api,
+    lifecycle_host: Uses<dyn LifecycleHost>,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
     let name = params
         .get("name")
         .ok_or_else(|| Refusal::malformed("the new name is missing: send it as ?name=NAME"))?;
-    api.host.container_rename(&reference, name).await?;
+    lifecycle_host.container_rename(&reference, name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// `POST /containers/{id}/pause`.
-pub(crate) async fn pause(api: Api, Path(reference): Path<String>) -> Result<StatusCode, Refusal> {
-    api.host.container_pause(&reference, true).await?;
+pub(crate) async fn pause(
+    lifecycle_host: Uses<dyn LifecycleHost>,
+    Path(reference): Path<String>,
+) -> Result<StatusCode, Refusal> {
+    lifecycle_host.container_pause(&reference, true).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// `POST /containers/{id}/unpause`.
-pub(crate) async fn unpause(api: Api, Path(reference): Path<String>) -> Result<StatusCode, Refusal> {
-    api.host.container_pause(&reference, false).await?;
+pub(crate) async fn unpause(
+    lifecycle_host: Uses<dyn LifecycleHost>,
+    Path(reference): Path<String>,
+) -> Result<StatusCode, Refusal> {
+    lifecycle_host.container_pause(&reference, false).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// `GET /containers/{id}/top`.
 pub(crate) async fn top(
-    api: Api,
+    container_host: Uses<dyn ContainerHost>,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Json<Value>, Refusal> {
     if let Some(columns) = params.get("ps_args").filter(|columns| *columns != "-ef") {
         return Err(Refusal::unsupported(format!("choosing the columns of a process list ({columns})")));
     }
-    let found = api.host.container_processes(&reference).await?;
+    let found = container_host.container_processes(&reference).await?;
     Ok(Json(json!({ "Titles": found.titles, "Processes": found.rows })))
 }
 
 /// `POST /containers/{id}/update`.
 pub(crate) async fn update(
-    api: Api,
+    daemon_host: Uses<dyn DaemonHost>,
+    lifecycle_host: Uses<dyn LifecycleHost>,
     Path(reference): Path<String>,
     JsonBody(update): JsonBody<HostConfig>,
 ) -> Result<Json<ContainerUpdated>, Refusal> {
-    let warnings = crate::views::warnings::of_container(&api.host.facts().host, &update);
-    api.host.container_update(&reference, update).await?;
+    let warnings = crate::views::warnings::of_container(&daemon_host.facts().host, &update);
+    lifecycle_host.container_update(&reference, update).await?;
     Ok(Json(ContainerUpdated { warnings: Some(warnings) }))
 }
 
 /// `POST /commit?container=&repo=&tag=`. The body may have settings for the image, which `changes` override.
 pub(crate) async fn commit(
-    api: Api,
+    file_host: Uses<dyn FileHost>,
     params: Params,
     JsonBody(config): JsonBody<ContainerCreate>,
 ) -> Result<(StatusCode, Json<Value>), Refusal> {
@@ -78,7 +87,7 @@ pub(crate) async fn commit(
         changes: instructions(config).into_iter().chain(changes.map(str::to_owned)).collect(),
         pause: params.get("pause").is_none() || params.flag("pause"),
     };
-    let id = api.host.container_commit(commit).await?;
+    let id = file_host.container_commit(commit).await?;
     Ok((StatusCode::CREATED, Json(json!({ "Id": id }))))
 }
 

@@ -9,6 +9,8 @@ use futures::{StreamExt, stream};
 use skep_rest::ContainerStats;
 
 use crate::context::api::Api;
+use crate::context::uses::Uses;
+use crate::host::containers::ContainerHost;
 use crate::http::body::{json_line, streamed};
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
@@ -20,35 +22,44 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// use of CPUs is a difference; with `one-shot`, it comes at once and lacks that.
 pub(crate) async fn stats(
     api: Api,
+    container_host: Uses<dyn ContainerHost>,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Response, Refusal> {
-    let first = api.host.container_stats(&reference).await?;
+    let first = container_host.container_stats(&reference).await?;
     if params.get("stream").is_none() || params.flag("stream") {
         let stop = Box::pin(api.shutdown.clone().cancelled_owned());
         return Ok(streamed(
             "application/json",
-            endless(api, first).take_until(stop).map(|one| json_line(&one)),
+            endless(api, container_host, first).take_until(stop).map(|one| json_line(&one)),
         ));
     }
     if params.flag("one-shot") || first.cpu_stats.online_cpus == 0 {
         return Ok(Json(first).into_response());
     }
     api.env.sleep(PAUSE).await;
-    Ok(Json(next(&api, &first).await?).into_response())
+    Ok(Json(next(&*container_host, &first).await?).into_response())
 }
 
 /// The first answer, and further ones until the container is gone.
-fn endless(api: Api, first: ContainerStats) -> impl futures::Stream<Item = ContainerStats> + Send {
-    let later = stream::unfold((api, first.clone()), |(api, before)| async move {
-        api.env.sleep(PAUSE).await;
-        let stats = next(&api, &before).await.ok()?;
-        Some((stats.clone(), (api, stats)))
-    });
+fn endless(
+    api: Api,
+    container_host: Uses<dyn ContainerHost>,
+    first: ContainerStats,
+) -> impl futures::Stream<Item = ContainerStats> + Send {
+    let later =
+        stream::unfold((api, container_host, first.clone()), |(api, container_host, before)| async move {
+            api.env.sleep(PAUSE).await;
+            let stats = next(&*container_host, &before).await.ok()?;
+            Some((stats.clone(), (api, container_host, stats)))
+        });
     stream::iter([first]).chain(later)
 }
 
-async fn next(api: &Api, before: &ContainerStats) -> Result<ContainerStats, Refusal> {
-    let stats = api.host.container_stats(&before.id).await?;
+async fn next(
+    container_host: &dyn ContainerHost,
+    before: &ContainerStats,
+) -> Result<ContainerStats, Refusal> {
+    let stats = container_host.container_stats(&before.id).await?;
     Ok(ContainerStats { preread: before.read.clone(), precpu_stats: before.cpu_stats.clone(), ..stats })
 }

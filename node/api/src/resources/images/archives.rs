@@ -8,39 +8,50 @@ use futures::stream;
 use skep_rest::{DistributionPlatform, ProgressLine, image_architecture};
 
 use super::registries::{self, RegistryLogin};
-use super::store::target;
-use crate::context::api::Api;
+use crate::context::uses::Uses;
+use crate::host::daemon::DaemonHost;
+use crate::host::images::ImageHost;
+use crate::host::registries::RegistryHost;
 use crate::http::body::{json_line, streamed};
 use crate::http::incoming::Incoming;
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
 
 /// `GET /images/get?names=`.
-pub(crate) async fn save(api: Api, params: Params) -> Result<Response, Refusal> {
+pub(crate) async fn save(image_host: Uses<dyn ImageHost>, params: Params) -> Result<Response, Refusal> {
     let names: Vec<String> = params.all("names").filter(|name| !name.is_empty()).map(str::to_owned).collect();
     if names.is_empty() {
         return Err(Refusal::malformed("no image is given: send ?names=NAME for each image to save"));
     }
-    saved(&api, names, &params).await
+    saved(&*image_host, names, &params).await
 }
 
 /// A response with the given images as one archive.
-pub(crate) async fn saved(api: &Api, names: Vec<String>, params: &Params) -> Result<Response, Refusal> {
+pub(crate) async fn saved(
+    image_host: &dyn ImageHost,
+    names: Vec<String>,
+    params: &Params,
+) -> Result<Response, Refusal> {
     if params.get("platform").is_some() {
         for name in &names {
-            check_platform(params, &api.host.image(name).await?.architecture)?;
+            check_platform(params, &image_host.image(name).await?.architecture)?;
         }
     }
-    let archive = api.host.image_save(names).await?;
+    let archive = image_host.image_save(names).await?;
     let kind = HeaderValue::from_static("application/x-tar");
     Ok(([(header::CONTENT_TYPE, kind)], Body::from_stream(archive)).into_response())
 }
 
 /// `POST /images/load`.
-pub(crate) async fn load(api: Api, params: Params, body: Body) -> Result<Response, Refusal> {
+pub(crate) async fn load(
+    daemon_host: Uses<dyn DaemonHost>,
+    image_host: Uses<dyn ImageHost>,
+    params: Params,
+    body: Body,
+) -> Result<Response, Refusal> {
     let body = Incoming::new(body);
-    let loaded = match check_platform(&params, &own_architecture(&api)) {
-        Ok(()) => api.host.image_load(body.upload()).await.map_err(Refusal::from),
+    let loaded = match check_platform(&params, &own_architecture(&*daemon_host)) {
+        Ok(()) => image_host.image_load(body.upload()).await.map_err(Refusal::from),
         Err(refusal) => Err(refusal),
     };
     let loaded = body.settle(loaded).await?;
@@ -52,27 +63,30 @@ pub(crate) async fn load(api: Api, params: Params, body: Body) -> Result<Respons
 
 /// `POST /images/create`: pulls an image (`fromImage=`) or imports a root file system (`fromSrc=-`).
 pub(crate) async fn create(
-    api: Api,
+    daemon_host: Uses<dyn DaemonHost>,
+    image_host: Uses<dyn ImageHost>,
+    registry_host: Uses<dyn RegistryHost>,
     params: Params,
     login: RegistryLogin,
     body: Body,
 ) -> Result<Response, Refusal> {
     if params.get("fromImage").is_some() {
-        return registries::pull(&api, &params, login).await;
+        return registries::pull(&*registry_host, &params, login).await;
     }
     let body = Incoming::new(body);
-    let imported = match check_import(&params).and_then(|()| check_platform(&params, &own_architecture(&api)))
+    let imported = match check_import(&params)
+        .and_then(|()| check_platform(&params, &own_architecture(&*daemon_host)))
     {
-        Ok(()) => import(&api, &params, &body).await,
+        Ok(()) => import(&*image_host, &params, &body).await,
         Err(refusal) => Err(refusal),
     };
     let id = body.settle(imported).await?;
     Ok(answer([ProgressLine { status: Some(id), ..ProgressLine::default() }]))
 }
 
-async fn import(api: &Api, params: &Params, body: &Incoming) -> Result<String, Refusal> {
+async fn import(image_host: &dyn ImageHost, params: &Params, body: &Incoming) -> Result<String, Refusal> {
     let changes: Vec<String> = params.all("changes").map(str::to_owned).collect();
-    Ok(api.host.image_import(body.upload(), target(params).as_deref(), &changes).await?)
+    Ok(image_host.image_import(body.upload(), target(params).as_deref(), &changes).await?)
 }
 
 fn check_import(params: &Params) -> Result<(), Refusal> {
@@ -88,8 +102,8 @@ fn check_import(params: &Params) -> Result<(), Refusal> {
     params.refuse("message", "a commit message of an import (message=)")
 }
 
-fn own_architecture(api: &Api) -> String {
-    image_architecture(&api.host.facts().host.architecture).to_owned()
+fn own_architecture(daemon_host: &dyn DaemonHost) -> String {
+    image_architecture(&daemon_host.facts().host.architecture).to_owned()
 }
 
 /// A node keeps one version of each image, so a client can only ask for that one. It names platforms as
@@ -110,4 +124,10 @@ fn check_platform(params: &Params, architecture: &str) -> Result<(), Refusal> {
 fn answer(lines: impl IntoIterator<Item = ProgressLine>) -> Response {
     let lines: Vec<Bytes> = lines.into_iter().map(|line| json_line(&line)).collect();
     streamed("application/json", stream::iter(lines))
+}
+
+/// The image name from the parameters `repo` and `tag`.
+pub(crate) fn target(params: &Params) -> Option<String> {
+    let repo = params.get("repo")?;
+    Some(params.get("tag").map_or_else(|| repo.to_owned(), |tag| format!("{repo}:{tag}")))
 }

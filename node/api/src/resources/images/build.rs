@@ -11,12 +11,13 @@ use serde::de::DeserializeOwned;
 use skep_rest::BuildPruned;
 
 use super::build_keys::SentKeys;
-use super::build_lines::Lines;
+use super::build_lines::ProgressFormat;
 use crate::access::confine_build;
-use crate::buildkit::{self, Source, Vertices};
-use crate::context::api::Api;
-use crate::host::builds::{BuildEvents, ImageBuild};
-use crate::host::traits::Upload;
+use crate::buildkit::{self, Builder, ContextSource, Vertices};
+use crate::context::uses::Uses;
+use crate::host::builds::{BuildEvents, BuildHost, ImageBuild};
+use crate::host::images::ImageHost;
+use crate::host::streams::Upload;
 use crate::http::body::streamed;
 use crate::http::incoming::Incoming;
 use crate::http::params::Params;
@@ -27,40 +28,46 @@ const IN_SESSION: &str = "client-session";
 
 /// `POST /build`. With `version=2` the client speaks BuildKit's protocol, as Docker's did before buildx.
 pub(crate) async fn build(
-    api: Api,
+    builder: Builder,
+    image_host: Uses<dyn ImageHost>,
     params: Params,
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response, Refusal> {
     let body = Incoming::new(body);
-    let started = start(&api, &params, &headers, body.upload()).await;
+    let started = start(&builder, &*image_host, &params, &headers, body.upload()).await;
     let (mut lines, events) = body.settle(started).await?;
     let first = stream::iter(lines.first());
     Ok(streamed("application/json", first.chain(events.flat_map(move |event| stream::iter(lines.of(event))))))
 }
 
 /// `POST /build/prune`. All of it goes, so `all` and the sizes to keep make no difference.
-pub(crate) async fn prune(api: Api, params: Params) -> Result<Json<BuildPruned>, Refusal> {
+pub(crate) async fn prune(
+    build_host: Uses<dyn BuildHost>,
+    params: Params,
+) -> Result<Json<BuildPruned>, Refusal> {
     if params.get("filters").is_some_and(|filters| !matches!(filters, "" | "{}")) {
         return Err(Refusal::unsupported("choosing what to remove of the build cache (filters=)"));
     }
-    let (deleted, space_reclaimed) = api.host.builds_prune().await?;
+    let (deleted, space_reclaimed) = build_host.builds_prune().await?;
     Ok(Json(BuildPruned { caches_deleted: Some(deleted), space_reclaimed }))
 }
 
 async fn start(
-    api: &Api,
+    builder: &Builder,
+    image_host: &dyn ImageHost,
     params: &Params,
     headers: &HeaderMap,
     body: Upload,
-) -> Result<(Lines, BuildEvents), Refusal> {
+) -> Result<(ProgressFormat, BuildEvents), Refusal> {
     let (mut build, is_buildkit) = (request(params, headers)?, params.get("version") == Some("2"));
+    let api = &builder.api;
     if api.confined().is_some() && params.get("ssh").is_some() {
         return Err(Refusal::denied(
             "permission denied: the node's SSH agents need role admin for all stacks",
         ));
     }
-    confine_build(api, &mut build).await?;
+    confine_build(api, image_host, &mut build).await?;
     let stack = build.confined.as_ref().map(|access| access.stack.as_str()).or(params.get("stack"));
     build.quota = stack.and_then(|stack| api.managing().ok()?.control.view().quota_of(stack).cloned());
     // A plan is refused for the same names as its deployment, but moves none.
@@ -74,21 +81,21 @@ async fn start(
         ));
     }
     let lines = match (is_buildkit, params.flag("q")) {
-        (true, _) => Lines::Traces(Vertices::new(&api.env, &build.names)),
-        (false, true) => Lines::Quiet,
-        (false, false) => Lines::Text(build.names.clone()),
+        (true, _) => ProgressFormat::Traces(Vertices::new(&api.env, &build.names)),
+        (false, true) => ProgressFormat::Quiet,
+        (false, false) => ProgressFormat::Text(build.names.clone()),
     };
     let session = params.get("session").filter(|_| is_buildkit);
     let source = match session.filter(|_| params.get("remote") == Some(IN_SESSION)) {
-        Some(id) => Source::Directories(id.to_owned(), id.to_owned()),
+        Some(id) => ContextSource::Directories(id.to_owned(), id.to_owned()),
         None => params
             .refuse("remote", "a build context that the daemon fetches (remote=)")
-            .map(|()| Source::Body(body))?,
+            .map(|()| ContextSource::Body(body))?,
     };
     let events = match (session, source) {
-        (None, Source::Body(body)) => api.host.image_build(build, body).await?,
+        (None, ContextSource::Body(body)) => builder.builds.image_build(build, body).await?,
         (id, source) => {
-            let started = buildkit::start(api, id.unwrap_or_default(), build, source).await;
+            let started = buildkit::start(builder, id.unwrap_or_default(), build, source).await;
             started.map_err(|status| Refusal::malformed(status.message()))?
         }
     };

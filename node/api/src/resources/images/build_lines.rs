@@ -12,7 +12,7 @@ use crate::host::builds::BuildEvent;
 use crate::http::body::json_line;
 
 /// The form that a client wants.
-pub(crate) enum Lines {
+pub(crate) enum ProgressFormat {
     /// Text, for an image with these names.
     Text(Vec<String>),
     /// Only the image's id.
@@ -21,7 +21,7 @@ pub(crate) enum Lines {
     Traces(Vertices),
 }
 
-impl Lines {
+impl ProgressFormat {
     /// What comes before the first event.
     pub(crate) fn first(&mut self) -> Option<Bytes> {
         let Self::Traces(vertices) = self else { return None };

@@ -4,6 +4,7 @@ use skep_model::{ImageName, Pattern, Timestamp};
 use skep_rest::ImageSummary;
 
 use crate::context::api::Api;
+use crate::host::images::ImageHost;
 use crate::http::filters::Filters;
 use crate::http::refusal::Refusal;
 use crate::http::time_parameter::parse_time;
@@ -22,17 +23,18 @@ impl<'a> ImageConditions<'a> {
     /// Parses the filters of a list. `before` and `since` name images.
     pub(crate) async fn new(
         api: &Api,
+        image_host: &dyn ImageHost,
         filters: &'a Filters,
         images: &[ImageSummary],
     ) -> Result<Self, Refusal> {
         let mut conditions = Self::to_prune(api, filters)?;
         conditions.dangling = filters.switch("dangling")?;
         for name in filters.values("before").into_iter().flatten() {
-            let created = created(api, name, images).await?;
+            let created = created(image_host, name, images).await?;
             conditions.before = Some(conditions.before.map_or(created, |before| before.min(created)));
         }
         for name in filters.values("since").into_iter().flatten() {
-            conditions.after = conditions.after.max(Some(created(api, name, images).await?));
+            conditions.after = conditions.after.max(Some(created(image_host, name, images).await?));
         }
         Ok(conditions)
     }
@@ -77,8 +79,8 @@ impl<'a> ImageConditions<'a> {
     }
 }
 
-async fn created(api: &Api, name: &str, images: &[ImageSummary]) -> Result<u64, Refusal> {
-    let id = api.host.image(name).await?.id;
+async fn created(image_host: &dyn ImageHost, name: &str, images: &[ImageSummary]) -> Result<u64, Refusal> {
+    let id = image_host.image(name).await?.id;
     Ok(images.iter().find(|image| image.id == id).map_or(0, |image| image.created_ns))
 }
 

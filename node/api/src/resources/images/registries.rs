@@ -9,8 +9,8 @@ use futures::StreamExt;
 use skep_model::ImageName;
 use skep_rest::{AuthConfig, DistributionInspect, LoginAnswer};
 
-use crate::context::api::Api;
-use crate::host::registries::{ImagePull, ImagePush, TransferLines};
+use crate::context::uses::Uses;
+use crate::host::registries::{ImagePull, ImagePush, RegistryHost, TransferLines};
 use crate::http::body::{JsonBody, json_line, streamed};
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
@@ -39,7 +39,11 @@ impl<S: Sync> FromRequestParts<S> for RegistryLogin {
 }
 
 /// `POST /images/create?fromImage=`.
-pub(crate) async fn pull(api: &Api, params: &Params, login: RegistryLogin) -> Result<Response, Refusal> {
+pub(crate) async fn pull(
+    registry_host: &dyn RegistryHost,
+    params: &Params,
+    login: RegistryLogin,
+) -> Result<Response, Refusal> {
     let name = params.get("fromImage").unwrap_or_default();
     let tag = params.get("tag");
     let pull = ImagePull {
@@ -49,12 +53,12 @@ pub(crate) async fn pull(api: &Api, params: &Params, login: RegistryLogin) -> Re
         all_tags: tag.is_none() && !has_tag(name),
         login: login.0,
     };
-    Ok(answer(api.host.image_pull(pull).await?))
+    Ok(answer(registry_host.image_pull(pull).await?))
 }
 
 /// `POST /images/{name}/push?tag=`.
 pub(crate) async fn push(
-    api: &Api,
+    registry_host: &dyn RegistryHost,
     name: &str,
     params: &Params,
     login: RegistryLogin,
@@ -65,27 +69,27 @@ pub(crate) async fn push(
         all_tags: tag.is_none() && !has_tag(name),
         login: login.0,
     };
-    Ok(answer(api.host.image_push(push).await?))
+    Ok(answer(registry_host.image_push(push).await?))
 }
 
 /// `GET /distribution/{name}/json`.
 pub(crate) async fn distribution(
-    api: Api,
+    registry_host: Uses<dyn RegistryHost>,
     Path(path): Path<String>,
     login: RegistryLogin,
 ) -> Result<Json<DistributionInspect>, Refusal> {
     match path.rsplit_once('/') {
-        Some((name, "json")) => Ok(Json(api.host.distribution(name, login.0).await?)),
+        Some((name, "json")) => Ok(Json(registry_host.distribution(name, login.0).await?)),
         _ => Err(unsupported::refusal(&Method::GET, &format!("/distribution/{path}"))),
     }
 }
 
 /// `POST /auth`.
 pub(crate) async fn log_in(
-    api: Api,
+    registry_host: Uses<dyn RegistryHost>,
     JsonBody(login): JsonBody<AuthConfig>,
 ) -> Result<Json<LoginAnswer>, Refusal> {
-    Ok(Json(api.host.registry_login(login).await?))
+    Ok(Json(registry_host.registry_login(login).await?))
 }
 
 /// Adds a tag to a name. Docker's clients also send digests as tags.

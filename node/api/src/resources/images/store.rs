@@ -10,8 +10,12 @@ use super::archives::saved;
 use super::filters::ImageConditions;
 use super::registries::{self, RegistryLogin};
 use crate::context::api::Api;
+use crate::context::uses::Uses;
+use crate::host::images::ImageHost;
+use crate::host::registries::RegistryHost;
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
+use crate::resources::images::archives::target;
 use crate::resources::unsupported;
 
 /// The label of images that only keep a layer for later builds.
@@ -20,13 +24,17 @@ const FILTERS: &[&str] = &["before", "dangling", "label", "reference", "since", 
 const PRUNE_FILTERS: &[&str] = &["dangling", "label", "label!", "until"];
 
 /// `GET /images/json`.
-pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<ImageSummary>>, Refusal> {
+pub(crate) async fn list(
+    api: Api,
+    image_host: Uses<dyn ImageHost>,
+    params: Params,
+) -> Result<Json<Vec<ImageSummary>>, Refusal> {
     let filters = params.filters(FILTERS)?;
-    let mut images = api.host.images().await?;
+    let mut images = image_host.images().await?;
     if !params.flag("all") {
         images.retain(|image| !image.labels.as_ref().is_some_and(|labels| labels.contains_key(BUILD_LABEL)));
     }
-    let conditions = ImageConditions::new(&api, &filters, &images).await?;
+    let conditions = ImageConditions::new(&api, &*image_host, &filters, &images).await?;
     images = images.into_iter().filter_map(|image| conditions.fitting(image)).collect();
     if !params.flag("shared-size") {
         images.iter_mut().for_each(|image| image.shared_size = -1);
@@ -36,32 +44,41 @@ pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<ImageSumma
 
 /// `POST /images/prune`: removes images without a tag that no container uses. With the filter
 /// `dangling=false`, also those with tags.
-pub(crate) async fn prune(api: Api, params: Params) -> Result<Json<ImagesPruned>, Refusal> {
+pub(crate) async fn prune(
+    api: Api,
+    image_host: Uses<dyn ImageHost>,
+    params: Params,
+) -> Result<Json<ImagesPruned>, Refusal> {
     let filters = params.filters(PRUNE_FILTERS)?;
     let with_tags = filters.switch("dangling")? == Some(false);
-    let images = api.host.images().await?;
+    let images = image_host.images().await?;
     let conditions = ImageConditions::to_prune(&api, &filters)?;
     let goes = |image: &ImageSummary| with_tags || image.repo_tags.is_empty();
     let fitting = images.into_iter().filter(goes).filter_map(|image| conditions.fitting(image));
     let ids = fitting.filter(|image| image.containers <= 0).map(|image| image.id).collect();
-    let (deleted, space_reclaimed) = api.host.images_prune(ids).await?;
+    let (deleted, space_reclaimed) = image_host.images_prune(ids).await?;
     Ok(Json(ImagesPruned { images_deleted: Some(deleted), space_reclaimed }))
 }
 
 /// `GET /images/{name}/json`, `/history` and `/get`. Image names contain slashes, so the last part of the
 /// path selects the call.
-pub(crate) async fn get(api: Api, Path(path): Path<String>, params: Params) -> Result<Response, Refusal> {
+pub(crate) async fn get(
+    image_host: Uses<dyn ImageHost>,
+    Path(path): Path<String>,
+    params: Params,
+) -> Result<Response, Refusal> {
     match path.rsplit_once('/') {
-        Some((name, "json")) => Ok(Json(api.host.image(name).await?).into_response()),
-        Some((name, "history")) => Ok(Json(api.host.image_history(name).await?).into_response()),
-        Some((name, "get")) => saved(&api, vec![name.to_owned()], &params).await,
+        Some((name, "json")) => Ok(Json(image_host.image(name).await?).into_response()),
+        Some((name, "history")) => Ok(Json(image_host.image_history(name).await?).into_response()),
+        Some((name, "get")) => saved(&*image_host, vec![name.to_owned()], &params).await,
         _ => Err(unsupported::refusal(&Method::GET, &format!("/images/{path}"))),
     }
 }
 
 /// `POST /images/{name}/tag` and `/push`.
 pub(crate) async fn post(
-    api: Api,
+    image_host: Uses<dyn ImageHost>,
+    registry_host: Uses<dyn RegistryHost>,
     Path(path): Path<String>,
     params: Params,
     login: RegistryLogin,
@@ -71,25 +88,19 @@ pub(crate) async fn post(
             let target = target(&params).ok_or_else(|| {
                 Refusal::malformed("the new name is missing: send it as ?repo=NAME&tag=TAG")
             })?;
-            api.host.image_tag(name, &target).await?;
+            image_host.image_tag(name, &target).await?;
             Ok(StatusCode::CREATED.into_response())
         }
-        Some((name, "push")) => registries::push(&api, name, &params, login).await,
+        Some((name, "push")) => registries::push(&*registry_host, name, &params, login).await,
         _ => Err(unsupported::refusal(&Method::POST, &format!("/images/{path}"))),
     }
 }
 
 /// `DELETE /images/{name}`. `noprune` is ignored, because images have no parents here.
 pub(crate) async fn remove(
-    api: Api,
+    image_host: Uses<dyn ImageHost>,
     Path(name): Path<String>,
     params: Params,
 ) -> Result<Json<Vec<DeletedImage>>, Refusal> {
-    Ok(Json(api.host.image_remove(&name, params.flag("force")).await?))
-}
-
-/// The image name from the parameters `repo` and `tag`.
-pub(crate) fn target(params: &Params) -> Option<String> {
-    let repo = params.get("repo")?;
-    Some(params.get("tag").map_or_else(|| repo.to_owned(), |tag| format!("{repo}:{tag}")))
+    Ok(Json(image_host.image_remove(&name, params.flag("force")).await?))
 }

@@ -6,9 +6,12 @@ use axum::http::{HeaderMap, StatusCode};
 use skep_manager::is_leaving;
 use skep_rest::{Network, NetworkConnect, NetworkCreate, NetworkCreated, NetworkDisconnect, NetworksPruned};
 
-use super::members::Members;
+use super::members::NetworkMembers;
 use crate::context::api::Api;
-use crate::host::traits::SwarmState;
+use crate::context::uses::Uses;
+use crate::host::containers::ContainerHost;
+use crate::host::networks::NetworkHost;
+use crate::host::swarm::SwarmState;
 use crate::http::body::JsonBody;
 use crate::http::filters::fits_part;
 use crate::http::params::Params;
@@ -20,12 +23,16 @@ const PREDEFINED: [&str; 3] = ["bridge", "host", "none"];
 const PRUNE_FILTERS: &[&str] = &["label", "label!"];
 
 /// `GET /networks`: those of this node, and on managers those of the swarm.
-pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<Network>>, Refusal> {
+pub(crate) async fn list(
+    api: Api,
+    network_host: Uses<dyn NetworkHost>,
+    params: Params,
+) -> Result<Json<Vec<Network>>, Refusal> {
     let filters = params.filters(FILTERS)?;
     let filters = filters.with_words("scope", &["swarm", "global", "local"])?;
     let filters = filters.with_words("type", &["builtin", "custom"])?;
     filters.plain("name")?;
-    let mut all = local_networks(&api);
+    let mut all = local_networks(&api, &*network_host);
     if sees_swarm(&api) {
         let view = api.reading().await?.view();
         let there = view.networks().filter(|network| !is_leaving(&view, network));
@@ -46,7 +53,7 @@ pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<Network>>,
 
 /// Whether this node knows the networks of its swarm: workers do not.
 fn sees_swarm(api: &Api) -> bool {
-    match api.host.swarm() {
+    match api.swarm.swarm() {
         SwarmState::Inactive => false,
         SwarmState::Member(member) => member.control.is_some(),
         SwarmState::Starting(_) | SwarmState::Locked | SwarmState::Error(..) => true,
@@ -54,8 +61,8 @@ fn sees_swarm(api: &Api) -> bool {
 }
 
 /// The networks of this node alone, with the two that are no networks but have names.
-fn local_networks(api: &Api) -> Vec<Network> {
-    let mut all = if api.confined().is_some() { Vec::new() } else { api.host.local_networks() };
+fn local_networks(api: &Api, network_host: &dyn NetworkHost) -> Vec<Network> {
+    let mut all = if api.confined().is_some() { Vec::new() } else { network_host.local_networks() };
     let created = all.first().map(|network| network.created.clone()).unwrap_or_default();
     let plain = |name: &str, driver: &str| Network {
         created: created.clone(),
@@ -72,8 +79,8 @@ fn local_networks(api: &Api) -> Vec<Network> {
 }
 
 /// A network of this node, by id, name or unique prefix of its id.
-fn local_network(api: &Api, reference: &str) -> Option<Network> {
-    let all = local_networks(api);
+fn local_network(api: &Api, network_host: &dyn NetworkHost, reference: &str) -> Option<Network> {
+    let all = local_networks(api, network_host);
     let exact = all.iter().find(|network| network.name == reference || network.id == reference);
     let mut by_prefix = all.iter().filter(|network| network.id.starts_with(reference));
     let alone = || by_prefix.next().filter(|_| !reference.is_empty() && by_prefix.next().is_none());
@@ -83,11 +90,13 @@ fn local_network(api: &Api, reference: &str) -> Option<Network> {
 /// `GET /networks/{id}?verbose=&scope=`.
 pub(crate) async fn inspect(
     api: Api,
+    container_host: Uses<dyn ContainerHost>,
+    network_host: Uses<dyn NetworkHost>,
     Path(reference): Path<String>,
     params: Params,
 ) -> Result<Json<Network>, Refusal> {
     let is_in = |scope: &str| params.get("scope").is_none_or(|wanted| wanted == scope);
-    if let Some(network) = local_network(&api, &reference).filter(|_| is_in("local")) {
+    if let Some(network) = local_network(&api, &*network_host, &reference).filter(|_| is_in("local")) {
         return Ok(Json(network));
     }
     if !sees_swarm(&api) || !is_in("swarm") {
@@ -99,10 +108,10 @@ pub(crate) async fn inspect(
     if is_leaving(&view, network) {
         return Err(missing(&reference));
     }
-    let members = Members { view: &view, network };
+    let members = NetworkMembers { view: &view, network };
     let mut shown = Network::from(&**network);
     shown.peers = members.peers();
-    shown.containers = members.containers(reading.node, |task| api.host.task_container(task));
+    shown.containers = members.containers(reading.node, |task| container_host.task_container(task));
     if params.flag("verbose") {
         shown.services = Some(members.services());
     }
@@ -116,6 +125,7 @@ fn missing(reference: &str) -> Refusal {
 /// `POST /networks/create`. Without a driver it is a network of this node, on managers too.
 pub(crate) async fn create(
     api: Api,
+    network_host: Uses<dyn NetworkHost>,
     JsonBody(mut request): JsonBody<NetworkCreate>,
 ) -> Result<(StatusCode, Json<NetworkCreated>), Refusal> {
     if PREDEFINED.contains(&request.name.as_str()) {
@@ -140,12 +150,15 @@ pub(crate) async fn create(
         }
         let rules = request.ipam.get_or_insert_default().take_local()?;
         let spec: skep_model::NetworkSpec = request.try_into()?;
-        let warning =
-            spec.subnet.and_then(|subnet| crate::views::warnings::of_subnet(subnet, &api.host.host_ranges()));
-        (api.host.network_create(spec, rules).await?, warning)
+        let warning = spec
+            .subnet
+            .and_then(|subnet| crate::views::warnings::of_subnet(subnet, &network_host.host_ranges()));
+        (network_host.network_create(spec, rules).await?, warning)
     } else {
         let managing = api.managing()?;
-        if local_network(&api, &request.name).is_some_and(|network| network.name == request.name) {
+        if local_network(&api, &*network_host, &request.name)
+            .is_some_and(|network| network.name == request.name)
+        {
             return Err(taken());
         }
         let spec: skep_model::NetworkSpec = request.try_into()?;
@@ -157,13 +170,17 @@ pub(crate) async fn create(
 }
 
 /// `DELETE /networks/{id}`.
-pub(crate) async fn remove(api: Api, Path(reference): Path<String>) -> Result<StatusCode, Refusal> {
-    match local_network(&api, &reference) {
+pub(crate) async fn remove(
+    api: Api,
+    network_host: Uses<dyn NetworkHost>,
+    Path(reference): Path<String>,
+) -> Result<StatusCode, Refusal> {
+    match local_network(&api, &*network_host, &reference) {
         Some(network) if PREDEFINED.contains(&network.name.as_str()) => {
             let message = format!("{} is a pre-defined network and cannot be removed", network.name);
             return Err(Refusal::new(StatusCode::FORBIDDEN, message));
         }
-        Some(network) => api.host.network_remove(&network.id).await?,
+        Some(network) => network_host.network_remove(&network.id).await?,
         None if sees_swarm(&api) => {
             let reading = api.reading().await?;
             if api.confined().is_some() {
@@ -178,11 +195,15 @@ pub(crate) async fn remove(api: Api, Path(reference): Path<String>) -> Result<St
 
 /// `POST /networks/prune`: removes unused networks, except those of stacks, which are removed with their
 /// stack.
-pub(crate) async fn prune(api: Api, params: Params) -> Result<Json<NetworksPruned>, Refusal> {
+pub(crate) async fn prune(
+    api: Api,
+    network_host: Uses<dyn NetworkHost>,
+    params: Params,
+) -> Result<Json<NetworksPruned>, Refusal> {
     let filters = params.filters(PRUNE_FILTERS)?;
-    let local = api.host.local_networks().into_iter();
+    let local = network_host.local_networks().into_iter();
     let local = local.filter(|network| filters.labels("label", &network.labels)).map(|network| network.id);
-    let mut names = api.host.networks_prune(local.collect()).await?;
+    let mut names = network_host.networks_prune(local.collect()).await?;
     if sees_swarm(&api) {
         let wanted = |network: &skep_model::Network| filters.labels("label", &network.spec.labels);
         names.extend(api.reading().await?.control.prune_networks(wanted).await?);
@@ -193,10 +214,11 @@ pub(crate) async fn prune(api: Api, params: Params) -> Result<Json<NetworksPrune
 /// `POST /networks/{id}/connect`.
 pub(crate) async fn connect(
     api: Api,
+    network_host: Uses<dyn NetworkHost>,
     Path(reference): Path<String>,
     JsonBody(request): JsonBody<NetworkConnect>,
 ) -> Result<HeaderMap, Refusal> {
-    let name = known_name(&api, &reference).await?;
+    let name = known_name(&api, &*network_host, &reference).await?;
     if matches!(name.as_str(), "host" | "none") {
         let message = format!(
             "a running or stopped container cannot be connected to the network {name}: create it again"
@@ -205,27 +227,28 @@ pub(crate) async fn connect(
     }
     let place = request.endpoint_config.unwrap_or_default().place(name)?;
     let warnings = skep_model::LinkOptions::warnings([&place.options]);
-    api.host.network_connect(&request.container, place).await?;
+    network_host.network_connect(&request.container, place).await?;
     Ok(crate::views::warnings::as_headers(&warnings))
 }
 
 /// `POST /networks/{id}/disconnect`.
 pub(crate) async fn disconnect(
     api: Api,
+    network_host: Uses<dyn NetworkHost>,
     Path(reference): Path<String>,
     JsonBody(request): JsonBody<NetworkDisconnect>,
 ) -> Result<StatusCode, Refusal> {
-    let name = known_name(&api, &reference).await?;
-    api.host.network_disconnect(&request.container, &name).await?;
+    let name = known_name(&api, &*network_host, &reference).await?;
+    network_host.network_disconnect(&request.container, &name).await?;
     Ok(StatusCode::OK)
 }
 
 /// The name of a network. A worker does not know those of the swarm, but the managers do that it asks.
-async fn known_name(api: &Api, reference: &str) -> Result<String, Refusal> {
-    if let Some(network) = local_network(api, reference) {
+async fn known_name(api: &Api, network_host: &dyn NetworkHost, reference: &str) -> Result<String, Refusal> {
+    if let Some(network) = local_network(api, network_host, reference) {
         return Ok(network.name);
     }
-    match api.host.swarm() {
+    match api.swarm.swarm() {
         SwarmState::Inactive => Err(missing(reference)),
         _ if sees_swarm(api) => {
             let view = api.reading().await?.view();

@@ -9,12 +9,12 @@ use skep_rest::{NetworkContainer, NetworkPeer, NetworkService, NetworkTask};
 use skep_store::View;
 
 /// The tasks, containers, nodes and services on a network.
-pub(crate) struct Members<'a> {
+pub(crate) struct NetworkMembers<'a> {
     pub(crate) view: &'a View,
     pub(crate) network: &'a Network,
 }
 
-impl<'a> Members<'a> {
+impl<'a> NetworkMembers<'a> {
     /// The tasks with an address on the network.
     fn tasks(&self) -> impl Iterator<Item = (&'a Arc<Task>, Ipv4Addr)> {
         let id = self.network.id;

@@ -11,22 +11,30 @@ use skep_rest::{AuthConfig, ServiceCreated, ServiceSpec, ServiceUpdated};
 
 use crate::access::prove_images;
 use crate::context::api::Api;
+use crate::context::uses::uses;
+use crate::host::daemon::DaemonHost;
+use crate::host::registries::RegistryHost;
 use crate::http::body::JsonBody;
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
 use crate::resources::images::registries::RegistryLogin;
 use crate::resources::published_ports::check_ports;
 
+uses! {
+    /// What checks the images and ports of a service's spec on this node.
+    SpecChecks { registries: dyn RegistryHost, daemon: dyn DaemonHost }
+}
+
 /// `POST /services/create`.
 pub(crate) async fn create(
-    api: Api,
+    SpecChecks { api, registries, daemon }: SpecChecks,
     RegistryLogin(login): RegistryLogin,
     JsonBody(spec): JsonBody<ServiceSpec>,
 ) -> Result<(StatusCode, Json<ServiceCreated>), Refusal> {
     let managing = api.managing()?;
     let spec = skep_model::ServiceSpec::try_from(spec)?;
-    prove_images(&api, slice::from_ref(&spec), |_| login.as_ref()).await?;
-    let warnings = check_ports(&*api.host, &managing.control.view(), slice::from_ref(&spec)).await?;
+    prove_images(&api, &*registries, slice::from_ref(&spec), |_| login.as_ref()).await?;
+    let warnings = check_ports(&*daemon, &managing.control.view(), slice::from_ref(&spec)).await?;
     let request = ServiceRequest { spec, registry_login: login.as_ref().map(content) };
     let id = managing.control.create_service(request).await?;
     Ok((StatusCode::CREATED, Json(ServiceCreated { id: id.to_string(), warnings })))
@@ -35,7 +43,7 @@ pub(crate) async fn create(
 /// `POST /services/{id}/update?version=`. `rollback=previous` uses the previous spec instead of the one in
 /// the body, and `restart=1` restarts the release that runs.
 pub(crate) async fn update(
-    api: Api,
+    SpecChecks { api, registries, daemon }: SpecChecks,
     Path(reference): Path<String>,
     params: Params,
     headers: HeaderMap,
@@ -69,15 +77,15 @@ pub(crate) async fn update(
             {
                 spec.copy_label(SUSPENDED_LABEL, &service.spec);
             }
-            prove_images(&api, slice::from_ref(&spec), |_| login.as_ref()).await?;
-            let warnings = check_ports(&*api.host, &view, slice::from_ref(&spec)).await?;
+            prove_images(&api, &*registries, slice::from_ref(&spec), |_| login.as_ref()).await?;
+            let warnings = check_ports(&*daemon, &view, slice::from_ref(&spec)).await?;
             let request = ServiceRequest { spec, registry_login: login.as_ref().map(content) };
             managing.control.update_service(&id, Some(version), request).await?;
             warnings
         }
         Some("previous") => {
             let previous = service.previous_spec.as_deref().map_or(&[][..], slice::from_ref);
-            let warnings = check_ports(&*api.host, &view, previous).await?;
+            let warnings = check_ports(&*daemon, &view, previous).await?;
             managing.control.rollback_service(&id, Some(version)).await?;
             warnings
         }

@@ -11,6 +11,9 @@ use skep_store::View;
 
 use crate::ImagePull;
 use crate::context::api::Api;
+use crate::context::uses::Uses;
+use crate::host::images::ImageHost;
+use crate::host::registries::RegistryHost;
 use crate::http::refusal::Refusal;
 
 /// `GET /jobs`.
@@ -45,18 +48,23 @@ pub(crate) async fn stop(api: Api, Path(reference): Path<String>) -> Result<Json
 }
 
 /// `POST /jobs/{id}/pull`: returns when this manager has the image that it keeps for a scheduled job.
-pub(crate) async fn pull(api: Api, Path(reference): Path<String>) -> Result<StatusCode, Refusal> {
+pub(crate) async fn pull(
+    api: Api,
+    image_host: Uses<dyn ImageHost>,
+    registry_host: Uses<dyn RegistryHost>,
+    Path(reference): Path<String>,
+) -> Result<StatusCode, Refusal> {
     let managing = api.reading().await?;
     // What a role sees has no logins.
     let id = managing.view().find_service(&reference)?.id;
     let service = managing.control.view().find_service(&id.to_string())?.clone();
     drop(managing);
     if let Some(image) = service.prefetched_image()
-        && api.host.image(image).await.is_err()
+        && image_host.image(image).await.is_err()
     {
         let login = serde_json::from_slice(&service.registry_login.0).ok();
         let pull = ImagePull { image: image.to_owned(), platform: None, all_tags: false, login };
-        let mut lines = api.host.image_pull(pull).await?;
+        let mut lines = registry_host.image_pull(pull).await?;
         while let Some(line) = lines.next().await {
             if let Some(error) = line.error {
                 return Err(Refusal::new(StatusCode::BAD_GATEWAY, error));

@@ -13,6 +13,9 @@ use skep_store::View;
 
 use crate::access::prove_images;
 use crate::context::api::Api;
+use crate::context::uses::Uses;
+use crate::host::daemon::DaemonHost;
+use crate::host::registries::RegistryHost;
 use crate::http::body::JsonBody;
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
@@ -51,13 +54,15 @@ pub(crate) async fn ticket(api: Api, Path(name): Path<String>) -> Result<Json<St
 /// `PUT /stacks/{name}`.
 pub(crate) async fn deploy(
     api: Api,
+    daemon_host: Uses<dyn DaemonHost>,
+    registry_host: Uses<dyn RegistryHost>,
     Path(name): Path<String>,
     JsonBody(request): JsonBody<StackDeploy>,
 ) -> Result<Json<StackDeployed>, Refusal> {
     let managing = api.managing()?;
-    let (prune, request) = (request.prune, model(&api, request, &name).await?);
+    let (prune, request) = (request.prune, model(&api, &*registry_host, request, &name).await?);
     let before = managing.control.view();
-    let mut warnings = check_ports(&*api.host, &before, &request.spec.services).await?;
+    let mut warnings = check_ports(&*daemon_host, &before, &request.spec.services).await?;
     let done = managing.control.deploy_stack(request, prune).await?;
     let left = crate::plan::abandoned(&before, &managing.control.view(), |_| true).into_iter();
     warnings.extend(
@@ -70,14 +75,16 @@ pub(crate) async fn deploy(
 /// ignore a parameter and deploy.
 pub(crate) async fn plan(
     api: Api,
+    daemon_host: Uses<dyn DaemonHost>,
+    registry_host: Uses<dyn RegistryHost>,
     Path(name): Path<String>,
     JsonBody(request): JsonBody<StackDeploy>,
 ) -> Result<Json<StackPlan>, Refusal> {
     let managing = api.reading().await?;
     // Ports, names and the room on nodes depend on all stacks. Only this one's steps are shown.
     let (before, prune) = (managing.control.view(), request.prune);
-    let request = model(&api, request, &name).await?;
-    let warnings = check_ports(&*api.host, &before, &request.spec.services).await?;
+    let request = model(&api, &*registry_host, request, &name).await?;
+    let warnings = check_ports(&*daemon_host, &before, &request.spec.services).await?;
     let (done, after) = managing.control.plan_stack(&before, request, prune)?;
     let mut steps = between_views(&before, &after, &name, managing.control.now());
     for step in
@@ -129,7 +136,12 @@ fn policy_step(before: &View, after: &View, name: &str) -> Option<PlanStep> {
     })
 }
 
-async fn model(api: &Api, request: StackDeploy, name: &str) -> Result<StackRequest, Refusal> {
+async fn model(
+    api: &Api,
+    registry_host: &dyn RegistryHost,
+    request: StackDeploy,
+    name: &str,
+) -> Result<StackRequest, Refusal> {
     let logins = request.registry_logins.clone();
     let ticket =
         request.ticket.map(|it| Ticket { revision: it.revision, at: Timestamp::from_nanos(it.time_nano) });
@@ -140,7 +152,7 @@ async fn model(api: &Api, request: StackDeploy, name: &str) -> Result<StackReque
     if let Some(other) = recreate.iter().find(|name| spec.services.iter().all(|it| it.name != **name)) {
         return Err(Refusal::malformed(format!("Recreate: the request has no service {other}")));
     }
-    prove_images(api, &spec.services, |service| logins.get(&service.name)).await?;
+    prove_images(api, registry_host, &spec.services, |service| logins.get(&service.name)).await?;
     let registry_logins = logins.iter().map(|(service, login)| (service.clone(), content(login))).collect();
     Ok(StackRequest { registry_logins, revision, recreate, spec })
 }

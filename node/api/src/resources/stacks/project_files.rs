@@ -6,20 +6,32 @@ use axum::extract::Path;
 use skep_model::{ProjectFile, validate_stack_name};
 
 use crate::context::api::Api;
+use crate::context::uses::Uses;
+use crate::host::images::ImageHost;
 use crate::http::incoming::Incoming;
 use crate::http::refusal::Refusal;
 
 /// `POST /stacks/{name}/files`: takes a tar archive, and returns the `Image` for an entry of `ProjectFiles`.
-pub(crate) async fn upload(api: Api, Path(stack): Path<String>, body: Body) -> Result<Json<String>, Refusal> {
+pub(crate) async fn upload(
+    api: Api,
+    image_host: Uses<dyn ImageHost>,
+    Path(stack): Path<String>,
+    body: Body,
+) -> Result<Json<String>, Refusal> {
     let body = Incoming::new(body);
-    let imported = import(&api, &stack, &body).await;
+    let imported = import(&api, &*image_host, &stack, &body).await;
     Ok(Json(format!("{}@{}", ProjectFile::REPOSITORY, body.settle(imported).await?)))
 }
 
-async fn import(api: &Api, stack: &str, body: &Incoming) -> Result<String, Refusal> {
+async fn import(
+    api: &Api,
+    image_host: &dyn ImageHost,
+    stack: &str,
+    body: &Incoming,
+) -> Result<String, Refusal> {
     validate_stack_name(stack).map_err(Refusal::malformed)?;
     if !api.reading().await?.view().cluster().is_some_and(|cluster| cluster.has_identities()) {
         return Err(Refusal::unsupported("sending project files while a manager runs an older version"));
     }
-    Ok(api.host.files_import(body.upload(), stack).await?)
+    Ok(image_host.files_import(body.upload(), stack).await?)
 }

@@ -18,7 +18,7 @@ pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Vec<AuditEntry
         return Err(Refusal::denied(call.caller.lacks("reading this audit log", Role::Admin, Some(stack))));
     }
     if api.managing().map(|_| !api.is_fresh)? {
-        is_led(&*api.host, &api.env).await;
+        is_led(&*api.swarm, &api.env).await;
     }
     let moment = |key: &str| params.get(key).map(|text| parse_time(key, text, api.env.now())).transpose();
     let number = |key: &str| {

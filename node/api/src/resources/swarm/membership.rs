@@ -8,7 +8,9 @@ use skep_manager::{GivenRoot, Rotation};
 use skep_rest::{Swarm, SwarmInit, SwarmJoin, SwarmSpec, SwarmUnlockKey};
 
 use crate::context::api::Api;
-use crate::host::traits::SwarmState;
+use crate::context::uses::Uses;
+use crate::events::history::EventHistory;
+use crate::host::swarm::{MembershipHost, SwarmState};
 use crate::http::body::JsonBody;
 use crate::http::incoming::Incoming;
 use crate::http::params::Params;
@@ -26,18 +28,25 @@ pub(crate) async fn inspect(api: Api) -> Result<Json<Swarm>, Refusal> {
 /// `POST /swarm/init`.
 pub(crate) async fn init(
     api: Api,
+    membership_host: Uses<dyn MembershipHost>,
+    events: Uses<EventHistory>,
     JsonBody(request): JsonBody<SwarmInit>,
 ) -> Result<(HeaderMap, Json<String>), Refusal> {
     let fixed = warnings::of_raft(&request.spec.raft);
-    let node = api.host.swarm_init(request).await?;
-    api.events.enter_swarm(&api.env).await;
+    let node = membership_host.swarm_init(request).await?;
+    events.enter_swarm(&api.env).await;
     Ok((warnings::as_headers(&fixed), Json(node)))
 }
 
 /// `POST /swarm/join`.
-pub(crate) async fn join(api: Api, JsonBody(request): JsonBody<SwarmJoin>) -> Result<StatusCode, Refusal> {
-    api.host.swarm_join(request).await?;
-    api.events.enter_swarm(&api.env).await;
+pub(crate) async fn join(
+    api: Api,
+    membership_host: Uses<dyn MembershipHost>,
+    events: Uses<EventHistory>,
+    JsonBody(request): JsonBody<SwarmJoin>,
+) -> Result<StatusCode, Refusal> {
+    membership_host.swarm_join(request).await?;
+    events.enter_swarm(&api.env).await;
     Ok(StatusCode::OK)
 }
 
@@ -81,14 +90,16 @@ pub(crate) async fn unlock_key(api: Api) -> Result<Json<SwarmUnlockKey>, Refusal
 /// `POST /swarm/unlock`.
 pub(crate) async fn unlock(
     api: Api,
+    membership_host: Uses<dyn MembershipHost>,
+    events: Uses<EventHistory>,
     JsonBody(request): JsonBody<SwarmUnlockKey>,
 ) -> Result<StatusCode, Refusal> {
-    if !matches!(api.host.swarm(), SwarmState::Locked) {
+    if !matches!(api.swarm.swarm(), SwarmState::Locked) {
         // A node that is not a manager gets that error first, as in Docker.
         api.managing()?;
     }
-    api.host.swarm_unlock(request.unlock_key).await?;
-    api.events.enter_swarm(&api.env).await;
+    membership_host.swarm_unlock(request.unlock_key).await?;
+    events.enter_swarm(&api.env).await;
     Ok(StatusCode::OK)
 }
 
@@ -108,15 +119,22 @@ pub(crate) async fn backup(api: Api) -> Result<Response, Refusal> {
 }
 
 /// `POST /swarm/restore?advertiseAddr=`. Docker has no such call.
-pub(crate) async fn restore(api: Api, params: Params, body: Body) -> Result<Json<String>, Refusal> {
+pub(crate) async fn restore(
+    membership_host: Uses<dyn MembershipHost>,
+    params: Params,
+    body: Body,
+) -> Result<Json<String>, Refusal> {
     let body = Incoming::new(body);
     let advertise = params.get("advertiseAddr").unwrap_or_default();
-    let restored = api.host.swarm_restore(body.upload(), advertise).await.map_err(Refusal::from);
+    let restored = membership_host.swarm_restore(body.upload(), advertise).await.map_err(Refusal::from);
     Ok(Json(body.settle(restored).await?))
 }
 
 /// `POST /swarm/leave`.
-pub(crate) async fn leave(api: Api, params: Params) -> Result<StatusCode, Refusal> {
-    api.host.swarm_leave(params.flag("force")).await?;
+pub(crate) async fn leave(
+    membership_host: Uses<dyn MembershipHost>,
+    params: Params,
+) -> Result<StatusCode, Refusal> {
+    membership_host.swarm_leave(params.flag("force")).await?;
     Ok(StatusCode::OK)
 }

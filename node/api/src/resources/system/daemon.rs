@@ -3,17 +3,18 @@
 use axum::Json;
 use serde_json::{Value, json};
 
-use crate::context::api::Api;
+use crate::context::uses::Uses;
+use crate::host::daemon::DaemonHost;
 use crate::http::refusal::Refusal;
 
 /// `POST /system/restart`.
-pub(crate) async fn restart(api: Api) -> Result<Json<Value>, Refusal> {
-    let version = api.host.daemon_restart().await?;
+pub(crate) async fn restart(daemon_host: Uses<dyn DaemonHost>) -> Result<Json<Value>, Refusal> {
+    let version = daemon_host.daemon_restart().await?;
     Ok(Json(json!({ "Version": version })))
 }
 
 /// `POST /system/drain`.
-pub(crate) async fn drain(api: Api) -> Result<Json<Value>, Refusal> {
-    let stopped = api.host.daemon_drain().await?;
+pub(crate) async fn drain(daemon_host: Uses<dyn DaemonHost>) -> Result<Json<Value>, Refusal> {
+    let stopped = daemon_host.daemon_drain().await?;
     Ok(Json(json!({ "ContainersStopped": stopped })))
 }

@@ -4,8 +4,11 @@ use axum::Json;
 use skep_model::Timestamp;
 use skep_rest::{BuildCacheEntry, ContainerSummary, DiskUsage, ImageSummary, Volume, VolumeUsage, rfc3339};
 
-use crate::context::api::Api;
-use crate::host::container_files::DiskUse;
+use crate::context::uses::Uses;
+use crate::host::containers::ContainerHost;
+use crate::host::files::{DiskUse, FileHost};
+use crate::host::images::ImageHost;
+use crate::host::volumes::VolumeHost;
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
 use crate::resources::images::store::BUILD_LABEL;
@@ -14,17 +17,23 @@ use crate::resources::images::store::BUILD_LABEL;
 const KINDS: [&str; 4] = ["container", "image", "volume", "build-cache"];
 
 /// `GET /system/df?type=`.
-pub(crate) async fn df(api: Api, params: Params) -> Result<Json<DiskUsage>, Refusal> {
+pub(crate) async fn df(
+    container_host: Uses<dyn ContainerHost>,
+    file_host: Uses<dyn FileHost>,
+    volume_host: Uses<dyn VolumeHost>,
+    image_host: Uses<dyn ImageHost>,
+    params: Params,
+) -> Result<Json<DiskUsage>, Refusal> {
     if let Some(other) = params.all("type").find(|kind| !KINDS.contains(kind)) {
         return Err(Refusal::malformed(format!("unknown object type '{other}': use {}", KINDS.join(", "))));
     }
     let wants = |kind: &str| params.get("type").is_none() || params.all("type").any(|one| one == kind);
-    let used = api.host.disk_use(wants("container"), wants("volume")).await?;
-    let images = api.host.images().await?;
-    let containers = wants("container").then(|| sized(api.host.containers(), &images, &used));
+    let used = file_host.disk_use(wants("container"), wants("volume")).await?;
+    let images = image_host.images().await?;
+    let containers = wants("container").then(|| sized(container_host.containers(), &images, &used));
     let volumes = match wants("volume") {
         true => {
-            Some(api.host.volumes().await.into_iter().map(|(volume, _)| measured(volume, &used)).collect())
+            Some(volume_host.volumes().await.into_iter().map(|(volume, _)| measured(volume, &used)).collect())
         }
         false => None,
     };

@@ -9,7 +9,8 @@ use skep_model::{Inquiry, PortConfig, Protocol};
 use skep_rest::{Diagnosis, Finding};
 
 use crate::context::api::Api;
-use crate::host::host_check::HostCheck;
+use crate::context::uses::Uses;
+use crate::host::daemon::{DaemonHost, HostCheck};
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
 
@@ -17,24 +18,30 @@ use crate::http::refusal::Refusal;
 /// worker or outside a swarm it checks this host only. With `recall=1` it runs no checks, and returns at once
 /// what the nodes have recorded about their connections; with `overlaps=1` as well, only the networks that overlap
 /// addresses or routes of nodes.
-pub(crate) async fn check(api: Api, params: Params) -> Result<Json<Diagnosis>, Refusal> {
+pub(crate) async fn check(
+    daemon_host: Uses<dyn DaemonHost>,
+    params: Params,
+) -> Result<Json<Diagnosis>, Refusal> {
     let inquiry = match (params.flag("recall"), params.flag("overlaps")) {
         (true, true) => Inquiry::Overlaps,
         (true, false) => Inquiry::Recall,
         (false, _) => Inquiry::Look,
     };
-    Ok(Json(api.host.doctor(inquiry).await?.into()))
+    Ok(Json(daemon_host.doctor(inquiry).await?.into()))
 }
 
 /// `POST /doctor`: like `GET`, but every node also repairs its own network where it can. Only on managers.
-pub(crate) async fn repair(api: Api) -> Result<Json<Diagnosis>, Refusal> {
-    Ok(Json(api.host.doctor(Inquiry::Repair).await?.into()))
+pub(crate) async fn repair(daemon_host: Uses<dyn DaemonHost>) -> Result<Json<Diagnosis>, Refusal> {
+    Ok(Json(daemon_host.doctor(Inquiry::Repair).await?.into()))
 }
 
 /// `GET /doctor/host`: the checks of this host that take less than a second. With `tcp=` or `udp=`, which can be
 /// repeated, it only checks whether the firewall lets other nodes reach these ports. `udp=data-path` stands for the
 /// swarm's data path port, which a worker's clients cannot ask for.
-pub(crate) async fn host(api: Api, params: Params) -> Result<Json<Vec<Finding>>, Refusal> {
+pub(crate) async fn host(
+    daemon_host: Uses<dyn DaemonHost>,
+    params: Params,
+) -> Result<Json<Vec<Finding>>, Refusal> {
     let mut ports = Vec::new();
     for (key, protocol) in [("tcp", Protocol::Tcp), ("udp", Protocol::Udp)] {
         for port in params.all(key) {
@@ -42,11 +49,16 @@ pub(crate) async fn host(api: Api, params: Params) -> Result<Json<Vec<Finding>>,
             ports.push((protocol, if is_data_path { 0 } else { number(port)? }));
         }
     }
-    Ok(run(&api, if ports.is_empty() { HostCheck::Basics } else { HostCheck::NodePorts(ports) }).await)
+    Ok(run(&*daemon_host, if ports.is_empty() { HostCheck::Basics } else { HostCheck::NodePorts(ports) })
+        .await)
 }
 
 /// `GET /doctor/ports/{port}`: connects to a published TCP port of this manager. No finding means that it answers.
-pub(crate) async fn port(api: Api, Path(port): Path<String>) -> Result<Json<Vec<Finding>>, Refusal> {
+pub(crate) async fn port(
+    api: Api,
+    daemon_host: Uses<dyn DaemonHost>,
+    Path(port): Path<String>,
+) -> Result<Json<Vec<Finding>>, Refusal> {
     let (published, view) = (number(&port)?, api.managing()?.view());
     let is_it = |port: &&PortConfig| port.protocol == Protocol::Tcp && port.published == published;
     let found =
@@ -60,11 +72,11 @@ pub(crate) async fn port(api: Api, Path(port): Path<String>) -> Result<Json<Vec<
         _ => Ipv4Addr::LOCALHOST.into(),
     };
     let (service, address) = (service.spec.name.clone(), SocketAddr::new(address, published));
-    Ok(run(&api, HostCheck::Answer { service, address, target: port.target }).await)
+    Ok(run(&*daemon_host, HostCheck::Answer { service, address, target: port.target }).await)
 }
 
-async fn run(api: &Api, check: HostCheck) -> Json<Vec<Finding>> {
-    Json(api.host.check_host(check).await.into_iter().map(Finding::from).collect())
+async fn run(daemon_host: &dyn DaemonHost, check: HostCheck) -> Json<Vec<Finding>> {
+    Json(daemon_host.check_host(check).await.into_iter().map(Finding::from).collect())
 }
 
 fn number(port: &str) -> Result<u16, Refusal> {

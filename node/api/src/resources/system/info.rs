@@ -9,7 +9,11 @@ use skep_rest::{
 };
 
 use crate::context::api::Api;
-use crate::host::traits::{Member, SwarmState};
+use crate::context::uses::Uses;
+use crate::host::containers::ContainerHost;
+use crate::host::daemon::DaemonHost;
+use crate::host::images::ImageHost;
+use crate::host::swarm::{Member, SwarmState};
 use crate::http::refusal::Refusal;
 use crate::views::warnings;
 
@@ -20,7 +24,7 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// `GET` and `HEAD /_ping`. Clients call it first to learn the API version and whether this node is a
 /// manager.
 pub(crate) async fn ping(api: Api) -> impl IntoResponse {
-    let swarm = match api.host.swarm() {
+    let swarm = match api.swarm.swarm() {
         SwarmState::Inactive => "inactive",
         SwarmState::Starting(_) => "pending",
         SwarmState::Locked => "locked",
@@ -38,8 +42,8 @@ pub(crate) async fn ping(api: Api) -> impl IntoResponse {
 }
 
 /// `GET /version`.
-pub(crate) async fn version(api: Api) -> Json<EngineVersion> {
-    let facts = api.host.facts();
+pub(crate) async fn version(daemon_host: Uses<dyn DaemonHost>) -> Json<EngineVersion> {
+    let facts = daemon_host.facts();
     let mut version = EngineVersion {
         version: VERSION.into(),
         api_version: API_VERSION.into(),
@@ -58,14 +62,19 @@ pub(crate) async fn version(api: Api) -> Json<EngineVersion> {
 }
 
 /// `GET /info`.
-pub(crate) async fn info(api: Api) -> Result<Json<Info>, Refusal> {
-    let facts = api.host.facts();
-    let containers = api.host.containers();
+pub(crate) async fn info(
+    api: Api,
+    daemon_host: Uses<dyn DaemonHost>,
+    container_host: Uses<dyn ContainerHost>,
+    image_host: Uses<dyn ImageHost>,
+) -> Result<Json<Info>, Refusal> {
+    let facts = daemon_host.facts();
+    let containers = container_host.containers();
     let in_state =
         |state: &str| containers.iter().filter(|container| container.state == state).count() as u64;
     let (running, paused) = (in_state("running"), in_state("paused"));
     let total = containers.len() as u64;
-    let swarm = api.host.swarm();
+    let swarm = api.swarm.swarm();
     let mut warnings = warnings::of_limits(&facts.host, |_| true);
     if let (SwarmState::Member(member), None) = (&swarm, api.confined()) {
         warnings.extend(warnings_of(member));
@@ -78,7 +87,7 @@ pub(crate) async fn info(api: Api) -> Result<Json<Info>, Refusal> {
         containers_running: running,
         containers_paused: paused,
         containers_stopped: total - running - paused,
-        images: api.host.images().await?.len() as u64,
+        images: image_host.images().await?.len() as u64,
         driver: "overlayfs".into(),
         cgroup_driver: "cgroupfs".into(),
         cgroup_version: facts.host.cgroup_version.to_string(),

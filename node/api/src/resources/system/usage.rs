@@ -11,10 +11,12 @@ use skep_rest::{DiskUsage, Load, UsageHistory};
 use skep_usage::{Subject, Window};
 
 use crate::context::api::Api;
+use crate::context::uses::Uses;
+use crate::host::containers::ContainerHost;
+use crate::host::monitoring::MonitoringHost;
 use crate::http::body::{json_line, streamed};
 use crate::http::params::Params;
-use crate::http::refusal::Refusal;
-use crate::http::refusal::unavailable;
+use crate::http::refusal::{Refusal, unavailable};
 use crate::relay::reports;
 
 /// Time until the first line about the present. Rates need two readings.
@@ -29,24 +31,30 @@ const PATIENCE: Duration = Duration::from_secs(10);
 const AT_ONCE: usize = 32;
 
 /// `GET /system/usage`.
-pub(crate) async fn now(api: Api) -> Response {
+pub(crate) async fn now(api: Api, monitoring_host: Uses<dyn MonitoringHost>) -> Response {
     let stop = api.shutdown.clone().cancelled_owned();
-    let lines = stream::unfold((api.host.reading().await, FIRST, api), |(before, pause, api)| async move {
+    let start = (monitoring_host.reading().await, FIRST, api, monitoring_host);
+    let lines = stream::unfold(start, |(before, pause, api, monitoring_host)| async move {
         api.env.sleep(pause).await;
-        let reading = api.host.reading().await;
-        Some((json_line(&reading.usage(&before)), (reading, PAUSE, api)))
+        let reading = monitoring_host.reading().await;
+        Some((json_line(&reading.usage(&before)), (reading, PAUSE, api, monitoring_host)))
     });
     streamed("application/json", lines.take_until(stop))
 }
 
 /// `GET /system/history?seconds=&until=&service=&container=`.
-pub(crate) async fn history(api: Api, params: Params) -> Result<Json<UsageHistory>, Refusal> {
+pub(crate) async fn history(
+    api: Api,
+    container_host: Uses<dyn ContainerHost>,
+    monitoring_host: Uses<dyn MonitoringHost>,
+    params: Params,
+) -> Result<Json<UsageHistory>, Refusal> {
     let subject = match (params.get("container"), params.get("service")) {
-        (Some(container), _) => Subject::Container(api.host.container(container)?.id),
+        (Some(container), _) => Subject::Container(container_host.container(container)?.id),
         (None, Some(id)) => Subject::Service(id.to_owned()),
         (None, None) => Subject::Node,
     };
-    Ok(Json(api.host.history(subject, window(&api, &params)?.0).await?))
+    Ok(Json(monitoring_host.history(subject, window(&api, &params)?.0).await?))
 }
 
 /// `GET /nodes/{id}/history?seconds=&until=`.

@@ -7,46 +7,53 @@ use axum::response::Response;
 use skep_model::Reach;
 use skep_rest::PathStat;
 
-use crate::context::api::Api;
 use crate::http::incoming::Incoming;
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
-use crate::relay::reach::{Call, received, send_all};
+use crate::relay::reach::{Call, TaskAccess, received, send_all};
 use crate::resources::containers::files::{described, path};
 
 /// `HEAD /tasks/{id}/archive?path=`.
-pub(crate) async fn stat(api: Api, Path(task): Path<String>, params: Params) -> Result<Response, Refusal> {
-    let mut call = Call::open(&api, &task, Reach::Stat(path(&params)?.to_owned())).await?;
+pub(crate) async fn stat(
+    access: TaskAccess,
+    Path(task): Path<String>,
+    params: Params,
+) -> Result<Response, Refusal> {
+    let mut call = Call::open(&access, &task, Reach::Stat(path(&params)?.to_owned())).await?;
     Ok(described(&stat_of(&mut call).await?, Body::empty()))
 }
 
 /// `GET /tasks/{id}/archive?path=`.
-pub(crate) async fn archive(api: Api, Path(task): Path<String>, params: Params) -> Result<Response, Refusal> {
-    let mut call = Call::open(&api, &task, Reach::Pack(path(&params)?.to_owned())).await?;
+pub(crate) async fn archive(
+    access: TaskAccess,
+    Path(task): Path<String>,
+    params: Params,
+) -> Result<Response, Refusal> {
+    let mut call = Call::open(&access, &task, Reach::Pack(path(&params)?.to_owned())).await?;
     let stat = stat_of(&mut call).await?;
     Ok(described(&stat, Body::from_stream(received(call))))
 }
 
 /// `PUT /tasks/{id}/archive?path=&noOverwriteDirNonDir=&copyUIDGID=`.
 pub(crate) async fn unpack(
-    api: Api,
+    access: TaskAccess,
     Path(task): Path<String>,
     params: Params,
     body: Body,
 ) -> Result<StatusCode, Refusal> {
     let body = Incoming::new(body);
-    let unpacked = upload(&api, &task, &params, &body).await;
+    let unpacked = upload(&access, &task, &params, &body).await;
     body.settle(unpacked).await?;
     Ok(StatusCode::OK)
 }
 
-async fn upload(api: &Api, task: &str, params: &Params, body: &Incoming) -> Result<(), Refusal> {
+async fn upload(access: &TaskAccess, task: &str, params: &Params, body: &Incoming) -> Result<(), Refusal> {
     let what = Reach::Unpack {
         path: path(params)?.to_owned(),
         keeps_kinds: params.flag("noOverwriteDirNonDir"),
         to_user: params.flag("copyUIDGID"),
     };
-    let mut call = Call::open(api, task, what).await?;
+    let mut call = Call::open(access, task, what).await?;
     let outgoing = call.outgoing.clone();
     // The node may refuse before it has read everything.
     tokio::select! {

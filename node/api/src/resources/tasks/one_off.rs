@@ -7,7 +7,8 @@ use skep_model::{ExecSpec, TaskState};
 use skep_rest::{ExecCreated, OneOffCreate};
 
 use crate::context::api::Api;
-use crate::exec::{Exec, Target};
+use crate::context::uses::Uses;
+use crate::exec::{Exec, ExecInstances, Target};
 use crate::http::body::JsonBody;
 use crate::http::refusal::Refusal;
 use crate::resources::containers::exec::{made, new_id};
@@ -26,6 +27,7 @@ pub(crate) async fn create(
 /// `POST /tasks/{id}/attach`: returns an exec instance for a command that is ready. Starting that starts the command.
 pub(crate) async fn attach(
     api: Api,
+    execs: Uses<ExecInstances>,
     Path(reference): Path<String>,
 ) -> Result<(StatusCode, Json<ExecCreated>), Refusal> {
     let view = api.reading().await?.view();
@@ -37,7 +39,7 @@ pub(crate) async fn attach(
     };
     let container = &spec.task.container;
     let process = ExecSpec { tty: container.tty, stdin: container.open_stdin, ..ExecSpec::default() };
-    made(&api, Exec::of(new_id(&api), Target::OneOff(node, task.id), process)).await
+    made(&api, &execs, Exec::of(new_id(&api), Target::OneOff(node, task.id), process)).await
 }
 
 /// `POST /tasks/{id}/stop`.

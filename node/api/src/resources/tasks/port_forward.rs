@@ -10,15 +10,14 @@ use hyper::upgrade::OnUpgrade;
 use skep_model::{CallPiece, Reach};
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 
-use crate::context::api::Api;
 use crate::http::hijack::{switching, taken_over};
 use crate::http::params::Params;
 use crate::http::refusal::Refusal;
-use crate::relay::reach::{Call, send_read};
+use crate::relay::reach::{Call, TaskAccess, send_read};
 
 /// `POST /tasks/{id}/forward?port=`: once the port has accepted, the connection is upgraded and carries raw bytes.
 pub(crate) async fn forward(
-    api: Api,
+    access: TaskAccess,
     Path(task): Path<String>,
     params: Params,
     mut request: Request,
@@ -35,9 +34,9 @@ pub(crate) async fn forward(
             "this call needs the headers 'Connection: Upgrade' and 'Upgrade: tcp'",
         ));
     };
-    let mut call = Call::open(&api, &task, Reach::Port(port)).await?;
+    let mut call = Call::open(&access, &task, Reach::Port(port)).await?;
     call.answer().await?;
-    let (shutdown, env) = (api.shutdown.clone(), api.env.clone());
+    let (shutdown, env) = (access.api.shutdown.clone(), access.api.env.clone());
     let carrying = async move {
         let carried = async { carry(taken_over(&env, upgrade).await.map_err(io::Error::other)?, call).await };
         tokio::select! {
@@ -48,7 +47,7 @@ pub(crate) async fn forward(
             }
         }
     };
-    api.env.spawn("forward", carrying).detach();
+    access.api.env.spawn("forward", carrying).detach();
     Ok(switching("application/octet-stream"))
 }
 

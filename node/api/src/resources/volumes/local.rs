@@ -7,7 +7,8 @@ use axum::extract::Path;
 use axum::http::StatusCode;
 use skep_rest::{Volume, VolumeCreate, Volumes, VolumesPruned};
 
-use crate::context::api::Api;
+use crate::context::uses::Uses;
+use crate::host::volumes::VolumeHost;
 use crate::http::body::JsonBody;
 use crate::http::filters::{Filters, fits_part};
 use crate::http::params::Params;
@@ -19,13 +20,16 @@ const PRUNE_FILTERS: &[&str] = &["all", "label", "label!"];
 const ANONYMOUS: &str = "com.docker.volume.anonymous";
 
 /// `GET /volumes`.
-pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Volumes>, Refusal> {
+pub(crate) async fn list(
+    volume_host: Uses<dyn VolumeHost>,
+    params: Params,
+) -> Result<Json<Volumes>, Refusal> {
     let filters = params.filters(FILTERS)?;
     filters.plain("name")?;
     let dangling = filters.switch("dangling")?;
     // Without a manager, only containers count.
     let needed = if dangling.is_some() {
-        api.host.volumes_needed().await.unwrap_or_default()
+        volume_host.volumes_needed().await.unwrap_or_default()
     } else {
         BTreeSet::new()
     };
@@ -35,13 +39,16 @@ pub(crate) async fn list(api: Api, params: Params) -> Result<Json<Volumes>, Refu
             && filters.any("name", |name| fits_part(name, &volume.name))
             && filters.labels("label", &volume.labels.clone().unwrap_or_default())
     };
-    let found = api.host.volumes().await.into_iter().filter(fits).map(|(volume, _)| volume);
+    let found = volume_host.volumes().await.into_iter().filter(fits).map(|(volume, _)| volume);
     Ok(Json(Volumes { volumes: Some(found.collect()), warnings: None }))
 }
 
 /// `GET /volumes/{name}`.
-pub(crate) async fn inspect(api: Api, Path(name): Path<String>) -> Result<Json<Volume>, Refusal> {
-    let found = api.host.volumes().await.into_iter().find(|(volume, _)| volume.name == name);
+pub(crate) async fn inspect(
+    volume_host: Uses<dyn VolumeHost>,
+    Path(name): Path<String>,
+) -> Result<Json<Volume>, Refusal> {
+    let found = volume_host.volumes().await.into_iter().find(|(volume, _)| volume.name == name);
     found
         .map(|(volume, _)| Json(volume))
         .ok_or_else(|| Refusal::not_found(format!("get {name}: no such volume")))
@@ -49,42 +56,48 @@ pub(crate) async fn inspect(api: Api, Path(name): Path<String>) -> Result<Json<V
 
 /// `POST /volumes/create`.
 pub(crate) async fn create(
-    api: Api,
+    volume_host: Uses<dyn VolumeHost>,
     JsonBody(request): JsonBody<VolumeCreate>,
 ) -> Result<(StatusCode, Json<Volume>), Refusal> {
     request.refuse_unknown()?;
-    Ok((StatusCode::CREATED, Json(api.host.volume_create(request).await?)))
+    Ok((StatusCode::CREATED, Json(volume_host.volume_create(request).await?)))
 }
 
 /// `DELETE /volumes/{name}?force=`.
 pub(crate) async fn remove(
-    api: Api,
+    volume_host: Uses<dyn VolumeHost>,
     Path(name): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
-    api.host.volume_remove(&name, params.flag("force")).await?;
+    volume_host.volume_remove(&name, params.flag("force")).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// `POST /volumes/{name}/rename?name=`. Docker's API has no such call.
 pub(crate) async fn rename(
-    api: Api,
+    volume_host: Uses<dyn VolumeHost>,
     Path(name): Path<String>,
     params: Params,
 ) -> Result<StatusCode, Refusal> {
-    api.host.volume_rename(&name, params.get("name").unwrap_or_default()).await?;
+    volume_host.volume_rename(&name, params.get("name").unwrap_or_default()).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// `POST /volumes/prune`: removes unused anonymous volumes, and with the filter `all` also named ones that no service needs.
-pub(crate) async fn prune(api: Api, params: Params) -> Result<Json<VolumesPruned>, Refusal> {
+pub(crate) async fn prune(
+    volume_host: Uses<dyn VolumeHost>,
+    params: Params,
+) -> Result<Json<VolumesPruned>, Refusal> {
     let filters = params.filters(PRUNE_FILTERS)?;
     let all = filters.switch("all")?.unwrap_or_default();
-    let needed = if all { api.host.volumes_needed().await? } else { BTreeSet::new() };
-    let unused =
-        api.host.volumes().await.into_iter().filter(|(volume, used)| !used && !needed.contains(&volume.name));
+    let needed = if all { volume_host.volumes_needed().await? } else { BTreeSet::new() };
+    let unused = volume_host
+        .volumes()
+        .await
+        .into_iter()
+        .filter(|(volume, used)| !used && !needed.contains(&volume.name));
     let wanted = unused.filter(|(volume, _)| goes(volume, all, &filters)).map(|(volume, _)| volume.name);
-    let (names, space_reclaimed) = api.host.volumes_prune(wanted.collect()).await?;
+    let (names, space_reclaimed) = volume_host.volumes_prune(wanted.collect()).await?;
     Ok(Json(VolumesPruned { volumes_deleted: Some(names), space_reclaimed }))
 }
 

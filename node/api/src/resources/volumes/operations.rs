@@ -17,14 +17,14 @@ use crate::http::body::JsonBody;
 use crate::http::refusal::Refusal;
 use crate::views::protection::operation_id;
 
-type Begun = Result<Json<VolumeOperation>, Refusal>;
+type StartedOperation = Result<Json<VolumeOperation>, Refusal>;
 
 /// `POST /swarm/volumes/{name}/move`.
 pub(crate) async fn move_to(
     api: Api,
     Path(name): Path<String>,
     JsonBody(body): JsonBody<VolumeRequest>,
-) -> Begun {
+) -> StartedOperation {
     let managing = api.reading().await?;
     let view = managing.view();
     begin(&managing, home(&view, &name, &body)?, &name, Request::Move(node(&view, &body)?)).await
@@ -35,7 +35,7 @@ pub(crate) async fn fail_over(
     api: Api,
     Path(name): Path<String>,
     JsonBody(body): JsonBody<VolumeRequest>,
-) -> Begun {
+) -> StartedOperation {
     let managing = api.reading().await?;
     let view = managing.view();
     let request = Request::Failover { to: node(&view, &body)?, force: body.force };
@@ -47,7 +47,7 @@ pub(crate) async fn back_up(
     api: Api,
     Path(name): Path<String>,
     JsonBody(body): JsonBody<VolumeRequest>,
-) -> Begun {
+) -> StartedOperation {
     let managing = api.reading().await?;
     begin(&managing, home(&managing.view(), &name, &body)?, &name, Request::Backup(body.target)).await
 }
@@ -57,7 +57,7 @@ pub(crate) async fn cancel(
     api: Api,
     Path(name): Path<String>,
     JsonBody(body): JsonBody<VolumeRequest>,
-) -> Begun {
+) -> StartedOperation {
     let managing = api.reading().await?;
     let view = managing.view();
     // A volume that is being restored may not exist yet.
@@ -71,7 +71,7 @@ pub(crate) async fn restore(
     api: Api,
     Path(name): Path<String>,
     JsonBody(body): JsonBody<VolumeRequest>,
-) -> Begun {
+) -> StartedOperation {
     let managing = api.reading().await?;
     let view = managing.view();
     let into = if body.new_name.is_empty() { &name } else { &body.new_name };
@@ -166,7 +166,7 @@ fn histories(view: &View, name: &str, home: Option<NodeId>) -> Histories {
     all
 }
 
-async fn begin(managing: &Managing, node: NodeId, name: &str, request: Request) -> Begun {
+async fn begin(managing: &Managing, node: NodeId, name: &str, request: Request) -> StartedOperation {
     let id = managing.control.work_on_volume(node, name, request).await?;
     Ok(Json(VolumeOperation {
         id: if id == 0 { String::new() } else { operation_id(id) },

@@ -5,14 +5,14 @@ use std::path::Path;
 
 use nix::unistd::{SysconfVar, sysconf};
 
-use crate::containers::Containers;
+use super::usage::UsageMeter;
 use crate::containers::model::state::Phase;
 use crate::error::EngineError;
 
 /// The columns of a list of processes.
 pub const PROCESS_TITLES: [&str; 8] = ["UID", "PID", "PPID", "C", "STIME", "TTY", "TIME", "CMD"];
 
-impl Containers {
+impl UsageMeter {
     /// The processes of a container, with the columns of [`PROCESS_TITLES`].
     ///
     /// # Errors

@@ -3,33 +3,35 @@
 //! A group never changes: other limits give another group, which containers enter as they are replaced. So a lower quota
 //! kills nothing, and an assignment from before a change cannot bring back the old limits for others.
 
-use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 use skep_keeper::config::{ContainerConfig, Resources};
 use skep_keeper::runtime::{create_shared_group, remove_shared_group};
-use skep_model::Quota;
 
-use crate::containers::Containers;
+use crate::containers::dependencies::Dependencies;
 use crate::containers::model::container::ContainerInfo;
+use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
 
-/// Zero means unlimited.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct QuotaGroup {
-    name: String,
-    nano_cpus: u64,
-    memory_bytes: u64,
-    pids: u64,
+/// The control groups above those of containers.
+#[derive(Debug)]
+pub(crate) struct QuotaGroups {
+    table: Arc<ContainerTable>,
+    cgroup_parent: String,
+    /// Held while the control group of a quota is made or removed.
+    changing_quotas: Mutex<()>,
 }
 
-impl From<&Quota> for QuotaGroup {
-    fn from(quota: &Quota) -> Self {
-        let Quota { ref stacks, nano_cpus, memory_bytes, pids } = *quota;
-        let name = format!("quota-{}-{nano_cpus}-{memory_bytes}-{pids}", stacks.replace('*', "."));
-        Self { name, nano_cpus, memory_bytes, pids }
+impl QuotaGroups {
+    pub(crate) fn new(shared: &Dependencies) -> Arc<Self> {
+        Arc::new(Self {
+            table: shared.table.clone(),
+            cgroup_parent: shared.cgroup_parent.clone(),
+            changing_quotas: Mutex::default(),
+        })
     }
-}
 
-impl Containers {
     /// The control group above the container's own.
     pub(crate) fn parent_group(&self, info: &ContainerInfo) -> String {
         match &info.quota {
@@ -39,7 +41,7 @@ impl Containers {
     }
 
     /// Makes the group for a container that is in the table. Blocks.
-    pub(crate) fn enter_quota(
+    pub(crate) fn enter(
         &self,
         info: &ContainerInfo,
         config: &mut ContainerConfig,
@@ -63,7 +65,7 @@ impl Containers {
     }
 
     /// Removes the group once its last container has left the table.
-    pub(crate) fn leave_quota(&self, info: &ContainerInfo) {
+    pub(crate) fn leave(&self, info: &ContainerInfo) {
         if info.quota.is_none() {
             return;
         }

@@ -5,9 +5,13 @@ use std::sync::Arc;
 
 use nix::unistd::{SysconfVar, sysconf};
 use skep_keeper::runtime::{Statistics, stats};
+use skep_runtime::Env;
 
-use crate::containers::Containers;
+use super::quota::QuotaGroups;
+use crate::containers::dependencies::Dependencies;
 use crate::containers::model::container::Container;
+use crate::containers::store::records::ContainerStore;
+use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
 
 /// What a container uses at one moment.
@@ -34,7 +38,25 @@ pub struct Interface {
     pub sent: [u64; 4],
 }
 
-impl Containers {
+/// Measures what containers use, and lists their processes.
+#[derive(Debug)]
+pub struct UsageMeter {
+    pub(super) env: Env,
+    pub(super) table: Arc<ContainerTable>,
+    pub(super) store: Arc<ContainerStore>,
+    pub(super) quota_groups: Arc<QuotaGroups>,
+}
+
+impl UsageMeter {
+    pub(crate) fn new(shared: &Dependencies, quota_groups: &Arc<QuotaGroups>) -> Arc<Self> {
+        Arc::new(Self {
+            env: shared.env.clone(),
+            table: shared.table.clone(),
+            store: shared.store.clone(),
+            quota_groups: quota_groups.clone(),
+        })
+    }
+
     /// What a container uses now; none if it does not run.
     ///
     /// # Errors
@@ -44,9 +66,9 @@ impl Containers {
         reference: &str,
     ) -> Result<(Arc<Container>, Option<Usage>), EngineError> {
         let container = self.table.find(reference)?;
-        let containers = Arc::clone(self);
+        let this = Arc::clone(self);
         let measured = skep_runtime::spawn_blocking(move || {
-            let usage = containers.measure(&container, node_cpu(&text("/proc/stat"), nanos_of_tick()))?;
+            let usage = this.measure(&container, node_cpu(&text("/proc/stat"), nanos_of_tick()))?;
             Ok((container, usage))
         });
         measured.await?
@@ -55,7 +77,7 @@ impl Containers {
     /// What each running container uses now. It blocks while it reads.
     pub fn usages(&self) -> impl Iterator<Item = (Arc<Container>, Usage)> {
         let node = node_cpu(&text("/proc/stat"), nanos_of_tick());
-        self.all().into_iter().filter_map(move |container| {
+        self.store.all().into_iter().filter_map(move |container| {
             let usage = self.measure(&container, node).ok()??;
             Some((container, usage))
         })
@@ -69,7 +91,8 @@ impl Containers {
         let Some(pid) = container.state.get().pid else { return Ok(None) };
         let interfaces =
             if container.info.on_host_network() { Vec::new() } else { Interface::of_process(pid) };
-        let groups = stats(&format!("{}/{}", self.parent_group(&container.info), container.info.id));
+        let groups =
+            stats(&format!("{}/{}", self.quota_groups.parent_group(&container.info), container.info.id));
         let groups = groups.map_err(EngineError::file("read the control groups"))?;
         Ok(Some(Usage { groups, node_cpu_ns, cpus, interfaces }))
     }

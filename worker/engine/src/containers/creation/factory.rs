@@ -5,23 +5,31 @@ use std::sync::Arc;
 
 use skep_image::Image;
 use skep_model::{ContainerSpec, LogDriver, LogFiles, Neighbours, Resources};
+use skep_runtime::Env;
 
 use super::image_volumes::with_image_volumes;
+use super::isolation;
 use super::keeper_config::{self, RequestedContainer};
-use super::{Launch, isolation};
-use crate::containers::Containers;
+use crate::containers::api_socket::ApiSocket;
+use crate::containers::dependencies::Dependencies;
 use crate::containers::lifecycle::process::signal_number;
 use crate::containers::model::container::ContainerInfo;
+use crate::containers::model::container::StoredContainer;
+use crate::containers::model::host_settings::Launch;
 use crate::containers::model::log_target::ForwardTarget;
-use crate::containers::store::directory::{Durability, StoredContainer};
+use crate::containers::store::directory::{Directories, Durability};
+use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
+use crate::host::cdi::CdiStore;
 use crate::host::facts::host_name;
+use crate::images::Images;
+use crate::volumes::Volumes;
 
 /// The keeper's limit for a host name.
 const HOSTNAME_LETTERS_MAX: usize = 63;
 
 /// What a new container should be.
-pub(crate) struct Order<'a> {
+pub(crate) struct ContainerRequest<'a> {
     pub(crate) id: String,
     pub(crate) name: String,
     /// Its spec, with templates filled in.
@@ -36,7 +44,7 @@ pub(crate) struct Order<'a> {
 }
 
 /// A container that does not exist yet.
-pub(crate) struct Described {
+pub(crate) struct PreparedContainer {
     /// Its record, without networks and ports.
     pub(crate) info: ContainerInfo,
     pub(crate) launch: Launch,
@@ -44,13 +52,40 @@ pub(crate) struct Described {
     pub(crate) spec: ContainerSpec,
 }
 
-impl Containers {
+/// Turns specs into the records, volumes and directories of new containers.
+#[derive(Debug)]
+pub(crate) struct ContainerFactory {
+    pub(super) env: Env,
+    pub(super) images: Arc<Images>,
+    pub(super) volumes: Arc<Volumes>,
+    pub(super) table: Arc<ContainerTable>,
+    pub(super) directories: Arc<Directories>,
+    pub(super) api_socket: Arc<ApiSocket>,
+    pub(super) cgroup_parent: String,
+    pub(super) cdi: Arc<CdiStore>,
+}
+
+impl ContainerFactory {
+    pub(crate) fn new(shared: &Dependencies) -> Arc<Self> {
+        Arc::new(Self {
+            env: shared.env.clone(),
+            images: shared.images.clone(),
+            volumes: shared.volumes.clone(),
+            table: shared.table.clone(),
+            directories: shared.directories.clone(),
+            api_socket: shared.api_socket.clone(),
+            cgroup_parent: shared.cgroup_parent.clone(),
+            cdi: shared.cdi.clone(),
+        })
+    }
+
     /// Works out what a container is, and how it is launched.
     ///
     /// # Errors
     /// When it has no command, or this node cannot do what it asks for.
-    pub(crate) fn describe(&self, order: Order<'_>) -> Result<Described, EngineError> {
-        let Order { id, name, spec, resources, log, neighbours, on_host_network, image, layers } = order;
+    pub(crate) fn describe(&self, request: ContainerRequest<'_>) -> Result<PreparedContainer, EngineError> {
+        let ContainerRequest { id, name, spec, resources, log, neighbours, on_host_network, image, layers } =
+            request;
         let mut spec = with_image_volumes(self.api_socket.offer(spec)?, &image.config)?;
         if on_host_network && spec.hostname.is_empty() {
             spec.hostname = host_name().chars().take(HOSTNAME_LETTERS_MAX).collect();
@@ -84,27 +119,27 @@ impl Containers {
             keeper_config::configuration(requested, &info, layers, &directory, &self.cgroup_parent);
         isolation::apply(&mut config, &spec, on_host_network)?;
         let host_settings = self.host_settings(&spec.host_settings, neighbours, &mut config)?;
-        Ok(Described { info, launch: Launch { config, host_settings }, spec })
+        Ok(PreparedContainer { info, launch: Launch { config, host_settings }, spec })
     }
 
     /// Creates the volumes and the directory of a container that is in the table. Its record is on disk when this
     /// returns, as far as it has to outlive a power failure.
-    pub(crate) async fn write_new(
+    pub(crate) async fn create(
         self: &Arc<Self>,
         info: ContainerInfo,
         spec: ContainerSpec,
     ) -> Result<(), EngineError> {
-        let containers = Arc::clone(self);
+        let this = Arc::clone(self);
         let write = move || {
             // The image may have been pruned a moment ago. A build holds its layers itself.
             if !info.of_build {
-                containers.images.store.confirm(&info.image_id, &info.image)?;
+                this.images.store.confirm(&info.image_id, &info.image)?;
             }
             for mount in info.mounts.iter().filter(|mount| !mount.image_id.is_empty()) {
-                containers.images.store.confirm(&mount.image_id, &mount.source)?;
+                this.images.store.confirm(&mount.image_id, &mount.source)?;
             }
-            containers.volumes.ready(&info.id, &spec)?;
-            let directory = containers.directories.of(&info.id);
+            this.volumes.ready(&info.id, &spec)?;
+            let directory = this.directories.of(&info.id);
             let stored = StoredContainer { info, ended: None };
             // The log file exists from the beginning, so that a client that follows it before the start misses nothing.
             let written = directory.create_for(&stored.info, &[("container.log", String::new())]);

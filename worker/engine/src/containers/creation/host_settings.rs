@@ -1,65 +1,27 @@
 //! What ties a container to its node and to other containers there.
 
-use std::os::linux::fs::MetadataExt;
-use std::os::unix::fs::FileTypeExt;
-
-use rustix::fs::{major, minor};
-use serde::{Deserialize, Serialize};
 use skep_keeper::config::{
-    ContainerConfig, DeviceKind as KeeperKind, DeviceRule as KeeperRule, LaterSettings, NodeNamespaces,
-    Seccomp, SeccompProfile, Throttle,
+    ContainerConfig, DeviceKind as KeeperKind, DeviceRule as KeeperRule, LaterSettings, Seccomp,
+    SeccompProfile,
 };
 use skep_keeper::runtime::check_profile;
-use skep_model::{DeviceKind, DeviceRule, DiskLimitKind, HostSettings, Neighbours, SharedMemory};
+use skep_model::{DeviceKind, DeviceRule, HostSettings, Neighbours, SharedMemory};
 
-use crate::containers::Containers;
-use crate::containers::model::state::Phase;
+use super::factory::ContainerFactory;
+use crate::containers::model::host_settings::{StoredDisk, StoredHostSettings};
 use crate::error::EngineError;
 use crate::host::facts::read_host_facts;
 
 /// Where the kernel keeps the domain name that belongs to a host name.
 const DOMAIN: &str = "kernel.domainname";
 
-/// [`HostSettings`] as stored on disk, as far as a start needs them.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct StoredHostSettings {
-    /// The keeper's part. Its own configuration is stored without it.
-    node_namespaces: NodeNamespaces,
-    later: LaterSettings,
-    /// Whether other containers may share its memory.
-    shareable: bool,
-    /// Its domain name. Records of earlier versions have it only here.
-    pub(crate) domain: String,
-    disks: Vec<StoredDisk>,
-    /// The full names of devices that files of their vendors describe.
-    pub(super) vendor_devices: Vec<String>,
-}
-
-/// A limit for a disk. Its numbers may change when the node restarts, so its path is stored.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct StoredDisk {
-    path: String,
-    kind: StoredKind,
-    value: u64,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-enum StoredKind {
-    ReadBytes,
-    WriteBytes,
-    Reads,
-    Writes,
-    Weight,
-}
-
-impl Containers {
+impl ContainerFactory {
     /// The record of a container's host settings. Other containers are stored by their ids, so that they are found even
     /// if they get other names.
     ///
     /// # Errors
     /// When a container is not there or does not share, or this node cannot do what is wanted.
-    pub(super) fn host_settings(
+    pub(crate) fn host_settings(
         &self,
         host_settings: &HostSettings,
         neighbours: &Neighbours,
@@ -130,67 +92,6 @@ impl Containers {
             found.info.name
         )))
     }
-
-    /// Checks that the containers run whose processes or memory this one uses.
-    pub(super) fn check_neighbours(&self, host_settings: &StoredHostSettings) -> Result<(), EngineError> {
-        let later = &host_settings.later;
-        for (other, what) in [(&later.pid_of, "processes"), (&later.ipc_of, "memory")] {
-            let Some(other) = other else { continue };
-            let found = self.table.find(other)?;
-            if found.state.get().phase != Phase::Running {
-                return Err(EngineError::State(format!(
-                    "the container shares the {what} of {}, which does not run: start it first",
-                    found.info.name
-                )));
-            }
-        }
-        Ok(())
-    }
-}
-
-impl StoredHostSettings {
-    /// Adds them to the keeper's configuration for a start.
-    ///
-    /// # Errors
-    /// When a disk is not there.
-    pub(super) fn complete(&self, mut config: ContainerConfig) -> Result<ContainerConfig, EngineError> {
-        config.node_namespaces = self.node_namespaces;
-        config.later = self.later.clone();
-        for disk in &self.disks {
-            let throttle = disk.throttle()?;
-            match disk.kind {
-                StoredKind::ReadBytes => config.resources.read_bps.push(throttle),
-                StoredKind::WriteBytes => config.resources.write_bps.push(throttle),
-                StoredKind::Reads => config.resources.read_iops.push(throttle),
-                StoredKind::Writes => config.resources.write_iops.push(throttle),
-                StoredKind::Weight => config.later.disk_weights.push(throttle),
-            }
-        }
-        Ok(config)
-    }
-}
-
-impl StoredDisk {
-    fn of(disk: &skep_model::DiskLimit) -> Self {
-        let kind = match disk.kind {
-            DiskLimitKind::ReadBytes => StoredKind::ReadBytes,
-            DiskLimitKind::WriteBytes => StoredKind::WriteBytes,
-            DiskLimitKind::Reads => StoredKind::Reads,
-            DiskLimitKind::Writes => StoredKind::Writes,
-            DiskLimitKind::Weight => StoredKind::Weight,
-        };
-        Self { path: disk.path.clone(), kind, value: disk.value }
-    }
-
-    fn throttle(&self) -> Result<Throttle, EngineError> {
-        match std::fs::metadata(&self.path) {
-            Ok(metadata) if metadata.file_type().is_block_device() => {
-                let number = metadata.st_rdev();
-                Ok(Throttle { major: major(number), minor: minor(number), rate: self.value })
-            }
-            _ => Err(EngineError::Invalid(format!("{} is not a disk of this node", self.path))),
-        }
-    }
 }
 
 /// A rule for both kinds of devices becomes one for each: the keeper's own rule for all of them ignores the numbers.
@@ -214,11 +115,5 @@ mod tests {
         let rule = DeviceRule { kind: None, major: Some(42), minor: None, permissions: "r".into() };
         let made = rules(&rule);
         assert_eq!((made.len(), made[0].major, made[1].kind), (2, Some(42), KeeperKind::Block));
-    }
-
-    #[test]
-    fn a_path_that_is_no_disk_is_named() {
-        let disk = StoredDisk { path: "/dev/null".into(), kind: StoredKind::Reads, value: 1 };
-        assert_eq!(disk.throttle().unwrap_err().to_string(), "/dev/null is not a disk of this node");
     }
 }

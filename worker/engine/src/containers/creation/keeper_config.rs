@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use skep_image::Image;
 use skep_keeper::config::{
-    Bind, Capabilities, ContainerConfig, LogConfig, Mount as KeeperMount, ProcessConfig, Resources, Rlimit,
-    RootFs,
+    Bind, Capabilities, ContainerConfig, LogConfig, Mount as KeeperMount, ProcessConfig, Resources, RootFs,
 };
-use skep_model::{ContainerSpec, LogFiles, Resources as ModelResources, Shares, Ulimit, limits};
+use skep_model::{ContainerSpec, LogFiles, Resources as ModelResources, Shares, limits};
 
 use super::{mounts, settings};
 use crate::containers::model::container::ContainerInfo;
 use crate::containers::model::programs::programs;
+use crate::containers::model::ulimits::rlimit;
 use crate::containers::store::directory::Directory;
 use crate::containers::store::id::host_name;
 use crate::host::apparmor;
@@ -134,12 +134,6 @@ fn process(spec: &ContainerSpec, info: &ContainerInfo) -> ProcessConfig {
     }
 }
 
-pub(crate) fn rlimit(limit: &Ulimit) -> Rlimit {
-    // Negative means unlimited.
-    let value = |bound: i64| u64::try_from(bound).unwrap_or(u64::MAX);
-    Rlimit { name: limit.name.clone(), soft: value(limit.soft), hard: value(limit.hard) }
-}
-
 /// The files of /etc that the engine writes: name and content.
 pub(crate) fn etc_files(info: &ContainerInfo, search: &str) -> Vec<(&'static str, String)> {
     if info.on_host_network() {
@@ -249,7 +243,7 @@ fn millis(duration: Duration) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use skep_model::{DnsConfig, Labels};
+    use skep_model::{DnsConfig, Labels, Ulimit};
 
     use super::*;
     use crate::containers::store::directory::Directories;

@@ -1,36 +1,80 @@
 //! Creates a container's process at the keeper, and connects it to its networks.
 
-use std::fs::DirBuilder;
 use std::os::fd::{AsRawFd, OwnedFd};
-use std::os::unix::fs::DirBuilderExt;
-use std::path::Path;
 use std::sync::Arc;
 
 use skep_keeper::config::{ContainerConfig, Mount};
+use skep_keeper::{Error, FailureKind};
+use skep_model::Ulimit;
 use skep_network::{namespace_of, new_namespace};
-use skep_runtime::Task;
+use skep_runtime::{Env, Task};
 
-use super::{StoredHostSettings, isolation, keeper_config};
-use crate::containers::Containers;
+use super::mount_sources::MountSources;
+use super::{isolation, keeper_config};
+use crate::containers::cgroups::quota::QuotaGroups;
+use crate::containers::creation::mount_sources::create_directory;
+use crate::containers::dependencies::Dependencies;
+use crate::containers::lifecycle::cleanup::Cleanup;
 use crate::containers::model::container::{Container, ContainerInfo};
+use crate::containers::model::host_settings::{Launch, StoredHostSettings};
 use crate::containers::model::sandbox;
 use crate::containers::model::state::Phase;
+use crate::containers::model::ulimits::add_ulimits;
+use crate::containers::store::directory::Directories;
+use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
-use crate::volumes::was_installed;
+use crate::host::apparmor::AppArmor;
+use crate::host::cdi::CdiStore;
+use crate::keeper::client::Keeper;
+use crate::networks::Links;
+use crate::volumes::{Volumes, was_installed};
 
 /// The namespace for a container's own network, which the kernel takes a millisecond to make.
 pub(crate) type EarlyNetwork = Option<Task<skep_network::Result<OwnedFd>>>;
 
-/// What is needed to create a container's process.
-#[derive(Clone, Debug)]
-pub(crate) struct Launch {
-    /// The configuration for the keeper.
-    pub(crate) config: ContainerConfig,
-    /// What is looked up on the node and added to it each time.
-    pub(crate) host_settings: StoredHostSettings,
+/// Creates the processes of containers, and connects them to their networks.
+#[derive(Debug)]
+pub(crate) struct Launcher {
+    env: Env,
+    volumes: Arc<Volumes>,
+    table: Arc<ContainerTable>,
+    keeper: Arc<Keeper>,
+    links: Arc<Links>,
+    directories: Arc<Directories>,
+    cdi: Arc<CdiStore>,
+    default_ulimits: Vec<Ulimit>,
+    mount_sources: Arc<MountSources>,
+    quota_groups: Arc<QuotaGroups>,
+    cleanup: Arc<Cleanup>,
+    apparmor: AppArmor,
+    /// The host's search domains.
+    search: String,
 }
 
-impl Containers {
+impl Launcher {
+    pub(crate) fn new(
+        shared: &Dependencies,
+        mount_sources: &Arc<MountSources>,
+        quota_groups: &Arc<QuotaGroups>,
+        cleanup: &Arc<Cleanup>,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            env: shared.env.clone(),
+            volumes: shared.volumes.clone(),
+            table: shared.table.clone(),
+            keeper: shared.keeper.clone(),
+            links: shared.links.clone(),
+            directories: shared.directories.clone(),
+            cdi: shared.cdi.clone(),
+            default_ulimits: shared.default_ulimits.clone(),
+            mount_sources: mount_sources.clone(),
+            quota_groups: quota_groups.clone(),
+            cleanup: cleanup.clone(),
+            apparmor: AppArmor::default(),
+            search: search_of_host(),
+        })
+    }
+
     /// Begins to make a container's network namespace, if the keeper can take it. A keeper of an earlier version cannot.
     /// And network settings that a user wants must be there before the first link is.
     pub(crate) fn begin_network(&self, info: &ContainerInfo, launch: &Launch) -> EarlyNetwork {
@@ -70,12 +114,12 @@ impl Containers {
         launch: Launch,
         network: Option<OwnedFd>,
     ) -> Result<i32, EngineError> {
-        let (containers, made) = (Arc::clone(self), Arc::clone(container));
+        let (this, made) = (Arc::clone(self), Arc::clone(container));
         // Creating it may fill its volumes from the image.
         let passing = self.volumes.gates.pass(&container.info.mounts).await;
         let make = move || {
             let _passing = passing;
-            containers.make_process_now(&made.info, launch, network.as_ref())
+            this.make_process_now(&made.info, launch, network.as_ref())
         };
         let pid = self.env.spawn_blocking("container", make).await??;
         container.state.update(|state| {
@@ -100,15 +144,15 @@ impl Containers {
             Some(other) => self.share_files(info, other)?,
             None => self.directories.of(&info.id).create(&keeper_config::etc_files(info, &self.search))?,
         }
-        self.reopen_sources(info)?;
+        self.mount_sources.prepare(info)?;
         for mount in &config.mounts {
             if let Mount::Image { layers, .. } = mount {
                 create_directory(&layers.upper).and(create_directory(&layers.work))?;
             }
         }
         // The daemon may run with other directories than when the container was created.
-        let mut config = ContainerConfig { cgroup_parent: self.parent_group(info), ..config };
-        self.enter_quota(info, &mut config)?;
+        let mut config = ContainerConfig { cgroup_parent: self.quota_groups.parent_group(info), ..config };
+        self.quota_groups.enter(info, &mut config)?;
         isolation::renew_devices(&mut config);
         let mut config = host_settings.complete(config)?;
         self.cdi.add(&host_settings.vendor_devices, &mut config)?;
@@ -123,20 +167,6 @@ impl Containers {
         }
         config.process.env.extend(info.hidden.0.iter().cloned());
         Ok(self.create_at_keeper(info, config, beside)?)
-    }
-
-    /// Creates what a container mounts, as far as that is the engine's job and it is missing. Blocks.
-    pub(crate) fn reopen_sources(&self, info: &ContainerInfo) -> Result<(), EngineError> {
-        let mut mounts = info.mounts.clone();
-        if self.table.get(&info.id).is_some_and(|container| container.is_spent()) {
-            // A volume that has moved away must not come back empty.
-            mounts.retain(|mount| self.volumes.get(&mount.name).is_some());
-        }
-        self.volumes.reopen(&mounts)?;
-        let sources: Vec<&str> = info.mounts.iter().map(|mount| mount.source.as_str()).collect();
-        self.api_socket.reopen(&sources)?;
-        let created = info.mounts.iter().filter(|mount| mount.created).map(|mount| Path::new(&mount.source));
-        created.filter(|source| !source.exists()).try_for_each(create_directory)
     }
 
     /// Gives a container the files in /etc of the one whose network it shares. They are hard links, so both see what
@@ -160,12 +190,58 @@ impl Containers {
     }
 
     async fn connect(self: &Arc<Self>, container: &Container, namespace: OwnedFd) -> Result<(), EngineError> {
-        self.settle_ports(&container.info.ports).await;
+        self.cleanup.until_ports_are_free(&container.info.ports).await;
         self.links.attach(sandbox::sandbox(&container.info, namespace)).await
+    }
+
+    /// Creates a container at the keeper, in the network of `beside` if given. Returns the id of its process. Blocks.
+    pub(crate) fn create_at_keeper(
+        &self,
+        info: &ContainerInfo,
+        mut config: ContainerConfig,
+        beside: Option<&str>,
+    ) -> Result<i32, Error> {
+        add_ulimits(&mut config.process, &self.default_ulimits);
+        config.later.apparmor = self.apparmor.ready(&info.apparmor);
+        let create = |config: &ContainerConfig| {
+            self.keeper.blocking(|client| match beside {
+                Some(other) => client.create_beside(config, other),
+                None => client.create(config),
+            })
+        };
+        match create(&config) {
+            // A keeper that could not be upgraded still runs containers, as it did before.
+            Err(Error::Refused(failure))
+                if failure.kind == FailureKind::Config
+                    && failure.message.contains("unknown field `apparmor`") =>
+            {
+                tracing::warn!(container = info.name, "the keeper is too old for AppArmor profiles");
+                config.later.apparmor = None;
+                create(&config)
+            }
+            created => created,
+        }
+    }
+
+    /// Checks that the containers run whose processes or memory this one uses.
+    pub(super) fn check_neighbours(&self, host_settings: &StoredHostSettings) -> Result<(), EngineError> {
+        let later = &host_settings.later;
+        for (other, what) in [(&later.pid_of, "processes"), (&later.ipc_of, "memory")] {
+            let Some(other) = other else { continue };
+            let found = self.table.find(other)?;
+            if found.state.get().phase != Phase::Running {
+                return Err(EngineError::State(format!(
+                    "the container shares the {what} of {}, which does not run: start it first",
+                    found.info.name
+                )));
+            }
+        }
+        Ok(())
     }
 }
 
-fn create_directory(path: &Path) -> Result<(), EngineError> {
-    let created = DirBuilder::new().recursive(true).mode(0o755).create(path);
-    created.map_err(EngineError::file(format!("create {}", path.display())))
+/// The host's search domains, which containers get too.
+fn search_of_host() -> String {
+    let file = std::fs::read_to_string("/etc/resolv.conf").unwrap_or_default();
+    file.lines().find_map(|line| line.strip_prefix("search ")).unwrap_or_default().trim().to_owned()
 }

@@ -7,30 +7,33 @@ use std::os::unix::net::UnixStream as StdStream;
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use skep_keeper::FailureKind;
 use skep_keeper::client::{Attached, AttachedEvent, AttachedInput, Client};
 use skep_keeper::log::Stream;
+use skep_runtime::Env;
 use tokio::io::Interest;
 use tokio::net::UnixStream;
 use tokio::sync::{mpsc, oneshot};
 
-use crate::containers::Containers;
-use crate::containers::model::container::Container;
+use crate::containers::dependencies::Dependencies;
+use crate::containers::model::container::{Container, PendingClients};
 use crate::containers::model::state::Phase;
+use crate::containers::store::records::ContainerStore;
+use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
+use crate::keeper::client::Keeper;
 
 /// Number of pieces queued in each direction.
 const PIECES_QUEUED: usize = 16;
 
 /// A piece of output, or the reason why the rest is missing.
-type Piece = Result<(Stream, Vec<u8>), EngineError>;
+type OutputChunk = Result<(Stream, Vec<u8>), EngineError>;
 
 /// Live connection to a container's input and output, from before its start to its end.
 #[derive(Debug)]
 pub struct Console {
     /// The container's output; closed when the container ends.
-    pub output: mpsc::Receiver<Piece>,
+    pub output: mpsc::Receiver<OutputChunk>,
     /// The container's input. If the console was opened for typing, dropping it closes the container's standard input,
     /// unless that stays open.
     pub input: mpsc::Sender<Vec<u8>>,
@@ -39,13 +42,25 @@ pub struct Console {
     pub since_ns: u64,
 }
 
-/// Clients that wait to be attached between the creation of a container's process and its start.
-#[derive(Debug, Default)]
-pub(crate) struct Waiting(Mutex<Vec<oneshot::Sender<Attached>>>);
+/// Attaches clients to the input and output of containers.
+#[derive(Debug)]
+pub struct Consoles {
+    env: Env,
+    table: Arc<ContainerTable>,
+    keeper: Arc<Keeper>,
+    store: Arc<ContainerStore>,
+}
 
-impl Waiting {}
+impl Consoles {
+    pub(crate) fn new(shared: &Dependencies) -> Arc<Self> {
+        Arc::new(Self {
+            env: shared.env.clone(),
+            table: shared.table.clone(),
+            keeper: shared.keeper.clone(),
+            store: shared.store.clone(),
+        })
+    }
 
-impl Containers {
     /// Attaches to a container: at once if it runs, else at its next start. `types` tells that the caller provides the
     /// container's input.
     ///
@@ -73,8 +88,11 @@ impl Containers {
         types: bool,
         after_log: bool,
     ) -> Result<Console, EngineError> {
-        let container =
-            if types { self.standalone(reference, "attach to")? } else { self.table.find(reference)? };
+        let container = if types {
+            self.store.find_standalone(reference, "attach to")?
+        } else {
+            self.table.find(reference)?
+        };
         let closes = types && container.info.standalone.as_ref().is_some_and(|own| !own.stdin_stays_open);
         self.console_of(&container, closes, after_log).await
     }
@@ -137,7 +155,7 @@ impl Containers {
     }
 
     /// Attaches the waiting clients to a container that is created but not started.
-    pub(crate) async fn attach_waiting(&self, waiting: &Waiting, id: &str) -> Result<(), EngineError> {
+    pub(crate) async fn attach_waiting(&self, waiting: &PendingClients, id: &str) -> Result<(), EngineError> {
         let all = std::mem::take(&mut *waiting.0.lock());
         for sender in all.into_iter().filter(|sender| !sender.is_closed()) {
             self.attach_one(sender, id, false).await?;
@@ -179,7 +197,7 @@ impl Containers {
 /// `closes`, the end of `input` closes the container's standard input.
 async fn pump(
     mut attached: Attached,
-    output: &mpsc::Sender<Piece>,
+    output: &mpsc::Sender<OutputChunk>,
     input: mpsc::Receiver<Vec<u8>>,
     closes: bool,
 ) -> Result<(), EngineError> {
@@ -224,7 +242,11 @@ async fn flush(hand: &mut AttachedInput, watched: &UnixStream) -> io::Result<()>
 
 /// Sends the output on until the container has ended. What nobody listens to is discarded, so that the container gets
 /// on to the rest of its input.
-async fn show(attached: &mut Attached, watched: &UnixStream, output: &mpsc::Sender<Piece>) -> io::Result<()> {
+async fn show(
+    attached: &mut Attached,
+    watched: &UnixStream,
+    output: &mpsc::Sender<OutputChunk>,
+) -> io::Result<()> {
     let mut next = || attached.next_event(Some(Duration::ZERO)).map_err(io::Error::other);
     loop {
         // The client may hold events that it has received with earlier ones, while the socket has nothing.

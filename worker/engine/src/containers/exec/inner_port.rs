@@ -8,7 +8,7 @@ use std::time::Duration;
 use skep_network::{in_namespace, namespace_of};
 use tokio::net::{TcpSocket, TcpStream};
 
-use crate::containers::Containers;
+use super::run_program::ContainerExec;
 use crate::containers::model::container::Container;
 use crate::containers::model::state::Phase;
 use crate::error::EngineError;
@@ -17,7 +17,7 @@ use crate::error::EngineError;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const LOOPBACK: [IpAddr; 2] = [IpAddr::V4(Ipv4Addr::LOCALHOST), IpAddr::V6(Ipv6Addr::LOCALHOST)];
 
-impl Containers {
+impl ContainerExec {
     /// Connects to a TCP port at a container's loopback address, or else at one of its own addresses.
     ///
     /// # Errors

@@ -14,9 +14,9 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::unix::pipe::{Receiver, Sender};
 use tokio::sync::{mpsc, oneshot};
 
-use crate::containers::Containers;
-use crate::containers::creation::node_defaults::add_ulimits;
+use super::run_program::ContainerExec;
 use crate::containers::model::programs::hook_process;
+use crate::containers::model::ulimits::add_ulimits;
 use crate::error::EngineError;
 
 /// Number of pieces queued in each direction.
@@ -35,10 +35,10 @@ const OUTPUT_BYTES: usize = 16 * 1024;
 pub(crate) const END_OF_INPUT: u8 = 4;
 
 /// Ready when the command has ended.
-type Ended = Shared<oneshot::Receiver<()>>;
+type ExitSignal = Shared<oneshot::Receiver<()>>;
 
 /// Our ends of a command's standard input and output.
-struct Ends {
+struct Pipes {
     /// Its standard input, if it has one.
     input: Option<Sender>,
     /// Its outputs; true for standard error.
@@ -47,7 +47,7 @@ struct Ends {
     terminal: Option<OwnedFd>,
 }
 
-impl Containers {
+impl ContainerExec {
     /// Runs a command in a running container, and returns a line for its input and output. If the line is
     /// dropped, the command goes on, but nobody reads its output.
     ///
@@ -62,29 +62,29 @@ impl Containers {
         let mut process = hook_process(&spec.command, &container.info.programs.base);
         process.terminal = spec.tty;
         add_ulimits(&mut process, &self.default_ulimits);
-        let (ends, given) = if spec.tty { (None, None) } else { piped(spec.stdin)? };
+        let (pipes, given) = if spec.tty { (None, None) } else { piped(spec.stdin)? };
         let id = container.info.id.clone();
         let started = self
             .keeper
             .call(move |client| client.exec(&id, &process, given))
             .await
             .map_err(EngineError::of_start)?;
-        let ends = match (ends, started.terminal) {
-            (Some(ends), _) => ends,
+        let pipes = match (pipes, started.terminal) {
+            (Some(pipes), _) => pipes,
             (None, Some(terminal)) => on_terminal(terminal)?,
             (None, None) => return Err(EngineError::Invalid("the keeper gave no terminal".into())),
         };
         let (own, there) = Duplex::new(PIECES_QUEUED);
-        let containers = Arc::clone(self);
+        let this = Arc::clone(self);
         let exec = started.exec;
-        self.env.spawn("exec", async move { containers.attend(exec, ends, there).await }).detach();
+        self.env.spawn("exec", async move { this.attend(exec, pipes, there).await }).detach();
         Ok(own)
     }
 
     /// Carries input and output until the command has ended.
-    async fn attend(&self, exec: u64, ends: Ends, line: Duplex<CallPiece>) {
+    async fn attend(&self, exec: u64, pipes: Pipes, line: Duplex<CallPiece>) {
         let Duplex { incoming, outgoing } = line;
-        let Ends { input, outputs, terminal } = ends;
+        let Pipes { input, outputs, terminal } = pipes;
         let mut typing = std::pin::pin!(async {
             type_in(incoming, input, terminal).await;
             std::future::pending::<()>().await
@@ -133,9 +133,9 @@ impl Containers {
 }
 
 /// Creates the pipes of a command: our ends, and the command's.
-fn piped(stdin: bool) -> Result<(Option<Ends>, Option<[OwnedFd; 3]>), EngineError> {
+fn piped(stdin: bool) -> Result<(Option<Pipes>, Option<[OwnedFd; 3]>), EngineError> {
     let failed = EngineError::file("make a pipe");
-    let made = || -> io::Result<(Ends, [OwnedFd; 3])> {
+    let made = || -> io::Result<(Pipes, [OwnedFd; 3])> {
         let (out, out_there) = io::pipe()?;
         let (error, error_there) = io::pipe()?;
         let (input, input_there): (Option<OwnedFd>, OwnedFd) = if stdin {
@@ -147,21 +147,21 @@ fn piped(stdin: bool) -> Result<(Option<Ends>, Option<[OwnedFd; 3]>), EngineErro
         let input = input.map(Sender::from_owned_fd).transpose()?;
         let reader = |end: io::PipeReader| Receiver::from_owned_fd(end.into());
         let outputs = vec![(false, reader(out)?), (true, reader(error)?)];
-        let ends = Ends { input, outputs, terminal: None };
-        Ok((ends, [input_there, out_there.into(), error_there.into()]))
+        let pipes = Pipes { input, outputs, terminal: None };
+        Ok((pipes, [input_there, out_there.into(), error_there.into()]))
     };
-    let (ends, given) = made().map_err(failed)?;
-    Ok((Some(ends), Some(given)))
+    let (pipes, given) = made().map_err(failed)?;
+    Ok((Some(pipes), Some(given)))
 }
 
 /// Our ends of a terminal.
-fn on_terminal(terminal: OwnedFd) -> Result<Ends, EngineError> {
-    let made = || -> io::Result<Ends> {
+fn on_terminal(terminal: OwnedFd) -> Result<Pipes, EngineError> {
+    let made = || -> io::Result<Pipes> {
         rustix::io::ioctl_fionbio(&terminal, true)?;
         // A terminal is read and written, and waited for, as a pipe is.
         let output = Receiver::from_owned_fd_unchecked(terminal.try_clone()?)?;
         let input = Sender::from_owned_fd_unchecked(terminal.try_clone()?)?;
-        Ok(Ends { input: Some(input), outputs: vec![(false, output)], terminal: Some(terminal) })
+        Ok(Pipes { input: Some(input), outputs: vec![(false, output)], terminal: Some(terminal) })
     };
     made().map_err(EngineError::file("use a terminal"))
 }
@@ -211,7 +211,7 @@ async fn show_all(
     env: &Env,
     outputs: Vec<(bool, Receiver)>,
     outgoing: mpsc::Sender<CallPiece>,
-    ended: Ended,
+    ended: ExitSignal,
 ) {
     let each = outputs
         .into_iter()
@@ -224,7 +224,7 @@ async fn show(
     stderr: bool,
     mut output: Receiver,
     outgoing: mpsc::Sender<CallPiece>,
-    ended: Ended,
+    ended: ExitSignal,
 ) {
     let mut buffer = vec![0; OUTPUT_BYTES];
     let mut left = LEFT_OUTPUT_BYTES_MAX;
@@ -247,7 +247,7 @@ async fn show(
     }
 }
 
-async fn left_waited(env: &Env, ended: Ended) {
+async fn left_waited(env: &Env, ended: ExitSignal) {
     // Nothing is ever sent: this ends when the sender is dropped.
     let _ = ended.await;
     env.sleep(LEFT_OUTPUT_WAIT).await;

@@ -2,30 +2,35 @@
 
 use std::os::fd::{AsFd, OwnedFd};
 use std::pin::pin;
+use std::sync::Arc;
 use std::time::Duration;
 
 use skep_keeper::config::ProcessConfig;
-use skep_model::limits;
+use skep_model::{Ulimit, limits};
+use skep_runtime::Env;
 use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe::Receiver;
 
-use crate::containers::Containers;
-use crate::containers::creation::node_defaults::add_ulimits;
+use crate::containers::dependencies::Dependencies;
+use crate::containers::model::container::Container;
+use crate::containers::model::ulimits::add_ulimits;
+use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
+use crate::keeper::client::Keeper;
 
 /// Most bytes read after the program has ended: processes that it started may go on writing.
 const LEFT_MAX: usize = 64 << 10;
 
 /// How a program ended.
 #[derive(Debug, Default)]
-pub(crate) struct Ended {
+pub(crate) struct ProgramResult {
     /// Its exit code; none when it was killed for taking too long.
     pub(crate) exit_code: Option<i32>,
     /// The last bytes of its standard output and standard error.
     output: Vec<u8>,
 }
 
-impl Ended {
+impl ProgramResult {
     /// Its output, without surrounding white space.
     pub(crate) fn text(&self) -> String {
         String::from_utf8_lossy(&self.output).trim().to_owned()
@@ -38,7 +43,25 @@ impl Ended {
     }
 }
 
-impl Containers {
+/// Runs programs in running containers, and connects to their ports.
+#[derive(Debug)]
+pub struct ContainerExec {
+    pub(super) env: Env,
+    pub(super) table: Arc<ContainerTable>,
+    pub(crate) keeper: Arc<Keeper>,
+    pub(super) default_ulimits: Vec<Ulimit>,
+}
+
+impl ContainerExec {
+    pub(crate) fn new(shared: &Dependencies) -> Arc<Self> {
+        Arc::new(Self {
+            env: shared.env.clone(),
+            table: shared.table.clone(),
+            keeper: shared.keeper.clone(),
+            default_ulimits: shared.default_ulimits.clone(),
+        })
+    }
+
     /// Runs a program in a running container and waits for its end; kills it if it takes longer than `limit`.
     ///
     /// # Errors
@@ -48,14 +71,14 @@ impl Containers {
         container: &str,
         process: &ProcessConfig,
         limit: Duration,
-    ) -> Result<Ended, EngineError> {
+    ) -> Result<ProgramResult, EngineError> {
         let (mut output, written) = pipe().map_err(EngineError::file("make a pipe"))?;
         let (id, mut process) = (container.to_owned(), process.clone());
         add_ulimits(&mut process, &self.default_ulimits);
         let started = self.keeper.call(move |client| client.exec(&id, &process, Some(written))).await?;
         let exec = started.exec;
         let mut over = pin!(self.keeper.call(move |client| client.wait_exec(exec, limit)));
-        let (mut ended, mut buffer, mut open) = (Ended::default(), [0; 4096], true);
+        let (mut ended, mut buffer, mut open) = (ProgramResult::default(), [0; 4096], true);
         let outcome = loop {
             tokio::select! {
                 biased;
@@ -86,6 +109,21 @@ impl Containers {
             }
         }
         Ok(ended)
+    }
+
+    /// Runs a hook to its end; the error is a text for users.
+    pub(crate) async fn run_hook(&self, container: &Container, hook: &ProcessConfig) -> Result<(), String> {
+        let named = |what: String| format!("{}: {what}", hook.args.join(" "));
+        match self.run_in(&container.info.id, hook, limits::STOP_GRACE_MAX).await {
+            Ok(ended) if ended.exit_code == Some(0) => Ok(()),
+            Ok(ended) => {
+                let code = ended
+                    .exit_code
+                    .map_or_else(|| "no exit code".to_owned(), |code| format!("exit code {code}"));
+                Err(named(format!("ended with {code}: {}", ended.text())))
+            }
+            Err(error) => Err(named(error.to_string())),
+        }
     }
 }
 

@@ -5,18 +5,43 @@ use std::time::Duration;
 
 use skep_image::{Commit, ImageId};
 use skep_model::ImageReference;
+use skep_runtime::Env;
 
-use crate::containers::Containers;
+use crate::containers::dependencies::Dependencies;
+use crate::containers::lifecycle::process::ProcessControl;
 use crate::containers::model::container::Container;
 use crate::containers::model::state::Phase;
+use crate::containers::store::directory::Directories;
+use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
+use crate::images::Images;
 
 /// Marks a container that a commit has paused, and not a user.
 const COMMITTING: &str = "committing";
 /// How long the changes of a container's end may take to arrive.
 const EXIT_REPORT_WAIT: Duration = Duration::from_secs(5);
 
-impl Containers {
+/// Makes images of containers.
+#[derive(Debug)]
+pub struct ContainerCommits {
+    env: Env,
+    images: Arc<Images>,
+    table: Arc<ContainerTable>,
+    directories: Arc<Directories>,
+    processes: Arc<ProcessControl>,
+}
+
+impl ContainerCommits {
+    pub(crate) fn new(shared: &Dependencies, processes: &Arc<ProcessControl>) -> Arc<Self> {
+        Arc::new(Self {
+            env: shared.env.clone(),
+            images: shared.images.clone(),
+            table: shared.table.clone(),
+            directories: shared.directories.clone(),
+            processes: processes.clone(),
+        })
+    }
+
     /// Makes an image of a container's files and settings. The container is paused meanwhile, if `still`.
     ///
     /// # Errors
@@ -34,27 +59,22 @@ impl Containers {
         let mut pauses = still && state.phase == Phase::Running && !state.paused;
         if pauses {
             self.set_committing(&id, true).await?;
-            if let Err(error) = self.pause(&id, true).await {
+            if let Err(error) = self.processes.pause(&id, true).await {
                 self.set_committing(&id, false).await?;
                 self.unless_ended(&container, Err(error)).await?;
                 pauses = false;
             }
         }
-        let (containers, info) = (Arc::clone(self), container.info.clone());
+        let (this, info) = (Arc::clone(self), container.info.clone());
         let made = skep_runtime::spawn_blocking(move || {
-            let base = containers.images.store.find(&info.image_id)?;
+            let base = this.images.store.find(&info.image_id)?;
             let commit =
                 Commit { config: info.settings(&base.config), created_by: info.command.join(" "), ..commit };
-            containers.images.store.commit(
-                &base,
-                &containers.directories.of(&info.id).path("upper"),
-                commit,
-                name,
-            )
+            this.images.store.commit(&base, &this.directories.of(&info.id).path("upper"), commit, name)
         });
         let made = made.await;
         if pauses {
-            let thawed = self.unless_ended(&container, self.pause(&id, false).await).await;
+            let thawed = self.unless_ended(&container, self.processes.pause(&id, false).await).await;
             thawed.and(self.set_committing(&id, false).await)?;
         }
         Ok(made.map_err(|_| EngineError::Stopped)??)
@@ -78,7 +98,8 @@ impl Containers {
         if !self.directories.of(id).is_marked(COMMITTING) {
             return;
         }
-        let thawed = if container.state.get().paused { self.pause(id, false).await } else { Ok(()) };
+        let thawed =
+            if container.state.get().paused { self.processes.pause(id, false).await } else { Ok(()) };
         if let Err(error) = thawed.and(self.set_committing(id, false).await) {
             tracing::warn!(container = id, %error, "cannot unpause a container after an interrupted commit");
         }

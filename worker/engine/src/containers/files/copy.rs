@@ -8,7 +8,7 @@ use rustix::fs::{StatVfsMountFlags, fstatvfs};
 use skep_archive::{FoundFile, Owners, UnpackOptions};
 use skep_keeper::runtime::FileView;
 
-use crate::containers::Containers;
+use super::view::ContainerFiles;
 use crate::containers::model::container::Container;
 use crate::containers::model::state::Phase;
 use crate::error::EngineError;
@@ -41,16 +41,16 @@ pub struct Unpacking {
     pub to_user: bool,
 }
 
-impl Containers {
+impl ContainerFiles {
     /// Finds what is at a path in a container.
     ///
     /// # Errors
     /// If there is no such container, or nothing is there.
     pub async fn file(self: &Arc<Self>, reference: &str, path: &str) -> Result<ContainerFile, EngineError> {
         let container = self.table.find(reference)?;
-        let (containers, path) = (Arc::clone(self), path.to_owned());
+        let (this, path) = (Arc::clone(self), path.to_owned());
         let found = skep_runtime::spawn_blocking(move || {
-            let view = containers.readable(&container)?;
+            let view = this.readable(&container)?;
             Ok(ContainerFile { found: find(&view, &container, &path)?, _view: view })
         });
         found.await?
@@ -76,7 +76,7 @@ impl Containers {
     ///
     /// # Errors
     /// If there is no such container or directory, it is read-only, or the archive is damaged.
-    pub async fn unpack_files(
+    pub async fn unpack(
         self: &Arc<Self>,
         reference: &str,
         path: &str,
@@ -87,12 +87,12 @@ impl Containers {
         let rests = container.state.get().phase != Phase::Running;
         let turn = if rests { Some(Arc::clone(&container.turn).lock_owned().await) } else { None };
         let container = self.table.find(&container.info.id)?;
-        let (containers, path) = (Arc::clone(self), path.to_owned());
+        let (this, path) = (Arc::clone(self), path.to_owned());
         let unpacked = self.env.spawn_waiting("copying files", move || {
             let _turn = turn;
-            let view = containers.writable(&container)?;
+            let view = this.writable(&container)?;
             unpack(&view, &container, &path, unpacking, archive)?;
-            containers.announce("extract-to-dir", &container);
+            this.store.announce("extract-to-dir", &container);
             Ok(())
         });
         unpacked.await?
@@ -101,7 +101,7 @@ impl Containers {
     /// Announces that somebody has read files of a container.
     pub fn announce_copy(&self, reference: &str) {
         if let Ok(container) = self.table.find(reference) {
-            self.announce("archive-path", &container);
+            self.store.announce("archive-path", &container);
         }
     }
 }

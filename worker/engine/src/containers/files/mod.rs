@@ -3,6 +3,7 @@
 //! ```text
 //! sizes.rs     how much containers and volumes hold
 //! view.rs      a container's root, with what is mounted in it
+//! commit.rs    makes an image of a container
 //! copy.rs      files as archives
 //! whole.rs     the whole root file system, and how it differs from the image
 //! ```
@@ -13,7 +14,7 @@
 pub(crate) mod commit;
 mod copy;
 mod sizes;
-mod view;
+pub(crate) mod view;
 mod whole;
 
 pub use copy::{ContainerFile, Unpacking};

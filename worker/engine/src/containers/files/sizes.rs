@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::containers::Containers;
+use super::view::ContainerFiles;
 use crate::error::EngineError;
 use crate::volumes::sizes::measured;
 
-impl Containers {
+impl ContainerFiles {
     /// The size in bytes of what each container has written, by id. Volumes do not count.
     ///
     /// # Errors

@@ -1,38 +1,67 @@
 //! Opens a container's files.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use skep_keeper::FailureKind;
 use skep_keeper::config::{Bind, Mount, RootFs};
 use skep_keeper::runtime::FileView;
+use skep_runtime::Env;
 
-use crate::containers::Containers;
+use crate::containers::creation::mount_sources::MountSources;
+use crate::containers::dependencies::Dependencies;
 use crate::containers::model::container::{Container, ContainerInfo};
+use crate::containers::store::directory::Directories;
+use crate::containers::store::records::ContainerStore;
+use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
+use crate::images::Images;
 
-impl Containers {
+/// Reads and writes the files of containers, whether they run or not.
+#[derive(Debug)]
+pub struct ContainerFiles {
+    pub(super) env: Env,
+    pub(super) images: Arc<Images>,
+    pub(super) table: Arc<ContainerTable>,
+    pub(super) directories: Arc<Directories>,
+    pub(super) store: Arc<ContainerStore>,
+    pub(super) mount_sources: Arc<MountSources>,
+}
+
+impl ContainerFiles {
+    pub(crate) fn new(shared: &Dependencies, mount_sources: &Arc<MountSources>) -> Arc<Self> {
+        Arc::new(Self {
+            env: shared.env.clone(),
+            images: shared.images.clone(),
+            table: shared.table.clone(),
+            directories: shared.directories.clone(),
+            store: shared.store.clone(),
+            mount_sources: mount_sources.clone(),
+        })
+    }
+
     /// A container's files to read. Blocks.
-    pub(super) fn readable(&self, container: &Container) -> Result<FileView, EngineError> {
+    pub(crate) fn readable(&self, container: &Container) -> Result<FileView, EngineError> {
         if let Some(view) = running(container, true) {
             return Ok(view);
         }
-        self.reopen_sources(&container.info)?;
+        self.mount_sources.prepare(&container.info)?;
         let (rootfs, mounts) = self.layout(&container.info)?;
         FileView::readable(&rootfs, &mounts).map_err(refused)
     }
 
     /// A container's files to change. One that does not run must not be started meanwhile. Blocks.
-    pub(super) fn writable(&self, container: &Container) -> Result<FileView, EngineError> {
+    pub(crate) fn writable(&self, container: &Container) -> Result<FileView, EngineError> {
         if let Some(view) = running(container, true) {
             return Ok(view);
         }
-        self.reopen_sources(&container.info)?;
+        self.mount_sources.prepare(&container.info)?;
         let (rootfs, mounts) = self.layout(&container.info)?;
         FileView::writable(&rootfs, &mounts).map_err(refused)
     }
 
     /// A container's root file system without what is mounted in it. Blocks.
-    pub(super) fn root_alone(&self, container: &Container) -> Result<FileView, EngineError> {
+    pub(crate) fn root_alone(&self, container: &Container) -> Result<FileView, EngineError> {
         if let Some(view) = running(container, false) {
             return Ok(view);
         }
@@ -40,7 +69,7 @@ impl Containers {
     }
 
     /// The files of a container's image. Blocks.
-    pub(super) fn image_files(&self, container: &Container) -> Result<FileView, EngineError> {
+    pub(crate) fn image_files(&self, container: &Container) -> Result<FileView, EngineError> {
         let (RootFs { lower, work, .. }, _) = self.layout(&container.info)?;
         let mut layers = lower.into_iter();
         let upper =

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use skep_image::Difference;
 use skep_keeper::runtime::FileView;
 
-use crate::containers::Containers;
+use super::view::ContainerFiles;
 use crate::error::EngineError;
 
 /// What every container gets from the engine.
@@ -29,19 +29,19 @@ impl RootFiles {
     }
 }
 
-impl Containers {
+impl ContainerFiles {
     /// Opens a container's root file system.
     ///
     /// # Errors
     /// If there is no such container, its layers cannot be mounted, or its files cannot be packed.
     pub async fn root_files(self: &Arc<Self>, reference: &str) -> Result<RootFiles, EngineError> {
-        let (containers, container) = (Arc::clone(self), self.table.find(reference)?);
+        let (this, container) = (Arc::clone(self), self.table.find(reference)?);
         let opened = skep_runtime::spawn_blocking(move || {
-            let view = containers.root_alone(&container)?;
+            let view = this.root_alone(&container)?;
             skep_archive::check_packable(&view).map_err(|error| {
                 EngineError::Invalid(format!("cannot export container {}: {error}", container.info.name))
             })?;
-            containers.announce("export", &container);
+            this.store.announce("export", &container);
             Ok(RootFiles(view))
         });
         opened.await?
@@ -55,12 +55,12 @@ impl Containers {
         self: &Arc<Self>,
         reference: &str,
     ) -> Result<Vec<(OsString, Difference)>, EngineError> {
-        let (containers, container) = (Arc::clone(self), self.table.find(reference)?);
+        let (this, container) = (Arc::clone(self), self.table.find(reference)?);
         let compared = skep_runtime::spawn_blocking(move || {
-            let path = containers.directories.of(&container.info.id).path("upper");
+            let path = this.directories.of(&container.info.id).path("upper");
             let failed = || EngineError::file(format!("read {}", path.display()));
             let written = File::open(&path).map_err(failed())?;
-            skep_image::compare(&written, containers.image_files(&container)?, &OWN).map_err(failed())
+            skep_image::compare(&written, this.image_files(&container)?, &OWN).map_err(failed())
         });
         compared.await?
     }

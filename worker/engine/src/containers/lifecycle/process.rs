@@ -1,4 +1,4 @@
-//! A container's first process: starts, signals and stops it.
+//! A container's first process: starts, pauses, signals and stops it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,50 +6,87 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 use skep_keeper::FailureKind;
 use skep_keeper::client::Client;
-use skep_keeper::config::ProcessConfig;
-use skep_model::limits;
+use skep_runtime::Env;
+use tokio::sync::Semaphore;
 
-use crate::containers::Containers;
+use super::shutdown::HostShutdown;
+use crate::containers::dependencies::Dependencies;
+use crate::containers::exec::console::Consoles;
+use crate::containers::exec::run_program::ContainerExec;
+use crate::containers::health_check::HealthChecks;
+use crate::containers::logs::read::ContainerLogs;
 use crate::containers::model::container::Container;
 use crate::containers::model::state::Phase;
+use crate::containers::store::records::ContainerStore;
+use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
+use crate::keeper::client::Keeper;
+use crate::volumes::Volumes;
 
+/// Number of containers created or started at the same time: more would only compete for the same CPUs.
+const STARTS_AT_ONCE: usize = 4;
 /// Time for SIGKILL to end a container, after which the stop fails.
 pub(crate) const KILL_WAIT: Duration = Duration::from_secs(10);
+/// How much later than the owner of a network namespace the tasks that share it may be told to stop.
+const SHARER_STOP_DELAY: Duration = Duration::from_secs(3);
 /// The default stop signal.
 const SIGTERM: i32 = Signal::SIGTERM as i32;
 
-impl Containers {
+/// Starts, pauses, signals and stops the first processes of containers.
+#[derive(Debug)]
+pub struct ProcessControl {
+    pub(super) env: Env,
+    pub(super) volumes: Arc<Volumes>,
+    pub(super) table: Arc<ContainerTable>,
+    pub(super) keeper: Arc<Keeper>,
+    pub(super) store: Arc<ContainerStore>,
+    pub(super) logs: Arc<ContainerLogs>,
+    pub(super) exec: Arc<ContainerExec>,
+    pub(super) consoles: Arc<Consoles>,
+    pub(super) health_checks: Arc<HealthChecks>,
+    /// Limits how many containers are created or started at the same time.
+    pub(crate) start_permits: Semaphore,
+    pub(crate) leaving: HostShutdown,
+}
+
+impl ProcessControl {
+    pub(crate) fn new(
+        shared: &Dependencies,
+        logs: &Arc<ContainerLogs>,
+        exec: &Arc<ContainerExec>,
+        consoles: &Arc<Consoles>,
+        health_checks: &Arc<HealthChecks>,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            env: shared.env.clone(),
+            volumes: shared.volumes.clone(),
+            table: shared.table.clone(),
+            keeper: shared.keeper.clone(),
+            store: shared.store.clone(),
+            logs: logs.clone(),
+            exec: exec.clone(),
+            consoles: consoles.clone(),
+            health_checks: health_checks.clone(),
+            start_permits: Semaphore::new(STARTS_AT_ONCE),
+            leaving: HostShutdown::default(),
+        })
+    }
+
     /// Runs the pre-stop hooks. The container is stopped even if they fail.
     async fn before_stop(&self, container: &Container) {
         for hook in &container.info.programs.pre_stop {
-            let ran = self.run_hook(container, hook).await;
+            let ran = self.exec.run_hook(container, hook).await;
             if let Err(reason) = ran {
                 tracing::warn!(container = container.info.id, reason, "a pre-stop hook failed");
             }
         }
     }
 
-    /// Runs a hook to its end; the error is a text for users.
-    pub(crate) async fn run_hook(&self, container: &Container, hook: &ProcessConfig) -> Result<(), String> {
-        let named = |what: String| format!("{}: {what}", hook.args.join(" "));
-        match self.run_in(&container.info.id, hook, limits::STOP_GRACE_MAX).await {
-            Ok(ended) if ended.exit_code == Some(0) => Ok(()),
-            Ok(ended) => {
-                let code = ended
-                    .exit_code
-                    .map_or_else(|| "no exit code".to_owned(), |code| format!("exit code {code}"));
-                Err(named(format!("ended with {code}: {}", ended.text())))
-            }
-            Err(error) => Err(named(error.to_string())),
-        }
-    }
-
     /// Starts the process of a container that exists at the keeper.
-    pub(crate) async fn run_process(self: &Arc<Self>, container: &Arc<Container>) -> Result<(), EngineError> {
-        let _turn = self.making.acquire().await.map_err(|_| EngineError::Stopped)?;
+    pub(crate) async fn start(self: &Arc<Self>, container: &Arc<Container>) -> Result<(), EngineError> {
+        let _turn = self.start_permits.acquire().await.map_err(|_| EngineError::Stopped)?;
         let id = container.info.id.clone();
-        self.attach_waiting(&container.waiting, &id).await?;
+        self.consoles.attach_waiting(&container.waiting, &id).await?;
         let _passing = self.volumes.gates.pass(&container.info.mounts).await;
         let lease = self.keeper.lease.until().filter(|_| container.info.leased);
         let start = move |client: &mut Client| {
@@ -64,9 +101,9 @@ impl Containers {
                 state.started_ns = now;
             }
         });
-        self.announce("start", container);
-        self.watch_health(container, false);
-        self.forward_log(container);
+        self.store.announce("start", container);
+        self.health_checks.watch(container, false);
+        self.logs.forward(container);
         Ok(())
     }
 
@@ -86,11 +123,7 @@ impl Containers {
 
     /// Ends the process: runs the pre-stop hooks, sends the stop signal, and sends SIGKILL when the grace
     /// period, which covers both, is over. Returns when the process has ended.
-    pub(crate) async fn end_process(
-        &self,
-        container: &Container,
-        grace: Duration,
-    ) -> Result<(), EngineError> {
+    pub(crate) async fn stop(&self, container: &Container, grace: Duration) -> Result<(), EngineError> {
         let id = &container.info.id;
         let _ending = self.leaving.note(id);
         let over = || container.state.wait_for(|state| state.phase == Phase::Exited);
@@ -126,6 +159,42 @@ impl Containers {
         self.signal(id, Signal::SIGKILL as i32, true).await?;
         let ended = self.env.timeout(KILL_WAIT, over()).await;
         ended.map(drop).map_err(|_| stuck())
+    }
+
+    /// Freezes all processes of a container, or lets them go on.
+    ///
+    /// # Errors
+    /// When there is no such container, or it is not running or not paused.
+    pub async fn pause(self: &Arc<Self>, reference: &str, paused: bool) -> Result<(), EngineError> {
+        let container = self.table.find(reference)?;
+        let (id, state) = (container.info.id.clone(), container.state.get());
+        if state.phase != Phase::Running {
+            return Err(EngineError::State(format!("Container {id} is not running")));
+        }
+        if state.paused == paused {
+            let word = if paused { "already" } else { "not" };
+            return Err(EngineError::State(format!("Container {id} is {word} paused")));
+        }
+        let change = move |client: &mut skep_keeper::client::Client| {
+            if paused { client.pause(&id) } else { client.resume(&id) }
+        };
+        self.keeper.call(change).await?;
+        container.state.update(|state| state.paused = paused);
+        self.store.announce(if paused { "pause" } else { "unpause" }, &container);
+        Ok(())
+    }
+
+    /// Lets the tasks that share a container's network namespace stop first, so that they can still reach others. Managers
+    /// stop them together with this one.
+    pub(crate) async fn until_sharers_have_stopped(&self, owner: &str) {
+        for sharer in self.table.tasks_sharing_network(owner) {
+            let stopped = sharer.state.wait_for(|state| state.phase != Phase::Running);
+            // One that is still running then has lost its managers.
+            let _ = self
+                .env
+                .timeout(Duration::from_millis(sharer.info.stop_grace_ms) + SHARER_STOP_DELAY, stopped)
+                .await;
+        }
     }
 }
 

@@ -1,105 +1,46 @@
-//! Stops all containers in order, before the host shuts down or Skep is removed.
+//! Whether this node is about to stop, and which containers are being stopped.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
-use std::time::Duration;
 
 use parking_lot::Mutex;
-use skep_model::{SwarmView, deadlines};
 use skep_runtime::Latest;
 
-use crate::containers::Containers;
 use crate::containers::model::container::Container;
-use crate::containers::model::state::Phase;
-
-/// How long managers may take to begin to stop this node's tasks. They first wait until other nodes send no more
-/// connections here.
-const WITHDRAWN: Duration = Duration::from_secs(6);
-const LOOK: Duration = Duration::from_millis(50);
 
 /// Whether this node is about to stop, and which containers are being stopped.
 #[derive(Debug)]
-pub(crate) struct Leaving {
+pub(crate) struct HostShutdown {
     pub(crate) begun: Latest<bool>,
     ending: Mutex<BTreeSet<String>>,
 }
 
-impl Default for Leaving {
+impl Default for HostShutdown {
     fn default() -> Self {
         Self { begun: Latest::new(false), ending: Mutex::default() }
     }
 }
 
-impl Leaving {
+impl HostShutdown {
     /// Notes that a container is being stopped, until the answer is dropped.
-    pub(crate) fn note(&self, id: &str) -> Ending<'_> {
+    pub(crate) fn note(&self, id: &str) -> StopGuard<'_> {
         self.ending.lock().insert(id.to_owned());
-        Ending { leaving: self, id: id.to_owned() }
+        StopGuard { leaving: self, id: id.to_owned() }
     }
 
-    fn is_ending(&self, container: &Container) -> bool {
+    pub(crate) fn is_ending(&self, container: &Container) -> bool {
         self.ending.lock().contains(&container.info.id)
     }
 }
 
 /// A container that is being stopped.
 #[derive(Debug)]
-pub(crate) struct Ending<'a> {
-    leaving: &'a Leaving,
+pub(crate) struct StopGuard<'a> {
+    leaving: &'a HostShutdown,
     id: String,
 }
 
-impl Drop for Ending<'_> {
+impl Drop for StopGuard<'_> {
     fn drop(&mut self) {
         self.leaving.ending.lock().remove(&self.id);
-    }
-}
-
-impl Containers {
-    /// Stops all containers, each with its stop signal and grace period. In a swarm, managers first have the time to
-    /// move tasks to other nodes. No container starts by itself any more until the next daemon; that one starts those
-    /// whose restart policy wants it. Returns the number of containers that ran.
-    ///
-    /// `swarm` is what managers say; none outside a swarm.
-    pub async fn drain(self: &Arc<Self>, swarm: Option<Latest<Option<SwarmView>>>) -> usize {
-        let count = self.running().len();
-        self.leaving.begun.set(true);
-        if let Some(swarm) = swarm {
-            self.until_tasks_have_moved(&swarm).await;
-        }
-        let stop = async |container: Arc<Container>| {
-            let grace = Duration::from_millis(container.info.stop_grace_ms);
-            if let Err(error) = self.end_process(&container, grace).await {
-                tracing::warn!(container = container.info.id, %error, "a container was not stopped");
-            }
-        };
-        futures::future::join_all(self.running().into_iter().map(stop)).await;
-        count
-    }
-
-    async fn until_tasks_have_moved(&self, swarm: &Latest<Option<SwarmView>>) {
-        let began = self.env.uptime();
-        let mut heard = began;
-        loop {
-            let now = self.env.uptime();
-            if swarm.get().is_some_and(|swarm| swarm.hands_over) && now < began + deadlines::SHUTDOWN_HANDOVER
-            {
-                heard = now;
-            } else if !self.tasks_remain(now.saturating_sub(heard)) {
-                return;
-            }
-            self.env.sleep(LOOK).await;
-        }
-    }
-
-    /// Whether managers are still stopping tasks here, or may yet begin to.
-    fn tasks_remain(&self, waited: Duration) -> bool {
-        let tasks: Vec<_> = self.running().into_iter().filter(|one| one.info.task.is_some()).collect();
-        !tasks.is_empty() && (waited < WITHDRAWN || tasks.iter().any(|one| self.leaving.is_ending(one)))
-    }
-
-    fn running(&self) -> Vec<Arc<Container>> {
-        let all = self.table.all().into_iter();
-        all.filter(|container| container.state.get().phase == Phase::Running).collect()
     }
 }

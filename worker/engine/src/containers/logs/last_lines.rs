@@ -2,17 +2,17 @@
 
 use skep_model::limits;
 
-use crate::containers::Containers;
+use super::read::ContainerLogs;
 use crate::containers::logs::read::LogRequest;
 use crate::containers::model::container::Container;
 use crate::error::EngineError;
 
-impl Containers {
+impl ContainerLogs {
     /// The last lines of a container's output, oldest first, cut to the length that managers keep.
     pub(crate) async fn log_tail(&self, container: &Container) -> Result<Vec<String>, EngineError> {
         let tail = u64::try_from(limits::LOG_TAIL_LINES).ok();
         let request = LogRequest { tail, ..LogRequest::default() };
-        let mut log = self.logs(&container.info.id, request).await?;
+        let mut log = self.read(&container.info.id, request).await?;
         let mut lines = Vec::new();
         while let Some(line) = log.next().await? {
             lines.push(shortened(&line.bytes));

@@ -5,9 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_keeper::log::{LogLine, LogOptions, LogReader};
+use skep_runtime::Env;
 
+use crate::containers::dependencies::Dependencies;
 use crate::containers::model::container::Container;
 use crate::containers::model::state::Phase;
+use crate::containers::store::directory::Directories;
+use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
 
 /// How often a followed log is checked for new lines: often enough to feel live, rarely enough to cost next
@@ -115,5 +119,41 @@ impl LogLines {
         self.reader = Some(reader);
         self.waiting = lines;
         Ok(!self.waiting.is_empty())
+    }
+}
+
+/// Reads the logs of containers, and forwards them to log servers.
+#[derive(Debug)]
+pub struct ContainerLogs {
+    pub(super) env: Env,
+    pub(super) table: Arc<ContainerTable>,
+    pub(super) directories: Arc<Directories>,
+}
+
+impl ContainerLogs {
+    pub(crate) fn new(shared: &Dependencies) -> Arc<Self> {
+        Arc::new(Self {
+            env: shared.env.clone(),
+            table: shared.table.clone(),
+            directories: shared.directories.clone(),
+        })
+    }
+
+    /// Reads a container's log.
+    ///
+    /// # Errors
+    /// When there is no such container, or its log cannot be read.
+    pub async fn read(&self, id: &str, request: LogRequest) -> Result<LogLines, EngineError> {
+        let container = self.table.find(id)?;
+        if !container.info.logs {
+            return Err(EngineError::State("configured logging driver does not support reading".into()));
+        }
+        let path = self.log_path(&container.info.id);
+        LogLines::open(path, container, request).await
+    }
+
+    /// Path of a container's log.
+    pub fn log_path(&self, id: &str) -> PathBuf {
+        self.directories.of(id).path("container.log")
     }
 }

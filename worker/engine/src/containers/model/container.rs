@@ -4,19 +4,22 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use skep_image::Config;
+use skep_keeper::client::Attached;
 use skep_keeper::config::Network as KeeperNetwork;
 use skep_model::{ContainerStatus, TaskId};
 use skep_runtime::Latest;
+use tokio::sync::oneshot;
 
-use crate::containers::exec::console::Waiting;
-use crate::containers::model::damage::Damage;
 use crate::containers::model::health::Health;
 use crate::containers::model::log_target::ForwardTarget;
 use crate::containers::model::programs::Programs;
 use crate::containers::model::standalone::StandaloneRecord;
 use crate::containers::model::state::{ContainerState, Phase};
+use crate::error::EngineError;
+use crate::host::apparmor::shown_profile;
 use crate::networks::connection::{HostPort, NetworkConnection, StoredDns};
 use crate::volumes::stored_mount::StoredMount;
 
@@ -100,7 +103,7 @@ pub struct ContainerInfo {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) leased: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) quota: Option<crate::containers::cgroups::quota::QuotaGroup>,
+    pub(crate) quota: Option<crate::containers::model::quota::QuotaGroup>,
     /// Variables of its process that must not reach the disk.
     #[serde(skip)]
     pub(crate) hidden: HiddenVariables,
@@ -182,7 +185,7 @@ pub struct Container {
     /// time. Holds the time of the last end after which it was cleaned up.
     pub(crate) turn: Arc<tokio::sync::Mutex<Option<u64>>>,
     /// Clients waiting to attach to the container's next run.
-    pub(crate) waiting: Arc<Waiting>,
+    pub(crate) waiting: Arc<PendingClients>,
 }
 
 impl Container {
@@ -196,6 +199,12 @@ impl Container {
             turn: Arc::default(),
             waiting: Arc::default(),
         }
+    }
+
+    /// Its AppArmor profile: the one that it has while it runs, else the one that it is to get. Empty without AppArmor.
+    pub fn apparmor_profile(&self) -> String {
+        let pid = self.state.read(|state| state.pid.filter(|_| state.phase == Phase::Running));
+        shown_profile(pid, &self.info.apparmor)
     }
 
     /// Whether it mounts a volume, or its volumes are unknown.
@@ -224,4 +233,48 @@ impl Container {
             open_ports: Vec::new(),
         }
     }
+
+    /// Fails for actions that need the complete record.
+    pub(crate) fn refuse_damaged(&self, verb: &str) -> Result<(), EngineError> {
+        let Some(damage) = &self.damage else { return Ok(()) };
+        let name = &self.info.name;
+        Err(EngineError::State(format!(
+            "cannot {verb} container {name}: its record cannot be read ({}). Its files are kept; if you do not need them, remove it \
+             with \"skep rm {name}\"",
+            damage.reason
+        )))
+    }
+
+    /// Whether it has ended and is about to be started again by itself.
+    pub fn waits_for_restart(&self) -> bool {
+        let state = self.state.get();
+        let restarts = self.info.standalone.as_ref().map(|standalone| &standalone.restarts);
+        state.phase == Phase::Exited
+            && restarts.is_some_and(|restarts| restarts.wanted(state.exit_code.unwrap_or_default()))
+    }
+}
+
+/// What is wrong with a container's record.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Damage {
+    /// Why it cannot be read.
+    pub reason: String,
+    /// True if the container's image is unknown, and may be any.
+    pub(crate) any_image: bool,
+    /// True if the container's volumes are unknown, and may be any.
+    pub(crate) any_volume: bool,
+}
+
+/// Clients that wait to be attached between the creation of a container's process and its start.
+#[derive(Debug, Default)]
+pub(crate) struct PendingClients(pub(crate) Mutex<Vec<oneshot::Sender<Attached>>>);
+
+impl PendingClients {}
+
+/// The record of a container as it is on disk.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct StoredContainer {
+    pub(crate) info: ContainerInfo,
+    /// How it ended; none before that.
+    pub(crate) ended: Option<ContainerState>,
 }

@@ -101,6 +101,17 @@ impl Health {
     }
 }
 
+impl HealthPlan {
+    /// Time to wait before the next check, for a container with this status that has run for `runs`.
+    pub(crate) fn pause(&self, status: HealthStatus, runs: Duration) -> Duration {
+        if status == HealthStatus::Starting && runs < self.start_period {
+            self.start_interval.min(self.interval)
+        } else {
+            self.interval
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -7,8 +7,6 @@ use skep_image::Healthcheck;
 use skep_keeper::config::ProcessConfig;
 use skep_model::limits;
 
-use super::health::HealthStatus;
-
 /// A container's health check with everything filled in.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HealthPlan {
@@ -39,20 +37,12 @@ impl HealthPlan {
             start_interval: time(check.start_interval, limits::HEALTH_START_INTERVAL_DEFAULT),
         }
     }
-
-    /// Time to wait before the next check, for a container with this status that has run for `runs`.
-    pub(crate) fn pause(&self, status: HealthStatus, runs: Duration) -> Duration {
-        if status == HealthStatus::Starting && runs < self.start_period {
-            self.start_interval.min(self.interval)
-        } else {
-            self.interval
-        }
-    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::containers::model::health::HealthStatus;
 
     #[test]
     fn what_nobody_says_is_the_default() {

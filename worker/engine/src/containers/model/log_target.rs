@@ -1,19 +1,10 @@
-//! Reads a service's log driver options: which log server gets the lines, and in which format.
+//! The log server that a container's lines are sent to, and their format.
 
 use serde::{Deserialize, Serialize};
-use skep_model::template::{Term, expand};
-use skep_model::{Labels, LogDriver};
 
-use super::log_address::Address;
-use crate::containers::logs::forwarding::syslog::facility;
-use crate::containers::model::container::ContainerInfo;
+use super::log_address::LogAddress;
 
-pub(crate) const SYSLOG_PORT: u16 = 514;
-const GELF_PORT: u16 = 12201;
-/// Address of a node's own syslog.
-const LOCAL_SYSLOG: &str = "unixgram:///dev/log";
-/// Docker's default for the tag: the first digits of the container's id.
-const TAG: &str = "{{.ID}}";
+pub(crate) const GELF_PORT: u16 = 12201;
 
 /// The log server that a container's lines are sent to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,7 +28,7 @@ pub struct JournaldTarget {
 /// A syslog server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SyslogTarget {
-    pub(crate) address: Address,
+    pub(crate) address: LogAddress,
     pub(crate) facility: u8,
     pub(crate) format: SyslogFormat,
     pub(crate) tag: String,
@@ -45,7 +36,7 @@ pub struct SyslogTarget {
 
 impl Default for SyslogTarget {
     fn default() -> Self {
-        let address = Address::Socket("/dev/log".into());
+        let address = LogAddress::Socket("/dev/log".into());
         Self { address, facility: 3, format: SyslogFormat::default(), tag: String::new() }
     }
 }
@@ -63,7 +54,7 @@ pub(crate) enum SyslogFormat {
 /// A GELF server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GelfTarget {
-    pub(crate) address: Address,
+    pub(crate) address: LogAddress,
     pub(crate) compression: GelfCompression,
     pub(crate) tag: String,
     /// Labels and environment variables of the container that are sent with each line.
@@ -72,7 +63,7 @@ pub struct GelfTarget {
 
 impl Default for GelfTarget {
     fn default() -> Self {
-        let address = Address::Udp(format!("localhost:{GELF_PORT}"));
+        let address = LogAddress::Udp(format!("localhost:{GELF_PORT}"));
         Self { address, compression: GelfCompression::default(), tag: String::new(), extra: Vec::new() }
     }
 }
@@ -84,125 +75,4 @@ pub(crate) enum GelfCompression {
     Gzip,
     Zlib,
     None,
-}
-
-impl ForwardTarget {
-    /// The server that a log driver's options name; none for drivers that keep lines on the node.
-    ///
-    /// # Errors
-    /// A text for users that says what is wrong with an option.
-    pub(crate) fn of(driver: &LogDriver, info: &ContainerInfo) -> Result<Option<Self>, String> {
-        let options = &driver.options;
-        let option = |name: &str| options.get(name).map(String::as_str).filter(|text| !text.is_empty());
-        let tag = tag(option("tag").unwrap_or(TAG), info)?;
-        match driver.name.as_str() {
-            "syslog" => {
-                let address = Address::parse(option("syslog-address").unwrap_or(LOCAL_SYSLOG), SYSLOG_PORT)?;
-                let word = option("syslog-facility").unwrap_or("daemon");
-                let facility = facility(word)
-                    .ok_or_else(|| format!("syslog-facility: '{word}' is not a known facility"))?;
-                let format = match option("syslog-format").unwrap_or_default() {
-                    "" => SyslogFormat::Unix,
-                    "rfc3164" => SyslogFormat::Rfc3164,
-                    "rfc5424" => SyslogFormat::Rfc5424,
-                    "rfc5424micro" => SyslogFormat::Rfc5424Micro,
-                    other => {
-                        return Err(format!(
-                            "syslog-format: '{other}' is not rfc3164, rfc5424 or rfc5424micro"
-                        ));
-                    }
-                };
-                Ok(Some(Self::Syslog(SyslogTarget { address, facility, format, tag })))
-            }
-            "gelf" => {
-                let text = option("gelf-address").ok_or("gelf-address is missing: name the server")?;
-                let address = Address::parse(text, GELF_PORT)?;
-                let compression = match option("gelf-compression-type").unwrap_or("gzip") {
-                    "gzip" => GelfCompression::Gzip,
-                    "zlib" => GelfCompression::Zlib,
-                    "none" => GelfCompression::None,
-                    other => {
-                        return Err(format!("gelf-compression-type: '{other}' is not gzip, zlib or none"));
-                    }
-                };
-                Ok(Some(Self::Gelf(GelfTarget { address, compression, tag, extra: extra(options, info) })))
-            }
-            "journald" => Ok(Some(Self::Journald(JournaldTarget { tag, extra: extra(options, info) }))),
-            _ => Ok(None),
-        }
-    }
-}
-
-/// The labels and environment variables that the options `labels` and `env` name.
-fn extra(options: &Labels, info: &ContainerInfo) -> Vec<(String, String)> {
-    let names = |key: &str| {
-        let text = options.get(key).cloned().unwrap_or_default();
-        text.split(',').map(|name| name.trim().to_owned()).filter(|name| !name.is_empty()).collect::<Vec<_>>()
-    };
-    let labels =
-        names("labels").into_iter().filter_map(|name| Some((name.clone(), info.labels.get(&name)?.clone())));
-    let variable = |name: &str| {
-        let entry = info.environment.iter().find_map(|entry| entry.strip_prefix(name)?.strip_prefix('='));
-        entry.map(str::to_owned)
-    };
-    let variables = names("env").into_iter().filter_map(|name| Some((name.clone(), variable(&name)?)));
-    labels.chain(variables).collect()
-}
-
-/// The option `tag` with Docker's fields filled in.
-fn tag(template: &str, info: &ContainerInfo) -> Result<String, String> {
-    let short = |id: &str| id.trim_start_matches("sha256:").chars().take(12).collect::<String>();
-    let value = |term: &Term<'_>| {
-        let Term::Field(field) = term else { return None };
-        Some(match *field {
-            ".ID" => short(&info.id),
-            ".FullID" => info.id.clone(),
-            ".Name" => info.name.clone(),
-            ".ImageID" => short(&info.image_id),
-            ".ImageFullID" => info.image_id.clone(),
-            ".ImageName" => info.image.clone(),
-            ".DaemonName" => "skep".to_owned(),
-            _ => return None,
-        })
-    };
-    expand(template, &value).map_err(|error| format!("tag: {error}"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn read(name: &str, options: &[(&str, &str)]) -> Result<Option<ForwardTarget>, String> {
-        let options = options.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
-        let info = ContainerInfo {
-            id: "0123456789abcdef".into(),
-            name: "web.1".into(),
-            environment: vec!["TIER=front".into()],
-            ..ContainerInfo::default()
-        };
-        ForwardTarget::of(&LogDriver { name: name.into(), options }, &info)
-    }
-
-    #[test]
-    fn options_are_dockers() {
-        assert_eq!(read("json-file", &[]), Ok(None));
-        let Ok(Some(ForwardTarget::Syslog(plain))) = read("syslog", &[]) else { panic!("no target") };
-        assert_eq!((plain.tag.as_str(), plain.facility), ("0123456789ab", 3));
-        let options = [("gelf-address", "tcp://log:9"), ("tag", "{{.Name}}"), ("env", "TIER,NONE")];
-        let Ok(Some(ForwardTarget::Gelf(gelf))) = read("gelf", &options) else { panic!("no target") };
-        assert_eq!((gelf.tag.as_str(), gelf.address), ("web.1", Address::Tcp("log:9".into())));
-        assert_eq!(gelf.extra, [("TIER".to_owned(), "front".to_owned())]);
-    }
-
-    #[test]
-    fn what_is_wrong_is_named() {
-        for (name, options, reported) in [
-            ("gelf", &[][..], "gelf-address is missing"),
-            ("gelf", &[("gelf-address", "udp://a"), ("gelf-compression-type", "x")], "'x' is not gzip"),
-            ("syslog", &[("syslog-facility", "x")], "'x'"),
-            ("syslog", &[("tag", "{{.Nothing}}")], "there is no .Nothing"),
-        ] {
-            assert!(read(name, options).unwrap_err().contains(reported), "{reported}");
-        }
-    }
 }

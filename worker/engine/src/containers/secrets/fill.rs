@@ -49,7 +49,8 @@ pub(super) fn fill(
     spec: &ContainerSpec,
     template: &TaskTemplate<'_>,
 ) -> Result<Vec<ContentFile>, ContentError> {
-    let filling = Filling { received, spec, template, budget: Budget::default(), calls: OnceCell::new() };
+    let filling =
+        TemplateContext { received, spec, template, budget: Budget::default(), calls: OnceCell::new() };
     let secrets = spec.secrets.iter().map(|own| filling.file("secret", own, secret_key(own), own.path()));
     let configs = spec.configs.iter().map(|own| filling.file("config", own, config_key(own), own.path()));
     secrets.chain(configs).collect()
@@ -63,19 +64,19 @@ fn config_key(own: &skep_model::ConfigReference) -> Option<ContentKey> {
     Some(ContentKey::Config(own.id?, own.version))
 }
 
-struct Filling<'a> {
+struct TemplateContext<'a> {
     received: &'a ReceivedContents,
     spec: &'a ContainerSpec,
     template: &'a TaskTemplate<'a>,
     /// Shared by all files: one config can be mounted, or inserted, any number of times.
     budget: Budget,
-    calls: OnceCell<Calls<'a>>,
+    calls: OnceCell<FunctionResults<'a>>,
 }
 
 /// The results of the functions `env`, `secret` and `config`, by function and argument.
-type Calls<'a> = BTreeMap<(&'a str, &'a str), &'a [u8]>;
+type FunctionResults<'a> = BTreeMap<(&'a str, &'a str), &'a [u8]>;
 
-impl<'a> Filling<'a> {
+impl<'a> TemplateContext<'a> {
     fn file<I>(
         &self,
         kind: &'static str,
@@ -126,7 +127,7 @@ impl<'a> Filling<'a> {
         text.or_else(|| (*function == "env").then(String::new))
     }
 
-    fn calls(&self) -> Calls<'a> {
+    fn calls(&self) -> FunctionResults<'a> {
         let Self { spec, received, .. } = *self;
         let variables = spec.environment.iter().filter_map(|variable| variable.split_once('='));
         let variables = variables.map(|(name, value)| (("env", name), value.as_bytes()));
@@ -135,7 +136,7 @@ impl<'a> Filling<'a> {
         let files = secrets.chain(configs).filter_map(|(function, file, key)| {
             Some(((function, file.path.as_str()), received.get(&key?)?.content.0.as_slice()))
         });
-        let mut calls = Calls::new();
+        let mut calls = FunctionResults::new();
         // Of several variables with one name, the last counts.
         calls.extend(variables.chain(files));
         calls

@@ -2,9 +2,9 @@
 
 use async_trait::async_trait;
 use skep_model::AttachmentRequest;
-use thiserror::Error;
 use tokio::sync::OwnedMutexGuard;
 
+use crate::error::AttachError;
 use crate::networks::connection::NetworkConnection;
 
 /// Gets standalone containers their addresses on swarm networks, which only managers assign.
@@ -28,18 +28,4 @@ pub struct AssignedAddresses {
     /// Held until the engine has recorded the attachment. Managers drop every attachment that the node does
     /// not report.
     pub noting: OwnedMutexGuard<()>,
-}
-
-/// Why a container cannot be attached to a network.
-#[derive(Clone, Debug, PartialEq, Eq, Error)]
-pub enum AttachError {
-    /// There is no such network.
-    #[error("{0}")]
-    NotFound(String),
-    /// The managers refused it.
-    #[error("{0}")]
-    Refused(String),
-    /// No manager answers.
-    #[error("{0}")]
-    Unavailable(String),
 }

@@ -6,17 +6,20 @@ use skep_model::{AttachmentRequest, NamedNetwork, RequestedNetwork, validate_nam
 use skep_network::namespace_of;
 use tokio::sync::OwnedMutexGuard;
 
-use crate::containers::Containers;
+use crate::containers::dependencies::Dependencies;
 use crate::containers::model::container::{Container, ContainerInfo};
 use crate::containers::model::sandbox;
 use crate::containers::model::standalone::{StandaloneRecord, StoredNetwork};
 use crate::containers::model::state::Phase;
 use crate::containers::standalone::Attachments;
+use crate::containers::store::records::ContainerStore;
+use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;
 use crate::networks::connection::NetworkConnection;
+use crate::networks::{Links, Networks};
 
 /// What a running container got on a network.
-struct Joined {
+struct NewConnection {
     connection: NetworkConnection,
     /// On a network of the swarm: its id, and the managers' id of the attachment.
     attachment: Option<(String, String)>,
@@ -24,19 +27,37 @@ struct Joined {
     noting: Option<OwnedMutexGuard<()>>,
 }
 
-impl Containers {
+/// Connects standalone containers to networks, and disconnects them.
+#[derive(Debug)]
+pub struct StandaloneNetworks {
+    pub(super) networks: Arc<Networks>,
+    pub(super) table: Arc<ContainerTable>,
+    pub(super) links: Arc<Links>,
+    pub(super) store: Arc<ContainerStore>,
+}
+
+impl StandaloneNetworks {
+    pub(crate) fn new(shared: &Dependencies) -> Arc<Self> {
+        Arc::new(Self {
+            networks: shared.networks.clone(),
+            table: shared.table.clone(),
+            links: shared.links.clone(),
+            store: shared.store.clone(),
+        })
+    }
+
     /// Connects a standalone container to another network. If it runs, it is there at once.
     ///
     /// # Errors
     /// When there is no such container or network, it is there already, or has no network of its own.
-    pub async fn connect_network(
+    pub async fn connect(
         self: &Arc<Self>,
         container: &str,
         place: NamedNetwork,
         attachments: &dyn Attachments,
     ) -> Result<(), EngineError> {
         validate_named_network(&place)?;
-        let found = self.own_container(container, "connect")?;
+        let found = self.find_connectable(container, "connect")?;
         let _turn = found.turn.lock().await;
         let container = self.table.find(&found.info.id)?;
         let (mut record, mut places) = places_of(&container)?;
@@ -64,7 +85,7 @@ impl Containers {
         drop(noting);
         if outcome.is_err() && container.state.get().phase == Phase::Running {
             self.networks.local.release(new.as_slice());
-            self.attachments_changed();
+            self.store.attachments_changed();
         }
         if let (Ok(()), Some(network)) = (&outcome, network) {
             self.networks.announce("connect", &network, Some(&container.info.id));
@@ -76,12 +97,8 @@ impl Containers {
     ///
     /// # Errors
     /// When there is no such container, or it is not on the network.
-    pub async fn disconnect_network(
-        self: &Arc<Self>,
-        container: &str,
-        network: &str,
-    ) -> Result<(), EngineError> {
-        let found = self.own_container(container, "disconnect")?;
+    pub async fn disconnect(self: &Arc<Self>, container: &str, network: &str) -> Result<(), EngineError> {
+        let found = self.find_connectable(container, "disconnect")?;
         let _turn = found.turn.lock().await;
         let container = self.table.find(&found.info.id)?;
         let (record, mut places) = places_of(&container)?;
@@ -107,15 +124,15 @@ impl Containers {
         };
         self.reconnect(&container, record, networks).await?;
         self.networks.local.release(&gone);
-        self.attachments_changed();
+        self.store.attachments_changed();
         if let Some(local) = local {
             self.networks.announce("disconnect", &local, Some(&container.info.id));
         }
         Ok(())
     }
 
-    fn own_container(&self, reference: &str, verb: &str) -> Result<Arc<Container>, EngineError> {
-        let found = self.standalone(reference, verb)?;
+    fn find_connectable(&self, reference: &str, verb: &str) -> Result<Arc<Container>, EngineError> {
+        let found = self.store.find_standalone(reference, verb)?;
         found.refuse_damaged(verb)?;
         Ok(found)
     }
@@ -126,13 +143,13 @@ impl Containers {
         container: &Container,
         place: &NamedNetwork,
         attachments: &dyn Attachments,
-    ) -> Result<Joined, EngineError> {
+    ) -> Result<NewConnection, EngineError> {
         if let Some(connection) = self.networks.local.connect(place)? {
             if let Err(error) = self.networks.refuse_overlap(Some(&connection)) {
                 self.networks.local.release(std::slice::from_ref(&connection));
                 return Err(error);
             }
-            return Ok(Joined { connection, attachment: None, noting: None });
+            return Ok(NewConnection { connection, attachment: None, noting: None });
         }
         let granted = attachments.attach(AttachmentRequest {
             container: format!("{}+{:.20}", container.info.id, place.network),
@@ -144,7 +161,7 @@ impl Containers {
         let connection = connection.ok_or_else(|| EngineError::NoNetwork(place.network.clone()))?;
         let connection = NetworkConnection { options: place.options.clone(), ..connection };
         let attachment = Some((connection.network.clone(), granted.attachment));
-        Ok(Joined { connection, attachment, noting: Some(granted.noting) })
+        Ok(NewConnection { connection, attachment, noting: Some(granted.noting) })
     }
 
     async fn reconnect(
@@ -158,7 +175,7 @@ impl Containers {
     }
 
     /// Records a container's networks and names, after a running one has them.
-    pub(super) async fn change_network(
+    pub(crate) async fn change_network(
         self: &Arc<Self>,
         container: &Container,
         info: ContainerInfo,
@@ -176,7 +193,7 @@ impl Containers {
             }
         }
         let ended = (state.phase == Phase::Exited).then_some(state);
-        self.rewrite_record(info, ended).await
+        self.store.rewrite_record(info, ended).await
     }
 }
 

@@ -1,19 +1,19 @@
-//! Stops, kills and restarts standalone containers, waits for their end, and cleans up after it.
+//! Stops, kills and restarts standalone containers, and waits for their end.
 
-use nix::sys::signal::Signal;
-use skep_model::WaitCondition;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use nix::sys::signal::Signal;
+use skep_model::WaitCondition;
+
 use super::attachments::Attachments;
-use crate::containers::Containers;
+use super::create::StandaloneContainers;
 use crate::containers::lifecycle::process::{KILL_WAIT, signal_number, stuck};
 use crate::containers::model::container::{Container, ContainerInfo};
 use crate::containers::model::state::Phase;
 use crate::error::EngineError;
 
-impl Containers {
+impl StandaloneContainers {
     /// Stops a container; returns false if it did not run. Without `grace` and `signal` the container's own grace period
     /// and stop signal apply. Afterwards its addresses and ports are free, as in Docker.
     ///
@@ -33,7 +33,7 @@ impl Containers {
         // A start in progress would undo the stop.
         let turn = container.turn.lock().await;
         let waited = container.waits_for_restart();
-        self.note_stopped(&container).await;
+        self.store.record_stopped(&container).await;
         drop(turn);
         if container.state.get().phase != Phase::Running {
             return Ok(waited);
@@ -43,8 +43,8 @@ impl Containers {
         let info = ContainerInfo { stop_signal, ..container.info.clone() };
         // The same container, as far as its state is concerned.
         let asked = Container { info, ..Container::clone(&container) };
-        self.end_process(&asked, grace.unwrap_or(own)).await?;
-        self.tidy(&container).await;
+        self.processes.stop(&asked, grace.unwrap_or(own)).await?;
+        self.cleanup.after_exit(&container).await;
         Ok(true)
     }
 
@@ -65,11 +65,11 @@ impl Containers {
             )));
         }
         if number == Signal::SIGKILL as i32 || Some(number) == signal_number(&container.info.stop_signal) {
-            self.note_stopped(&container).await;
+            self.store.record_stopped(&container).await;
         }
-        self.signal(id, number, false).await?;
+        self.processes.signal(id, number, false).await?;
         if before.paused
-            && let Err(error) = self.pause(id, false).await
+            && let Err(error) = self.processes.pause(id, false).await
         {
             // SIGKILL may have ended it already.
             tracing::debug!(container = id, %error, "a killed container was not resumed");
@@ -77,7 +77,7 @@ impl Containers {
         if number == Signal::SIGKILL as i32 {
             let over = wait_for(&container, WaitCondition::NextExit, before.finished_ns);
             self.env.timeout(KILL_WAIT, over).await.map_err(|_| stuck())?;
-            self.tidy(&container).await;
+            self.cleanup.after_exit(&container).await;
         }
         Ok(())
     }
@@ -85,18 +85,18 @@ impl Containers {
     /// Stops a standalone container if it runs, and starts it again.
     ///
     /// # Errors
-    /// As [`Self::stop`] and [`Self::start_standalone`].
-    pub async fn restart_standalone(
+    /// As [`Self::stop`] and [`Self::start`].
+    pub async fn restart(
         self: &Arc<Self>,
         reference: &str,
         (grace, signal): (Option<Duration>, Option<&str>),
         attachments: &dyn Attachments,
     ) -> Result<(), EngineError> {
-        let container = self.standalone(reference, "restart")?;
+        let container = self.store.find_standalone(reference, "restart")?;
         container.refuse_damaged("restart")?;
         let id = container.info.id.clone();
         self.stop(&id, grace, signal).await?;
-        self.start_standalone(&id, attachments).await.map(drop)
+        self.start(&id, attachments).await.map(drop)
     }
 
     /// Waits for a container's end or removal, and returns its exit code. After an end, its addresses and ports
@@ -111,66 +111,12 @@ impl Containers {
     ) -> Result<impl Future<Output = i32> + Send + use<>, EngineError> {
         let container = self.table.find(reference)?;
         let before_ns = container.state.get().finished_ns;
-        let containers = Arc::clone(self);
+        let this = Arc::clone(self);
         Ok(async move {
             let code = wait_for(&container, condition, before_ns).await;
-            containers.tidy(&container).await;
+            this.cleanup.after_exit(&container).await;
             code
         })
-    }
-
-    /// Cleans up after a container's process has ended: removes its network and its entry at the keeper. Does
-    /// this once for each end; other callers wait until it is done.
-    pub(crate) async fn tidy(self: &Arc<Self>, container: &Container) {
-        let mut tidied = container.turn.lock().await;
-        let (id, state) = (&container.info.id, container.state.get());
-        // The container may have been started again or removed meanwhile.
-        if state.phase != Phase::Exited || *tidied == Some(state.finished_ns) || self.table.get(id).is_none()
-        {
-            return;
-        }
-        let (containers, name) = (Arc::clone(self), id.clone());
-        let deleted = self.env.spawn("delete", async move {
-            let deleted = containers.keeper.call(move |client| client.delete(&name, false)).await;
-            if let Err(error) = crate::keeper::client::ignore_missing(deleted) {
-                tracing::warn!(%error, "cannot remove an ended container from the keeper");
-            }
-        });
-        match self.links.detach(id).await {
-            Ok(()) => *tidied = Some(state.finished_ns),
-            Err(error) => tracing::warn!(container = id, %error, "cannot remove the container's network"),
-        }
-        // Nobody waits for the control groups of a container that is removed.
-        match container.info.standalone.as_ref().is_some_and(|own| own.auto_remove) {
-            true => deleted.detach(),
-            false => drop(deleted.join().await),
-        }
-        // The addresses may be given to others only when nothing answers on them any more.
-        self.release(id, state).await;
-    }
-
-    /// Cleans up what a standalone container that does not run has left from a previous daemon.
-    pub(crate) async fn settle_standalone(self: &Arc<Self>, container: &Container) {
-        let (id, state) = (container.info.id.clone(), container.state.get());
-        let name = id.clone();
-        let deleted = self.keeper.call(move |client| client.delete(&name, true)).await;
-        if let Err(error) = crate::keeper::client::ignore_missing(deleted) {
-            tracing::warn!(container = id, %error, "cannot remove an ended container from the keeper");
-        }
-        let standalone = container.info.standalone.as_ref();
-        let left = standalone.is_some_and(|standalone| {
-            standalone.attachments().next().is_some() || (standalone.auto_remove && standalone.started)
-        });
-        if left || !container.info.networks.is_empty() {
-            self.release(&id, state).await;
-        }
-    }
-
-    /// The attachments of this node's containers; managers may drop all others.
-    pub fn attachments(&self) -> BTreeSet<String> {
-        let all = self.table.all();
-        let records = all.iter().filter_map(|container| container.info.standalone.as_ref());
-        records.flat_map(|standalone| standalone.attachments().cloned()).collect()
     }
 }
 

@@ -5,25 +5,23 @@
 //! acknowledged. The keeper knows it only from a start to the end of that run.
 //!
 //! ```text
-//! create.rs   spec -> order -> record; recipe.rs adds what only these containers have (no I/O)
-//! platform.rs, volumes_from.rs  what a spec may ask of its image and of other containers
-//! start.rs    addresses on networks, then the process
-//! connect.rs  other networks
-//! console.rs  standard input and terminals
-//! change.rs   other names, pauses
-//! update.rs   other limits and restart policies
-//! end.rs      stop, kill, restart, wait, and the cleanup after an end
-//! restart.rs  starts containers again, as their policies say
-//! remove.rs   one, or all that do not run
+//! create.rs    spec -> record; settings.rs adds what only these containers have (no I/O)
+//! platform.rs, volumes_from.rs   what a spec may ask of its image and of other containers
+//! start.rs     addresses (addresses.rs), then the process
+//! connect.rs   other networks
+//! update.rs    other names, limits and restart policies
+//! end.rs       stop, kill, restart and wait
+//! restart.rs   starts containers again, as their policies say
+//! remove.rs    one, or all that do not run
 //! ```
 //!
 //! For addresses on networks of the swarm, the node asks the leader first (`node/src/member/attachments.rs`,
 //! `manager/src/dispatcher/attachments`). It gives them back when the container ends.
 
+pub(crate) mod addresses;
 mod attachments;
-mod change;
-mod connect;
-mod create;
+pub(crate) mod connect;
+pub(crate) mod create;
 mod end;
 mod platform;
 mod remove;
@@ -33,9 +31,6 @@ mod start;
 mod update;
 mod volumes_from;
 
-pub use attachments::{AssignedAddresses, AttachError, Attachments};
-pub(crate) use create::of_run;
-pub(crate) use restart::RestartQueue;
-pub use restart::{Restarts, StoredMode};
+pub use attachments::{AssignedAddresses, Attachments};
 pub(crate) use settings::mount_image;
 pub use update::LimitsUpdate;

@@ -5,19 +5,19 @@ use std::time::Duration;
 
 use skep_files::size_bytes;
 
-use crate::containers::Containers;
+use super::create::StandaloneContainers;
 use crate::containers::model::container::Container;
 use crate::containers::model::state::Phase;
 use crate::error::EngineError;
 
-impl Containers {
+impl StandaloneContainers {
     /// Removes a standalone container with its files, and with `volumes` also its anonymous volumes. With
     /// `force`, a running container is killed first.
     ///
     /// # Errors
     /// When there is no such container, its task has not ended, it runs and `force` is not given, or part of it
     /// cannot be removed.
-    pub async fn remove_standalone(
+    pub async fn remove(
         self: &Arc<Self>,
         reference: &str,
         force: bool,
@@ -26,9 +26,9 @@ impl Containers {
         let found = self.table.find(reference)?;
         // The swarm keeps it only for its log.
         if found.info.task.is_some() && found.state.get().phase == Phase::Exited {
-            return self.destroy(&found.info.id, true).await;
+            return self.cleanup.destroy(&found.info.id, true).await;
         }
-        let container = self.standalone(reference, "remove")?;
+        let container = self.store.find_standalone(reference, "remove")?;
         let id = container.info.id.clone();
         // A start in progress would undo the stop.
         let turn = container.turn.lock().await;
@@ -40,10 +40,10 @@ impl Containers {
                 container.info.name
             )));
         }
-        self.note_stopped(&container).await;
+        self.store.record_stopped(&container).await;
         drop(turn);
         if container.state.get().phase == Phase::Running {
-            self.end_process(&container, Duration::ZERO).await?;
+            self.processes.stop(&container, Duration::ZERO).await?;
         }
         self.remove_ended(&container, volumes).await?;
         match self.table.get(&id) {
@@ -57,7 +57,7 @@ impl Containers {
     ///
     /// # Errors
     /// When part of a container cannot be removed. Call it again to remove the rest.
-    pub async fn prune_standalone(
+    pub async fn prune(
         self: &Arc<Self>,
         wanted: impl Fn(&Container) -> bool + Send,
     ) -> Result<(Vec<String>, u64), EngineError> {
@@ -88,6 +88,6 @@ impl Containers {
         if self.table.get(id).is_none() || container.state.get().phase == Phase::Running {
             return Ok(());
         }
-        self.destroy(id, volumes).await
+        self.cleanup.destroy(id, volumes).await
     }
 }

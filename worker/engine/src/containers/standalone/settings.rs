@@ -7,11 +7,12 @@ use skep_image::Image;
 use skep_keeper::config::{Mount as KeeperMount, RootFs};
 use skep_model::{ImageCommand, ImageMount, StandaloneNetwork, StandaloneSpec};
 
-use super::restart::Restarts;
-use crate::containers::creation::{Described, Launch};
+use crate::containers::api_socket::DOCKER;
+use crate::containers::creation::PreparedContainer;
 use crate::containers::model::container::ContainerInfo;
+use crate::containers::model::host_settings::Launch;
+use crate::containers::model::restart_policy::Restarts;
 use crate::containers::model::standalone::{StandaloneRecord, StoredNetwork};
-use crate::containers::mounts::api_socket::DOCKER;
 use crate::containers::store::directory::Directory;
 use crate::networks::HostPort;
 use crate::volumes::stored_mount::StoredMount;
@@ -38,7 +39,7 @@ pub(super) fn adjusted(image: &Image, spec: &StandaloneSpec) -> Image {
 
 /// Adds a mount of an image with these layers.
 pub(crate) fn mount_image(
-    described: &mut Described,
+    described: &mut PreparedContainer,
     directory: &Directory,
     mount: &ImageMount,
     (image, lower): (Image, Vec<PathBuf>),

@@ -2,50 +2,40 @@
 
 use std::sync::Arc;
 
-use skep_model::{AttachmentRequest, NamedNetwork};
-
-use super::attachments::{AssignedAddresses, Attachments};
-use super::restart::Restarts;
-use crate::containers::Containers;
+use super::addresses::AllocatedAddresses;
+use super::attachments::Attachments;
+use super::create::StandaloneContainers;
 use crate::containers::model::container::{Container, ContainerInfo};
+use crate::containers::model::restart_policy::Restarts;
 use crate::containers::model::standalone::StandaloneRecord;
 use crate::containers::model::state::{ContainerState, Phase};
 use crate::error::EngineError;
 use crate::host::disk_space::check_room;
-use crate::keeper::client::ignore_missing;
-use crate::networks::connection::{HostPort, NetworkConnection};
+use crate::networks::connection::HostPort;
 use crate::networks::ports::chosen;
 
-/// The addresses that a container has while it runs, from managers or from this node.
-struct Connections {
-    networks: Vec<NetworkConnection>,
-    attachment: Option<String>,
-    /// Held until the attachment is recorded.
-    _noting: Option<tokio::sync::OwnedMutexGuard<()>>,
-}
-
-impl Containers {
+impl StandaloneContainers {
     /// Starts a standalone container after connecting it to its networks; returns false if it already ran.
     ///
     /// # Errors
     /// When there is no such container, it gets no address on a network, a port is taken, or its command
     /// cannot be run. The container is then as before, or has ended.
-    pub async fn start_standalone(
+    pub async fn start(
         self: &Arc<Self>,
         reference: &str,
         attachments: &dyn Attachments,
     ) -> Result<bool, EngineError> {
-        self.start_counted(reference, attachments, false).await
+        self.start_once(reference, attachments, false).await
     }
 
     /// The same. `again` tells that its restart policy starts it, not a user.
-    pub(super) async fn start_counted(
+    pub(crate) async fn start_once(
         self: &Arc<Self>,
         reference: &str,
         attachments: &dyn Attachments,
         again: bool,
     ) -> Result<bool, EngineError> {
-        let found = self.standalone(reference, "start")?;
+        let found = self.store.find_standalone(reference, "start")?;
         if found.state.get().phase != Phase::Running {
             found.refuse_damaged("start")?;
         }
@@ -58,16 +48,16 @@ impl Containers {
         if before.phase == Phase::Running || (again && !container.waits_for_restart()) {
             return Ok(false);
         }
-        let Err(error) = self.bring_up(&container, attachments, again).await else { return Ok(true) };
+        let Err(error) = self.try_start(&container, attachments, again).await else { return Ok(true) };
         if !again {
             // The user has seen the error.
-            self.note_stopped(&container).await;
+            self.store.record_stopped(&container).await;
         }
-        self.bring_down(&container, before, &error).await;
+        self.undo_start(&container, before, &error).await;
         Err(error)
     }
 
-    async fn bring_up(
+    async fn try_start(
         self: &Arc<Self>,
         container: &Arc<Container>,
         attachments: &dyn Attachments,
@@ -78,12 +68,12 @@ impl Containers {
         };
         check_room(&self.data_root)?;
         let launch = standalone.launch();
-        let early = self.begin_network(&container.info, &launch);
+        let early = self.launcher.begin_network(&container.info, &launch);
         if standalone.started || !container.info.networks.is_empty() {
-            self.forget_run(&container.info.id).await?;
+            self.cleanup.forget_run(&container.info.id).await?;
         }
-        let Connections { networks, attachment, _noting } =
-            self.take_connections(container, &standalone, attachments).await?;
+        let AllocatedAddresses { networks, attachment, _noting } =
+            self.connections.allocate(container, &standalone, attachments).await?;
         let count = if again { standalone.restarts.count + 1 } else { 0 };
         let restarts = Restarts { stopped: false, count, ..standalone.restarts };
         let noted = StandaloneRecord { started: true, attachment, restarts, ..*standalone };
@@ -102,12 +92,12 @@ impl Containers {
             ));
         }
         let info = self.with_ports(info, &wanted)?;
-        self.note_run(info, None).await?;
+        self.store.record_run(info, None).await?;
         drop(_noting);
         let container = self.table.find(&container.info.id)?;
         container.state.set(ContainerState { phase: Phase::Created, ..ContainerState::default() });
-        self.launch(&container, launch, early).await.map_err(EngineError::of_start)?;
-        self.run_process(&container).await.map_err(EngineError::of_start)
+        self.launcher.launch(&container, launch, early).await.map_err(EngineError::of_start)?;
+        self.processes.start(&container).await.map_err(EngineError::of_start)
     }
 
     /// Chooses a container's ports and puts them into the table, so that one that starts at the same time takes others.
@@ -123,86 +113,15 @@ impl Containers {
         Ok(info)
     }
 
-    /// Removes what the previous run left, if it was not cleaned up yet.
-    async fn forget_run(&self, id: &str) -> Result<(), EngineError> {
-        let name = id.to_owned();
-        ignore_missing(self.keeper.call(move |client| client.delete(&name, true)).await)?;
-        self.links.detach(id).await
-    }
-
-    async fn take_connections(
-        &self,
-        container: &Container,
-        standalone: &StandaloneRecord,
-        attachments: &dyn Attachments,
-    ) -> Result<Connections, EngineError> {
-        let places = standalone.network.places();
-        let mut own = Vec::new();
-        let mut connected = Connections { networks: Vec::new(), attachment: None, _noting: None };
-        let taken = self.take_places(&places, &mut own, container, attachments);
-        let granted = match taken.await {
-            Ok(granted) => granted,
-            Err(error) => {
-                self.networks.local.release(&own);
-                return Err(error);
-            }
-        };
-        let mut networks = Vec::new();
-        if let Some(granted) = granted {
-            networks = granted.networks;
-            connected.attachment = Some(granted.attachment);
-            connected._noting = Some(granted.noting);
-        }
-        // The first network that was named gives the address for the outside.
-        let first_is_own =
-            places.first().is_some_and(|place| self.networks.local.find(&place.network).is_some());
-        connected.networks = if first_is_own { [own, networks].concat() } else { [networks, own].concat() };
-        Ok(connected)
-    }
-
-    /// Takes addresses on the node's own networks into `own`, and asks managers for those of the swarm.
-    async fn take_places(
-        &self,
-        places: &[NamedNetwork],
-        own: &mut Vec<NetworkConnection>,
-        container: &Container,
-        attachments: &dyn Attachments,
-    ) -> Result<Option<AssignedAddresses>, EngineError> {
-        let mut others = Vec::new();
-        for place in places {
-            match self.networks.local.connect(place)? {
-                Some(connection) => {
-                    own.push(connection);
-                    self.networks.refuse_overlap(own.last())?;
-                }
-                None => others.push(place),
-            }
-        }
-        if others.is_empty() {
-            return Ok(None);
-        }
-        let (container, name) = (container.info.id.clone(), container.info.name.clone());
-        let networks = others.iter().copied().map(super::connect::requested).collect::<Result<_, _>>()?;
-        let mut granted = attachments.attach(AttachmentRequest { container, name, networks }).await?;
-        for connection in &mut granted.networks {
-            let is_it = |place: &&&NamedNetwork| {
-                place.network == connection.name || connection.network.starts_with(&place.network)
-            };
-            connection.options =
-                others.iter().find(is_it).map(|place| place.options.clone()).unwrap_or_default();
-        }
-        Ok(Some(granted))
-    }
-
     /// Undoes what a failed start has done.
-    async fn bring_down(
+    async fn undo_start(
         self: &Arc<Self>,
         container: &Container,
         before: ContainerState,
         error: &EngineError,
     ) {
         let id = &container.info.id;
-        if let Err(error) = self.forget_run(id).await {
+        if let Err(error) = self.cleanup.forget_run(id).await {
             tracing::warn!(container = id, %error, "cannot clean up after a failed start; the next start tries again");
         }
         let state = match error {
@@ -215,43 +134,6 @@ impl Containers {
             },
             other => ContainerState { error: other.to_string(), ..before },
         };
-        self.release(id, state).await;
-    }
-
-    /// Releases the addresses of a standalone container that no longer runs, records its end, and removes the
-    /// container if it has `auto_remove`. Its network and its entry at the keeper are gone already.
-    pub(crate) async fn release(self: &Arc<Self>, id: &str, state: ContainerState) {
-        let Some(container) = self.table.get(id) else { return };
-        let Some(standalone) = &container.info.standalone else { return };
-        self.networks.local.release(&container.info.networks);
-        let (auto_remove, attached) = (standalone.auto_remove, standalone.attachments().next().is_some());
-        let ended = (state.phase == Phase::Exited).then(|| state.clone());
-        let standalone = StandaloneRecord {
-            attachment: None,
-            joined: Vec::new(),
-            started: ended.is_some(),
-            ..*standalone.clone()
-        };
-        let info = ContainerInfo {
-            networks: Vec::new(),
-            ports: Vec::new(),
-            standalone: Some(Box::new(standalone)),
-            ..container.info.clone()
-        };
-        if auto_remove {
-            self.table.replace(info);
-        } else if let Err(error) = self.note_run(info, ended).await {
-            tracing::warn!(container = id, %error, "cannot record how a container ended");
-        }
-        container.state.set(state);
-        if let Some(container) = self.table.get(id) {
-            self.restarts.offer(&container);
-        }
-        if attached {
-            self.attachments_changed();
-        }
-        if auto_remove && let Err(error) = self.discard(id).await {
-            tracing::warn!(container = id, %error, "cannot remove a container that has ended");
-        }
+        self.cleanup.release(id, state).await;
     }
 }

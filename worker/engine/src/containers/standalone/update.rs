@@ -1,14 +1,14 @@
-//! Changes the limits and the restart policy of a standalone container, also while it runs.
+//! Changes the name, the limits and the restart policy of a standalone container, also while it runs.
 
 use std::sync::Arc;
 
 use skep_keeper::config::{ContainerConfig, Resources};
-use skep_model::{Resources as ModelResources, RestartMode, Shares};
+use skep_model::{Resources as ModelResources, RestartMode, Shares, validate_container_name};
 
-use super::restart::{Restarts, StoredMode};
-use crate::containers::Containers;
+use super::create::StandaloneContainers;
 use crate::containers::creation::keeper_config::bounds;
 use crate::containers::model::container::ContainerInfo;
+use crate::containers::model::restart_policy::{Restarts, StoredMode};
 use crate::containers::model::standalone::StandaloneRecord;
 use crate::containers::model::state::Phase;
 use crate::error::EngineError;
@@ -26,18 +26,14 @@ pub struct LimitsUpdate {
     pub requested: String,
 }
 
-impl Containers {
+impl StandaloneContainers {
     /// Changes a container's limits at once and for every later start.
     ///
     /// # Errors
     /// When there is no such container, it belongs to a task, or the kernel refuses a limit. If that happens, the limits
     /// are recorded as they were.
-    pub async fn update_standalone(
-        self: &Arc<Self>,
-        reference: &str,
-        update: LimitsUpdate,
-    ) -> Result<(), EngineError> {
-        let found = self.standalone(reference, "update")?;
+    pub async fn update(self: &Arc<Self>, reference: &str, update: LimitsUpdate) -> Result<(), EngineError> {
+        let found = self.store.find_standalone(reference, "update")?;
         found.refuse_damaged("update")?;
         let turn = Arc::clone(&found.turn);
         let _turn = turn.lock().await;
@@ -69,10 +65,31 @@ impl Containers {
             standalone: Some(Box::new(standalone)),
             ..container.info.clone()
         };
-        self.rewrite_record(info, (state.phase == Phase::Exited).then_some(state)).await?;
+        self.store.rewrite_record(info, (state.phase == Phase::Exited).then_some(state)).await?;
         if let Some(container) = self.table.get(&container.info.id) {
-            self.announce("update", &container);
+            self.store.announce("update", &container);
         }
+        Ok(())
+    }
+
+    /// Gives a standalone container another name.
+    ///
+    /// # Errors
+    /// When there is no such container, it belongs to a task, or the name is taken or not allowed.
+    pub async fn rename(self: &Arc<Self>, reference: &str, name: &str) -> Result<(), EngineError> {
+        let name = name.trim_start_matches('/');
+        validate_container_name("name", name).map_err(|error| EngineError::Invalid(error.reason))?;
+        let container = self.store.find_standalone(reference, "rename")?;
+        let _turn = container.turn.lock().await;
+        let container = self.table.find(&container.info.id)?;
+        if let Ok(other) = self.table.find(name)
+            && other.info.name == name
+        {
+            return Err(EngineError::NameTaken { name: name.to_owned(), container: other.info.id.clone() });
+        }
+        let renamed = ContainerInfo { name: name.to_owned(), ..container.info.clone() };
+        self.connections.change_network(&container, renamed).await?;
+        self.store.announce("rename", &*self.table.find(&container.info.id)?);
         Ok(())
     }
 }

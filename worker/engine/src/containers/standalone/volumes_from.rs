@@ -5,17 +5,17 @@ use std::path::Path;
 use skep_keeper::config::{Bind, Mount as KeeperMount};
 use skep_model::{ContainerSpec, Mount, MountKind, VolumeMount, VolumesFrom};
 
-use crate::containers::Containers;
+use super::create::StandaloneContainers;
 use crate::containers::model::container::ContainerInfo;
 use crate::error::EngineError;
 use crate::volumes::stored_mount::StoredMount;
 
-impl Containers {
+impl StandaloneContainers {
     /// Adds the volumes and host directories of other containers, where the container itself has no mount.
     ///
     /// # Errors
     /// When there is no such container.
-    pub(super) fn with_volumes_from(
+    pub(crate) fn with_volumes_from(
         &self,
         mut spec: ContainerSpec,
         others: &[VolumesFrom],

@@ -5,16 +5,13 @@
 //! those of tasks and of `skep run --rm`. Their directories have a marker, and go if their record is lost. Any other
 //! standalone container can be started again, so its record is synced to disk before its creation is acknowledged.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use rustix::fs::{CWD, RenameFlags, renameat_with};
-use serde::{Deserialize, Serialize};
 
-use crate::containers::model::container::ContainerInfo;
-use crate::containers::model::damage::{self, Damage};
-use crate::containers::model::state::ContainerState;
+use crate::containers::model::container::{ContainerInfo, Damage, StoredContainer};
+use crate::containers::store::damage;
 use crate::error::EngineError;
 
 /// Attempts to remove a directory to which something is still written.
@@ -37,14 +34,6 @@ pub(crate) enum Durability {
     This,
     /// This record or the one before.
     Either,
-}
-
-/// The record of a container as it is on disk.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct StoredContainer {
-    pub(crate) info: ContainerInfo,
-    /// How it ended; none before that.
-    pub(crate) ended: Option<ContainerState>,
 }
 
 /// A container that was found on disk.

@@ -9,8 +9,6 @@ use parking_lot::Mutex;
 use skep_model::{Check, Finding};
 
 use super::profiles::{self, DEFAULT, OWN, UNCONFINED};
-use crate::containers::model::container::Container;
-use crate::containers::model::state::Phase;
 
 /// The kernel's interface. It exists only while AppArmor is on.
 const INTERFACE: &str = "/sys/kernel/security/apparmor";
@@ -60,17 +58,12 @@ impl AppArmor {
     }
 }
 
-/// A container's profile: the one that it has while it runs, else the one that it is to get. Empty without AppArmor.
-pub fn shown_profile(container: &Container) -> String {
+/// The profile of a container's process while it runs, else the one that it is to get. Empty without AppArmor.
+pub(crate) fn shown_profile(pid: Option<u32>, wanted: &str) -> String {
     if !is_on() {
         return String::new();
     }
-    let state = container.state.get();
-    let of_process = state
-        .pid
-        .filter(|_| state.phase == Phase::Running)
-        .and_then(|pid| label(&Path::new("/proc").join(pid.to_string())));
-    of_process.unwrap_or_else(|| container.info.apparmor.clone())
+    pid.and_then(|pid| label(&Path::new("/proc").join(pid.to_string()))).unwrap_or_else(|| wanted.to_owned())
 }
 
 /// Whether containers can be expected to get a profile.

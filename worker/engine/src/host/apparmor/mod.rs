@@ -11,6 +11,5 @@
 mod kernel;
 mod profiles;
 
-pub use kernel::shown_profile;
-pub(crate) use kernel::{AppArmor, finding, is_usable};
+pub(crate) use kernel::{AppArmor, finding, is_usable, shown_profile};
 pub(crate) use profiles::profile_of;

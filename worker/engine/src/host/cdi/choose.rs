@@ -2,8 +2,9 @@
 
 use skep_model::VendorDevice;
 
+use super::error::CdiError;
 use super::file::CdiFile;
-use super::store::Known;
+use super::known::KnownDevices;
 
 /// The class of graphics cards, whoever made them.
 const GPU: &str = "gpu";
@@ -14,7 +15,7 @@ const ALL: &str = "all";
 ///
 /// # Errors
 /// When a device is not there.
-pub(super) fn full_names(wanted: &[VendorDevice], known: &Known) -> Result<Vec<String>, String> {
+pub(super) fn full_names(wanted: &[VendorDevice], known: &KnownDevices) -> Result<Vec<String>, CdiError> {
     let mut names: Vec<String> = Vec::new();
     for device in wanted {
         let found = match device {
@@ -33,23 +34,18 @@ pub(super) fn full_names(wanted: &[VendorDevice], known: &Known) -> Result<Vec<S
 }
 
 /// The file of the node's graphics cards.
-fn gpus(known: &Known) -> Result<&CdiFile, String> {
+fn gpus(known: &KnownDevices) -> Result<&CdiFile, CdiError> {
     let is_gpu = |file: &&CdiFile| file.kind.split_once('/').is_some_and(|(_, class)| class == GPU);
     let files: Vec<&CdiFile> = known.kinds().filter(is_gpu).collect();
     match files.last() {
         Some(last) if files.iter().all(|file| file.kind == last.kind) => Ok(last),
-        Some(_) => {
-            let kinds: Vec<&str> = files.iter().map(|file| file.kind.as_str()).collect();
-            Err(format!("this node has graphics cards of several kinds ({}): name them with --device KIND=NAME", kinds.join(", ")))
-        }
-        None => Err("no CDI file of this node describes graphics cards: make one with the vendor's tool, for example \
-                     nvidia-ctk cdi generate --output=/etc/cdi/nvidia.yaml"
-            .into()),
+        Some(_) => Err(CdiError::SeveralGpuKinds(files.iter().map(|file| file.kind.clone()).collect())),
+        None => Err(CdiError::NoGpus),
     }
 }
 
 /// The first cards. Vendors list a card under its number, and often under other names too.
-fn cards(file: &CdiFile, count: Option<u64>) -> Result<Vec<String>, String> {
+fn cards(file: &CdiFile, count: Option<u64>) -> Result<Vec<String>, CdiError> {
     let full = |name: &str| format!("{}={name}", file.kind);
     let is_number = |name: &str| name.chars().all(|c| c.is_ascii_digit());
     let names = || file.devices.iter().map(|device| device.name.as_str()).filter(|name| *name != ALL);
@@ -60,7 +56,7 @@ fn cards(file: &CdiFile, count: Option<u64>) -> Result<Vec<String>, String> {
         None => Ok(cards.into_iter().map(full).collect()),
         Some(count) => match usize::try_from(count).ok().and_then(|count| cards.get(..count)) {
             Some(first) => Ok(first.iter().map(|name| full(name)).collect()),
-            None => Err(format!("{count} graphics cards are wanted, and this node has {}", cards.len())),
+            None => Err(CdiError::TooFewGpus { wanted: count, present: cards.len() }),
         },
     }
 }
@@ -78,7 +74,10 @@ mod tests {
         let vendors = file("{name: '0'}, {name: GPU-7}, {name: '1'}, {name: all}");
         assert_eq!(cards(&vendors, None).unwrap(), ["vendor.com/gpu=all"]);
         assert_eq!(cards(&vendors, Some(2)).unwrap(), ["vendor.com/gpu=0", "vendor.com/gpu=1"]);
-        assert_eq!(cards(&vendors, Some(3)).unwrap_err(), "3 graphics cards are wanted, and this node has 2");
+        assert_eq!(
+            cards(&vendors, Some(3)).unwrap_err().to_string(),
+            "3 graphics cards are wanted, and this node has 2"
+        );
         let named = file("{name: a}, {name: b}");
         assert_eq!(cards(&named, None).unwrap(), ["vendor.com/gpu=a", "vendor.com/gpu=b"]);
     }

@@ -2,15 +2,16 @@
 
 use skep_keeper::config::{Bind, ContainerConfig, Device, Hook, Mount, Propagation, Recursion};
 
+use super::error::CdiError;
 use super::file::{CdiHook, CdiMount, DeviceNode, Edits};
 
 /// Applies the edits.
 ///
 /// # Errors
 /// What a container cannot have.
-pub(super) fn apply(edits: &Edits, config: &mut ContainerConfig) -> Result<(), String> {
+pub(super) fn apply(edits: &Edits, config: &mut ContainerConfig) -> Result<(), CdiError> {
     if !edits.net_devices.is_empty() {
-        return Err("netDevices are not supported: use --network host".into());
+        return Err(CdiError::NetDevices);
     }
     for entry in &edits.env {
         let name = entry.split('=').next().unwrap_or_default();
@@ -34,7 +35,7 @@ fn device(node: &DeviceNode) -> Device {
     Device { host_path: host_path.into(), path: node.path.clone().into(), access: access.to_owned() }
 }
 
-fn mount(mount: &CdiMount) -> Result<Mount, String> {
+fn mount(mount: &CdiMount) -> Result<Mount, CdiError> {
     let has = |words: &[&str]| mount.options.iter().any(|option| words.contains(&option.as_str()));
     match mount.kind.as_str() {
         "" | "bind" | "none" => {}
@@ -50,7 +51,7 @@ fn mount(mount: &CdiMount) -> Result<Mount, String> {
                 options: if has(&["ro"]) { vec!["ro".into()] } else { Vec::new() },
             });
         }
-        other => return Err(format!("a mount of the type '{other}' is not supported")),
+        other => return Err(CdiError::MountType(other.to_owned())),
     }
     Ok(Mount::Bind(Bind {
         readonly: has(&["ro"]),
@@ -66,12 +67,9 @@ fn mount(mount: &CdiMount) -> Result<Mount, String> {
     }))
 }
 
-fn hook(hook: &CdiHook) -> Result<Hook, String> {
+fn hook(hook: &CdiHook) -> Result<Hook, CdiError> {
     if hook.hook_name != "createContainer" {
-        return Err(format!(
-            "the hook {} ({}) is not supported, only createContainer is: remove it from the file",
-            hook.hook_name, hook.path
-        ));
+        return Err(CdiError::Hook { name: hook.hook_name.clone(), path: hook.path.clone() });
     }
     let CdiHook { path, args, env, timeout, .. } = hook.clone();
     Ok(Hook { path: path.into(), args, env, timeout_s: timeout })
@@ -84,7 +82,7 @@ mod tests {
     use super::*;
     use crate::host::cdi::file::CdiFile;
 
-    fn edited(text: &str) -> Result<ContainerConfig, String> {
+    fn edited(text: &str) -> Result<ContainerConfig, CdiError> {
         let rootfs = RootFs { lower: Vec::new(), upper: "/u".into(), work: "/w".into(), readonly: false };
         let log = LogConfig { path: "/dev/null".into(), size_max_bytes: 0, files_max: 1 };
         let mut config = ContainerConfig::new("one", rootfs, ProcessConfig::new(["true"]), log);
@@ -114,9 +112,14 @@ mod tests {
 
     #[test]
     fn what_a_container_cannot_have_is_named() {
-        let refused = edited("{hooks: [{hookName: poststop, path: /bin/x}]}").unwrap_err();
+        let refused = edited("{hooks: [{hookName: poststop, path: /bin/x}]}").unwrap_err().to_string();
         assert!(refused.starts_with("the hook poststop (/bin/x) is not supported"), "{refused}");
-        assert!(edited("{netDevices: [{hostInterfaceName: eth1}]}").unwrap_err().contains("--network host"));
-        assert!(edited("{mounts: [{type: nfs}]}").unwrap_err().contains("'nfs'"));
+        assert!(
+            edited("{netDevices: [{hostInterfaceName: eth1}]}")
+                .unwrap_err()
+                .to_string()
+                .contains("--network host")
+        );
+        assert!(edited("{mounts: [{type: nfs}]}").unwrap_err().to_string().contains("'nfs'"));
     }
 }

@@ -2,6 +2,8 @@
 
 use serde::Deserialize;
 
+use super::error::CdiError;
+
 /// What a file says.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
@@ -91,20 +93,20 @@ impl CdiFile {
     ///
     /// # Errors
     /// What is wrong with it.
-    pub(super) fn read(text: &str) -> Result<Self, String> {
-        let file: Self = serde_yaml::from_str(text).map_err(|error| error.to_string())?;
+    pub(super) fn read(text: &str) -> Result<Self, CdiError> {
+        let file: Self = serde_yaml::from_str(text)?;
         if file.cdi_version.is_empty() {
-            return Err("cdiVersion is missing".into());
+            return Err(CdiError::NoVersion);
         }
         let is_kind = file
             .kind
             .split_once('/')
             .is_some_and(|(vendor, class)| is_name(vendor) && is_name(class) && !class.contains('/'));
         if !is_kind {
-            return Err(format!("kind: '{}' is not of the form vendor.com/class", file.kind));
+            return Err(CdiError::InvalidKind(file.kind));
         }
         match file.devices.iter().find(|device| !is_name(&device.name)) {
-            Some(device) => Err(format!("devices: '{}' is not a name", device.name)),
+            Some(device) => Err(CdiError::InvalidName(device.name.clone())),
             None => Ok(file),
         }
     }
@@ -139,7 +141,7 @@ mod tests {
             ("cdiVersion: 0.6.0\nkind: a/b\ndevices: [{name: 'x y'}]", "devices: 'x y' is not a name"),
             ("cdiVersion: 0.6.0\nkind: [", ""),
         ] {
-            let refused = CdiFile::read(text).unwrap_err();
+            let refused = CdiFile::read(text).unwrap_err().to_string();
             assert!(refused.starts_with(reported), "{refused}");
         }
     }

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! file.rs    text -> what one file says
-//! store.rs   the files of the node's directories, and which one counts
+//! store.rs   reads the files of the node's directories; known.rs says which one counts
 //! choose.rs  what a user asked for -> full names of devices
 //! edits.rs   adds a device to the keeper's configuration
 //! ```
@@ -12,7 +12,9 @@
 
 mod choose;
 mod edits;
+mod error;
 mod file;
+pub(crate) mod known;
 mod store;
 
 pub(crate) use store::CdiStore;

@@ -9,7 +9,9 @@ use skep_model::VendorDevice;
 
 use super::choose::full_names;
 use super::edits;
-use super::file::{CdiDevice, CdiFile};
+use super::error::CdiError;
+use super::file::CdiFile;
+use super::known::KnownDevices;
 use crate::error::EngineError;
 
 /// The longest file that is read, in bytes. One for eight graphics cards has some 30 kB.
@@ -19,14 +21,6 @@ const FILE_BYTES_MAX: u64 = 4 << 20;
 #[derive(Clone, Debug)]
 pub(crate) struct CdiStore {
     dirs: Vec<PathBuf>,
-}
-
-/// All files that could be read, and what was wrong with the others.
-#[derive(Debug, Default)]
-pub(super) struct Known {
-    /// Each with its path and the number of its directory.
-    files: Vec<(PathBuf, usize, CdiFile)>,
-    faults: Vec<String>,
 }
 
 impl CdiStore {
@@ -43,7 +37,7 @@ impl CdiStore {
             return Ok(Vec::new());
         }
         let known = self.read();
-        full_names(wanted, &known).map_err(EngineError::Invalid)
+        Ok(full_names(wanted, &known)?)
     }
 
     /// Adds devices to the keeper's configuration.
@@ -56,7 +50,7 @@ impl CdiStore {
         }
         let (known, mut used) = (self.read(), BTreeSet::new());
         for name in names {
-            let (path, file, device) = known.find(name).map_err(EngineError::Invalid)?;
+            let (path, file, device) = known.find(name)?;
             let common = used.insert(path).then_some(&file.container_edits);
             for part in common.into_iter().chain([&device.container_edits]) {
                 edits::apply(part, config)
@@ -66,8 +60,8 @@ impl CdiStore {
         Ok(())
     }
 
-    fn read(&self) -> Known {
-        let mut known = Known::default();
+    fn read(&self) -> KnownDevices {
+        let mut known = KnownDevices::default();
         for (number, dir) in self.dirs.iter().enumerate() {
             let Ok(entries) = fs::read_dir(dir) else { continue };
             let mut paths: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
@@ -84,60 +78,12 @@ impl CdiStore {
     }
 }
 
-fn read_file(path: &Path) -> Result<String, String> {
-    let length = fs::metadata(path).map_err(|error| error.to_string())?.len();
+fn read_file(path: &Path) -> Result<String, CdiError> {
+    let length = fs::metadata(path)?.len();
     if length > FILE_BYTES_MAX {
-        return Err(format!("it has more than {} MB", FILE_BYTES_MAX >> 20));
+        return Err(CdiError::TooLarge { megabytes: FILE_BYTES_MAX >> 20 });
     }
-    fs::read_to_string(path).map_err(|error| error.to_string())
-}
-
-impl Known {
-    /// The files with the kinds of devices.
-    pub(super) fn kinds(&self) -> impl Iterator<Item = &CdiFile> {
-        self.files.iter().map(|(_, _, file)| file)
-    }
-
-    /// The device with this full name.
-    ///
-    /// # Errors
-    /// When there is none, or two files of a directory describe it.
-    pub(super) fn find(&self, name: &str) -> Result<(&Path, &CdiFile, &CdiDevice), String> {
-        let (kind, device) = name
-            .split_once('=')
-            .ok_or_else(|| format!("'{name}' is not a device's full name like vendor.com/class=name"))?;
-        let found =
-            self.files.iter().filter(|(_, _, file)| file.kind == kind).flat_map(|(path, dir, file)| {
-                let named = file.devices.iter().filter(|one| one.name == device);
-                named.map(move |one| (*dir, path.as_path(), file, one))
-            });
-        let found: Vec<_> = found.collect();
-        let last = found.iter().map(|(dir, ..)| *dir).max();
-        let mut found = found.into_iter().filter(|(dir, ..)| Some(*dir) == last);
-        match (found.next(), found.next()) {
-            (Some((_, path, file, device)), None) => Ok((path, file, device)),
-            (Some((_, one, ..)), Some((_, other, ..))) => Err(format!(
-                "both {} and {} describe the device {name}: remove one of them",
-                one.display(),
-                other.display()
-            )),
-            (None, _) => Err(self.missing(name)),
-        }
-    }
-
-    /// The error for a device that no file describes.
-    pub(super) fn missing(&self, name: &str) -> String {
-        let names = self
-            .kinds()
-            .flat_map(|file| file.devices.iter().map(|device| format!("{}={}", file.kind, device.name)));
-        let names: Vec<String> = names.take(10).collect();
-        let there = match names.is_empty() {
-            true => "there are no CDI files for other devices either".to_owned(),
-            false => format!("there are {}", names.join(", ")),
-        };
-        let faults: String = self.faults.iter().map(|fault| format!("; {fault}")).collect();
-        format!("no CDI file of this node describes the device {name}: {there}{faults}")
-    }
+    Ok(fs::read_to_string(path)?)
 }
 
 #[cfg(test)]

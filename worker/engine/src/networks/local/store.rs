@@ -24,16 +24,16 @@ const BRIDGE: NetworkId = NetworkId::new(1);
 #[derive(Debug)]
 pub(crate) struct LocalNetworks {
     root: PathBuf,
-    known: Mutex<BTreeMap<NetworkId, Known>>,
+    known: Mutex<BTreeMap<NetworkId, NetworkState>>,
 }
 
 #[derive(Debug)]
-struct Known {
+struct NetworkState {
     network: Arc<Network>,
     addresses: Addresses,
 }
 
-impl Known {
+impl NetworkState {
     fn new(network: Network, rules: LocalAddressing) -> (NetworkId, Self) {
         (network.id, Self { network: Arc::new(network), addresses: Addresses::new(rules) })
     }
@@ -57,7 +57,7 @@ impl LocalNetworks {
     /// Loads the networks in this directory. A file that cannot be read is left alone.
     pub(crate) fn open(root: PathBuf) -> Result<Self, EngineError> {
         let failed = || EngineError::file(format!("read {}", root.display()));
-        let mut known = BTreeMap::from([Known::new(default_network(), LocalAddressing::default())]);
+        let mut known = BTreeMap::from([NetworkState::new(default_network(), LocalAddressing::default())]);
         let entries = match fs::read_dir(&root) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => None,
             entries => Some(entries.map_err(failed())?),
@@ -71,7 +71,7 @@ impl LocalNetworks {
             let record =
                 serde_json::from_slice::<NetworkRecord>(&bytes).ok().and_then(NetworkRecord::network);
             match record {
-                Some((network, rules)) => known.extend([Known::new(network, rules)]),
+                Some((network, rules)) => known.extend([NetworkState::new(network, rules)]),
                 None => {
                     tracing::error!(path = %path.display(), "a network's record cannot be read; it is left as it is")
                 }
@@ -115,7 +115,7 @@ impl LocalNetworks {
         check(&others)?;
         self.write(&network, &rules)
             .map_err(EngineError::file(format!("write the network {}", network.spec.name)))?;
-        let (id, entry) = Known::new(network, rules);
+        let (id, entry) = NetworkState::new(network, rules);
         let network = Arc::clone(&entry.network);
         known.insert(id, entry);
         Ok(network)
@@ -134,7 +134,7 @@ impl LocalNetworks {
     pub(crate) fn connect(&self, place: &NamedNetwork) -> Result<Option<NetworkConnection>, EngineError> {
         let Some(network) = self.find(&place.network) else { return Ok(None) };
         let mut known = self.known.lock();
-        let Some(Known { addresses, .. }) = known.get_mut(&network.id) else { return Ok(None) };
+        let Some(NetworkState { addresses, .. }) = known.get_mut(&network.id) else { return Ok(None) };
         let name = &network.spec.name;
         let address = match place.address {
             Some(_) if network.id == BRIDGE => {

@@ -9,10 +9,9 @@ use skep_runtime::{Backoff, Env};
 
 use super::sender::Sender;
 use super::{gelf, journald, syslog};
-use crate::containers::Containers;
-use crate::containers::logs::read::{LogLines, LogRequest};
+use crate::containers::logs::read::{ContainerLogs, LogLines, LogRequest};
 use crate::containers::model::container::{Container, ContainerInfo};
-use crate::containers::model::log_address::Address;
+use crate::containers::model::log_address::LogAddress;
 use crate::containers::model::log_target::ForwardTarget;
 use crate::host::facts::read_host_facts;
 
@@ -23,10 +22,10 @@ const NOTED_EVERY: Duration = Duration::from_secs(1);
 const RETRY_FIRST: Duration = Duration::from_millis(500);
 const RETRY_LONGEST: Duration = Duration::from_secs(30);
 
-impl Containers {
+impl ContainerLogs {
     /// Sends a container's lines to its log server, if it has one, until the container has ended and all
     /// lines are sent.
-    pub(crate) fn forward_log(&self, container: &Arc<Container>) {
+    pub(crate) fn forward(&self, container: &Arc<Container>) {
         let Some(target) = container.info.forward.clone() else { return };
         let position = self.directories.of(&container.info.id).path(POSITION);
         let log = self.log_path(&container.info.id);
@@ -58,7 +57,7 @@ async fn run(
     let address = match target {
         ForwardTarget::Syslog(syslog) => syslog.address.clone(),
         ForwardTarget::Gelf(gelf) => gelf.address.clone(),
-        ForwardTarget::Journald(_) => Address::Socket(journald::SOCKET.into()),
+        ForwardTarget::Journald(_) => LogAddress::Socket(journald::SOCKET.into()),
     };
     let (mut sender, mut noted) = (Sender::new(address), env.now());
     let mut newest = 0;

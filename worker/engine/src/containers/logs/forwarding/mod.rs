@@ -6,6 +6,7 @@
 mod forward;
 mod gelf;
 mod journald;
+pub(crate) mod options;
 mod sender;
 mod server;
 pub(crate) mod syslog;

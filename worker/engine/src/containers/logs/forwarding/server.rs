@@ -6,8 +6,9 @@ use skep_keeper::log::Stream;
 
 use super::sender::Sender;
 use super::syslog;
-use crate::containers::model::log_address::Address;
-use crate::containers::model::log_target::{SYSLOG_PORT, SyslogFormat, SyslogTarget};
+use crate::containers::logs::forwarding::options::SYSLOG_PORT;
+use crate::containers::model::log_address::{LogAddress, LogAddressError};
+use crate::containers::model::log_target::{SyslogFormat, SyslogTarget};
 
 /// The facility for lines about access (RFC 5424).
 const AUTHPRIV: u8 = 10;
@@ -30,10 +31,10 @@ impl SyslogServer {
     ///
     /// # Errors
     /// What is wrong with the address.
-    pub fn new(address: &str, tag: &str, host: &str) -> Result<Self, String> {
-        let address = Address::parse(address, SYSLOG_PORT)?;
+    pub fn new(address: &str, tag: &str, host: &str) -> Result<Self, LogAddressError> {
+        let address = LogAddress::parse(address, SYSLOG_PORT)?;
         // journald reads only the local format.
-        let format = if matches!(address, Address::Socket(_)) {
+        let format = if matches!(address, LogAddress::Socket(_)) {
             SyslogFormat::Unix
         } else {
             SyslogFormat::Rfc5424Micro

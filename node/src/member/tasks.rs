@@ -1,0 +1,72 @@
+//! Starts a member's background tasks for images and routes.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use skep_data::DataWorker;
+use skep_exchange::{Exchange, ExchangeOptions};
+use skep_runtime::Task;
+
+use super::running::{Member, MemberSetup};
+use crate::images::exchange::MemberImages;
+use crate::images::private;
+use crate::proxy::{ProxySetup, RouteFollower};
+
+impl Member {
+    /// Starts to exchange images with other nodes, and to receive their volumes on the same port.
+    pub(crate) fn share_images(
+        &mut self,
+        setup: &MemberSetup,
+        volumes: &Arc<DataWorker>,
+    ) -> Option<Task<()>> {
+        let (env, transfers) = (self.env.clone(), &setup.engine.transfers);
+        let images = transfers.images().clone();
+        let exchange = Exchange::start(ExchangeOptions {
+            env: env.clone(),
+            cluster: self.cluster,
+            identity: self.identity.clone(),
+            images: images.clone(),
+            listen: self.membership.listen.ip(),
+            dir: setup.engine.data_root.join("images/arriving"),
+            downloads: Arc::clone(transfers.downloads()),
+            uploads: Arc::clone(transfers.uploads()),
+            others: volumes.routes(),
+        });
+        let exchange = exchange.inspect_err(|error| {
+            tracing::error!(%error, "this node has no port to exchange images with other nodes");
+        });
+        let (identity, managers) = (self.identity.clone(), self.managers.clone());
+        let changed = setup.images_changed.clone();
+        let own = MemberImages {
+            env,
+            exchange: exchange.ok()?,
+            identity,
+            managers,
+            images,
+            changed,
+            private: self.private_images.clone(),
+            failure: Mutex::default(),
+        };
+        let own = Arc::new(own);
+        self.swarm_images = Some(Arc::downgrade(&own) as _);
+        self.engine.images.set_swarm_images(Some(Arc::clone(&own) as _));
+        Some(self.env.spawn("images", own.keep(self.swarm.clone())))
+    }
+
+    /// Keeps the images of services with a registry login while this member is a manager.
+    pub(crate) fn keep_private_images(&mut self, setup: &MemberSetup) {
+        self.pulling = None;
+        self.private_images.set(BTreeSet::new());
+        let Some(manager) = &self.manager else { return };
+        let (store, images) = (Arc::clone(manager.control().store()), Arc::clone(&self.engine.images));
+        let (offered, changed) = (self.private_images.clone(), setup.images_changed.clone());
+        let keeping = private::keep(self.env.clone(), store, images, offered, changed);
+        self.pulling = Some(self.env.spawn("private images", keeping));
+    }
+
+    pub(crate) fn follow_routes(&self, setup: ProxySetup) -> Task<()> {
+        let (identity, managers, swarm) = (self.identity.clone(), self.managers.clone(), self.swarm.clone());
+        self.env.spawn("proxy", RouteFollower { env: self.env.clone(), identity, managers, swarm }.run(setup))
+    }
+}
