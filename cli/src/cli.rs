@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::Parser;
 use clap::error::{ContextKind, ErrorKind};
-use skep_client::contexts::Choice;
+use skep_client::contexts::DaemonSelection;
 use skep_client::{Failure, TlsFlags};
 
 use crate::commands::Command;
@@ -83,7 +83,7 @@ fn words() -> Vec<String> {
 impl Cli {
     pub(crate) fn run(self) -> Result<(), Failure> {
         let debug = self.debug;
-        let choice = Choice::new(self.host, self.context);
+        let choice = DaemonSelection::new(self.host, self.context);
         match self.command {
             #[cfg(feature = "daemon")]
             Command::Daemon(daemon) => daemon.run(choice.typed_host.or(choice.host), debug),

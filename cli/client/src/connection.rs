@@ -21,7 +21,7 @@ use skep_rest::{API_VERSION, AuthConfig, DEFAULT_HOST, ErrorMessage};
 use tokio::io::AsyncRead;
 use tokio_util::io::ReaderStream;
 
-use crate::connections::{Connections, Unanswered};
+use crate::connections::{Connections, SendError};
 use crate::endpoint::Endpoint;
 use crate::failure::Failure;
 use crate::logs::LogReader;
@@ -201,7 +201,7 @@ impl Client {
             body.map(|bytes| Full::new(bytes).map_err(|never| match never {}).boxed()).unwrap_or_default();
         let response = self.call(method.clone(), &versioned(path), body, kind).await?;
         let cut_off = |error: hyper::Error| match self.is_swarm() {
-            true => self.unanswered(Unanswered::Broken(error.to_string()), &format!("{method} {path}")),
+            true => self.unanswered(SendError::Broken(error.to_string()), &format!("{method} {path}")),
             false => self.broken(path, error),
         };
         let body = response.into_body().collect().await.inspect_err(|_| self.lost_answer(&method, path));
@@ -244,7 +244,7 @@ impl Client {
         let request = request.body(body).map_err(|error| Failure::operation(doing(), error))?;
         // Boxed, because every command holds this future.
         let answer = Box::pin(self.connections.send(request)).await;
-        if matches!(&answer, Err(Unanswered::Broken(reason)) if !reason.contains("fatal alert")) {
+        if matches!(&answer, Err(SendError::Broken(reason)) if !reason.contains("fatal alert")) {
             self.lost_answer(&method, path);
         }
         let response = answer.map_err(|error| self.unanswered(error, &doing()))?;
@@ -263,34 +263,34 @@ impl Client {
         Err(failure)
     }
 
-    fn unanswered(&self, error: Unanswered, doing: &str) -> Failure {
+    fn unanswered(&self, error: SendError, doing: &str) -> Failure {
         let host = self.host.clone();
         let is_local = self.is_local();
         match error {
-            Unanswered::Unreachable(error) if is_local => match error.kind() {
+            SendError::Unreachable(error) if is_local => match error.kind() {
                 ErrorKind::NotFound | ErrorKind::ConnectionRefused => Failure::NotRunning { host },
                 ErrorKind::PermissionDenied => Failure::Denied { host },
                 _ => Failure::operation(format!("cannot connect to the Skep daemon at {host}"), error),
             },
-            Unanswered::Unreachable(error) if self.is_swarm() => match error.kind() {
+            SendError::Unreachable(error) if self.is_swarm() => match error.kind() {
                 ErrorKind::PermissionDenied => Failure::Daemon { status: 401, message: error.to_string() },
                 _ => Failure::operation("cannot reach the swarm", error),
             },
-            Unanswered::Broken(reason) if self.is_swarm() && !doing.starts_with("GET ") => {
+            SendError::Broken(reason) if self.is_swarm() && !doing.starts_with("GET ") => {
                 Failure::Unreachable {
                     host: self.manager(),
                     reason: format!("{reason}. The request may or may not have been carried out"),
                 }
             }
-            Unanswered::Broken(reason) if is_local => Failure::operation(doing, reason),
+            SendError::Broken(reason) if is_local => Failure::operation(doing, reason),
             // TLS checks the client's certificate only after the client has sent its request.
-            Unanswered::Broken(reason) if reason.contains("fatal alert") => Failure::operation(
+            SendError::Broken(reason) if reason.contains("fatal alert") => Failure::operation(
                 format!("the daemon at {host} refuses your certificate: is it signed by the daemon's CA?"),
                 reason,
             ),
             // What ssh says arrives in place of an answer.
-            Unanswered::Broken(reason) => Failure::Unreachable { host, reason },
-            Unanswered::Unreachable(error) => Failure::Unreachable { host, reason: error.to_string() },
+            SendError::Broken(reason) => Failure::Unreachable { host, reason },
+            SendError::Unreachable(error) => Failure::Unreachable { host, reason: error.to_string() },
         }
     }
 }

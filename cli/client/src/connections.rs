@@ -18,7 +18,7 @@ use crate::endpoint::Endpoint;
 const TURNS: usize = 3;
 
 /// Why a request got no answer.
-pub(crate) enum Unanswered {
+pub(crate) enum SendError {
     /// There is no connection.
     Unreachable(io::Error),
     /// The connection failed.
@@ -33,7 +33,7 @@ enum Found {
 }
 
 #[derive(Debug)]
-struct Used {
+struct PooledConnection {
     sender: SendRequest<Body>,
     /// The client's [`Connections::moves`] when it was used. Earlier ones lead to another manager.
     moves: u64,
@@ -44,7 +44,7 @@ struct Used {
 pub(crate) struct Connections {
     pub(crate) endpoint: Endpoint,
     /// Connections that have been used, except to a socket of this host.
-    used: Arc<Mutex<Vec<Used>>>,
+    used: Arc<Mutex<Vec<PooledConnection>>>,
 }
 
 impl Connections {
@@ -53,22 +53,22 @@ impl Connections {
     }
 
     /// Sends a request and returns the beginning of the answer.
-    pub(crate) async fn send(&self, mut request: Request<Body>) -> Result<Response<Incoming>, Unanswered> {
+    pub(crate) async fn send(&self, mut request: Request<Body>) -> Result<Response<Incoming>, SendError> {
         while let Some(mut sender) = self.free().await {
             let moves = self.moves();
             match sender.try_send_request(request).await {
-                Ok(answer) => return Ok(self.keep(Used { sender, moves }, answer)),
+                Ok(answer) => return Ok(self.keep(PooledConnection { sender, moves }, answer)),
                 // The daemon has closed this connection in the meantime.
                 Err(mut error) => match error.take_message() {
                     Some(unsent) => request = unsent,
-                    None => return Err(Unanswered::Broken(cause(&error.into_error()))),
+                    None => return Err(SendError::Broken(cause(&error.into_error()))),
                 },
             }
         }
         let mut sender = self.open().await?;
         let moves = self.moves();
-        let answer = sender.send_request(request).await.map_err(|error| Unanswered::Broken(cause(&error)))?;
-        Ok(self.keep(Used { sender, moves }, answer))
+        let answer = sender.send_request(request).await.map_err(|error| SendError::Broken(cause(&error)))?;
+        Ok(self.keep(PooledConnection { sender, moves }, answer))
     }
 
     /// How often the client has left a manager for another.
@@ -77,10 +77,10 @@ impl Connections {
     }
 
     /// Opens a new connection.
-    pub(crate) async fn open(&self) -> Result<SendRequest<Body>, Unanswered> {
-        let stream = self.endpoint.connect().await.map_err(Unanswered::Unreachable)?;
+    pub(crate) async fn open(&self) -> Result<SendRequest<Body>, SendError> {
+        let stream = self.endpoint.connect().await.map_err(SendError::Unreachable)?;
         let connected = handshake(TokioIo::new(stream)).await;
-        let (sender, connection) = connected.map_err(|error| Unanswered::Broken(cause(&error)))?;
+        let (sender, connection) = connected.map_err(|error| SendError::Broken(cause(&error)))?;
         tokio::spawn(connection.with_upgrades());
         Ok(sender)
     }
@@ -107,7 +107,7 @@ impl Connections {
         }
     }
 
-    fn keep(&self, sender: Used, answer: Response<Incoming>) -> Response<Incoming> {
+    fn keep(&self, sender: PooledConnection, answer: Response<Incoming>) -> Response<Incoming> {
         if !self.endpoint.is_local() {
             self.used.lock().push(sender);
         }

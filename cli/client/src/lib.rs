@@ -5,11 +5,12 @@
 //! connections.rs  opens connections, and uses them again
 //! endpoint.rs     the daemon's address: a socket, ssh (ssh.rs) or a port with TLS (tls.rs)
 //! managers.rs     or the managers of a swarm; swarm.rs: what commands do differently with those
-//! watched.rs      ends the connections to a manager that has stopped answering
+//! liveness.rs      ends the connections to a manager that has stopped answering
 //! contexts/       daemons with names, and which one a command is for
 //! failure.rs      why a call, or a command made of calls, failed
 //! ```
 
+mod body_writer;
 mod config_directory;
 mod connection;
 mod connections;
@@ -19,6 +20,7 @@ mod endpoint;
 mod failure;
 mod filters;
 mod lines;
+mod liveness;
 mod logs;
 mod managers;
 mod query;
@@ -29,9 +31,8 @@ mod swarm;
 mod text_file;
 mod tls;
 mod tls_material;
-mod watched;
-mod written;
 
+pub use body_writer::{BodyWriter, body_written};
 pub use config_directory::config_directory;
 pub use connection::{Body, Client, Nothing, body_from, body_from_stdin};
 pub use failure::Failure;
@@ -43,4 +44,3 @@ pub use query::Query;
 pub use swarm::with_port;
 pub use text_file::read_text;
 pub use tls_material::{TlsFlags, TlsMaterial};
-pub use written::{Pieces, body_written};

@@ -28,7 +28,7 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
 use crate::failure::Failure;
-use crate::watched::{Liveness, Watched};
+use crate::liveness::{Liveness, MonitoredStream};
 
 /// The scheme of an address that lists managers.
 pub const SCHEME: &str = "swarm://";
@@ -45,11 +45,11 @@ pub(crate) struct Managers {
     access: Access,
     invitation: Option<Access>,
     config: Arc<ClientConfig>,
-    state: Mutex<State>,
+    state: Mutex<ManagerList>,
 }
 
 #[derive(Default)]
-struct State {
+struct ManagerList {
     /// The one in use comes first.
     addresses: Vec<String>,
     /// How often the client has left a manager.
@@ -60,7 +60,7 @@ struct State {
 }
 
 /// Why a manager was of no use.
-enum Miss {
+enum ConnectFailure {
     /// The swarm does not accept the credential.
     Refused(String),
     /// It may answer in a moment.
@@ -74,7 +74,7 @@ impl Managers {
     /// A key that is new comes with its invitation.
     pub(crate) fn new(access: Access, invitation: Option<Access>) -> Result<Self, Failure> {
         let config = access.tls().map_err(|error| Failure::operation("cannot set up TLS", error))?;
-        let state = Mutex::new(State { addresses: access.managers.clone(), ..State::default() });
+        let state = Mutex::new(ManagerList { addresses: access.managers.clone(), ..ManagerList::default() });
         Ok(Self { access, invitation, config, state })
     }
 
@@ -93,7 +93,7 @@ impl Managers {
     }
 
     /// A refused credential is an error of the kind `PermissionDenied`.
-    pub(crate) async fn connect(self: &Arc<Self>) -> io::Result<Watched<Stream>> {
+    pub(crate) async fn connect(self: &Arc<Self>) -> io::Result<MonitoredStream<Stream>> {
         let deadline = Instant::now() + deadlines::CLIENT_PATIENCE;
         loop {
             let misses = match self.round().await {
@@ -103,15 +103,15 @@ impl Managers {
             let mut may_pass = self.me().is_some();
             let mut reasons = Vec::new();
             for (address, miss) in misses {
-                may_pass |= matches!(miss, Miss::Busy(_) | Miss::Slow);
+                may_pass |= matches!(miss, ConnectFailure::Busy(_) | ConnectFailure::Slow);
                 match miss {
-                    Miss::Refused(reason) => {
+                    ConnectFailure::Refused(reason) => {
                         return Err(io::Error::new(io::ErrorKind::PermissionDenied, reason));
                     }
-                    Miss::Slow => {
+                    ConnectFailure::Slow => {
                         reasons.push(format!("\n  {address}: it does not answer, or has no quorum"))
                     }
-                    Miss::Busy(reason) | Miss::Absent(reason) => {
+                    ConnectFailure::Busy(reason) | ConnectFailure::Absent(reason) => {
                         reasons.push(format!("\n  {address}: {reason}"))
                     }
                 }
@@ -127,7 +127,7 @@ impl Managers {
     }
 
     /// Tries each manager once, the next as soon as one has failed or takes long.
-    async fn round(self: &Arc<Self>) -> Result<Watched<Stream>, Vec<(String, Miss)>> {
+    async fn round(self: &Arc<Self>) -> Result<MonitoredStream<Stream>, Vec<(String, ConnectFailure)>> {
         let mut waiting = self.state.lock().addresses.clone().into_iter();
         let (mut tried, mut misses) = (FuturesUnordered::new(), Vec::new());
         // The one in use is not left just because it is slow.
@@ -138,9 +138,11 @@ impl Managers {
                 Ok(Some((Ok((stream, me)), address))) => {
                     let liveness = self.liveness(&address);
                     self.chose(address, me);
-                    return Ok(Watched::new(stream, liveness));
+                    return Ok(MonitoredStream::new(stream, liveness));
                 }
-                Ok(Some((Err(miss @ Miss::Refused(_)), address))) => return Err(vec![(address, miss)]),
+                Ok(Some((Err(miss @ ConnectFailure::Refused(_)), address))) => {
+                    return Err(vec![(address, miss)]);
+                }
                 Ok(Some((Err(miss), address))) => misses.push((address, miss)),
                 Ok(None) => return Err(misses),
                 Err(_) => {}
@@ -167,7 +169,9 @@ impl Managers {
         let (probed, left) = ((Arc::clone(self), address.to_owned()), (Arc::clone(self), address.to_owned()));
         let answers = move || {
             let (own, address) = probed.clone();
-            async move { !matches!(own.greet(&address).await, Err(Miss::Absent(_) | Miss::Slow)) }
+            async move {
+                !matches!(own.greet(&address).await, Err(ConnectFailure::Absent(_) | ConnectFailure::Slow))
+            }
         };
         let new = Liveness::start(answers, move || left.0.leave(&left.1));
         state.liveness.insert(address.to_owned(), Arc::downgrade(&new));
@@ -183,34 +187,35 @@ impl Managers {
         }
     }
 
-    async fn greet(&self, address: &str) -> Result<(Stream, WhoAmI), Miss> {
+    async fn greet(&self, address: &str) -> Result<(Stream, WhoAmI), ConnectFailure> {
         let began = Instant::now();
         let opened = timeout(ANSWER_TIMEOUT, self.open(address)).await;
-        let stream = opened.map_err(|_| Miss::Absent("it does not answer".into()))??;
+        let stream = opened.map_err(|_| ConnectFailure::Absent("it does not answer".into()))??;
         timeout(ANSWER_TIMEOUT.saturating_sub(began.elapsed()), self.ask(stream))
             .await
-            .unwrap_or(Err(Miss::Slow))
+            .unwrap_or(Err(ConnectFailure::Slow))
     }
 
-    async fn open(&self, address: &str) -> Result<Stream, Miss> {
-        let absent = |error: io::Error| Miss::Absent(error.to_string());
+    async fn open(&self, address: &str) -> Result<Stream, ConnectFailure> {
+        let absent = |error: io::Error| ConnectFailure::Absent(error.to_string());
         let stream = TcpStream::connect(address).await.map_err(absent)?;
         stream.set_nodelay(true).map_err(absent)?;
-        let name = ServerName::try_from(SERVER_NAME).map_err(|error| Miss::Absent(error.to_string()))?;
+        let name =
+            ServerName::try_from(SERVER_NAME).map_err(|error| ConnectFailure::Absent(error.to_string()))?;
         TlsConnector::from(Arc::clone(&self.config)).connect(name, stream).await.map_err(|error| match error
             .get_ref()
             .and_then(|cause| cause.downcast_ref::<rustls::Error>())
         {
             Some(rustls::Error::AlertReceived(rustls::AlertDescription::NoApplicationProtocol)) => {
-                Miss::Absent("it runs an older version of Skep".into())
+                ConnectFailure::Absent("it runs an older version of Skep".into())
             }
-            Some(cause) => Miss::Absent(format!("it is not a manager of this swarm ({cause})")),
-            None => Miss::Busy(format!("it closed the connection ({error})")),
+            Some(cause) => ConnectFailure::Absent(format!("it is not a manager of this swarm ({cause})")),
+            None => ConnectFailure::Busy(format!("it closed the connection ({error})")),
         })
     }
 
-    async fn ask(&self, stream: Stream) -> Result<(Stream, WhoAmI), Miss> {
-        let busy = |error: &dyn std::fmt::Display| Miss::Busy(error.to_string());
+    async fn ask(&self, stream: Stream) -> Result<(Stream, WhoAmI), ConnectFailure> {
+        let busy = |error: &dyn std::fmt::Display| ConnectFailure::Busy(error.to_string());
         let binding =
             Binding::of(stream.get_ref().1).ok_or_else(|| busy(&"the TLS handshake is incomplete"))?;
         let proof = self.access.authorization(binding, self.invitation.as_ref());
@@ -231,9 +236,9 @@ impl Managers {
             let message = serde_json::from_slice::<ErrorMessage>(&body)
                 .map_or_else(|_| status.to_string(), |it| it.message);
             return Err(if status == StatusCode::SERVICE_UNAVAILABLE {
-                Miss::Busy(message)
+                ConnectFailure::Busy(message)
             } else {
-                Miss::Refused(message)
+                ConnectFailure::Refused(message)
             });
         }
         let me = serde_json::from_slice(&body).map_err(|error| busy(&error))?;

@@ -2,7 +2,7 @@
 
 use clap::Subcommand;
 use skep_client::Failure;
-use skep_client::contexts::Choice;
+use skep_client::contexts::DaemonSelection;
 
 use super::{completion, context, man};
 
@@ -24,7 +24,7 @@ pub(crate) enum Local {
 
 impl Local {
     /// `choice` says which context is in use.
-    pub(crate) fn run(self, choice: &Choice) -> Result<(), Failure> {
+    pub(crate) fn run(self, choice: &DaemonSelection) -> Result<(), Failure> {
         match self {
             Self::Context(command) => command.run(choice),
             Self::Completion(completion) => completion.run(),

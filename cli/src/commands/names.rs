@@ -6,7 +6,7 @@ use skep_rest::{ContainerInspect, Service, Task};
 use super::service::exec::running_task;
 
 /// What a name stands for.
-pub(crate) enum Named {
+pub(crate) enum NamedObject {
     /// A container of this node.
     Container(Box<ContainerInspect>),
     /// A task on any node.
@@ -21,34 +21,34 @@ pub(crate) enum Named {
 ///
 /// # Errors
 /// If there is nothing with this name, or several things.
-pub(crate) async fn find(client: &Client, name: &str) -> Result<Named, Failure> {
+pub(crate) async fn find(client: &Client, name: &str) -> Result<NamedObject, Failure> {
     let segment = Query::segment(name);
     let container = match client.get::<Box<ContainerInspect>>(&format!("/containers/{segment}/json")).await {
         Ok(own) if !may_start_id(name) || own.name.trim_start_matches('/') == name => {
-            return Ok(Named::Container(own));
+            return Ok(NamedObject::Container(own));
         }
         Err(failure) if !failure.is_not_found() && !may_start_id(name) => return Err(failure),
         other => other,
     };
     let service = match client.get::<Box<Service>>(&format!("/services/{segment}")).await {
-        Ok(service) if service.spec.name == name => return Ok(Named::Service(service)),
+        Ok(service) if service.spec.name == name => return Ok(NamedObject::Service(service)),
         other => other,
     };
     if let Ok(services) = of_stack(client, name).await
         && !services.is_empty()
     {
-        return Ok(Named::Stack(services));
+        return Ok(NamedObject::Stack(services));
     }
     if let Some(service) = super::project_names::by_container_name(client, name).await? {
-        return Ok(Named::Service(Box::new(service)));
+        return Ok(NamedObject::Service(Box::new(service)));
     }
     let missing = match container {
         Err(failure) if failure.is_not_found() => failure,
-        other => return other.map(Named::Container),
+        other => return other.map(NamedObject::Container),
     };
     match (client.get(&format!("/tasks/{segment}")).await, service) {
-        (Ok(task), _) => Ok(Named::Task(task)),
-        (Err(_), Ok(service)) => Ok(Named::Service(service)),
+        (Ok(task), _) => Ok(NamedObject::Task(task)),
+        (Err(_), Ok(service)) => Ok(NamedObject::Service(service)),
         (Err(ambiguous @ Failure::Daemon { status: 400, .. }), _)
         | (_, Err(ambiguous @ Failure::Daemon { status: 400, .. })) => Err(ambiguous),
         // A worker, or a node outside a swarm, knows only its containers (503).
@@ -72,12 +72,12 @@ pub(crate) fn may_start_id(name: &str) -> bool {
 /// If there is none. A task on another node is named with that node.
 pub(crate) async fn on_this_node(client: &Client, name: &str) -> Result<String, Failure> {
     let missing = match find(client, name).await? {
-        Named::Container(container) => return Ok(container.id),
-        Named::Service(_) => {
+        NamedObject::Container(container) => return Ok(container.id),
+        NamedObject::Service(_) => {
             "is a service: name one of its tasks, as 'skep service ps' shows them".to_owned()
         }
-        Named::Stack(_) => "is a stack: name one of its containers, as 'skep ps' shows them".to_owned(),
-        Named::Task(task) => {
+        NamedObject::Stack(_) => "is a stack: name one of its containers, as 'skep ps' shows them".to_owned(),
+        NamedObject::Task(task) => {
             let container =
                 task.status.container_status.map(|status| status.container_id).unwrap_or_default();
             let path = format!("/containers/{container}/json");

@@ -5,7 +5,7 @@ use skep_client::{Client, Failure};
 use skep_rest::UpdatesChanged;
 
 use super::names::stack_path;
-use super::service::flags::Waiting;
+use super::service::flags::WaitFlags;
 use super::service::one;
 use crate::exit_code::WAITING_CODES;
 use crate::output;
@@ -13,7 +13,7 @@ use crate::progress::{Goal, converge};
 
 /// Whose updates are meant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Of {
+pub(crate) enum PauseScope {
     Service,
     Stack,
 }
@@ -30,30 +30,32 @@ pub(crate) struct Pause {
 #[command(after_help = WAITING_CODES)]
 pub(crate) struct Resume {
     #[command(flatten)]
-    waiting: Waiting,
+    waiting: WaitFlags,
     /// Name of the service or stack.
     name: String,
 }
 
 impl Pause {
-    pub(crate) async fn run(self, of: Of, client: &Client) -> Result<(), Failure> {
+    pub(crate) async fn run(self, of: PauseScope, client: &Client) -> Result<(), Failure> {
         let path = match of {
-            Of::Service => format!("/services/{}", one(client, &self.name).await?.id),
-            Of::Stack => stack_path(&self.name),
+            PauseScope::Service => format!("/services/{}", one(client, &self.name).await?.id),
+            PauseScope::Stack => stack_path(&self.name),
         };
         change(client, &format!("{path}/pause")).await
     }
 }
 
 impl Resume {
-    pub(crate) async fn run(self, of: Of, client: &Client) -> Result<(), Failure> {
-        let Waiting { detach, quiet, timeout } = self.waiting;
+    pub(crate) async fn run(self, of: PauseScope, client: &Client) -> Result<(), Failure> {
+        let WaitFlags { detach, quiet, timeout } = self.waiting;
         let (path, mut goal) = match of {
-            Of::Service => {
+            PauseScope::Service => {
                 let id = one(client, &self.name).await?.id;
                 (format!("/services/{id}"), Goal::service(client, &id, timeout, quiet).await?)
             }
-            Of::Stack => (stack_path(&self.name), Goal::stack(client, &self.name, timeout, quiet).await?),
+            PauseScope::Stack => {
+                (stack_path(&self.name), Goal::stack(client, &self.name, timeout, quiet).await?)
+            }
         };
         goal.resuming();
         change(client, &format!("{path}/resume")).await?;

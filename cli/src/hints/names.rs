@@ -8,7 +8,7 @@ use skep_rest::{Node, Service};
 const SUGGESTIONS_MAX: usize = 3;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Wanted {
+enum NameKind {
     Service,
     Stack,
     Node,
@@ -17,13 +17,13 @@ enum Wanted {
 }
 
 /// What precedes a name that was not found. The API has no field for it, and these are Docker's words.
-const MESSAGES: [(&str, Wanted); 6] = [
-    ("no such service: ", Wanted::Service),
-    ("nothing found in stack: ", Wanted::Stack),
-    ("no such node: ", Wanted::Node),
-    ("no such task, service or stack: ", Wanted::Anything),
-    ("No such container: ", Wanted::Anything),
-    ("No such object: ", Wanted::Anything),
+const MESSAGES: [(&str, NameKind); 6] = [
+    ("no such service: ", NameKind::Service),
+    ("nothing found in stack: ", NameKind::Stack),
+    ("no such node: ", NameKind::Node),
+    ("no such task, service or stack: ", NameKind::Anything),
+    ("No such container: ", NameKind::Anything),
+    ("No such object: ", NameKind::Anything),
 ];
 
 /// Adds a line with similar names, if the failure says that one was not found.
@@ -41,23 +41,23 @@ pub(crate) async fn with_similar_names(client: &Client, mut failure: Failure) ->
     failure
 }
 
-fn missing(line: &str) -> Option<(&str, Wanted)> {
+fn missing(line: &str) -> Option<(&str, NameKind)> {
     MESSAGES.iter().find_map(|(before, wanted)| {
         let name = line.split_once(before)?.1;
         (!name.contains(' ')).then_some((name, *wanted))
     })
 }
 
-async fn names(client: &Client, wanted: Wanted) -> Result<Vec<String>, Failure> {
-    if wanted == Wanted::Node {
+async fn names(client: &Client, wanted: NameKind) -> Result<Vec<String>, Failure> {
+    if wanted == NameKind::Node {
         let nodes: Vec<Node> = client.get("/nodes").await?;
         return Ok(nodes.into_iter().map(|node| node.description.hostname).collect());
     }
     let mut names = Vec::new();
     for service in client.get::<Vec<Service>>("/services").await? {
         let stack = service.spec.labels.iter().flatten().find(|(key, _)| *key == STACK_LABEL);
-        names.extend(stack.filter(|_| wanted != Wanted::Service).map(|(_, stack)| stack.clone()));
-        names.extend((wanted != Wanted::Stack).then_some(service.spec.name));
+        names.extend(stack.filter(|_| wanted != NameKind::Service).map(|(_, stack)| stack.clone()));
+        names.extend((wanted != NameKind::Stack).then_some(service.spec.name));
     }
     names.sort();
     names.dedup();
@@ -89,9 +89,9 @@ mod tests {
     fn the_name_is_read_from_the_message() {
         assert_eq!(
             missing("Error response from daemon: no such service: web"),
-            Some(("web", Wanted::Service))
+            Some(("web", NameKind::Service))
         );
-        assert_eq!(missing("nothing found in stack: shopp"), Some(("shopp", Wanted::Stack)));
+        assert_eq!(missing("nothing found in stack: shopp"), Some(("shopp", NameKind::Stack)));
         assert_eq!(missing("no such service: web, or another one"), None);
     }
 

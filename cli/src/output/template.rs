@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use gotmpl::{MissingKey, TemplateError, Value as Data};
+use gotmpl::{MissingKey, TemplateError, Value as DataFlags};
 use serde_json::Value;
 use skep_client::Failure;
 
@@ -38,7 +38,7 @@ impl Template {
             .func("upper", |args| word(args, 0).map(|text| text.to_uppercase().into()))
             .func("title", |args| word(args, 0).map(|text| super::capitalised(text).into()))
             .func("split", |args| {
-                Ok(Data::List(word(args, 0)?.split(word(args, 1)?).map(Data::from).collect()))
+                Ok(DataFlags::List(word(args, 0)?.split(word(args, 1)?).map(DataFlags::from).collect()))
             })
             .func("join", join)
             .func("pad", pad)
@@ -76,80 +76,80 @@ fn blocks_end(text: &str) -> Result<(), String> {
     if open == 0 { Ok(()) } else { Err("an {{end}} is missing".to_owned()) }
 }
 
-fn data(value: &Value) -> Data {
+fn data(value: &Value) -> DataFlags {
     match value {
-        Value::Null => Data::Nil,
-        Value::Bool(flag) => Data::Bool(*flag),
-        Value::String(text) => Data::String(text.as_str().into()),
+        Value::Null => DataFlags::Nil,
+        Value::Bool(flag) => DataFlags::Bool(*flag),
+        Value::String(text) => DataFlags::String(text.as_str().into()),
         Value::Number(number) => match (number.as_i64(), number.as_u64()) {
-            (Some(number), _) => Data::Int(number),
-            (None, Some(number)) => Data::Uint(number),
-            (None, None) => Data::Float(number.as_f64().unwrap_or_default()),
+            (Some(number), _) => DataFlags::Int(number),
+            (None, Some(number)) => DataFlags::Uint(number),
+            (None, None) => DataFlags::Float(number.as_f64().unwrap_or_default()),
         },
-        Value::Array(items) => Data::List(items.iter().map(data).collect()),
+        Value::Array(items) => DataFlags::List(items.iter().map(data).collect()),
         Value::Object(fields) => {
             let fields = fields.iter().map(|(key, value)| (Arc::from(key.as_str()), data(value)));
-            Data::Map(Arc::new(fields.collect::<BTreeMap<_, _>>()))
+            DataFlags::Map(Arc::new(fields.collect::<BTreeMap<_, _>>()))
         }
     }
 }
 
-fn json(data: &Data) -> Value {
+fn json(data: &DataFlags) -> Value {
     match data {
-        Data::Bool(flag) => (*flag).into(),
-        Data::Int(number) => (*number).into(),
-        Data::Uint(number) => (*number).into(),
-        Data::Float(number) => (*number).into(),
-        Data::String(text) => (**text).into(),
-        Data::List(items) => items.iter().map(json).collect(),
-        Data::Map(fields) => fields.iter().map(|(key, value)| (key.to_string(), json(value))).collect(),
-        Data::Nil | Data::Function(_) => Value::Null,
+        DataFlags::Bool(flag) => (*flag).into(),
+        DataFlags::Int(number) => (*number).into(),
+        DataFlags::Uint(number) => (*number).into(),
+        DataFlags::Float(number) => (*number).into(),
+        DataFlags::String(text) => (**text).into(),
+        DataFlags::List(items) => items.iter().map(json).collect(),
+        DataFlags::Map(fields) => fields.iter().map(|(key, value)| (key.to_string(), json(value))).collect(),
+        DataFlags::Nil | DataFlags::Function(_) => Value::Null,
     }
 }
 
-fn first(args: &[Data]) -> Result<&Data, TemplateError> {
+fn first(args: &[DataFlags]) -> Result<&DataFlags, TemplateError> {
     args.first().ok_or_else(|| TemplateError::Exec("a value is missing".into()))
 }
 
-fn word(args: &[Data], index: usize) -> Result<&str, TemplateError> {
+fn word(args: &[DataFlags], index: usize) -> Result<&str, TemplateError> {
     let wrong = || TemplateError::Exec(format!("argument {} must be a text", index + 1));
-    args.get(index).and_then(Data::as_str).ok_or_else(wrong)
+    args.get(index).and_then(DataFlags::as_str).ok_or_else(wrong)
 }
 
-fn number(args: &[Data], index: usize) -> Result<usize, TemplateError> {
+fn number(args: &[DataFlags], index: usize) -> Result<usize, TemplateError> {
     let wrong = || TemplateError::Exec(format!("argument {} must be a number", index + 1));
     args.get(index)
-        .and_then(Data::as_int)
+        .and_then(DataFlags::as_int)
         .and_then(|number| u16::try_from(number).ok())
         .map(usize::from)
         .ok_or_else(wrong)
 }
 
-fn join(args: &[Data]) -> Result<Data, TemplateError> {
+fn join(args: &[DataFlags]) -> Result<DataFlags, TemplateError> {
     let separator = word(args, 1)?;
     match first(args)? {
-        Data::List(items) => {
+        DataFlags::List(items) => {
             Ok(items.iter().map(ToString::to_string).collect::<Vec<_>>().join(separator).into())
         }
-        Data::Nil => Ok("".into()),
+        DataFlags::Nil => Ok("".into()),
         _ => Err(TemplateError::Exec("only a list can be joined".into())),
     }
 }
 
 /// Puts this many spaces before and after a text that is not empty.
-fn pad(args: &[Data]) -> Result<Data, TemplateError> {
+fn pad(args: &[DataFlags]) -> Result<DataFlags, TemplateError> {
     let (text, before, after) = (word(args, 0)?, number(args, 1)?, number(args, 2)?);
     let padded = format!("{}{text}{}", " ".repeat(before), " ".repeat(after));
     Ok(if text.is_empty() { "".into() } else { padded.into() })
 }
 
-fn truncate(args: &[Data]) -> Result<Data, TemplateError> {
+fn truncate(args: &[DataFlags]) -> Result<DataFlags, TemplateError> {
     Ok(word(args, 0)?.chars().take(number(args, 1)?).collect::<String>().into())
 }
 
 /// The value of one label of a row, whose labels are a text like `a=1,b=2`.
-fn label(args: &[Data]) -> Result<Data, TemplateError> {
-    let labels = first(args)?.field("Labels").and_then(Data::as_str).unwrap_or_default();
+fn label(args: &[DataFlags]) -> Result<DataFlags, TemplateError> {
+    let labels = first(args)?.field("Labels").and_then(DataFlags::as_str).unwrap_or_default();
     let wanted = word(args, 1)?;
     let found = labels.split(',').filter_map(|label| label.split_once('=')).find(|(name, _)| *name == wanted);
     Ok(found.map_or("", |(_, value)| value).into())

@@ -19,7 +19,7 @@ use std::{env, fs};
 use nix::sys::resource::{UsageWho, getrusage};
 use rand::rngs::SmallRng;
 use rand::{Rng, RngCore, SeedableRng};
-use skep_backup::{About, DirectoryStorage, Progress, Repository, TargetKey};
+use skep_backup::{DirectoryStorage, Progress, Repository, SnapshotMetadata, TargetKey};
 
 type Result<T = ()> = std::result::Result<T, Box<dyn Error>>;
 
@@ -124,8 +124,12 @@ fn open(top: &Path, path: &str) -> Result<Repository> {
 }
 
 fn backup(top: &Path) -> Result {
-    let about =
-        About { time: jiff::Timestamp::now(), hostname: "bench".into(), name: "source".into(), tags: vec![] };
+    let about = SnapshotMetadata {
+        time: jiff::Timestamp::now(),
+        hostname: "bench".into(),
+        name: "source".into(),
+        tags: vec![],
+    };
     open(top, "skep")?.backup(&top.join("source"), &about, &Progress::default())?;
     Ok(())
 }

@@ -23,17 +23,17 @@ mod restore;
 mod storage;
 mod tags;
 mod targets;
-mod trail;
+mod walk_path;
 
-pub use backup::{About, Saved};
+pub use backup::{Saved, SnapshotMetadata};
 pub use error::{Error, Result};
 pub use keys::{RepositoryKey, TargetKey};
-pub use progress::{Progress, Watched};
+pub use progress::{CancelGuard, Progress};
 pub use prune::{Pruned, Retention};
 pub use repository::{Repository, Snapshot, Verified};
 pub use storage::{
-    BucketSigner, Checksum, Credentials, DirectoryStorage, Listed, Part, Patience, Request, S3Storage,
-    Signer, Storage,
+    BucketSigner, Checksum, Credentials, DirectoryStorage, ListedFile, ReadRange, Request, RetryPolicy,
+    S3Storage, Signer, Storage,
 };
 #[cfg(feature = "testing")]
 pub use storage::{Fault, MemoryStorage};

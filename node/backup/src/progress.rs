@@ -24,15 +24,15 @@ pub struct Progress {
 
 /// The watcher's hold on a call that runs on another thread. Dropping it cancels the call.
 #[derive(Debug, Default)]
-pub struct Watched(Arc<Progress>);
+pub struct CancelGuard(Arc<Progress>);
 
-impl Watched {
+impl CancelGuard {
     pub fn progress(&self) -> Arc<Progress> {
         Arc::clone(&self.0)
     }
 }
 
-impl Drop for Watched {
+impl Drop for CancelGuard {
     fn drop(&mut self) {
         self.0.cancelled.store(true, Relaxed);
     }

@@ -13,14 +13,14 @@ use crate::worker::Links;
 
 /// The way to one repository of an order. Its calls block.
 #[derive(Clone, Debug)]
-pub(crate) struct Access {
+pub(crate) struct RepositoryAccess {
     links: Links,
     runtime: Handle,
     ordered: OrderedRepository,
     path: String,
 }
 
-impl Access {
+impl RepositoryAccess {
     pub(crate) fn new(links: &Links, order: &VolumeOrder, place: &BackupPlace) -> Self {
         let ordered = OrderedRepository::new(order, &place.volume);
         Self { links: links.clone(), runtime: Handle::current(), ordered, path: place.repository.clone() }
@@ -51,7 +51,7 @@ impl Access {
     }
 }
 
-impl Signer for Access {
+impl Signer for RepositoryAccess {
     fn sign(&self, request: &Request) -> Result<String, Error> {
         let request = serde_json::to_vec(request).map_err(Error::other)?;
         let answer = self.runtime.block_on(self.ordered.sign(&self.links.contacts(), &request));

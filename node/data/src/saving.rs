@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 use std::sync::atomic::Ordering::Relaxed;
 
-use skep_backup::{About, Error, Progress, Pruned, Repository, Retention, Snapshot, Watched};
+use skep_backup::{CancelGuard, Error, Progress, Pruned, Repository, Retention, Snapshot, SnapshotMetadata};
 use skep_executor::ShowProgress;
 use skep_model::{BackupPlace, DataId, Timestamp, VolumeOrder};
 
-use crate::repository::Access;
+use crate::repository::RepositoryAccess;
 use crate::worker::{DataWorker, watched};
 
 impl DataWorker {
@@ -20,11 +20,11 @@ impl DataWorker {
         show: ShowProgress<'_>,
     ) -> Result<Option<String>, String> {
         let (access, keep) = (
-            Access::new(&self.links, order, place),
+            RepositoryAccess::new(&self.links, order, place),
             place.keep.filter(|keep| *keep != skep_model::Retention::ALL),
         );
         // The leader's time, so that the volumes of one snapshot have the same, whatever the node's clock says.
-        let about = About {
+        let about = SnapshotMetadata {
             time: instant(order.since),
             hostname: self.hostname.clone(),
             name: place.volume.clone(),
@@ -51,7 +51,7 @@ impl DataWorker {
             if order.data_at == Timestamp::NEVER { jiff::Timestamp::MAX } else { instant(order.data_at) };
         let mut all = Vec::new();
         for place in &order.backups {
-            let (access, wanted) = (Access::new(&self.links, order, place), place.clone());
+            let (access, wanted) = (RepositoryAccess::new(&self.links, order, place), place.clone());
             let listed = self.blocking(&|_, _| {}, move |_| {
                 let (storage, key) = access.open()?;
                 let mut snapshots = Repository::open(storage, &key)?.snapshots()?;
@@ -74,7 +74,7 @@ impl DataWorker {
         into: PathBuf,
         show: ShowProgress<'_>,
     ) -> Result<(), String> {
-        let (access, path) = (Access::new(&self.links, order, place), place.path.clone());
+        let (access, path) = (RepositoryAccess::new(&self.links, order, place), place.path.clone());
         let read = self.blocking(show, move |progress| {
             let (storage, key) = access.open()?;
             Repository::open(storage, &key)?.restore_path(&snapshot, &path, &into, progress)
@@ -87,7 +87,7 @@ impl DataWorker {
         show: ShowProgress<'_>,
         work: impl FnOnce(&Progress) -> Result<T, Error> + Send + 'static,
     ) -> Result<T, String> {
-        let (env, hold) = (&self.links.env, Watched::default());
+        let (env, hold) = (&self.links.env, CancelGuard::default());
         let (own, seen) = (hold.progress(), hold.progress());
         let counts = || show(seen.done_bytes.load(Relaxed), seen.total_bytes.load(Relaxed));
         let done = watched(env, counts, env.spawn_waiting("backup", move || work(&own))).await;

@@ -11,7 +11,7 @@ use std::io::{BufWriter, Write};
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
-use skep_backup::{About, Error, Owner, Progress, Repository, Snapshot, Target, TargetKey};
+use skep_backup::{Error, Owner, Progress, Repository, Snapshot, SnapshotMetadata, Target, TargetKey};
 use skep_image::ImageStore;
 use skep_model::{BackupTarget, Retention};
 
@@ -142,7 +142,8 @@ impl SwarmBackup {
         write(&mut file)?;
         file.flush().map_err(local)?;
         tags.push(self.owner.tag());
-        let about = About { time: self.time, hostname: self.hostname.clone(), name: "swarm".into(), tags };
+        let about =
+            SnapshotMetadata { time: self.time, hostname: self.hostname.clone(), name: "swarm".into(), tags };
         Ok(repository.backup(directory.path(), &about, progress)?.snapshot.id)
     }
 }

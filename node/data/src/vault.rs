@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Weak;
 
 use async_trait::async_trait;
-use skep_backup::{Address, BucketSigner, Error, Owner, Progress, Signer, Target, TargetKey, Watched};
+use skep_backup::{Address, BucketSigner, CancelGuard, Error, Owner, Progress, Signer, Target, TargetKey};
 use skep_engine::SwarmImages;
 use skep_image::ImageStore;
 use skep_manager::backups::{Vault, Verification};
@@ -63,7 +63,7 @@ impl Vault for SwarmVault {
             scratch: self.scratch.clone(),
         };
         let (address, key, runtime, hold) =
-            (address_of(target), key_of(target), Handle::current(), Watched::default());
+            (address_of(target), key_of(target), Handle::current(), CancelGuard::default());
         let progress = hold.progress();
         let saved = self
             .env
@@ -74,7 +74,7 @@ impl Vault for SwarmVault {
 
     async fn verify(&self, target: &BackupTarget) -> Result<Verification, String> {
         let (address, key, runtime, hold) =
-            (address_of(target), key_of(target), Handle::current(), Watched::default());
+            (address_of(target), key_of(target), Handle::current(), CancelGuard::default());
         let progress = hold.progress();
         let read = self
             .env

@@ -12,18 +12,18 @@ use crate::guard;
 use crate::preallocation::Preallocation;
 
 /// The open database, shared by all its handles.
-pub(crate) struct Store {
+pub(crate) struct OpenDatabase {
     pub(crate) directory: PathBuf,
     pub(crate) sled: sled::Db,
     /// A second descriptor of sled's file. Syncing it writes the whole file to disk, whoever wrote the data.
     file: File,
     blobs: Mutex<Blobs>,
-    progress: Mutex<Progress>,
+    progress: Mutex<CommitProgress>,
     synced: Condvar,
 }
 
 #[derive(Default)]
-struct Progress {
+struct CommitProgress {
     preallocation: Preallocation,
     /// Number of writes so far.
     written: u64,
@@ -35,7 +35,7 @@ struct Progress {
     failed: Option<String>,
 }
 
-impl Store {
+impl OpenDatabase {
     pub(crate) fn new(directory: PathBuf, sled: sled::Db, file: File) -> Self {
         let blobs = Mutex::new(Blobs::new(&directory));
         Self { directory, sled, file, blobs, progress: Mutex::default(), synced: Condvar::new() }
@@ -90,7 +90,7 @@ impl Store {
         blobs.sync(listed).and_then(|()| self.file.sync_data()).map_err(failed)
     }
 
-    fn check(&self, progress: &Progress) -> Result<(), Error> {
+    fn check(&self, progress: &CommitProgress) -> Result<(), Error> {
         match &progress.failed {
             Some(cause) => Err(Error::Stopped { directory: self.directory.clone(), cause: cause.clone() }),
             None => Ok(()),
@@ -98,6 +98,6 @@ impl Store {
     }
 }
 
-fn fail(progress: &mut Progress, error: &Error) {
+fn fail(progress: &mut CommitProgress, error: &Error) {
     progress.failed.get_or_insert_with(|| error.to_string());
 }

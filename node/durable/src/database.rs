@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::commit::Store;
+use crate::commit::OpenDatabase;
 use crate::error::Error;
 use crate::guard;
 use crate::reserve;
@@ -25,7 +25,7 @@ const CACHE_BYTES: u64 = 16 << 20;
 /// tree are dropped.
 #[derive(Clone)]
 pub struct Database {
-    store: Arc<Store>,
+    store: Arc<OpenDatabase>,
 }
 
 impl std::fmt::Debug for Database {
@@ -59,7 +59,7 @@ impl Database {
         let io = |source| Error::Io { directory: directory.to_path_buf(), source };
         let sled = open_sled(directory)?;
         let file = File::options().read(true).write(true).open(directory.join("db")).map_err(io)?;
-        let store = Store::new(directory.to_path_buf(), sled, file);
+        let store = OpenDatabase::new(directory.to_path_buf(), sled, file);
         // A killed process may have left writes that are only in the kernel's page cache. They must be on
         // disk before anybody reads them.
         store.sync()?;

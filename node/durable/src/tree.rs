@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::batch::Batch;
-use crate::commit::Store;
+use crate::commit::OpenDatabase;
 use crate::error::Error;
 use crate::pieces;
 
@@ -13,7 +13,7 @@ pub type Pair = (Vec<u8>, Vec<u8>);
 /// A set of keys in byte order, with their values. Every write that returned `Ok` is durable.
 #[derive(Clone)]
 pub struct Tree {
-    store: Arc<Store>,
+    store: Arc<OpenDatabase>,
     inner: sled::Tree,
 }
 
@@ -26,7 +26,7 @@ impl std::fmt::Debug for Tree {
 }
 
 impl Tree {
-    pub(crate) fn new(store: Arc<Store>, inner: sled::Tree) -> Self {
+    pub(crate) fn new(store: Arc<OpenDatabase>, inner: sled::Tree) -> Self {
         Self { store, inner }
     }
 

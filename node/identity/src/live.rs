@@ -12,19 +12,19 @@ use crate::{IdentityError, NodeIdentity};
 /// as a server. Open connections continue. Clones share the same identity.
 #[derive(Clone, Debug)]
 pub struct LiveIdentity {
-    current: Arc<ArcSwap<Configured>>,
+    current: Arc<ArcSwap<IdentityWithTls>>,
 }
 
 /// An identity with its prepared TLS settings.
 #[derive(Debug)]
-struct Configured {
+struct IdentityWithTls {
     version: u64,
     identity: NodeIdentity,
     server: Arc<ServerConfig>,
     client: Arc<ClientConfig>,
 }
 
-impl Configured {
+impl IdentityWithTls {
     fn new(version: u64, identity: NodeIdentity) -> Result<Self, IdentityError> {
         let (server, client) = (server_config(&identity)?, client_config(&identity)?);
         Ok(Self { version, identity, server, client })
@@ -37,7 +37,7 @@ impl LiveIdentity {
     /// # Errors
     /// When the identity cannot be used.
     pub fn new(identity: NodeIdentity) -> Result<Self, IdentityError> {
-        let first = Configured::new(1, identity)?;
+        let first = IdentityWithTls::new(1, identity)?;
         Ok(Self { current: Arc::new(ArcSwap::from_pointee(first)) })
     }
 
@@ -57,7 +57,7 @@ impl LiveIdentity {
     /// # Errors
     /// When the new identity cannot be used. The previous one stays in use.
     pub fn set(&self, identity: NodeIdentity) -> Result<(), IdentityError> {
-        let next = Configured::new(self.version() + 1, identity)?;
+        let next = IdentityWithTls::new(self.version() + 1, identity)?;
         self.current.store(Arc::new(next));
         Ok(())
     }

@@ -23,7 +23,7 @@ use tokio_rustls::server::TlsStream;
 use tonic::transport::server::Connected;
 use tonic::transport::{Channel, Endpoint};
 
-use crate::gathered::Gathered;
+use crate::coalescing::CoalescingStream;
 use crate::{IdentityError, LiveIdentity, NodeIdentity, Peer};
 
 /// How often an idle connection is probed, to notice a peer that is gone.
@@ -112,7 +112,7 @@ pub(crate) fn connected(
         async move {
             let stream = TcpStream::connect(address).await?;
             stream.set_nodelay(true)?;
-            let stream = Gathered::new(connector.connect(server, stream).await?);
+            let stream = CoalescingStream::new(connector.connect(server, stream).await?);
             Ok::<_, std::io::Error>(TokioIo::new(stream))
         }
     });
@@ -161,7 +161,7 @@ pub struct TlsPeer {
 /// A connection on the server's side, together with its peer.
 #[derive(Debug)]
 pub struct TlsConnection {
-    stream: Gathered<TlsStream<TcpStream>>,
+    stream: CoalescingStream<TlsStream<TcpStream>>,
     peer: TlsPeer,
     for_raft: bool,
 }
@@ -174,7 +174,7 @@ impl TlsConnection {
         let address = stream.get_ref().0.peer_addr().ok().map(|address| address.ip());
         let for_raft = stream.get_ref().1.alpn_protocol() == Some(RAFT_PROTOCOL)
             && peer.is_some_and(|peer| peer.role == NodeRole::Manager);
-        Self { stream: Gathered::new(stream), peer: TlsPeer { peer, address }, for_raft }
+        Self { stream: CoalescingStream::new(stream), peer: TlsPeer { peer, address }, for_raft }
     }
 
     /// Whether a manager has opened it with [`raft_channel`].

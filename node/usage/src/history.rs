@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use skep_rest::{Load, UsageHistory};
 
-use crate::record::{Record, key};
+use crate::record::{UsageSample, key};
 use crate::ring::Ring;
 use crate::window::{DAY, DAY_STEP, Plot, RECENT, RECENT_STEP};
 use crate::{Reading, Subject, Window};
@@ -50,7 +50,7 @@ impl History {
     pub fn add(&mut self, reading: Reading, now: u64) -> io::Result<()> {
         let records = self.last.as_ref().map(|before| records(before, &reading, now)).unwrap_or_default();
         self.last = Some(reading);
-        let Some(&Record { seconds, until, .. }) = records.first() else { return Ok(()) };
+        let Some(&UsageSample { seconds, until, .. }) = records.first() else { return Ok(()) };
         for record in &records {
             let sum = self.open.entry((record.container, record.service)).or_default();
             *sum = sum.plus(record.load, seconds.into());
@@ -63,11 +63,11 @@ impl History {
         closed.map_or(Ok(()), |records| self.day.append(&records))
     }
 
-    fn close(&mut self, until: u32) -> Vec<Record> {
+    fn close(&mut self, until: u32) -> Vec<UsageSample> {
         let seconds = std::mem::take(&mut self.open_seconds);
         let mean = |sum| Load::default().plus(sum, 1.0 / f32::from(seconds));
         let record =
-            |((container, service), sum)| Record { until, seconds, container, service, load: mean(sum) };
+            |((container, service), sum)| UsageSample { until, seconds, container, service, load: mean(sum) };
         std::mem::take(&mut self.open).into_iter().map(record).collect()
     }
 
@@ -88,11 +88,11 @@ fn stretch(containers: usize) -> u64 {
 }
 
 /// The node's record, and then those of its containers.
-fn records(before: &Reading, reading: &Reading, now: u64) -> Vec<Record> {
+fn records(before: &Reading, reading: &Reading, now: u64) -> Vec<UsageSample> {
     let seconds = (reading.at.saturating_sub(before.at).as_secs_f32().round() as u16).max(1);
     let until = u32::try_from(now).unwrap_or(u32::MAX);
-    let node = Record { until, seconds, container: 0, service: 0, load: reading.node_load(before) };
-    let containers = reading.container_loads(before).map(|(id, container, load)| Record {
+    let node = UsageSample { until, seconds, container: 0, service: 0, load: reading.node_load(before) };
+    let containers = reading.container_loads(before).map(|(id, container, load)| UsageSample {
         container: key(id),
         service: key(&container.service),
         load,

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::record::{Record, key};
+use crate::record::{UsageSample, key};
 use crate::{ContainerReading, Counters, History, Reading, Subject, Window};
 
 const START: u64 = 1_800_000_000;
@@ -88,7 +88,7 @@ fn any_window_is_answered_or_refused() {
 fn the_stored_form_stays_as_it_is() {
     let load = skep_rest::Load::from_array(std::array::from_fn(|at| at as f32));
     let mut bytes = Vec::new();
-    Record { until: 1, seconds: 2, container: key("a"), service: 3, load }.encode(&mut bytes);
+    UsageSample { until: 1, seconds: 2, container: key("a"), service: 3, load }.encode(&mut bytes);
     let text: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
     assert_eq!(
         text,

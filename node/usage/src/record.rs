@@ -1,4 +1,4 @@
-//! One load as it is stored: the fields of [`Record`] in their order, little-endian, and then the lower half of their
+//! One load as it is stored: the fields of [`UsageSample`] in their order, little-endian, and then the lower half of their
 //! CRC-32.
 
 use skep_rest::Load;
@@ -8,7 +8,7 @@ pub(crate) const RECORD_BYTES: usize = 64;
 
 /// What the node or one container used in some seconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub(crate) struct Record {
+pub(crate) struct UsageSample {
     /// When they ended, in seconds since 1970.
     pub(crate) until: u32,
     pub(crate) seconds: u16,
@@ -25,7 +25,7 @@ pub(crate) fn key(id: &str) -> u64 {
     if id.is_empty() { 0 } else { id.bytes().fold(0xcbf2_9ce4_8422_2325, step) }
 }
 
-impl Record {
+impl UsageSample {
     pub(crate) fn encode(&self, out: &mut Vec<u8>) {
         let start = out.len();
         out.extend(self.until.to_le_bytes());

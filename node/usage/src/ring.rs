@@ -8,7 +8,7 @@ use std::io::{self, BufReader, ErrorKind, Read};
 use std::os::unix::fs::FileExt;
 use std::path::PathBuf;
 
-use crate::record::{RECORD_BYTES, Record};
+use crate::record::{RECORD_BYTES, UsageSample};
 
 #[derive(Debug)]
 pub(crate) struct Ring {
@@ -18,7 +18,7 @@ pub(crate) struct Ring {
 }
 
 impl Ring {
-    pub(crate) fn append(&self, mut records: &[Record]) -> io::Result<()> {
+    pub(crate) fn append(&self, mut records: &[UsageSample]) -> io::Result<()> {
         let file =
             fs::OpenOptions::new().read(true).write(true).create(true).truncate(false).open(&self.path)?;
         let mut header = [0; 4];
@@ -35,7 +35,7 @@ impl Ring {
     }
 
     /// Visits all undamaged records, in no order.
-    pub(crate) fn each(&self, mut visit: impl FnMut(Record)) -> io::Result<()> {
+    pub(crate) fn each(&self, mut visit: impl FnMut(UsageSample)) -> io::Result<()> {
         let mut file = match File::open(&self.path) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
             opened => BufReader::with_capacity(1024 * RECORD_BYTES, opened?),
@@ -44,7 +44,7 @@ impl Ring {
         let mut bytes = [0; RECORD_BYTES];
         ignore_end((0..self.capacity).try_for_each(|_| {
             file.read_exact(&mut bytes)?;
-            Record::decode(&bytes).into_iter().for_each(&mut visit);
+            UsageSample::decode(&bytes).into_iter().for_each(&mut visit);
             Ok(())
         }))
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use skep_rest::{Load, UsageHistory};
 
-use crate::record::{Record, key};
+use crate::record::{UsageSample, key};
 
 /// How long details are kept.
 pub(crate) const RECENT: u64 = 15 * 60;
@@ -77,14 +77,14 @@ impl Window {
 pub(crate) struct Plot {
     window: Window,
     /// Which key of a record counts, and the value that it must have.
-    wanted: (fn(&Record) -> u64, u64),
+    wanted: (fn(&UsageSample) -> u64, u64),
     /// The subject's load for each time that the node has measured, by the end and length of that time.
     loads: BTreeMap<(u32, u16), Load>,
 }
 
 impl Plot {
     pub(crate) fn new(subject: &Subject, window: Window) -> Self {
-        let wanted: (fn(&Record) -> u64, u64) = match subject {
+        let wanted: (fn(&UsageSample) -> u64, u64) = match subject {
             Subject::Node => (|record| record.container, 0),
             Subject::Container(id) => (|record| record.container, key(id)),
             Subject::Service(id) => (|record| record.service, key(id)),
@@ -92,7 +92,7 @@ impl Plot {
         Self { window, wanted, loads: BTreeMap::new() }
     }
 
-    pub(crate) fn add(&mut self, record: &Record) {
+    pub(crate) fn add(&mut self, record: &UsageSample) {
         let is_wanted = (self.wanted.0)(record) == self.wanted.1;
         let is_inside = || self.window.shares(record.until, record.seconds).next().is_some();
         if (is_wanted || record.container == 0) && is_inside() {

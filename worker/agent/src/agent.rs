@@ -14,7 +14,7 @@ use crate::restart_notice::RestartNotice;
 use crate::session;
 use crate::storage::{StorageError, TaskStorage};
 use crate::table_writer::TableWriter;
-use crate::task_manager::Shared;
+use crate::task_manager::TaskContext;
 use crate::tasks::Tasks;
 use crate::writers::Stopping;
 
@@ -82,7 +82,7 @@ impl Agent {
         let tables = TableWriter::new();
         let writing = tables.clone().write(env.clone(), Arc::clone(&storage));
         let _writing = env.spawn("endpoint tables", writing);
-        let shared = Shared {
+        let shared = TaskContext {
             env,
             executor,
             storage,
@@ -107,7 +107,7 @@ impl Agent {
 }
 
 /// Restores the network and the tasks from disk, whether or not a manager can be reached.
-async fn resume(shared: &Shared, tasks: &mut Tasks) -> Result<(), StorageError> {
+async fn resume(shared: &TaskContext, tasks: &mut Tasks) -> Result<(), StorageError> {
     let mut stored = shared.storage.load().await?;
     if let Some(table) = stored.endpoints {
         match shared.executor.apply_endpoints(&table).await {
@@ -123,7 +123,7 @@ async fn resume(shared: &Shared, tasks: &mut Tasks) -> Result<(), StorageError> 
 }
 
 async fn keep_session(
-    shared: &Shared,
+    shared: &TaskContext,
     managers: &dyn Managers,
     current: &Latest<Option<Arc<dyn Manager>>>,
     tasks: &mut Tasks,

@@ -6,14 +6,14 @@ use skep_model::RelayedCall;
 use skep_runtime::Duplex;
 
 use crate::manager::Manager;
-use crate::task_manager::Shared;
+use crate::task_manager::TaskContext;
 
 /// Maximum number of messages queued in each direction.
 const PIECES_QUEUED: usize = 16;
 
 /// Answers a call in a task of its own. The line between executor and manager closes when either of them
 /// ends.
-pub(crate) fn serve(shared: &Shared, manager: &Arc<dyn Manager>, asked: RelayedCall) {
+pub(crate) fn serve(shared: &TaskContext, manager: &Arc<dyn Manager>, asked: RelayedCall) {
     let (own, there) = Duplex::new(PIECES_QUEUED);
     let (manager, executor) = (Arc::clone(manager), Arc::clone(&shared.executor));
     let answer = async move {

@@ -3,7 +3,7 @@
 use skep_model::{Checkup, NodeReport, SessionId};
 
 use crate::manager::{Manager, SessionError};
-use crate::task_manager::Shared;
+use crate::task_manager::TaskContext;
 
 /// Sends reports until the manager no longer knows the session. Other errors do not end the session: an older
 /// manager has no use for the reports, and managers repeat a checkup that they still need.
@@ -11,7 +11,7 @@ use crate::task_manager::Shared;
 /// `asked_before` is the version of the last checkup request from earlier sessions. That one has been
 /// answered or nobody waits for it any more.
 pub(crate) async fn diagnose(
-    shared: &Shared,
+    shared: &TaskContext,
     manager: &dyn Manager,
     session: SessionId,
     asked_before: u64,
@@ -43,7 +43,7 @@ pub(crate) async fn diagnose(
 }
 
 async fn check(
-    shared: &Shared,
+    shared: &TaskContext,
     manager: &dyn Manager,
     session: SessionId,
     checkup: &Checkup,

@@ -7,11 +7,11 @@ use skep_runtime::Latest;
 use skep_wire::SessionUpdate;
 
 use crate::manager::{Manager, SessionError};
-use crate::task_manager::Shared;
+use crate::task_manager::TaskContext;
 
 /// The lease during one session.
 pub(crate) struct Lease<'a> {
-    shared: &'a Shared,
+    shared: &'a TaskContext,
     manager: &'a dyn Manager,
     session: SessionId,
     /// The tasks that need it, as far as this session has named them.
@@ -19,7 +19,7 @@ pub(crate) struct Lease<'a> {
 }
 
 impl<'a> Lease<'a> {
-    pub(crate) fn new(shared: &'a Shared, manager: &'a dyn Manager, session: SessionId) -> Self {
+    pub(crate) fn new(shared: &'a TaskContext, manager: &'a dyn Manager, session: SessionId) -> Self {
         Self { shared, manager, session, tasks: Latest::new(BTreeSet::new()) }
     }
 
@@ -51,7 +51,7 @@ impl<'a> Lease<'a> {
 
     /// The lease counts from the question, because the answer may have been under way for long.
     async fn renew(&self) -> Result<(), SessionError> {
-        let Shared { env, executor, outbox, .. } = self.shared;
+        let TaskContext { env, executor, outbox, .. } = self.shared;
         let asked = env.uptime();
         self.manager.heartbeat(self.session, outbox.endpoints_version()).await?;
         executor.renew_lease(env.uptime().saturating_sub(asked)).await;

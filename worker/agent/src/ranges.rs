@@ -6,7 +6,7 @@ use std::time::Duration;
 use skep_model::{HostRanges, SessionId};
 
 use crate::manager::{Manager, SessionError};
-use crate::task_manager::Shared;
+use crate::task_manager::TaskContext;
 
 /// Time between two looks at the host.
 const PERIOD: Duration = Duration::from_secs(5);
@@ -19,13 +19,13 @@ const REMEMBERED: usize = 12;
 /// Reports whatever differs from `greeted`, the ranges with which the session was opened. Never ends: the session
 /// does not depend on it, and older managers do not know the call.
 pub(crate) async fn report_ranges(
-    shared: &Shared,
+    shared: &TaskContext,
     manager: &dyn Manager,
     session: SessionId,
     greeted: Option<HostRanges>,
 ) -> SessionError {
     let Some(mut reported) = greeted else { return std::future::pending().await };
-    let (mut recent, mut pause) = (Recent(VecDeque::from([reported.clone()])), PERIOD);
+    let (mut recent, mut pause) = (RecentRanges(VecDeque::from([reported.clone()])), PERIOD);
     loop {
         shared.env.sleep(pause).await;
         let began = shared.env.uptime();
@@ -41,9 +41,9 @@ pub(crate) async fn report_ranges(
 }
 
 /// What the last looks have shown, oldest first.
-struct Recent(VecDeque<HostRanges>);
+struct RecentRanges(VecDeque<HostRanges>);
 
-impl Recent {
+impl RecentRanges {
     /// Adds a look, and returns everything that is remembered.
     fn with(&mut self, seen: HostRanges) -> HostRanges {
         if self.0.len() >= REMEMBERED {
@@ -61,7 +61,7 @@ mod tests {
 
     #[test]
     fn a_route_that_flaps_is_no_change_and_one_that_is_gone_is_forgotten() {
-        let (up, mut recent) = (HostRanges::new([], "10.8.0.0/24".parse()), Recent(VecDeque::new()));
+        let (up, mut recent) = (HostRanges::new([], "10.8.0.0/24".parse()), RecentRanges(VecDeque::new()));
         for _ in 0..3 {
             assert_eq!(recent.with(up.clone()), up);
             (1..REMEMBERED).for_each(|_| assert_eq!(recent.with(HostRanges::default()), up));

@@ -9,13 +9,13 @@ use crate::storage::{StorageError, TaskStorage};
 
 /// Assignments on their way to the disk. What a full disk does not accept stays in memory. It must not
 /// prevent tasks from being stopped, because that frees space.
-pub(crate) struct Records {
+pub(crate) struct AssignmentWriter {
     storage: Arc<dyn TaskStorage>,
     /// Changes that are not on disk yet; none for a deleted task.
     waiting: BTreeMap<TaskId, Option<TaskAssignment>>,
 }
 
-impl Records {
+impl AssignmentWriter {
     pub(crate) fn new(storage: Arc<dyn TaskStorage>) -> Self {
         Self { storage, waiting: BTreeMap::new() }
     }

@@ -13,11 +13,11 @@ const PASSING: Duration = Duration::from_millis(20);
 /// reports, not outdated ones.
 #[derive(Clone, Debug)]
 pub(crate) struct Outbox {
-    waiting: Latest<Waiting>,
+    waiting: Latest<PendingReports>,
 }
 
 #[derive(Clone, Debug, Default)]
-struct Waiting {
+struct PendingReports {
     statuses: BTreeMap<TaskId, TaskStatus>,
     /// Version of the endpoint table in use, to be reported to managers.
     endpoints_version: u64,
@@ -39,7 +39,7 @@ fn is_passing(status: &TaskStatus) -> bool {
 
 impl Outbox {
     pub(crate) fn new() -> Self {
-        Self { waiting: Latest::new(Waiting::default()) }
+        Self { waiting: Latest::new(PendingReports::default()) }
     }
 
     /// Adds a new status of a task, replacing an older one.
@@ -79,8 +79,9 @@ impl Outbox {
     /// them, so that tasks that start together are reported together, and once.
     pub(crate) async fn next(&self, env: &Env) -> Batch {
         self.waiting.until(|waiting| !waiting.statuses.is_empty() || waiting.endpoints_awaited).await;
-        let lasts =
-            |waiting: &Waiting| waiting.endpoints_awaited || !waiting.statuses.values().any(is_passing);
+        let lasts = |waiting: &PendingReports| {
+            waiting.endpoints_awaited || !waiting.statuses.values().any(is_passing)
+        };
         // After that time, the states so far are reported.
         let _ = env.timeout(PASSING, self.waiting.until(lasts)).await;
         let waiting = self.waiting.get();

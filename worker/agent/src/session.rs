@@ -19,7 +19,7 @@ use crate::manager::{Greeting, Manager, SessionError, Updates};
 use crate::ranges::report_ranges;
 use crate::reporter::Outbox;
 use crate::storage::StorageError;
-use crate::task_manager::Shared;
+use crate::task_manager::TaskContext;
 use crate::tasks::Tasks;
 use crate::volume_orders;
 
@@ -30,7 +30,7 @@ const DISK_RETRY: Duration = Duration::from_secs(3);
 type Opened = (SessionUpdate, Updates, Option<HostRanges>);
 
 /// Runs a session until it ends, and returns the reason.
-pub(crate) async fn run(shared: &Shared, manager: Arc<dyn Manager>, tasks: &mut Tasks) -> SessionError {
+pub(crate) async fn run(shared: &TaskContext, manager: Arc<dyn Manager>, tasks: &mut Tasks) -> SessionError {
     let asked = shared.checkup.get_versioned().0;
     match open_in_turn(shared, &*manager).await {
         Err(error) => error,
@@ -59,7 +59,7 @@ pub(crate) async fn run(shared: &Shared, manager: Arc<dyn Manager>, tasks: &mut 
 }
 
 /// Asks until it is this node's turn. The leader lets each request wait before it says that it is busy.
-async fn open_in_turn(shared: &Shared, manager: &dyn Manager) -> Result<Opened, SessionError> {
+async fn open_in_turn(shared: &TaskContext, manager: &dyn Manager) -> Result<Opened, SessionError> {
     loop {
         match open(shared, manager).await {
             // Readers learn that managers are not silent, and so do not call them to ask why.
@@ -69,7 +69,7 @@ async fn open_in_turn(shared: &Shared, manager: &dyn Manager) -> Result<Opened, 
     }
 }
 
-async fn open(shared: &Shared, manager: &dyn Manager) -> Result<Opened, SessionError> {
+async fn open(shared: &TaskContext, manager: &dyn Manager) -> Result<Opened, SessionError> {
     let unreachable = |error: &dyn std::fmt::Display| SessionError::Unreachable(error.to_string());
     let description = shared.executor.describe().await?;
     let first = async {
@@ -92,7 +92,7 @@ async fn tell_clock(manager: &dyn Manager, session: SessionId, clock: Timestamp)
 }
 
 async fn follow(
-    shared: &Shared,
+    shared: &TaskContext,
     manager: &Arc<dyn Manager>,
     lease: &Lease<'_>,
     tasks: &mut Tasks,
@@ -123,7 +123,7 @@ async fn follow(
 
 /// Waits for the next update. Meanwhile it retries writes that the disk refused.
 async fn next_update(
-    shared: &Shared,
+    shared: &TaskContext,
     tasks: &mut Tasks,
     updates: &mut Updates,
 ) -> Option<Result<SessionUpdate, SessionError>> {
@@ -143,7 +143,11 @@ async fn next_update(
 /// Applies an update in this order: network, disk, tasks. A task that stops must not get new connections, and
 /// one that starts needs its networks. Only tasks wait for the disk, otherwise endpoint tables in quick
 /// succession would queue behind it.
-async fn apply(shared: &Shared, tasks: &mut Tasks, mut update: SessionUpdate) -> Result<(), ControllerError> {
+async fn apply(
+    shared: &TaskContext,
+    tasks: &mut Tasks,
+    mut update: SessionUpdate,
+) -> Result<(), ControllerError> {
     if let Some(view) = update.swarm {
         shared.swarm.set(Some(view));
     }
@@ -185,7 +189,7 @@ async fn apply(shared: &Shared, tasks: &mut Tasks, mut update: SessionUpdate) ->
 
 /// Rejects a new task whose assignment could not be written to disk, so that managers place it on another
 /// node. A task that is to stop needs no disk space and is accepted.
-fn refusal(shared: &Shared, assignment: &TaskAssignment, error: &StorageError) -> Option<TaskStatus> {
+fn refusal(shared: &TaskContext, assignment: &TaskAssignment, error: &StorageError) -> Option<TaskStatus> {
     (assignment.desired <= TaskState::Complete).then(|| TaskStatus {
         state: TaskState::Rejected,
         at: shared.env.now(),

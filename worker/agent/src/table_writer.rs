@@ -16,11 +16,11 @@ const RETRY: Duration = Duration::from_secs(1);
 /// starts while no manager can be reached. Tables that arrive during a write are merged and written together.
 #[derive(Clone, Debug)]
 pub(crate) struct TableWriter {
-    waiting: Latest<Waiting>,
+    waiting: Latest<PendingTable>,
 }
 
 #[derive(Clone, Debug, Default)]
-struct Waiting {
+struct PendingTable {
     /// Changes that are not on disk yet, merged into one table.
     table: Option<EndpointTable>,
     writing: bool,
@@ -28,7 +28,7 @@ struct Waiting {
 
 impl TableWriter {
     pub(crate) fn new() -> Self {
-        Self { waiting: Latest::new(Waiting::default()) }
+        Self { waiting: Latest::new(PendingTable::default()) }
     }
 
     /// Queues a whole or partial table for writing.

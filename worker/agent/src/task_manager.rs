@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use skep_executor::{Controller, ControllerError, Executor, Step, next_step};
+use skep_executor::{Controller, ControllerError, Executor, TaskAction, next_step};
 use skep_model::{Checkup, ContainerStatus, SwarmView, TaskAssignment, TaskState, TaskStatus};
 use skep_runtime::{Backoff, Env, Latest};
 
@@ -21,7 +21,7 @@ const RETRY_LONGEST: Duration = Duration::from_secs(10);
 
 /// State shared by all tasks of an agent.
 #[derive(Clone)]
-pub(crate) struct Shared {
+pub(crate) struct TaskContext {
     pub(crate) env: Env,
     pub(crate) executor: Arc<dyn Executor>,
     pub(crate) storage: Arc<dyn TaskStorage>,
@@ -37,7 +37,7 @@ pub(crate) struct Shared {
 
 /// Takes one task through all its states, step by step.
 pub(crate) struct TaskManager {
-    shared: Shared,
+    shared: TaskContext,
     assignment: Latest<TaskAssignment>,
     controller: Arc<dyn Controller>,
     status: TaskStatus,
@@ -48,7 +48,7 @@ impl TaskManager {
     /// Starts from `ended` if the task has ended, otherwise from the first step. Repeated steps are harmless,
     /// because each one finds what exists already.
     pub(crate) async fn new(
-        shared: Shared,
+        shared: TaskContext,
         assignment: Latest<TaskAssignment>,
         ended: Option<TaskStatus>,
     ) -> Result<Self, ControllerError> {
@@ -100,15 +100,19 @@ impl TaskManager {
     }
 
     /// Performs a step. Returns the new status, or none if there was nothing to do.
-    async fn take(&mut self, step: Step, desired: TaskState) -> Result<Option<TaskStatus>, ControllerError> {
+    async fn take(
+        &mut self,
+        step: TaskAction,
+        desired: TaskState,
+    ) -> Result<Option<TaskStatus>, ControllerError> {
         match step {
-            Step::Accept => Ok(Some(self.next(TaskState::Accepted, "accepted"))),
-            Step::Prepare => self.prepare().await.map(Some),
-            Step::Start => self.start().await.map(Some),
-            Step::Watch => self.watch().await.map(Some),
-            Step::Stop => self.stop(desired).await.map(Some),
-            Step::Remove => self.remove().await.map(|()| None),
-            Step::Rest => Ok(None),
+            TaskAction::Accept => Ok(Some(self.next(TaskState::Accepted, "accepted"))),
+            TaskAction::Prepare => self.prepare().await.map(Some),
+            TaskAction::Start => self.start().await.map(Some),
+            TaskAction::Watch => self.watch().await.map(Some),
+            TaskAction::Stop => self.stop(desired).await.map(Some),
+            TaskAction::Remove => self.remove().await.map(|()| None),
+            TaskAction::Rest => Ok(None),
         }
     }
 
@@ -271,12 +275,12 @@ impl TaskManager {
 
 /// Returns when the running step is no longer wanted. Preparing, starting and watching are only interrupted
 /// by a request to stop.
-async fn stop_wanted(assignment: &Latest<TaskAssignment>, seen: u64, step: Step) {
+async fn stop_wanted(assignment: &Latest<TaskAssignment>, seen: u64, step: TaskAction) {
     let mut seen = seen;
     loop {
         let (version, newest) = assignment.changed(seen).await;
         seen = version;
-        let interruptible = matches!(step, Step::Prepare | Step::Start | Step::Watch);
+        let interruptible = matches!(step, TaskAction::Prepare | TaskAction::Start | TaskAction::Watch);
         if interruptible && newest.desired > TaskState::Complete {
             return;
         }

@@ -6,19 +6,19 @@ use std::sync::Arc;
 use skep_model::{TaskAssignment, TaskId, TaskState, TaskStatus};
 use skep_runtime::{Latest, Task};
 
-use crate::records::Records;
-use crate::task_manager::{Shared, TaskManager};
+use crate::records::AssignmentWriter;
+use crate::task_manager::{TaskContext, TaskManager};
 
 /// The tasks that run on this node, each with its own task manager.
 pub(crate) struct Tasks {
-    shared: Shared,
-    pub(crate) records: Records,
+    shared: TaskContext,
+    pub(crate) records: AssignmentWriter,
     running: BTreeMap<TaskId, (Latest<TaskAssignment>, Task<()>)>,
 }
 
 impl Tasks {
-    pub(crate) fn new(shared: Shared) -> Self {
-        let records = Records::new(Arc::clone(&shared.storage));
+    pub(crate) fn new(shared: TaskContext) -> Self {
+        let records = AssignmentWriter::new(Arc::clone(&shared.storage));
         Self { shared, records, running: BTreeMap::new() }
     }
 
@@ -73,7 +73,7 @@ impl Tasks {
     }
 }
 
-async fn remove(shared: &Shared, assignment: &TaskAssignment) {
+async fn remove(shared: &TaskContext, assignment: &TaskAssignment) {
     let removed = async {
         let controller = shared.executor.controller(assignment).await?;
         controller.shutdown().await?;

@@ -11,13 +11,13 @@ use skep_model::{OrderReport, VolumeDuties, VolumeGroupId, VolumeOrder};
 use skep_runtime::{Latest, Task};
 
 use crate::manager::{Manager, SessionError};
-use crate::task_manager::Shared;
+use crate::task_manager::TaskContext;
 
 /// The latest report on each open order.
 pub(crate) type OrderReports = Latest<BTreeMap<u64, (VolumeGroupId, OrderReport)>>;
 
 /// Follows the node's duties. Never ends.
-pub(crate) async fn follow(shared: &Shared, worker: Option<Arc<dyn VolumeWorker>>) {
+pub(crate) async fn follow(shared: &TaskContext, worker: Option<Arc<dyn VolumeWorker>>) {
     let Some(worker) = worker else { return std::future::pending().await };
     let working = async {
         let (mut known, mut running) = ((0, None), BTreeMap::<u64, Task<()>>::new());
@@ -46,7 +46,7 @@ pub(crate) async fn follow(shared: &Shared, worker: Option<Arc<dyn VolumeWorker>
 }
 
 /// Waits for other duties than the `known` ones, which have the version of the view that they are from.
-async fn next_duties(shared: &Shared, known: &mut (u64, Option<VolumeDuties>)) -> VolumeDuties {
+async fn next_duties(shared: &TaskContext, known: &mut (u64, Option<VolumeDuties>)) -> VolumeDuties {
     loop {
         let (seen, view) = shared.swarm.changed(known.0).await;
         known.0 = seen;
@@ -68,7 +68,7 @@ async fn carry_out(worker: Arc<dyn VolumeWorker>, order: VolumeOrder, reports: O
 }
 
 /// Sends each report once in a session. Returns when that fails.
-pub(crate) async fn report(shared: &Shared, manager: &dyn Manager) -> SessionError {
+pub(crate) async fn report(shared: &TaskContext, manager: &dyn Manager) -> SessionError {
     let ((mut seen, mut reports), mut sent) = (shared.orders.get_versioned(), BTreeMap::new());
     loop {
         for (id, own) in reports.iter().filter(|(id, own)| sent.get(*id) != Some(*own)) {

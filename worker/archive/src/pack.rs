@@ -141,7 +141,7 @@ impl<W: Write> Packer<W> {
                 let size = stat.len();
                 header.set_size(size);
                 self.bytes += size;
-                self.write(header, name, b"", more, Exactly { file: content.into(), left: size })
+                self.write(header, name, b"", more, PaddedReader { file: content.into(), left: size })
             }
             FileType::Symlink => {
                 header.set_entry_type(EntryType::Symlink);
@@ -274,12 +274,12 @@ pub fn pax_time(seconds: i64, nanoseconds: i64) -> String {
 }
 
 /// As many bytes of a file as its entry has promised, whatever happens to the file meanwhile. Missing ones are zeros.
-struct Exactly {
+struct PaddedReader {
     file: File,
     left: u64,
 }
 
-impl Read for Exactly {
+impl Read for PaddedReader {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let wanted = buffer.len().min(usize::try_from(self.left).unwrap_or(usize::MAX));
         let part = buffer.get_mut(..wanted).unwrap_or_default();

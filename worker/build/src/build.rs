@@ -19,11 +19,11 @@ use crate::context_file::read_text;
 use crate::digest::Digest;
 use crate::origin::blocking;
 use crate::scratch::Scratch;
-use crate::state::State;
+use crate::state::StageState;
 use crate::tree::Tree;
 use crate::{
-    Base, BuildError, BuildHost, BuildRequest, Built, NamedContext, NewImage, Output, Platform, Progress,
-    Step, StepOutput, clock, stage,
+    Base, BuildError, BuildHost, BuildRequest, BuildStep, Built, NamedContext, NewImage, Output, Platform,
+    Progress, StepOutput, clock, stage,
 };
 
 /// What all stages of a build share.
@@ -39,7 +39,7 @@ pub(crate) struct Build<'a> {
     pub(crate) globals: Arguments,
     /// What each stage starts from.
     pub(crate) images: Vec<String>,
-    stages: Vec<OnceCell<State>>,
+    stages: Vec<OnceCell<StageState>>,
     /// The sorted indexes of the stages that the target is known to need from the start.
     needed: Vec<usize>,
     /// How many other stages were started.
@@ -141,8 +141,13 @@ impl<'a> Build<'a> {
     async fn import_caches(&mut self) {
         let request = self.request;
         for name in request.cache_from.iter().filter(|_| !request.no_cache) {
-            let step =
-                Step { id: self.next_step(), stage: "cache".into(), number: 1, total: 1, text: name.clone() };
+            let step = BuildStep {
+                id: self.next_step(),
+                stage: "cache".into(),
+                number: 1,
+                total: 1,
+                text: name.clone(),
+            };
             self.cache.output.report(Progress::Started(&step)).await;
             let fault = match self.cache.build_host.base(name, request.pull, &self.step_output(step.id)).await
             {
@@ -186,7 +191,7 @@ impl<'a> Build<'a> {
     }
 
     /// A stage after its last instruction. It is built once, whoever asks.
-    pub(crate) fn stage(&self, index: usize) -> BoxFuture<'_, Result<&State, BuildError>> {
+    pub(crate) fn stage(&self, index: usize) -> BoxFuture<'_, Result<&StageState, BuildError>> {
         async move {
             let missing = || BuildError::Refused(format!("there is no stage {index}"));
             let cell = self.stages.get(index).ok_or_else(missing)?;
@@ -195,7 +200,7 @@ impl<'a> Build<'a> {
         .boxed()
     }
 
-    async fn start(&self, index: usize) -> Result<State, BuildError> {
+    async fn start(&self, index: usize) -> Result<StageState, BuildError> {
         // Such a stage runs inside the step that asks for it, so a long chain of them would overflow the stack.
         if self.needed.binary_search(&index).is_err()
             && self.triggered.fetch_add(1, Ordering::Relaxed) >= TRIGGERED_STAGES_MAX
@@ -246,8 +251,8 @@ impl<'a> Build<'a> {
             .then(|| format!("no ARG declares these build arguments, so they do nothing: {names}"))
     }
 
-    async fn finish(&self, state: State) -> Result<String, BuildError> {
-        let State { mut image, layers, .. } = state;
+    async fn finish(&self, state: StageState) -> Result<String, BuildError> {
+        let StageState { mut image, layers, .. } = state;
         image.config.labels.extend(self.request.labels.clone());
         // The same image keeps its time, so that it has the same id again.
         let config = serde_json::to_string(&image).map_err(BuildError::build_host)?;

@@ -14,8 +14,8 @@ use crate::digest::Digest;
 use crate::mode::Mode;
 use crate::origin::{Origin, blocking};
 use crate::remote::{self, Remote};
-use crate::stage::Place;
-use crate::state::State;
+use crate::stage::StepPosition;
+use crate::state::StageState;
 use crate::transfer::Transfer;
 use crate::tree::Tree;
 use crate::{BuildError, LayerId};
@@ -25,7 +25,7 @@ use crate::{BuildError, LayerId};
 static WRITING: Semaphore = Semaphore::const_new(4);
 
 /// The parts that `COPY` and `ADD` have in common, as written.
-struct Written<'a> {
+struct CopyArguments<'a> {
     sources: &'a [String],
     files: &'a [InlineFile],
     destination: &'a str,
@@ -36,14 +36,14 @@ struct Written<'a> {
 
 pub(crate) async fn copy(
     build: &Build<'_>,
-    state: &mut State,
+    state: &mut StageState,
     copy: &Copy,
     instruction: &Instruction,
-    place: Place,
+    place: StepPosition,
 ) -> Result<String, BuildError> {
     let Copy { sources, files, destination, chown, chmod, exclude, .. } = copy;
     let written =
-        Written { sources, files, destination, chown: chown.as_ref(), chmod: chmod.as_ref(), exclude };
+        CopyArguments { sources, files, destination, chown: chown.as_ref(), chmod: chmod.as_ref(), exclude };
     let transfer = Transfer { parents: copy.parents, ..written.expand(state)? };
     if let Some(url) = transfer.sources.iter().find(|source| remote::is_url(source)) {
         return Err(BuildError::Refused(format!(
@@ -58,13 +58,13 @@ pub(crate) async fn copy(
 
 pub(crate) async fn add(
     build: &Build<'_>,
-    state: &mut State,
+    state: &mut StageState,
     add: &Add,
-    place: Place,
+    place: StepPosition,
 ) -> Result<String, BuildError> {
     let Add { sources, files, destination, chown, chmod, exclude, .. } = add;
     let written =
-        Written { sources, files, destination, chown: chown.as_ref(), chmod: chmod.as_ref(), exclude };
+        CopyArguments { sources, files, destination, chown: chown.as_ref(), chmod: chmod.as_ref(), exclude };
     let (unpack, unpack_remote) = (add.unpack != Some(false), add.unpack == Some(true));
     let transfer = Transfer { unpack, unpack_remote, ..written.expand(state)? };
     transfer.sources.iter().try_for_each(|source| remote::check(source))?;
@@ -81,8 +81,8 @@ pub(crate) async fn add(
     transfer_files(build, state, transfer, (Origin::Context, remotes), place.step).await
 }
 
-impl Written<'_> {
-    fn expand(&self, state: &State) -> Result<Transfer, BuildError> {
+impl CopyArguments<'_> {
+    fn expand(&self, state: &StageState) -> Result<Transfer, BuildError> {
         let destination = state.expand(self.destination)?;
         let last = destination.rsplit('/').next().unwrap_or_default();
         let into = matches!(last, "" | "." | "..") || self.sources.len() + self.files.len() > 1;
@@ -116,7 +116,7 @@ impl Written<'_> {
 /// Makes the layer, and returns the text for the history.
 async fn transfer_files(
     build: &Build<'_>,
-    state: &mut State,
+    state: &mut StageState,
     transfer: Transfer,
     (origin, remotes): (Origin, Vec<Remote>),
     step: usize,

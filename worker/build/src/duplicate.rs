@@ -8,12 +8,12 @@ use std::time::{Duration, UNIX_EPOCH};
 use skep_dockerfile::Access;
 
 use crate::BuildError;
-use crate::entry::{Entry, Kind};
-use crate::tree::Selected;
+use crate::entry::{EntryKind, TreeEntry};
+use crate::tree::SelectedFiles;
 
 /// Copies what was selected to a path where nothing is yet.
-pub(crate) fn write(selected: &Selected, path: &Path, owners: bool) -> Result<(), BuildError> {
-    let place = |entry: &Entry| match entry.name.as_os_str().is_empty() {
+pub(crate) fn write(selected: &SelectedFiles, path: &Path, owners: bool) -> Result<(), BuildError> {
+    let place = |entry: &TreeEntry| match entry.name.as_os_str().is_empty() {
         true => path.to_owned(),
         false => path.join(&entry.name),
     };
@@ -30,11 +30,11 @@ pub(crate) fn write(selected: &Selected, path: &Path, owners: bool) -> Result<()
     Ok(())
 }
 
-fn copy(entry: &Entry, to: &Path, owners: bool) -> std::io::Result<()> {
+fn copy(entry: &TreeEntry, to: &Path, owners: bool) -> std::io::Result<()> {
     match &entry.kind {
-        Kind::Directory => fs::create_dir(to)?,
-        Kind::Link(target) => symlink(target, to)?,
-        Kind::File => {
+        EntryKind::Directory => fs::create_dir(to)?,
+        EntryKind::Link(target) => symlink(target, to)?,
+        EntryKind::File => {
             fs::copy(&entry.path, to)?;
             let time = UNIX_EPOCH + Duration::from_secs(entry.look.time);
             // Who can't write to the file keeps the new time.
@@ -45,7 +45,7 @@ fn copy(entry: &Entry, to: &Path, owners: bool) -> std::io::Result<()> {
     }
     if owners {
         lchown(to, Some(entry.look.uid), Some(entry.look.gid))?;
-        if entry.kind == Kind::File {
+        if entry.kind == EntryKind::File {
             // A new owner takes some bits away.
             fs::set_permissions(to, Permissions::from_mode(entry.look.mode))?;
         }

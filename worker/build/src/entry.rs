@@ -11,19 +11,19 @@ const FIXED_TIME: u64 = 499_162_500;
 
 /// Something in a tree of files.
 #[derive(Debug, Clone)]
-pub(crate) struct Entry {
+pub(crate) struct TreeEntry {
     /// Its path from what was selected. Empty for that itself.
     pub(crate) name: PathBuf,
     /// Where it is on this machine.
     pub(crate) path: PathBuf,
-    pub(crate) kind: Kind,
+    pub(crate) kind: EntryKind,
     pub(crate) look: Look,
     /// The device and number of a file that has several names.
     pub(crate) number: Option<(u64, u64)>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub(crate) enum EntryKind {
     Directory,
     File,
     Link(PathBuf),
@@ -55,7 +55,7 @@ impl Look {
     }
 }
 
-impl Entry {
+impl TreeEntry {
     /// `None` for what can't be copied: sockets, pipes and devices.
     pub(crate) fn read(
         name: PathBuf,
@@ -63,11 +63,11 @@ impl Entry {
         metadata: &Metadata,
     ) -> Result<Option<Self>, BuildError> {
         let kind = if metadata.is_dir() {
-            Kind::Directory
+            EntryKind::Directory
         } else if metadata.is_symlink() {
-            Kind::Link(fs::read_link(&path).map_err(BuildError::file("read", &path))?)
+            EntryKind::Link(fs::read_link(&path).map_err(BuildError::file("read", &path))?)
         } else if metadata.is_file() {
-            Kind::File
+            EntryKind::File
         } else {
             return Ok(None);
         };
@@ -76,7 +76,7 @@ impl Entry {
     }
 
     pub(crate) fn is_directory(&self) -> bool {
-        self.kind == Kind::Directory
+        self.kind == EntryKind::Directory
     }
 }
 

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use tar::{EntryType, Header};
 
 use crate::attributes::{self, Attributes};
-use crate::entry::{Entry, Kind, Look};
+use crate::entry::{EntryKind, Look, TreeEntry};
 use crate::{BuildError, rooted};
 
 /// Names with this start mean deleted files in a layer.
@@ -120,7 +120,7 @@ impl Layer {
     /// same file stay such.
     pub(crate) fn copy(
         &mut self,
-        entry: &Entry,
+        entry: &TreeEntry,
         look: Look,
         path: &Path,
         of_image: bool,
@@ -136,9 +136,9 @@ impl Layer {
             self.firsts.insert(path.to_owned(), number);
         }
         match &entry.kind {
-            Kind::Directory => self.dir(path, look, true).map(drop),
-            Kind::Link(target) => self.link(path, EntryType::Symlink, target, look),
-            Kind::File => {
+            EntryKind::Directory => self.dir(path, look, true).map(drop),
+            EntryKind::Link(target) => self.link(path, EntryType::Symlink, target, look),
+            EntryKind::File => {
                 let opened = File::open(&entry.path).and_then(|file| Ok((file.metadata()?.len(), file)));
                 let (size, file) = opened.map_err(BuildError::file("read", &entry.path))?;
                 if of_image {
@@ -169,7 +169,7 @@ impl Layer {
         self.archive.begin()?.append_pax_extensions(records).map_err(BuildError::file("copy", path))?;
         let mut header = header(EntryType::Regular, look);
         header.set_size(size);
-        let exact = Exact { content: content.take(size), left: size };
+        let exact = ExactReader { content: content.take(size), left: size };
         self.archive.begin()?.append_data(&mut header, &place, exact).map_err(BuildError::file("copy", path))
     }
 
@@ -264,12 +264,12 @@ impl Archive {
 }
 
 /// Fails if a file ends too early, because the archive would be broken.
-struct Exact<R> {
+struct ExactReader<R> {
     content: std::io::Take<R>,
     left: u64,
 }
 
-impl<R: Read> Read for Exact<R> {
+impl<R: Read> Read for ExactReader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> std::io::Result<usize> {
         let read = self.content.read(buffer)?;
         self.left = self.left.saturating_sub(read as u64);

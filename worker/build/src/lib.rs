@@ -50,6 +50,6 @@ pub use build_host::{Base, BuildHost, Download, LayerId, MountSource, NewImage, 
 pub use context_file::{decode_file, read_dockerfile};
 pub use error::BuildError;
 pub use keyring::Keyring;
-pub use output::{Channel, Output, Progress, Step, StepOutput};
+pub use output::{BuildStep, Channel, Output, Progress, StepOutput};
 pub use request::{BuildRequest, Built, NamedContext, Platform, Secret};
 pub use skep_dockerfile::{Network, Position, Problem};

@@ -6,12 +6,12 @@ use crate::BuildError;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Mode {
     Fixed(u32),
-    Changes(Vec<Change>),
+    Changes(Vec<ModeClause>),
 }
 
 /// Such as `go-w`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Change {
+pub(crate) struct ModeClause {
     who: String,
     action: char,
     rights: String,
@@ -39,16 +39,16 @@ impl Mode {
     }
 }
 
-fn change(text: &str) -> Option<Change> {
+fn change(text: &str) -> Option<ModeClause> {
     let at = text.find(['+', '-', '='])?;
     let (who, rest) = text.split_at_checked(at)?;
     let mut rest = rest.chars();
     let (action, rights) = (rest.next()?, rest.as_str());
     let known = who.chars().all(|c| "ugoa".contains(c)) && rights.chars().all(|c| "rwxXst".contains(c));
-    known.then(|| Change { who: who.to_owned(), action, rights: rights.to_owned() })
+    known.then(|| ModeClause { who: who.to_owned(), action, rights: rights.to_owned() })
 }
 
-impl Change {
+impl ModeClause {
     fn apply(&self, mode: u32, dir: bool) -> u32 {
         let is_for = |who: char| self.who.is_empty() || self.who.contains(['a', who]);
         let (mut bits, mut all) = (0, 0);

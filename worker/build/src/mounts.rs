@@ -11,15 +11,15 @@ use crate::agent::AgentSocket;
 use crate::build::Build;
 use crate::digest::Digest;
 use crate::origin::{Origin, blocking};
-use crate::state::State;
+use crate::state::StageState;
 use crate::transfer::Transfer;
 use crate::tree::Tree;
 use crate::{BuildError, Channel, MountSource, RunMount, Secret, StepOutput, dirs, duplicate, rooted};
 
 /// The mounts of a command, before anything is mounted.
-pub(crate) struct Mounts(Vec<Planned>);
+pub(crate) struct Mounts(Vec<PlannedMount>);
 
-struct Planned {
+struct PlannedMount {
     mount: Mount,
     /// Its absolute path in the container. Empty for a secret that is only a variable.
     target: String,
@@ -29,7 +29,7 @@ struct Planned {
 
 /// Mounts that are ready for use as long as the value lives.
 #[derive(Default)]
-pub(crate) struct Prepared {
+pub(crate) struct PreparedMounts {
     pub(crate) mounts: Vec<RunMount>,
     /// The variables that hold secrets.
     pub(crate) env: Vec<(String, String)>,
@@ -38,7 +38,7 @@ pub(crate) struct Prepared {
     turns: Vec<OwnedMutexGuard<()>>,
 }
 
-impl Prepared {
+impl PreparedMounts {
     fn add_agent(&mut self, socket: AgentSocket, target: &str) {
         let target = match target {
             "" => format!("/run/buildkit/ssh_agent.{}", self.agents.len()),
@@ -59,7 +59,7 @@ impl Prepared {
 impl Mounts {
     pub(crate) async fn read(
         build: &Build<'_>,
-        state: &State,
+        state: &StageState,
         run: &Run,
         at: Position,
         (stage, output): (usize, &StepOutput<'_>),
@@ -83,7 +83,7 @@ impl Mounts {
             };
             let target = mount.target.as_deref().map_or_else(String::new, |target| state.absolute(target));
             state.budget.spend(1, target.len())?;
-            all.push(Planned { mount, target, files });
+            all.push(PlannedMount { mount, target, files });
         }
         Ok(Self(all))
     }
@@ -102,8 +102,8 @@ impl Mounts {
         &self,
         build: &Build<'_>,
         output: &StepOutput<'_>,
-    ) -> Result<Prepared, BuildError> {
-        let mut prepared = Prepared::default();
+    ) -> Result<PreparedMounts, BuildError> {
+        let mut prepared = PreparedMounts::default();
         let dirs = dirs::take(build.cache.build_host, self.caches(), &mut prepared.turns).await;
         for planned in &self.0 {
             let source = match &planned.mount.kind {

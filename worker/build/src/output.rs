@@ -11,11 +11,11 @@ pub trait Output: Send + Sync {
     async fn report(&self, progress: Progress<'_>);
 }
 
-/// Something that happened in a build. `id` is that of the [`Step`].
+/// Something that happened in a build. `id` is that of the [`BuildStep`].
 #[derive(Debug, Clone, Copy)]
 pub enum Progress<'a> {
     /// A step began.
-    Started(&'a Step),
+    Started(&'a BuildStep),
     /// The result of an earlier build is used. [`Progress::Finished`] follows.
     Cached {
         /// The step.
@@ -50,7 +50,7 @@ pub enum Channel {
 
 /// One instruction of a stage. Its text form is such as `[build 2/5] RUN make`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Step {
+pub struct BuildStep {
     /// A number that no other step of the build has.
     pub id: usize,
     /// The stage's name, or `stage-0` and so on. Empty if the file has only one stage, without a name.
@@ -63,7 +63,7 @@ pub struct Step {
     pub text: String,
 }
 
-impl Display for Step {
+impl Display for BuildStep {
     fn fmt(&self, formatter: &mut Formatter<'_>) -> fmt::Result {
         let Self { stage, number, total, text, .. } = self;
         let space = if stage.is_empty() { "" } else { " " };

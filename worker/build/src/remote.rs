@@ -4,9 +4,9 @@ use std::path::PathBuf;
 
 use crate::build::Build;
 use crate::digest::{self, Digest};
-use crate::entry::{Entry, Kind, Look};
+use crate::entry::{EntryKind, Look, TreeEntry};
 use crate::origin::blocking;
-use crate::tree::Selected;
+use crate::tree::SelectedFiles;
 use crate::{BuildError, StepOutput};
 
 /// The mode that Docker gives to a file from a web server.
@@ -22,7 +22,7 @@ pub(crate) struct Remote {
     /// Whether the Dockerfile says the digest.
     checked: bool,
     /// The file, if it had to be downloaded to find out its digest.
-    file: Option<Entry>,
+    file: Option<TreeEntry>,
 }
 
 /// Whether a source is the URL of a file.
@@ -106,7 +106,7 @@ impl Remote {
         self,
         build: &Build<'_>,
         output: &StepOutput<'_>,
-    ) -> Result<(String, Vec<Selected>), BuildError> {
+    ) -> Result<(String, Vec<SelectedFiles>), BuildError> {
         let Self { url, digest, checked, file } = self;
         let file = match file {
             Some(file) => file,
@@ -124,15 +124,16 @@ impl Remote {
                 if found == digest { file } else { return Err(changed()) }
             }
         };
-        let selected = Selected { name: PathBuf::from(name(&url)), entries: vec![file] };
+        let selected = SelectedFiles { name: PathBuf::from(name(&url)), entries: vec![file] };
         Ok((url, vec![selected]))
     }
 }
 
 /// A file that was downloaded, and its digest.
-async fn received(path: PathBuf, modified: Option<u64>) -> Result<(Entry, String), BuildError> {
+async fn received(path: PathBuf, modified: Option<u64>) -> Result<(TreeEntry, String), BuildError> {
     let look = Look { time: modified.unwrap_or(0), ..Look::new(MODE, (0, 0)) };
-    let entry = Entry { name: PathBuf::new(), path: path.clone(), kind: Kind::File, look, number: None };
+    let entry =
+        TreeEntry { name: PathBuf::new(), path: path.clone(), kind: EntryKind::File, look, number: None };
     let digest = blocking(move || digest::of_file(&path)).await?;
     Ok((entry, hex::encode(digest)))
 }

@@ -6,17 +6,17 @@ use crate::agent::AgentSocket;
 use crate::build::Build;
 use crate::digest::Digest;
 use crate::mounts::Mounts;
-use crate::stage::Place;
-use crate::state::State;
-use crate::{BuildError, MountSource, RunMount, RunRequest, Secret, Step};
+use crate::stage::StepPosition;
+use crate::state::StageState;
+use crate::{BuildError, BuildStep, MountSource, RunMount, RunRequest, Secret};
 
 /// Runs a command, and returns the text for the history.
 pub(crate) async fn run(
     build: &Build<'_>,
-    state: &mut State,
+    state: &mut StageState,
     run: &Run,
     at: Position,
-    (place, step): (Place, &Step),
+    (place, step): (StepPosition, &BuildStep),
 ) -> Result<String, BuildError> {
     if run.security == Security::Insecure {
         return Err(BuildError::Refused(
@@ -83,7 +83,7 @@ pub(crate) async fn run(
 }
 
 /// All variables of a command, except those for proxies and secrets, which make no difference to the cache.
-fn environment(state: &State) -> Vec<(String, String)> {
+fn environment(state: &StageState) -> Vec<(String, String)> {
     let args = state.args.iter().map(|(name, value)| (name.clone(), value.clone()));
     let fixed = state.image.config.env.pairs().filter(|(name, _)| !state.args.contains_key(*name));
     let fixed = fixed.map(|(name, value)| (name.to_owned(), value.to_owned()));
@@ -100,7 +100,7 @@ fn add_proxies(build: &Build<'_>, env: &mut Vec<(String, String)>) {
 }
 
 /// The arguments in scope are named before the command, after their number.
-fn history(state: &State, args: &[String]) -> String {
+fn history(state: &StageState, args: &[String]) -> String {
     let command = args.join(" ");
     if state.args.is_empty() {
         return format!("RUN {command}");

@@ -5,11 +5,11 @@ use std::time::Duration;
 use serde_json::{Map, Value, json};
 use skep_dockerfile::{Check, Command, Healthcheck, Kind, expand_words};
 
-use crate::state::State;
+use crate::state::StageState;
 use crate::{BuildError, ports};
 
 /// Applies an instruction and returns its text for the history, or `None` if it also needs files or the request.
-pub(crate) fn apply(state: &mut State, kind: &Kind) -> Result<Option<String>, BuildError> {
+pub(crate) fn apply(state: &mut StageState, kind: &Kind) -> Result<Option<String>, BuildError> {
     let text = match kind {
         Kind::Env(pairs) => format!("ENV {}", env(state, pairs)?),
         Kind::Label(pairs) => {
@@ -77,7 +77,7 @@ pub(crate) fn apply(state: &mut State, kind: &Kind) -> Result<Option<String>, Bu
     Ok(Some(text))
 }
 
-fn env(state: &mut State, pairs: &[(String, String)]) -> Result<String, BuildError> {
+fn env(state: &mut StageState, pairs: &[(String, String)]) -> Result<String, BuildError> {
     let pairs = expanded(state, pairs)?;
     for (name, value) in &pairs {
         if name.is_empty() || name.contains(['=', '\0']) || value.contains('\0') {
@@ -92,7 +92,7 @@ fn env(state: &mut State, pairs: &[(String, String)]) -> Result<String, BuildErr
 }
 
 /// All values are those from before the instruction.
-fn expanded(state: &State, pairs: &[(String, String)]) -> Result<Vec<(String, String)>, BuildError> {
+fn expanded(state: &StageState, pairs: &[(String, String)]) -> Result<Vec<(String, String)>, BuildError> {
     pairs.iter().map(|(name, value)| Ok((state.expand(name)?, state.expand(value)?))).collect()
 }
 
@@ -100,14 +100,14 @@ fn joined(pairs: &[(String, String)]) -> String {
     pairs.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join(" ")
 }
 
-fn arguments(state: &State, command: &Command) -> Vec<String> {
+fn arguments(state: &StageState, command: &Command) -> Vec<String> {
     match command {
         Command::Shell(text) => state.image.config.in_shell(text),
         Command::Exec(args) => args.clone(),
     }
 }
 
-fn expose(state: &mut State, texts: &[String]) -> Result<String, BuildError> {
+fn expose(state: &mut StageState, texts: &[String]) -> Result<String, BuildError> {
     let mut ports = Vec::new();
     for text in texts {
         for word in expand_words(text, state.escape, &|name| state.variable(name), &state.budget)? {

@@ -7,19 +7,19 @@ use crate::arguments::Scope;
 use crate::build::Build;
 use crate::image::Image;
 use crate::remote::without_logins;
-use crate::state::State;
+use crate::state::StageState;
 use crate::workdir::workdir;
-use crate::{BuildError, NamedContext, Platform, Progress, Step, copy, run as command, settings};
+use crate::{BuildError, BuildStep, NamedContext, Platform, Progress, copy, run as command, settings};
 
 /// Where an instruction runs: the index of its stage, and the number of its step.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Place {
+pub(crate) struct StepPosition {
     pub(crate) stage: usize,
     pub(crate) step: usize,
 }
 
 /// Builds a stage from its `FROM` to its last instruction.
-pub(crate) async fn run(build: &Build<'_>, index: usize) -> Result<State, BuildError> {
+pub(crate) async fn run(build: &Build<'_>, index: usize) -> Result<StageState, BuildError> {
     let Some(stage) = build.file.stages.get(index) else {
         return Err(BuildError::Refused(format!("there is no stage {index}")));
     };
@@ -31,9 +31,10 @@ pub(crate) async fn run(build: &Build<'_>, index: usize) -> Result<State, BuildE
     };
     let text = format!("FROM {image}");
     let total = 1 + stage.instructions.len();
-    let first = Step { id: build.next_step(), stage: name.clone(), number: 1, total, text: text.clone() };
+    let first =
+        BuildStep { id: build.next_step(), stage: name.clone(), number: 1, total, text: text.clone() };
     build.cache.output.report(Progress::Started(&first)).await;
-    let place = Place { stage: index, step: first.id };
+    let place = StepPosition { stage: index, step: first.id };
     let base = base(build, stage, image, place).await;
     let base = base.and_then(|state| state.pay_for_copy().map(|()| state));
     let mut state = base.map_err(|error| error.at(stage.at, &text))?;
@@ -45,7 +46,7 @@ pub(crate) async fn run(build: &Build<'_>, index: usize) -> Result<State, BuildE
             Kind::Add(_) => without_logins(&instruction.text),
             _ => instruction.text.clone(),
         };
-        let step = Step { id: build.next_step(), stage: name.clone(), number: number + 2, total, text };
+        let step = BuildStep { id: build.next_step(), stage: name.clone(), number: number + 2, total, text };
         build.cache.output.report(Progress::Started(&step)).await;
         let done = perform(build, &mut state, instruction, &step, index).await;
         done.map_err(|error| error.at(instruction.at, &step.text))?;
@@ -54,7 +55,12 @@ pub(crate) async fn run(build: &Build<'_>, index: usize) -> Result<State, BuildE
     Ok(state)
 }
 
-async fn base(build: &Build<'_>, stage: &Stage, image: &str, place: Place) -> Result<State, BuildError> {
+async fn base(
+    build: &Build<'_>,
+    stage: &Stage,
+    image: &str,
+    place: StepPosition,
+) -> Result<StageState, BuildError> {
     if image.is_empty() {
         let message =
             format!("{} is empty: give its argument a default, or a value with --build-arg", stage.image);
@@ -74,14 +80,14 @@ async fn base(build: &Build<'_>, stage: &Stage, image: &str, place: Place) -> Re
     };
     if let Some(index) = found.map_err(|problem| BuildError::Refused(problem.message))? {
         // The command of another stage counts as inherited.
-        return Ok(State { has_command: false, ..build.stage(index).await?.clone() });
+        return Ok(StageState { has_command: false, ..build.stage(index).await?.clone() });
     }
     if image == "scratch" {
-        return Ok(State::new(Vec::new(), Image::scratch(&build.request.platform), build));
+        return Ok(StageState::new(Vec::new(), Image::scratch(&build.request.platform), build));
     }
     let base = build.base(image, &build.step_output(place.step)).await?;
     let image = Image::read(image, base.config, base.layers.len())?;
-    Ok(State::new(base.layers, image, build))
+    Ok(StageState::new(base.layers, image, build))
 }
 
 /// Refuses what this node can't run.
@@ -107,7 +113,7 @@ fn check_platform(build: &Build<'_>, text: &str) -> Result<(), BuildError> {
 }
 
 /// Takes the instructions that a base image left for its users.
-fn triggers(state: &mut State, stage: &Stage) -> Result<Vec<Instruction>, BuildError> {
+fn triggers(state: &mut StageState, stage: &Stage) -> Result<Vec<Instruction>, BuildError> {
     let texts = std::mem::take(&mut state.image.config.on_build);
     let read = |text: &String| {
         let read = parse_instruction(text);
@@ -120,12 +126,12 @@ fn triggers(state: &mut State, stage: &Stage) -> Result<Vec<Instruction>, BuildE
 
 async fn perform(
     build: &Build<'_>,
-    state: &mut State,
+    state: &mut StageState,
     instruction: &Instruction,
-    step: &Step,
+    step: &BuildStep,
     stage: usize,
 ) -> Result<(), BuildError> {
-    let place = Place { stage, step: step.id };
+    let place = StepPosition { stage, step: step.id };
     let before = state.layers.len();
     let text = match &instruction.kind {
         Kind::Run(run) => command::run(build, state, run, instruction.at, (place, step)).await?,
@@ -146,7 +152,7 @@ async fn perform(
 }
 
 /// `ARG`: each default sees the arguments before it.
-fn declare(build: &Build<'_>, state: &mut State, arguments: &[Argument]) -> Result<String, BuildError> {
+fn declare(build: &Build<'_>, state: &mut StageState, arguments: &[Argument]) -> Result<String, BuildError> {
     let mut text = "ARG".to_owned();
     let outer = Some(&build.globals);
     let env = Some(&state.image.config.env);

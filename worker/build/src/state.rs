@@ -13,7 +13,7 @@ use crate::{BuildError, LayerId};
 
 /// A stage after some of its instructions.
 #[derive(Debug, Clone)]
-pub(crate) struct State {
+pub(crate) struct StageState {
     pub(crate) layers: Vec<LayerId>,
     /// A digest of how the layers came about. The keys of all later steps contain it.
     pub(crate) key: String,
@@ -27,7 +27,7 @@ pub(crate) struct State {
     pub(crate) budget: Arc<Budget>,
 }
 
-impl State {
+impl StageState {
     pub(crate) fn new(layers: Vec<LayerId>, image: Image, build: &Build<'_>) -> Self {
         let key = Digest::new("base").with_all(layers.iter().map(|layer| &layer.0)).finish();
         let (escape, budget) = (build.file.escape, Arc::clone(&build.budget));

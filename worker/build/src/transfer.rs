@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 
 use skep_dockerfile::{Ignore, Pattern};
 
-use crate::entry::{Entry, Look};
+use crate::entry::{Look, TreeEntry};
 use crate::layer::Layer;
 use crate::mode::Mode;
-use crate::tree::{Selected, Tree};
+use crate::tree::{SelectedFiles, Tree};
 use crate::{BuildError, accounts, archive, remote};
 
 /// A `COPY` or `ADD` without variables.
@@ -33,7 +33,7 @@ pub(crate) struct Transfer {
 }
 
 /// A source and what it means.
-pub(crate) type Found = Vec<(String, Vec<Selected>)>;
+pub(crate) type Found = Vec<(String, Vec<SelectedFiles>)>;
 
 impl Transfer {
     /// Finds the sources in a tree. Those on web servers stay empty.
@@ -57,7 +57,7 @@ impl Transfer {
             self.owner.as_deref().map(|owner| accounts::owner(owner, target.as_deref())).transpose()?;
         let layer = Layer::new(archive, target, owner.unwrap_or_default());
         let mut writer = Writer { transfer: self, layer, owner, keep_owners };
-        let single = |found: &&Selected| !found.is_directory();
+        let single = |found: &&SelectedFiles| !found.is_directory();
         let files = found.iter().flat_map(|(_, all)| all).filter(single).count() + self.files.len();
         let into = self.into || writer.has_directory()?;
         if files > 1 && !into && !self.parents {
@@ -108,7 +108,7 @@ impl Writer<'_> {
         Ok(there.map_or_else(|| destination.clone(), |(real, _)| Path::new("/").join(real)))
     }
 
-    fn put(&mut self, source: &str, selected: &Selected, into: bool) -> Result<(), BuildError> {
+    fn put(&mut self, source: &str, selected: &SelectedFiles, into: bool) -> Result<(), BuildError> {
         let destination = self.transfer.destination.clone();
         let Some((first, rest)) = selected.entries.split_first() else { return Ok(()) };
         let kept = self.transfer.parents.then(|| destination.join(kept(source, &selected.name)));
@@ -130,7 +130,7 @@ impl Writer<'_> {
         Ok(())
     }
 
-    fn look(&self, entry: &Entry) -> Look {
+    fn look(&self, entry: &TreeEntry) -> Look {
         let own = (entry.look.uid, entry.look.gid);
         let (uid, gid) = self.owner.unwrap_or(if self.keep_owners { own } else { (0, 0) });
         let changed =

@@ -11,7 +11,7 @@ use skep_dockerfile::Ignore;
 
 use crate::attributes::{self, Attributes};
 use crate::digest::{self, Digest};
-use crate::entry::{Entry, Kind, list};
+use crate::entry::{EntryKind, TreeEntry, list};
 use crate::{BuildError, View, rooted, wildcard};
 
 /// Files to copy from. Clones share what they know.
@@ -28,16 +28,16 @@ pub(crate) struct Tree {
 
 /// What a source of a copy means.
 #[derive(Debug)]
-pub(crate) struct Selected {
+pub(crate) struct SelectedFiles {
     /// Its path in the tree.
     pub(crate) name: PathBuf,
     /// All of it. A directory comes before what it holds. Never empty.
-    pub(crate) entries: Vec<Entry>,
+    pub(crate) entries: Vec<TreeEntry>,
 }
 
-impl Selected {
+impl SelectedFiles {
     pub(crate) fn is_directory(&self) -> bool {
-        self.entries.first().is_some_and(Entry::is_directory)
+        self.entries.first().is_some_and(TreeEntry::is_directory)
     }
 }
 
@@ -53,7 +53,7 @@ impl Tree {
     }
 
     /// Finds what a source means. A pattern may mean nothing; a plain path must exist.
-    pub(crate) fn select(&self, source: &str, exclude: &Ignore) -> Result<Vec<Selected>, BuildError> {
+    pub(crate) fn select(&self, source: &str, exclude: &Ignore) -> Result<Vec<SelectedFiles>, BuildError> {
         let (plain, names) = wildcard::find(self, source)?;
         let mut all = Vec::new();
         for name in names {
@@ -62,9 +62,9 @@ impl Tree {
                 None if plain => return Err(self.missing(source, &name)),
                 None => {}
                 // Below a directory that was named, the patterns count from there on.
-                Some(first) if plain && first.is_directory() => all.push(Selected { name, entries }),
+                Some(first) if plain && first.is_directory() => all.push(SelectedFiles { name, entries }),
                 Some(_) if exclude.excludes(&last_name(&name)) => {}
-                Some(_) => all.push(Selected { name, entries }),
+                Some(_) => all.push(SelectedFiles { name, entries }),
             }
         }
         Ok(all)
@@ -83,12 +83,13 @@ impl Tree {
     }
 
     /// What is at a path and below it. Links on the way to it are followed, those below it are not.
-    fn entries(&self, name: &Path, exclude: &Ignore) -> Result<Vec<Entry>, BuildError> {
+    fn entries(&self, name: &Path, exclude: &Ignore) -> Result<Vec<TreeEntry>, BuildError> {
         let start = rooted::resolve(&self.root, name)?;
         let path = self.root.join(&start);
         let Ok(metadata) = fs::symlink_metadata(&path) else { return Ok(Vec::new()) };
-        let mut wanted = Wanted::default();
-        let mut open: Vec<Entry> = Entry::read(PathBuf::new(), path, &metadata)?.into_iter().collect();
+        let mut wanted = EntryCollector::default();
+        let mut open: Vec<TreeEntry> =
+            TreeEntry::read(PathBuf::new(), path, &metadata)?.into_iter().collect();
         if let Some(root) = open.first_mut().filter(|_| start.as_os_str().is_empty()) {
             // The mode of the directory that holds the tree means nothing.
             root.look.mode = 0o755;
@@ -104,7 +105,11 @@ impl Tree {
             if entry.is_directory() && exceptions {
                 for child in list(&entry.path)?.into_iter().rev() {
                     let metadata = child.metadata().map_err(BuildError::file("read", &child.path()))?;
-                    open.extend(Entry::read(entry.name.join(child.file_name()), child.path(), &metadata)?);
+                    open.extend(TreeEntry::read(
+                        entry.name.join(child.file_name()),
+                        child.path(),
+                        &metadata,
+                    )?);
                 }
             }
             wanted.add(entry, !ignored && !excluded);
@@ -113,7 +118,7 @@ impl Tree {
     }
 
     /// A digest of all that a copy of these would take over, except times.
-    pub(crate) fn digest(&self, all: &[Selected]) -> Result<String, BuildError> {
+    pub(crate) fn digest(&self, all: &[SelectedFiles]) -> Result<String, BuildError> {
         let mut digest = Digest::new("content");
         for selected in all {
             digest.add(selected.name.as_os_str().as_bytes());
@@ -130,18 +135,20 @@ impl Tree {
                 }
                 match &entry.kind {
                     // Part of the keys in stored build caches.
-                    Kind::Directory => digest.add("folder"),
-                    Kind::File => digest.add(self.file_digest(&entry.path)?),
-                    Kind::Link(target) => digest.add(target.as_os_str().as_bytes()),
+                    EntryKind::Directory => digest.add("folder"),
+                    EntryKind::File => digest.add(self.file_digest(&entry.path)?),
+                    EntryKind::Link(target) => digest.add(target.as_os_str().as_bytes()),
                 }
             }
         }
         Ok(digest.finish())
     }
 
-    fn attributes(&self, entry: &Entry) -> Result<Attributes, BuildError> {
+    fn attributes(&self, entry: &TreeEntry) -> Result<Attributes, BuildError> {
         match entry.kind {
-            Kind::File => attributes::of_file(&entry.path).map_err(BuildError::file("read", &entry.path)),
+            EntryKind::File => {
+                attributes::of_file(&entry.path).map_err(BuildError::file("read", &entry.path))
+            }
             _ => Ok(Vec::new()),
         }
     }
@@ -159,13 +166,13 @@ impl Tree {
 
 /// Collects entries. A directory that is not wanted itself comes along if something in it is.
 #[derive(Default)]
-struct Wanted {
-    entries: Vec<Entry>,
-    waiting: Vec<Entry>,
+struct EntryCollector {
+    entries: Vec<TreeEntry>,
+    waiting: Vec<TreeEntry>,
 }
 
-impl Wanted {
-    fn add(&mut self, entry: Entry, wanted: bool) {
+impl EntryCollector {
+    fn add(&mut self, entry: TreeEntry, wanted: bool) {
         while self.waiting.last().is_some_and(|dir| !entry.name.starts_with(&dir.name)) {
             self.waiting.pop();
         }

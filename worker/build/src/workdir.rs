@@ -7,16 +7,16 @@ use crate::copy::write;
 use crate::digest::Digest;
 use crate::entry::Look;
 use crate::layer::Layer;
-use crate::stage::Place;
-use crate::state::State;
+use crate::stage::StepPosition;
+use crate::state::StageState;
 use crate::{BuildError, accounts};
 
 /// Enters a directory, and makes it if the image lacks it. It belongs to the current user.
 pub(crate) async fn workdir(
     build: &Build<'_>,
-    state: &mut State,
+    state: &mut StageState,
     path: &str,
-    place: Place,
+    place: StepPosition,
 ) -> Result<String, BuildError> {
     let path = state.expand(path)?;
     if path.is_empty() {

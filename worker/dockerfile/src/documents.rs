@@ -7,7 +7,7 @@ use crate::tree::InlineFile;
 
 /// The start of a here-document, such as `<<EOF`.
 #[derive(Debug)]
-struct Opener {
+struct HeredocStart {
     name: String,
     /// No part of the name is in quotes.
     expand: bool,
@@ -73,7 +73,7 @@ pub(crate) fn read(args: Span<'_>, shell: bool, lines: &mut Lines<'_>) -> Result
     Ok(documents)
 }
 
-fn body(start: Opener, word: Span<'_>, lines: &mut Lines<'_>) -> Result<Document, Fault> {
+fn body(start: HeredocStart, word: Span<'_>, lines: &mut Lines<'_>) -> Result<Document, Fault> {
     let mut raw = String::new();
     while let Some(line) = lines.raw() {
         let end = line.trim_end_matches(['\r', '\n']);
@@ -91,14 +91,14 @@ fn body(start: Opener, word: Span<'_>, lines: &mut Lines<'_>) -> Result<Document
 }
 
 /// A here-document whose name is the next word. Only plain names are taken: `$((1 << 2))` is arithmetic.
-fn apart(word: &str, next: &str) -> Option<Opener> {
+fn apart(word: &str, next: &str) -> Option<HeredocStart> {
     let digits = word.trim_start_matches(|c: char| c.is_ascii_digit());
     let named = next.starts_with(|c: char| !c.is_numeric())
         && next.chars().all(|c| c.is_alphanumeric() || matches!(c, '_' | '-' | '.' | '"' | '\''));
     if named && matches!(digits, "<<" | "<<-") { opener(&format!("{word}{next}")) } else { None }
 }
 
-fn opener(word: &str) -> Option<Opener> {
+fn opener(word: &str) -> Option<HeredocStart> {
     let rest = word.trim_start_matches(|c: char| c.is_ascii_digit()).strip_prefix("<<")?;
     let (tabs, name) = rest.strip_prefix('-').map_or((false, rest), |name| (true, name));
     let name = name.trim_start_matches(is_blank);
@@ -107,7 +107,7 @@ fn opener(word: &str) -> Option<Opener> {
     }
     let expand = !name.contains(['"', '\'', '\\']);
     let name = unquoted(name);
-    (!name.is_empty()).then_some(Opener { name, expand, tabs })
+    (!name.is_empty()).then_some(HeredocStart { name, expand, tabs })
 }
 
 fn unquoted(word: &str) -> String {

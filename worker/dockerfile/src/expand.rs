@@ -3,7 +3,7 @@
 use skep_model::Budget;
 
 use crate::span::is_blank;
-use crate::substitution::{Glob, Side};
+use crate::substitution::{Glob, TrimSide};
 use crate::{MAX_EXPANDED, MAX_NESTING, work};
 
 /// A text whose variables can't be expanded.
@@ -280,7 +280,7 @@ impl<'a> Expander<'a> {
         }
         let pattern = self.until(Some('}'), true)?.text;
         let glob = self.glob(&pattern, value)?;
-        Ok(glob.trim(value, if sign == '#' { Side::Start } else { Side::End }, longest))
+        Ok(glob.trim(value, if sign == '#' { TrimSide::Start } else { TrimSide::End }, longest))
     }
 
     fn replaced(&mut self, value: &str) -> Result<String, ExpandError> {

@@ -2,7 +2,7 @@
 
 use crate::lines::{Line, Lines};
 use crate::problem::{Position, Problem};
-use crate::read::{Said, read};
+use crate::read::{ParsedInstruction, read};
 use crate::span::Span;
 use crate::tree::{Argument, Dockerfile, Instruction, Kind, Stage};
 use crate::{MAX_FILE, MAX_INSTRUCTIONS, MAX_PROBLEMS, directives, stages};
@@ -51,7 +51,7 @@ pub fn parse_instruction(text: &str) -> Result<Instruction, Vec<Problem>> {
     };
     let said = read(Span::new(&line.text).trim(), &mut lines, &mut Vec::new());
     let kind = match said.map_err(|fault| vec![line.problem(fault)])? {
-        Said::Kind(kind) if !matches!(kind, Kind::OnBuild(_) | Kind::Maintainer(_)) => kind,
+        ParsedInstruction::Kind(kind) if !matches!(kind, Kind::OnBuild(_) | Kind::Maintainer(_)) => kind,
         _ => {
             let message = "a base image can't bring FROM, ONBUILD or MAINTAINER";
             return Err(vec![Problem::new(line.position(0), message)]);
@@ -95,9 +95,9 @@ impl Parts {
         self.warnings.extend(warnings.into_iter().map(|fault| line.problem(fault)));
     }
 
-    fn place(&mut self, said: Said, line: &Line) {
+    fn place(&mut self, said: ParsedInstruction, line: &Line) {
         match (said, self.stages.last_mut()) {
-            (Said::From { image, platform, name }, _) => {
+            (ParsedInstruction::From { image, platform, name }, _) => {
                 self.stages.push(Stage {
                     name,
                     image,
@@ -106,14 +106,14 @@ impl Parts {
                     instructions: Vec::new(),
                 });
             }
-            (Said::Kind(kind), Some(stage)) => stage.instructions.push(instruction(line, kind)),
-            (Said::Kind(Kind::Arg(arguments)), None) => self.global_args.extend(arguments),
+            (ParsedInstruction::Kind(kind), Some(stage)) => stage.instructions.push(instruction(line, kind)),
+            (ParsedInstruction::Kind(Kind::Arg(arguments)), None) => self.global_args.extend(arguments),
             // One message is enough: the FROM may be wrong or missing.
-            (Said::Kind(_), None) if self.problems.is_empty() => {
+            (ParsedInstruction::Kind(_), None) if self.problems.is_empty() => {
                 let message = "only ARG can stand before the first FROM";
                 self.problems.push(Problem::new(line.position(0), message));
             }
-            (Said::Kind(_), None) => {}
+            (ParsedInstruction::Kind(_), None) => {}
         }
     }
 

@@ -32,7 +32,7 @@ const NAMES: [&str; 18] = [
 
 /// What an instruction turned out to be.
 #[derive(Debug)]
-pub(crate) enum Said {
+pub(crate) enum ParsedInstruction {
     /// The start of a stage.
     From { image: String, platform: Option<String>, name: Option<String> },
     /// Anything else.
@@ -51,10 +51,14 @@ pub(crate) struct Input<'a, 'w> {
 }
 
 /// Reads the instruction of a text. Its here-documents are taken from the lines that follow.
-pub(crate) fn read(text: Span<'_>, lines: &mut Lines<'_>, warnings: &mut Vec<Fault>) -> Result<Said, Fault> {
+pub(crate) fn read(
+    text: Span<'_>,
+    lines: &mut Lines<'_>,
+    warnings: &mut Vec<Fault>,
+) -> Result<ParsedInstruction, Fault> {
     let mut input = split(text, lines, warnings)?;
     if input.name == "ONBUILD" {
-        return on_build(input, lines).map(Said::Kind);
+        return on_build(input, lines).map(ParsedInstruction::Kind);
     }
     said(&mut input)
 }
@@ -84,7 +88,7 @@ fn skip_documents(args: Span<'_>, lines: &mut Lines<'_>) {
     }
 }
 
-fn said(input: &mut Input<'_, '_>) -> Result<Said, Fault> {
+fn said(input: &mut Input<'_, '_>) -> Result<ParsedInstruction, Fault> {
     let kind = match input.name {
         "FROM" => return from(input),
         "RUN" => run::run(input)?,
@@ -109,10 +113,10 @@ fn said(input: &mut Input<'_, '_>) -> Result<Said, Fault> {
             }
         }
     };
-    Ok(Said::Kind(kind))
+    Ok(ParsedInstruction::Kind(kind))
 }
 
-fn from(input: &mut Input<'_, '_>) -> Result<Said, Fault> {
+fn from(input: &mut Input<'_, '_>) -> Result<ParsedInstruction, Fault> {
     let platform = input.flags.text("platform")?;
     input.flags.finish(&["platform"])?;
     let words = input.rest.words();
@@ -125,7 +129,7 @@ fn from(input: &mut Input<'_, '_>) -> Result<Said, Fault> {
         }
     };
     input.check(*image)?;
-    Ok(Said::From { image: image.text.to_owned(), platform, name })
+    Ok(ParsedInstruction::From { image: image.text.to_owned(), platform, name })
 }
 
 fn stage_name(word: Span<'_>) -> Result<String, Fault> {

@@ -7,7 +7,7 @@ type Piece = Vec<Option<char>>;
 
 /// The end of a value from which something is taken away.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Side {
+pub(crate) enum TrimSide {
     Start,
     End,
 }
@@ -40,16 +40,16 @@ impl Glob {
     }
 
     /// Takes the shortest or longest match off one side of a value.
-    pub(crate) fn trim(mut self, value: &str, side: Side, longest: bool) -> String {
+    pub(crate) fn trim(mut self, value: &str, side: TrimSide, longest: bool) -> String {
         let mut chars: Vec<char> = value.chars().collect();
-        if side == Side::End {
+        if side == TrimSide::End {
             chars.reverse();
             self.pieces.reverse();
             self.pieces.iter_mut().for_each(|piece| piece.reverse());
         }
         let end = self.end(&chars, longest).unwrap_or_default();
         let rest = chars.iter().skip(end);
-        if side == Side::End { rest.rev().collect() } else { rest.collect() }
+        if side == TrimSide::End { rest.rev().collect() } else { rest.collect() }
     }
 
     /// Replaces the first match, or all of them. Matches are as long as possible; an empty one is none.

@@ -18,9 +18,9 @@ use tonic::transport::Server;
 
 use crate::error::PeerError;
 use crate::fetch::{FetchProgress, Fetcher};
+use crate::local_layers::LocalLayers;
 use crate::peers::Peers;
 use crate::server::{ExchangeServer, authorize};
-use crate::shelf::Shelf;
 use crate::{ExchangeError, port};
 
 /// Maximum number of connections that have completed their handshake and wait to be served.
@@ -70,16 +70,17 @@ impl Exchange {
         let ExchangeOptions { env, cluster, identity, images, listen, dir, downloads, uploads, others } =
             options;
         let (listener, port) = port::open(listen)?;
-        let shelf = Arc::new(Shelf::new(images, dir));
+        let local_layers = Arc::new(LocalLayers::new(images, dir));
         let fetcher = Arc::new(Fetcher {
             env: env.clone(),
             identity: identity.clone(),
-            shelf: Arc::clone(&shelf),
+            local_layers: Arc::clone(&local_layers),
             port,
             downloads,
             turns: Default::default(),
         });
-        let server = ExchangeServer { env: env.clone(), shelf, fetcher: Arc::clone(&fetcher), uploads };
+        let server =
+            ExchangeServer { env: env.clone(), local_layers, fetcher: Arc::clone(&fetcher), uploads };
         let clock = env.clone();
         let members = move |request| authorize(request, cluster, clock.now());
         let service = InterceptedService::new(ImageExchangeServer::new(server), members);

@@ -8,15 +8,15 @@ use futures::FutureExt;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use parking_lot::Mutex;
 use skep_identity::LiveIdentity;
-use skep_image::{ImageId, Receiving, RemoteLayer};
+use skep_image::{ImageId, IncomingImage, RemoteLayer};
 use skep_model::{FoundImage, ImageHolder, ImageReference};
 use skep_runtime::Env;
 use tokio::sync::Semaphore;
 
 use crate::ExchangeError;
 use crate::error::PeerError;
-use crate::peers::{Description, Peers};
-use crate::shelf::Shelf;
+use crate::local_layers::LocalLayers;
+use crate::peers::{ImageDescription, Peers};
 use crate::spool::{Spool, SpoolReader};
 
 /// Number of an image's layers that are fetched at the same time.
@@ -47,7 +47,7 @@ impl FetchProgress {
 pub(crate) struct Fetcher {
     pub(crate) env: Env,
     pub(crate) identity: LiveIdentity,
-    pub(crate) shelf: Arc<Shelf>,
+    pub(crate) local_layers: Arc<LocalLayers>,
     /// The port on which this node sends pieces.
     pub(crate) port: u16,
     /// One permit for each piece that may be fetched at the same time.
@@ -73,21 +73,21 @@ impl Fetcher {
         progress: &FetchProgress,
     ) -> Result<ImageId, ExchangeError> {
         let _turn = self.turn(&image.id).await;
-        let images = self.shelf.images().clone();
+        let images = self.local_layers.images().clone();
         if let Ok(known) = images.find(&image.id) {
             return Ok(known.id);
         }
         let peers = Peers::new(self.env.clone(), self.identity.clone());
-        let (Description { config, layers }, holders) = describe(&peers, image).await?;
+        let (ImageDescription { config, layers }, holders) = describe(&peers, image).await?;
         let fetch = Fetch { peers, holders: &holders, progress };
         let remote = layers.iter().map(|(digest, size)| RemoteLayer {
             media_type: LAYER_TYPE.to_owned(),
             digest: digest.clone(),
             size: *size,
         });
-        let (remote, shelf) = (remote.collect(), Arc::clone(&self.shelf));
+        let (remote, local_layers) = (remote.collect(), Arc::clone(&self.local_layers));
         let receiving = blocking(move || {
-            shelf.sweep();
+            local_layers.sweep();
             Ok(images.receive(&config, remote)?)
         });
         let receiving = Arc::new(receiving.await?);
@@ -113,7 +113,7 @@ impl Fetcher {
     async fn receive(
         &self,
         fetch: &Fetch<'_>,
-        receiving: Arc<Receiving>,
+        receiving: Arc<IncomingImage>,
         index: usize,
         (digest, size): (String, u64),
     ) -> Result<Option<Arc<Spool>>, ExchangeError> {
@@ -147,7 +147,7 @@ impl Fetcher {
 async fn describe(
     peers: &Peers,
     image: &FoundImage,
-) -> Result<(Description, Vec<ImageHolder>), ExchangeError> {
+) -> Result<(ImageDescription, Vec<ImageHolder>), ExchangeError> {
     let mut failed = Vec::new();
     for (index, holder) in image.holders.iter().enumerate() {
         match peers.describe(holder, &image.id).await {

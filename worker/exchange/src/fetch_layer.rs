@@ -24,7 +24,7 @@ const WAIT_LONGEST: Duration = Duration::from_millis(500);
 const FAILURES_MAX: usize = 3;
 
 /// Why a layer did not arrive.
-enum Failure {
+enum LayerError {
     /// The node that has the whole layer failed. Another one may help.
     Peer(PeerError),
     /// This node failed.
@@ -33,10 +33,10 @@ enum Failure {
 
 /// The outcome of getting a piece: its index, the node that was asked (none for the one with the whole layer),
 /// and whether that worked.
-type Outcome = (usize, Option<NodeId>, Result<(), Failure>);
+type Outcome = (usize, Option<NodeId>, Result<(), LayerError>);
 
 /// The state of one layer.
-struct Getting<'a> {
+struct LayerDownload<'a> {
     fetcher: &'a Fetcher,
     fetch: &'a Fetch<'a>,
     layer: &'a str,
@@ -59,8 +59,8 @@ impl Fetcher {
         for guide in fetch.holders {
             match self.follow(fetch, guide, (layer, size)).await {
                 Ok(spool) => return Ok(spool),
-                Err(Failure::Own(error)) => return Err(error),
-                Err(Failure::Peer(error)) => failed.push((guide.clone(), error)),
+                Err(LayerError::Own(error)) => return Err(error),
+                Err(LayerError::Peer(error)) => failed.push((guide.clone(), error)),
             }
         }
         Err(ExchangeError::Peers(failed))
@@ -71,19 +71,20 @@ impl Fetcher {
         fetch: &Fetch<'_>,
         guide: &ImageHolder,
         (layer, size): (&str, u64),
-    ) -> Result<Arc<Spool>, Failure> {
-        let list = fetch.peers.list(guide, (layer, size)).await.map_err(Failure::Peer)?;
-        let (shelf, name) = (Arc::clone(&self.shelf), layer.to_owned());
-        let spool = blocking(move || shelf.begin(&name, list)).await.map_err(Failure::Own)?;
+    ) -> Result<Arc<Spool>, LayerError> {
+        let list = fetch.peers.list(guide, (layer, size)).await.map_err(LayerError::Peer)?;
+        let (local_layers, name) = (Arc::clone(&self.local_layers), layer.to_owned());
+        let spool = blocking(move || local_layers.begin(&name, list)).await.map_err(LayerError::Own)?;
         let (pending, lost) = Default::default();
-        let mut getting = Getting { fetcher: self, fetch, layer, guide, spool, pending, lost, failures: 0 };
+        let mut getting =
+            LayerDownload { fetcher: self, fetch, layer, guide, spool, pending, lost, failures: 0 };
         getting.run().await?;
         Ok(getting.spool)
     }
 }
 
-impl<'a> Getting<'a> {
-    async fn run(&mut self) -> Result<(), Failure> {
+impl<'a> LayerDownload<'a> {
+    async fn run(&mut self) -> Result<(), LayerError> {
         let mut arriving = FuturesUnordered::new();
         let mut wait = WAIT_FIRST;
         loop {
@@ -134,15 +135,16 @@ impl<'a> Getting<'a> {
             let node = from.as_ref().map(|from| from.node);
             let got = async {
                 let _turn =
-                    fetcher.downloads.acquire().await.map_err(|_| Failure::Own(ExchangeError::Stopped))?;
+                    fetcher.downloads.acquire().await.map_err(|_| LayerError::Own(ExchangeError::Stopped))?;
                 let range = spool.list().range(index).unwrap_or_default();
                 let size = usize::try_from(range.end - range.start).unwrap_or_default();
                 let piece = fetch.peers.piece(from.as_ref().unwrap_or(guide), (layer, index), size);
-                let bytes = piece.await.map_err(Failure::Peer)?;
-                let shelf = Arc::clone(&fetcher.shelf);
-                let adding = blocking(move || spool.add(index, &bytes).map_err(|error| shelf.failed(error)));
-                if !adding.await.map_err(Failure::Own)? {
-                    return Err(Failure::Peer(PeerError::Refused("a damaged piece".into())));
+                let bytes = piece.await.map_err(LayerError::Peer)?;
+                let local_layers = Arc::clone(&fetcher.local_layers);
+                let adding =
+                    blocking(move || spool.add(index, &bytes).map_err(|error| local_layers.failed(error)));
+                if !adding.await.map_err(LayerError::Own)? {
+                    return Err(LayerError::Peer(PeerError::Refused("a damaged piece".into())));
                 }
                 fetch.progress.add(size as u64);
                 Ok(())
@@ -152,23 +154,23 @@ impl<'a> Getting<'a> {
         .boxed()
     }
 
-    fn note(&mut self, (index, from, outcome): Outcome) -> Result<(), Failure> {
+    fn note(&mut self, (index, from, outcome): Outcome) -> Result<(), LayerError> {
         self.pending.remove(&index);
         match (outcome, from) {
             (Ok(()), _) => self.failures = 0,
-            (Err(Failure::Peer(error)), Some(node)) => {
+            (Err(LayerError::Peer(error)), Some(node)) => {
                 tracing::debug!(%node, %error, "a node did not send a piece of an image; another one is asked");
                 self.lost.push(node);
             }
-            (Err(Failure::Peer(error)), None) => self.blame_guide(error)?,
+            (Err(LayerError::Peer(error)), None) => self.blame_guide(error)?,
             (Err(own), _) => return Err(own),
         }
         Ok(())
     }
 
     /// Gives the guide up when it has failed several times in a row.
-    fn blame_guide(&mut self, error: PeerError) -> Result<(), Failure> {
+    fn blame_guide(&mut self, error: PeerError) -> Result<(), LayerError> {
         self.failures += 1;
-        if self.failures >= FAILURES_MAX { Err(Failure::Peer(error)) } else { Ok(()) }
+        if self.failures >= FAILURES_MAX { Err(LayerError::Peer(error)) } else { Ok(()) }
     }
 }

@@ -7,8 +7,8 @@
 //! ```text
 //! exchange.rs      starts and stops everything on a node
 //! port.rs          the port for other nodes; server.rs: the calls that it answers
-//! shelf.rs         what this node can send: stored layers, and the pieces of unfinished ones
-//! ledger.rs        who should get which piece from whom (without any I/O)
+//! local_layers.rs  what this node can send: stored layers, and the pieces of unfinished ones
+//! tracker.rs       who should get which piece from whom (without any I/O)
 //! fetch.rs         gets an image; fetch_layer.rs: one layer; peers.rs: calls to other nodes
 //! spool.rs         an unfinished layer on the disk
 //! piece_list.rs    sizes and digests of pieces; piece_set.rs: which of them a node has
@@ -18,14 +18,14 @@ mod error;
 mod exchange;
 mod fetch;
 mod fetch_layer;
-mod ledger;
+mod local_layers;
 mod peers;
 mod piece_list;
 mod piece_set;
 mod port;
 mod server;
-mod shelf;
 mod spool;
+mod tracker;
 
 pub use error::{ExchangeError, PeerError};
 pub use exchange::{Exchange, ExchangeOptions};

@@ -32,7 +32,7 @@ pub(crate) struct Peers {
 }
 
 /// What an image consists of.
-pub(crate) struct Description {
+pub(crate) struct ImageDescription {
     pub(crate) config: Vec<u8>,
     /// The digest and the size of each layer's archive, the lowest layer first.
     pub(crate) layers: Vec<(String, u64)>,
@@ -43,13 +43,17 @@ impl Peers {
         Self { env, identity, clients: Mutex::default() }
     }
 
-    pub(crate) async fn describe(&self, peer: &ImageHolder, image: &str) -> Result<Description, PeerError> {
+    pub(crate) async fn describe(
+        &self,
+        peer: &ImageHolder,
+        image: &str,
+    ) -> Result<ImageDescription, PeerError> {
         let (mut client, image) = (self.client(peer), image.to_owned());
         // Some old layers are read before the answer.
         let answer = client.describe(v1::DescribeImageRequest { image }).await.map_err(failed)?;
         let v1::DescribedImage { config, layers } = answer.into_inner();
         let layers = layers.into_iter().map(|layer| (layer.digest, layer.size)).collect();
-        Ok(Description { config, layers })
+        Ok(ImageDescription { config, layers })
     }
 
     /// The pieces of a layer of this size. The other node may have to read the whole layer first.

@@ -66,7 +66,7 @@ impl PieceList {
 }
 
 /// Computes the pieces of an archive that is written to it, and the digest of the whole.
-pub(crate) struct Listing {
+pub(crate) struct PieceHasher {
     list: PieceList,
     whole: Sha256,
     piece: Sha256,
@@ -75,7 +75,7 @@ pub(crate) struct Listing {
     written: u64,
 }
 
-impl Listing {
+impl PieceHasher {
     /// Starts the list for an archive of `size` bytes.
     pub(crate) fn new(size: u64) -> Self {
         let piece_bytes = (size / PIECES_WANTED).next_power_of_two().clamp(PIECE_BYTES_MIN, PIECE_BYTES_MAX);
@@ -100,7 +100,7 @@ impl Listing {
     }
 }
 
-impl Write for Listing {
+impl Write for PieceHasher {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let left = usize::try_from(self.list.piece_bytes - self.filled).unwrap_or(usize::MAX);
         let bytes = bytes.get(..left).unwrap_or(bytes);
@@ -122,7 +122,7 @@ impl Write for Listing {
 #[cfg(test)]
 pub(crate) fn listed(bytes: &[u8]) -> PieceList {
     let digest = hex::encode(Sha256::digest(bytes));
-    let mut listing = Listing::new(bytes.len() as u64);
+    let mut listing = PieceHasher::new(bytes.len() as u64);
     listing.write_all(bytes).unwrap();
     listing.finish(&format!("sha256:{digest}")).unwrap()
 }
@@ -145,7 +145,7 @@ mod tests {
 
     #[test]
     fn a_changed_archive_has_no_list_and_a_bad_list_is_refused() {
-        let mut listing = Listing::new(3);
+        let mut listing = PieceHasher::new(3);
         listing.write_all(b"abc").unwrap();
         assert_eq!(listing.finish("sha256:00"), None);
         let good = listed(b"abc").to_wire();

@@ -13,10 +13,10 @@ use tonic::{Request, Response, Status};
 
 use crate::ExchangeError;
 use crate::fetch::{FetchProgress, Fetcher};
-use crate::ledger;
+use crate::local_layers::LocalLayers;
 use crate::piece_list::PieceList;
 use crate::piece_set::PieceSet;
-use crate::shelf::Shelf;
+use crate::tracker;
 
 /// Size of the messages in which a piece is sent.
 const PART_BYTES: usize = 256 << 10;
@@ -27,7 +27,7 @@ const WANTED_MAX: usize = 16;
 #[derive(Debug)]
 pub(crate) struct ExchangeServer {
     pub(crate) env: Env,
-    pub(crate) shelf: Arc<Shelf>,
+    pub(crate) local_layers: Arc<LocalLayers>,
     pub(crate) fetcher: Arc<Fetcher>,
     /// One permit for each piece that may be sent at the same time.
     pub(crate) uploads: Arc<Semaphore>,
@@ -56,7 +56,7 @@ fn caller<T>(request: &Request<T>, port: u32) -> Option<ImageHolder> {
 
 impl ExchangeServer {
     async fn list(&self, layer: &str) -> Result<Arc<PieceList>, Status> {
-        let list = self.shelf.list(layer).await.map_err(internal)?;
+        let list = self.local_layers.list(layer).await.map_err(internal)?;
         list.ok_or_else(|| Status::not_found("this node does not have the layer any more"))
     }
 }
@@ -69,7 +69,7 @@ impl ImageExchange for ExchangeServer {
         &self,
         request: Request<v1::DescribeImageRequest>,
     ) -> Result<Response<v1::DescribedImage>, Status> {
-        let (images, id) = (self.shelf.images().clone(), request.into_inner().image);
+        let (images, id) = (self.local_layers.images().clone(), request.into_inner().image);
         let sending = skep_runtime::spawn_blocking(move || images.send(&id)).await;
         let sending = sending.map_err(internal)?.map_err(|error| match error {
             skep_image::Error::NotFound(_) => Status::not_found("this node does not have the image any more"),
@@ -101,7 +101,7 @@ impl ImageExchange for ExchangeServer {
         })?;
         let v1::NextPiecesRequest { layer, have, pending, holders, lost, wanted, .. } = request.into_inner();
         let pieces = Self::list(self, &layer).await?.count();
-        let asked = ledger::Request {
+        let asked = tracker::Request {
             from,
             have: PieceSet::from_bytes(pieces, &have),
             pending: pending.into_iter().filter_map(|index| usize::try_from(index).ok()).collect(),
@@ -109,8 +109,8 @@ impl ImageExchange for ExchangeServer {
             wanted: usize::try_from(wanted).unwrap_or_default().min(WANTED_MAX),
         };
         let holders = Vec::from_wire(holders)?;
-        let sources = self.shelf.next((&layer, pieces), &asked, holders, self.env.uptime());
-        let source = |(index, from): ledger::Source| {
+        let sources = self.local_layers.next((&layer, pieces), &asked, holders, self.env.uptime());
+        let source = |(index, from): tracker::Source| {
             Some(v1::PieceSource { index: u32::try_from(index).ok()?, from: from.map(|from| from.to_wire()) })
         };
         Ok(Response::new(v1::NextPieces { pieces: sources.into_iter().filter_map(source).collect() }))
@@ -119,7 +119,7 @@ impl ImageExchange for ExchangeServer {
     async fn piece(&self, request: Request<v1::PieceRequest>) -> Result<Response<Self::PieceStream>, Status> {
         let v1::PieceRequest { layer, index } = request.into_inner();
         let turn = Arc::clone(&self.uploads).acquire_owned().await.map_err(internal)?;
-        let piece = self.shelf.piece(&layer, usize::try_from(index).unwrap_or(usize::MAX)).await;
+        let piece = self.local_layers.piece(&layer, usize::try_from(index).unwrap_or(usize::MAX)).await;
         let bytes = piece.map_err(internal)?;
         let bytes = bytes.ok_or_else(|| Status::not_found("this node does not have the piece"))?;
         let parts = stream::unfold((bytes, 0, turn), |(bytes, at, turn)| async move {

@@ -20,5 +20,5 @@ mod volume_worker;
 pub use controller::Controller;
 pub use error::ControllerError;
 pub use executor::Executor;
-pub use step::{Step, next_step};
+pub use step::{TaskAction, next_step};
 pub use volume_worker::{ShowProgress, VolumeWorker};

@@ -4,7 +4,7 @@ use skep_model::TaskState;
 
 /// The next action for a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Step {
+pub enum TaskAction {
     /// Confirm that the node has accepted the task.
     Accept,
     /// Pull the image and create the container.
@@ -23,19 +23,19 @@ pub enum Step {
 
 /// The next step for a task in `state` whose desired state is `desired`. It depends on nothing else, so a
 /// restarted agent continues where the old one stopped.
-pub fn next_step(state: TaskState, desired: TaskState) -> Step {
+pub fn next_step(state: TaskState, desired: TaskState) -> TaskAction {
     if state.is_ended() {
-        return if desired == TaskState::Remove { Step::Remove } else { Step::Rest };
+        return if desired == TaskState::Remove { TaskAction::Remove } else { TaskAction::Rest };
     }
     if desired > TaskState::Complete {
-        return Step::Stop;
+        return TaskAction::Stop;
     }
     match state {
-        TaskState::New | TaskState::Pending | TaskState::Assigned => Step::Accept,
-        TaskState::Accepted | TaskState::Preparing => Step::Prepare,
-        TaskState::Ready if desired <= TaskState::Ready => Step::Rest,
-        TaskState::Ready | TaskState::Starting => Step::Start,
-        _ => Step::Watch,
+        TaskState::New | TaskState::Pending | TaskState::Assigned => TaskAction::Accept,
+        TaskState::Accepted | TaskState::Preparing => TaskAction::Prepare,
+        TaskState::Ready if desired <= TaskState::Ready => TaskAction::Rest,
+        TaskState::Ready | TaskState::Starting => TaskAction::Start,
+        _ => TaskAction::Watch,
     }
 }
 
@@ -46,32 +46,32 @@ mod tests {
     #[test]
     fn a_life_from_assignment_to_running() {
         let desired = TaskState::Running;
-        assert_eq!(next_step(TaskState::Assigned, desired), Step::Accept);
-        assert_eq!(next_step(TaskState::Accepted, desired), Step::Prepare);
-        assert_eq!(next_step(TaskState::Ready, desired), Step::Start);
-        assert_eq!(next_step(TaskState::Running, desired), Step::Watch);
-        assert_eq!(next_step(TaskState::Failed, desired), Step::Rest);
+        assert_eq!(next_step(TaskState::Assigned, desired), TaskAction::Accept);
+        assert_eq!(next_step(TaskState::Accepted, desired), TaskAction::Prepare);
+        assert_eq!(next_step(TaskState::Ready, desired), TaskAction::Start);
+        assert_eq!(next_step(TaskState::Running, desired), TaskAction::Watch);
+        assert_eq!(next_step(TaskState::Failed, desired), TaskAction::Rest);
     }
 
     #[test]
     fn a_replacement_gets_ready_and_waits() {
-        assert_eq!(next_step(TaskState::Accepted, TaskState::Ready), Step::Prepare);
-        assert_eq!(next_step(TaskState::Ready, TaskState::Ready), Step::Rest);
+        assert_eq!(next_step(TaskState::Accepted, TaskState::Ready), TaskAction::Prepare);
+        assert_eq!(next_step(TaskState::Ready, TaskState::Ready), TaskAction::Rest);
     }
 
     #[test]
     fn a_jobs_task_runs_to_its_end() {
-        assert_eq!(next_step(TaskState::Ready, TaskState::Complete), Step::Start);
-        assert_eq!(next_step(TaskState::Running, TaskState::Complete), Step::Watch);
-        assert_eq!(next_step(TaskState::Complete, TaskState::Complete), Step::Rest);
+        assert_eq!(next_step(TaskState::Ready, TaskState::Complete), TaskAction::Start);
+        assert_eq!(next_step(TaskState::Running, TaskState::Complete), TaskAction::Watch);
+        assert_eq!(next_step(TaskState::Complete, TaskState::Complete), TaskAction::Rest);
     }
 
     #[test]
     fn stopping_wins_over_everything_that_has_not_ended() {
         for &state in TaskState::all().iter().filter(|state| !state.is_ended()) {
-            assert_eq!(next_step(state, TaskState::Shutdown), Step::Stop, "{state}");
-            assert_eq!(next_step(state, TaskState::Remove), Step::Stop, "{state}");
+            assert_eq!(next_step(state, TaskState::Shutdown), TaskAction::Stop, "{state}");
+            assert_eq!(next_step(state, TaskState::Remove), TaskAction::Stop, "{state}");
         }
-        assert_eq!(next_step(TaskState::Shutdown, TaskState::Remove), Step::Remove);
+        assert_eq!(next_step(TaskState::Shutdown, TaskState::Remove), TaskAction::Remove);
     }
 }

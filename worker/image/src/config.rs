@@ -16,19 +16,19 @@ pub(crate) struct ConfigFile {
     #[serde(flatten)]
     pub(crate) platform: Platform,
     #[serde(default)]
-    config: Option<Execution>,
+    config: Option<RuntimeConfig>,
     #[serde(default)]
     rootfs: RootFs,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     comment: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    history: Option<Vec<Step>>,
+    history: Option<Vec<HistoryEntry>>,
 }
 
 /// A step in the creation of the image.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Step {
+pub(crate) struct HistoryEntry {
     pub(crate) created: Option<String>,
     pub(crate) created_by: Option<String>,
     pub(crate) comment: Option<String>,
@@ -47,7 +47,7 @@ struct RootFs {
 /// All fields are optional: Go programs write `null` for empty values.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-struct Execution {
+struct RuntimeConfig {
     user: Option<String>,
     env: Option<Vec<String>>,
     #[serde(deserialize_with = "words")]
@@ -111,7 +111,7 @@ impl ConfigFile {
     /// Creates the file for an image that is made here.
     pub(crate) fn new(config: &Config, created: String, diff_ids: Vec<String>, comment: String) -> Self {
         let set = |words: &[String]| words.iter().map(|word| (word.clone(), serde_json::json!({}))).collect();
-        let execution = Execution {
+        let execution = RuntimeConfig {
             user: Some(config.user.clone()),
             env: Some(config.env.clone()),
             entrypoint: Some(config.entrypoint.clone()).filter(|words| !words.is_empty()),
@@ -150,7 +150,7 @@ impl ConfigFile {
     }
 
     /// The steps that created the image, the first step first.
-    pub(crate) fn history(&self) -> &[Step] {
+    pub(crate) fn history(&self) -> &[HistoryEntry] {
         self.history.as_deref().unwrap_or_default()
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::config::{ConfigFile, Step};
+use crate::config::{ConfigFile, HistoryEntry};
 use crate::{Error, Image, ImageStore};
 
 /// One step in the creation of an image.
@@ -37,14 +37,18 @@ impl ImageStore {
             let size_bytes = if step.empty_layer { 0 } else { sizes.next().unwrap_or_default() };
             steps.push(shown(step, size_bytes));
         }
-        let unlisted = Step { created: file.created.clone(), comment: file.comment(), ..Step::default() };
+        let unlisted = HistoryEntry {
+            created: file.created.clone(),
+            comment: file.comment(),
+            ..HistoryEntry::default()
+        };
         steps.extend(sizes.map(|size_bytes| shown(&unlisted, size_bytes)));
         steps.reverse();
         Ok(steps)
     }
 }
 
-fn shown(step: &Step, size_bytes: u64) -> HistoryStep {
+fn shown(step: &HistoryEntry, size_bytes: u64) -> HistoryStep {
     let text = |text: &Option<String>| text.clone().unwrap_or_default();
     HistoryStep {
         created: text(&step.created),

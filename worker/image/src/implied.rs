@@ -15,7 +15,7 @@ use rustix::fs::lgetxattr;
 use crate::{ImageStore, digest, provenance, store_files};
 
 /// One layer of a stack.
-struct Level<'a> {
+struct StackedLayer<'a> {
     dir: &'a Path,
     implied: BTreeSet<PathBuf>,
 }
@@ -25,9 +25,9 @@ impl ImageStore {
     pub fn stack(&self, mut dirs: Vec<PathBuf>) -> Vec<PathBuf> {
         let level = |dir| {
             let name = Path::file_name(dir).unwrap_or_default().to_string_lossy();
-            Level { dir, implied: provenance::implied(&store_files::archive(self.root(), &name)) }
+            StackedLayer { dir, implied: provenance::implied(&store_files::archive(self.root(), &name)) }
         };
-        let levels: Vec<Level<'_>> = dirs.iter().map(PathBuf::as_path).map(level).collect();
+        let levels: Vec<StackedLayer<'_>> = dirs.iter().map(PathBuf::as_path).map(level).collect();
         let corrections = corrections(&levels);
         // If the disk is full, containers still start, with the modes that the layers have.
         if !corrections.is_empty()
@@ -64,11 +64,11 @@ impl ImageStore {
 }
 
 /// The directories that would show the wrong owner or mode, and their parents; each with the directory that it should be like.
-fn corrections<'a>(levels: &'a [Level<'_>]) -> BTreeMap<&'a Path, Metadata> {
+fn corrections<'a>(levels: &'a [StackedLayer<'_>]) -> BTreeMap<&'a Path, Metadata> {
     // Parents come before their children.
     let paths: BTreeSet<&Path> =
         levels.iter().flat_map(|level| &level.implied).flat_map(|path| path.ancestors()).collect();
-    let mut merged: BTreeMap<&Path, Vec<(&Level<'_>, Metadata)>> = BTreeMap::new();
+    let mut merged: BTreeMap<&Path, Vec<(&StackedLayer<'_>, Metadata)>> = BTreeMap::new();
     let mut found = BTreeMap::new();
     for path in paths {
         let parts = match path.parent() {
@@ -97,8 +97,8 @@ fn corrections<'a>(levels: &'a [Level<'_>]) -> BTreeMap<&'a Path, Metadata> {
 /// The directories at `path` that overlayfs merges. `levels` are those that make up its parent, so no link is followed.
 fn parts_of<'a, 'b>(
     path: &Path,
-    levels: impl Iterator<Item = &'a Level<'b>>,
-) -> Vec<(&'a Level<'b>, Metadata)> {
+    levels: impl Iterator<Item = &'a StackedLayer<'b>>,
+) -> Vec<(&'a StackedLayer<'b>, Metadata)> {
     let mut parts = Vec::new();
     for level in levels {
         let place = level.dir.join(path);

@@ -84,7 +84,7 @@ impl NewLayers {
         // One byte more than expected is enough to detect a blob that is too long.
         let limit = stated.blob.map_or(u64::MAX, |(_, size)| size.saturating_add(1));
         let failed = Cell::new(None);
-        let mut source = Hashing::new(Watched { source: blob, failed: &failed }.take(limit));
+        let mut source = Hashing::new(ErrorKeepingReader { source: blob, failed: &failed }.take(limit));
         let unreadable = |source| Error::Source { what: stated.name.to_owned(), source };
         let unpacked = unpack::unpack(self.store.binary(), &root, &outline, &mut source);
         if let Some(error) = failed.take() {
@@ -136,12 +136,12 @@ impl NewLayers {
 }
 
 /// Stores the reason why reading failed. The unpacking process reports only that the layer ended too early.
-struct Watched<'a, R> {
+struct ErrorKeepingReader<'a, R> {
     source: R,
     failed: &'a Cell<Option<io::Error>>,
 }
 
-impl<R: Read> Read for Watched<'_, R> {
+impl<R: Read> Read for ErrorKeepingReader<'_, R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         self.source.read(buffer).map_err(|error| {
             let kind = error.kind();

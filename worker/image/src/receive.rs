@@ -10,10 +10,10 @@ use crate::new_layers::{ExpectedLayer, NewLayers};
 use crate::store::Layer;
 use crate::{Error, ImageId, ImageStore, RemoteLayer, digest, provenance, store_files};
 
-/// An image that is being received. It becomes part of the store with [`Receiving::finish`]. If it is dropped
+/// An image that is being received. It becomes part of the store with [`IncomingImage::finish`]. If it is dropped
 /// before, nothing remains.
 #[derive(Debug)]
-pub struct Receiving {
+pub struct IncomingImage {
     store: ImageStore,
     config: Vec<u8>,
     /// The digest of each layer's uncompressed archive, and its blob; the lowest layer first.
@@ -24,11 +24,11 @@ pub struct Receiving {
 impl ImageStore {
     /// Starts to receive an image for this machine's platform. `config` is its configuration exactly as in
     /// the registry; `layers` are those of its manifest, in order. Layers that the store has are protected
-    /// from removal until the [`Receiving`] is dropped.
+    /// from removal until the [`IncomingImage`] is dropped.
     ///
     /// # Errors
     /// When the configuration cannot be read, is for another platform, or does not match the layers.
-    pub fn receive(&self, config: &[u8], layers: Vec<RemoteLayer>) -> Result<Receiving, Error> {
+    pub fn receive(&self, config: &[u8], layers: Vec<RemoteLayer>) -> Result<IncomingImage, Error> {
         let file = ConfigFile::parse(config)?;
         file.platform.check()?;
         self.start_receiving(config, &file, layers)
@@ -43,7 +43,7 @@ impl ImageStore {
         platform: &str,
         config: &[u8],
         layers: Vec<RemoteLayer>,
-    ) -> Result<Receiving, Error> {
+    ) -> Result<IncomingImage, Error> {
         let file = ConfigFile::parse(config)?;
         file.platform.check_asked(platform)?;
         self.start_receiving(config, &file, layers)
@@ -54,13 +54,13 @@ impl ImageStore {
         config: &[u8],
         file: &ConfigFile,
         layers: Vec<RemoteLayer>,
-    ) -> Result<Receiving, Error> {
+    ) -> Result<IncomingImage, Error> {
         let diff_ids = file.checked_diff_ids(layers.len())?;
         for diff_id in diff_ids {
             digest::digits(diff_id)?;
         }
         let layers = diff_ids.iter().cloned().zip(layers).collect();
-        Ok(Receiving {
+        Ok(IncomingImage {
             store: self.clone(),
             config: config.to_owned(),
             layers,
@@ -69,7 +69,7 @@ impl ImageStore {
     }
 }
 
-impl Receiving {
+impl IncomingImage {
     /// The layers that must still be supplied, as indexes into the manifest's list; each distinct layer once.
     /// Layers that another image added meanwhile are left out.
     pub fn missing(&self) -> Vec<usize> {
@@ -110,11 +110,11 @@ impl Receiving {
         self.store.reported(self.keep(names, repository_digest))
     }
 
-    /// Adds an image that another node sent, like [`Receiving::finish`]. Services use it by its id under the
+    /// Adds an image that another node sent, like [`IncomingImage::finish`]. Services use it by its id under the
     /// name `repository`.
     ///
     /// # Errors
-    /// As with [`Receiving::finish`].
+    /// As with [`IncomingImage::finish`].
     pub fn finish_copy(self, repository: Option<&ImageReference>) -> Result<ImageId, Error> {
         let name =
             repository.map(|name| format!("{}@{}", name.repository(), digest::of(&self.config)).parse());

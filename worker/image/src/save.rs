@@ -9,7 +9,7 @@ use skep_model::ImageReference;
 use tar::{EntryType, Header};
 
 use crate::config::ConfigFile;
-use crate::{Error, ImageId, ImageStore, Sending, digest};
+use crate::{Error, ImageId, ImageStore, OutgoingImage, digest};
 
 const CONFIG_TYPE: &str = "application/vnd.oci.image.config.v1+json";
 const LAYER_TYPE: &str = "application/vnd.oci.image.layer.v1.tar";
@@ -21,13 +21,13 @@ const END_BYTES: usize = 1024;
 
 /// Images that are being written to an archive. Their files are protected from removal until this is dropped.
 #[derive(Debug)]
-pub struct Saving {
+pub struct ImageExport {
     images: Vec<SavedImage>,
 }
 
 #[derive(Debug)]
 struct SavedImage {
-    sending: Sending,
+    sending: OutgoingImage,
     names: BTreeSet<ImageReference>,
     manifest: Vec<u8>,
 }
@@ -38,7 +38,7 @@ impl ImageStore {
     ///
     /// # Errors
     /// When there is no such image, or its files cannot be read.
-    pub fn save(&self, names: &[String]) -> Result<Saving, Error> {
+    pub fn save(&self, names: &[String]) -> Result<ImageExport, Error> {
         let mut wanted: Vec<(ImageId, BTreeSet<ImageReference>)> = Vec::new();
         for text in names {
             for (id, name) in self.named(text)? {
@@ -53,7 +53,7 @@ impl ImageStore {
             let manifest = manifest(&sending);
             Ok(SavedImage { sending, names, manifest })
         };
-        Ok(Saving { images: wanted.into_iter().map(image).collect::<Result<_, Error>>()? })
+        Ok(ImageExport { images: wanted.into_iter().map(image).collect::<Result<_, Error>>()? })
     }
 
     /// The images that a text refers to, each with the name under which it is saved.
@@ -77,7 +77,7 @@ impl ImageStore {
     }
 }
 
-impl Saving {
+impl ImageExport {
     /// Writes the archive. A layer that several images share is written only once.
     ///
     /// # Errors
@@ -141,7 +141,7 @@ impl Saving {
     }
 }
 
-fn manifest(sending: &Sending) -> Vec<u8> {
+fn manifest(sending: &OutgoingImage) -> Vec<u8> {
     let layers = sending.layers().iter().map(|layer| descriptor(LAYER_TYPE, &layer.diff_id, layer.size));
     let config = descriptor(CONFIG_TYPE, &sending.id().to_string(), sending.config().len() as u64);
     let layers: Vec<Value> = layers.collect();

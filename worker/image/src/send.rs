@@ -11,7 +11,7 @@ use crate::{Error, Image, ImageId, ImageStore, LayerSource, extract, outline, pr
 
 /// An image that is being read out of the store. Its files are protected from removal until this is dropped.
 #[derive(Debug)]
-pub struct Sending {
+pub struct OutgoingImage {
     store: ImageStore,
     image: Image,
     id: ImageId,
@@ -23,7 +23,7 @@ pub struct Sending {
 /// A layer of an image that is being sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SentLayer {
-    /// The digest of the archive that [`Sending::tar`] writes.
+    /// The digest of the archive that [`OutgoingImage::tar`] writes.
     pub diff_id: String,
     /// Size of that archive in bytes.
     pub size: u64,
@@ -40,12 +40,12 @@ impl ImageStore {
     ///
     /// Layers are normally written byte for byte as they were received. This is not possible for the built-in
     /// image, for layers that an older version unpacked, and for archives that contained a path twice; these
-    /// layers get a new archive. Then the image has another id than in the store ([`Sending::is_original`]
+    /// layers get a new archive. Then the image has another id than in the store ([`OutgoingImage::is_original`]
     /// tells this), and this call reads these layers once.
     ///
     /// # Errors
     /// When there is no such image, or its files cannot be read.
-    pub fn send(&self, name: &str) -> Result<Sending, Error> {
+    pub fn send(&self, name: &str) -> Result<OutgoingImage, Error> {
         let image = self.find(name)?;
         let hold = LayerHold::new(self);
         if image.layers.iter().any(|layer| hold.take(layer).is_none()) {
@@ -74,7 +74,7 @@ impl ImageStore {
         let diff_ids: Vec<&str> = layers.iter().map(|layer| layer.diff_id.as_str()).collect();
         let config = if diff_ids == file.diff_ids() { raw } else { with_layers(&raw, &diff_ids)? };
         let id = ImageId(digest::of(&config));
-        Ok(Sending { store: self.clone(), image, id, config, layers, _hold: hold })
+        Ok(OutgoingImage { store: self.clone(), image, id, config, layers, _hold: hold })
     }
 
     fn sent_layer(&self, name: &str) -> Result<SentLayer, Error> {
@@ -95,13 +95,13 @@ impl ImageStore {
     }
 }
 
-impl Sending {
+impl OutgoingImage {
     /// The image as it is in the store.
     pub fn image(&self) -> &Image {
         &self.image
     }
 
-    /// The id of the image as it is sent: the digest of [`Sending::config`].
+    /// The id of the image as it is sent: the digest of [`OutgoingImage::config`].
     pub fn id(&self) -> &ImageId {
         &self.id
     }

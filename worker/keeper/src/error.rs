@@ -114,13 +114,13 @@ impl Failure {
 }
 
 /// Adds the failed step to a system error.
-pub(crate) trait Step<T> {
+pub(crate) trait StepContext<T> {
     /// Turns the error into a [`Failure`] whose message is "`what`: error".
     fn step<M: Display>(self, kind: FailureKind, what: impl FnOnce() -> M)
     -> std::result::Result<T, Failure>;
 }
 
-impl<T, E: Into<std::io::Error>> Step<T> for std::result::Result<T, E> {
+impl<T, E: Into<std::io::Error>> StepContext<T> for std::result::Result<T, E> {
     fn step<M: Display>(
         self,
         kind: FailureKind,

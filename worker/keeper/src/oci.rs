@@ -9,7 +9,7 @@ use crate::config::{
     CapabilitySet, ContainerConfig, Mount, Network, ProcessConfig, Propagation, Recursion, Resources,
     Seccomp, Throttle,
 };
-use crate::error::Step;
+use crate::error::StepContext;
 use crate::runtime::{Identity, oci_seccomp, resolve_user};
 use crate::{Failure, FailureKind};
 

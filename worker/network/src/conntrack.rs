@@ -18,7 +18,7 @@ const UDP: u8 = 17;
 
 /// The UDP flows to delete.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Stale {
+pub(crate) struct StaleFlows {
     /// Addresses of tasks that are gone: flows translated to them.
     pub(crate) targets: BTreeSet<IpAddr>,
     /// New virtual addresses: flows to them that began earlier and are not translated.
@@ -39,7 +39,7 @@ struct Flow<'a> {
     tuple: &'a [u8],
 }
 
-impl Stale {
+impl StaleFlows {
     pub(crate) fn is_empty(&self) -> bool {
         self.targets.is_empty() && self.vips.is_empty() && self.ports.is_empty()
     }
@@ -67,7 +67,7 @@ impl Stale {
 }
 
 /// Deletes the stale UDP flows; returns their number.
-pub(crate) fn forget(socket: &mut NetlinkSocket, stale: &Stale) -> Result<usize> {
+pub(crate) fn forget(socket: &mut NetlinkSocket, stale: &StaleFlows) -> Result<usize> {
     if stale.is_empty() {
         return Ok(0);
     }

@@ -12,7 +12,9 @@ use skep_model::{EndpointTable, Finding, PathReport, TunnelKey};
 use tokio::sync::watch;
 
 use crate::check;
-use crate::dns::{Asker, Directory, Named, RESOLVER, Serving, Upstreams, open_listener, serve};
+use crate::dns::{
+    Directory, DnsClient, NamedAttachment, RESOLVER, RunningServer, Upstreams, open_listener, serve,
+};
 use crate::firewall::{Exceptions, FirewallMode};
 use crate::host::{ContainerLink, Host, HostThread, links};
 use crate::namespace::in_namespace;
@@ -61,8 +63,8 @@ pub struct Network {
 /// The DNS server of one container.
 #[derive(Debug)]
 struct Resolver {
-    places: Vec<Named>,
-    _serving: Serving,
+    places: Vec<NamedAttachment>,
+    _serving: RunningServer,
 }
 
 impl Network {
@@ -182,7 +184,7 @@ impl Network {
         let far = Arc::clone(&namespace);
         let (adopted, index) =
             self.host.call(move |host| host.connect(&id, container_link, far.as_fd(), adopt)).await?;
-        let inside = Inside {
+        let inside = NamespaceSetup {
             container: container.clone(),
             namespace,
             addresses: sandbox.addresses,
@@ -392,17 +394,17 @@ impl Network {
     }
 
     /// Configures the container's own side and starts its DNS server.
-    async fn serve(&self, inside: Inside, names: Vec<String>) -> Result<()> {
-        let place = |entry: &Address| Named {
+    async fn serve(&self, inside: NamespaceSetup, names: Vec<String>) -> Result<()> {
+        let place = |entry: &Address| NamedAttachment {
             network: entry.network,
             address: entry.address,
             address6: entry.address6(),
             names: names.iter().chain(&entry.names).cloned().collect(),
         };
-        let places: Vec<Named> = inside.addresses.iter().map(place).collect();
+        let places: Vec<NamedAttachment> = inside.addresses.iter().map(place).collect();
         let container = inside.container.clone();
         let failure = |source| NetworkError::Listener { container: container.clone(), source };
-        let asker = Asker {
+        let asker = DnsClient {
             networks: places.iter().map(|place| place.network).collect(),
             addresses: places.iter().map(|place| place.address).collect(),
             egress: inside.egress_source.is_some(),
@@ -431,7 +433,7 @@ impl Network {
 }
 
 /// The work to do in a container's namespace.
-struct Inside {
+struct NamespaceSetup {
     container: String,
     namespace: Arc<OwnedFd>,
     addresses: Vec<Address>,
@@ -442,7 +444,7 @@ struct Inside {
     adopted: bool,
 }
 
-impl Inside {
+impl NamespaceSetup {
     /// Configures links and routes, unless the container was adopted, and opens the DNS sockets. Must be
     /// called in the namespace.
     fn ready(&self) -> Result<Vec<OwnedFd>> {

@@ -12,13 +12,13 @@ const REST_MAX: Duration = Duration::from_millis(500);
 
 /// The time of the next check.
 #[derive(Debug)]
-pub(crate) struct Pace {
+pub(crate) struct AuditSchedule {
     delay: Duration,
     due: Instant,
     not_before: Instant,
 }
 
-impl Pace {
+impl AuditSchedule {
     /// `delay` lies between a sign and the check, so that related changes are seen together.
     pub(crate) fn new(delay: Duration) -> Self {
         let now = Instant::now();

@@ -6,7 +6,7 @@ use std::time::Duration;
 use skep_model::PathReport;
 
 use crate::family::Family;
-use crate::host::tunnel::Entry;
+use crate::host::tunnel::TunnelEntry;
 use crate::lab::{
     Cell, Lab, Line, MTU_BYTES, Node, eventually, follow, in_lab, inside, line_service, on, set_rules,
 };
@@ -24,8 +24,8 @@ async fn path(from: &Node) -> PathReport {
 /// The MTUs of the routes to another node's tasks, and back to that node.
 fn route_mtus(node: &Node) -> Vec<u32> {
     let mtus = node.entries().into_iter().filter_map(|entry| match entry {
-        Entry::Route(address, number, mtu) if address != number.hop() => Some(mtu),
-        Entry::Back(Family::V4, _, mtu) => Some(mtu),
+        TunnelEntry::Route(address, number, mtu) if address != number.hop() => Some(mtu),
+        TunnelEntry::Back(Family::V4, _, mtu) => Some(mtu),
         _ => None,
     });
     mtus.collect()

@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 
 use crate::host::links;
-use crate::host::tunnel::Entry;
+use crate::host::tunnel::TunnelEntry;
 use crate::lab::{
     CLIENT, HOST, Line, Node, ask, datagrams_to, echo, exchange, follow, in_lab, inside, line_service, on,
     published, serve, service, until_answer, web,
@@ -59,7 +59,7 @@ fn a_peers_address_changes_and_traffic_goes_on() {
         assert_eq!(inner.exchange().unwrap(), "task hello\n");
         let after = one.entries();
         let changed: Vec<_> = after.symmetric_difference(&before).collect();
-        assert!(changed.iter().all(|entry| matches!(entry, Entry::Forward(..))), "{changed:?}");
+        assert!(changed.iter().all(|entry| matches!(entry, TunnelEntry::Forward(..))), "{changed:?}");
         assert_eq!((one.observed().await.peers, after.len()), (vec![(2, two.address)], before.len()));
         // The port may change too, if it changes on all nodes.
         for node in [&one, &two] {

@@ -7,7 +7,7 @@ use skep_model::{EndpointTable, NodeId, Peer};
 
 use crate::family::Family;
 use crate::host::links;
-use crate::host::tunnel::{Entry, Kind};
+use crate::host::tunnel::{Kind, TunnelEntry};
 use crate::lab::{
     CLIENT, Cell, HOST, Line, Node, TABLE, ask, eventually, follow, in_lab, inside, line_service, on,
     refused, serve, service, table, web,
@@ -111,7 +111,10 @@ fn what_others_deleted_is_made_again() {
                 let index = links::find(&mut socket, "skep-vx").unwrap().unwrap();
                 socket
                     .all(
-                        &[links::delete(index), Entry::Gate(Family::V4).remove(Kind::Unencrypted, index)],
+                        &[
+                            links::delete(index),
+                            TunnelEntry::Gate(Family::V4).remove(Kind::Unencrypted, index),
+                        ],
                         &[],
                     )
                     .unwrap();
@@ -179,7 +182,7 @@ fn two_hundred_comings_and_goings_leave_nothing() {
             let routes = if round % 2 == 0 { 3 } else { 2 };
             assert_eq!(one.entries().len(), (nodes.len() - 1) * 5 + 1 + routes);
             one.follow(round * 3 + 3, &[&one], &[]).await;
-            assert_eq!(one.entries(), [Entry::Gate(Family::V4)].into());
+            assert_eq!(one.entries(), [TunnelEntry::Gate(Family::V4)].into());
             assert!(one.observed().await.tunnel);
             // The link itself is removed less often, because that takes the kernel some 40 ms.
             if round % 4 == 3 {

@@ -10,7 +10,7 @@ use tokio::runtime::{Builder, LocalOptions};
 use tokio::task::{spawn_local, yield_now};
 
 use crate::exchange::{Links, Peer};
-use crate::process::{Shared, Thread};
+use crate::process::{ProcessState, Thread};
 use crate::routing::Compiler;
 use crate::{Action, Backend, Canary, Forward, Pool, Route, Secret, Table, http1};
 
@@ -50,7 +50,7 @@ fn forwarded(bytes: &[u8]) -> usize {
         started.borrow_mut().push(spawn_local(task(theirs, Rc::clone(&response))));
         Box::new(ours)
     });
-    let thread = Thread::new(Arc::new(Shared::new(443, 1)), routing, links);
+    let thread = Thread::new(Arc::new(ProcessState::new(443, 1)), routing, links);
     runtime.block_on(async {
         let (ours, theirs) = duplex(PIPE_BYTES);
         let peer = Peer::new(Rc::clone(&thread), CLIENT.into(), None);

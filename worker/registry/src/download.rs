@@ -6,7 +6,7 @@ use bytes::Bytes;
 use reqwest::header::{ETAG, HeaderMap, IF_NONE_MATCH, IF_RANGE, LAST_MODIFIED, RANGE};
 use reqwest::{Response, StatusCode, Url};
 
-use crate::server::{Address, Failed, Retry, RetryPolicy, Transport, chunk, refusal};
+use crate::server::{Address, FailedAttempt, Retry, RetryPolicy, Transport, chunk, refusal};
 use crate::{Error, Registries};
 
 /// A file that is being downloaded. After a lost connection it continues at the same position if the server can do that.
@@ -48,7 +48,7 @@ impl Registries {
         }
     }
 
-    async fn start(&self, url: &Url, etag: Option<&str>) -> Result<Option<Download>, Failed> {
+    async fn start(&self, url: &Url, etag: Option<&str>) -> Result<Option<Download>, FailedAttempt> {
         let transport = self.transport(Address::of_file(url)).await?;
         let headers = etag.map(|etag| (IF_NONE_MATCH, etag));
         let response = get(&transport, url, headers.as_slice()).await?;
@@ -92,7 +92,7 @@ impl Download {
     }
 
     /// Asks for the rest of the file.
-    async fn go_on(&mut self, mut failed: Failed) -> Result<(), Error> {
+    async fn go_on(&mut self, mut failed: FailedAttempt) -> Result<(), Error> {
         // Without a mark for the version, the rest could be that of another one. A weak mark does not tell enough.
         let etag = self.etag.clone().filter(|etag| !etag.starts_with("W/"));
         let Some(etag) = etag else { return Err(failed.error) };
@@ -116,7 +116,7 @@ async fn get(
     transport: &Transport,
     url: &Url,
     headers: &[(reqwest::header::HeaderName, &str)],
-) -> Result<Response, Failed> {
+) -> Result<Response, FailedAttempt> {
     let request = transport.client.get(url.clone());
     let request = headers.iter().fold(request, |request, (name, value)| request.header(name, *value));
     let response = transport.send(request).await?;
@@ -124,11 +124,11 @@ async fn get(
         return Ok(response);
     }
     let (status, registry) = (response.status(), transport.name.clone());
-    let Failed { retry, retry_after, .. } = refusal(&registry, "", response).await;
+    let FailedAttempt { retry, retry_after, .. } = refusal(&registry, "", response).await;
     let reason = status.canonical_reason().unwrap_or("no reason given").to_lowercase();
     let what = shown(url);
     let error = Error::Refused { registry, what, status: status.as_u16(), code: String::new(), reason };
-    Err(Failed { error, retry: if retry == Retry::Long { Retry::Some } else { retry }, retry_after })
+    Err(FailedAttempt { error, retry: if retry == Retry::Long { Retry::Some } else { retry }, retry_after })
 }
 
 fn text(headers: &HeaderMap, name: reqwest::header::HeaderName) -> Option<&str> {

@@ -12,7 +12,7 @@ use reqwest::header::{AUTHORIZATION, HeaderMap};
 use crate::access::{Challenge, Login, fetch};
 use crate::remote_repository::RemoteRepository;
 use crate::server::{
-    Address, DOCKER_HUB, Failed, Insecure, LONGEST_ABSENCE, Payload, RegistryRequest, Remote, Target,
+    Address, DOCKER_HUB, FailedAttempt, Insecure, LONGEST_ABSENCE, Payload, RegistryRequest, Remote, Target,
     Transport, refusal,
 };
 use crate::{Credentials, Error, Repository, Settings};
@@ -96,7 +96,7 @@ impl Registries {
     }
 
     /// Connections to a server that is no registry, with the settings that registries on its host have.
-    pub(crate) async fn transport(&self, address: Address) -> Result<Transport, Failed> {
+    pub(crate) async fn transport(&self, address: Address) -> Result<Transport, FailedAttempt> {
         let inner = self.inner();
         Transport::open(&address, &inner.insecure, &inner.certificates).await
     }
@@ -154,7 +154,7 @@ impl Inner {
 }
 
 /// Requests the API version, which needs a login but no other permission.
-async fn log_in(remote: &Remote, credentials: &Credentials) -> Result<Option<String>, Failed> {
+async fn log_in(remote: &Remote, credentials: &Credentials) -> Result<Option<String>, FailedAttempt> {
     let transport = remote.transport().await?;
     let ask = RegistryRequest {
         what: format!("user {}", credentials.username),

@@ -10,7 +10,7 @@ use reqwest::{Method, Response, StatusCode};
 
 use crate::digest::Hasher;
 use crate::remote_repository::RemoteRepository;
-use crate::server::{Failed, Retry, RetryPolicy, chunk};
+use crate::server::{FailedAttempt, Retry, RetryPolicy, chunk};
 use crate::{Descriptor, Error};
 
 /// How long to skip a mirror that cannot be reached.
@@ -84,7 +84,7 @@ impl Transfer {
         }
     }
 
-    async fn step(&mut self) -> Result<Option<Bytes>, Failed> {
+    async fn step(&mut self) -> Result<Option<Bytes>, FailedAttempt> {
         let is_complete = self.position == self.descriptor.size;
         let response = match &mut self.response {
             Some(response) => response,
@@ -100,7 +100,7 @@ impl Transfer {
             // Either the blob is shorter than expected or the connection was lost. Only another attempt shows
             // which.
             Ok(None) => {
-                Err(Failed::new(self.current.wrong_size(&self.descriptor, self.position), Retry::Some))
+                Err(FailedAttempt::new(self.current.wrong_size(&self.descriptor, self.position), Retry::Some))
             }
             Err(_) if is_complete => Ok(None),
             Err(failed) => Err(failed),
@@ -126,15 +126,15 @@ impl Transfer {
     }
 
     /// Requests the missing content and checks where the answer starts.
-    async fn open(&mut self) -> Result<Response, Failed> {
+    async fn open(&mut self) -> Result<Response, FailedAttempt> {
         let mut ask = self.current.ask_blob(Method::GET, &self.descriptor.digest)?;
         if self.position > 0 && self.has_ranges {
             ask = ask.header(RANGE, &format!("bytes={}-", self.position));
         }
         let response = match self.current.remote.send(&ask).await {
-            Err(Failed { error: Error::Refused { status: 416, .. }, .. }) if self.has_ranges => {
+            Err(FailedAttempt { error: Error::Refused { status: 416, .. }, .. }) if self.has_ranges => {
                 self.has_ranges = false;
-                return Err(Failed::new(
+                return Err(FailedAttempt::new(
                     self.current.wrong_size(&self.descriptor, self.position),
                     Retry::Some,
                 ));
@@ -155,14 +155,14 @@ impl Transfer {
                 self.has_ranges = false;
                 let registry = self.current.remote.address.name.clone();
                 let (what, reason) = (ask.what, "it contains a different part than requested".into());
-                return Err(Failed::new(Error::Malformed { registry, what, reason }, Retry::Some));
+                return Err(FailedAttempt::new(Error::Malformed { registry, what, reason }, Retry::Some));
             }
         }
         Ok(response)
     }
 
     /// After a failure: waits before the next attempt, or switches to the next source.
-    async fn recover(&mut self, failed: Failed) -> Result<(), Error> {
+    async fn recover(&mut self, failed: FailedAttempt) -> Result<(), Error> {
         self.response = None;
         let stalled_since = *self.stalled_since.get_or_insert_with(Instant::now);
         if let Some(wait) = self.retry_policy.wait(&failed) {

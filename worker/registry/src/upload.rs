@@ -9,7 +9,7 @@ use reqwest::header::{CONTENT_TYPE, LOCATION};
 use reqwest::{Method, Response, StatusCode, Url};
 
 use crate::remote_repository::{Access, RemoteRepository, scope};
-use crate::server::{Failed, Payload, RegistryRequest, Target};
+use crate::server::{FailedAttempt, Payload, RegistryRequest, Target};
 use crate::{Descriptor, Error, names};
 
 /// The size limit in bytes for answers whose body is not used.
@@ -80,7 +80,7 @@ impl RemoteRepository {
         file: &Path,
         sent: &(dyn Fn(u64) + Send + Sync),
         in_parts: bool,
-    ) -> Result<(), Failed> {
+    ) -> Result<(), FailedAttempt> {
         let what = self.blob_name(&descriptor.digest);
         let begin = self.ask(Method::POST, "blobs/uploads/", what.clone(), Access::Write)?;
         let begin = RegistryRequest { payload: Payload::Bytes(bytes::Bytes::new()), ..begin };
@@ -113,14 +113,14 @@ impl RemoteRepository {
         ask: &RegistryRequest,
         counter: &AtomicU64,
         sent: &(dyn Fn(u64) + Send + Sync),
-    ) -> Result<Response, Failed> {
+    ) -> Result<Response, FailedAttempt> {
         let mut sending = Box::pin(self.remote.send(ask));
         let (mut before, mut moved) = (0, Instant::now());
         loop {
             match tokio::time::timeout(REPORT_PERIOD, &mut sending).await {
                 Ok(response) => return response,
                 Err(late) if moved.elapsed() > LONGEST_PAUSE => {
-                    return Err(Failed::late(&self.remote.address.name, late));
+                    return Err(FailedAttempt::late(&self.remote.address.name, late));
                 }
                 Err(_) => {}
             }

@@ -57,12 +57,12 @@ impl Error {
 }
 
 /// Adds the failed action to a system error.
-pub(crate) trait Doing<T> {
+pub(crate) trait ActionContext<T> {
     /// `what` completes "cannot …".
     fn doing<M: Display>(self, what: impl FnOnce() -> M) -> Result<T>;
 }
 
-impl<T, E: Into<io::Error>> Doing<T> for std::result::Result<T, E> {
+impl<T, E: Into<io::Error>> ActionContext<T> for std::result::Result<T, E> {
     fn doing<M: Display>(self, what: impl FnOnce() -> M) -> Result<T> {
         self.map_err(|error| {
             let (source, what): (io::Error, _) = (error.into(), what().to_string());

@@ -28,7 +28,7 @@ mod tree;
 
 pub use error::{Error, Result};
 pub use mirror::Mirror;
-pub use replica::{Replica, Whole};
+pub use replica::{CompleteCopy, Replica};
 pub use room::check_reserve;
 pub use stop::Stop;
 pub use sync::{Offer, Progress, Sent, refuse, send};

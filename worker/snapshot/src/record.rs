@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::Result;
-use crate::error::Doing;
+use crate::error::ActionContext;
 use crate::hash::hash;
 
 /// Seeds the checksum, so that a record in another format counts as damaged.

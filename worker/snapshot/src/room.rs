@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::error::Doing;
+use crate::error::ActionContext;
 use crate::{Error, Result};
 
 /// A hundredth of the disk stays free, but at least and at most this much.
@@ -12,7 +12,7 @@ const RESERVE_INODES: u64 = 256;
 
 /// What a pass adds to a disk.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Need {
+pub(crate) struct SpaceNeeded {
     pub(crate) bytes: u64,
     pub(crate) inodes: u64,
 }
@@ -22,10 +22,10 @@ pub(crate) struct Need {
 /// # Errors
 /// [`Error::NoRoom`] if not.
 pub fn check_reserve(directory: &Path) -> Result<()> {
-    Need { bytes: 0, inodes: 0 }.check(directory)
+    SpaceNeeded { bytes: 0, inodes: 0 }.check(directory)
 }
 
-impl Need {
+impl SpaceNeeded {
     pub(crate) fn check(self, directory: &Path) -> Result<()> {
         let place = directory.display();
         let disk = rustix::fs::statvfs(directory).doing(|| format!("measure the disk with {place}"))?;

@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
-use skep_image::Receiving;
+use skep_image::IncomingImage;
 use skep_registry::Blob;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio_util::io::SyncIoBridge;
@@ -16,7 +16,7 @@ const BUFFER_BYTES: usize = 1024 * 1024;
 const PIECE_BYTES: usize = 128 * 1024;
 
 /// Why not all bytes of a layer were passed on.
-enum Broken {
+enum LayerError {
     /// The download failed. The error may contain one of the registry client.
     Registry(io::Error),
     /// The unpacking stopped reading. It returns its own error.
@@ -25,7 +25,7 @@ enum Broken {
 
 /// Downloads a layer and unpacks it while it arrives.
 pub(crate) async fn receive(
-    receiving: Arc<Receiving>,
+    receiving: Arc<IncomingImage>,
     index: usize,
     mut blob: Blob,
     counter: Arc<LayerCounter>,
@@ -38,8 +38,8 @@ pub(crate) async fn receive(
     drop(inlet);
     let unpacked = unpacking.await.map_err(|_| TransferError::Stopped)?;
     match moved {
-        Err(Broken::Registry(error)) => Err(registry_error(error)),
-        Ok(()) | Err(Broken::Unpacking) => {
+        Err(LayerError::Registry(error)) => Err(registry_error(error)),
+        Ok(()) | Err(LayerError::Unpacking) => {
             unpacked?;
             counter.set(LayerStep::Done);
             Ok(())
@@ -51,12 +51,12 @@ async fn pump(
     blob: &mut Blob,
     inlet: &mut tokio::io::DuplexStream,
     counter: &LayerCounter,
-) -> Result<(), Broken> {
+) -> Result<(), LayerError> {
     let mut piece = vec![0; PIECE_BYTES];
     loop {
-        let count = blob.read(&mut piece).await.map_err(Broken::Registry)?;
+        let count = blob.read(&mut piece).await.map_err(LayerError::Registry)?;
         let Some(bytes) = piece.get(..count).filter(|bytes| !bytes.is_empty()) else { return Ok(()) };
-        inlet.write_all(bytes).await.map_err(|_| Broken::Unpacking)?;
+        inlet.write_all(bytes).await.map_err(|_| LayerError::Unpacking)?;
         counter.add(count as u64);
     }
 }

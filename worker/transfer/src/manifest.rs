@@ -23,7 +23,7 @@ const LAYERS_MAX: usize = 500;
 /// A descriptor in a manifest or index.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub(crate) struct Entry {
+pub(crate) struct ManifestEntry {
     pub(crate) media_type: String,
     pub(crate) digest: String,
     pub(crate) size: u64,
@@ -33,7 +33,7 @@ pub(crate) struct Entry {
     annotations: Option<std::collections::BTreeMap<String, String>>,
 }
 
-impl Entry {
+impl ManifestEntry {
     pub(crate) fn new(media_type: &str, digest: String, size: u64) -> Self {
         Self { media_type: media_type.to_owned(), digest, size, ..Self::default() }
     }
@@ -47,9 +47,9 @@ impl Entry {
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 struct Document {
-    manifests: Option<Vec<Entry>>,
-    config: Option<Entry>,
-    layers: Option<Vec<Entry>>,
+    manifests: Option<Vec<ManifestEntry>>,
+    config: Option<ManifestEntry>,
+    layers: Option<Vec<ManifestEntry>>,
     artifact_type: Option<String>,
 }
 
@@ -59,25 +59,25 @@ pub(crate) enum Content {
     /// A single image.
     Image(ImageManifest),
     /// Versions of an image for different platforms.
-    Index(Vec<Offer>),
+    Index(Vec<PlatformManifest>),
 }
 
 /// The parts of an image.
 #[derive(Clone, Debug)]
 pub(crate) struct ImageManifest {
-    pub(crate) config: Entry,
+    pub(crate) config: ManifestEntry,
     /// The lowest layer comes first.
-    pub(crate) layers: Vec<Entry>,
+    pub(crate) layers: Vec<ManifestEntry>,
 }
 
 /// One version of an image in an index.
 #[derive(Clone, Debug)]
-pub(crate) struct Offer {
+pub(crate) struct PlatformManifest {
     pub(crate) platform: Platform,
     pub(crate) manifest: Descriptor,
 }
 
-impl Offer {
+impl PlatformManifest {
     /// Whether it is another index instead of an image.
     pub(crate) fn is_index(&self) -> bool {
         [".image.index.", ".manifest.list."].iter().any(|word| self.manifest.media_type.contains(word))
@@ -115,19 +115,19 @@ pub(crate) fn read(image: &str, bytes: &[u8]) -> Result<Content, TransferError> 
 }
 
 /// Converts an entry of an index. None for attestations, which BuildKit stores next to images.
-fn offer(entry: Entry) -> Option<Offer> {
+fn offer(entry: ManifestEntry) -> Option<PlatformManifest> {
     if entry.annotations.as_ref().is_some_and(|notes| notes.contains_key(REFERENCE_TYPE)) {
         return None;
     }
     let manifest = entry.descriptor();
-    Some(Offer { platform: entry.platform.unwrap_or_default(), manifest })
+    Some(PlatformManifest { platform: entry.platform.unwrap_or_default(), manifest })
 }
 
 /// Chooses the version that fits the platform best. Among equal ones it is the first, since authors list the
 /// preferred version first.
 pub(crate) fn choose<'a>(
     image: &str,
-    offers: &'a [Offer],
+    offers: &'a [PlatformManifest],
     wanted: &Platform,
 ) -> Result<&'a Descriptor, TransferError> {
     let ranked = offers.iter().filter_map(|offer| {
@@ -162,19 +162,19 @@ pub(crate) fn compression(media_type: &str) -> Option<&'static str> {
 /// Writes the manifest for a push, and returns it with its media type. All types in it are of one family, since
 /// skopeo, Podman and CRI-O refuse a mixture. That is Docker's, which every registry accepts, unless a layer is not
 /// compressed with gzip: only OCI has types for those.
-pub(crate) fn write(config: &Entry, layers: &[Entry]) -> (&'static str, Vec<u8>) {
-    let suffix = |layer: &Entry| compression(&layer.media_type).unwrap_or_default();
+pub(crate) fn write(config: &ManifestEntry, layers: &[ManifestEntry]) -> (&'static str, Vec<u8>) {
+    let suffix = |layer: &ManifestEntry| compression(&layer.media_type).unwrap_or_default();
     let is_docker = layers.iter().all(|layer| suffix(layer) == "+gzip");
     let (own, of_config) =
         if is_docker { (DOCKER_MANIFEST, DOCKER_CONFIG) } else { (OCI_MANIFEST, OCI_CONFIG) };
-    let renamed = |layer: &Entry| Entry {
+    let renamed = |layer: &ManifestEntry| ManifestEntry {
         media_type: if is_docker { DOCKER_LAYER.into() } else { format!("{OCI_LAYER}{}", suffix(layer)) },
         ..layer.clone()
     };
     let document = serde_json::json!({
         "schemaVersion": 2,
         "mediaType": own,
-        "config": Entry { media_type: of_config.into(), ..config.clone() },
+        "config": ManifestEntry { media_type: of_config.into(), ..config.clone() },
         "layers": layers.iter().map(renamed).collect::<Vec<_>>(),
     });
     (own, document.to_string().into_bytes())
@@ -184,7 +184,7 @@ pub(crate) fn write(config: &Entry, layers: &[Entry]) -> (&'static str, Vec<u8>)
 mod tests {
     use super::*;
 
-    fn index(text: &str) -> Vec<Offer> {
+    fn index(text: &str) -> Vec<PlatformManifest> {
         match read("nginx", text.as_bytes()).unwrap() {
             Content::Index(offers) => offers,
             other => panic!("{other:?}"),
@@ -216,8 +216,8 @@ mod tests {
 
     #[test]
     fn a_written_manifest_is_read_again() {
-        let config = Entry::new(DOCKER_CONFIG, "sha256:c".into(), 3);
-        let layers = [Entry::new(DOCKER_LAYER, "sha256:l".into(), 4)];
+        let config = ManifestEntry::new(DOCKER_CONFIG, "sha256:c".into(), 3);
+        let layers = [ManifestEntry::new(DOCKER_LAYER, "sha256:l".into(), 4)];
         let Content::Image(image) = read("x", &write(&config, &layers).1).unwrap() else {
             panic!("no image")
         };
@@ -227,8 +227,8 @@ mod tests {
     #[test]
     fn a_written_manifest_has_media_types_of_one_family() {
         let types = |base: &str| {
-            let layers = [base, DOCKER_LAYER].map(|media_type| Entry::new(media_type, "d".into(), 1));
-            let (own, bytes) = write(&Entry::default(), &layers);
+            let layers = [base, DOCKER_LAYER].map(|media_type| ManifestEntry::new(media_type, "d".into(), 1));
+            let (own, bytes) = write(&ManifestEntry::default(), &layers);
             let Content::Image(image) = read("web", &bytes).unwrap() else { panic!("an index") };
             [own, &image.config.media_type, &image.layers[0].media_type, &image.layers[1].media_type]
                 .map(str::to_owned)

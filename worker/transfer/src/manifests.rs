@@ -6,7 +6,7 @@ use skep_model::ImageReference;
 use skep_registry::{Descriptor, Manifest, Repository};
 
 use crate::TransferError;
-use crate::manifest::{self, Content, Offer};
+use crate::manifest::{self, Content, PlatformManifest};
 use crate::pull::blocking;
 
 /// The most indexes that one index may refer to, directly or not.
@@ -52,9 +52,12 @@ impl Manifests<'_> {
         Ok(content)
     }
 
-    async fn flattened(&self, mut offers: Vec<Offer>) -> Result<Vec<Offer>, TransferError> {
+    async fn flattened(
+        &self,
+        mut offers: Vec<PlatformManifest>,
+    ) -> Result<Vec<PlatformManifest>, TransferError> {
         for _ in 0..=NESTED_MAX {
-            let Some(at) = offers.iter().position(Offer::is_index) else { return Ok(offers) };
+            let Some(at) = offers.iter().position(PlatformManifest::is_index) else { return Ok(offers) };
             let nested = offers.remove(at);
             if let Content::Index(inner) = self.part(&nested.manifest).await? {
                 offers.splice(at..at, inner.into_iter().map(|offer| offer.inside(&nested)));

@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use futures::FutureExt;
 use futures::future::try_join_all;
-use skep_image::{ImageId, ImageStore, Receiving, RemoteLayer};
+use skep_image::{ImageId, ImageStore, IncomingImage, RemoteLayer};
 use skep_model::ImageReference;
 use skep_registry::{Credentials, Descriptor, Repository};
 use tokio::io::AsyncReadExt;
 
-use crate::manifest::{self, Content, Entry, ImageManifest};
+use crate::manifest::{self, Content, ImageManifest, ManifestEntry};
 use crate::manifests::Manifests;
 use crate::platform::Platform;
 use crate::progress::{LayerStep, Progress, short};
@@ -114,7 +114,7 @@ async fn image_manifest(
     }
 }
 
-async fn config_bytes(repository: &Repository, config: &Entry) -> Result<Vec<u8>, TransferError> {
+async fn config_bytes(repository: &Repository, config: &ManifestEntry) -> Result<Vec<u8>, TransferError> {
     let mut bytes = Vec::new();
     let blob = repository.blob(&config.descriptor());
     blob.take(CONFIG_BYTES_MAX).read_to_end(&mut bytes).await.map_err(layer::registry_error)?;
@@ -122,7 +122,10 @@ async fn config_bytes(repository: &Repository, config: &Entry) -> Result<Vec<u8>
 }
 
 /// The platform of an image that is not part of an index.
-pub(crate) async fn platform_of(repository: &Repository, config: &Entry) -> Result<Platform, TransferError> {
+pub(crate) async fn platform_of(
+    repository: &Repository,
+    config: &ManifestEntry,
+) -> Result<Platform, TransferError> {
     // If the configuration cannot be parsed, the platform is unknown. A pull of it reports that it is not an
     // image.
     Ok(serde_json::from_slice(&config_bytes(repository, config).await?).unwrap_or_default())
@@ -132,8 +135,8 @@ pub(crate) async fn platform_of(repository: &Repository, config: &Entry) -> Resu
 async fn receive_layers(
     transfers: &Transfers,
     repository: &Repository,
-    receiving: &Arc<Receiving>,
-    layers: &[Entry],
+    receiving: &Arc<IncomingImage>,
+    layers: &[ManifestEntry],
     progress: &Progress,
 ) -> Result<(), TransferError> {
     let counters = progress.start(layers.iter().map(|layer| (short(&layer.digest), layer.size)));
@@ -160,7 +163,7 @@ async fn receive_layers(
 /// Names the image in the store. Also returns whether the name is new or pointed to another image before.
 fn finish(
     store: &ImageStore,
-    receiving: Receiving,
+    receiving: IncomingImage,
     image: &ImageReference,
     repository_digest: String,
 ) -> Result<(ImageId, bool), skep_image::Error> {
@@ -172,7 +175,7 @@ fn finish(
     Ok((id, is_new))
 }
 
-fn remote(layer: &Entry) -> RemoteLayer {
+fn remote(layer: &ManifestEntry) -> RemoteLayer {
     let Descriptor { media_type, digest, size } = layer.descriptor();
     RemoteLayer { media_type, digest, size }
 }

@@ -9,13 +9,13 @@ use flate2::write::GzEncoder;
 use futures::FutureExt;
 use futures::future::try_join_all;
 use sha2::{Digest, Sha256};
-use skep_image::{ImageId, RemoteLayer, Sending};
+use skep_image::{ImageId, OutgoingImage, RemoteLayer};
 use skep_model::ImageReference;
 use skep_registry::{Credentials, Repository};
 use tempfile::NamedTempFile;
 
 use crate::TransferError;
-use crate::manifest::{self, DOCKER_CONFIG, DOCKER_LAYER, Entry};
+use crate::manifest::{self, DOCKER_CONFIG, DOCKER_LAYER, ManifestEntry};
 use crate::progress::{LayerCounter, LayerStep, Progress, short};
 use crate::pull::blocking;
 use crate::transfers::Transfers;
@@ -50,7 +50,8 @@ pub(crate) async fn run(
     let (store, name) = (transfers.images.clone(), image.to_string());
     let sending = Arc::new(blocking(move || store.send(&name)).await?);
     let repository = transfers.registries.repository(image.domain(), image.path(), request.login.clone());
-    let target = Target { transfers, repository: &repository, domain: image.domain(), path: image.path() };
+    let target =
+        PushTarget { transfers, repository: &repository, domain: image.domain(), path: image.path() };
     let counters = progress.start(sending.layers().iter().map(|layer| (short(&layer.diff_id), 0)));
     let moving = counters.iter().enumerate().map(|(index, counter)| {
         let (target, sending) = (&target, Arc::clone(&sending));
@@ -72,21 +73,21 @@ pub(crate) async fn run(
 }
 
 /// The repository to which an image is pushed.
-struct Target<'a> {
+struct PushTarget<'a> {
     transfers: &'a Transfers,
     repository: &'a Repository,
     domain: &'a str,
     path: &'a str,
 }
 
-impl Target<'_> {
+impl PushTarget<'_> {
     /// Makes sure that the registry has a layer. If the registry has it already, it is not sent again.
     async fn send_layer(
         &self,
-        sending: Arc<Sending>,
+        sending: Arc<OutgoingImage>,
         index: usize,
         counter: Arc<LayerCounter>,
-    ) -> Result<Entry, TransferError> {
+    ) -> Result<ManifestEntry, TransferError> {
         let _turn = self.transfers.uploads.acquire().await.map_err(|_| TransferError::Stopped)?;
         let sources = sending.layers().get(index).map(|layer| layer.sources.clone()).unwrap_or_default();
         for source in sources.into_iter().rev() {
@@ -95,7 +96,7 @@ impl Target<'_> {
                 let RemoteLayer { media_type, digest, size } = source.layer;
                 counter.set_total(size);
                 counter.set(LayerStep::Exists);
-                return Ok(Entry::new(&media_type, digest, size));
+                return Ok(ManifestEntry::new(&media_type, digest, size));
             }
         }
         counter.set(LayerStep::Moving);
@@ -103,7 +104,7 @@ impl Target<'_> {
         let (file, layer) = skep_runtime::spawn_blocking(move || compress(&source, index, &dir))
             .await
             .map_err(|_| TransferError::Stopped)??;
-        let entry = Entry::new(&layer.media_type, layer.digest.clone(), layer.size);
+        let entry = ManifestEntry::new(&layer.media_type, layer.digest.clone(), layer.size);
         counter.set_total(layer.size);
         if self.repository.has_blob(&layer.digest).await? {
             counter.set(LayerStep::Exists);
@@ -135,9 +136,9 @@ impl Target<'_> {
         }
     }
 
-    async fn send_config(&self, sending: &Sending) -> Result<Entry, TransferError> {
+    async fn send_config(&self, sending: &OutgoingImage) -> Result<ManifestEntry, TransferError> {
         let bytes = sending.config();
-        let entry = Entry::new(DOCKER_CONFIG, digest(&Sha256::digest(bytes)), bytes.len() as u64);
+        let entry = ManifestEntry::new(DOCKER_CONFIG, digest(&Sha256::digest(bytes)), bytes.len() as u64);
         if !self.repository.has_blob(&entry.digest).await? {
             let dir = self.transfers.images.scratch()?;
             let file = NamedTempFile::new_in(&dir).and_then(|file| {
@@ -154,7 +155,7 @@ impl Target<'_> {
 /// Compresses a layer into a temporary file, because a registry must know the digest before the upload
 /// starts.
 fn compress(
-    sending: &Sending,
+    sending: &OutgoingImage,
     index: usize,
     dir: &Path,
 ) -> Result<(NamedTempFile, RemoteLayer), TransferError> {

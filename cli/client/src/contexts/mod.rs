@@ -3,15 +3,15 @@
 //! ```text
 //! context.rs   one context
 //! store.rs     the file with all contexts of a user
-//! choice.rs    which daemon a command line is for
+//! selection.rs    which daemon a command line is for
 //! ```
 
-mod choice;
 mod context;
+mod selection;
 mod store;
 
-pub use choice::Choice;
 pub use context::{Context, UserKey};
+pub use selection::DaemonSelection;
 pub use store::Contexts;
 
 /// The name of the context that always exists: the daemon of `SKEP_HOST`, or of this host.

@@ -16,7 +16,7 @@ use skep_names::{LookupError, Resolver};
 
 /// One allocation for a list entry and the address that it points to.
 #[repr(C)]
-struct Entry {
+struct AddressEntry {
     info: addrinfo,
     address: Address,
 }
@@ -61,7 +61,7 @@ unsafe extern "C" fn getaddrinfo(
 unsafe extern "C" fn freeaddrinfo(mut list: *mut addrinfo) {
     while !list.is_null() {
         // SAFETY: `prepend` made each element as a box of an entry, which begins with its `addrinfo`.
-        list = unsafe { Box::from_raw(list.cast::<Entry>()) }.info.ai_next;
+        list = unsafe { Box::from_raw(list.cast::<AddressEntry>()) }.info.ai_next;
     }
 }
 
@@ -100,7 +100,7 @@ unsafe extern "C" fn getpwuid_r(
 
 fn prepend(next: *mut addrinfo, address: SocketAddr) -> *mut addrinfo {
     // SAFETY: an entry has only numbers and pointers, for which zero is valid.
-    let mut entry: Entry = unsafe { std::mem::zeroed() };
+    let mut entry: AddressEntry = unsafe { std::mem::zeroed() };
     let (family, length) = match address {
         SocketAddr::V4(address) => {
             entry.address.v4.sin_family = libc::AF_INET as _;

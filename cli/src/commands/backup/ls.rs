@@ -18,14 +18,14 @@ pub(crate) struct Ls {
     #[command(flatten)]
     access: TargetAccess,
     #[command(flatten)]
-    choice: Choice,
+    choice: BackupFilter,
     #[command(flatten)]
     listing: ListingFlags,
 }
 
 /// Which backups a command is about.
 #[derive(Debug, Args)]
-pub(crate) struct Choice {
+pub(crate) struct BackupFilter {
     /// Only those in this target.
     #[arg(long, value_name = "NAME")]
     target: Option<String>,
@@ -33,7 +33,7 @@ pub(crate) struct Choice {
     pub(super) volume: Option<String>,
 }
 
-impl Choice {
+impl BackupFilter {
     pub(super) fn query(&self, path: &str) -> Query {
         Query::new(path)
             .with_some("target", self.target.as_deref())

@@ -4,14 +4,14 @@ use clap::Args;
 use skep_client::{Client, Failure};
 use skep_rest::BackupRepository;
 
-use super::ls::{Choice, faults, title};
+use super::ls::{BackupFilter, faults, title};
 use crate::output;
 
 /// Remove the locks that a dead host has left on backups. Work that is still in progress there fails.
 #[derive(Debug, Args)]
 pub(crate) struct Unlock {
     #[command(flatten)]
-    choice: Choice,
+    choice: BackupFilter,
 }
 
 impl Unlock {

@@ -5,7 +5,7 @@ use skep_client::{Client, Failure};
 use skep_model::units::decimal_size;
 use skep_rest::BackupRepository;
 
-use super::ls::{Choice, faults, title};
+use super::ls::{BackupFilter, faults, title};
 use crate::output;
 
 /// Download all backups, and check that each can be restored. The manager does the reading.
@@ -15,7 +15,7 @@ use crate::output;
 )]
 pub(crate) struct Verify {
     #[command(flatten)]
-    choice: Choice,
+    choice: BackupFilter,
 }
 
 impl Verify {

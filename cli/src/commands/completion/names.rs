@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clap_complete::engine::{CompletionCandidate, ValueCompleter};
 use serde_json::Value;
-use skep_client::contexts::{Choice, Contexts, DEFAULT};
+use skep_client::contexts::{Contexts, DEFAULT, DaemonSelection};
 use skep_client::{Client, TlsFlags};
 
 use super::quote::is_plain;
@@ -15,7 +15,7 @@ const PATIENCE: Duration = Duration::from_secs(1);
 
 /// A kind of objects with names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(super) enum ObjectKind {
     Config,
     Container,
     Context,
@@ -30,7 +30,7 @@ pub(super) enum Kind {
     Volume,
 }
 
-impl Kind {
+impl ObjectKind {
     /// The API call that lists the objects, where its answer has the list, and where each object has its names.
     fn source(self) -> Option<(&'static str, &'static str, &'static str)> {
         Some(match self {
@@ -58,12 +58,12 @@ pub(super) struct Names {
 impl Names {
     /// Asks the daemon that the command line is for.
     pub(super) fn of_line(words: &[String]) -> Self {
-        let choice = Choice::new(value(words, "-H", "--host"), value(words, "-c", "--context"));
+        let choice = DaemonSelection::new(value(words, "-H", "--host"), value(words, "-c", "--context"));
         Self { client: choice.client(&TlsFlags::default(), false).ok().map(Client::without_questions) }
     }
 
-    pub(super) fn of(&self, kinds: &'static [Kind]) -> NamesOf {
-        NamesOf { names: self.clone(), kinds }
+    pub(super) fn of(&self, kinds: &'static [ObjectKind]) -> NameCompleter {
+        NameCompleter { names: self.clone(), kinds }
     }
 }
 
@@ -84,15 +84,15 @@ fn value(words: &[String], short: &str, long: &str) -> Option<String> {
 }
 
 /// Completes an argument that names an object of these kinds.
-pub(super) struct NamesOf {
+pub(super) struct NameCompleter {
     names: Names,
-    kinds: &'static [Kind],
+    kinds: &'static [ObjectKind],
 }
 
-impl ValueCompleter for NamesOf {
+impl ValueCompleter for NameCompleter {
     fn complete(&self, current: &OsStr) -> Vec<CompletionCandidate> {
         let mut found = match (self.kinds, &self.names.client) {
-            ([Kind::Context], _) => contexts(),
+            ([ObjectKind::Context], _) => contexts(),
             (kinds, Some(client)) => asked(client, kinds),
             _ => Vec::new(),
         };
@@ -114,7 +114,7 @@ fn contexts() -> Vec<String> {
     contexts.all().keys().cloned().chain([DEFAULT.to_owned()]).collect()
 }
 
-fn asked(client: &Client, kinds: &[Kind]) -> Vec<String> {
+fn asked(client: &Client, kinds: &[ObjectKind]) -> Vec<String> {
     let Ok(runtime) = tokio::runtime::Builder::new_current_thread().enable_all().build() else {
         return Vec::new();
     };
@@ -124,11 +124,11 @@ fn asked(client: &Client, kinds: &[Kind]) -> Vec<String> {
 }
 
 /// The names of all objects of a kind. Nothing if the daemon does not tell.
-async fn names(client: &Client, kind: Kind) -> Vec<String> {
+async fn names(client: &Client, kind: ObjectKind) -> Vec<String> {
     let Some((path, list, name)) = kind.source() else { return Vec::new() };
     let answer: Value = client.get(path).await.unwrap_or_default();
     let names = read(&answer, list, name);
-    if kind == Kind::Scaled { names.into_iter().map(|name| name + "=").collect() } else { names }
+    if kind == ObjectKind::Scaled { names.into_iter().map(|name| name + "=").collect() } else { names }
 }
 
 fn read(answer: &Value, list: &str, name: &str) -> Vec<String> {

@@ -4,7 +4,7 @@ use clap::builder::ValueHint;
 use clap::{Arg, Command};
 use clap_complete::engine::ArgValueCompleter;
 
-use super::names::{Kind, Names};
+use super::names::{Names, ObjectKind};
 
 /// The command tree with live names for all arguments that name an object, and with paths for those that name a
 /// file.
@@ -38,38 +38,43 @@ fn name_of(argument: &Arg) -> String {
 }
 
 /// The kinds of objects that an argument can name.
-fn kinds(path: &str, flag: Option<&str>, name: &str) -> &'static [Kind] {
+fn kinds(path: &str, flag: Option<&str>, name: &str) -> &'static [ObjectKind] {
     let (noun, verb) = path.split_once(' ').unwrap_or(("", path));
     match (noun, verb, flag) {
-        (_, _, Some("network" | "network-add" | "network-rm")) => &[Kind::Network],
-        ("service", _, Some("secret" | "secret-add" | "secret-rm")) => &[Kind::Secret],
-        ("service", _, Some("config" | "config-add" | "config-rm")) => &[Kind::Config],
-        ("service", _, Some("image")) => &[Kind::Image],
-        ("", "skep", Some("context")) | ("", "", Some("context")) => &[Kind::Context],
-        (_, _, Some("volumes-from")) => &[Kind::Container],
+        (_, _, Some("network" | "network-add" | "network-rm")) => &[ObjectKind::Network],
+        ("service", _, Some("secret" | "secret-add" | "secret-rm")) => &[ObjectKind::Secret],
+        ("service", _, Some("config" | "config-add" | "config-rm")) => &[ObjectKind::Config],
+        ("service", _, Some("image")) => &[ObjectKind::Image],
+        ("", "skep", Some("context")) | ("", "", Some("context")) => &[ObjectKind::Context],
+        (_, _, Some("volumes-from")) => &[ObjectKind::Container],
         (_, _, Some(_)) => &[],
-        ("secret", "inspect" | "rm" | "update", _) if name == "NAME" => &[Kind::Secret],
-        ("config", "inspect" | "rm" | "update", _) if name == "NAME" => &[Kind::Config],
-        ("", "inspect", _) => {
-            &[Kind::Container, Kind::Service, Kind::Image, Kind::Network, Kind::Volume, Kind::Node]
-        }
+        ("secret", "inspect" | "rm" | "update", _) if name == "NAME" => &[ObjectKind::Secret],
+        ("config", "inspect" | "rm" | "update", _) if name == "NAME" => &[ObjectKind::Config],
+        ("", "inspect", _) => &[
+            ObjectKind::Container,
+            ObjectKind::Service,
+            ObjectKind::Image,
+            ObjectKind::Network,
+            ObjectKind::Volume,
+            ObjectKind::Node,
+        ],
         ("", "logs" | "exec" | "restart" | "start" | "stop", _) => {
-            &[Kind::Container, Kind::Service, Kind::Stack]
+            &[ObjectKind::Container, ObjectKind::Service, ObjectKind::Stack]
         }
-        ("", "why", _) => &[Kind::Service, Kind::Stack],
-        ("container", "logs", _) => &[Kind::Container],
-        ("service", "scale", _) => &[Kind::Scaled],
+        ("", "why", _) => &[ObjectKind::Service, ObjectKind::Stack],
+        ("container", "logs", _) => &[ObjectKind::Container],
+        ("service", "scale", _) => &[ObjectKind::Scaled],
         ("context", "create", _) => &[],
-        (_, "tag", _) if name == "SOURCE" => &[Kind::Image],
+        (_, "tag", _) if name == "SOURCE" => &[ObjectKind::Image],
         _ => match name {
-            "SERVICE" => &[Kind::Service],
-            "NODE" => &[Kind::Node],
-            "STACK" => &[Kind::Stack],
-            "NETWORK" => &[Kind::Network],
-            "VOLUME" => &[Kind::Volume],
-            "CONTAINER" => &[Kind::Container],
-            "IMAGE" => &[Kind::Image],
-            "CONTEXT" => &[Kind::Context],
+            "SERVICE" => &[ObjectKind::Service],
+            "NODE" => &[ObjectKind::Node],
+            "STACK" => &[ObjectKind::Stack],
+            "NETWORK" => &[ObjectKind::Network],
+            "VOLUME" => &[ObjectKind::Volume],
+            "CONTAINER" => &[ObjectKind::Container],
+            "IMAGE" => &[ObjectKind::Image],
+            "CONTEXT" => &[ObjectKind::Context],
             _ => &[],
         },
     }
@@ -81,12 +86,15 @@ mod tests {
 
     #[test]
     fn arguments_name_what_their_command_works_on() {
-        assert_eq!(kinds("service rm", None, "SERVICE"), [Kind::Service]);
-        assert_eq!(kinds("secret rm", None, "NAME"), [Kind::Secret]);
+        assert_eq!(kinds("service rm", None, "SERVICE"), [ObjectKind::Service]);
+        assert_eq!(kinds("secret rm", None, "NAME"), [ObjectKind::Secret]);
         assert_eq!(kinds("secret create", None, "NAME"), []);
-        assert_eq!(kinds("run", None, "IMAGE"), [Kind::Image]);
-        assert_eq!(kinds("run", Some("network"), "NETWORK"), [Kind::Network]);
+        assert_eq!(kinds("run", None, "IMAGE"), [ObjectKind::Image]);
+        assert_eq!(kinds("run", Some("network"), "NETWORK"), [ObjectKind::Network]);
         assert_eq!(kinds("build", Some("secret"), "SECRET"), []);
-        assert_eq!(kinds("stop", None, "CONTAINER"), [Kind::Container, Kind::Service, Kind::Stack]);
+        assert_eq!(
+            kinds("stop", None, "CONTAINER"),
+            [ObjectKind::Container, ObjectKind::Service, ObjectKind::Stack]
+        );
     }
 }

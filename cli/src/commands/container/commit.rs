@@ -30,7 +30,7 @@ pub(crate) struct Commit {
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Committed {
+struct CommitResponse {
     id: String,
 }
 
@@ -45,7 +45,7 @@ impl Commit {
         for change in &self.change {
             query = query.with("changes", change);
         }
-        let made: Committed = client.post(query.as_str(), &Nothing::Null).await?;
+        let made: CommitResponse = client.post(query.as_str(), &Nothing::Null).await?;
         output::line(made.id)
     }
 }

@@ -60,7 +60,7 @@ impl Console {
         mut asked: Option<&mut Signals>,
     ) -> Result<CloseReason, Failure> {
         let Session { terminal, types, detach, .. } = self.session;
-        let raw = if terminal && types { Raw::enter() } else { None };
+        let raw = if terminal && types { RawMode::enter() } else { None };
         let mut resized = signal(SignalKind::window_change())
             .map_err(|error| Failure::operation("cannot listen for terminal size changes", error))?;
         if terminal {
@@ -155,9 +155,9 @@ async fn show_all(mut reading: ReadHalf<TokioIo<Upgraded>>, terminal: bool) -> R
 }
 
 /// Puts this terminal into raw mode, and restores its settings when dropped.
-struct Raw(Termios);
+struct RawMode(Termios);
 
-impl Raw {
+impl RawMode {
     fn enter() -> Option<Self> {
         let input = std::io::stdin();
         if !input.is_terminal() {
@@ -171,7 +171,7 @@ impl Raw {
     }
 }
 
-impl Drop for Raw {
+impl Drop for RawMode {
     fn drop(&mut self) {
         let _ = tcsetattr(std::io::stdin(), OptionalActions::Now, &self.0);
     }

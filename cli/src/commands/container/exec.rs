@@ -12,7 +12,7 @@ use super::attached::Session;
 use super::console::{CloseReason, Console};
 use super::detach_keys::DetachFlag;
 use super::signals::OnSignal;
-use crate::commands::names::{self, Named};
+use crate::commands::names::{self, NamedObject};
 use crate::commands::project_names::service_here;
 use crate::commands::service::exec::running_task;
 use crate::commands::service::flags::variables::read;
@@ -78,7 +78,7 @@ impl Exec {
         }
         let mut container = short.map_or_else(|| container.clone(), |it| it.full);
         if names::may_start_id(&container)
-            && let Ok(Named::Service(service)) = Box::pin(names::find(client, &container)).await
+            && let Ok(NamedObject::Service(service)) = Box::pin(names::find(client, &container)).await
         {
             container = service.id;
         }
@@ -86,9 +86,11 @@ impl Exec {
         let own = format!("/containers/{}", Query::segment(container));
         match self.flags.run(client, &own, command).await {
             Err(failure) if failure.is_not_found() => match names::find(client, container).await? {
-                Named::Container(_) | Named::Stack(_) => Err(failure),
-                Named::Task(task) => self.flags.run(client, &format!("/tasks/{}", task.id), command).await,
-                Named::Service(service) => {
+                NamedObject::Container(_) | NamedObject::Stack(_) => Err(failure),
+                NamedObject::Task(task) => {
+                    self.flags.run(client, &format!("/tasks/{}", task.id), command).await
+                }
+                NamedObject::Service(service) => {
                     let task = running_task(client, &service, None).await?;
                     self.flags.run(client, &format!("/tasks/{task}"), command).await
                 }

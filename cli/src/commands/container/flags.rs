@@ -11,10 +11,10 @@ use skep_rest::{ContainerCreate, HealthConfig, HostConfig, LogDriver, Networking
 use super::attached::Session;
 use super::host_settings::HostSettings;
 use super::network_flag::{self, NetworkFlag};
-use super::refused::Refused;
 use super::settings::Settings;
 use super::shares::Shares;
 use super::signals::OnSignal;
+use super::unsupported::UnsupportedFlags;
 use crate::commands::service::flags::{Health, Logging, variables};
 use crate::commands::{Program, image, mount_flag, pairs};
 use crate::output;
@@ -109,7 +109,7 @@ pub(super) struct Flags {
     #[command(flatten)]
     host_settings: HostSettings,
     #[command(flatten)]
-    refused: Refused,
+    refused: UnsupportedFlags,
     #[command(flatten)]
     health: Health,
     #[command(flatten)]

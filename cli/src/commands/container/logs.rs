@@ -5,7 +5,7 @@ use skep_client::{Client, Failure, Query};
 use skep_rest::ContainerInspect;
 
 use crate::commands::log_flags::LogFlags;
-use crate::commands::names::{self, Named};
+use crate::commands::names::{self, NamedObject};
 use crate::commands::project_names::full_names;
 use crate::commands::service_lines::ServiceLines;
 
@@ -35,17 +35,17 @@ impl Logs {
         futures::future::try_join_all(found.into_iter().map(|named| self.show(client, named))).await.map(drop)
     }
 
-    async fn show(&self, client: &Client, named: Named) -> Result<(), Failure> {
+    async fn show(&self, client: &Client, named: NamedObject) -> Result<(), Failure> {
         match named {
-            Named::Container(container) => {
+            NamedObject::Container(container) => {
                 self.flags.copy(client, &format!("/containers/{}/logs", container.id)).await
             }
-            Named::Task(task) => self.flags.copy(client, &format!("/tasks/{}/logs", task.id)).await,
-            Named::Service(service) => {
+            NamedObject::Task(task) => self.flags.copy(client, &format!("/tasks/{}/logs", task.id)).await,
+            NamedObject::Service(service) => {
                 let lines = ServiceLines::read(client, false, false, self.flags.details()).await?;
                 self.flags.show(client, &format!("/services/{}/logs", service.id), lines).await
             }
-            Named::Stack(services) => {
+            NamedObject::Stack(services) => {
                 // All at once: with --follow, none of them ends.
                 let shown = services.iter().map(async |service| {
                     let lines = ServiceLines::read(client, false, false, self.flags.details()).await?;

@@ -21,7 +21,6 @@ mod network_flag;
 pub(super) mod pause;
 pub(super) mod port;
 mod prune;
-mod refused;
 pub(super) mod rename;
 pub(super) mod restart;
 pub(super) mod rm;
@@ -34,6 +33,7 @@ pub(super) mod stats;
 pub(super) mod stop;
 pub(super) mod top;
 pub(super) mod unpause;
+mod unsupported;
 pub(super) mod update;
 pub(super) mod wait;
 

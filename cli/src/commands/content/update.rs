@@ -7,7 +7,7 @@ use skep_rest::{ContentObject, ContentRotate, ContentRotated};
 
 use super::noun::{Noun, content};
 use crate::commands::service;
-use crate::commands::service::flags::Waiting;
+use crate::commands::service::flags::WaitFlags;
 use crate::commands::service::flags::lists::{put_pairs, remove_keys};
 use crate::output;
 use crate::progress::{Goal, converge};
@@ -26,7 +26,7 @@ pub(crate) struct Update {
     #[arg(long, value_name = "KEY")]
     label_rm: Vec<String>,
     #[command(flatten)]
-    waiting: Waiting,
+    waiting: WaitFlags,
     /// Name or id.
     name: String,
 }

@@ -2,7 +2,7 @@
 
 use clap::Subcommand;
 use skep_client::Failure;
-use skep_client::contexts::Choice;
+use skep_client::contexts::DaemonSelection;
 
 use super::{create, inspect, ls, rm, show, update, r#use};
 
@@ -29,7 +29,7 @@ pub(crate) enum Command {
 
 impl Command {
     /// `choice` says which context is in use.
-    pub(crate) fn run(self, choice: &Choice) -> Result<(), Failure> {
+    pub(crate) fn run(self, choice: &DaemonSelection) -> Result<(), Failure> {
         match self {
             Self::Create(create) => create.run(),
             Self::Inspect(inspect) => inspect.run(choice),

@@ -3,7 +3,7 @@
 use clap::Args;
 use serde_json::{Value, json};
 use skep_client::Failure;
-use skep_client::contexts::{Choice, Context, Contexts, DEFAULT};
+use skep_client::contexts::{Context, Contexts, DEFAULT, DaemonSelection};
 
 use crate::output::inspected;
 
@@ -19,7 +19,7 @@ pub(crate) struct Inspect {
 }
 
 impl Inspect {
-    pub(crate) fn run(self, choice: &Choice) -> Result<(), Failure> {
+    pub(crate) fn run(self, choice: &DaemonSelection) -> Result<(), Failure> {
         let contexts = Contexts::read()?;
         let current = [choice.name(&contexts).to_owned()];
         let names = if self.names.is_empty() { current.as_slice() } else { &self.names };

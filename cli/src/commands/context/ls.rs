@@ -2,7 +2,7 @@
 
 use clap::Args;
 use skep_client::Failure;
-use skep_client::contexts::{Choice, Context, Contexts, DEFAULT};
+use skep_client::contexts::{Context, Contexts, DEFAULT, DaemonSelection};
 
 use crate::output::{Listing, ListingFlags, Row};
 
@@ -14,7 +14,7 @@ pub(crate) struct Ls {
 }
 
 impl Ls {
-    pub(crate) fn run(self, choice: &Choice) -> Result<(), Failure> {
+    pub(crate) fn run(self, choice: &DaemonSelection) -> Result<(), Failure> {
         let contexts = Contexts::read()?;
         let current = choice.name(&contexts);
         let own = Context::of_environment(choice.host.clone());

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use skep_client::Failure;
-use skep_client::contexts::{Choice, Contexts};
+use skep_client::contexts::{Contexts, DaemonSelection};
 
 use crate::output;
 
@@ -11,7 +11,7 @@ use crate::output;
 pub(crate) struct Show {}
 
 impl Show {
-    pub(crate) fn run(self, choice: &Choice) -> Result<(), Failure> {
+    pub(crate) fn run(self, choice: &DaemonSelection) -> Result<(), Failure> {
         output::line(choice.name(&Contexts::read()?))
     }
 }

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use skep_client::Failure;
-use skep_client::contexts::{CONTEXT_VARIABLE, Choice, Contexts, HOST_VARIABLE};
+use skep_client::contexts::{CONTEXT_VARIABLE, Contexts, DaemonSelection, HOST_VARIABLE};
 
 use crate::output;
 
@@ -15,7 +15,7 @@ pub(crate) struct Use {
 }
 
 impl Use {
-    pub(crate) fn run(self, choice: &Choice) -> Result<(), Failure> {
+    pub(crate) fn run(self, choice: &DaemonSelection) -> Result<(), Failure> {
         let mut contexts = Contexts::read()?;
         contexts.use_always(&self.name)?;
         contexts.write()?;

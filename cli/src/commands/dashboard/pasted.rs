@@ -19,7 +19,7 @@ const DIRECTORY: &str = "/(pasted)";
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub(super) struct Pasted {
+pub(super) struct PastedStack {
     text: String,
     prune: bool,
 }
@@ -38,7 +38,7 @@ pub(super) async fn plan(
     State(client): State<Client>,
     Path(name): Path<String>,
     uri: Uri,
-    Json(pasted): Json<Pasted>,
+    Json(pasted): Json<PastedStack>,
 ) -> Result<Json<Planned>, Refusal> {
     let Loaded { mut spec, warnings } = load(&name, &pasted.text)?;
     stack::pin(&client, crate::commands::Pins::new(&client), &mut spec, ResolveImage::Always).await?;

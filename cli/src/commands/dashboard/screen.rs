@@ -9,7 +9,7 @@ pub(super) struct Screen {
     /// Where the page sends keys.
     shell: String,
     /// Each row is texts with their looks.
-    rows: Vec<Vec<(String, Look)>>,
+    rows: Vec<Vec<(String, CellStyle)>>,
     /// Whether the program wants the other codes for arrow keys.
     application_keys: bool,
     /// Whether it wants marks around pasted text.
@@ -18,7 +18,7 @@ pub(super) struct Screen {
 
 /// The colours are values of CSS.
 #[derive(PartialEq, Serialize)]
-struct Look {
+struct CellStyle {
     colour: String,
     ground: String,
     bold: bool,
@@ -36,9 +36,9 @@ impl Screen {
     }
 }
 
-fn row(screen: &vt100::Screen, number: u16) -> Vec<(String, Look)> {
+fn row(screen: &vt100::Screen, number: u16) -> Vec<(String, CellStyle)> {
     let cursor = (!screen.hide_cursor() && screen.scrollback() == 0).then(|| screen.cursor_position());
-    let mut runs: Vec<(String, Look)> = Vec::new();
+    let mut runs: Vec<(String, CellStyle)> = Vec::new();
     for column in 0..screen.size().1.get() {
         let Some(cell) = screen.cell(number, column).filter(|cell| !cell.is_wide_continuation()) else {
             continue;
@@ -53,10 +53,10 @@ fn row(screen: &vt100::Screen, number: u16) -> Vec<(String, Look)> {
     runs
 }
 
-fn look(cell: &Cell, is_cursor: bool) -> Look {
+fn look(cell: &Cell, is_cursor: bool) -> CellStyle {
     let (front, back) = (css(cell.fgcolor(), 7), css(cell.bgcolor(), 0));
     let (colour, ground) = if cell.inverse() == is_cursor { (front, back) } else { (back, front) };
-    Look { colour, ground, bold: cell.bold(), underline: cell.underline() }
+    CellStyle { colour, ground, bold: cell.bold(), underline: cell.underline() }
 }
 
 /// Of xterm's 256 colours, the first 16 come from the style sheet. A cube of 6 by 6 by 6 and 24 greys follow.

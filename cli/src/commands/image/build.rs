@@ -11,7 +11,7 @@ use skep_credentials::CredentialStore;
 
 use super::build_flags::DockerFlags;
 use super::build_sources::SourceFlags;
-use super::progress::{Shown, follow};
+use super::progress::{Verbosity, follow};
 use super::{build_input, of_stack, stack_choice};
 use crate::commands::pairs;
 use crate::output;
@@ -67,7 +67,7 @@ pub(crate) struct Build {
 
 impl Build {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let shown = Shown::with(self.quiet || self.usual.is_quiet());
+        let shown = Verbosity::with(self.quiet || self.usual.is_quiet());
         let Some(builds) = stack_choice::chosen(&self)? else {
             let id = self.show(client, shown).await?;
             return self.usual.finish(client, &id.unwrap_or_default(), &self.tag, shown).await;
@@ -79,7 +79,7 @@ impl Build {
     }
 
     /// Builds the image, prints this much of the progress, and returns the image's id.
-    pub(super) async fn show(&self, client: &Client, shown: Shown) -> Result<Option<String>, Failure> {
+    pub(super) async fn show(&self, client: &Client, shown: Verbosity) -> Result<Option<String>, Failure> {
         let client = client.with_build_keys(self.secrets()?, logins());
         let path = self.path.first().map_or(Path::new("."), PathBuf::as_path);
         let (query, more) = self.sources.query(&client)?;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use skep_client::{Client, Failure};
 
-use super::progress::Shown;
+use super::progress::Verbosity;
 use super::push::Push;
 
 #[derive(Debug, Default, Args)]
@@ -51,7 +51,7 @@ impl DockerFlags {
         client: &Client,
         id: &str,
         names: &[String],
-        shown: Shown,
+        shown: Verbosity,
     ) -> Result<(), Failure> {
         if let Some(path) = &self.iidfile {
             std::fs::write(path, id).map_err(|error| Failure::file(path, error))?;
@@ -60,7 +60,7 @@ impl DockerFlags {
             return Err(Failure::Invalid("--push needs a name for the image: add --tag".into()));
         }
         for name in names.iter().filter(|_| self.push) {
-            Push::of(name, shown != Shown::All).run(client).await?;
+            Push::of(name, shown != Verbosity::All).run(client).await?;
         }
         Ok(())
     }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use skep_client::{Body, Failure, body_written};
 use skep_model::limits::DOCKERFILE_BYTES_MAX;
 
-use super::context::{self, Sending};
+use super::context::{self, ContextUpload};
 
 /// How compressed archives begin: gzip, bzip2, xz and zstd.
 const COMPRESSED: [&[u8]; 4] = [b"\x1f\x8b", b"BZh", b"\xfd7zXZ", b"\x28\xb5\x2f\xfd"];
@@ -19,7 +19,7 @@ pub(super) fn read(
     path: &Path,
     file: Option<&Path>,
     more: BTreeMap<String, PathBuf>,
-) -> Result<(Body, String, Option<Sending>), Failure> {
+) -> Result<(Body, String, Option<ContextUpload>), Failure> {
     let is_input = |path: &Path| path == Path::new("-");
     if !is_input(path) && !file.is_some_and(is_input) {
         return context::pack(path, file, more, ()).map(|(body, name, sending)| (body, name, Some(sending)));

@@ -14,9 +14,9 @@ use tokio::task::JoinHandle;
 const OUTSIDE: &str = ".skep-dockerfile";
 
 /// The files of a build on their way to the daemon.
-pub(super) struct Sending(JoinHandle<io::Result<()>>);
+pub(super) struct ContextUpload(JoinHandle<io::Result<()>>);
 
-impl Sending {
+impl ContextUpload {
     /// Why the files could not be read, if that is what made the request fail.
     pub(super) async fn failure(self) -> Option<Failure> {
         let error = self.0.await.ok()?.err()?;
@@ -51,7 +51,7 @@ pub(super) fn pack(
     dockerfile: Option<&Path>,
     more: BTreeMap<String, PathBuf>,
     temporary: impl Send + 'static,
-) -> Result<(Body, String, Sending), Failure> {
+) -> Result<(Body, String, ContextUpload), Failure> {
     let mut context = Context::read(dir, dockerfile)?;
     for (place, root) in more {
         let ignore = read_rules(&root.join(".dockerignore"))?.1;
@@ -59,7 +59,7 @@ pub(super) fn pack(
     }
     let name = context.inside.clone().unwrap_or_else(|| OUTSIDE.to_owned());
     let (body, packing) = body_written(move |out| context.write(out).map(|()| drop(temporary)));
-    Ok((body, name, Sending(packing)))
+    Ok((body, name, ContextUpload(packing)))
 }
 
 impl Context {

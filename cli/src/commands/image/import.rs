@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use skep_client::{Client, Failure, Query, body_from, body_from_stdin};
 
-use super::progress::{Shown, follow};
+use super::progress::{Verbosity, follow};
 use super::tag::repository_and_tag;
 
 /// Create an image from a tar archive of a root file system.
@@ -36,6 +36,6 @@ impl Import {
             let file = tokio::fs::File::open(&self.file).await;
             body_from(file.map_err(|error| Failure::file(&self.file, error))?)
         };
-        follow(client.upload(query.as_str(), body).await?, Shown::with(false)).await.map(drop)
+        follow(client.upload(query.as_str(), body).await?, Verbosity::with(false)).await.map(drop)
     }
 }

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use clap::Args;
 use skep_client::{Client, Failure, Query, body_from, body_from_stdin};
 
-use super::progress::{Shown, follow};
+use super::progress::{Verbosity, follow};
 
 /// Load images from a tar archive or standard input.
 #[derive(Debug, Args)]
@@ -33,6 +33,6 @@ impl Load {
             None => body_from_stdin()?,
         };
         let query = Query::new("/images/load").with_flag("quiet", self.quiet);
-        follow(client.upload(query.as_str(), body).await?, Shown::with(self.quiet)).await.map(drop)
+        follow(client.upload(query.as_str(), body).await?, Verbosity::with(self.quiet)).await.map(drop)
     }
 }

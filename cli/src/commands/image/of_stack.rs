@@ -7,7 +7,7 @@ use skep_compose::StackBuild;
 
 use super::build::Build;
 use super::build_sources::{SourceFlags, agent};
-use super::progress::Shown;
+use super::progress::Verbosity;
 use crate::output;
 
 /// Builds one of a stack's images on this node, before the stack is deployed.
@@ -20,7 +20,7 @@ pub(crate) async fn build_for_stack(
     parameters: Vec<(&'static str, String)>,
     quiet: bool,
 ) -> Result<Option<String>, Failure> {
-    build(client, wanted, parameters, if quiet { Shown::Nothing } else { Shown::All }).await
+    build(client, wanted, parameters, if quiet { Verbosity::Nothing } else { Verbosity::All }).await
 }
 
 /// Builds one of a stack's images on this node, and returns its id.
@@ -28,9 +28,9 @@ pub(super) async fn build(
     client: &Client,
     wanted: &StackBuild,
     parameters: Vec<(&'static str, String)>,
-    shown: Shown,
+    shown: Verbosity,
 ) -> Result<Option<String>, Failure> {
-    if shown == Shown::All {
+    if shown == Verbosity::All {
         output::line(format!("Building {}", wanted.service))?;
     }
     let failed = |error| Failure::operation("cannot write a Dockerfile", error);
@@ -66,7 +66,7 @@ pub(super) async fn build(
         pull: wanted.pull,
         network: wanted.network.clone(),
         add_host: wanted.hosts.clone(),
-        quiet: shown != Shown::All,
+        quiet: shown != Verbosity::All,
         parameters,
         usual: Default::default(),
         path: vec![wanted.context.clone()],

@@ -9,14 +9,14 @@ use crate::output;
 
 /// What is printed of the progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Shown {
+pub(super) enum Verbosity {
     All,
     /// Only the id of the image that was made.
     Id,
     Nothing,
 }
 
-impl Shown {
+impl Verbosity {
     /// For a command with the flag `--quiet`.
     pub(super) fn with(quiet: bool) -> Self {
         if quiet { Self::Id } else { Self::All }
@@ -27,7 +27,7 @@ impl Shown {
 ///
 /// # Errors
 /// The error that the daemon reports in the stream.
-pub(super) async fn follow(mut body: Incoming, shown: Shown) -> Result<Option<String>, Failure> {
+pub(super) async fn follow(mut body: Incoming, shown: Verbosity) -> Result<Option<String>, Failure> {
     let (mut text, mut id) = (Vec::new(), None);
     while let Some(frame) = body.frame().await {
         let frame = frame.map_err(|error| Failure::operation("lost the connection to the daemon", error))?;
@@ -40,7 +40,7 @@ pub(super) async fn follow(mut body: Incoming, shown: Shown) -> Result<Option<St
     show(&text, shown, &mut id).map(|()| id)
 }
 
-fn show(line: &[u8], shown: Shown, id: &mut Option<String>) -> Result<(), Failure> {
+fn show(line: &[u8], shown: Verbosity, id: &mut Option<String>) -> Result<(), Failure> {
     if line.trim_ascii().is_empty() {
         return Ok(());
     }
@@ -51,10 +51,10 @@ fn show(line: &[u8], shown: Shown, id: &mut Option<String>) -> Result<(), Failur
     }
     if let Some(built) = line.aux {
         let id = id.insert(built.id);
-        return if shown == Shown::Id { output::line(&*id) } else { Ok(()) };
+        return if shown == Verbosity::Id { output::line(&*id) } else { Ok(()) };
     }
     match (line.stream, line.status) {
-        (Some(text), _) if shown == Shown::All => output::text(&text),
+        (Some(text), _) if shown == Verbosity::All => output::text(&text),
         (None, Some(status)) => output::line(status),
         _ => Ok(()),
     }

@@ -5,7 +5,7 @@ use skep_client::{Client, Failure};
 use skep_rest::RunNumber;
 
 use super::command::path;
-use crate::commands::service::flags::Waiting;
+use crate::commands::service::flags::WaitFlags;
 use crate::output;
 use crate::progress::run_ended;
 
@@ -16,14 +16,14 @@ use crate::progress::run_ended;
 )]
 pub(crate) struct Run {
     #[command(flatten)]
-    waiting: Waiting,
+    waiting: WaitFlags,
     /// Name or id.
     job: String,
 }
 
 impl Run {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let (path, Waiting { detach, quiet, timeout }) = (path(&self.job), self.waiting);
+        let (path, WaitFlags { detach, quiet, timeout }) = (path(&self.job), self.waiting);
         let RunNumber { run } = client.post(&format!("{path}/run"), &()).await?;
         if detach {
             return output::line(run.to_string());

@@ -11,8 +11,8 @@ use skep_rest::SwarmVolume;
 use skep_snapshot::Stop;
 use tokio::signal::unix::{SignalKind, signal};
 
+use super::inventory::{Container, Inventory, resolve};
 use super::plan::MovePlan;
-use super::survey::{Container, Survey, resolve};
 use super::volumes::Staging;
 use super::{DOCKER_SOCKET, images};
 use crate::commands::confirm::confirmed;
@@ -40,9 +40,9 @@ impl Engines {
         Ok(Self { docker, skep: Engine::new(client.host(), "--host ")? })
     }
 
-    async fn survey(&self, client: &Client, project: &str) -> Result<Survey, Failure> {
+    async fn inventory(&self, client: &Client, project: &str) -> Result<Inventory, Failure> {
         let deployed = of_stack(client, project).await?;
-        Ok(Survey { deployed, ..Box::pin(Survey::read(&self.docker, &self.skep, project)).await? })
+        Ok(Inventory { deployed, ..Box::pin(Inventory::read(&self.docker, &self.skep, project)).await? })
     }
 
     async fn tell(&self, container: &Container, verb: &str, body: Value) -> Result<(), Failure> {
@@ -80,18 +80,18 @@ pub(crate) async fn move_in(
 ) -> Result<(), Failure> {
     let engines = Engines::new(client, Engine::new(socket, "--from-docker=")?)?;
     let name = deployment.spec.name.clone();
-    let mut survey = engines.survey(client, &name).await?;
-    if !survey.deployed.is_empty() {
+    let mut inventory = engines.inventory(client, &name).await?;
+    if !inventory.deployed.is_empty() {
         return Err(Failure::Invalid(format!(
             "Stack {name} runs under Skep already: use skep up without --from-docker"
         )));
     }
     // Those that need others stop first.
-    survey.containers.sort_by_cached_key(|it| {
+    inventory.containers.sort_by_cached_key(|it| {
         Reverse(with_dependencies(&deployment.spec, std::slice::from_ref(&it.service)).len())
     });
-    let plan = plan_inward(client, &survey, &mut deployment).await;
-    let names: Vec<&str> = survey.containers.iter().map(|it| it.name.as_str()).collect();
+    let plan = plan_inward(client, &inventory, &mut deployment).await;
+    let names: Vec<&str> = inventory.containers.iter().map(|it| it.name.as_str()).collect();
     show(&plan, &format!("Moving {name} from Docker Compose to Skep"))?;
     output::line(format!(
         "  stop {}, and turn off their restart policies\n  deploy stack {name}",
@@ -114,7 +114,7 @@ pub(crate) async fn move_in(
     let mut may_be_deployed = false;
     let moved = Box::pin(async {
         staging.copy(&plan, true, &stop).await?;
-        engines.retire(&survey.containers).await?;
+        engines.retire(&inventory.containers).await?;
         staging.install(&plan, &stop).await?;
         until_reported(client, &plan).await?;
         may_be_deployed = true;
@@ -124,7 +124,7 @@ pub(crate) async fn move_in(
     staging.remove().await;
     if moved.is_err() {
         match !may_be_deployed || of_stack(client, &name).await.is_ok_and(|services| services.is_empty()) {
-            true => match engines.revive(&survey.containers).await {
+            true => match engines.revive(&inventory.containers).await {
                 Ok(()) => {
                     output::warning("The move has failed. The project runs under Docker Compose, as before.")
                 }
@@ -139,18 +139,18 @@ pub(crate) async fn move_in(
 }
 
 /// Also adjusts the deployment: it builds no image that is copied, and starts services beside their bind mounts.
-async fn plan_inward(client: &Client, survey: &Survey, deployment: &mut Deployment) -> MovePlan {
+async fn plan_inward(client: &Client, inventory: &Inventory, deployment: &mut Deployment) -> MovePlan {
     let mut real = deployment.spec.clone();
     for (spec, own) in real.services.iter_mut().zip(&mut deployment.spec.services) {
         for mount in &mut spec.task.container.mounts {
             if let MountKind::Bind { source, .. } = &mut mount.kind {
                 resolve(source);
-                own.labels.entry(PROJECT_NODE_LABEL.into()).or_insert_with(|| survey.node.clone());
+                own.labels.entry(PROJECT_NODE_LABEL.into()).or_insert_with(|| inventory.node.clone());
             }
         }
     }
     let built: Vec<String> = deployment.builds.iter().flat_map(|it| it.names.clone()).collect();
-    let mut plan = MovePlan::inward(survey, &real, &built);
+    let mut plan = MovePlan::inward(inventory, &real, &built);
     deployment.builds.retain(|build| !build.names.iter().any(|name| plan.images.contains_key(name)));
     for network in real.services.iter().flat_map(|it| &it.task.networks) {
         if let NetworkTarget::Name(name) = &network.target
@@ -199,8 +199,8 @@ pub(crate) async fn move_back(
 ) -> Result<(), Failure> {
     let engines = Engines::new(client, Engine::new(socket, "--to-docker=")?)?;
     let name = &project.name;
-    let survey = engines.survey(client, name).await?;
-    let deployed = survey.deployed.iter().map(|it| ServiceSpec::try_from(it.spec.clone()));
+    let inventory = engines.inventory(client, name).await?;
+    let deployed = inventory.deployed.iter().map(|it| ServiceSpec::try_from(it.spec.clone()));
     let services: Vec<_> = deployed
         .collect::<Result<_, _>>()
         .map_err(|error| Failure::operation("cannot read the stack", error))?;
@@ -209,8 +209,8 @@ pub(crate) async fn move_back(
         false => StackSpec { name: name.clone(), services, ..StackSpec::default() },
     };
     let keys = project.file.outline(name).volumes;
-    let mut plan = MovePlan::outward(&survey, &stack, &keys);
-    if survey.deployed.is_empty() && plan.volumes.is_empty() {
+    let mut plan = MovePlan::outward(&inventory, &stack, &keys);
+    if inventory.deployed.is_empty() && plan.volumes.is_empty() {
         plan.obstacles.insert(format!("Skep has neither services nor volumes of {name}"));
     }
     for spec in &stack.services {
@@ -228,7 +228,7 @@ pub(crate) async fn move_back(
     }
     show(&plan, &format!("Moving {name} from Skep to Docker Compose"))?;
     output::line(format!("  remove stack {name}\nSkep's volumes and images stay as they are."))?;
-    if survey.deployed.is_empty() {
+    if inventory.deployed.is_empty() {
         output::warning(&format!(
             "WARNING: {name} is not deployed. If it ran under Docker last, Docker has the newer data: only run {COMPOSE_UP}"
         ));
@@ -239,12 +239,12 @@ pub(crate) async fn move_back(
     let staging = Staging::open(&engines.docker, name).await?;
     let moved = Box::pin(async {
         staging.copy(&plan, true, &stop).await?;
-        if !survey.deployed.is_empty() {
+        if !inventory.deployed.is_empty() {
             remove(client, name).await?;
         }
         gone(client, &Filters::default().with_stack(name), timeout).await?;
         // An anonymous volume may have been written for the first time meanwhile.
-        let last = MovePlan::outward(&engines.survey(client, name).await?, &stack, &keys);
+        let last = MovePlan::outward(&engines.inventory(client, name).await?, &stack, &keys);
         refuse(&last)?;
         staging.install(&last, &stop).await
     })

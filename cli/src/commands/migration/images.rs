@@ -6,7 +6,7 @@ use serde_json::Value;
 use skep_client::{Body, Failure, Query};
 use skep_model::ImageReference;
 
-use super::survey::text;
+use super::inventory::text;
 use crate::commands::stack::Engine;
 
 const TAR: &str = "application/x-tar";

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use skep_model::{ImageReference, MountKind, ServiceSpec, StackSpec, clean_path};
 use skep_rest::{Volume, VolumeCreate, VolumeOwner};
 
-use super::survey::{Container, Mounted, PROJECT_LABEL, Survey};
+use super::inventory::{Container, ContainerMount, Inventory, PROJECT_LABEL};
 
 #[derive(Debug, Default)]
 pub(super) struct MovePlan {
@@ -30,29 +30,29 @@ pub(super) struct VolumeCopy {
 
 impl MovePlan {
     /// From Docker to Skep. `built` has the names of the images that the file builds.
-    pub(super) fn inward(survey: &Survey, stack: &StackSpec, built: &[String]) -> Self {
+    pub(super) fn inward(inventory: &Inventory, stack: &StackSpec, built: &[String]) -> Self {
         let mut plan = Self::default();
-        if survey.containers.is_empty() {
+        if inventory.containers.is_empty() {
             plan.obstacles.insert(format!(
                 "Docker has no container of project {}: check its name, or run docker compose create",
                 stack.name
             ));
         }
         for (_, mount) in stack.services.iter().flat_map(ServiceSpec::named_volumes) {
-            if let Some(from) = survey.docker_volumes.get(&mount.name) {
+            if let Some(from) = inventory.docker_volumes.get(&mount.name) {
                 let to = VolumeCreate {
                     name: mount.name.clone(),
                     labels: Some(mount.labels.clone()),
                     ..VolumeCreate::default()
                 };
-                plan.add_volume(from, to, &survey.skep_volumes, &mount.name);
-                plan.check_volume(survey, &mount.name, &mount.name);
+                plan.add_volume(from, to, &inventory.skep_volumes, &mount.name);
+                plan.check_volume(inventory, &mount.name, &mount.name);
             }
         }
-        for container in &survey.containers {
+        for container in &inventory.containers {
             let name = &container.name;
             match stack.services.iter().find(|it| it.name == container.service) {
-                Some(spec) => plan.add_container(survey, container, spec, built),
+                Some(spec) => plan.add_container(inventory, container, spec, built),
                 None if container.is_running => drop(plan.obstacles.insert(format!(
                     "{name} runs, but its service would not be deployed: add its --profile, or stop it"
                 ))),
@@ -66,7 +66,7 @@ impl MovePlan {
             it.labels.as_ref().and_then(|labels| labels.get(PROJECT_LABEL)) == Some(&stack.name)
         };
         for Volume { name, .. } in
-            survey.docker_volumes.values().filter(is_own).filter(|it| !plan.volumes.contains_key(&it.name))
+            inventory.docker_volumes.values().filter(is_own).filter(|it| !plan.volumes.contains_key(&it.name))
         {
             plan.notes
                 .insert(format!("leave volume {name} behind: no service of an active --profile mounts it"));
@@ -76,7 +76,7 @@ impl MovePlan {
 
     fn add_container(
         &mut self,
-        survey: &Survey,
+        inventory: &Inventory,
         container: &Container,
         spec: &ServiceSpec,
         built: &[String],
@@ -111,7 +111,7 @@ impl MovePlan {
                 "containers run different versions of {image}: run docker compose up -d first"
             ));
         }
-        for Mounted { name: volume, source, destination } in &container.mounts {
+        for ContainerMount { name: volume, source, destination } in &container.mounts {
             let own = spec
                 .task
                 .container
@@ -123,7 +123,7 @@ impl MovePlan {
                 _ => None,
             });
             let is_anonymous = volume.len() == 64 && volume.bytes().all(|byte| byte.is_ascii_hexdigit());
-            match (survey.docker_volumes.get(volume), named, own.map(|it| &it.kind)) {
+            match (inventory.docker_volumes.get(volume), named, own.map(|it| &it.kind)) {
                 (Some(_), Some(named), _) if named == volume => {}
                 // `volumes_from` gives an anonymous volume a name.
                 (Some(from), Some(named), _) if is_anonymous => {
@@ -132,7 +132,7 @@ impl MovePlan {
                         slot: container.slot,
                         target: format!("/{}", clean_path(destination)),
                     };
-                    self.add_anonymous(survey, from, named, owner, spec);
+                    self.add_anonymous(inventory, from, named, owner, spec);
                 }
                 (None, _, Some(MountKind::Bind { source: own, .. }))
                     if clean_path(own) == clean_path(source) =>
@@ -148,7 +148,7 @@ impl MovePlan {
 
     fn add_anonymous(
         &mut self,
-        survey: &Survey,
+        inventory: &Inventory,
         from: &Volume,
         named: &str,
         owner: VolumeOwner,
@@ -165,42 +165,42 @@ impl MovePlan {
                 from.name
             ));
         }
-        let earlier = survey
+        let earlier = inventory
             .swarm_volumes
             .iter()
             .find(|it| (&it.service, it.slot, &it.target) == (&owner.service, owner.slot, &owner.target));
         let name = if named.is_empty() { earlier.map_or(&from.name, |it| &it.name) } else { named };
-        self.check_volume(survey, &from.name, name);
+        self.check_volume(inventory, &from.name, name);
         let to = VolumeCreate {
             name: name.to_owned(),
             owner: named.is_empty().then_some(owner),
             ..VolumeCreate::default()
         };
-        self.add_volume(from, to, &survey.skep_volumes, &shown);
+        self.add_volume(from, to, &inventory.skep_volumes, &shown);
     }
 
     /// From Skep to Docker, without the images. `keys` has the names of the project's own volumes by their keys.
-    pub(super) fn outward(survey: &Survey, stack: &StackSpec, keys: &BTreeMap<String, String>) -> Self {
+    pub(super) fn outward(inventory: &Inventory, stack: &StackSpec, keys: &BTreeMap<String, String>) -> Self {
         let mut plan = Self::default();
-        for running in survey.containers.iter().filter(|it| it.is_running) {
+        for running in inventory.containers.iter().filter(|it| it.is_running) {
             plan.obstacles
                 .insert(format!("{} runs in Docker, and may have newer data: stop it first", running.name));
         }
         for spec in &stack.services {
             let named = spec.named_volumes().map(|(mount, volume)| (&volume.name, 1, &mount.target, true));
             let anonymous =
-                survey.swarm_volumes.iter().filter(|it| it.service == spec.name && !it.target.is_empty());
+                inventory.swarm_volumes.iter().filter(|it| it.service == spec.name && !it.target.is_empty());
             for (name, slot, target, is_named) in
                 named.chain(anonymous.map(|it| (&it.name, it.slot, &it.target, false)))
             {
                 let shown = if is_named { name.clone() } else { format!("{target} of {}.{slot}", spec.name) };
                 let key = keys.iter().find(|(_, own)| *own == name).map(|(key, _)| key);
                 let containers =
-                    survey.containers.iter().filter(|it| it.service == spec.name && it.slot == slot);
+                    inventory.containers.iter().filter(|it| it.service == spec.name && it.slot == slot);
                 let mounted = containers
                     .flat_map(|it| &it.mounts)
                     .find(|it| clean_path(&it.destination) == clean_path(target));
-                let is_known = is_named && (key.is_some() || survey.docker_volumes.contains_key(name));
+                let is_known = is_named && (key.is_some() || inventory.docker_volumes.contains_key(name));
                 let Some(theirs) = is_known
                     .then_some(name)
                     .or(mounted.map(|it| &it.name))
@@ -210,7 +210,7 @@ impl MovePlan {
                         .insert(format!("Docker has no volume for {shown}: run docker compose create first"));
                     continue;
                 };
-                plan.check_volume(survey, theirs, name);
+                plan.check_volume(inventory, theirs, name);
                 let labels = key.map(|key| {
                     [
                         (PROJECT_LABEL.into(), stack.name.clone()),
@@ -218,45 +218,50 @@ impl MovePlan {
                     ]
                     .into()
                 });
-                if let Some(from) = survey.skep_volumes.get(name) {
+                if let Some(from) = inventory.skep_volumes.get(name) {
                     plan.add_volume(
                         from,
                         VolumeCreate { name: theirs.clone(), labels, ..VolumeCreate::default() },
-                        &survey.docker_volumes,
+                        &inventory.docker_volumes,
                         &shown,
                     );
                 }
             }
-            for directory in
-                survey.swarm_volumes.iter().filter(|it| it.service == spec.name && !it.directory.is_empty())
+            for directory in inventory
+                .swarm_volumes
+                .iter()
+                .filter(|it| it.service == spec.name && !it.directory.is_empty())
             {
-                plan.check_volume(survey, &directory.name, &directory.name);
+                plan.check_volume(inventory, &directory.name, &directory.name);
             }
         }
         plan
     }
 
     /// Checks a volume by its names in Docker and in Skep. Nobody else may use it, and no other node may have it.
-    fn check_volume(&mut self, survey: &Survey, theirs: &str, ours: &str) {
-        for other in survey.others.iter().filter(|it| it.mounts.iter().any(|mount| mount.name == theirs)) {
+    fn check_volume(&mut self, inventory: &Inventory, theirs: &str, ours: &str) {
+        for other in inventory.others.iter().filter(|it| it.mounts.iter().any(|mount| mount.name == theirs)) {
             self.obstacles
                 .insert(format!("container {} also uses volume {theirs}: stop it first", other.name));
         }
-        let is_shared =
-            survey.skep_volumes.get(ours).or(survey.docker_volumes.get(theirs)).is_some_and(has_options);
-        for known in survey
+        let is_shared = inventory
+            .skep_volumes
+            .get(ours)
+            .or(inventory.docker_volumes.get(theirs))
+            .is_some_and(has_options);
+        for known in inventory
             .swarm_volumes
             .iter()
             .filter(|it| it.name == ours && !(is_shared && it.directory.is_empty()))
         {
-            if known.node_id != survey.node {
+            if known.node_id != inventory.node {
                 self.obstacles.insert(format!(
                     "volume {ours} is on {}: bring it here first, with skep volume move",
                     known.hostname
                 ));
             } else if known.in_use
                 && !is_shared
-                && !survey.deployed.iter().any(|it| it.spec.name == known.service)
+                && !inventory.deployed.iter().any(|it| it.spec.name == known.service)
             {
                 self.obstacles
                     .insert(format!("service {} also uses volume {ours}: remove it first", known.service));

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use skep_model::StackSpec;
 use skep_rest::{SwarmVolume, Volume};
 
+use super::inventory::{Container, ContainerMount, Inventory};
 use super::plan::MovePlan;
-use super::survey::{Container, Mounted, Survey};
 use crate::commands::stack::ProjectFlags;
 
 fn stack() -> StackSpec {
@@ -19,8 +19,8 @@ fn stack() -> StackSpec {
 
 fn container() -> Container {
     let mounts = vec![
-        Mounted { name: "s_data".into(), destination: "/data".into(), ..Mounted::default() },
-        Mounted { source: "/srv".into(), destination: "/srv".into(), ..Mounted::default() },
+        ContainerMount { name: "s_data".into(), destination: "/data".into(), ..ContainerMount::default() },
+        ContainerMount { source: "/srv".into(), destination: "/srv".into(), ..ContainerMount::default() },
     ];
     Container {
         name: "s-db-1".into(),
@@ -33,12 +33,12 @@ fn container() -> Container {
     }
 }
 
-fn survey() -> Survey {
+fn inventory() -> Inventory {
     let volume = Volume { name: "s_data".into(), driver: "local".into(), ..Volume::default() };
-    Survey {
+    Inventory {
         containers: vec![container()],
         docker_volumes: [("s_data".into(), volume)].into(),
-        ..Survey::default()
+        ..Inventory::default()
     }
 }
 
@@ -48,10 +48,10 @@ fn obstacles(plan: MovePlan) -> String {
 
 #[test]
 fn no_data_is_left_behind_or_copied_while_others_write() {
-    let after = |change: fn(&mut Survey)| {
-        let mut survey = survey();
-        change(&mut survey);
-        obstacles(MovePlan::inward(&survey, &stack(), &[]))
+    let after = |change: fn(&mut Inventory)| {
+        let mut inventory = inventory();
+        change(&mut inventory);
+        obstacles(MovePlan::inward(&inventory, &stack(), &[]))
     };
     assert_eq!(after(|_| ()), "");
     assert!(after(|it| it.containers.clear()).contains("no container of project s"));
@@ -84,7 +84,7 @@ fn going_back_needs_all_data_here_and_a_place_for_it() {
         SwarmVolume { target: "/cache".into(), ..record("abc") },
     ];
     let said =
-        obstacles(MovePlan::outward(&Survey { swarm_volumes, ..survey() }, &stack(), &BTreeMap::new()));
+        obstacles(MovePlan::outward(&Inventory { swarm_volumes, ..inventory() }, &stack(), &BTreeMap::new()));
     for part in ["s-db-1 runs in Docker", "s_data is on h2", "no volume for /cache of s_db.1"] {
         assert!(said.contains(part), "{said}");
     }

@@ -7,7 +7,7 @@ use skep_client::{Client, Failure};
 use skep_model::{MountKind, ServiceSpec, StackSpec};
 
 use super::DOCKER_SOCKET;
-use super::survey::{PROJECT_LABEL, resolve, text};
+use super::inventory::{PROJECT_LABEL, resolve, text};
 use crate::commands::names::of_stack;
 use crate::commands::stack::Engine;
 use crate::output;

@@ -9,7 +9,7 @@ use skep_model::units::parse_duration;
 use skep_rest::{Node, SwarmVolume};
 
 use super::change::{change, resolve};
-use super::successors::{Outstanding, Successors, tasks};
+use super::successors::{PendingSlots, Successors, tasks};
 use super::volumes;
 use crate::output;
 use crate::progress::volume::{VOLUME_POLL, active, operation_line, swarm_volumes};
@@ -77,7 +77,7 @@ impl Drain {
         )))
     }
 
-    fn check_timeout(&self, began: Instant, outstanding: &Outstanding) -> Result<(), Failure> {
+    fn check_timeout(&self, began: Instant, outstanding: &PendingSlots) -> Result<(), Failure> {
         let Some(limit) = self.timeout.filter(|limit| began.elapsed() >= *limit) else { return Ok(()) };
         let (node, lines) =
             (&self.node, String::from_iter(outstanding.waiting.iter().map(|line| format!("\n  {line}"))));
@@ -87,7 +87,7 @@ impl Drain {
         )))
     }
 
-    fn report(&self, outstanding: &Outstanding) -> Result<(), Failure> {
+    fn report(&self, outstanding: &PendingSlots) -> Result<(), Failure> {
         if outstanding.is_outage {
             let (node, slots) = (&self.node, outstanding.unplaced.join("\n"));
             return Err(Failure::NotConverged(format!(

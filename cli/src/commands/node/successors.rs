@@ -21,7 +21,7 @@ pub(super) struct Successors {
 
 /// One line for each slot that no other node serves yet.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Outstanding {
+pub(super) struct PendingSlots {
     pub(super) waiting: Vec<String>,
     /// Those that no node can take.
     pub(super) unplaced: Vec<String>,
@@ -43,9 +43,9 @@ impl Successors {
 
     /// # Errors
     /// If the tasks of a service that has yet to move keep failing.
-    pub(super) async fn look(&mut self, client: &Client) -> Result<Outstanding, Failure> {
+    pub(super) async fn look(&mut self, client: &Client) -> Result<PendingSlots, Failure> {
         let (services, tasks) = self.read(client).await?;
-        let mut left = Outstanding::default();
+        let mut left = PendingSlots::default();
         for service in services {
             let own: Vec<&Task> = tasks.iter().filter(|task| task.service_id == service.id).collect();
             let before = left.waiting.len();
@@ -61,7 +61,7 @@ impl Successors {
         Ok(left)
     }
 
-    fn judge(&self, service: &Service, tasks: &[&Task], left: &mut Outstanding) {
+    fn judge(&self, service: &Service, tasks: &[&Task], left: &mut PendingSlots) {
         let name = &service.spec.name;
         let is_here = |task: &Task| task.node_id == self.node;
         if service.job_status.is_some() {

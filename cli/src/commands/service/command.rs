@@ -6,7 +6,7 @@ use skep_client::{Client, Failure};
 use super::{
     cp, create, exec, inspect, logs, ls, promote, ps, rebalance, restart, rm, rollback, run, scale, update,
 };
-use crate::commands::pause::{Of, Pause, Resume};
+use crate::commands::pause::{Pause, PauseScope, Resume};
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
@@ -58,8 +58,8 @@ impl Command {
             Self::Inspect(inspect) => inspect.run(client).await,
             Self::Logs(logs) => logs.run(client).await,
             Self::Ls(ls) => ls.run(client).await,
-            Self::Pause(pause) => pause.run(Of::Service, client).await,
-            Self::Resume(resume) => resume.run(Of::Service, client).await,
+            Self::Pause(pause) => pause.run(PauseScope::Service, client).await,
+            Self::Resume(resume) => resume.run(PauseScope::Service, client).await,
             Self::Promote(promote) => promote.run(client).await,
             Self::Ps(ps) => ps.run(client).await,
             Self::Rebalance(rebalance) => rebalance.run(client).await,

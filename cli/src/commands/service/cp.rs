@@ -3,7 +3,7 @@
 use clap::Args;
 use skep_client::{Client, Failure};
 
-use crate::commands::container::cp::{CopyFlags, Holder};
+use crate::commands::container::cp::{CopyFlags, RemoteKind};
 
 /// Copy files between a task on any node and this machine.
 #[derive(Debug, Args)]
@@ -18,6 +18,6 @@ pub(crate) struct Cp {
 
 impl Cp {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        self.flags.run(client, Holder::Task, &self.source, &self.destination).await
+        self.flags.run(client, RemoteKind::Task, &self.source, &self.destination).await
     }
 }

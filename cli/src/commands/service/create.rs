@@ -6,8 +6,8 @@ use skep_model::{ServiceMode, ServiceSpec, limits};
 use skep_rest::ServiceCreated;
 
 use super::flags::{
-    Data, Generics, Health, Identity, Logging, Networks, PlacementFlags, Process, ProcessLists, Resources,
-    Restart, Rollback, Rollout, Waiting,
+    DataFlags, Generics, Health, Identity, Logging, Networks, PlacementFlags, Process, ProcessLists,
+    Resources, Restart, Rollback, Rollout, WaitFlags,
 };
 use super::registry::RegistryFlags;
 use crate::commands::Program;
@@ -47,7 +47,7 @@ pub(crate) struct Create {
     #[command(flatten)]
     networks: Networks,
     #[command(flatten)]
-    data: Data,
+    data: DataFlags,
     #[command(flatten)]
     health: Health,
     #[command(flatten)]
@@ -61,7 +61,7 @@ pub(crate) struct Create {
     #[command(flatten)]
     registry: RegistryFlags,
     #[command(flatten)]
-    waiting: Waiting,
+    waiting: WaitFlags,
     #[command(flatten)]
     program: Program,
 }

@@ -6,12 +6,12 @@ use skep_rest::{Service, Task};
 use super::exec::wanted_tasks;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Ended {
+pub(super) enum ServiceExit {
     Completed,
     Failed,
 }
 
-impl Ended {
+impl ServiceExit {
     /// None if some task runs or is going to.
     pub(super) async fn of(client: &Client, service: &Service) -> Result<Option<Self>, Failure> {
         if !may_end(service) {
@@ -35,7 +35,10 @@ pub(super) async fn without_scripts(client: &Client, stack: &[Service]) -> Resul
         let mut dependencies = stack.iter().flat_map(|it| it.spec.depends_on.iter().flatten());
         let is_awaited = dependencies
             .any(|it| it.service == service.spec.name && it.condition == "service_completed_successfully");
-        if Ended::of(client, service).await?.is_none_or(|ended| ended == Ended::Failed && !is_awaited) {
+        if ServiceExit::of(client, service)
+            .await?
+            .is_none_or(|ended| ended == ServiceExit::Failed && !is_awaited)
+        {
             others.push(service.clone());
         }
     }

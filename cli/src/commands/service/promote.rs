@@ -4,7 +4,7 @@ use clap::Args;
 use skep_client::{Client, Failure};
 use skep_rest::UpdatesChanged;
 
-use super::flags::Waiting;
+use super::flags::WaitFlags;
 use super::one;
 use crate::exit_code::WAITING_CODES;
 use crate::output;
@@ -15,14 +15,14 @@ use crate::progress::{Goal, converge};
 #[command(after_help = WAITING_CODES)]
 pub(crate) struct Promote {
     #[command(flatten)]
-    waiting: Waiting,
+    waiting: WaitFlags,
     /// Name or id.
     service: String,
 }
 
 impl Promote {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let (Waiting { detach, quiet, timeout }, id) = (self.waiting, one(client, &self.service).await?.id);
+        let (WaitFlags { detach, quiet, timeout }, id) = (self.waiting, one(client, &self.service).await?.id);
         let mut goal = Goal::service(client, &id, timeout, quiet).await?;
         goal.resuming();
         let promoted: UpdatesChanged = client.post(&format!("/services/{id}/promote"), &()).await?;

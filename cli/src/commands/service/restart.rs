@@ -3,7 +3,7 @@
 use clap::Args;
 use skep_client::{Client, Failure};
 
-use super::flags::Waiting;
+use super::flags::WaitFlags;
 use super::one;
 use super::state::{Change, change_one};
 use crate::commands::each;
@@ -17,7 +17,7 @@ use crate::output;
 #[command(after_help = WAITING_CODES)]
 pub(crate) struct Restart {
     #[command(flatten)]
-    waiting: Waiting,
+    waiting: WaitFlags,
     /// Names or ids.
     #[arg(required = true, value_name = "SERVICE")]
     services: Vec<String>,

@@ -4,7 +4,7 @@ use clap::Args;
 use skep_client::{Client, Failure, Query};
 use skep_rest::ServiceUpdated;
 
-use super::flags::Waiting;
+use super::flags::WaitFlags;
 use super::one;
 use crate::exit_code::WAITING_CODES;
 use crate::output;
@@ -15,7 +15,7 @@ use crate::progress::{Goal, converge};
 #[command(after_help = WAITING_CODES)]
 pub(crate) struct Rollback {
     #[command(flatten)]
-    waiting: Waiting,
+    waiting: WaitFlags,
     /// Name or id.
     service: String,
 }
@@ -27,7 +27,7 @@ impl Rollback {
 }
 
 /// Rolls a service back to its previous spec and waits.
-pub(super) async fn roll_back(client: &Client, name: &str, waiting: &Waiting) -> Result<(), Failure> {
+pub(super) async fn roll_back(client: &Client, name: &str, waiting: &WaitFlags) -> Result<(), Failure> {
     let service = one(client, name).await?;
     if service.previous_spec.is_none() {
         return Err(Failure::Invalid(format!(

@@ -7,10 +7,10 @@ use skep_client::{Client, Failure, Nothing, Query};
 use skep_model::{STOPPED_LABEL, SUSPENDED_LABEL};
 use skep_rest::{Service, ServiceSpec, ServiceUpdated};
 
-use super::ended::{Ended, without_scripts};
-use super::flags::Waiting;
+use super::ended::{ServiceExit, without_scripts};
+use super::flags::WaitFlags;
 use crate::commands::job;
-use crate::commands::names::{self, Named};
+use crate::commands::names::{self, NamedObject};
 use crate::output;
 use crate::progress::{Goal, converge};
 
@@ -39,12 +39,12 @@ pub(crate) async fn change(
     of_container: &str,
 ) -> Result<(), Failure> {
     let find = async || match Box::pin(names::find(client, name)).await {
-        Ok(Named::Service(service)) => Some(Ok(vec![*service])),
-        Ok(Named::Stack(all)) => {
+        Ok(NamedObject::Service(service)) => Some(Ok(vec![*service])),
+        Ok(NamedObject::Stack(all)) => {
             let all = Box::pin(without_scripts(client, &all)).await;
             Some(all.map(|all| all.into_iter().filter(|service| takes_part(service, change)).collect()))
         }
-        Ok(Named::Container(_) | Named::Task(_)) | Err(_) => None,
+        Ok(NamedObject::Container(_) | NamedObject::Task(_)) | Err(_) => None,
     };
     let named = if names::may_start_id(name) { find().await } else { None };
     let services = match named {
@@ -55,7 +55,7 @@ pub(crate) async fn change(
         },
     };
     // Services that start may wait for each other, so all are changed before any is waited for.
-    let waiting = Waiting { detach: false, quiet: true, timeout: TIMEOUT };
+    let waiting = WaitFlags { detach: false, quiet: true, timeout: TIMEOUT };
     let mut goals = Vec::new();
     for service in services {
         goals.extend(Box::pin(begin(client, service, change, &waiting)).await?);
@@ -74,7 +74,7 @@ pub(super) async fn change_one(
     client: &Client,
     service: Service,
     change: Change,
-    waiting: &Waiting,
+    waiting: &WaitFlags,
 ) -> Result<(), Failure> {
     match begin(client, service, change, waiting).await? {
         Some(goal) if !waiting.detach => converge(client, &goal).await,
@@ -87,9 +87,9 @@ async fn begin(
     client: &Client,
     service: Service,
     change: Change,
-    waiting: &Waiting,
+    waiting: &WaitFlags,
 ) -> Result<Option<Goal>, Failure> {
-    let has_ended = change == Change::Start && Ended::of(client, &service).await?.is_some();
+    let has_ended = change == Change::Start && ServiceExit::of(client, &service).await?.is_some();
     let change = if has_ended { Change::Restart } else { change };
     let mut spec = service.spec;
     let is_changed = apply(&mut spec, change)?;

@@ -8,7 +8,7 @@ use skep_rest::{Service, ServiceUpdated, Version, Whole};
 
 use super::flags::{
     DataChanges, GenericChanges, Health, IdentityChanges, Logging, NetworkChanges, PlacementChanges, Process,
-    ProcessChanges, Resources, Restart, Rollback, Rollout, Waiting,
+    ProcessChanges, Resources, Restart, Rollback, Rollout, WaitFlags,
 };
 use super::inspect::path;
 use super::registry::RegistryFlags;
@@ -20,7 +20,7 @@ use crate::progress::{Goal, converge, get_patiently};
 /// A service as it is before the update.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Current {
+struct CurrentService {
     #[serde(rename = "ID")]
     id: String,
     version: Version,
@@ -78,14 +78,14 @@ pub(crate) struct Update {
     #[command(flatten)]
     registry: RegistryFlags,
     #[command(flatten)]
-    waiting: Waiting,
+    waiting: WaitFlags,
     /// Name or id.
     service: String,
 }
 
 impl Update {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let service: Current = client.get(&path(&self.service)).await?;
+        let service: CurrentService = client.get(&path(&self.service)).await?;
         let before = ServiceSpec::try_from(service.spec.0)
             .map_err(|error| Failure::operation("the service's spec cannot be read", error))?;
         let mut spec = before.clone();

@@ -4,7 +4,7 @@ use clap::Subcommand;
 use skep_client::{Client, Failure};
 
 use super::{config, deploy, diff, history, import, ls, ps, rm, rollback, services};
-use crate::commands::pause::{Of, Pause, Resume};
+use crate::commands::pause::{Pause, PauseScope, Resume};
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
@@ -52,9 +52,9 @@ impl Command {
             Self::Deploy(deploy) => deploy.run(client).await,
             Self::Diff(diff) => diff.run(client).await,
             Self::History(history) => history.run(client).await,
-            Self::Pause(pause) => pause.run(Of::Stack, client).await,
+            Self::Pause(pause) => pause.run(PauseScope::Stack, client).await,
             Self::Plan(plan) => plan.deploy.plan(client).await,
-            Self::Resume(resume) => resume.run(Of::Stack, client).await,
+            Self::Resume(resume) => resume.run(PauseScope::Stack, client).await,
             Self::Rollback(rollback) => rollback.run(client).await,
             Self::Import(import) => import.run().await,
             Self::Ls(ls) => ls.run(client).await,

@@ -17,7 +17,7 @@ use crate::output;
 /// One or more compose files that describe one stack.
 #[derive(Clone, Debug)]
 pub(crate) struct ComposeFile {
-    pub(super) texts: Vec<Text>,
+    pub(super) texts: Vec<FileText>,
     /// Absolute directory that relative paths in the files start from.
     pub(super) base: PathBuf,
     pub(super) dialect: Dialect,
@@ -28,13 +28,13 @@ pub(crate) struct ComposeFile {
 
 /// The content of a file.
 #[derive(Clone, Debug)]
-pub(super) struct Text {
+pub(super) struct FileText {
     /// The file's name as the user gave it.
     pub(super) shown: String,
     text: String,
 }
 
-impl Text {
+impl FileText {
     /// Reads a file, or standard input for `-`.
     pub(super) fn read(path: &Path) -> Result<Self, Failure> {
         let shown = if path == Path::new("-") { "stdin".to_owned() } else { path.display().to_string() };
@@ -58,7 +58,7 @@ impl ComposeFile {
             files.push(file);
         }
         Ok(Self {
-            texts: files.iter().map(|path| Text::read(path)).collect::<Result<_, _>>()?,
+            texts: files.iter().map(|path| FileText::read(path)).collect::<Result<_, _>>()?,
             base: real(directory_of(&files))?,
             dialect: Dialect::Stack,
             variables: Variables::of_process(),

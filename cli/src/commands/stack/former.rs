@@ -36,7 +36,7 @@ impl Project {
             )));
         }
         let is_path = |source: &str| source.starts_with('/');
-        for Moved { service, target, from, to } in moved {
+        for MovedMount { service, target, from, to } in moved {
             let is_used = volumes.contains(from) || deployed.iter().any(|known| known.spec.name == service);
             // A path on another host is never created, so a task fails if it is missing.
             let exists =
@@ -68,21 +68,21 @@ impl Project {
 }
 
 /// A mount whose volume or path differs between the two readings.
-struct Moved<'a> {
+struct MovedMount<'a> {
     service: &'a str,
     target: &'a str,
     from: &'a str,
     to: &'a str,
 }
 
-fn moved<'a>(former: &'a StackSpec, spec: &'a StackSpec) -> Vec<Moved<'a>> {
+fn moved<'a>(former: &'a StackSpec, spec: &'a StackSpec) -> Vec<MovedMount<'a>> {
     let mut found = Vec::new();
     for service in &spec.services {
         let before = former.services.iter().filter(|other| other.name == service.name);
         for (target, from) in before.flat_map(sources) {
             let now =
                 sources(service).filter(|(own, to)| *own == target && *to != from && !to.contains("{{"));
-            found.extend(now.map(|(_, to)| Moved { service: &service.name, target, from, to }));
+            found.extend(now.map(|(_, to)| MovedMount { service: &service.name, target, from, to }));
         }
     }
     found

@@ -6,7 +6,7 @@ use clap::Args;
 use skep_client::Failure;
 use skep_compose::{Dialect, normalise_project};
 
-use super::file::{ComposeFile, Text, directory_of, name_of, real};
+use super::file::{ComposeFile, FileText, directory_of, name_of, real};
 use super::file_names::{compose_file, dot_env, override_of, split};
 use super::variables::Variables;
 
@@ -53,16 +53,16 @@ impl ProjectFlags {
     }
 
     fn open_with(&self, path: Option<&Path>, environment: Variables) -> Result<Project, Failure> {
-        let mut search = Search::new(self, path, environment.clone())?;
+        let mut search = ProjectSearch::new(self, path, environment.clone())?;
         let files = search.files()?;
         let directory = self.project_directory.as_deref().unwrap_or_else(|| directory_of(&files));
-        let texts = files.iter().map(|path| Text::read(path)).collect::<Result<Vec<_>, _>>()?;
+        let texts = files.iter().map(|path| FileText::read(path)).collect::<Result<Vec<_>, _>>()?;
         search.read_dot_env(directory)?;
         let former = search.former(&files, &texts, environment)?;
         let shown: Vec<&str> = texts.iter().map(|text| text.shown.as_str()).collect();
         let is_plain = !search.named.is_empty() || (files.len() == 1 && directory_of(&files) == search.start);
         let notice = (!is_plain).then(|| format!("Reading {}", shown.join(", ")));
-        let Search { variables, warnings, here, .. } = search;
+        let ProjectSearch { variables, warnings, here, .. } = search;
         let mut file =
             ComposeFile { texts, base: real(directory)?, dialect: Dialect::Compose, variables, warnings };
         let name = self.name(&file, &clean(&here.join(directory)))?;
@@ -89,7 +89,7 @@ impl ProjectFlags {
 
 /// The search for a project's files. They and its variables depend on each other: `.env` may name the files, and
 /// their directory may have another `.env`.
-struct Search {
+struct ProjectSearch {
     /// The current directory as the shell names it, which may lead through links.
     here: PathBuf,
     /// The directory that takes the place of the current one.
@@ -104,7 +104,7 @@ struct Search {
     warnings: Vec<String>,
 }
 
-impl Search {
+impl ProjectSearch {
     fn new(flags: &ProjectFlags, path: Option<&Path>, mut variables: Variables) -> Result<Self, Failure> {
         let (here, mut warnings) = (current_directory(&mut variables)?, Vec::new());
         let (directory, file) = (path.filter(|path| path.is_dir()), path.filter(|path| !path.is_dir()));
@@ -164,12 +164,12 @@ impl Search {
     fn former(
         &self,
         files: &[PathBuf],
-        texts: &[Text],
+        texts: &[FileText],
         mut variables: Variables,
     ) -> Result<ComposeFile, Failure> {
         let usual = compose_file(&self.start, &mut Vec::new()).ok().filter(|_| self.named.is_empty());
         let (directory, texts) = match usual {
-            Some(file) => (self.start.as_path(), Vec::from_iter(Text::read(&file).ok())),
+            Some(file) => (self.start.as_path(), Vec::from_iter(FileText::read(&file).ok())),
             None => (directory_of(files), texts.to_vec()),
         };
         let mut paths = dot_env(directory);

@@ -6,7 +6,7 @@ use skep_rest::{StackRollback, StackRolledBack};
 
 use super::ReleaseFlags;
 use crate::commands::names::stack_path;
-use crate::commands::service::flags::Waiting;
+use crate::commands::service::flags::WaitFlags;
 use crate::exit_code::WAITING_CODES;
 use crate::output::{self, capitalised, plan_counts};
 use crate::progress::{Goal, check_not_replaced, converge};
@@ -20,7 +20,7 @@ pub(crate) struct Rollback {
     #[command(flatten)]
     release: ReleaseFlags,
     #[command(flatten)]
-    waiting: Waiting,
+    waiting: WaitFlags,
     /// Name of the stack.
     stack: String,
     /// A number from skep stack history [default: the last revision before the current that succeeded].

@@ -9,7 +9,7 @@ use clap::Args;
 use http_body_util::BodyExt;
 use skep_client::{Client, Failure, Query};
 
-use super::service_images::{ServiceImages, Whereabouts};
+use super::service_images::{ImageLocation, ServiceImages};
 use crate::commands::saved::write_archive;
 use crate::output;
 
@@ -50,17 +50,17 @@ impl Backup {
     async fn save_images(&self, client: &Client) -> Result<(), Failure> {
         let images = ServiceImages::find(client).await?;
         images.warn(
-            Whereabouts::OtherNodes,
+            ImageLocation::OtherNodes,
             "these images are in no registry and not in the backup; run \"skep save\" on a node that has them",
         );
         let Some(path) = &self.images else {
             images.warn(
-                Whereabouts::ThisNode,
+                ImageLocation::ThisNode,
                 "these images are in no registry and not in the backup; add --images FILE to save them",
             );
             return Ok(());
         };
-        let names = images.named(Whereabouts::ThisNode);
+        let names = images.named(ImageLocation::ThisNode);
         if names.is_empty() {
             return Ok(());
         }

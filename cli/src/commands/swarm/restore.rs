@@ -8,7 +8,7 @@ use skep_client::{Client, Failure};
 #[cfg(feature = "daemon")]
 use super::recovery::Recovery;
 use super::restore_state::{restore_state, tell_of_paused_targets};
-use super::service_images::{ServiceImages, Whereabouts};
+use super::service_images::{ImageLocation, ServiceImages};
 use crate::commands::backup::access::TargetAccess;
 use crate::commands::moment_flag::moment;
 use crate::output;
@@ -64,7 +64,7 @@ impl Restore {
         tell_of_paused_targets(client).await?;
         match ServiceImages::find(client).await {
             Ok(images) => images.warn(
-                Whereabouts::Unknown,
+                ImageLocation::Unknown,
                 "these images were found neither here nor in a registry; their services cannot start until you \
                  load them with \"skep load\", or a node that has them reconnects",
             ),

@@ -14,7 +14,7 @@ pub(in crate::commands) async fn read(prompt: &str) -> Result<String, Failure> {
         return line();
     }
     output::raw(prompt.as_bytes())?;
-    let hidden = Hidden::new()?;
+    let hidden = EchoOff::new()?;
     let typed = tokio::select! {
         biased;
         _ = tokio::signal::ctrl_c() => {
@@ -38,11 +38,11 @@ fn line() -> Result<String, Failure> {
 }
 
 /// Turns off the terminal's echo until this is dropped.
-struct Hidden {
+struct EchoOff {
     before: Termios,
 }
 
-impl Hidden {
+impl EchoOff {
     fn new() -> Result<Self, Failure> {
         let failed = |error| Failure::operation("cannot turn off the terminal's echo", error);
         let before = tcgetattr(stdin()).map_err(failed)?;
@@ -53,7 +53,7 @@ impl Hidden {
     }
 }
 
-impl Drop for Hidden {
+impl Drop for EchoOff {
     fn drop(&mut self) {
         if let Err(error) = tcsetattr(stdin(), OptionalActions::Now, &self.before) {
             output::warning(&format!("the terminal still hides what is typed ({error}): run \"stty echo\""));

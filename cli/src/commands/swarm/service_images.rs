@@ -15,7 +15,7 @@ const REGISTRY_WAIT: Duration = Duration::from_secs(10);
 
 /// Where an image can be had.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Whereabouts {
+pub(super) enum ImageLocation {
     Registry,
     /// No registry has it, but this node does.
     ThisNode,
@@ -27,7 +27,7 @@ pub(super) enum Whereabouts {
 
 /// The images of all services, each once.
 #[derive(Debug)]
-pub(super) struct ServiceImages(Vec<(String, Whereabouts)>);
+pub(super) struct ServiceImages(Vec<(String, ImageLocation)>);
 
 impl ServiceImages {
     /// Asks the daemon. Registries are asked only about images that this node does not have.
@@ -41,7 +41,7 @@ impl ServiceImages {
         let found = names.into_iter().map(async |name| {
             let place = match on_this_node(&name, &own) {
                 Some(place) => place,
-                None => elsewhere(client, &name).await.unwrap_or(Whereabouts::Unknown),
+                None => elsewhere(client, &name).await.unwrap_or(ImageLocation::Unknown),
             };
             (name, place)
         });
@@ -49,12 +49,12 @@ impl ServiceImages {
     }
 
     /// The names of those in one place, as the services have them.
-    pub(super) fn named(&self, wanted: Whereabouts) -> Vec<&str> {
+    pub(super) fn named(&self, wanted: ImageLocation) -> Vec<&str> {
         self.0.iter().filter(|(_, place)| *place == wanted).map(|(name, _)| name.as_str()).collect()
     }
 
     /// Prints a warning with a list of those in one place, if there are any.
-    pub(super) fn warn(&self, place: Whereabouts, text: &str) {
+    pub(super) fn warn(&self, place: ImageLocation, text: &str) {
         let names = self.named(place);
         if !names.is_empty() {
             crate::output::warning(&format!("WARNING: {text}:\n  {}", names.join("\n  ")));
@@ -63,9 +63,9 @@ impl ServiceImages {
 }
 
 /// Where an image came from, if this node has it. Services name an image without a registry by its id.
-fn on_this_node(name: &str, own: &[ImageSummary]) -> Option<Whereabouts> {
+fn on_this_node(name: &str, own: &[ImageSummary]) -> Option<ImageLocation> {
     if own.iter().any(|image| name.ends_with(&image.id)) {
-        return Some(Whereabouts::ThisNode);
+        return Some(ImageLocation::ThisNode);
     }
     let wanted: ImageReference = name.parse().ok()?;
     let parsed =
@@ -77,17 +77,17 @@ fn on_this_node(name: &str, own: &[ImageSummary]) -> Option<Whereabouts> {
             Some(digest) => pulled.iter().any(|known| known.digest() == Some(digest)),
             None => parsed(&image.repo_tags).iter().any(|tag| tag.canonical() == wanted.canonical()),
         };
-        is_it.then_some(if pulled.is_empty() { Whereabouts::ThisNode } else { Whereabouts::Registry })
+        is_it.then_some(if pulled.is_empty() { ImageLocation::ThisNode } else { ImageLocation::Registry })
     })
 }
 
-async fn elsewhere(client: &Client, name: &str) -> Option<Whereabouts> {
+async fn elsewhere(client: &Client, name: &str) -> Option<ImageLocation> {
     let client = logged_in(client, name.parse::<ImageReference>().ok()?.domain()).ok()?;
     let path = format!("/distribution/{}/json", Query::segment(name));
     let found =
         tokio::time::timeout(REGISTRY_WAIT, client.get::<DistributionInspect>(&path)).await.ok()?.ok()?;
     // An image that only nodes have has no manifest.
-    Some(if found.descriptor.size == 0 { Whereabouts::OtherNodes } else { Whereabouts::Registry })
+    Some(if found.descriptor.size == 0 { ImageLocation::OtherNodes } else { ImageLocation::Registry })
 }
 
 #[cfg(test)]
@@ -108,10 +108,10 @@ mod tests {
             image("2", "nginx:1", vec![format!("nginx@{}", digest("3"))]),
         ];
         for (name, place) in [
-            (format!("app-web:old@{}", digest("1")), Some(Whereabouts::ThisNode)),
-            ("app-web".to_owned(), Some(Whereabouts::ThisNode)),
-            (format!("nginx:1@{}", digest("3")), Some(Whereabouts::Registry)),
-            ("nginx:1".to_owned(), Some(Whereabouts::Registry)),
+            (format!("app-web:old@{}", digest("1")), Some(ImageLocation::ThisNode)),
+            ("app-web".to_owned(), Some(ImageLocation::ThisNode)),
+            (format!("nginx:1@{}", digest("3")), Some(ImageLocation::Registry)),
+            ("nginx:1".to_owned(), Some(ImageLocation::Registry)),
             (format!("app-web:latest@{}", digest("4")), None),
         ] {
             assert_eq!(on_this_node(&name, &own), place, "{name}");

@@ -38,7 +38,7 @@ impl Df {
 }
 
 /// One kind of object: how many there are, how many of them are in use, and their sizes.
-struct Kind {
+struct UsageSummary {
     name: &'static str,
     total: usize,
     active: usize,
@@ -55,21 +55,21 @@ fn rows(usage: &DiskUsage) -> Vec<Row> {
     let used_images = || images.iter().filter(|image| image.containers > 0);
     let written = |container: &&ContainerSummary| container.size_rw.unwrap_or_default();
     let kinds = [
-        Kind {
+        UsageSummary {
             name: "Images",
             total: images.len(),
             active: used_images().count(),
             bytes: usage.layers_size,
             unused_bytes: usage.layers_size.saturating_sub(used_images().map(unique_bytes).sum()),
         },
-        Kind {
+        UsageSummary {
             name: "Containers",
             total: containers.len(),
             active: containers.iter().filter(|one| is_active(one)).count(),
             bytes: containers.iter().map(|one| written(&one)).sum(),
             unused_bytes: containers.iter().filter(|one| !is_active(one)).map(|one| written(&one)).sum(),
         },
-        Kind {
+        UsageSummary {
             name: "Local Volumes",
             total: volumes.len(),
             active: volumes.iter().filter(|volume| volume.ref_count > 0).count(),
@@ -80,7 +80,7 @@ fn rows(usage: &DiskUsage) -> Vec<Row> {
                 .map(|volume| volume.size)
                 .sum(),
         },
-        Kind {
+        UsageSummary {
             name: "Build Cache",
             total: cache.len(),
             active: cache.iter().filter(|entry| entry.in_use).count(),
@@ -95,7 +95,7 @@ fn rows(usage: &DiskUsage) -> Vec<Row> {
     kinds.iter().map(row).collect()
 }
 
-fn row(kind: &Kind) -> Row {
+fn row(kind: &UsageSummary) -> Row {
     let free = decimal_size(kind.unused_bytes);
     let percent = (kind.unused_bytes.saturating_mul(100)).checked_div(kind.bytes);
     vec![

@@ -9,7 +9,7 @@ use ratatui::widgets::Paragraph;
 
 use super::swarm::{Row, Swarm};
 use super::table::table;
-use super::view::{Tab, Text, View};
+use super::view::{Tab, TextPane, View};
 use crate::output::{ellipsis, one_line};
 
 const TABLE_KEYS: &str = "? help  l logs  s shell  w why  q quit  sort: a name c cpu m mem n net d disk";
@@ -90,7 +90,7 @@ fn details(row: &Row, area: Rect) -> Paragraph<'static> {
     Paragraph::new(rows.into_iter().map(Line::from).collect::<Vec<_>>())
 }
 
-fn text(text: &mut Text, area: Rect) -> Paragraph<'static> {
+fn text(text: &mut TextPane, area: Rect) -> Paragraph<'static> {
     let (width, height) = (usize::from(area.width).max(1), usize::from(area.height));
     let mut used = 0;
     let fitting = text.lines.iter().rev().take_while(|line| {

@@ -15,7 +15,7 @@ use tokio::task::JoinHandle;
 
 use super::draw::draw;
 use super::swarm::Swarm;
-use super::view::{Effect, View};
+use super::view::{KeyAction, View};
 use super::{context_name, logs, overview};
 use crate::commands::container::exec::SHELL;
 use crate::commands::why;
@@ -82,10 +82,10 @@ impl Session<'_> {
             return Ok(key.code != KeyCode::Char('c'));
         }
         match self.view.press(key.code, &self.swarm) {
-            Some(Effect::Quit) => return Ok(false),
-            Some(Effect::Shell(task)) => self.shell(&task).await?,
-            Some(Effect::Why(id)) => self.lines = explain(self.client, id).into_stream().boxed_local(),
-            Some(Effect::Logs(path)) => {
+            Some(KeyAction::Quit) => return Ok(false),
+            Some(KeyAction::Shell(task)) => self.shell(&task).await?,
+            Some(KeyAction::Why(id)) => self.lines = explain(self.client, id).into_stream().boxed_local(),
+            Some(KeyAction::Logs(path)) => {
                 let names =
                     self.swarm.tasks.keys().map(|id| (id.clone(), self.swarm.task_name(id))).collect();
                 self.lines = logs::follow(self.client, path, names).flatten_stream().fuse().boxed_local();

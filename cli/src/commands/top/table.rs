@@ -7,7 +7,7 @@ use ratatui::widgets::{self, Table};
 use skep_model::units::binary_size;
 
 use super::swarm::Row;
-use super::view::{Order, Tab, View};
+use super::view::{SortKey, Tab, View};
 use crate::output::{ellipsis, one_line};
 
 /// Narrower terminals give the room of network and disk to the note, unless the rows are sorted by them.
@@ -21,7 +21,7 @@ enum Column {
     State,
     Place,
     Restarts,
-    Amount(Order),
+    Amount(SortKey),
     About,
     Note,
 }
@@ -52,8 +52,8 @@ fn columns(view: &View, width: u16) -> Vec<Column> {
         return [all, vec![Column::Note]].concat();
     }
     all.extend((view.tab != Tab::Nodes).then_some(Column::Restarts));
-    all.extend([Order::Cpu, Order::Memory].map(Column::Amount));
-    let rates = [Order::Network, Order::Disk].into_iter();
+    all.extend([SortKey::Cpu, SortKey::Memory].map(Column::Amount));
+    let rates = [SortKey::Network, SortKey::Disk].into_iter();
     all.extend(rates.filter(|order| width >= WIDTH_FOR_RATES || view.order == *order).map(Column::Amount));
     all.extend((view.tab == Tab::Nodes || width >= WIDTH_FOR_IMAGES).then_some(Column::About));
     all.push(Column::Note);
@@ -63,15 +63,15 @@ fn columns(view: &View, width: u16) -> Vec<Column> {
 impl Column {
     fn title(self, view: &View) -> String {
         let title = match (self, view.tab) {
-            (Self::Name | Self::Amount(Order::Name), _) => "NAME",
+            (Self::Name | Self::Amount(SortKey::Name), _) => "NAME",
             (Self::State, _) => "STATE",
             (Self::Place, Tab::Tasks) => "NODE",
             (Self::Place, _) => "TASKS",
             (Self::Restarts, _) => "RESTARTS",
-            (Self::Amount(Order::Cpu), _) => "CPUS",
-            (Self::Amount(Order::Memory), _) => "MEMORY",
-            (Self::Amount(Order::Network), _) => "NET/S",
-            (Self::Amount(Order::Disk), _) => "DISK/S",
+            (Self::Amount(SortKey::Cpu), _) => "CPUS",
+            (Self::Amount(SortKey::Memory), _) => "MEMORY",
+            (Self::Amount(SortKey::Network), _) => "NET/S",
+            (Self::Amount(SortKey::Disk), _) => "DISK/S",
             (Self::About, Tab::Nodes) => "ROLE",
             (Self::About, _) => "IMAGE",
             (Self::Note, _) => "NOTE",
@@ -86,7 +86,7 @@ impl Column {
             Self::Name | Self::About => widest().min(screen / 4),
             Self::Place => widest().min(screen / 8),
             Self::State => widest().max(10),
-            Self::Amount(Order::Cpu) => 5,
+            Self::Amount(SortKey::Cpu) => 5,
             Self::Restarts | Self::Amount(_) => 8,
             Self::Note => screen,
         }
@@ -99,8 +99,8 @@ impl Column {
             (Self::Place, _) => row.place.clone(),
             (Self::Restarts, _) => row.restarts.to_string(),
             (Self::Amount(_), None) => "-".into(),
-            (Self::Amount(Order::Cpu), Some(load)) if load.cpu >= 99.0 => format!("{:.0}", load.cpu),
-            (Self::Amount(Order::Cpu), Some(load)) => format!("{:.2}", load.cpu),
+            (Self::Amount(SortKey::Cpu), Some(load)) if load.cpu >= 99.0 => format!("{:.0}", load.cpu),
+            (Self::Amount(SortKey::Cpu), Some(load)) => format!("{:.2}", load.cpu),
             (Self::Amount(order), Some(load)) => binary_size(order.amount(load) as u64),
             (Self::About, _) => row.about.clone(),
             (Self::Note, _) => row.note.clone(),

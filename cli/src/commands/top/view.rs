@@ -35,7 +35,7 @@ pub(super) enum Tab {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Order {
+pub(super) enum SortKey {
     Cpu,
     Memory,
     Network,
@@ -46,7 +46,7 @@ pub(super) enum Order {
 
 /// What a key asks for that needs I/O.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Effect {
+pub(super) enum KeyAction {
     Quit,
     /// With the path of a service or task in the API.
     Logs(String),
@@ -58,7 +58,7 @@ pub(super) enum Effect {
 
 /// A text that is shown in place of the table.
 #[derive(Debug, Default)]
-pub(super) struct Text {
+pub(super) struct TextPane {
     pub(super) title: String,
     pub(super) lines: VecDeque<String>,
     /// The first line on the screen. None while the end is followed.
@@ -72,19 +72,19 @@ pub(super) struct View {
     /// The user's own name for the swarm.
     pub(super) name: Option<String>,
     pub(super) tab: Tab,
-    pub(super) order: Order,
+    pub(super) order: SortKey,
     /// What each row, by name, used when the user last sorted. Live figures would make the rows jump.
     amounts: BTreeMap<(Tab, String), f32>,
     /// The node or service whose tasks are shown, and its table.
     pub(super) within: Option<(Row, Tab)>,
     /// The id of the chosen row. It stays chosen when rows change places.
     chosen: String,
-    pub(super) text: Option<Text>,
+    pub(super) text: Option<TextPane>,
     /// Shown until the next key.
     pub(super) notice: String,
 }
 
-impl Order {
+impl SortKey {
     pub(super) fn amount(self, load: Load) -> f32 {
         match self {
             Self::Cpu => load.cpu,
@@ -96,7 +96,7 @@ impl Order {
     }
 }
 
-impl Text {
+impl TextPane {
     pub(super) fn push(&mut self, line: String) {
         self.lines.push_back(line);
         if self.lines.len() > LINES_MAX {
@@ -135,7 +135,7 @@ impl View {
         (rows, at)
     }
 
-    pub(super) fn press(&mut self, key: KeyCode, swarm: &Swarm) -> Option<Effect> {
+    pub(super) fn press(&mut self, key: KeyCode, swarm: &Swarm) -> Option<KeyAction> {
         self.notice.clear();
         match (&mut self.text, step(key), key) {
             (Some(text), Some(step), _) => text.scroll(step),
@@ -150,22 +150,23 @@ impl View {
         None
     }
 
-    fn command(&mut self, key: KeyCode, swarm: &Swarm) -> Option<Effect> {
+    fn command(&mut self, key: KeyCode, swarm: &Swarm) -> Option<KeyAction> {
         let tabs = [Tab::Nodes, Tab::Services, Tab::Tasks, Tab::Routes];
         let count = if swarm.routes.is_empty() { 3 } else { 4 };
         match key {
-            KeyCode::Char('q') => return Some(Effect::Quit),
+            KeyCode::Char('q') => return Some(KeyAction::Quit),
             KeyCode::Char(digit @ '1'..='4') => self.show(tabs[digit as usize - '1' as usize]),
             KeyCode::Tab | KeyCode::Right => self.show(tabs[(self.tab as usize + 1) % count]),
             KeyCode::BackTab | KeyCode::Left => self.show(tabs[(self.tab as usize + count - 1) % count]),
-            KeyCode::Char('c') => self.sort(Order::Cpu, swarm),
-            KeyCode::Char('m') => self.sort(Order::Memory, swarm),
-            KeyCode::Char('n') => self.sort(Order::Network, swarm),
-            KeyCode::Char('d') => self.sort(Order::Disk, swarm),
-            KeyCode::Char('a') => self.sort(Order::Name, swarm),
+            KeyCode::Char('c') => self.sort(SortKey::Cpu, swarm),
+            KeyCode::Char('m') => self.sort(SortKey::Memory, swarm),
+            KeyCode::Char('n') => self.sort(SortKey::Network, swarm),
+            KeyCode::Char('d') => self.sort(SortKey::Disk, swarm),
+            KeyCode::Char('a') => self.sort(SortKey::Name, swarm),
             KeyCode::Char('?' | 'h') => {
                 let lines = HELP.lines().map(str::to_owned).collect();
-                self.text = Some(Text { title: "Keys".into(), lines, first: Some(0), ..Text::default() });
+                self.text =
+                    Some(TextPane { title: "Keys".into(), lines, first: Some(0), ..TextPane::default() });
             }
             KeyCode::Esc => (Row { id: self.chosen, .. }, self.tab) = self.within.take()?,
             _ => {
@@ -176,7 +177,7 @@ impl View {
         None
     }
 
-    fn sort(&mut self, order: Order, swarm: &Swarm) {
+    fn sort(&mut self, order: SortKey, swarm: &Swarm) {
         let tables = [
             (Tab::Nodes, swarm.node_rows()),
             (Tab::Services, swarm.service_rows()),
@@ -192,7 +193,7 @@ impl View {
         (self.tab, self.within) = (tab, None);
     }
 
-    fn on_row(&mut self, key: KeyCode, row: Row, swarm: &Swarm) -> Option<Effect> {
+    fn on_row(&mut self, key: KeyCode, row: Row, swarm: &Swarm) -> Option<KeyAction> {
         self.chosen.clone_from(&row.id);
         match (key, self.tab) {
             (KeyCode::Enter, Tab::Nodes | Tab::Services) => {
@@ -203,19 +204,22 @@ impl View {
             }
             (KeyCode::Char('l' | 's'), Tab::Routes) => self.notice = "Choose a service or task first.".into(),
             (KeyCode::Char('w') | KeyCode::Enter, _) => {
-                self.text =
-                    Some(Text { title: format!("Why {}", row.name), first: Some(0), ..Text::default() });
-                return Some(Effect::Why(row.id));
+                self.text = Some(TextPane {
+                    title: format!("Why {}", row.name),
+                    first: Some(0),
+                    ..TextPane::default()
+                });
+                return Some(KeyAction::Why(row.id));
             }
             (KeyCode::Char('l'), tab) => {
-                self.text = Some(Text { title: format!("Logs of {}", row.name), ..Text::default() });
+                self.text = Some(TextPane { title: format!("Logs of {}", row.name), ..TextPane::default() });
                 let kind = if tab == Tab::Tasks { "tasks" } else { "services" };
-                return Some(Effect::Logs(format!("/{kind}/{}", row.id)));
+                return Some(KeyAction::Logs(format!("/{kind}/{}", row.id)));
             }
             (KeyCode::Char('s'), _) => {
                 let own = swarm.tasks.iter().filter(|(id, task)| **id == row.id || task.service == row.id);
                 match own.filter(|(_, task)| task.state == "running").min_by_key(|(_, task)| task.slot) {
-                    Some((id, _)) => return Some(Effect::Shell(id.clone())),
+                    Some((id, _)) => return Some(KeyAction::Shell(id.clone())),
                     None => self.notice = format!("{} does not run. Press w to see why.", row.name),
                 }
             }

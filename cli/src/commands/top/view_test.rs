@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::draw::draw;
 use super::swarm::Swarm;
-use super::view::{Effect, View};
+use super::view::{KeyAction, View};
 
 fn receive(swarm: &mut Swarm, changes: Value) {
     swarm.apply(serde_json::from_value(changes).unwrap());
@@ -30,7 +30,7 @@ fn swarm() -> Swarm {
     swarm
 }
 
-fn press(view: &mut View, swarm: &Swarm, keys: &[KeyCode]) -> Option<Effect> {
+fn press(view: &mut View, swarm: &Swarm, keys: &[KeyCode]) -> Option<KeyAction> {
     keys.iter().fold(None, |_, key| view.press(*key, swarm))
 }
 
@@ -113,12 +113,18 @@ fn keys_mean_the_chosen_row_wherever_it_moves() {
     press(&mut view, &swarm, &[Char('c'), Down]);
     receive(&mut swarm, json!({ "Tasks": { "w2": null } }));
     press(&mut view, &swarm, &[Char('c')]);
-    assert_eq!(press(&mut view, &swarm, &[Char('s')]), Some(Effect::Shell("d1".into())));
-    assert_eq!(press(&mut view, &swarm, &[Down, Enter, Char('l')]), Some(Effect::Logs("/tasks/w1".into())));
-    assert_eq!(press(&mut view, &swarm, &[Esc, Esc, Char('w')]), Some(Effect::Why("w".into())));
+    assert_eq!(press(&mut view, &swarm, &[Char('s')]), Some(KeyAction::Shell("d1".into())));
+    assert_eq!(
+        press(&mut view, &swarm, &[Down, Enter, Char('l')]),
+        Some(KeyAction::Logs("/tasks/w1".into()))
+    );
+    assert_eq!(press(&mut view, &swarm, &[Esc, Esc, Char('w')]), Some(KeyAction::Why("w".into())));
     assert_eq!(press(&mut view, &swarm, &[Esc, End, Char('s')]), None);
     assert!(view.notice.contains("does not run"));
-    assert_eq!(press(&mut view, &Swarm::default(), &[Down, Enter, Char('l'), Char('q')]), Some(Effect::Quit));
+    assert_eq!(
+        press(&mut view, &Swarm::default(), &[Down, Enter, Char('l'), Char('q')]),
+        Some(KeyAction::Quit)
+    );
 }
 
 #[test]

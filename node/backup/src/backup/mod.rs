@@ -8,4 +8,4 @@ mod run;
 mod saver;
 mod walk;
 
-pub use run::{About, Saved};
+pub use run::{Saved, SnapshotMetadata};

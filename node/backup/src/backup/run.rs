@@ -11,13 +11,13 @@ use super::saver::{Saver, store};
 use super::walk::Walker;
 use crate::format::{SnapshotRecord, Summary, TEXT_BYTES, TEXTS, Time};
 use crate::parallel::pipeline;
-use crate::repository::{Folder, Index, Lock, Packer, Snapshots, Stored};
+use crate::repository::{Folder, Index, Lock, Packer, Snapshots, StoredSnapshot};
 use crate::tags::history_in;
 use crate::{Error, Progress, Repository, Result, Snapshot};
 
 /// What a snapshot says about itself.
 #[derive(Debug, Clone)]
-pub struct About {
+pub struct SnapshotMetadata {
     pub time: Timestamp,
     pub hostname: String,
     /// The volume's name, which the top directory of the snapshot gets.
@@ -25,7 +25,7 @@ pub struct About {
     pub tags: Vec<String>,
 }
 
-impl About {
+impl SnapshotMetadata {
     fn checked_name(&self) -> Result<CString> {
         let mut texts = self.tags.iter().chain([&self.hostname, &self.name]);
         if self.tags.len() > TEXTS || texts.any(|text| text.len() >= TEXT_BYTES) {
@@ -52,7 +52,7 @@ impl Repository {
     ///
     /// # Errors
     /// If anything cannot be read, stored or read back. Earlier backups stay as they were.
-    pub fn backup(&self, source: &Path, about: &About, progress: &Progress) -> Result<Saved> {
+    pub fn backup(&self, source: &Path, about: &SnapshotMetadata, progress: &Progress) -> Result<Saved> {
         let name = about.checked_name()?;
         let open =
             || Cursor::open(CWD, source).map_err(|error| Error::local("open", source.display(), error));
@@ -95,7 +95,7 @@ impl Repository {
             }),
         };
         let id = files.write_json(Folder::Snapshots, &record)?;
-        Ok(Saved { snapshot: Stored { id, record }.describe(), added_bytes })
+        Ok(Saved { snapshot: StoredSnapshot { id, record }.describe(), added_bytes })
     }
 }
 

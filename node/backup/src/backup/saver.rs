@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::mem::take;
 
 use crate::Result;
-use crate::format::{Blob, Hole, Id, Kind, compress, is_promising};
+use crate::format::{Blob, BlobKind, Hole, Id, compress, is_promising};
 use crate::parallel::Submit;
 use crate::repository::{Files, Index, Packer};
 
@@ -14,7 +14,7 @@ const BATCH_BYTES: usize = 256 << 10;
 const BATCH_BLOBS: usize = 256;
 
 pub(super) struct NewBlob {
-    kind: Kind,
+    kind: BlobKind,
     id: Id,
     plain: Vec<u8>,
 }
@@ -22,7 +22,7 @@ pub(super) struct NewBlob {
 pub(super) struct Saver<'a> {
     index: &'a Index,
     submit: Submit<'a, Vec<NewBlob>>,
-    new: BTreeSet<(Id, Kind)>,
+    new: BTreeSet<(Id, BlobKind)>,
     batch: Vec<NewBlob>,
     batch_bytes: usize,
 }
@@ -32,12 +32,12 @@ impl<'a> Saver<'a> {
         Self { index, submit, new: BTreeSet::new(), batch: Vec::new(), batch_bytes: 0 }
     }
 
-    pub(super) fn save(&mut self, kind: Kind, plain: Cow<'_, [u8]>) -> Result<Id> {
+    pub(super) fn save(&mut self, kind: BlobKind, plain: Cow<'_, [u8]>) -> Result<Id> {
         self.save_as(kind, Id::of(&plain), || plain.into_owned())
     }
 
     pub(super) fn save_hole(&mut self, hole: Hole) -> Result<Id> {
-        self.save_as(Kind::Data, hole.id(), || vec![0; hole.bytes() as usize])
+        self.save_as(BlobKind::Data, hole.id(), || vec![0; hole.bytes() as usize])
     }
 
     pub(super) fn flush(&mut self) -> Result<()> {
@@ -45,7 +45,7 @@ impl<'a> Saver<'a> {
         (self.submit)(take(&mut self.batch))
     }
 
-    fn save_as(&mut self, kind: Kind, id: Id, plain: impl FnOnce() -> Vec<u8>) -> Result<Id> {
+    fn save_as(&mut self, kind: BlobKind, id: Id, plain: impl FnOnce() -> Vec<u8>) -> Result<Id> {
         if self.index.has(kind, id) || !self.new.insert((id, kind)) {
             return Ok(id);
         }

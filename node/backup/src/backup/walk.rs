@@ -12,9 +12,9 @@ use super::chunker::{Chunk, Chunker};
 use super::describe;
 use super::parent::Parent;
 use super::saver::Saver;
-use crate::format::{Id, Kind, Node, NodeKind, TREES_MAX, TreeWriter};
+use crate::format::{BlobKind, Id, Node, NodeKind, TREES_MAX, TreeWriter};
 use crate::repository::{Files, Index, Trees};
-use crate::trail::Trail;
+use crate::walk_path::WalkPath;
 use crate::{Error, Progress, Result};
 
 /// Without `NONBLOCK`, a fifo in the place of a file would stop the backup.
@@ -26,7 +26,7 @@ const READ: OFlags = OFlags::RDONLY
 /// A shorter file is read again for each of its hard links, which costs no memory.
 const REMEMBERED_MIN: u64 = 1 << 20;
 
-pub(super) struct Walked {
+pub(super) struct WalkResult {
     pub(super) tree: Id,
     pub(super) files: u64,
     pub(super) bytes: u64,
@@ -39,7 +39,7 @@ pub(super) struct Walker<'a> {
     trees: Trees<'a>,
     chunker: Chunker,
     cursor: Cursor,
-    trail: Trail,
+    trail: WalkPath,
     /// The content of long files with hard links, by device and inode.
     linked: BTreeMap<(u64, u64), Vec<Id>>,
     files: u64,
@@ -47,7 +47,7 @@ pub(super) struct Walker<'a> {
 }
 
 /// A directory that is being read.
-struct Level {
+struct OpenDirectory {
     node: Node,
     /// The next one last.
     waiting: Vec<CString>,
@@ -66,7 +66,7 @@ impl<'a> Walker<'a> {
             trees: Trees::new(files, index),
             chunker: Chunker::new(u64::from_le_bytes(files.cipher.derive(b"chunker"))),
             cursor,
-            trail: Trail::default(),
+            trail: WalkPath::default(),
             linked: BTreeMap::new(),
             files: 0,
             bytes: 0,
@@ -74,7 +74,7 @@ impl<'a> Walker<'a> {
     }
 
     /// The result is a tree with one entry: the cursor's directory, under this name.
-    pub(super) fn run(mut self, name: CString, parent: Option<Id>) -> Result<Walked> {
+    pub(super) fn run(mut self, name: CString, parent: Option<Id>) -> Result<WalkResult> {
         let before = Parent::read(&mut self.trees, parent)?.take(&name);
         let (mut level, mut above) = (self.begin(name, before)?, Vec::new());
         let top = loop {
@@ -94,13 +94,13 @@ impl<'a> Walker<'a> {
         };
         let mut root = TreeWriter::new();
         root.add(&top)?;
-        let tree = self.saver.save(Kind::Tree, root.finish().into())?;
+        let tree = self.saver.save(BlobKind::Tree, root.finish().into())?;
         self.saver.flush()?;
-        Ok(Walked { tree, files: self.files, bytes: self.bytes })
+        Ok(WalkResult { tree, files: self.files, bytes: self.bytes })
     }
 
     /// Starts with the directory that the cursor has just entered.
-    fn begin(&mut self, name: CString, before: Option<Node>) -> Result<Level> {
+    fn begin(&mut self, name: CString, before: Option<Node>) -> Result<OpenDirectory> {
         let read = || -> io::Result<_> {
             let mut node = describe::node(name.clone(), &fstat(&self.cursor)?);
             node.extended_attributes = describe::attributes_of_open(&self.cursor)?;
@@ -113,11 +113,11 @@ impl<'a> Walker<'a> {
         waiting.dedup();
         self.trail.enter(&name);
         let parent = Parent::read(&mut self.trees, before.and_then(|before| before.subtree))?;
-        Ok(Level { node, waiting, parent, tree: TreeWriter::new(), below_bytes: 0 })
+        Ok(OpenDirectory { node, waiting, parent, tree: TreeWriter::new(), below_bytes: 0 })
     }
 
     /// Returns the directory's node, and the most that the trees on a path from it take.
-    fn end(&mut self, level: Level) -> Result<(Node, usize)> {
+    fn end(&mut self, level: OpenDirectory) -> Result<(Node, usize)> {
         let (mut node, tree) = (level.node, level.tree.finish());
         let path_bytes = tree.len() + level.below_bytes;
         self.trail.leave();
@@ -125,12 +125,12 @@ impl<'a> Walker<'a> {
             let reason = io::Error::other("it has too many entries; about 900,000 fit into one directory");
             return Err(self.failure(&node.name, reason));
         }
-        node.subtree = Some(self.saver.save(Kind::Tree, tree.into())?);
+        node.subtree = Some(self.saver.save(BlobKind::Tree, tree.into())?);
         Ok((node, path_bytes))
     }
 
     /// Adds an entry to the level, or enters it if it is a directory.
-    fn visit(&mut self, name: CString, level: &mut Level) -> Result<Option<Level>> {
+    fn visit(&mut self, name: CString, level: &mut OpenDirectory) -> Result<Option<OpenDirectory>> {
         let stat = statat(&self.cursor, &name, AtFlags::SYMLINK_NOFOLLOW)
             .map_err(|error| self.failure(&name, error))?;
         let before = level.parent.take(&name);
@@ -159,7 +159,7 @@ impl<'a> Walker<'a> {
         let signs = |node: &Node| (node.kind, node.inode, node.size, node.mtime, node.ctime);
         signs(before) == signs(now)
             && before.content.is_some()
-            && before.blobs().iter().all(|id| self.index.has(Kind::Data, *id))
+            && before.blobs().iter().all(|id| self.index.has(BlobKind::Data, *id))
     }
 
     fn read_file(&mut self, node: &mut Node) -> Result<()> {
@@ -179,7 +179,7 @@ impl<'a> Walker<'a> {
         while let Some(chunk) = chunks.next().map_err(failure)? {
             self.progress.check()?;
             let (id, bytes) = match chunk {
-                Chunk::Data(bytes) => (self.saver.save(Kind::Data, bytes.into())?, bytes.len() as u64),
+                Chunk::Data(bytes) => (self.saver.save(BlobKind::Data, bytes.into())?, bytes.len() as u64),
                 Chunk::Hole(hole) => (self.saver.save_hole(hole)?, hole.bytes()),
             };
             content.push(id);

@@ -17,7 +17,7 @@ pub(crate) use compression::{compress, decompress, is_promising};
 pub(crate) use holes::{HOLE_MIN, Hole};
 pub(crate) use id::{Hasher, Id};
 pub(crate) use node::{Attribute, Node, NodeKind};
-pub(crate) use pack::{Blob, HEADER_MAX, Kind, PackRecord, PackWriter, parse_header};
+pub(crate) use pack::{Blob, BlobKind, HEADER_MAX, PackRecord, PackWriter, parse_header};
 pub(crate) use records::{Config, IndexRecord, SnapshotRecord, Summary, TEXT_BYTES, TEXTS};
 pub(crate) use text::{Time, base64};
 pub(crate) use tree::{TREES_MAX, TreeReader, TreeWriter};

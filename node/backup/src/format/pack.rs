@@ -14,7 +14,7 @@ const DATA_MAX: usize = 16 << 20;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Kind {
+pub(crate) enum BlobKind {
     Data,
     Tree,
 }
@@ -24,7 +24,7 @@ pub(crate) enum Kind {
 pub(crate) struct Blob {
     pub(crate) id: Id,
     #[serde(rename = "type")]
-    pub(crate) kind: Kind,
+    pub(crate) kind: BlobKind,
     pub(crate) offset: u32,
     /// As it is stored.
     pub(crate) length: u32,
@@ -47,7 +47,7 @@ impl Blob {
 
     /// Whether it is in a pack of this size, and small enough to be read.
     pub(crate) fn fits(&self, pack_bytes: u64) -> bool {
-        let max = if self.kind == Kind::Data { DATA_MAX } else { TREES_MAX };
+        let max = if self.kind == BlobKind::Data { DATA_MAX } else { TREES_MAX };
         let stored = SEAL_BYTES..=max + SEAL_BYTES;
         self.end() <= pack_bytes && stored.contains(&(self.length as usize)) && self.plain_bytes() <= max
     }
@@ -99,7 +99,7 @@ impl PackWriter {
         let mut header = Vec::new();
         for blob in &self.blobs {
             let is_compressed = blob.uncompressed_length != 0;
-            header.push(u8::from(is_compressed) << 1 | u8::from(blob.kind == Kind::Tree));
+            header.push(u8::from(is_compressed) << 1 | u8::from(blob.kind == BlobKind::Tree));
             header.extend(blob.length.to_le_bytes());
             if is_compressed {
                 header.extend(blob.uncompressed_length.to_le_bytes());
@@ -120,7 +120,8 @@ pub(crate) fn parse_header(mut header: &[u8]) -> Option<Vec<Blob>> {
     }
     let (mut blobs, mut offset) = (Vec::new(), 0u32);
     while let Some([flags]) = take(&mut header) {
-        let kind = *[Kind::Data, Kind::Tree, Kind::Data, Kind::Tree].get(usize::from(flags))?;
+        let kind =
+            *[BlobKind::Data, BlobKind::Tree, BlobKind::Data, BlobKind::Tree].get(usize::from(flags))?;
         let length = u32::from_le_bytes(take(&mut header)?);
         let uncompressed_length = if flags & 2 == 0 { 0 } else { u32::from_le_bytes(take(&mut header)?) };
         blobs.push(Blob { id: Id(take(&mut header)?), kind, offset, length, uncompressed_length });

@@ -13,7 +13,7 @@ const SMALL_PACK_BYTES: u64 = 512 << 10;
 const SMALL_FILE_BLOBS: usize = 200;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Fate {
+pub(super) enum PackAction {
     Keep,
     /// Its used blobs go to new packs.
     Repack,
@@ -22,7 +22,7 @@ pub(super) enum Fate {
 
 pub(super) struct Plan {
     /// For each pack.
-    pub(super) fates: Vec<Fate>,
+    pub(super) fates: Vec<PackAction>,
     /// For each index file, whether it is replaced.
     pub(super) replaced: Vec<bool>,
 }
@@ -49,24 +49,24 @@ impl Plan {
                 || (pays && waste(pack.size_bytes, *used).is_some())
                 || (merges && pack.size_bytes < SMALL_PACK_BYTES);
             match used {
-                0 => Fate::Delete,
-                _ if is_due && may_repack => Fate::Repack,
-                _ => Fate::Keep,
+                0 => PackAction::Delete,
+                _ if is_due && may_repack => PackAction::Repack,
+                _ => PackAction::Keep,
             }
         });
-        let fates: Vec<Fate> = fates.collect();
+        let fates: Vec<PackAction> = fates.collect();
         Self { replaced: replaced_files(index, &fates), fates }
     }
 }
 
-fn replaced_files(index: &Index, fates: &[Fate]) -> Vec<bool> {
+fn replaced_files(index: &Index, fates: &[PackAction]) -> Vec<bool> {
     let merges = index.files.iter().filter(|file| file.blobs < SMALL_FILE_BLOBS).count() >= SMALL_COUNT;
     let replaced = index
         .files
         .iter()
         .map(|file| !file.is_readable || file.has_surplus || (merges && file.blobs < SMALL_FILE_BLOBS));
     let mut replaced: Vec<bool> = replaced.collect();
-    let going = index.packs.iter().zip(fates).filter(|(_, fate)| **fate != Fate::Keep);
+    let going = index.packs.iter().zip(fates).filter(|(_, fate)| **fate != PackAction::Keep);
     going.filter_map(|(pack, _)| pack.file).for_each(|file| replaced[file] = true);
     replaced
 }

@@ -8,7 +8,7 @@ use crate::error::some_of;
 use crate::format::Id;
 use crate::parallel::map;
 use crate::repository::{
-    Files, Folder, Index, Lock, Run, Snapshots, Stored, Survey, adopt_packs, check_packs,
+    Files, Folder, Index, Lock, PackRange, Snapshots, StoredSnapshot, Survey, adopt_packs, check_packs,
 };
 use crate::{Error, Progress, Repository, Result, Retention, Snapshot};
 
@@ -66,7 +66,7 @@ fn prune_locked(
     if !snapshots.damaged.is_empty() {
         return Err(held_back(&snapshots.damaged.iter().map(Id::short).collect::<Vec<_>>()));
     }
-    let chosen = choose(&snapshots.whole.iter().map(Stored::describe).collect::<Vec<_>>());
+    let chosen = choose(&snapshots.whole.iter().map(StoredSnapshot::describe).collect::<Vec<_>>());
     let (old, kept): (Vec<_>, Vec<_>) =
         snapshots.whole.into_iter().partition(|stored| chosen.contains(&stored.id.to_string()));
 
@@ -82,8 +82,8 @@ fn prune_locked(
 struct Pruning<'a> {
     files: Files<'a>,
     lock: &'a Lock,
-    kept: &'a [Stored],
-    old: &'a [Stored],
+    kept: &'a [StoredSnapshot],
+    old: &'a [StoredSnapshot],
 }
 
 impl Pruning<'_> {
@@ -130,7 +130,7 @@ impl Pruning<'_> {
         copies.sort_by_cached_key(|at| (pack(*at).is_suspect(), pack(*at).file.is_none()));
         for at in copies {
             let entry = index.entries[at];
-            if Run::read(self.files, index, &[entry])?.open(self.files.cipher, &entry.blob).is_some() {
+            if PackRange::read(self.files, index, &[entry])?.open(self.files.cipher, &entry.blob).is_some() {
                 return Ok(at);
             }
             pack(at).suspect();

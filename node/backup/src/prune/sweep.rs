@@ -1,9 +1,9 @@
 //! Carries out a plan. At every step, each used blob is in a pack that an index file lists.
 
-use super::plan::{Fate, Plan};
+use super::plan::{PackAction, Plan};
 use crate::format::{Id, PackRecord};
 use crate::parallel::each;
-use crate::repository::{Entry, Files, Folder, Index, IndexWriter, Lock, Packer, Run, runs};
+use crate::repository::{Files, Folder, Index, IndexEntry, IndexWriter, Lock, PackRange, Packer, runs};
 use crate::storage::TEMPORARY;
 use crate::{Error, Result};
 
@@ -19,8 +19,8 @@ impl Sweep<'_> {
     /// Returns by how much the packs have shrunk.
     pub(super) fn run(&self, plan: &Plan) -> Result<u64> {
         let packs = || self.index.packs.iter().zip(&plan.fates);
-        let going = || packs().filter(|(_, fate)| **fate != Fate::Keep);
-        let is_stray = |file: Option<usize>, fate: &Fate| file.is_none() && *fate == Fate::Delete;
+        let going = || packs().filter(|(_, fate)| **fate != PackAction::Keep);
+        let is_stray = |file: Option<usize>, fate: &PackAction| file.is_none() && *fate == PackAction::Delete;
         // First what needs no room, in case the target is full.
         self.delete_temporary_files()?;
         self.delete(
@@ -41,7 +41,7 @@ impl Sweep<'_> {
             self.index
                 .packs
                 .binary_search_by_key(id, |pack| pack.id)
-                .is_ok_and(|at| plan.fates[at] == Fate::Keep)
+                .is_ok_and(|at| plan.fates[at] == PackAction::Keep)
         };
         self.delete(Folder::Damaged, self.index.noted.iter().copied().filter(|id| !stays(id)))?;
         Ok(going().map(|(pack, _)| pack.size_bytes).fold(0, u64::saturating_add).saturating_sub(added_bytes))
@@ -54,20 +54,20 @@ impl Sweep<'_> {
     /// Writes the new packs and index files, and returns the size of the packs.
     fn write(&self, plan: &Plan) -> Result<u64> {
         let (index, by_place) = (self.index, self.index.by_place());
-        let with_fate = |fate: Fate| (0..index.packs.len()).filter(move |at| plan.fates[*at] == fate);
-        let moving = |pack: usize| -> Vec<Entry> {
+        let with_fate = |fate: PackAction| (0..index.packs.len()).filter(move |at| plan.fates[*at] == fate);
+        let moving = |pack: usize| -> Vec<IndexEntry> {
             by_place.positions(pack).filter(|at| self.kept[*at]).map(|at| index.entries[at]).collect()
         };
-        self.files
-            .progress
-            .start(with_fate(Fate::Repack).flat_map(moving).map(|entry| u64::from(entry.blob.length)).sum());
+        self.files.progress.start(
+            with_fate(PackAction::Repack).flat_map(moving).map(|entry| u64::from(entry.blob.length)).sum(),
+        );
         let packer = Packer::new(self.files);
-        each(with_fate(Fate::Repack), |pack| self.copy(&moving(pack), &packer))?;
+        each(with_fate(PackAction::Repack), |pack| self.copy(&moving(pack), &packer))?;
         let added_bytes = packer.finish()?;
 
         let writer = IndexWriter::new(self.files);
-        for at in
-            with_fate(Fate::Keep).filter(|at| index.packs[*at].file.is_none_or(|file| plan.replaced[file]))
+        for at in with_fate(PackAction::Keep)
+            .filter(|at| index.packs[*at].file.is_none_or(|file| plan.replaced[file]))
         {
             let blobs = by_place.entries(at).iter().map(|entry| entry.blob).collect();
             writer.add(PackRecord { id: index.packs[at].id, blobs })?;
@@ -75,9 +75,9 @@ impl Sweep<'_> {
         writer.finish().map(|()| added_bytes)
     }
 
-    fn copy(&self, entries: &[Entry], packer: &Packer<'_>) -> Result<()> {
+    fn copy(&self, entries: &[IndexEntry], packer: &Packer<'_>) -> Result<()> {
         for part in runs(entries) {
-            let run = Run::read(self.files, self.index, part)?;
+            let run = PackRange::read(self.files, self.index, part)?;
             for entry in part {
                 self.files.progress.check()?;
                 if run.open(self.files.cipher, &entry.blob).is_none() {

@@ -1,8 +1,8 @@
 //! Reads blobs, with one request for those that lie close together.
 
-use super::{Entry, Files, Folder, Index};
+use super::{Files, Folder, Index, IndexEntry};
 use crate::error::unless_damaged;
-use crate::format::{Blob, Cipher, Id, Kind, decompress};
+use crate::format::{Blob, BlobKind, Cipher, Id, decompress};
 use crate::{Error, Result};
 
 const RUN_BYTES: u64 = 8 << 20;
@@ -10,10 +10,10 @@ const RUN_BYTES: u64 = 8 << 20;
 const GAP_BYTES: u64 = 256 << 10;
 
 /// Splits entries that are sorted by place into those that are read together.
-pub(crate) fn runs(mut entries: &[Entry]) -> impl Iterator<Item = &[Entry]> {
+pub(crate) fn runs(mut entries: &[IndexEntry]) -> impl Iterator<Item = &[IndexEntry]> {
     std::iter::from_fn(move || {
         let first = entries.first()?;
-        let is_near = |pair: &&[Entry]| {
+        let is_near = |pair: &&[IndexEntry]| {
             pair[1].pack == first.pack
                 && u64::from(pair[1].blob.offset) <= pair[0].blob.end() + GAP_BYTES
                 && pair[1].blob.end() <= u64::from(first.blob.offset) + RUN_BYTES
@@ -23,14 +23,14 @@ pub(crate) fn runs(mut entries: &[Entry]) -> impl Iterator<Item = &[Entry]> {
 }
 
 /// A part of a pack.
-pub(crate) struct Run {
+pub(crate) struct PackRange {
     start: u32,
     /// Empty if the pack is gone or too short.
     pub(crate) bytes: Vec<u8>,
 }
 
-impl Run {
-    pub(crate) fn read(files: Files<'_>, index: &Index, entries: &[Entry]) -> Result<Self> {
+impl PackRange {
+    pub(crate) fn read(files: Files<'_>, index: &Index, entries: &[IndexEntry]) -> Result<Self> {
         let Some(first) = entries.first() else { return Ok(Self { start: 0, bytes: Vec::new() }) };
         let start = first.blob.offset;
         let end = entries.iter().map(|entry| entry.blob.end()).fold(start.into(), u64::max);
@@ -58,10 +58,10 @@ pub(super) fn open(cipher: &Cipher, blob: &Blob, sealed: &[u8]) -> Option<Vec<u8
 }
 
 /// Tries each copy. The packs of those that fail become suspect.
-pub(crate) fn read_blob(files: Files<'_>, index: &Index, kind: Kind, id: Id) -> Result<Vec<u8>> {
+pub(crate) fn read_blob(files: Files<'_>, index: &Index, kind: BlobKind, id: Id) -> Result<Vec<u8>> {
     let mut problem = format!("no pack has the blob {}", id.short());
     for entry in index.copies(kind, id) {
-        if let Some(plain) = Run::read(files, index, &[*entry])?.open(files.cipher, &entry.blob) {
+        if let Some(plain) = PackRange::read(files, index, &[*entry])?.open(files.cipher, &entry.blob) {
             return Ok(plain);
         }
         index.pack(entry).suspect();

@@ -6,7 +6,7 @@ use serde::de::DeserializeOwned;
 
 use crate::error::unless_damaged;
 use crate::format::{Cipher, Id, compress, decompress};
-use crate::{Error, Part, Progress, Result, Storage};
+use crate::{Error, Progress, ReadRange, Result, Storage};
 
 /// The first byte of compressed JSON.
 const COMPRESSED: u8 = 2;
@@ -75,13 +75,16 @@ impl Files<'_> {
     }
 
     pub(crate) fn read_pack(&self, pack: Id, offset: u64, length: u64) -> Result<Vec<u8>> {
-        self.storage.get(&Folder::Data.path(pack), Part::Range { offset, length }, self.progress)
+        self.storage.get(&Folder::Data.path(pack), ReadRange::Range { offset, length }, self.progress)
     }
 
     pub(crate) fn read_json<T: DeserializeOwned>(&self, folder: Folder, id: Id) -> Result<T> {
         let path = folder.path(id);
-        let sealed =
-            self.storage.get(&path, Part::Whole { max_bytes: folder.json_max() as u64 }, self.progress)?;
+        let sealed = self.storage.get(
+            &path,
+            ReadRange::Whole { max_bytes: folder.json_max() as u64 },
+            self.progress,
+        )?;
         let plain =
             Some(sealed).filter(|sealed| Id::of(sealed) == id).and_then(|sealed| self.cipher.open(&sealed));
         let json = plain.and_then(|plain| match plain.split_first() {
@@ -119,7 +122,7 @@ impl Files<'_> {
 
     /// Whether there is such a file with just these bytes.
     pub(crate) fn holds(&self, path: &str, bytes: &[u8]) -> Result<bool> {
-        let found = self.storage.get(path, Part::Whole { max_bytes: bytes.len() as u64 }, self.progress);
+        let found = self.storage.get(path, ReadRange::Whole { max_bytes: bytes.len() as u64 }, self.progress);
         Ok(unless_damaged(found)?.is_some_and(|found| found == bytes))
     }
 

@@ -58,12 +58,12 @@ impl LockRecord {
 }
 
 /// This process as the holder of one lock, until it is dropped.
-pub(super) struct Holder {
+pub(super) struct LockHolder {
     token: Id,
     exclusive: bool,
 }
 
-impl Holder {
+impl LockHolder {
     pub(super) fn new(exclusive: bool) -> Self {
         let token = Id(random());
         HELD.lock().insert(token);
@@ -91,7 +91,7 @@ impl Holder {
     }
 }
 
-impl Drop for Holder {
+impl Drop for LockHolder {
     fn drop(&mut self) {
         self.release();
     }

@@ -10,20 +10,20 @@ use parking_lot::Mutex;
 use super::{Files, Folder};
 use crate::Result;
 use crate::error::unless_damaged;
-use crate::format::{Blob, Id, IndexRecord, Kind, PackRecord};
+use crate::format::{Blob, BlobKind, Id, IndexRecord, PackRecord};
 use crate::parallel::each;
 
 /// A copy of a blob.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Entry {
+pub(crate) struct IndexEntry {
     pub(crate) blob: Blob,
     /// A position in [`Index::packs`].
     pub(crate) pack: u32,
 }
 
-const _: () = assert!(size_of::<Entry>() == 52, "the crate's documentation gives this size");
+const _: () = assert!(size_of::<IndexEntry>() == 52, "the crate's documentation gives this size");
 
-impl Entry {
+impl IndexEntry {
     pub(crate) fn place(&self) -> (u32, u32) {
         (self.pack, self.blob.offset)
     }
@@ -58,7 +58,7 @@ pub(crate) struct IndexFile {
 
 pub(crate) struct Index {
     /// Sorted by blob.
-    pub(crate) entries: Vec<Entry>,
+    pub(crate) entries: Vec<IndexEntry>,
     /// All that are in the storage, sorted.
     pub(crate) packs: Vec<Pack>,
     pub(crate) files: Vec<IndexFile>,
@@ -91,30 +91,30 @@ impl Index {
     }
 
     /// The positions of a blob's copies.
-    pub(crate) fn find(&self, kind: Kind, id: Id) -> Range<usize> {
+    pub(crate) fn find(&self, kind: BlobKind, id: Id) -> Range<usize> {
         let start = self.entries.partition_point(|entry| (&entry.blob.id, entry.blob.kind) < (&id, kind));
-        let is_copy = |entry: &&Entry| entry.blob.id == id && entry.blob.kind == kind;
+        let is_copy = |entry: &&IndexEntry| entry.blob.id == id && entry.blob.kind == kind;
         start..start + self.entries[start..].iter().take_while(is_copy).count()
     }
 
-    pub(crate) fn copies(&self, kind: Kind, id: Id) -> &[Entry] {
+    pub(crate) fn copies(&self, kind: BlobKind, id: Id) -> &[IndexEntry] {
         &self.entries[self.find(kind, id)]
     }
 
     /// Whether a backup can rely on the blob.
-    pub(crate) fn has(&self, kind: Kind, id: Id) -> bool {
+    pub(crate) fn has(&self, kind: BlobKind, id: Id) -> bool {
         self.copies(kind, id).iter().any(|entry| !self.pack(entry).is_suspect())
     }
 
-    pub(crate) fn pack(&self, entry: &Entry) -> &Pack {
+    pub(crate) fn pack(&self, entry: &IndexEntry) -> &Pack {
         &self.packs[entry.pack as usize]
     }
 
     /// The positions of all entries, in the order of their places.
-    pub(crate) fn by_place(&self) -> ByPlace<'_> {
+    pub(crate) fn by_place(&self) -> PackIndex<'_> {
         let mut positions: Vec<u32> = (0..self.entries.len() as u32).collect();
         positions.sort_unstable_by_key(|at| self.entries[*at as usize].place());
-        ByPlace { index: self, positions }
+        PackIndex { index: self, positions }
     }
 
     /// Tells later backups which packs have become suspect.
@@ -135,7 +135,7 @@ impl Index {
         for blob in record.blobs.iter().filter(|blob| blob.fits(pack.size_bytes)) {
             let Some(left) = room.checked_sub(blob.length.into()) else { break };
             room = left;
-            self.entries.push(Entry { blob: *blob, pack: at as u32 });
+            self.entries.push(IndexEntry { blob: *blob, pack: at as u32 });
         }
         if record.size_bytes() != pack.size_bytes || self.entries.len() - before < record.blobs.len() {
             pack.suspect();
@@ -170,12 +170,12 @@ impl Index {
 }
 
 /// The index, pack by pack.
-pub(crate) struct ByPlace<'a> {
+pub(crate) struct PackIndex<'a> {
     index: &'a Index,
     positions: Vec<u32>,
 }
 
-impl ByPlace<'_> {
+impl PackIndex<'_> {
     /// The positions of a pack's entries, by offset.
     pub(crate) fn positions(&self, pack: usize) -> impl Iterator<Item = usize> {
         let pack_of = move |at: &u32| self.index.entries[*at as usize].pack as usize;
@@ -183,7 +183,7 @@ impl ByPlace<'_> {
         self.positions[start..].iter().take_while(move |at| pack_of(at) == pack).map(|at| *at as usize)
     }
 
-    pub(crate) fn entries(&self, pack: usize) -> Vec<Entry> {
+    pub(crate) fn entries(&self, pack: usize) -> Vec<IndexEntry> {
         self.positions(pack).map(|at| self.index.entries[at]).collect()
     }
 }

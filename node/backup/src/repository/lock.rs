@@ -9,7 +9,7 @@ use std::time::Duration;
 use jiff::{SignedDuration, Timestamp};
 use parking_lot::Mutex;
 
-use super::holder::{Holder, LockRecord};
+use super::holder::{LockHolder, LockRecord};
 use super::{Files, Folder};
 use crate::error::unless_damaged;
 use crate::format::Id;
@@ -27,14 +27,14 @@ const LISTING_PAUSE: Duration = Duration::from_millis(200);
 
 /// Held until it is dropped. A thread refreshes it.
 pub(crate) struct Lock {
-    claim: Arc<Claim>,
+    claim: Arc<LockFile>,
     stop: Sender<()>,
     ended: Mutex<Receiver<()>>,
 }
 
-struct Claim {
+struct LockFile {
     repository: Repository,
-    holder: Holder,
+    holder: LockHolder,
     /// For the thread, which goes on when the call is cancelled.
     progress: Progress,
     /// The files that may exist, to be deleted at the end.
@@ -45,11 +45,11 @@ struct Claim {
 
 impl Lock {
     pub(crate) fn shared(repository: &Repository, progress: &Progress) -> Result<Self> {
-        Self::take(repository, Holder::new(false), progress, REFRESH)
+        Self::take(repository, LockHolder::new(false), progress, REFRESH)
     }
 
     pub(crate) fn exclusive(repository: &Repository, progress: &Progress) -> Result<Self> {
-        Self::take(repository, Holder::new(true), progress, REFRESH)
+        Self::take(repository, LockHolder::new(true), progress, REFRESH)
     }
 
     /// A target that is full or read-only can still be read, without a lock.
@@ -74,8 +74,13 @@ impl Lock {
         if before != after || listed.contains(&before) { Ok(()) } else { Err(lost()) }
     }
 
-    fn take(repository: &Repository, holder: Holder, progress: &Progress, refresh: Duration) -> Result<Self> {
-        let claim = Arc::new(Claim {
+    fn take(
+        repository: &Repository,
+        holder: LockHolder,
+        progress: &Progress,
+        refresh: Duration,
+    ) -> Result<Self> {
+        let claim = Arc::new(LockFile {
             repository: repository.clone(),
             holder,
             progress: Progress::default(),
@@ -119,7 +124,7 @@ impl Drop for Lock {
     }
 }
 
-impl Claim {
+impl LockFile {
     fn acquire(&self, files: Files<'_>) -> Result<()> {
         self.look_for_others(files, &files.ids(Folder::Locks)?)?;
         let (own, time) = self.write(files)?;
@@ -249,7 +254,7 @@ mod tests {
         let (repository, progress) = (repository(), &Progress::default());
         let [source, into] = [(); 2].map(|()| tempfile::tempdir().unwrap());
         std::fs::write(source.path().join("file"), "rows").unwrap();
-        let about = crate::About {
+        let about = crate::SnapshotMetadata {
             time: Timestamp::now(),
             hostname: "a".into(),
             name: "db".into(),
@@ -266,7 +271,7 @@ mod tests {
     fn the_lock_of_a_dead_process_on_this_host_ends_at_once() {
         for (pid, is_free) in [(1, false), (i32::MAX, true)] {
             let (repository, progress) = (repository(), &Progress::default());
-            let mut record = serde_json::to_value(Holder::new(true).record()).unwrap();
+            let mut record = serde_json::to_value(LockHolder::new(true).record()).unwrap();
             record["pid"] = pid.into();
             repository.files(progress).write_json(Folder::Locks, &record).unwrap();
             assert_eq!(Lock::shared(&repository, progress).is_ok(), is_free);
@@ -276,7 +281,8 @@ mod tests {
     #[test]
     fn a_lock_is_refreshed_and_still_excludes() {
         let (repository, progress) = (repository(), &Progress::default());
-        let lock = Lock::take(&repository, Holder::new(true), progress, Duration::from_millis(1)).unwrap();
+        let lock =
+            Lock::take(&repository, LockHolder::new(true), progress, Duration::from_millis(1)).unwrap();
         let first = lock.claim.current().unwrap();
         while repository.files(progress).ids(Folder::Locks).unwrap().contains(&first) {
             thread::sleep(Duration::from_millis(1));

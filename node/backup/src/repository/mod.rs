@@ -13,15 +13,15 @@ mod survey;
 mod trees;
 mod verify;
 
-pub(crate) use blobs::{Run, read_blob, runs};
+pub(crate) use blobs::{PackRange, read_blob, runs};
 pub(crate) use files::{Files, Folder};
-pub(crate) use index::{Entry, Index};
+pub(crate) use index::{Index, IndexEntry};
 pub(crate) use lock::Lock;
 pub use open::Repository;
 pub(crate) use packer::{IndexWriter, Packer};
 pub(crate) use packs::{adopt_packs, check_packs};
 pub use snapshots::Snapshot;
-pub(crate) use snapshots::{Snapshots, Stored};
+pub(crate) use snapshots::{Snapshots, StoredSnapshot};
 pub(crate) use survey::Survey;
 pub(crate) use trees::Trees;
 pub use verify::Verified;

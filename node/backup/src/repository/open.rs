@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{Files, Folder};
 use crate::format::{Cipher, Config, Id};
-use crate::{Error, Part, Progress, RepositoryKey, Result, Storage};
+use crate::{Error, Progress, ReadRange, RepositoryKey, Result, Storage};
 
 const CONFIG: &str = "config";
 
@@ -67,7 +67,7 @@ impl Repository {
     pub(super) fn check_config(&self) -> Result<()> {
         let progress = Progress::default();
         let files = self.files(&progress);
-        let sealed = match self.storage.get(CONFIG, Part::Whole { max_bytes: 64 << 10 }, &progress) {
+        let sealed = match self.storage.get(CONFIG, ReadRange::Whole { max_bytes: 64 << 10 }, &progress) {
             Err(Error::Missing(_)) => return Err(self.why_no_config(files)?),
             other => other?,
         };

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use parking_lot::Mutex;
 
-use super::index::{ByPlace, Pack};
-use super::{Files, Index, Run, runs};
+use super::index::{Pack, PackIndex};
+use super::{Files, Index, PackRange, runs};
 use crate::Result;
 use crate::error::unless_damaged;
 use crate::format::{Blob, HEADER_MAX, Hasher, PackRecord, parse_header};
@@ -69,13 +69,13 @@ pub(crate) fn check_packs(files: Files<'_>, index: &Index, is_chosen: fn(&Pack) 
 fn check_pack(
     files: Files<'_>,
     index: &Index,
-    by_place: &ByPlace<'_>,
+    by_place: &PackIndex<'_>,
     at: usize,
 ) -> Result<Option<Vec<usize>>> {
     let (pack, entries) = (&index.packs[at], by_place.entries(at));
     let (mut hasher, mut positions, mut lost) = (Hasher::new(), by_place.positions(at), Vec::new());
     for part in runs(&entries) {
-        let run = Run::read(files, index, part)?;
+        let run = PackRange::read(files, index, part)?;
         hasher.add(&run.bytes);
         for (entry, position) in part.iter().zip(&mut positions) {
             files.progress.check()?;

@@ -27,7 +27,11 @@ impl Repository {
     /// # Errors
     /// If the target cannot be read.
     pub fn snapshots(&self) -> Result<Vec<Snapshot>> {
-        Ok(Snapshots::load(self.files(&Progress::default()))?.whole.iter().map(Stored::describe).collect())
+        Ok(Snapshots::load(self.files(&Progress::default()))?
+            .whole
+            .iter()
+            .map(StoredSnapshot::describe)
+            .collect())
     }
 
     /// Removes one snapshot, also a damaged one. Its data stays until [`Self::prune`].
@@ -40,12 +44,12 @@ impl Repository {
     }
 }
 
-pub(crate) struct Stored {
+pub(crate) struct StoredSnapshot {
     pub(crate) id: Id,
     pub(crate) record: SnapshotRecord,
 }
 
-impl Stored {
+impl StoredSnapshot {
     pub(crate) fn describe(&self) -> Snapshot {
         let summary = self.record.summary.as_ref();
         Snapshot {
@@ -67,7 +71,7 @@ impl Stored {
 #[derive(Default)]
 pub(crate) struct Snapshots {
     /// Oldest first.
-    pub(crate) whole: Vec<Stored>,
+    pub(crate) whole: Vec<StoredSnapshot>,
     pub(crate) damaged: Vec<Id>,
 }
 
@@ -80,7 +84,7 @@ impl Snapshots {
         let mut all = Self::default();
         for (id, record) in map(files.ids(Folder::Snapshots)?, read)? {
             match record {
-                Ok(record) => all.whole.push(Stored { id, record }),
+                Ok(record) => all.whole.push(StoredSnapshot { id, record }),
                 Err(_) => all.damaged.push(id),
             }
         }

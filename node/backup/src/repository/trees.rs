@@ -3,10 +3,10 @@
 use std::collections::VecDeque;
 
 use super::blobs::open;
-use super::{Entry, Files, Index, read_blob};
+use super::{Files, Index, IndexEntry, read_blob};
 use crate::Result;
 use crate::error::unless_damaged;
-use crate::format::{Id, Kind, TreeReader};
+use crate::format::{BlobKind, Id, TreeReader};
 
 /// A part starts at a multiple of this, and has twice the length. So it holds every short tree that starts in its first half.
 const STRIDE: u32 = 256 << 10;
@@ -26,15 +26,15 @@ impl<'a> Trees<'a> {
 
     pub(crate) fn read(&mut self, id: Id) -> Result<TreeReader> {
         self.files.progress.check()?;
-        let short = self.index.copies(Kind::Tree, id).first().filter(|entry| entry.blob.length <= STRIDE);
+        let short = self.index.copies(BlobKind::Tree, id).first().filter(|entry| entry.blob.length <= STRIDE);
         let bytes = match short.map(|entry| self.read_short(entry)).transpose()?.flatten() {
             Some(bytes) => bytes,
-            None => read_blob(self.files, self.index, Kind::Tree, id)?,
+            None => read_blob(self.files, self.index, BlobKind::Tree, id)?,
         };
         Ok(TreeReader::new(id, bytes))
     }
 
-    fn read_short(&mut self, entry: &Entry) -> Result<Option<Vec<u8>>> {
+    fn read_short(&mut self, entry: &IndexEntry) -> Result<Option<Vec<u8>>> {
         let (pack, start) = (self.index.pack(entry), entry.blob.offset / STRIDE * STRIDE);
         let key = (entry.pack, start);
         let part = match self.parts.iter().position(|part| part.0 == key).and_then(|at| self.parts.remove(at))

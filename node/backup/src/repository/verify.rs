@@ -1,6 +1,6 @@
 //! Reads and checks all that a repository holds.
 
-use super::{Folder, Index, Lock, Snapshots, Stored, Survey, adopt_packs, check_packs};
+use super::{Folder, Index, Lock, Snapshots, StoredSnapshot, Survey, adopt_packs, check_packs};
 use crate::error::some_of;
 use crate::{Error, Progress, Repository, Result};
 
@@ -23,7 +23,7 @@ impl Repository {
         let (record, index) = (files.read_json(Folder::Snapshots, id)?, Index::load(files)?);
         let lost =
             (0..index.entries.len()).filter(|at| index.pack(&index.entries[*at]).is_suspect()).collect();
-        Ok(!Survey::new(files, &index, &lost).broken(&[Stored { id, record }])?.is_empty())
+        Ok(!Survey::new(files, &index, &lost).broken(&[StoredSnapshot { id, record }])?.is_empty())
     }
 
     /// Like `restic check --read-data`. Damaged packs get a note, so that the next backup stores their blobs again.

@@ -7,9 +7,9 @@ use std::os::unix::fs::FileExt;
 use std::sync::Arc;
 
 use super::attributes::set_on_open;
-use crate::format::{Hole, Kind, Node};
+use crate::format::{BlobKind, Hole, Node};
 use crate::parallel::Submit;
-use crate::repository::{Entry, Files, Index, Run, read_blob, runs};
+use crate::repository::{Files, Index, IndexEntry, PackRange, read_blob, runs};
 use crate::{Error, Progress, Result};
 
 const BATCH_BYTES: usize = 8 << 20;
@@ -26,22 +26,22 @@ pub(super) struct Output {
 }
 
 /// A blob and where it goes.
-pub(super) struct Piece {
-    entry: Entry,
+pub(super) struct BlobTarget {
+    entry: IndexEntry,
     output: Arc<Output>,
     offset: u64,
 }
 
 pub(super) struct Filler<'a> {
     index: &'a Index,
-    submit: Submit<'a, Vec<Piece>>,
+    submit: Submit<'a, Vec<BlobTarget>>,
     pub(super) progress: &'a Progress,
-    batch: Vec<Piece>,
+    batch: Vec<BlobTarget>,
     batch_bytes: usize,
 }
 
 impl<'a> Filler<'a> {
-    pub(super) fn new(index: &'a Index, submit: Submit<'a, Vec<Piece>>, progress: &'a Progress) -> Self {
+    pub(super) fn new(index: &'a Index, submit: Submit<'a, Vec<BlobTarget>>, progress: &'a Progress) -> Self {
         Self { index, submit, progress, batch: Vec::new(), batch_bytes: 0 }
     }
 
@@ -50,13 +50,13 @@ impl<'a> Filler<'a> {
         self.batch_bytes += output.node.text_bytes();
         let (output, mut offset) = (Arc::new(output), 0);
         for id in content {
-            let entry = self.index.copies(Kind::Data, id).first();
+            let entry = self.index.copies(BlobKind::Data, id).first();
             let entry = *entry.ok_or_else(|| output.damaged("a part of it is in no pack"))?;
             let bytes = entry.blob.plain_bytes();
             if Hole::is(id, bytes as u64) {
                 self.progress.advance(bytes as u64);
             } else {
-                self.batch.push(Piece { entry, output: output.clone(), offset });
+                self.batch.push(BlobTarget { entry, output: output.clone(), offset });
                 self.batch_bytes += bytes;
             }
             offset += bytes as u64;
@@ -77,17 +77,17 @@ impl<'a> Filler<'a> {
 }
 
 /// The other threads' side.
-pub(super) fn fill(files: Files<'_>, index: &Index, mut batch: Vec<Piece>) -> Result<()> {
+pub(super) fn fill(files: Files<'_>, index: &Index, mut batch: Vec<BlobTarget>) -> Result<()> {
     batch.sort_by_key(|piece| piece.entry.place());
-    let entries: Vec<Entry> = batch.iter().map(|piece| piece.entry).collect();
+    let entries: Vec<IndexEntry> = batch.iter().map(|piece| piece.entry).collect();
     let mut pieces = batch.into_iter();
     for part in runs(&entries) {
-        let run = Run::read(files, index, part)?;
-        for Piece { entry, output, offset } in pieces.by_ref().take(part.len()) {
+        let run = PackRange::read(files, index, part)?;
+        for BlobTarget { entry, output, offset } in pieces.by_ref().take(part.len()) {
             files.progress.check()?;
             let plain = match run.open(files.cipher, &entry.blob) {
                 Some(plain) => plain,
-                None => match read_blob(files, index, Kind::Data, entry.blob.id) {
+                None => match read_blob(files, index, BlobKind::Data, entry.blob.id) {
                     Err(Error::Damaged(reason)) => return Err(output.damaged(&reason)),
                     other => other?,
                 },

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use crate::format::{Blob, Id, Kind, compress};
+use crate::format::{Blob, BlobKind, Id, compress};
 use crate::repository::{Folder, Packer};
 use crate::{Error, MemoryStorage, Progress, Repository, Result, TargetKey};
 
@@ -25,7 +25,7 @@ impl Forgery {
         Self { repository, directory }
     }
 
-    fn store(&self, kind: Kind, id: Id, stored: &[u8], uncompressed_length: u32) -> Id {
+    fn store(&self, kind: BlobKind, id: Id, stored: &[u8], uncompressed_length: u32) -> Id {
         let progress = Progress::default();
         let files = self.repository.files(&progress);
         let packer = Packer::new(files);
@@ -37,12 +37,12 @@ impl Forgery {
     }
 
     fn data(&self, bytes: &[u8]) -> Id {
-        self.store(Kind::Data, Id::of(bytes), bytes, 0)
+        self.store(BlobKind::Data, Id::of(bytes), bytes, 0)
     }
 
     fn tree(&self, nodes: &Value) -> Id {
         let json = format!(r#"{{"nodes":{nodes}}}"#).into_bytes();
-        self.store(Kind::Tree, Id::of(&json), &json, 0)
+        self.store(BlobKind::Tree, Id::of(&json), &json, 0)
     }
 
     /// Also checks that nothing beside the destination has changed.
@@ -96,9 +96,9 @@ fn wrong_lengths_and_references_are_damage() {
     let forgery = Forgery::new();
     let zeros = vec![0; 20 << 20];
     let packed = compress(&zeros).unwrap();
-    let understated = forgery.store(Kind::Data, Id::of(b"1"), &packed, 10);
-    let too_long = forgery.store(Kind::Data, Id::of(&zeros), &packed, 20 << 20);
-    let misnamed = forgery.store(Kind::Data, Id::of(b"2"), b"ten bytes!", 0);
+    let understated = forgery.store(BlobKind::Data, Id::of(b"1"), &packed, 10);
+    let too_long = forgery.store(BlobKind::Data, Id::of(&zeros), &packed, 20 << 20);
+    let misnamed = forgery.store(BlobKind::Data, Id::of(b"2"), b"ten bytes!", 0);
     let file = |id: Id, size: u64| json!([{"name": "a", "type": "file", "size": size, "content": [id]}]);
     for nodes in [
         file(understated, 10),

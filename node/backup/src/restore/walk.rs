@@ -12,7 +12,7 @@ use super::content::{Filler, Output};
 use super::links::Links;
 use crate::format::{Id, Node, NodeKind, TREES_MAX, TreeReader};
 use crate::repository::Trees;
-use crate::trail::Trail;
+use crate::walk_path::WalkPath;
 use crate::{Error, Result};
 
 const CREATE: OFlags = OFlags::WRONLY.union(OFlags::CREATE).union(OFlags::EXCL).union(OFlags::CLOEXEC);
@@ -24,7 +24,7 @@ pub(super) struct Walker<'a, 'b> {
     filler: Filler<'a>,
     links: &'a mut Links<'b>,
     cursor: Cursor,
-    trail: Trail,
+    trail: WalkPath,
 }
 
 impl<'a, 'b> Walker<'a, 'b> {
@@ -34,7 +34,7 @@ impl<'a, 'b> Walker<'a, 'b> {
         links: &'a mut Links<'b>,
         cursor: Cursor,
     ) -> Self {
-        Self { trees, filler, links, cursor, trail: Trail::default() }
+        Self { trees, filler, links, cursor, trail: WalkPath::default() }
     }
 
     /// Leaves out what is neither on the path `only` nor below it.

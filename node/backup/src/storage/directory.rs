@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use bytes::Bytes;
 use rustix::fs::{Advice, fadvise};
 
-use super::{Children, Listed, Part, Storage, check_path, join};
+use super::{Children, ListedFile, ReadRange, Storage, check_path, join};
 use crate::format::{Id, random};
 use crate::{Error, Progress, Result};
 
@@ -52,9 +52,9 @@ impl DirectoryStorage {
                 let Ok(name) = entry.file_name().into_string() else { continue };
                 match entry.metadata() {
                     Ok(found) if found.is_dir() => children.directories.push(join(directory, &name)),
-                    Ok(found) => {
-                        children.files.push(Listed { path: join(directory, &name), size_bytes: found.len() })
-                    }
+                    Ok(found) => children
+                        .files
+                        .push(ListedFile { path: join(directory, &name), size_bytes: found.len() }),
                     Err(error) => allow_absence(Err(error))?,
                 }
             }
@@ -112,7 +112,7 @@ impl DirectoryStorage {
 }
 
 impl Storage for DirectoryStorage {
-    fn get(&self, path: &str, part: Part, progress: &Progress) -> Result<Vec<u8>> {
+    fn get(&self, path: &str, part: ReadRange, progress: &Progress) -> Result<Vec<u8>> {
         let bytes = self.guarded(path, progress, |file| {
             read(file, part).map_err(|error| match error.kind() {
                 ErrorKind::NotFound => Error::Missing(path.to_owned()),
@@ -140,7 +140,7 @@ impl Storage for DirectoryStorage {
         })
     }
 
-    fn list(&self, directory: &str, progress: &Progress) -> Result<Vec<Listed>> {
+    fn list(&self, directory: &str, progress: &Progress) -> Result<Vec<ListedFile>> {
         self.guarded(directory, progress, |_| {
             let (mut files, mut waiting) = (Vec::new(), vec![directory.to_owned()]);
             while let Some(directory) = waiting.pop() {
@@ -154,11 +154,11 @@ impl Storage for DirectoryStorage {
     }
 }
 
-fn read(file: &Path, part: Part) -> io::Result<Vec<u8>> {
+fn read(file: &Path, part: ReadRange) -> io::Result<Vec<u8>> {
     let mut input = File::open(file)?;
     let (offset, limit) = match part {
-        Part::Whole { max_bytes } => (0, max_bytes.saturating_add(1)),
-        Part::Range { offset, length } => (offset, length),
+        ReadRange::Whole { max_bytes } => (0, max_bytes.saturating_add(1)),
+        ReadRange::Range { offset, length } => (offset, length),
     };
     let mut bytes = Vec::with_capacity(limit.min(input.metadata()?.len()) as usize);
     input.seek(SeekFrom::Start(offset))?;

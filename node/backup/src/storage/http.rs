@@ -11,7 +11,7 @@ use reqwest::{Body, Client, Method, StatusCode, Url};
 use tokio::runtime::Handle;
 
 use super::refusal::explain;
-use super::{Checksum, Part};
+use super::{Checksum, ReadRange};
 use crate::progress::GLANCE;
 use crate::{Error, Progress, Result};
 
@@ -21,7 +21,7 @@ const ERROR_BYTES: usize = 16 << 10;
 
 /// How long a server that is down or slow is waited for.
 #[derive(Debug, Clone, Copy)]
-pub struct Patience {
+pub struct RetryPolicy {
     pub attempts: u32,
     /// The pause after the first attempt. Each further one is twice as long.
     pub pause: Duration,
@@ -29,20 +29,20 @@ pub struct Patience {
     pub stall: Duration,
 }
 
-impl Default for Patience {
+impl Default for RetryPolicy {
     /// The pauses add up to 16 s.
     fn default() -> Self {
         Self { attempts: 7, pause: Duration::from_millis(250), stall: Duration::from_secs(45) }
     }
 }
 
-pub(super) struct Call<'a> {
+pub(super) struct S3Request<'a> {
     /// What is done to the path, for messages.
     pub(super) action: &'static str,
     pub(super) path: &'a str,
     pub(super) method: Method,
     pub(super) body: Option<(Bytes, Checksum)>,
-    pub(super) part: Part,
+    pub(super) part: ReadRange,
 }
 
 pub(super) struct Answer {
@@ -54,7 +54,7 @@ pub(super) struct Answer {
 pub(super) struct Http {
     pub(super) handle: Handle,
     pub(super) client: Client,
-    pub(super) patience: Patience,
+    pub(super) patience: RetryPolicy,
 }
 
 /// When bytes last moved.
@@ -63,7 +63,7 @@ type Moved = Arc<Mutex<Instant>>;
 impl Http {
     pub(super) fn send(
         &self,
-        call: &Call<'_>,
+        call: &S3Request<'_>,
         sign: impl Fn() -> Result<String>,
         progress: &Progress,
     ) -> Result<Answer> {
@@ -80,7 +80,7 @@ impl Http {
         }
     }
 
-    async fn attempt(&self, call: &Call<'_>, url: &str, progress: &Progress) -> Result<Answer> {
+    async fn attempt(&self, call: &S3Request<'_>, url: &str, progress: &Progress) -> Result<Answer> {
         let url =
             Url::parse(url).map_err(|error| Error::Invalid(format!("a signed URL is not valid: {error}")))?;
         let moved = Arc::new(Mutex::new(Instant::now()));
@@ -96,7 +96,7 @@ impl Http {
         }
     }
 
-    async fn exchange(&self, call: &Call<'_>, url: &Url, moved: &Moved) -> Result<Vec<u8>> {
+    async fn exchange(&self, call: &S3Request<'_>, url: &Url, moved: &Moved) -> Result<Vec<u8>> {
         let broken = |error: reqwest::Error| unreachable(call, url, &cause(&error.without_url()));
         let mut request = self.client.request(call.method.clone(), url.clone());
         if let Some((body, md5)) = &call.body {
@@ -105,7 +105,7 @@ impl Http {
             }
             request = request.header(CONTENT_LENGTH, body.len()).body(watched(body.clone(), moved.clone()));
         }
-        if let Part::Range { offset, length } = call.part {
+        if let ReadRange::Range { offset, length } = call.part {
             let last = offset.saturating_add(length).saturating_sub(1);
             request = request.header(RANGE, format!("bytes={offset}-{last}"));
         }
@@ -113,7 +113,7 @@ impl Http {
         let status = response.status();
         // rclone sends a range with the status of a whole file.
         let is_whole = status == StatusCode::OK && !response.headers().contains_key(CONTENT_RANGE);
-        if is_whole && matches!(call.part, Part::Range { offset: 1.., .. }) {
+        if is_whole && matches!(call.part, ReadRange::Range { offset: 1.., .. }) {
             return Err(Error::Refused(format!("read a part of {}: it does not support ranges", call.path)));
         }
         let limit = if status.is_success() { call.part.max_bytes() as usize } else { ERROR_BYTES };
@@ -138,7 +138,7 @@ fn watched(bytes: Bytes, moved: Moved) -> Body {
     Body::wrap_stream(futures::stream::iter(slices))
 }
 
-fn unreachable(call: &Call<'_>, url: &Url, reason: &str) -> Error {
+fn unreachable(call: &S3Request<'_>, url: &Url, reason: &str) -> Error {
     let server = url.origin().ascii_serialization();
     Error::Unreachable(format!("cannot {} {} at {server}: {reason}", call.action, call.path))
 }

@@ -8,7 +8,7 @@ use crate::{Error, Progress, Result};
 pub trait Storage: Send + Sync {
     /// # Errors
     /// [`Error::Missing`] if there is no such file; [`Error::Damaged`] if it is too long or too short for the part.
-    fn get(&self, path: &str, part: Part, progress: &Progress) -> Result<Vec<u8>>;
+    fn get(&self, path: &str, part: ReadRange, progress: &Progress) -> Result<Vec<u8>>;
 
     /// Stores a file durably, whole or not at all.
     ///
@@ -24,17 +24,17 @@ pub trait Storage: Send + Sync {
     ///
     /// # Errors
     /// If the list may be incomplete. A directory that does not exist is empty.
-    fn list(&self, directory: &str, progress: &Progress) -> Result<Vec<Listed>>;
+    fn list(&self, directory: &str, progress: &Progress) -> Result<Vec<ListedFile>>;
 }
 
 /// What to read of a file.
 #[derive(Debug, Clone, Copy)]
-pub enum Part {
+pub enum ReadRange {
     Whole { max_bytes: u64 },
     Range { offset: u64, length: u64 },
 }
 
-impl Part {
+impl ReadRange {
     pub(super) fn max_bytes(self) -> u64 {
         match self {
             Self::Whole { max_bytes: length } | Self::Range { length, .. } => length,
@@ -54,7 +54,7 @@ impl Part {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Listed {
+pub struct ListedFile {
     pub path: String,
     pub size_bytes: u64,
 }
@@ -62,6 +62,6 @@ pub struct Listed {
 /// The files and the paths of the directories that one listing found.
 #[derive(Default)]
 pub(crate) struct Children {
-    pub(crate) files: Vec<Listed>,
+    pub(crate) files: Vec<ListedFile>,
     pub(crate) directories: Vec<String>,
 }

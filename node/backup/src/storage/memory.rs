@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use parking_lot::Mutex;
 
-use super::{Listed, Part, Storage};
+use super::{ListedFile, ReadRange, Storage};
 use crate::{Error, Progress, Result};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,10 +23,10 @@ pub enum Fault {
 }
 
 #[derive(Debug, Default)]
-pub struct MemoryStorage(Mutex<State>);
+pub struct MemoryStorage(Mutex<MemoryFiles>);
 
 #[derive(Debug, Default)]
-struct State {
+struct MemoryFiles {
     files: BTreeMap<String, Bytes>,
     calls: usize,
     fault: Option<(usize, Fault)>,
@@ -34,7 +34,7 @@ struct State {
 
 impl MemoryStorage {
     pub fn with_files(files: BTreeMap<String, Bytes>) -> Self {
-        Self(Mutex::new(State { files, ..State::default() }))
+        Self(Mutex::new(MemoryFiles { files, ..MemoryFiles::default() }))
     }
 
     pub fn files(&self) -> BTreeMap<String, Bytes> {
@@ -79,12 +79,12 @@ impl MemoryStorage {
 }
 
 impl Storage for MemoryStorage {
-    fn get(&self, path: &str, part: Part, progress: &Progress) -> Result<Vec<u8>> {
+    fn get(&self, path: &str, part: ReadRange, progress: &Progress) -> Result<Vec<u8>> {
         self.call(progress, |files, _| {
             let file = files.get(path).ok_or_else(|| Error::Missing(path.into()))?;
             let bytes = match part {
-                Part::Whole { .. } => file,
-                Part::Range { offset, length } => {
+                ReadRange::Whole { .. } => file,
+                ReadRange::Range { offset, length } => {
                     file.get(offset as usize..(offset + length) as usize).unwrap_or_default()
                 }
             };
@@ -112,12 +112,12 @@ impl Storage for MemoryStorage {
         })
     }
 
-    fn list(&self, directory: &str, progress: &Progress) -> Result<Vec<Listed>> {
+    fn list(&self, directory: &str, progress: &Progress) -> Result<Vec<ListedFile>> {
         let prefix = format!("{directory}/");
         self.call(progress, |files, _| {
             let below = files.iter().filter(|(path, _)| path.starts_with(&prefix));
             Ok(below
-                .map(|(path, bytes)| Listed { path: path.clone(), size_bytes: bytes.len() as u64 })
+                .map(|(path, bytes)| ListedFile { path: path.clone(), size_bytes: bytes.len() as u64 })
                 .collect())
         })
     }

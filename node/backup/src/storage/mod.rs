@@ -16,7 +16,7 @@ pub use directory::DirectoryStorage;
 pub(crate) use directory::{MARKER, TEMPORARY};
 pub use http::Patience;
 pub(crate) use interface::Children;
-pub use interface::{Listed, Part, Storage};
+pub use interface::{ListedFile, ReadRange, Storage};
 #[cfg(feature = "testing")]
 pub use memory::{Fault, MemoryStorage};
 pub(crate) use paths::{check_path, is_plain, join};

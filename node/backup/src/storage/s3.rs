@@ -8,12 +8,14 @@ use reqwest::{Client, Method};
 use rusty_s3::actions::ListObjectsV2;
 use tokio::runtime::Handle;
 
-use super::http::{Call, Http};
-use super::{BucketSigner, Checksum, Children, Listed, Part, Patience, Request, Signer, Storage, join};
+use super::http::{Http, S3Request};
+use super::{
+    BucketSigner, Checksum, Children, ListedFile, ReadRange, Request, RetryPolicy, Signer, Storage, join,
+};
 use crate::{Error, Progress, Result};
 
 /// More than any answer but a file has.
-const ANSWER: Part = Part::Whole { max_bytes: 8 << 20 };
+const ANSWER: ReadRange = ReadRange::Whole { max_bytes: 8 << 20 };
 
 #[derive(Clone)]
 pub struct S3Storage {
@@ -24,11 +26,11 @@ pub struct S3Storage {
 impl S3Storage {
     /// Its calls block on the runtime, so they must not be made from async code.
     pub fn new(handle: Handle, client: Client, signer: Arc<dyn Signer>) -> Self {
-        Self { http: Http { handle, client, patience: Patience::default() }, signer }
+        Self { http: Http { handle, client, patience: RetryPolicy::default() }, signer }
     }
 
     #[must_use]
-    pub fn with_patience(mut self, patience: Patience) -> Self {
+    pub fn with_patience(mut self, patience: RetryPolicy) -> Self {
         self.http.patience = patience;
         self
     }
@@ -45,7 +47,7 @@ impl S3Storage {
         progress: &Progress,
     ) -> Result<Children> {
         let path = if directory.is_empty() { "its files" } else { directory };
-        let call = Call { action: "list", path, method: Method::GET, body: None, part: ANSWER };
+        let call = S3Request { action: "list", path, method: Method::GET, body: None, part: ANSWER };
         let invalid = || Error::Refused(format!("list {path}: its answer is not that of an S3 server"));
         let (mut found, mut token) = (Children::default(), None);
         loop {
@@ -62,9 +64,10 @@ impl S3Storage {
                 Ok(join(directory, rest.trim_end_matches('/')))
             };
             for file in page.contents.iter().filter(|file| !file.key.ends_with('/')) {
-                found
-                    .files
-                    .push(Listed { path: relative(&file.key)?, size_bytes: file.size.ok_or_else(invalid)? });
+                found.files.push(ListedFile {
+                    path: relative(&file.key)?,
+                    size_bytes: file.size.ok_or_else(invalid)?,
+                });
             }
             for common in &page.common_prefixes {
                 found.directories.push(relative(&common.prefix)?);
@@ -79,15 +82,15 @@ impl S3Storage {
 }
 
 impl Storage for S3Storage {
-    fn get(&self, path: &str, part: Part, progress: &Progress) -> Result<Vec<u8>> {
-        let call = Call { action: "read", path, method: Method::GET, body: None, part };
+    fn get(&self, path: &str, part: ReadRange, progress: &Progress) -> Result<Vec<u8>> {
+        let call = S3Request { action: "read", path, method: Method::GET, body: None, part };
         Ok(self.http.send(&call, || self.signer.sign(&Request::Get(path.into())), progress)?.body)
     }
 
     fn put(&self, path: &str, bytes: Bytes, progress: &Progress) -> Result<()> {
         let md5 = Checksum::of(&bytes);
         let call =
-            Call { action: "write", path, method: Method::PUT, body: Some((bytes, md5)), part: ANSWER };
+            S3Request { action: "write", path, method: Method::PUT, body: Some((bytes, md5)), part: ANSWER };
         let sign = || match self.signer.sign(&Request::PutWithChecksum { path: path.into(), md5 }) {
             // The leader may be an older version.
             Err(Error::Invalid(_)) => self.signer.sign(&Request::Put(path.into())),
@@ -97,14 +100,14 @@ impl Storage for S3Storage {
     }
 
     fn delete(&self, path: &str, progress: &Progress) -> Result<()> {
-        let call = Call { action: "delete", path, method: Method::DELETE, body: None, part: ANSWER };
+        let call = S3Request { action: "delete", path, method: Method::DELETE, body: None, part: ANSWER };
         match self.http.send(&call, || self.signer.sign(&Request::Delete(path.into())), progress) {
             Ok(_) | Err(Error::Missing(_)) => Ok(()),
             Err(error) => Err(error),
         }
     }
 
-    fn list(&self, directory: &str, progress: &Progress) -> Result<Vec<Listed>> {
+    fn list(&self, directory: &str, progress: &Progress) -> Result<Vec<ListedFile>> {
         let sign = |token: Option<&str>| {
             self.signer.sign(&Request::List { prefix: format!("{directory}/"), token: token.map(Into::into) })
         };

@@ -58,11 +58,11 @@ pub trait Signer: Send + Sync {
 #[derive(Debug, Clone)]
 pub struct BucketSigner {
     /// If it is an error, that is the answer to every request.
-    access: Result<Access>,
+    access: Result<BucketAccess>,
 }
 
 #[derive(Debug, Clone)]
-struct Access {
+struct BucketAccess {
     bucket: Bucket,
     credentials: Credentials,
     /// What all keys start with: empty, or with a slash at the end.
@@ -77,7 +77,7 @@ impl BucketSigner {
 
     /// Without a root, it signs for the whole target.
     pub(crate) fn below(location: &Location, credentials: Option<Credentials>, root: Option<&str>) -> Self {
-        Self { access: Access::new(location, credentials, root) }
+        Self { access: BucketAccess::new(location, credentials, root) }
     }
 
     /// Like [`Request::List`], but for one level, with its directories.
@@ -85,7 +85,7 @@ impl BucketSigner {
         self.access()?.list(directory, token, Some("/"))
     }
 
-    fn access(&self) -> Result<&Access> {
+    fn access(&self) -> Result<&BucketAccess> {
         self.access.as_ref().map_err(Error::clone)
     }
 }
@@ -111,7 +111,7 @@ impl Signer for BucketSigner {
     }
 }
 
-impl Access {
+impl BucketAccess {
     fn new(location: &Location, credentials: Option<Credentials>, root: Option<&str>) -> Result<Self> {
         let Location::S3 { endpoint, bucket, prefix, region, is_virtual } = location else {
             return Err(Error::Invalid(format!("{location} is not a bucket")));

@@ -7,15 +7,15 @@ use reqwest::Client;
 use tokio::runtime::Handle;
 
 use super::marker::Marker;
-use super::top::Top;
+use super::top::TargetRoot;
 use crate::{
-    BucketSigner, Credentials, DirectoryStorage, Error, Location, Patience, Repository, Result, S3Storage,
+    BucketSigner, Credentials, DirectoryStorage, Error, Location, Repository, Result, RetryPolicy, S3Storage,
     Storage, TargetKey,
 };
 
 /// For the calls that a user waits for and cannot cancel.
-const BRIEF: Patience =
-    Patience { attempts: 3, pause: Duration::from_millis(250), stall: Duration::from_secs(10) };
+const BRIEF: RetryPolicy =
+    RetryPolicy { attempts: 3, pause: Duration::from_millis(250), stall: Duration::from_secs(10) };
 
 /// No repository may lie inside another: whoever may write the outer one could change the inner one.
 #[derive(Debug, Clone)]
@@ -42,9 +42,9 @@ impl Target {
     pub fn prepare(&self, key: Option<&TargetKey>) -> Result<TargetKey> {
         let top = self.top();
         match &top {
-            Top::Directory(directory) => directory.create()?,
+            TargetRoot::Directory(directory) => directory.create()?,
             // A list is the surest way to learn that the bucket is missing: some servers create it on a write.
-            Top::Bucket(..) => drop(top.children("")?),
+            TargetRoot::Bucket(..) => drop(top.children("")?),
         }
         if let Some(marker) = Marker::read(top.storage())? {
             let key = key.ok_or(Error::KeyNeeded)?;
@@ -99,12 +99,12 @@ impl Target {
         top.repositories(usize::MAX)
     }
 
-    fn top(&self) -> Top {
+    fn top(&self) -> TargetRoot {
         match &self.location {
-            Location::Directory(directory) => Top::Directory(DirectoryStorage::top(directory)),
+            Location::Directory(directory) => TargetRoot::Directory(DirectoryStorage::top(directory)),
             Location::S3 { .. } => {
                 let signer = self.signer_below(None);
-                Top::Bucket(self.bucket(signer.clone()).with_patience(BRIEF), Box::new(signer))
+                TargetRoot::Bucket(self.bucket(signer.clone()).with_patience(BRIEF), Box::new(signer))
             }
         }
     }

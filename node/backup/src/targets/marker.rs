@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::format::{Id, random};
 use crate::storage::MARKER;
-use crate::{Error, Part, Progress, Result, Storage, TargetKey};
+use crate::{Error, Progress, ReadRange, Result, Storage, TargetKey};
 
 const VERSION: u32 = 1;
 
@@ -25,7 +25,7 @@ impl Marker {
     }
 
     pub(super) fn read(top: &dyn Storage) -> Result<Option<Self>> {
-        let bytes = match top.get(MARKER, Part::Whole { max_bytes: 64 << 10 }, &Progress::default()) {
+        let bytes = match top.get(MARKER, ReadRange::Whole { max_bytes: 64 << 10 }, &Progress::default()) {
             Err(Error::Missing(_)) => return Ok(None),
             other => other?,
         };

@@ -5,19 +5,21 @@ use std::collections::VecDeque;
 use crate::format::{Id, random};
 use crate::keys::is_our_key_file;
 use crate::storage::{Children, TEMPORARY, is_plain, join};
-use crate::{BucketSigner, DirectoryStorage, Error, Part, Progress, Result, S3Storage, Storage, TargetKey};
+use crate::{
+    BucketSigner, DirectoryStorage, Error, Progress, ReadRange, Result, S3Storage, Storage, TargetKey,
+};
 
 /// No repository is looked for below this depth.
 const DEPTH_MAX: usize = 8;
 /// A place without a marker may be full of other things, so the search for our repositories ends after so many directories.
 const GLANCE_DIRECTORIES: usize = 100;
 
-pub(super) enum Top {
+pub(super) enum TargetRoot {
     Bucket(S3Storage, Box<BucketSigner>),
     Directory(DirectoryStorage),
 }
 
-impl Top {
+impl TargetRoot {
     pub(super) fn storage(&self) -> &dyn Storage {
         match self {
             Self::Bucket(storage, _) => storage,
@@ -39,7 +41,7 @@ impl Top {
         let path = format!("{TEMPORARY}/locks/probe-{}", Id(content));
         let is_listed = || Ok(storage.list(TEMPORARY, progress)?.iter().any(|file| file.path == path));
         storage.put(&path, content.to_vec().into(), progress)?;
-        let read = storage.get(&path, Part::Range { offset: 8, length: 16 }, progress);
+        let read = storage.get(&path, ReadRange::Range { offset: 8, length: 16 }, progress);
         let is_stored = read.and_then(|bytes| Ok(bytes == content[8..24] && is_listed()?));
         let deleted = storage.delete(&path, progress);
         if !is_stored? {
@@ -74,8 +76,11 @@ impl Top {
         for path in self.repositories(GLANCE_DIRECTORIES)? {
             let expected = key.map(|key| key.repository(&path));
             for file in self.key_files(&path)? {
-                let bytes =
-                    self.storage().get(&file, Part::Whole { max_bytes: 64 << 10 }, &Progress::default())?;
+                let bytes = self.storage().get(
+                    &file,
+                    ReadRange::Whole { max_bytes: 64 << 10 },
+                    &Progress::default(),
+                )?;
                 if expected.as_ref().is_some_and(|expected| expected.file() == bytes) {
                     return Ok(());
                 }

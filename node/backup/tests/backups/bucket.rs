@@ -7,7 +7,9 @@ use std::process::{Child, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_backup::{Credentials, Error, Location, Part, Progress, Repository, S3Storage, Storage, TargetKey};
+use skep_backup::{
+    Credentials, Error, Location, Progress, ReadRange, Repository, S3Storage, Storage, TargetKey,
+};
 
 use crate::fixture::{NEWEST, Network, ROOT, Volume, credentials, on_own_thread, program};
 use crate::samples::{listing, noise};
@@ -78,9 +80,9 @@ fn a_worker_backs_up_through_signed_urls_and_restic_reads_it() {
         volume.check_with_restic(&location("bucket/site@1"));
 
         for part in [
-            Part::Range { offset: 10, length: 9000 },
-            Part::Range { offset: 9000, length: 1 },
-            Part::Whole { max_bytes: 5 },
+            ReadRange::Range { offset: 10, length: 9000 },
+            ReadRange::Range { offset: 9000, length: 1 },
+            ReadRange::Whole { max_bytes: 5 },
         ] {
             assert!(matches!(storage.get("config", part, progress), Err(Error::Damaged(_))), "{part:?}");
         }

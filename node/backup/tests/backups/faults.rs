@@ -7,7 +7,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
 use bytes::Bytes;
-use skep_backup::{Error, Fault, Listed, MemoryStorage, Part, Progress, Repository, Result, Storage};
+use skep_backup::{
+    Error, Fault, ListedFile, MemoryStorage, Progress, ReadRange, Repository, Result, Storage,
+};
 
 use crate::fixture::{NEWEST, Volume};
 use crate::samples::{listing, noise};
@@ -158,7 +160,7 @@ impl Cancelling {
 }
 
 impl Storage for Cancelling {
-    fn get(&self, path: &str, part: Part, progress: &Progress) -> Result<Vec<u8>> {
+    fn get(&self, path: &str, part: ReadRange, progress: &Progress) -> Result<Vec<u8>> {
         self.next().get(path, part, progress)
     }
 
@@ -170,7 +172,7 @@ impl Storage for Cancelling {
         self.next().delete(path, progress)
     }
 
-    fn list(&self, directory: &str, progress: &Progress) -> Result<Vec<Listed>> {
+    fn list(&self, directory: &str, progress: &Progress) -> Result<Vec<ListedFile>> {
         self.next().list(directory, progress)
     }
 }

@@ -11,8 +11,8 @@ use jiff::{SignedDuration, Timestamp};
 use nix::sched::{CloneFlags, unshare};
 use rustls::{ClientConfig, RootCertStore};
 use skep_backup::{
-    About, Credentials, Location, Progress, Repository, RepositoryKey, Result, Retention, Saved, Storage,
-    Target, TargetKey,
+    Credentials, Location, Progress, Repository, RepositoryKey, Result, Retention, Saved, SnapshotMetadata,
+    Storage, Target, TargetKey,
 };
 use tempfile::TempDir;
 use tokio::runtime::{Builder, Runtime};
@@ -64,9 +64,9 @@ impl Volume {
         self.open(target.storage(ROOT))
     }
 
-    pub(crate) fn about(&self) -> About {
+    pub(crate) fn about(&self) -> SnapshotMetadata {
         self.time.set(self.time.get() + SignedDuration::from_hours(11));
-        About {
+        SnapshotMetadata {
             time: self.time.get(),
             hostname: "node1".into(),
             name: "db".into(),

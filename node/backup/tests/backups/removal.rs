@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_backup::{About, MemoryStorage, Owner, Progress, Snapshot};
+use skep_backup::{MemoryStorage, Owner, Progress, Snapshot, SnapshotMetadata};
 
 use crate::fixture::{NEWEST, Volume};
 
@@ -12,7 +12,7 @@ fn manual_backups_stay_and_push_out_no_others() {
     let repository = volume.open(Arc::new(MemoryStorage::default()));
     volume.write("file", "rows");
     let [_, expired, _, _] = [Snapshot::MANUAL, "other", "other", Snapshot::MANUAL].map(|tag| {
-        let about = About { tags: vec![tag.into()], ..volume.about() };
+        let about = SnapshotMetadata { tags: vec![tag.into()], ..volume.about() };
         repository.backup(&volume.source, &about, progress).unwrap().snapshot.id
     });
     assert_eq!(repository.apply_retention(&NEWEST, None, progress).unwrap().forgotten, [expired]);
@@ -51,7 +51,7 @@ fn retention_stays_within_one_history() {
     let repository = volume.open(Arc::new(MemoryStorage::default()));
     volume.write("file", "rows");
     let [.., expired, last] = ["old", "old", "data=b.0", "data=b.0", "data=a.0", "data=a.1"].map(|tag| {
-        let about = About { tags: vec![tag.into()], ..volume.about() };
+        let about = SnapshotMetadata { tags: vec![tag.into()], ..volume.about() };
         repository.backup(&volume.source, &about, progress).unwrap().snapshot
     });
     assert_eq!(

@@ -149,7 +149,7 @@ fn wrong_arguments_are_refused() {
     let error = repository.restore(&id, &volume.source, progress).unwrap_err();
     assert!(error.to_string().contains("not empty"), "{error}");
     assert_eq!(volume.restore(&repository, "none"), Err(Error::NoSnapshot("none".into())));
-    let about = skep_backup::About { name: "a/b".into(), ..volume.about() };
+    let about = skep_backup::SnapshotMetadata { name: "a/b".into(), ..volume.about() };
     assert!(matches!(repository.backup(&volume.source, &about, progress), Err(Error::Invalid(_))));
     let missing = volume.source.join("missing");
     assert!(matches!(repository.backup(&missing, &volume.about(), progress), Err(Error::Local(_))));

@@ -8,19 +8,20 @@ use std::thread;
 use std::time::Duration;
 
 use skep_backup::{
-    BucketSigner, Error, Location, Part, Patience, Progress, Request, Result, S3Storage, Signer, Storage,
+    BucketSigner, Error, Location, Progress, ReadRange, Request, Result, RetryPolicy, S3Storage, Signer,
+    Storage,
 };
 
 use crate::fixture::{Network, credentials, on_own_thread};
 
-const QUICK: Patience =
-    Patience { attempts: 3, pause: Duration::from_millis(1), stall: Duration::from_mins(1) };
+const QUICK: RetryPolicy =
+    RetryPolicy { attempts: 3, pause: Duration::from_millis(1), stall: Duration::from_mins(1) };
 
-fn get(network: &Network, patience: Patience, progress: &Progress) -> Result<Vec<u8>> {
+fn get(network: &Network, patience: RetryPolicy, progress: &Progress) -> Result<Vec<u8>> {
     let location = Location::parse("s3+http://127.0.0.1:9000/bucket", None).unwrap();
     let signer = Arc::new(BucketSigner::new(&location, credentials(), "root"));
     let storage = S3Storage::new(network.runtime.handle().clone(), network.client.clone(), signer);
-    let result = storage.with_patience(patience).get("file", Part::Whole { max_bytes: 100 }, progress);
+    let result = storage.with_patience(patience).get("file", ReadRange::Whole { max_bytes: 100 }, progress);
     assert!(!format!("{result:?}").contains("X-Amz"), "{result:?}");
     result
 }
@@ -80,7 +81,7 @@ fn a_stall_ends_by_itself_or_when_it_is_cancelled() {
         let (network, progress) = (Network::private(), Progress::default());
         let silent = TcpListener::bind("127.0.0.1:9000").unwrap();
         thread::scope(|scope| {
-            let patience = Patience { stall: Duration::MAX, ..QUICK };
+            let patience = RetryPolicy { stall: Duration::MAX, ..QUICK };
             let (network, progress) = (&network, &progress);
             let call = scope.spawn(move || get(network, patience, progress));
             let _open = silent.accept().unwrap();
@@ -88,7 +89,7 @@ fn a_stall_ends_by_itself_or_when_it_is_cancelled() {
             assert_eq!(call.join().unwrap(), Err(Error::Cancelled));
         });
         let error =
-            get(&network, Patience { stall: Duration::from_millis(20), ..QUICK }, &Progress::default());
+            get(&network, RetryPolicy { stall: Duration::from_millis(20), ..QUICK }, &Progress::default());
         assert!(error.unwrap_err().to_string().contains("no answer for 20ms"));
     });
 }

@@ -9,11 +9,11 @@ use parking_lot::Mutex;
 /// disk. Clones share the same gate.
 #[derive(Clone, Debug, Default)]
 pub struct Gate {
-    state: Arc<Mutex<State>>,
+    state: Arc<Mutex<GateState>>,
 }
 
 #[derive(Debug, Default)]
-struct State {
+struct GateState {
     shut: bool,
     waiting: Vec<Waker>,
 }

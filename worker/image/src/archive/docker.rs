@@ -16,7 +16,7 @@ const BLOBS: &str = "blobs/sha256/";
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Item {
+struct ManifestItem {
     config: String,
     repo_tags: Option<Vec<String>>,
     layers: Option<Vec<String>>,
@@ -24,10 +24,10 @@ struct Item {
 
 /// The images in the archive.
 pub(super) fn images(spool: &Spool) -> Result<Vec<Archived>, Error> {
-    let items: Vec<Item> = json(MANIFEST, &spool.bytes(MANIFEST)?)?;
+    let items: Vec<ManifestItem> = json(MANIFEST, &spool.bytes(MANIFEST)?)?;
     // Items with the same configuration are one image.
     let mut places = BTreeMap::new();
-    let mut distinct: Vec<Item> = Vec::new();
+    let mut distinct: Vec<ManifestItem> = Vec::new();
     for item in items {
         spool.spend(1 + item.repo_tags.iter().chain(&item.layers).map(Vec::len).sum::<usize>(), 0)?;
         let place = *places.entry(spool.get(&item.config)?).or_insert(distinct.len());
@@ -41,7 +41,7 @@ pub(super) fn images(spool: &Spool) -> Result<Vec<Archived>, Error> {
     distinct.into_iter().map(|item| image(spool, item)).collect()
 }
 
-fn image(spool: &Spool, item: Item) -> Result<Archived, Error> {
+fn image(spool: &Spool, item: ManifestItem) -> Result<Archived, Error> {
     let config = spool.bytes(&item.config)?;
     if let Some(expected) = stated(&item.config) {
         let found = digest::of(&config);

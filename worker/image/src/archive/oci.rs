@@ -61,7 +61,8 @@ impl Document {
 /// The images in the archive that are for this machine's platform.
 pub(super) fn images(spool: &Spool) -> Result<Vec<Archived>, Error> {
     let index: Document = json(INDEX, &spool.bytes(INDEX)?)?;
-    let mut search = Search { spool, found: BTreeMap::new(), order: Vec::new(), others: BTreeSet::new() };
+    let mut search =
+        ImageSearch { spool, found: BTreeMap::new(), order: Vec::new(), others: BTreeSet::new() };
     for descriptor in index.manifests.unwrap_or_default() {
         search.visit(&descriptor, None, 0)?;
     }
@@ -69,13 +70,13 @@ pub(super) fn images(spool: &Spool) -> Result<Vec<Archived>, Error> {
         let image = search.others.into_iter().collect::<Vec<_>>().join(", ");
         return Err(Error::Platform { image, machine: Platform::of_machine().to_string() });
     }
-    let Search { mut found, order, .. } = search;
+    let ImageSearch { mut found, order, .. } = search;
     let images = order.iter().filter_map(|digest| found.remove(digest));
     images.map(|(manifest, references)| image(spool, manifest, references)).collect()
 }
 
 /// The images found so far, by the digest of their manifest.
-struct Search<'a> {
+struct ImageSearch<'a> {
     spool: &'a Spool,
     found: BTreeMap<String, (Document, Vec<ImageReference>)>,
     order: Vec<String>,
@@ -83,7 +84,7 @@ struct Search<'a> {
     others: BTreeSet<String>,
 }
 
-impl Search<'_> {
+impl ImageSearch<'_> {
     /// Examines a manifest or index; returns whether it has an image for this machine.
     fn visit(
         &mut self,

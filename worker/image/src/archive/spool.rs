@@ -22,12 +22,12 @@ const BUFFER_BYTES: usize = 256 * 1024;
 /// An uncompressed copy of the archive, and the positions of its parts.
 pub(crate) struct Spool {
     file: File,
-    parts: BTreeMap<String, Part>,
+    parts: BTreeMap<String, SpooledEntry>,
     /// For manifests and configurations, which can name each other any number of times.
     budget: Budget,
 }
 
-enum Part {
+enum SpooledEntry {
     File(Stored),
     Link(String),
 }
@@ -71,8 +71,8 @@ impl Spool {
         let mut name = normal(name);
         for _ in 0..LINKS_MAX {
             match self.parts.get(&name)? {
-                Part::File(stored) => return Some(*stored),
-                Part::Link(to) => name.clone_from(to),
+                SpooledEntry::File(stored) => return Some(*stored),
+                SpooledEntry::Link(to) => name.clone_from(to),
             }
         }
         None
@@ -116,19 +116,19 @@ pub(crate) fn json<T: DeserializeOwned>(name: &str, bytes: &[u8]) -> Result<T, E
     serde_json::from_slice(bytes).map_err(|error| Error::Archive(format!("'{name}': {error}")))
 }
 
-fn part(entry: &TarEntry, offset: u64) -> Option<(String, Part)> {
+fn part(entry: &TarEntry, offset: u64) -> Option<(String, SpooledEntry)> {
     if entry.path.len().max(entry.link.len()) > PATH_BYTES_MAX {
         return None;
     }
     let name = normal(str::from_utf8(&entry.path).ok()?);
     let link = || str::from_utf8(&entry.link).ok();
     let part = match entry.kind {
-        EntryKind::File if !entry.is_sparse() => Part::File(Stored { offset, size: entry.size }),
-        EntryKind::HardLink => Part::Link(normal(link()?)),
+        EntryKind::File if !entry.is_sparse() => SpooledEntry::File(Stored { offset, size: entry.size }),
+        EntryKind::HardLink => SpooledEntry::Link(normal(link()?)),
         // Older versions of `docker save` store a link for a layer that two images share.
         EntryKind::Symlink => {
             let dir = name.rsplit_once('/').map_or("", |(dir, _)| dir);
-            Part::Link(normal(&format!("{dir}/{}", link()?)))
+            SpooledEntry::Link(normal(&format!("{dir}/{}", link()?)))
         }
         _ => return None,
     };

@@ -25,13 +25,13 @@ const REMOVED_MARK: &str = ".wh.";
 /// # Errors
 /// When the directory cannot be read, or `out` fails.
 pub(crate) fn write_plain(directory: &Path, out: impl Write) -> io::Result<()> {
-    let mut archive = Plain { root: directory, builder: Builder::new(out), linked: HashMap::new() };
+    let mut archive = LayerPacker { root: directory, builder: Builder::new(out), linked: HashMap::new() };
     archive.entry(Path::new("."), &fs::symlink_metadata(directory)?)?;
     archive.contents()?;
     archive.builder.into_inner()?.flush()
 }
 
-struct Plain<'a, W: Write> {
+struct LayerPacker<'a, W: Write> {
     root: &'a Path,
     builder: Builder<W>,
     /// Files with several names, by device and inode number. The first name has the content; the others
@@ -39,7 +39,7 @@ struct Plain<'a, W: Write> {
     linked: HashMap<(u64, u64), PathBuf>,
 }
 
-impl<W: Write> Plain<'_, W> {
+impl<W: Write> LayerPacker<'_, W> {
     /// Writes everything below the root, each directory followed by its contents.
     fn contents(&mut self) -> io::Result<()> {
         let mut waiting = self.paths_in(Path::new(""))?;

@@ -8,7 +8,7 @@ use nix::sched::{CloneFlags, unshare};
 use rustix::thread::{CapabilitySet, CapabilitySets, set_capabilities, set_no_new_privs};
 use skep_archive::UnpackOptions;
 
-use super::{FILES_ARGUMENT, OUTLINE_ARGUMENT, Refused};
+use super::{FILES_ARGUMENT, OUTLINE_ARGUMENT, UnpackFailure};
 use crate::extract;
 
 /// Runs the process that unpacks a layer. `arguments` are those after `unpack`. The layer is read from stdin,
@@ -24,22 +24,22 @@ pub fn unpack_main(arguments: &[String]) -> Result<(), String> {
     let create =
         |path: PathBuf| File::create(&path).map_err(|error| format!("create {}: {error}", path.display()));
     let outline = match kind {
-        Kind::Layer(outline) => Some(outline.map(create).transpose()?),
-        Kind::Files => None,
+        UnpackKind::Layer(outline) => Some(outline.map(create).transpose()?),
+        UnpackKind::Files => None,
     };
     confine(&root)?;
     let archive = io::stdin().lock();
     let text = match outline {
         None => {
             let unpacked = extract::unpack_archive(&directory, archive, UnpackOptions::default());
-            serde_json::to_vec(&unpacked.map_err(Refused::from))
+            serde_json::to_vec(&unpacked.map_err(UnpackFailure::from))
         }
         Some(outline) => {
             let outline: Box<dyn Write> = match outline {
                 Some(file) => Box::new(file),
                 None => Box::new(io::sink()),
             };
-            serde_json::to_vec(&extract::extract(&directory, archive, outline).map_err(Refused::from))
+            serde_json::to_vec(&extract::extract(&directory, archive, outline).map_err(UnpackFailure::from))
         }
     };
     let text = text.map_err(|error| format!("cannot report the result: {error}"))?;
@@ -51,7 +51,7 @@ pub fn unpack_main(arguments: &[String]) -> Result<(), String> {
 }
 
 /// What is unpacked.
-enum Kind {
+enum UnpackKind {
     /// A layer, and the file for its outline. A daemon of an older version requests no outline.
     Layer(Option<PathBuf>),
     /// An archive that is no layer.
@@ -59,12 +59,14 @@ enum Kind {
 }
 
 /// The directory to unpack into, and what comes.
-fn request(arguments: &[String]) -> Result<(PathBuf, Kind), String> {
+fn request(arguments: &[String]) -> Result<(PathBuf, UnpackKind), String> {
     match arguments {
-        [flag, root] if flag == "--root" => Ok((root.into(), Kind::Layer(None))),
-        [flag, root, files] if flag == "--root" && files == FILES_ARGUMENT => Ok((root.into(), Kind::Files)),
+        [flag, root] if flag == "--root" => Ok((root.into(), UnpackKind::Layer(None))),
+        [flag, root, files] if flag == "--root" && files == FILES_ARGUMENT => {
+            Ok((root.into(), UnpackKind::Files))
+        }
         [flag, root, other, outline] if flag == "--root" && other == OUTLINE_ARGUMENT => {
-            Ok((root.into(), Kind::Layer(Some(outline.into()))))
+            Ok((root.into(), UnpackKind::Layer(Some(outline.into()))))
         }
         _ => {
             Err("only the daemon starts this command, as: unpack --root DIRECTORY --outline FILE".to_owned())

@@ -12,7 +12,7 @@ use std::path::PathBuf;
 
 pub use confined::unpack_main;
 pub(crate) use process::{unpack, unpack_files};
-use refused::Refused;
+use refused::UnpackFailure;
 
 /// The first argument that starts the unpacking process.
 pub const UNPACK_ARGUMENT: &str = "unpack";

@@ -9,7 +9,7 @@ use std::process::{Child, Command, Output, Stdio};
 use serde::de::DeserializeOwned;
 use skep_archive::UnpackOptions;
 
-use super::{Binary, FILES_ARGUMENT, OUTLINE_ARGUMENT, Refused, UNPACK_ARGUMENT};
+use super::{Binary, FILES_ARGUMENT, OUTLINE_ARGUMENT, UNPACK_ARGUMENT, UnpackFailure};
 use crate::Error;
 use crate::extract::{self, Unpacked};
 
@@ -57,17 +57,17 @@ fn run<T: DeserializeOwned>(
     let mut process = Process::start(binary, directory, more)?;
     let sent = process.send(&mut archive);
     let output = process.wait()?;
-    let outcome = serde_json::from_slice::<Result<T, Refused>>(&output.stdout);
+    let outcome = serde_json::from_slice::<Result<T, UnpackFailure>>(&output.stdout);
     match (outcome, sent) {
         // Only this side knows why reading the layer failed; the process just saw it end early.
-        (_, Err(Failure::Read(error))) => Err(Error::Archive(error.to_string())),
+        (_, Err(PipeError::Read(error))) => Err(Error::Archive(error.to_string())),
         (Ok(Err(refused)), _) => Err(refused.into()),
         (Ok(Ok(unpacked)), Ok(())) if output.status.success() => Ok(unpacked),
         _ => Err(Error::Process(complaint(&output))),
     }
 }
 
-enum Failure {
+enum PipeError {
     Read(io::Error),
     /// The process has stopped reading.
     Write,
@@ -90,9 +90,9 @@ impl Process {
         Ok(Self(Some(child.map_err(Error::file(format!("start {}", binary.display())))?)))
     }
 
-    fn send(&mut self, layer: &mut impl Read) -> Result<(), Failure> {
+    fn send(&mut self, layer: &mut impl Read) -> Result<(), PipeError> {
         let Some(mut stdin) = self.0.as_mut().and_then(|child| child.stdin.take()) else {
-            return Err(Failure::Write);
+            return Err(PipeError::Write);
         };
         let mut buffer = vec![0; BUFFER_BYTES];
         loop {
@@ -100,10 +100,10 @@ impl Process {
                 Ok(0) => return Ok(()),
                 Ok(count) => {
                     let bytes = buffer.get(..count).unwrap_or_default();
-                    stdin.write_all(bytes).map_err(|_| Failure::Write)?;
+                    stdin.write_all(bytes).map_err(|_| PipeError::Write)?;
                 }
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(error) => return Err(Failure::Read(error)),
+                Err(error) => return Err(PipeError::Read(error)),
             }
         }
     }

@@ -6,14 +6,14 @@ use crate::{Error, error};
 
 /// Why the process could not unpack a layer.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) enum Refused {
+pub(super) enum UnpackFailure {
     /// The layer is not valid, for this reason.
     Layer(String),
     /// The disk is full.
     Full,
 }
 
-impl From<Error> for Refused {
+impl From<Error> for UnpackFailure {
     fn from(error: Error) -> Self {
         match error {
             Error::Layer(reason) => Self::Layer(reason),
@@ -23,11 +23,11 @@ impl From<Error> for Refused {
     }
 }
 
-impl From<Refused> for Error {
-    fn from(refused: Refused) -> Self {
+impl From<UnpackFailure> for Error {
+    fn from(refused: UnpackFailure) -> Self {
         match refused {
-            Refused::Layer(reason) => Self::Layer(reason),
-            Refused::Full => Self::no_room("unpack the layer"),
+            UnpackFailure::Layer(reason) => Self::Layer(reason),
+            UnpackFailure::Full => Self::no_room("unpack the layer"),
         }
     }
 }

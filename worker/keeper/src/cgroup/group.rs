@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::hierarchies::CONTROLLERS;
 use super::{Hierarchies, Setting, device_program, devices, tree, v1, v2};
 use crate::config::{DeviceRule, LaterSettings, Resources};
-use crate::error::Step;
+use crate::error::StepContext;
 use crate::{Failure, FailureKind};
 
 /// The control groups called `path` in every hierarchy. Limits whose controller the node lacks are left out, as in

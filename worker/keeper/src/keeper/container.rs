@@ -60,7 +60,7 @@ pub(super) struct Input {
 }
 
 /// The keeper's ends of a container's pipes.
-pub(super) struct Ends {
+pub(super) struct PipeEnds {
     pub(super) stdin: Option<OwnedFd>,
     pub(super) stdout: Option<OwnedFd>,
     pub(super) stderr: Option<OwnedFd>,
@@ -122,11 +122,11 @@ impl Container {
 }
 
 /// Pipes for a container without a terminal; `/dev/null` for streams that are not wanted.
-pub(super) fn stdio(terminal: bool, stdin_open: bool) -> io::Result<(Stdio, Ends)> {
+pub(super) fn stdio(terminal: bool, stdin_open: bool) -> io::Result<(Stdio, PipeEnds)> {
     let null = || File::options().read(true).write(true).open("/dev/null").map(OwnedFd::from);
     if terminal {
         let stdio = Stdio { stdin: null()?, stdout: null()?, stderr: null()? };
-        return Ok((stdio, Ends { stdin: None, stdout: None, stderr: None }));
+        return Ok((stdio, PipeEnds { stdin: None, stdout: None, stderr: None }));
     }
     let pipe = || pipe_with(PipeFlags::CLOEXEC);
     let (stdout_read, stdout) = pipe()?;
@@ -138,6 +138,6 @@ pub(super) fn stdio(terminal: bool, stdin_open: bool) -> io::Result<(Stdio, Ends
     for fd in [Some(&stdout_read), Some(&stderr_read), stdin_write.as_ref()].into_iter().flatten() {
         rustix::fs::fcntl_setfl(fd, OFlags::NONBLOCK)?;
     }
-    let ends = Ends { stdin: stdin_write, stdout: Some(stdout_read), stderr: Some(stderr_read) };
+    let ends = PipeEnds { stdin: stdin_write, stdout: Some(stdout_read), stderr: Some(stderr_read) };
     Ok((Stdio { stdin, stdout, stderr }, ends))
 }

@@ -10,7 +10,7 @@ use super::connection::Mode;
 use super::server::Keeper;
 use super::sources::Source;
 use crate::config::ProcessConfig;
-use crate::error::Step;
+use crate::error::StepContext;
 use crate::protocol::{Answer, Event, ExecExit, Status};
 use crate::runtime::{Channel, Received, Report, Runtime, Stdio};
 use crate::{Failure, FailureKind};

@@ -10,7 +10,7 @@ use super::container::{Container, Input, Output, stdio};
 use super::server::{Keeper, Removal};
 use super::sources::Source;
 use crate::config::ContainerConfig;
-use crate::error::Step;
+use crate::error::StepContext;
 use crate::log::{LogWriter, Splitter, Stream};
 use crate::protocol::{Answer, Status};
 use crate::runtime::{Child, Received, Report, Runtime};

@@ -17,7 +17,7 @@ const OUTPUT_MAX: usize = 256 << 10;
 
 /// Result of one read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Pumped {
+enum ReadResult {
     /// Data; there may be more.
     Some,
     /// No data at present.
@@ -29,7 +29,7 @@ enum Pumped {
 impl Keeper {
     /// Handles an output that has data or has ended.
     pub(super) fn on_output(&mut self, id: &str, stream: Stream) {
-        if self.pump(id, stream) == Pumped::End {
+        if self.pump(id, stream) == ReadResult::End {
             self.close_output(id, stream);
         }
     }
@@ -39,7 +39,7 @@ impl Keeper {
         // A pipe holds about a megabyte at most. The limit of 256 reads guards against a process outside the
         // container that keeps writing.
         for _ in 0..256 {
-            if self.pump(id, stream) != Pumped::Some {
+            if self.pump(id, stream) != ReadResult::Some {
                 break;
             }
         }
@@ -89,18 +89,18 @@ impl Keeper {
     }
 
     /// Reads once.
-    fn pump(&mut self, id: &str, stream: Stream) -> Pumped {
-        let Some(container) = self.containers.get_mut(id) else { return Pumped::End };
+    fn pump(&mut self, id: &str, stream: Stream) -> ReadResult {
+        let Some(container) = self.containers.get_mut(id) else { return ReadResult::End };
         let output = match stream {
             Stream::Stdout => &mut container.stdout,
             Stream::Stderr => &mut container.stderr,
         };
-        let Some(output) = output else { return Pumped::End };
+        let Some(output) = output else { return ReadResult::End };
         let length = match rustix::io::read(&output.fd, &mut self.buffer[..]) {
-            Err(Errno::INTR) => return Pumped::Some,
-            Err(Errno::AGAIN) => return Pumped::Nothing,
+            Err(Errno::INTR) => return ReadResult::Some,
+            Err(Errno::AGAIN) => return ReadResult::Nothing,
             // The last process has closed the terminal.
-            Ok(0) | Err(_) => return Pumped::End,
+            Ok(0) | Err(_) => return ReadResult::End,
             Ok(length) => length,
         };
         let bytes = self.buffer.get(..length).unwrap_or_default();
@@ -116,7 +116,7 @@ impl Keeper {
             let event = Event::Output { stream, bytes: bytes.to_vec() };
             self.publish(&event, |mode| attached_to(mode, id));
         }
-        Pumped::Some
+        ReadResult::Some
     }
 
     fn close_output(&mut self, id: &str, stream: Stream) {

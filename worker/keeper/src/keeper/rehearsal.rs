@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use super::{seal, upgrade};
-use crate::error::Step;
+use crate::error::StepContext;
 use crate::{Error, Failure, FailureKind, Result};
 
 /// Environment variable that asks a new process whether it can read the state on its standard input. A binary that

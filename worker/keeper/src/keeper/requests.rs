@@ -7,20 +7,20 @@ use super::freezes::DeferredExec;
 use super::server::Keeper;
 use super::upgrade;
 use crate::config::{ContainerConfig, LaterSettings, Neighbours};
-use crate::error::Step;
+use crate::error::StepContext;
 use crate::protocol::{Answer, Event, Record, Request, Status, VERSION};
 use crate::runtime::Runtime;
 use crate::{Failure, FailureKind};
 
 /// How a request is answered.
-enum Outcome {
+enum ReplyTiming {
     /// Now, with this answer.
     Now(Answer),
     /// Later, when something has happened.
     Later,
 }
 
-impl From<()> for Outcome {
+impl From<()> for ReplyTiming {
     fn from((): ()) -> Self {
         Self::Later
     }
@@ -54,19 +54,24 @@ impl Keeper {
             (Some(Mode::Requests), Request::Attach { id }) => self.attach(number, id),
             (Some(Mode::Requests), Request::AttachAfterLog { id }) => {
                 let since_ns = self.complete_log(&id);
-                self.attach(number, id).map(|_| Outcome::Now(Answer::Attached { since_ns }))
+                self.attach(number, id).map(|_| ReplyTiming::Now(Answer::Attached { since_ns }))
             }
             (Some(Mode::Requests), request) => self.act(number, request, descriptors),
             _ => return self.close(number),
         };
         match outcome {
-            Ok(Outcome::Later) => {}
-            Ok(Outcome::Now(answer)) => self.answer(number, &answer, Vec::new()),
+            Ok(ReplyTiming::Later) => {}
+            Ok(ReplyTiming::Now(answer)) => self.answer(number, &answer, Vec::new()),
             Err(failure) => self.answer(number, &Answer::Refused(failure), Vec::new()),
         }
     }
 
-    fn act(&mut self, number: u64, request: Request, descriptors: Vec<OwnedFd>) -> Result<Outcome, Failure> {
+    fn act(
+        &mut self,
+        number: u64,
+        request: Request,
+        descriptors: Vec<OwnedFd>,
+    ) -> Result<ReplyTiming, Failure> {
         match request {
             Request::Create(config) => return self.create(number, &config).map(Into::into),
             Request::CreateSharing { config, shared } => {
@@ -86,25 +91,27 @@ impl Keeper {
             Request::Start { id } => return self.start_container(number, &id).map(Into::into),
             Request::Exec { id, process } => {
                 self.exec_when_thawed(DeferredExec { connection: number, id, process, descriptors });
-                return Ok(Outcome::Later);
+                return Ok(ReplyTiming::Later);
             }
             Request::Freeze { ids, limit } => {
                 self.freeze(number, ids, limit);
-                return Ok(Outcome::Later);
+                return Ok(ReplyTiming::Later);
             }
-            Request::Thaw { freeze } => return Ok(Outcome::Now(Answer::Thawed { held: self.thaw(freeze) })),
+            Request::Thaw { freeze } => {
+                return Ok(ReplyTiming::Now(Answer::Thawed { held: self.thaw(freeze) }));
+            }
             Request::RenewLease { until } => self.renew_lease(until),
             Request::WaitExec { exec } => return self.wait_exec(number, exec).map(Into::into),
             Request::Delete { id, force } => return self.delete_asked(number, &id, force).map(Into::into),
             Request::Shutdown { force } => return self.shutdown(number, force).map(Into::into),
             Request::Upgrade { binary } => return upgrade::upgrade(self, number, &binary).map(Into::into),
             Request::List => {
-                return Ok(Outcome::Now(Answer::Records(
+                return Ok(ReplyTiming::Now(Answer::Records(
                     self.containers.values().map(|c| c.record()).collect(),
                 )));
             }
             Request::Inspect { id } => {
-                return Ok(Outcome::Now(Answer::Records(vec![self.container(&id)?.record()])));
+                return Ok(ReplyTiming::Now(Answer::Records(vec![self.container(&id)?.record()])));
             }
             Request::KillExec { exec, signal } => self.kill_exec(exec, signal)?,
             Request::Kill { id, signal, all } => self.kill(&id, signal, all)?,
@@ -131,7 +138,7 @@ impl Keeper {
                 return Err(Failure::state("this request is not allowed on this connection"));
             }
         }
-        Ok(Outcome::Now(Answer::Done))
+        Ok(ReplyTiming::Now(Answer::Done))
     }
 
     /// Creates a container in the namespaces of others.
@@ -239,14 +246,14 @@ impl Keeper {
         }
     }
 
-    fn attach(&mut self, number: u64, id: String) -> Result<Outcome, Failure> {
+    fn attach(&mut self, number: u64, id: String) -> Result<ReplyTiming, Failure> {
         if !self.container(&id)?.alive() {
             return Err(Failure::state(format!("container {id} has ended")));
         }
         if let Some(connection) = self.connections.get_mut(&number) {
             connection.mode = Mode::Attached(id);
         }
-        Ok(Outcome::Now(Answer::Done))
+        Ok(ReplyTiming::Now(Answer::Done))
     }
 
     fn on_input(&mut self, number: u64, id: &str, bytes: &[u8], close: bool) {

@@ -22,7 +22,7 @@ use super::server::Keeper;
 use super::sources::Source;
 use super::{Options, rehearsal, seal};
 use crate::config::LogConfig;
-use crate::error::Step;
+use crate::error::StepContext;
 use crate::log::{LogWriter, Splitter, Stream};
 use crate::protocol::{Answer, ExecExit, Record};
 use crate::runtime::{Channel, ContainerHandle, LinuxRuntime};
@@ -34,7 +34,7 @@ const VARIABLE: &str = "SKEP_KEEPER_STATE";
 /// The state that is passed to the new binary. Other versions read this format, so what is new follows it: see
 /// [`write`]. If a field must change, use a new name for the variable.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Saved {
+pub(super) struct UpgradeState {
     lock: RawFd,
     listener: RawFd,
     containers: Vec<SavedContainer>,
@@ -96,7 +96,7 @@ pub(super) fn upgrade(keeper: &mut Keeper, number: u64, binary: &Path) -> std::r
     Err(error).step(system, || format!("running {}", binary.display()))
 }
 
-fn save(keeper: &Keeper, asker: RawFd, kept: &mut Vec<RawFd>) -> Saved {
+fn save(keeper: &Keeper, asker: RawFd, kept: &mut Vec<RawFd>) -> UpgradeState {
     let mut keep = |fd: &dyn AsRawFd| {
         kept.push(fd.as_raw_fd());
         fd.as_raw_fd()
@@ -112,7 +112,7 @@ fn save(keeper: &Keeper, asker: RawFd, kept: &mut Vec<RawFd>) -> Saved {
         input: c.input.as_ref().map(|input| keep(&input.fd)),
         terminal: c.terminal.as_ref().map(|fd| keep(fd)),
     });
-    Saved {
+    UpgradeState {
         containers: containers.collect(),
         execs: keeper.execs.iter().filter_map(|(n, e)| Some((*n, e.id.clone(), e.pid?))).collect(),
         ended_execs: keeper.ended_execs.iter().cloned().collect(),
@@ -164,7 +164,7 @@ pub(super) fn is_successor() -> bool {
 }
 
 /// The state left by the previous binary, if there was one.
-pub(super) fn inherited() -> Result<Option<Saved>> {
+pub(super) fn inherited() -> Result<Option<UpgradeState>> {
     let Some(number) = std::env::var(VARIABLE).ok().and_then(|text| text.parse::<RawFd>().ok()) else {
         return Ok(None);
     };
@@ -177,15 +177,15 @@ pub(super) fn inherited() -> Result<Option<Saved>> {
 
 /// Encodes the state, followed by each container's AppArmor profile and by the lease. Older versions ignore what
 /// follows.
-fn write(saved: &Saved) -> postcard::Result<Vec<u8>> {
+fn write(saved: &UpgradeState) -> postcard::Result<Vec<u8>> {
     let profiles: Vec<_> = saved.containers.iter().map(|container| &container.handle.apparmor).collect();
     postcard::to_stdvec(&(saved, profiles, &saved.lease))
 }
 
 /// Reads the state of another binary.
-pub(super) fn read(state: &[u8]) -> Result<Saved> {
+pub(super) fn read(state: &[u8]) -> Result<UpgradeState> {
     let unreadable = |e| Error::Protocol(format!("the previous keeper's state cannot be read: {e}"));
-    let (mut saved, rest): (Saved, _) = postcard::take_from_bytes(state).map_err(unreadable)?;
+    let (mut saved, rest): (UpgradeState, _) = postcard::take_from_bytes(state).map_err(unreadable)?;
     if !rest.is_empty() {
         let (profiles, rest): (Vec<Option<String>>, _) =
             postcard::take_from_bytes(rest).map_err(unreadable)?;
@@ -207,7 +207,7 @@ fn adopt(number: RawFd) -> OwnedFd {
 }
 
 /// Continues with the state of the previous binary.
-pub(super) fn restore(options: Options, saved: Saved) -> Result<Keeper> {
+pub(super) fn restore(options: Options, saved: UpgradeState) -> Result<Keeper> {
     let failed = |e| Error::io("taking over from the previous keeper", e);
     let mut runtime = LinuxRuntime::new().map_err(failed)?;
     runtime.set_open_files(saved.open_files);
@@ -270,7 +270,7 @@ mod tests {
     #[test]
     fn the_state_of_a_keeper_without_leases_is_read() {
         let lease = Lease { until: Some(std::time::Duration::from_secs(7)), ..Lease::default() };
-        let saved = Saved {
+        let saved = UpgradeState {
             lock: 3,
             listener: 4,
             containers: Vec::new(),

@@ -3,7 +3,7 @@
 use std::fs;
 use std::io::{ErrorKind, Write};
 
-use crate::error::Step;
+use crate::error::StepContext;
 use crate::{Failure, FailureKind};
 
 /// The kernel changes the profile when this process, or a child of it, next runs a program. So the setup until then is

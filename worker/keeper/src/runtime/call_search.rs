@@ -22,7 +22,7 @@ const TESTS: u32 = u32::MAX;
 
 /// What the filter does with calls from one number on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Way {
+enum FilterBranch {
     Answer(u32),
     /// The compiled tests of the arguments decide.
     Tests,
@@ -48,9 +48,9 @@ pub(super) fn search(
 }
 
 /// The first numbers of the ranges that are handled alike, in ascending order.
-fn ways(rules: &BTreeMap<i64, Vec<SeccompRule>>, named: u32, others: u32) -> Vec<(u32, Way)> {
-    let mut ways = vec![(0, Way::Answer(others))];
-    let mut begin = |number: u32, way: Way| {
+fn ways(rules: &BTreeMap<i64, Vec<SeccompRule>>, named: u32, others: u32) -> Vec<(u32, FilterBranch)> {
+    let mut ways = vec![(0, FilterBranch::Answer(others))];
+    let mut begin = |number: u32, way: FilterBranch| {
         if ways.last().is_some_and(|(last, _)| *last == number) {
             ways.pop();
         }
@@ -60,19 +60,19 @@ fn ways(rules: &BTreeMap<i64, Vec<SeccompRule>>, named: u32, others: u32) -> Vec
     };
     for (number, tests) in rules {
         let Ok(number) = u32::try_from(*number) else { continue };
-        begin(number, if tests.is_empty() { Way::Answer(named) } else { Way::Tests });
+        begin(number, if tests.is_empty() { FilterBranch::Answer(named) } else { FilterBranch::Tests });
         if let Some(next) = number.checked_add(1) {
-            begin(next, Way::Answer(others));
+            begin(next, FilterBranch::Answer(others));
         }
     }
     ways
 }
 
-fn bisect(ways: &[(u32, Way)]) -> BpfProgram {
+fn bisect(ways: &[(u32, FilterBranch)]) -> BpfProgram {
     if let [(_, way)] = ways {
         return vec![match way {
-            Way::Answer(answer) => instruction(RETURN, *answer),
-            Way::Tests => instruction(JUMP, TESTS),
+            FilterBranch::Answer(answer) => instruction(RETURN, *answer),
+            FilterBranch::Tests => instruction(JUMP, TESTS),
         }];
     }
     let (low, high) = ways.split_at(ways.len() / 2);

@@ -11,7 +11,7 @@ use super::root::Root;
 use super::standard::new_mount;
 use super::sys;
 use crate::cgroup::Hierarchies;
-use crate::error::Step;
+use crate::error::StepContext;
 use crate::{Failure, FailureKind};
 
 const PLACE: &str = "/sys/fs/cgroup";

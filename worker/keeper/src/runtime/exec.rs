@@ -7,10 +7,10 @@ use super::channel::{Channel, Report};
 use super::finish::{self, Command};
 use super::root::Root;
 use super::spawn::{self, EXTRA};
-use super::sys::{self, Side};
+use super::sys::{self, Forked};
 use super::{apparmor, terminal, user};
 use crate::cgroup::Group;
-use crate::error::Step;
+use crate::error::StepContext;
 use crate::{Failure, FailureKind};
 
 /// Joins the container given by the descriptor [`EXTRA`] and starts the command there.
@@ -35,11 +35,11 @@ pub(super) fn run(
     sys::enter(sys::arranged(EXTRA), namespaces)
         .step(FailureKind::WrongState, || "entering the container (is it running?)")?;
     match sys::clone3(libc::CLONE_PARENT, None).step(system, || "starting a process (clone3)")? {
-        Side::Parent(pid, _) => {
+        Forked::Parent(pid, _) => {
             channel.send(&Report::Process(pid), None);
             sys::exit_now(0)
         }
-        Side::Child => spawn::run(channel, |channel| inside(command, channel)),
+        Forked::Child => spawn::run(channel, |channel| inside(command, channel)),
     }
 }
 

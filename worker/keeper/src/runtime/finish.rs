@@ -16,7 +16,7 @@ use super::seccomp::Filters;
 use super::sys;
 use super::user::Identity;
 use crate::config::{CapabilitySet, ProcessConfig, Rlimit};
-use crate::error::{Step, plain};
+use crate::error::{StepContext, plain};
 use crate::{FIRST_PROCESS_ARGUMENT, Failure, FailureKind};
 
 /// Docker's `PATH`, for a process that has none.

@@ -11,7 +11,7 @@ use rustix::fs::{MemfdFlags, memfd_create};
 use serde_json::json;
 
 use crate::config::{ContainerConfig, Hook};
-use crate::error::{Step, plain};
+use crate::error::{StepContext, plain};
 use crate::{Failure, FailureKind};
 
 /// Time limit for a hook that has none, in seconds. A client waits for 30 s.

@@ -11,11 +11,11 @@ use super::root::Root;
 use super::{apparmor, hooks, mounts, neighbours, overlay, paths, standard, sys, terminal, user};
 use crate::cgroup::{Group, Hierarchies};
 use crate::config::{ContainerConfig, DeviceRule, LaterSettings, Network};
-use crate::error::Step;
+use crate::error::{StepContext};
 use crate::{Failure, FailureKind};
 
 /// Decisions that the keeper made before the child started.
-pub(super) struct Plan<'a> {
+pub(super) struct InitPlan<'a> {
     pub(super) config: &'a ContainerConfig,
     pub(super) group: Group<'a>,
     pub(super) rules: &'a [DeviceRule],
@@ -25,7 +25,7 @@ pub(super) struct Plan<'a> {
 }
 
 /// Sets up the container around this process, waits for the start and runs the command.
-pub(super) fn run(plan: &Plan<'_>, channel: &Channel) -> Result<Infallible, Failure> {
+pub(super) fn run(plan: &InitPlan<'_>, channel: &Channel) -> Result<Infallible, Failure> {
     let config = plan.config;
     // Without `..`, so that a new setting does not compile until something applies it.
     let LaterSettings {
@@ -92,7 +92,7 @@ pub(super) fn run(plan: &Plan<'_>, channel: &Channel) -> Result<Infallible, Fail
     finish::become_command(&plan.command, &identity, parent.as_ref(), channel)
 }
 
-fn build_root(plan: &Plan<'_>) -> Result<Root, Failure> {
+fn build_root(plan: &InitPlan<'_>) -> Result<Root, Failure> {
     let config = plan.config;
     let memory = config.neighbours.ipc.map(neighbours::shared_memory).transpose()?;
     let prepared = mounts::prepare(&config.mounts)?;

@@ -11,7 +11,7 @@ use std::sync::{Arc, OnceLock};
 use nix::sys::resource::{Resource, getrlimit};
 
 use super::finish::Command;
-use super::init::{self, Plan};
+use super::init::{self, InitPlan};
 use super::seccomp::Filters;
 use super::traits::{Child, ContainerHandle, Runtime, Stdio};
 use super::{Statistics, exec, neighbours, spawn};
@@ -19,7 +19,7 @@ use crate::cgroup::{self, Group, Hierarchies};
 use crate::config::{
     CapabilitySet, ContainerConfig, DeviceKind, DeviceRule, Network, ProcessConfig, Resources, Seccomp,
 };
-use crate::error::Step;
+use crate::error::StepContext;
 use crate::open_files::raise_from;
 use crate::{Failure, FailureKind};
 
@@ -138,7 +138,7 @@ impl Runtime for LinuxRuntime {
         let path = ContainerHandle::of(config).cgroup;
         let group = Group::new(&self.hierarchies, &path);
         let directory = group.create_unified(&config.resources, &rules)?;
-        let plan = Plan {
+        let plan = InitPlan {
             config,
             group,
             rules: &rules,

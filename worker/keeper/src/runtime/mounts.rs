@@ -12,21 +12,21 @@ use super::root::{Root, is_directory};
 use super::standard::new_mount;
 use super::{overlay, sys};
 use crate::config::{Bind, Mount, Propagation, Recursion};
-use crate::error::Step;
+use crate::error::StepContext;
 use crate::{Failure, FailureKind};
 
 /// A mount that is opened but not yet attached.
-pub(super) struct Prepared<'a> {
+pub(super) struct DetachedMount<'a> {
     mount: &'a Mount,
     tree: Option<OwnedFd>,
 }
 
 /// Opens all sources in the node's view, before the mount namespace is separated from it, so that shared and
 /// slave mounts keep following the node's. Sorted so that parents are attached before children.
-pub(super) fn prepare(mounts: &[Mount]) -> Result<Vec<Prepared<'_>>, Failure> {
+pub(super) fn prepare(mounts: &[Mount]) -> Result<Vec<DetachedMount<'_>>, Failure> {
     let mut sorted: Vec<&Mount> = mounts.iter().collect();
     sorted.sort_by_key(|mount| mount.target().components().count());
-    sorted.into_iter().map(|mount| Ok(Prepared { mount, tree: source(mount)? })).collect()
+    sorted.into_iter().map(|mount| Ok(DetachedMount { mount, tree: source(mount)? })).collect()
 }
 
 fn source(mount: &Mount) -> Result<Option<OwnedFd>, Failure> {
@@ -66,7 +66,7 @@ fn missing(bind: &Bind) -> String {
 }
 
 /// Attaches a prepared mount inside `root`; creates its target if it is missing.
-pub(super) fn attach(prepared: &Prepared<'_>, root: &Root) -> Result<(), Failure> {
+pub(super) fn attach(prepared: &DetachedMount<'_>, root: &Root) -> Result<(), Failure> {
     let target = prepared.mount.target();
     let what = || format!("mount {}", target.display());
     match (prepared.mount, &prepared.tree) {

@@ -13,7 +13,7 @@ use super::sys;
 use crate::Failure;
 use crate::FailureKind;
 use crate::config::Neighbours;
-use crate::error::Step;
+use crate::error::StepContext;
 
 /// Pause between attempts to return to the own namespace.
 const PAUSE: Duration = Duration::from_millis(10);

@@ -13,7 +13,7 @@ use rustix::mount::{
 
 use super::root::Root;
 use crate::config::RootFs;
-use crate::error::Step;
+use crate::error::StepContext;
 use crate::{Failure, FailureKind};
 
 /// Longest value in bytes that fsconfig(2) accepts; longer paths are given as a descriptor.

@@ -13,7 +13,7 @@ use super::root::{Root, is_directory};
 use super::standard::new_mount;
 use super::sys;
 use crate::config::{ContainerConfig, Network};
-use crate::error::Step;
+use crate::error::StepContext;
 use crate::{Failure, FailureKind};
 
 /// Writes the requested kernel settings, and the two that allow low ports and ping without privileges.

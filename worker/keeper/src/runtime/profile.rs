@@ -32,7 +32,7 @@ pub(super) enum Programs {
 
 /// A line of the profile that applies: the system call is allowed if all tests hold.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Line {
+pub(super) struct AllowRule {
     pub(super) name: String,
     /// Its number for the requested programs.
     pub(super) number: i64,
@@ -44,7 +44,11 @@ pub(super) struct Line {
 ///
 /// # Errors
 /// Names the first line that cannot be parsed.
-pub(super) fn read(text: &str, programs: Programs, capabilities: CapabilitySet) -> Result<Vec<Line>, String> {
+pub(super) fn read(
+    text: &str,
+    programs: Programs,
+    capabilities: CapabilitySet,
+) -> Result<Vec<AllowRule>, String> {
     let mut lines = Vec::new();
     for line in text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
         lines.extend(
@@ -65,7 +69,7 @@ pub(crate) fn oci_seccomp(capabilities: CapabilitySet) -> Result<serde_json::Val
     };
     let mut lines = read(Programs::Native)?;
     let narrow = read(Programs::Narrow)?.into_iter();
-    let narrow: Vec<Line> =
+    let narrow: Vec<AllowRule> =
         narrow.filter(|line| lines.iter().all(|native| native.name != line.name)).collect();
     lines.extend(narrow);
     let argument = |test: &Test| match *test {
@@ -77,7 +81,7 @@ pub(crate) fn oci_seccomp(capabilities: CapabilitySet) -> Result<serde_json::Val
             json!({ "index": index, "op": "SCMP_CMP_MASKED_EQ", "value": mask, "valueTwo": value })
         }
     };
-    let call = |line: &Line| {
+    let call = |line: &AllowRule| {
         let mut call = json!({ "names": [line.name], "action": "SCMP_ACT_ALLOW" });
         if !line.tests.is_empty() {
             call["args"] = line.tests.iter().map(argument).collect();
@@ -96,7 +100,7 @@ pub(crate) fn oci_seccomp(capabilities: CapabilitySet) -> Result<serde_json::Val
     Ok(json!({ "defaultAction": "SCMP_ACT_ERRNO", "architectures": architectures, "syscalls": calls }))
 }
 
-fn one(line: &str, programs: Programs, capabilities: CapabilitySet) -> Option<Option<Line>> {
+fn one(line: &str, programs: Programs, capabilities: CapabilitySet) -> Option<Option<AllowRule>> {
     let mut words = line.split(' ');
     let name = words.next()?;
     let (x86_64, aarch64, x86, arm) = (words.next()?, words.next()?, words.next()?, words.next()?);
@@ -118,7 +122,7 @@ fn one(line: &str, programs: Programs, capabilities: CapabilitySet) -> Option<Op
         }
     }
     match applies {
-        true => Some(Some(Line { name: name.to_owned(), number: number.parse().ok()?, tests })),
+        true => Some(Some(AllowRule { name: name.to_owned(), number: number.parse().ok()?, tests })),
         false => Some(None),
     }
 }

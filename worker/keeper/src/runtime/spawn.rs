@@ -5,9 +5,9 @@ use std::os::fd::{AsFd, BorrowedFd};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use super::channel::{Channel, Report};
-use super::sys::{self, Side};
+use super::sys::{self, Forked};
 use super::traits::{Child, Stdio};
-use crate::error::Step;
+use crate::error::StepContext;
 use crate::{Failure, FailureKind};
 
 /// Descriptor number of the child's end of its channel.
@@ -29,9 +29,9 @@ pub(super) fn spawn(
     let system = FailureKind::System;
     let (keeper_end, child_end) = Channel::pair().step(system, || "socket pair")?;
     match sys::clone3(flags | libc::CLONE_PIDFD, group).step(system, || "starting a process (clone3)")? {
-        Side::Parent(pid, Some(pidfd)) => Ok(Child { pid, channel: keeper_end, pidfd }),
-        Side::Parent(_, None) => Err(Failure::new(system, "clone3 gave no pidfd")),
-        Side::Child => {
+        Forked::Parent(pid, Some(pidfd)) => Ok(Child { pid, channel: keeper_end, pidfd }),
+        Forked::Parent(_, None) => Err(Failure::new(system, "clone3 gave no pidfd")),
+        Forked::Child => {
             let mut descriptors =
                 vec![stdio.stdin.as_fd(), stdio.stdout.as_fd(), stdio.stderr.as_fd(), child_end.as_fd()];
             descriptors.extend(extra);

@@ -15,7 +15,7 @@ use super::mounts::put;
 use super::root::Root;
 use crate::cgroup::Hierarchies;
 use crate::config::{ContainerConfig, Device};
-use crate::error::Step;
+use crate::error::StepContext;
 use crate::{Failure, FailureKind};
 
 /// Creates a mount of a file system without attaching it. An empty value sets a flag.

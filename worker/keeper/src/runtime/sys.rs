@@ -7,7 +7,7 @@ use std::io;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, FromRawFd, OwnedFd};
 
 /// The result of clone3, which returns in both processes.
-pub(super) enum Side {
+pub(super) enum Forked {
     /// In the new process.
     Child,
     /// In the calling process: the child's process id and, with CLONE_PIDFD, its pidfd.
@@ -16,7 +16,7 @@ pub(super) enum Side {
 
 /// clone3(2) without shared memory: the child continues with a copy of everything. `group` is for
 /// CLONE_INTO_CGROUP.
-pub(super) fn clone3(flags: libc::c_int, group: Option<BorrowedFd<'_>>) -> io::Result<Side> {
+pub(super) fn clone3(flags: libc::c_int, group: Option<BorrowedFd<'_>>) -> io::Result<Forked> {
     let mut pidfd: libc::c_int = -1;
     let mut flags = u64::from(flags.cast_unsigned());
     let parent = u64::from(libc::CLONE_PARENT.cast_unsigned());
@@ -35,11 +35,11 @@ pub(super) fn clone3(flags: libc::c_int, group: Option<BorrowedFd<'_>>) -> io::R
     // SAFETY: without CLONE_VM the child has its own copy of this single-threaded process, as after fork(2).
     let answer = unsafe { libc::syscall(libc::SYS_clone3, &raw mut args, size_of::<libc::clone_args>()) };
     match answer {
-        0 => Ok(Side::Child),
+        0 => Ok(Forked::Child),
         pid if pid > 0 => {
             // SAFETY: with CLONE_PIDFD the kernel has just created this descriptor for us.
             let handle = with_pidfd.then(|| unsafe { OwnedFd::from_raw_fd(pidfd) });
-            Ok(Side::Parent(i32::try_from(pid).map_err(io::Error::other)?, handle))
+            Ok(Forked::Parent(i32::try_from(pid).map_err(io::Error::other)?, handle))
         }
         _ => Err(io::Error::last_os_error()),
     }

@@ -12,7 +12,7 @@ use rustix::mount::{MountAttrFlags, MountPropagationFlags, OpenTreeFlags, mount_
 use super::root::Root;
 use super::{mounts, overlay, standard, sys, user};
 use crate::config::{Mount, RootFs};
-use crate::error::Step;
+use crate::error::StepContext;
 use crate::{Failure, FailureKind};
 
 const DIRECTORY: OFlags = OFlags::PATH.union(OFlags::DIRECTORY).union(OFlags::CLOEXEC);

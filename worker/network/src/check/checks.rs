@@ -7,7 +7,7 @@ use skep_model::{Finding, Protocol};
 
 use super::{dns, firewall, firewall_ports, kernel, ports};
 use crate::conntrack_usage;
-use crate::firewall::{FirewallMode, Survey};
+use crate::firewall::{DetectedFirewalls, FirewallMode};
 use crate::host::HostThread;
 
 /// Checks a host that is in no swarm, in the calling thread's network namespace. Takes at most a few seconds.
@@ -56,6 +56,6 @@ pub(crate) async fn check_unheard(port: u16) -> Vec<Finding> {
 }
 
 /// Judges the host's firewalls in a thread of its own, because their programs may take a while.
-async fn surveyed(judge: impl FnOnce(&Survey) -> Vec<Finding> + Send + 'static) -> Vec<Finding> {
-    tokio::task::spawn_blocking(move || judge(&Survey::take())).await.unwrap_or_default()
+async fn surveyed(judge: impl FnOnce(&DetectedFirewalls) -> Vec<Finding> + Send + 'static) -> Vec<Finding> {
+    tokio::task::spawn_blocking(move || judge(&DetectedFirewalls::take())).await.unwrap_or_default()
 }

@@ -4,7 +4,7 @@ use skep_model::limits::PROBE_PORT;
 use skep_model::{Check, Finding, Protocol, Severity};
 
 use super::firewall_ports;
-use crate::firewall::{Builtin, FirewallMode, Survey};
+use crate::firewall::{Builtin, DetectedFirewalls, FirewallMode};
 use crate::host::links::namesakes;
 use crate::host::tunnel::Kind;
 use crate::netlink::NetlinkSocket;
@@ -21,7 +21,7 @@ pub(super) const TURN_ON: &str =
 pub(super) const BY_WHOM: &str = "as configured, or as an upgrade has chosen so that no port opens";
 
 /// Finds firewalls that drop forwarded packets and that Skep does not add its rules to.
-pub(super) fn forwarding(survey: &Survey, mode: FirewallMode) -> Vec<Finding> {
+pub(super) fn forwarding(survey: &DetectedFirewalls, mode: FirewallMode) -> Vec<Finding> {
     let mut found: Vec<_> =
         survey.unknown_chains().filter(|chain| blocks(chain, FORWARD)).map(of_nftables).collect();
     for (backend, filter) in &survey.filters {
@@ -80,12 +80,12 @@ fn of_namesake(name: &str) -> Finding {
 const TRUST: &str = "firewall-cmd --permanent --zone=trusted --add-interface=sk+ && firewall-cmd --reload";
 
 /// Finds firewalls that keep other nodes from these ports. Of a chain of nftables we only know that it may.
-pub(super) fn input(survey: &Survey, ports: &[(Protocol, u16)]) -> Vec<Finding> {
+pub(super) fn input(survey: &DetectedFirewalls, ports: &[(Protocol, u16)]) -> Vec<Finding> {
     firewall_ports::of_node(survey, ports).into_iter().chain(unknown_input(survey, ports)).collect()
 }
 
 /// Finds out why the host receives no packets at the tunnel's port.
-pub(super) fn tunnel(survey: &Survey, port: u16) -> Vec<Finding> {
+pub(super) fn tunnel(survey: &DetectedFirewalls, port: u16) -> Vec<Finding> {
     let ports = [(Protocol::Udp, port)];
     let closed = firewall_ports::of_node(survey, &ports).into_iter();
     closed
@@ -94,7 +94,7 @@ pub(super) fn tunnel(survey: &Survey, port: u16) -> Vec<Finding> {
         .collect()
 }
 
-fn unknown_input(survey: &Survey, ports: &[(Protocol, u16)]) -> Vec<Finding> {
+fn unknown_input(survey: &DetectedFirewalls, ports: &[(Protocol, u16)]) -> Vec<Finding> {
     let rules: String =
         ports.iter().map(|(protocol, port)| format!("'{protocol} dport {port} accept', ")).collect();
     let link = Kind::Unencrypted.name();

@@ -4,12 +4,12 @@ use skep_model::{Check, Finding, Protocol};
 
 use super::firewall::{BY_WHOM, INPUT, TURN_ON};
 use crate::family::Family;
-use crate::firewall::{Builtin, Filter, FirewallMode, Listing, Survey};
+use crate::firewall::{Builtin, DetectedFirewalls, Filter, FirewallMode, Listing};
 
 type Port = (Protocol, u16);
 
 /// What one firewall says about some ports.
-struct Listed<'a> {
+struct FirewallPorts<'a> {
     /// `ufw`, `firewalld`, or the program of iptables.
     firewall: String,
     /// None for firewalld, which forwards connections to published ports before it looks at zones.
@@ -22,8 +22,8 @@ const NODES: &str = "NODES";
 const CLIENTS: &str = "CLIENTS";
 
 /// Finds ports that other nodes need and that a firewall keeps closed to all.
-pub(super) fn of_node(survey: &Survey, ports: &[Port]) -> Vec<Finding> {
-    let judge = |listed: Listed<'_>| {
+pub(super) fn of_node(survey: &DetectedFirewalls, ports: &[Port]) -> Vec<Finding> {
+    let judge = |listed: FirewallPorts<'_>| {
         let ports = listed.pick(Listing::is_closed)?;
         let failed =
             format!("other nodes cannot reach this host: {} blocks {}", listed.firewall, names(&ports));
@@ -38,7 +38,7 @@ pub(super) fn of_node(survey: &Survey, ports: &[Port]) -> Vec<Finding> {
 }
 
 /// Finds ports of other nodes that a firewall keeps this host from sending to.
-fn outgoing(survey: &Survey, ports: &[Port]) -> Vec<Finding> {
+fn outgoing(survey: &DetectedFirewalls, ports: &[Port]) -> Vec<Finding> {
     let filters = survey.filters.iter().filter(|(backend, _)| backend.family == Family::V4);
     let judged = filters.filter_map(|(backend, filter)| {
         let filter = filter.as_ref().ok()?;
@@ -61,7 +61,7 @@ fn outgoing(survey: &Survey, ports: &[Port]) -> Vec<Finding> {
 }
 
 /// Finds published ports that a firewall keeps closed, and those that are open although it does not list them.
-pub(super) fn published(survey: &Survey, ports: &[Port], mode: FirewallMode) -> Vec<Finding> {
+pub(super) fn published(survey: &DetectedFirewalls, ports: &[Port], mode: FirewallMode) -> Vec<Finding> {
     let has_bans = survey.chains.iter().any(|chain| chain.table == "f2b-table" && chain.hook == INPUT);
     let bans = has_bans.then(|| {
         Finding::warning(Check::Firewall, "fail2ban's bans do not apply to published ports")
@@ -74,16 +74,16 @@ pub(super) fn published(survey: &Survey, ports: &[Port], mode: FirewallMode) -> 
     listings(survey, ports).flat_map(|listed| listed.judge_published(mode)).chain(bans).collect()
 }
 
-fn listings<'a>(survey: &'a Survey, ports: &[Port]) -> impl Iterator<Item = Listed<'a>> {
+fn listings<'a>(survey: &'a DetectedFirewalls, ports: &[Port]) -> impl Iterator<Item = FirewallPorts<'a>> {
     let filters = survey.filters.iter().filter(|(backend, _)| backend.family == Family::V4);
     let of_iptables = filters.filter_map(|(backend, filter)| {
         let filter = filter.as_ref().ok()?;
         let firewall = if filter.front_end() == Some("ufw") { "ufw".into() } else { backend.to_string() };
         let ports = ports.iter().map(|port| (*port, filter.listing(*port))).collect();
-        Some(Listed { firewall, filter: Some(filter), ports })
+        Some(FirewallPorts { firewall, filter: Some(filter), ports })
     });
     let of_firewalld =
-        survey.firewalld.and_then(|firewalld| firewalld.listings(ports).ok()).map(|listings| Listed {
+        survey.firewalld.and_then(|firewalld| firewalld.listings(ports).ok()).map(|listings| FirewallPorts {
             firewall: "firewalld".into(),
             filter: None,
             ports: ports.iter().copied().zip(listings).collect(),
@@ -91,7 +91,7 @@ fn listings<'a>(survey: &'a Survey, ports: &[Port]) -> impl Iterator<Item = List
     of_iptables.chain(of_firewalld)
 }
 
-impl Listed<'_> {
+impl FirewallPorts<'_> {
     fn judge_published(&self, mode: FirewallMode) -> Vec<Finding> {
         let firewall = &self.firewall;
         match self.filter {

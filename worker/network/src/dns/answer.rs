@@ -7,7 +7,7 @@ use hickory_proto::op::{Edns, Message, MessageType, OpCode, ResponseCode};
 use hickory_proto::rr::rdata::{A, AAAA, PTR};
 use hickory_proto::rr::{DNSClass, Name, RData, Record, RecordType};
 
-use super::{Asker, Directory, TTL_SECONDS};
+use super::{Directory, DnsClient, TTL_SECONDS};
 
 /// Largest UDP answer in bytes that a client without EDNS accepts (RFC 1035).
 const PLAIN_BYTES: u16 = 512;
@@ -26,7 +26,7 @@ pub(crate) enum Decision {
 }
 
 /// Decides how to handle a query that came by UDP or TCP.
-pub(crate) fn decide(bytes: &[u8], tcp: bool, asker: &Asker, directory: &Directory) -> Decision {
+pub(crate) fn decide(bytes: &[u8], tcp: bool, asker: &DnsClient, directory: &Directory) -> Decision {
     let Ok(query) = Message::from_vec(bytes) else { return malformed(bytes) };
     if query.metadata.message_type != MessageType::Query {
         return Decision::Ignore;
@@ -53,11 +53,11 @@ pub(crate) fn decide(bytes: &[u8], tcp: bool, asker: &Asker, directory: &Directo
         _ => None,
     };
     match found {
-        Some(Found::Records(records)) => {
+        Some(LookupResult::Records(records)) => {
             reply.add_answers(records);
             send(reply, &query, tcp)
         }
-        Some(Found::Nothing) => {
+        Some(LookupResult::Nothing) => {
             reply.metadata.response_code = ResponseCode::NXDomain;
             send(reply, &query, tcp)
         }
@@ -77,25 +77,25 @@ pub(crate) fn decide(bytes: &[u8], tcp: bool, asker: &Asker, directory: &Directo
 }
 
 /// What the directory knows about a name.
-enum Found {
+enum LookupResult {
     /// The name is ours, though it may have no records of this type.
     Records(Vec<Record>),
     /// The name is in our zone but does not exist.
     Nothing,
 }
 
-fn look_up(name: &Name, kind: RecordType, asker: &Asker, directory: &Directory) -> Option<Found> {
+fn look_up(name: &Name, kind: RecordType, asker: &DnsClient, directory: &Directory) -> Option<LookupResult> {
     if let Some(address) = reverse_address(name) {
         let pointer = match address {
             IpAddr::V4(address) => directory.pointer(asker, address)?,
             IpAddr::V6(address) => directory.pointer6(asker, address)?,
         };
         let Some(pointer) = pointer.and_then(|text| Name::from_ascii(format!("{text}.")).ok()) else {
-            return Some(Found::Nothing);
+            return Some(LookupResult::Nothing);
         };
         let wanted = matches!(kind, RecordType::PTR | RecordType::ANY);
         let record = || Record::from_rdata(name.clone(), TTL_SECONDS, RData::PTR(PTR(pointer)));
-        return Some(Found::Records(wanted.then(record).into_iter().collect()));
+        return Some(LookupResult::Records(wanted.then(record).into_iter().collect()));
     }
     let text = plain(name);
     let text = text.trim_end_matches('.');
@@ -111,7 +111,7 @@ fn look_up(name: &Name, kind: RecordType, asker: &Asker, directory: &Directory) 
             addresses.into_iter().filter(|_| wanted).map(|address| record(RData::A(A(address)))).collect()
         }
     };
-    Some(Found::Records(records))
+    Some(LookupResult::Records(records))
 }
 
 /// The name as usually written, without escapes.
@@ -179,7 +179,7 @@ mod tests {
     #[test]
     fn no_bytes_panic_and_broken_queries_are_told_so() {
         let directory = Directory::new(true);
-        let asker = Asker::default();
+        let asker = DnsClient::default();
         let mut query = vec![0x12, 0x67, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 3, b'a', b'b', b'c', 0, 0, 1, 0, 1];
         assert!(matches!(decide(&query, false, &asker, &directory), Decision::Reply(_)));
         for length in 0..query.len() {

@@ -13,7 +13,7 @@ use super::zones::Zones;
 
 /// The container that sends a query.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Asker {
+pub(crate) struct DnsClient {
     /// Its networks; names on other networks are hidden from it.
     pub(crate) networks: Vec<NetworkId>,
     /// Its own addresses on them.
@@ -30,7 +30,7 @@ pub(crate) struct Asker {
 
 /// A container's place on a network, and its names there.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Named {
+pub(crate) struct NamedAttachment {
     pub(crate) network: NetworkId,
     pub(crate) address: Ipv4Addr,
     pub(crate) address6: Option<Ipv6Addr>,
@@ -91,9 +91,9 @@ impl Directory {
     }
 
     /// Adds a container's names.
-    pub(crate) fn add_container(&self, places: &[Named]) {
+    pub(crate) fn add_container(&self, places: &[NamedAttachment]) {
         let mut local = self.local.write();
-        for Named { network, address, address6, names } in places {
+        for NamedAttachment { network, address, address6, names } in places {
             let zone = local.entry(*network).or_default();
             // An alias may repeat the first name, which is therefore added last.
             for (index, name) in names.iter().enumerate().rev() {
@@ -104,9 +104,9 @@ impl Directory {
     }
 
     /// Removes a container's names.
-    pub(crate) fn remove_container(&self, places: &[Named]) {
+    pub(crate) fn remove_container(&self, places: &[NamedAttachment]) {
         let mut local = self.local.write();
-        for Named { network, address, names, .. } in places {
+        for NamedAttachment { network, address, names, .. } in places {
             let Some(zone) = local.get_mut(network) else { continue };
             for name in names.iter().map(|name| name.to_lowercase()) {
                 let owners = zone.get_mut(&name).map(|owners| {
@@ -124,13 +124,13 @@ impl Directory {
     }
 
     /// The addresses for a name, starting with a different one each time; none if the name is not ours.
-    pub(crate) fn addresses(&self, asker: &Asker, name: &str) -> Option<Vec<Ipv4Addr>> {
+    pub(crate) fn addresses(&self, asker: &DnsClient, name: &str) -> Option<Vec<Ipv4Addr>> {
         let found = self.found(&self.zones(), asker, name)?;
         Some(found.into_iter().map(|(address, _)| address).collect())
     }
 
     /// The corresponding IPv6 addresses; an empty list if the container or the network has no IPv6.
-    pub(crate) fn addresses6(&self, asker: &Asker, name: &str) -> Option<Vec<Ipv6Addr>> {
+    pub(crate) fn addresses6(&self, asker: &DnsClient, name: &str) -> Option<Vec<Ipv6Addr>> {
         let found = self.found(&self.zones(), asker, name)?;
         Some(found.into_iter().filter_map(|(_, address6)| address6).filter(|_| asker.ipv6).collect())
     }
@@ -140,7 +140,12 @@ impl Directory {
     }
 
     /// The addresses, each with the IPv6 address beside it.
-    fn found(&self, zones: &Zones, asker: &Asker, name: &str) -> Option<Vec<(Ipv4Addr, Option<Ipv6Addr>)>> {
+    fn found(
+        &self,
+        zones: &Zones,
+        asker: &DnsClient,
+        name: &str,
+    ) -> Option<Vec<(Ipv4Addr, Option<Ipv6Addr>)>> {
         let name = name.to_lowercase();
         let qualified = || {
             asker.network_names.iter().find_map(|(network, suffix)| {
@@ -155,7 +160,7 @@ impl Directory {
     fn found_on(
         &self,
         zones: &Zones,
-        asker: &Asker,
+        asker: &DnsClient,
         networks: &[NetworkId],
         name: &str,
     ) -> Option<Vec<(Ipv4Addr, Option<Ipv6Addr>)>> {
@@ -188,25 +193,25 @@ impl Directory {
     }
 
     /// The asker's address on a network, if it has this alias there.
-    fn own_address(&self, asker: &Asker, network: NetworkId, name: &str) -> Option<Ipv4Addr> {
+    fn own_address(&self, asker: &DnsClient, network: NetworkId, name: &str) -> Option<Ipv4Addr> {
         let local = self.local.read();
         let owners = local.get(&network)?.get(name)?;
         asker.addresses.iter().copied().find(|own| owners.get(own).is_some_and(|owner| !owner.is_first))
     }
 
     /// The name of an IPv6 address; see [`Self::pointer`].
-    pub(crate) fn pointer6(&self, asker: &Asker, address: Ipv6Addr) -> Option<Option<String>> {
+    pub(crate) fn pointer6(&self, asker: &DnsClient, address: Ipv6Addr) -> Option<Option<String>> {
         let origin = {
             let zones = self.zones();
             asker.networks.iter().find_map(|network| Some((*network, zones.origin(*network, address)?)))
         };
         let (network, address) = origin?;
-        self.pointer(&Asker { networks: vec![network], ..asker.clone() }, address)
+        self.pointer(&DnsClient { networks: vec![network], ..asker.clone() }, address)
     }
 
     /// The name of an address. The outer value is none if the address is on no network of the container; the
     /// inner one if the address has no name.
-    pub(crate) fn pointer(&self, asker: &Asker, address: Ipv4Addr) -> Option<Option<String>> {
+    pub(crate) fn pointer(&self, asker: &DnsClient, address: Ipv4Addr) -> Option<Option<String>> {
         let zones = self.zones.read();
         let local = self.local.read();
         let mut ours = false;
@@ -237,7 +242,7 @@ mod tests {
     fn a_name_may_say_its_network() {
         let (directory, front, back) = (Directory::new(true), NetworkId::new(1), NetworkId::new(2));
         let names = ["web", "alias", "web"].map(str::to_owned).to_vec();
-        let place = |network, last| Named {
+        let place = |network, last| NamedAttachment {
             network,
             address: [10, 0, 0, last].into(),
             address6: None,
@@ -245,7 +250,7 @@ mod tests {
         };
         directory.add_container(&[place(front, 1), place(back, 2)]);
         let network_names = vec![(front, "front".into()), (back, "my.back".into())];
-        let asker = Asker { networks: vec![front, back], network_names, ..Asker::default() };
+        let asker = DnsClient { networks: vec![front, back], network_names, ..DnsClient::default() };
         let last = |name: &str| directory.addresses(&asker, name).map(|found| found[0].octets()[3]);
         assert_eq!([last("web"), last("alias.front"), last("Web.My.Back")], [Some(1), Some(1), Some(2)]);
         assert_eq!([last("web.back"), last("front"), last("db.front")], [None; 3]);

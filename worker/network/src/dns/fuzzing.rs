@@ -3,12 +3,12 @@
 use skep_model::{EndpointTable, NetworkId};
 
 use super::answer::{Decision, decide};
-use super::{Asker, Directory};
+use super::{Directory, DnsClient};
 
 /// A container's DNS server, without its sockets.
 #[derive(Debug)]
 pub struct Resolver {
-    asker: Asker,
+    asker: DnsClient,
     directory: Directory,
 }
 
@@ -17,7 +17,7 @@ impl Resolver {
     pub fn new(networks: Vec<NetworkId>, table: &EndpointTable) -> Self {
         let directory = Directory::new(true);
         directory.follow(table, &EndpointTable::default());
-        Self { asker: Asker { networks, egress: true, ipv6: true, ..Asker::default() }, directory }
+        Self { asker: DnsClient { networks, egress: true, ipv6: true, ..DnsClient::default() }, directory }
     }
 
     /// The answer to a query that came by UDP or TCP; none if it gets none. A query for the upstream servers gets the

@@ -10,10 +10,10 @@ mod listener;
 mod server;
 mod zones;
 
-pub(crate) use directory::{Asker, Directory, Named};
+pub(crate) use directory::{Directory, DnsClient, NamedAttachment};
 pub(crate) use forward::Upstreams;
 pub(crate) use listener::open_listener;
-pub(crate) use server::{Serving, serve};
+pub(crate) use server::{RunningServer, serve};
 
 use std::net::Ipv4Addr;
 use std::time::Duration;

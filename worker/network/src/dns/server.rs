@@ -12,18 +12,18 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use super::answer::{Decision, decide};
-use super::{Asker, Directory, IDLE_TIMEOUT, IN_FLIGHT, Upstreams};
+use super::{Directory, DnsClient, IDLE_TIMEOUT, IN_FLIGHT, Upstreams};
 
 /// Largest UDP query in bytes.
 const QUERY_BYTES: usize = 4096;
 
 /// A running DNS server of a container; it stops when this is dropped.
 #[derive(Debug)]
-pub(crate) struct Serving {
+pub(crate) struct RunningServer {
     tasks: [JoinHandle<()>; 2],
 }
 
-impl Drop for Serving {
+impl Drop for RunningServer {
     fn drop(&mut self) {
         self.tasks.iter().for_each(JoinHandle::abort);
     }
@@ -31,7 +31,7 @@ impl Drop for Serving {
 
 #[derive(Debug)]
 struct Server {
-    asker: Asker,
+    asker: DnsClient,
     directory: Arc<Directory>,
     upstreams: Arc<Upstreams>,
     in_flight: Arc<Semaphore>,
@@ -40,10 +40,10 @@ struct Server {
 /// Serves the sockets that [`super::open_listener`] opened, on the current async runtime.
 pub(crate) fn serve(
     sockets: Vec<OwnedFd>,
-    asker: Asker,
+    asker: DnsClient,
     directory: Arc<Directory>,
     upstreams: Arc<Upstreams>,
-) -> io::Result<Serving> {
+) -> io::Result<RunningServer> {
     let mut sockets = sockets.into_iter();
     let (Some(udp), Some(tcp)) = (sockets.next(), sockets.next()) else {
         return Err(io::Error::other("a DNS listener needs two sockets"));
@@ -53,7 +53,7 @@ pub(crate) fn serve(
     let in_flight = Arc::new(Semaphore::new(IN_FLIGHT));
     let server = Arc::new(Server { asker, directory, upstreams, in_flight });
     let datagrams = tokio::spawn(serve_udp(Arc::clone(&server), Arc::new(udp)));
-    Ok(Serving { tasks: [datagrams, tokio::spawn(serve_tcp(server, tcp))] })
+    Ok(RunningServer { tasks: [datagrams, tokio::spawn(serve_tcp(server, tcp))] })
 }
 
 async fn serve_udp(server: Arc<Server>, socket: Arc<UdpSocket>) {

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::iptables::{Backend, Filter, OwnRules, limited_ports};
-use super::{FirewallMode, Firewalld, Survey};
+use super::{DetectedFirewalls, FirewallMode, Firewalld};
 use crate::{NetworkError, Result};
 
 /// What we have added to other firewalls.
@@ -27,7 +27,7 @@ impl Exceptions {
     /// Adds, moves and removes our rules as the mode and the firewalls' present rules demand. With
     /// [`FirewallMode::Off`] none is left. A failure in one firewall does not keep the others from being updated.
     pub(crate) fn update(&mut self, mode: FirewallMode) -> Result<()> {
-        let survey = Survey::take();
+        let survey = DetectedFirewalls::take();
         let mut outcome = Ok(());
         let limited = survey.filters.iter().flat_map(|(_, filter)| filter).flat_map(limited_ports).collect();
         for (backend, filter) in survey.filters {

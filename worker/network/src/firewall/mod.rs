@@ -24,7 +24,7 @@ use firewalld::Firewalld;
 pub(crate) use iptables::{Builtin, Filter, LOCK_DIRECTORY, LOCK_NAME};
 pub(crate) use listing::Listing;
 pub use mode::FirewallMode;
-pub(crate) use survey::{Survey, is_known_table};
+pub(crate) use survey::{DetectedFirewalls, is_known_table};
 
 /// All our links, in the notation of iptables and firewalld: those of containers, `skep-vx` and `skep-wg`.
 pub(crate) const LINKS: &str = "sk+";

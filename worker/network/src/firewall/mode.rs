@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use super::{Builtin, Survey};
+use super::{Builtin, DetectedFirewalls};
 
 /// What Skep lets through the host's other firewalls.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -21,7 +21,7 @@ impl FirewallMode {
     /// The mode for a host on which a version without this setting has run: the widest one that neither opens nor
     /// closes a port. Looks at the firewalls of the calling thread's network namespace.
     pub fn after_upgrade() -> Self {
-        let survey = Survey::take();
+        let survey = DetectedFirewalls::take();
         let changes_ports = survey.filters.iter().any(|(_, filter)| {
             filter
                 .as_ref()

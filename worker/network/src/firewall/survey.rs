@@ -8,7 +8,7 @@ use crate::nft::{BaseChain, base_chains, table_names};
 
 /// The firewalls in the calling thread's network namespace, as they are now.
 #[derive(Debug)]
-pub(crate) struct Survey {
+pub(crate) struct DetectedFirewalls {
     /// The filter tables of iptables that exist, or why they cannot be read.
     pub(crate) filters: Vec<(Backend, Result<Filter>)>,
     /// firewalld, if it runs with nftables. If it runs with iptables, its rules are among `filters`.
@@ -17,7 +17,7 @@ pub(crate) struct Survey {
     pub(crate) chains: Vec<BaseChain>,
 }
 
-impl Survey {
+impl DetectedFirewalls {
     /// Takes two requests to the kernel, and one run of `iptables-save` for each filter table.
     pub(crate) fn take() -> Self {
         let listed = NetlinkSocket::netfilter()

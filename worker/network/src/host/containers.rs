@@ -15,7 +15,7 @@ use super::links;
 use super::own_table::OwnTable;
 use super::range::Range;
 use super::ruleset::{EGRESS, OWN, SOURCES};
-use crate::conntrack::Stale;
+use crate::conntrack::StaleFlows;
 use crate::family::{Family, octets};
 use crate::nft::{Batch, Element, elements};
 use crate::sandbox::Address;
@@ -203,7 +203,7 @@ impl Host {
         }
         let addresses = container_link.addresses.iter().flat_map(Address::both);
         let targets = addresses.filter(|address| self.served.remove(address)).collect();
-        self.stale.extend(Stale { targets, ..Stale::default() });
+        self.stale.extend(StaleFlows { targets, ..StaleFlows::default() });
         Ok(())
     }
 
@@ -218,7 +218,7 @@ impl Host {
         let routes: Vec<_> = gone.iter().map(|address| links::delete_route(former.index, *address)).collect();
         self.route.all(&routes, &[Errno::ESRCH, Errno::ENODEV])?;
         let targets = gone.into_iter().filter(|address| self.served.remove(address)).collect();
-        self.stale.extend(Stale { targets, ..Stale::default() });
+        self.stale.extend(StaleFlows { targets, ..StaleFlows::default() });
         let (mut batches, mut frames) = (Vec::new(), Vec::new());
         for table in &self.tables {
             let mut batch = Batch::new(table.name());

@@ -3,8 +3,8 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use super::ruleset;
-use super::services::Plan;
-use super::tunnel::{Entry, Kind, Tunnel};
+use super::services::ServicePlan;
+use super::tunnel::{Kind, Tunnel, TunnelEntry};
 use super::{Host, links};
 use crate::Result;
 use crate::family::Family;
@@ -43,8 +43,9 @@ impl Host {
         let mut links: Vec<_> = links::ours(&mut self.route)?.into_iter().map(|link| link.name).collect();
         let mut leads = Vec::new();
         if table {
-            let plan =
-                Plan::left(Family::V4, |set| elements(&mut self.filter, name, set).unwrap_or_default());
+            let plan = ServicePlan::left(Family::V4, |set| {
+                elements(&mut self.filter, name, set).unwrap_or_default()
+            });
             leads.extend(plan.keys().map(|key| key.to_string()));
         }
         leads.sort();
@@ -59,13 +60,13 @@ impl Host {
             leads,
             tunnel: tunnel.device().is_some(),
             sealed_link: sealed.device().is_some(),
-            sealed: sealed.entries().iter().filter_map(Entry::destination).filter_map(ipv4).collect(),
+            sealed: sealed.entries().iter().filter_map(TunnelEntry::destination).filter_map(ipv4).collect(),
             ..Observed::default()
         };
         for entry in tunnel.entries() {
             match entry {
-                Entry::Forward(number, address) => seen.peers.push((number.value(), *address)),
-                Entry::Rule(Family::V4, number) => seen.rules.push(number.value()),
+                TunnelEntry::Forward(number, address) => seen.peers.push((number.value(), *address)),
+                TunnelEntry::Rule(Family::V4, number) => seen.rules.push(number.value()),
                 entry => match entry.destination() {
                     Some(IpAddr::V4(address)) => seen.remote.push(address),
                     Some(IpAddr::V6(address)) => seen.remote6.push(address),

@@ -2,7 +2,7 @@
 
 use super::frame::Frame;
 use super::ruleset;
-use super::services::Plan;
+use super::services::ServicePlan;
 use super::tunnel::TunnelEnd;
 use crate::Result;
 use crate::family::Family;
@@ -15,7 +15,7 @@ pub(super) struct OwnTable {
     pub(super) family: Family,
     pub(super) frame: Frame,
     /// The targets of virtual addresses and published ports.
-    pub(super) plan: Plan,
+    pub(super) plan: ServicePlan,
 }
 
 impl OwnTable {
@@ -25,7 +25,7 @@ impl OwnTable {
         let mut found = Self::empty(family, end);
         if table_there(socket, table)? {
             let mut there = |set| elements(socket, table, set).unwrap_or_default();
-            found.plan = Plan::left(family, &mut there);
+            found.plan = ServicePlan::left(family, &mut there);
             found.frame = Frame::read(family, end, &mut there);
         }
         let mut batch = Batch::new(table);
@@ -43,7 +43,7 @@ impl OwnTable {
     }
 
     fn empty(family: Family, end: Option<TunnelEnd>) -> Self {
-        Self { family, frame: Frame { end, ..Frame::default() }, plan: Plan::default() }
+        Self { family, frame: Frame { end, ..Frame::default() }, plan: ServicePlan::default() }
     }
 
     /// The table's name in the kernel.

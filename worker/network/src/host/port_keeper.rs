@@ -18,7 +18,7 @@ use crate::{PortHold, PortInUse, reserve};
 /// The descriptors below this number are standard input, output and error, which stay open.
 const STANDARD: i32 = 3;
 
-enum Job {
+enum PortRequest {
     Hold(Protocol, IpAddr, u16, (Family, Key), Sender<Result<(), PortInUse>>),
     Release(Vec<(Family, Key)>, Sender<()>),
 }
@@ -26,7 +26,7 @@ enum Job {
 /// The thread, started with the first port. When this is dropped, the thread ends and all ports are released.
 #[derive(Debug, Default)]
 pub(super) struct PortKeeper {
-    running: Option<(Sender<Job>, JoinHandle<()>)>,
+    running: Option<(Sender<PortRequest>, JoinHandle<()>)>,
 }
 
 impl PortKeeper {
@@ -37,7 +37,7 @@ impl PortKeeper {
     pub(super) fn hold(&mut self, address: IpAddr, of: Family, key: Key) -> Result<(), PortInUse> {
         let Key::Port(protocol, port, _) = key else { return Ok(()) };
         let (answer, answered) = mpsc::channel();
-        let job = Job::Hold(protocol, address, port, (of, key), answer);
+        let job = PortRequest::Hold(protocol, address, port, (of, key), answer);
         let failed = || PortInUse { protocol, address, port, holder: None, source: Errno::EAGAIN };
         self.jobs().and_then(|jobs| jobs.send(job).ok()).ok_or_else(failed)?;
         answered.recv().map_err(|_| failed())?
@@ -47,13 +47,13 @@ impl PortKeeper {
     pub(super) fn release(&mut self, keys: Vec<(Family, Key)>) {
         let Some((jobs, _)) = self.running.as_ref().filter(|_| !keys.is_empty()) else { return };
         let (answer, answered) = mpsc::channel();
-        if jobs.send(Job::Release(keys, answer)).is_ok() {
+        if jobs.send(PortRequest::Release(keys, answer)).is_ok() {
             // Without an answer the thread has ended, and its ports are released.
             let _ = answered.recv();
         }
     }
 
-    fn jobs(&mut self) -> Option<&Sender<Job>> {
+    fn jobs(&mut self) -> Option<&Sender<PortRequest>> {
         if self.running.is_none() {
             let (jobs, inbox) = mpsc::channel();
             let thread = Builder::new().name("skep-ports".into()).spawn(move || work(&inbox));
@@ -73,7 +73,7 @@ impl Drop for PortKeeper {
     }
 }
 
-fn work(inbox: &Receiver<Job>) {
+fn work(inbox: &Receiver<PortRequest>) {
     if let Err(error) = own_descriptors() {
         tracing::warn!(%error, "published ports use up the daemon's file descriptors");
     }
@@ -81,11 +81,11 @@ fn work(inbox: &Receiver<Job>) {
     while let Ok(job) = inbox.recv() {
         // The sender of a job may be gone.
         match job {
-            Job::Hold(protocol, address, port, key, answer) => {
+            PortRequest::Hold(protocol, address, port, key, answer) => {
                 let hold = reserve(protocol, address, port).map(|hold| drop(held.insert(key, hold)));
                 let _ = answer.send(hold);
             }
-            Job::Release(keys, answer) => {
+            PortRequest::Release(keys, answer) => {
                 keys.iter().for_each(|key| drop(held.remove(key)));
                 let _ = answer.send(());
             }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::port_keeper::PortKeeper;
-use super::services::{Key, Plan};
+use super::services::{Key, ServicePlan};
 use crate::PortInUse;
 use crate::family::Family;
 
@@ -17,7 +17,7 @@ pub(super) struct ReservedPorts {
 impl ReservedPorts {
     /// Reserves the plan's ports of this family. Ports that others use are removed from the plan and
     /// returned.
-    pub(super) fn reserve(&mut self, family: Family, plan: &mut Plan) -> Vec<PortInUse> {
+    pub(super) fn reserve(&mut self, family: Family, plan: &mut ServicePlan) -> Vec<PortInUse> {
         let mut refused = Vec::new();
         let new = |key: &Key| key.is_of(family) && !self.held.contains(&(family, *key));
         for key in plan.keys().filter(new).collect::<Vec<_>>() {
@@ -43,7 +43,7 @@ impl ReservedPorts {
     }
 
     /// Releases the ports that are no longer in the plan.
-    pub(super) fn release(&mut self, family: Family, plan: &Plan) {
+    pub(super) fn release(&mut self, family: Family, plan: &ServicePlan) {
         let gone = self.held.extract_if(.., |(of, key)| *of == family && !plan.contains(*key));
         self.keeper.release(gone.collect());
     }

@@ -4,12 +4,12 @@ use skep_model::{EndpointTable, Protocol};
 
 use super::Host;
 use super::services::Key;
-use crate::conntrack::{Stale, forget};
+use crate::conntrack::{StaleFlows, forget};
 use crate::family::Family;
 
 /// The flows that began while these virtual addresses and ports led nowhere.
-pub(super) fn leading_anew(family: Family, keys: impl Iterator<Item = Key>) -> Stale {
-    let mut stale = Stale::default();
+pub(super) fn leading_anew(family: Family, keys: impl Iterator<Item = Key>) -> StaleFlows {
+    let mut stale = StaleFlows::default();
     for key in keys {
         match key {
             Key::Vip(vip) => {
@@ -35,7 +35,7 @@ impl Host {
         let gone = addresses.filter(|it| !self.owners.has(*it) && !local.contains(it));
         let address_pairs = self.address_pairs();
         let targets = gone.flat_map(|address| address_pairs.both(address)).collect();
-        self.stale.extend(Stale { targets, ..Stale::default() });
+        self.stale.extend(StaleFlows { targets, ..StaleFlows::default() });
     }
 
     /// Whether there are stale flows to delete.

@@ -19,16 +19,16 @@ use super::range::Range;
 use super::reserved_ports::ReservedPorts;
 use super::ruleset;
 use super::scope::Scope;
-use super::services::{Difference, Key, Part, Plan};
+use super::services::{Difference, Key, Part, ServicePlan};
 use super::stale::leading_anew;
 use super::tunnel::{Number, Route, TunnelPlan, restore_local_rule};
 use super::tunnels::Tunnels;
-use crate::conntrack::Stale;
+use crate::conntrack::StaleFlows;
 use crate::family::Family;
 use crate::firewall::{Exceptions, FirewallMode};
 use crate::netlink::NetlinkSocket;
 use crate::nft::{Batch, table_there};
-use crate::pace::Pace;
+use crate::pace::AuditSchedule;
 use crate::sysctl::{Sysctls, has_ipv6};
 use crate::{NetworkError, PortInUse, Result};
 
@@ -36,7 +36,7 @@ use crate::{NetworkError, PortInUse, Result};
 const AUDIT_DELAY: Duration = Duration::from_millis(10);
 
 /// The result of a change in the kernel.
-struct Followed {
+struct KernelUpdate {
     /// The new part of the plan, for each table.
     parts: Vec<Part>,
     /// Ports that another process uses.
@@ -64,7 +64,7 @@ pub(crate) struct Host {
     /// All addresses that were ever targets; their UDP flows must be deleted.
     pub(super) served: BTreeSet<IpAddr>,
     /// UDP flows to delete; see [`Self::forget_stale`].
-    pub(super) stale: Stale,
+    pub(super) stale: StaleFlows,
     /// The existing links and routes to other nodes.
     pub(super) tunnels: Tunnels,
     /// Path MTUs in bytes of the nodes that packets of the unencrypted link's full size do not reach.
@@ -80,7 +80,7 @@ pub(crate) struct Host {
     /// The nft generation at which the table was last found correct.
     pub(super) sound_at: Option<u32>,
     /// When the kernel's configuration is next compared with the wanted one.
-    pub(super) audits: Pace,
+    pub(super) audits: AuditSchedule,
     /// Whether services or a tunnel of a previous daemon are kept until the first table.
     adopted: bool,
     holds: ReservedPorts,
@@ -103,7 +103,7 @@ impl Host {
             Ok(table) => tables.extend(table),
             Err(error) => tracing::warn!(%error, "containers have no IPv6 on this host"),
         }
-        let adopted = tables.iter().any(|table| table.plan != Plan::default()) || tunnels.are_there();
+        let adopted = tables.iter().any(|table| table.plan != ServicePlan::default()) || tunnels.are_there();
         Ok(Self {
             directory,
             mtu,
@@ -112,7 +112,7 @@ impl Host {
             containers: BTreeMap::new(),
             tables,
             served: BTreeSet::new(),
-            stale: Stale::default(),
+            stale: StaleFlows::default(),
             path_mtus: tunnels.path_mtus(),
             tunnels,
             tunnel_plan: TunnelPlan::default(),
@@ -120,7 +120,7 @@ impl Host {
             adopted,
             sysctls,
             sound_at: None,
-            audits: Pace::new(AUDIT_DELAY),
+            audits: AuditSchedule::new(AUDIT_DELAY),
             table: EndpointTable::default(),
             owners: Owners::default(),
             holds: ReservedPorts::default(),
@@ -158,7 +158,7 @@ impl Host {
         }
         let before = self.reach_anew(scope.as_ref());
         let addresses = scope.as_ref().map(|scope| scope.addresses.clone());
-        let Followed { parts, refused } = match self.follow(scope) {
+        let KernelUpdate { parts, refused } = match self.follow(scope) {
             Ok(done) => done,
             Err(error) => {
                 self.take_back(undo, before);
@@ -217,7 +217,7 @@ impl Host {
     }
 
     /// Adds the routes to other nodes first, then the rules that lead there: those in the scope, or all.
-    fn follow(&mut self, scope: Option<Scope>) -> Result<Followed> {
+    fn follow(&mut self, scope: Option<Scope>) -> Result<KernelUpdate> {
         match &scope {
             Some(scope) => self.extend_tunnel_to(&scope.addresses),
             None => self.extend_tunnel(),
@@ -234,7 +234,7 @@ impl Host {
         let keys = keys.filter(|_| self.tunnel_plan.lost().is_empty());
         let (parts, refused) = self.reserve_ports(keys);
         match self.commit(&parts) {
-            Ok(()) => Ok(Followed { parts, refused }),
+            Ok(()) => Ok(KernelUpdate { parts, refused }),
             Err(error) => {
                 tracing::warn!(%error, "another program changed our nft tables; creating them again");
                 self.commit_anew()
@@ -255,11 +255,11 @@ impl Host {
         Ok(refused)
     }
 
-    fn wanted(&self, keys: Option<&BTreeSet<Key>>) -> Plan {
+    fn wanted(&self, keys: Option<&BTreeSet<Key>>) -> ServicePlan {
         let ports = self.containers.values().filter_map(|container_link| {
             Some((container_link.addresses.first()?.address, container_link.published.as_slice()))
         });
-        Plan::new(&self.table, &self.tunnel_plan, ports, keys)
+        ServicePlan::new(&self.table, &self.tunnel_plan, ports, keys)
     }
 
     /// Pairs of IPv4 and IPv6 addresses that belong together, if containers have IPv6.
@@ -339,10 +339,10 @@ impl Host {
 
     /// Used when the kernel's tables are not in the expected state: replaces them completely, in one
     /// transaction.
-    fn commit_anew(&mut self) -> Result<Followed> {
+    fn commit_anew(&mut self) -> Result<KernelUpdate> {
         let (parts, refused) = self.reserve_ports(None);
         self.rebuild(&parts)?;
-        Ok(Followed { parts, refused })
+        Ok(KernelUpdate { parts, refused })
     }
 
     /// Builds complete tables with these plans and replaces the existing ones, in one transaction.
@@ -367,10 +367,10 @@ impl Host {
     }
 
     /// Adds the complete content of the batch's table, with this plan.
-    pub(super) fn whole(&self, plan: &Plan, batch: &mut Batch) {
+    pub(super) fn whole(&self, plan: &ServicePlan, batch: &mut Batch) {
         self.frame(batch.family()).all(batch);
         self.containers.values().for_each(|container_link| container_link.add_elements(batch));
-        let difference = Difference::new(&Plan::default(), plan, None);
+        let difference = Difference::new(&ServicePlan::default(), plan, None);
         difference.prepare(batch);
         difference.change(batch);
     }
@@ -400,7 +400,7 @@ impl Host {
         }
         self.holds.clear();
         self.containers.clear();
-        self.stale = Stale::default();
+        self.stale = StaleFlows::default();
         self.tables.clear();
         (self.table, self.owners) = Default::default();
         self.tunnel_plan = TunnelPlan::default();

@@ -12,7 +12,7 @@ use super::{
     Cell, HOST, Lab, fresh_namespace, greet_datagrams, inside, join_outside, published, service, table,
     with_ipv6,
 };
-use crate::host::tunnel::{Entry, Kind, Tunnel};
+use crate::host::tunnel::{Kind, Tunnel, TunnelEntry};
 use crate::netlink::{Message, NetlinkSocket};
 use crate::{Address, MemoryStore, Network, Observed, Options, ROUTE_PROTOCOL};
 
@@ -126,12 +126,12 @@ impl Node {
     }
 
     /// All kernel entries that lead to other nodes through the unencrypted link.
-    pub(crate) fn entries(&self) -> BTreeSet<Entry> {
+    pub(crate) fn entries(&self) -> BTreeSet<TunnelEntry> {
         self.entries_of(Kind::Unencrypted)
     }
 
     /// All kernel entries that lead to other nodes through a link.
-    pub(crate) fn entries_of(&self, kind: Kind) -> BTreeSet<Entry> {
+    pub(crate) fn entries_of(&self, kind: Kind) -> BTreeSet<TunnelEntry> {
         inside(&self.namespace, || {
             let mut tunnel = Tunnel::new(kind);
             tunnel.look(&mut NetlinkSocket::route().unwrap()).unwrap();

@@ -36,7 +36,7 @@ pub(crate) struct NetlinkSocket {
 
 /// The answers to a batch.
 #[derive(Debug, Default)]
-struct Answers {
+struct BatchReplies {
     errors: Vec<(u32, Errno)>,
     acknowledged: u32,
     payloads: Vec<Vec<u8>>,
@@ -171,7 +171,7 @@ impl NetlinkSocket {
     pub(crate) fn dump_each(&mut self, message: Message, mut take: impl FnMut(Vec<u8>)) -> Result<()> {
         let action = message.action.clone();
         self.write(std::slice::from_ref(&message), |_| DUMP)?;
-        let mut answers = Answers::default();
+        let mut answers = BatchReplies::default();
         loop {
             let length = self.receive(MsgFlags::empty())?;
             let done = self.sort(length, &mut answers);
@@ -185,8 +185,8 @@ impl NetlinkSocket {
         }
     }
 
-    fn exchange(&mut self, messages: &[Message], extra: impl Fn(usize) -> u16) -> Result<Answers> {
-        let mut answers = Answers::default();
+    fn exchange(&mut self, messages: &[Message], extra: impl Fn(usize) -> u16) -> Result<BatchReplies> {
+        let mut answers = BatchReplies::default();
         if messages.is_empty() {
             return Ok(answers);
         }
@@ -231,7 +231,7 @@ impl NetlinkSocket {
     }
 
     /// Splits the received bytes into errors and payloads; returns true at the end of a dump.
-    fn sort(&self, length: usize, answers: &mut Answers) -> bool {
+    fn sort(&self, length: usize, answers: &mut BatchReplies) -> bool {
         let mut done = false;
         for Received { kind, sequence, body, .. } in Received::all(&self.read[..length]) {
             match kind {

@@ -37,14 +37,14 @@ const ROOM_PERIOD: Duration = Duration::from_secs(60);
 /// Probes the paths to all other nodes.
 #[derive(Debug)]
 pub(crate) struct Prober {
-    shared: Arc<Shared>,
+    shared: Arc<SharedProber>,
     probing: JoinHandle<()>,
 }
 
 #[derive(Debug)]
-struct Shared {
+struct SharedProber {
     host: Weak<HostThread>,
-    state: Mutex<State>,
+    state: Mutex<ProberState>,
     /// The last measured paths, with a version that grows with each change.
     known: watch::Sender<(u64, BTreeMap<NodeId, PathReport>)>,
     changed: Notify,
@@ -52,7 +52,7 @@ struct Shared {
 }
 
 #[derive(Debug, Default)]
-struct State {
+struct ProberState {
     targets: Option<ProbeTargets>,
     probe_sockets: Option<Arc<ProbeSockets>>,
     /// When each path is probed next.
@@ -63,7 +63,7 @@ struct State {
     began: BTreeMap<NodeId, Instant>,
 }
 
-impl State {
+impl ProberState {
     /// Notes a measurement, unless a later one has overtaken it: one that waits for lost packets takes longer.
     fn accept(&mut self, peer: NodeId, began: Instant) -> bool {
         let latest = self.began.entry(peer).or_insert(began);
@@ -81,7 +81,7 @@ impl Drop for Prober {
 impl Prober {
     /// Starts on the current async runtime, with nothing to probe.
     pub(crate) fn start(host: &Arc<HostThread>) -> Self {
-        let shared = Arc::new(Shared {
+        let shared = Arc::new(SharedProber {
             host: Arc::downgrade(host),
             state: Mutex::default(),
             known: watch::Sender::new((0, BTreeMap::new())),
@@ -126,11 +126,11 @@ impl Prober {
 
     /// Stops probing and answering.
     pub(crate) fn stop(&self) {
-        *self.shared.state() = State::default();
+        *self.shared.state() = ProberState::default();
     }
 }
 
-async fn run(shared: Arc<Shared>) {
+async fn run(shared: Arc<SharedProber>) {
     let mut room_due = Instant::now() + ROOM_PERIOD;
     let mut forget_due = Instant::now() + FORGET_PERIOD;
     loop {
@@ -156,8 +156,8 @@ async fn run(shared: Arc<Shared>) {
     }
 }
 
-impl Shared {
-    fn state(&self) -> MutexGuard<'_, State> {
+impl SharedProber {
+    fn state(&self) -> MutexGuard<'_, ProberState> {
         self.state.lock()
     }
 
@@ -371,7 +371,7 @@ mod tests {
 
     #[test]
     fn a_measurement_that_was_overtaken_does_not_count() {
-        let (mut state, start) = (State::default(), Instant::now());
+        let (mut state, start) = (ProberState::default(), Instant::now());
         let accept = |(node, second)| state.accept(NodeId::new(node), start + Duration::from_secs(second));
         assert_eq!([(1, 2), (1, 1), (2, 1), (1, 3)].map(accept), [true, false, true, true]);
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use skep_model::{NodeId, PathReport};
 
-use super::probe_sockets::{Answered, ProbePacket, ProbeSockets};
+use super::probe_sockets::{ProbePacket, ProbeReply, ProbeSockets};
 use super::sizes::Sizes;
 use crate::host::tunnel::Number;
 
@@ -53,7 +53,7 @@ pub(super) struct Target {
 }
 
 /// The intermediate results.
-struct Measuring<'a> {
+struct Measurement<'a> {
     probe_sockets: &'a ProbeSockets,
     target: Target,
     altered: bool,
@@ -62,7 +62,7 @@ struct Measuring<'a> {
 
 /// Measures the path to a node. Takes one round trip if all is well, and a few seconds if nothing arrives.
 pub(super) async fn measure(probe_sockets: &ProbeSockets, target: Target) -> PathReport {
-    let mut own = Measuring { probe_sockets, target, altered: false, shortest: None };
+    let mut own = Measurement { probe_sockets, target, altered: false, shortest: None };
     let full = target.link_mtu;
     let mut classes = [
         Class::new(SMALL, true),
@@ -106,12 +106,12 @@ pub(super) async fn measure(probe_sockets: &ProbeSockets, target: Target) -> Pat
     }
 }
 
-impl Measuring<'_> {
+impl Measurement<'_> {
     fn patience(&self) -> Duration {
         self.shortest.map_or(PATIENCE_FIRST, |time| (time * 3).max(PATIENCE_SHORTEST))
     }
 
-    fn note(&mut self, answer: Answered) {
+    fn note(&mut self, answer: ProbeReply) {
         self.altered |= !answer.intact;
         self.shortest = Some(self.shortest.map_or(answer.round_trip, |time| time.min(answer.round_trip)));
     }

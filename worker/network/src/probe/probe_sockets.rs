@@ -35,7 +35,7 @@ pub(super) struct ProbePacket {
 
 /// The result of a packet that was answered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Answered {
+pub(super) struct ProbeReply {
     pub(super) round_trip: Duration,
     /// Whether its content arrived unaltered.
     pub(super) intact: bool,
@@ -44,12 +44,12 @@ pub(super) struct Answered {
 /// Answers other nodes' questions, and sends questions to them.
 #[derive(Debug)]
 pub(crate) struct ProbeSockets {
-    shared: Arc<Shared>,
+    shared: Arc<SharedSockets>,
     receiving: [JoinHandle<()>; 2],
 }
 
 #[derive(Debug)]
-struct Shared {
+struct SharedSockets {
     inside: UdpSocket,
     outside: UdpSocket,
     /// The same socket inside the tunnel, for sending. Locked because sending without checksum changes an
@@ -81,7 +81,7 @@ impl Drop for ProbeSockets {
 impl ProbeSockets {
     /// Starts to serve these sockets (see `socket.rs`) on the current async runtime.
     pub(crate) fn start(inside: std::net::UdpSocket, outside: std::net::UdpSocket) -> io::Result<Self> {
-        let shared = Arc::new(Shared {
+        let shared = Arc::new(SharedSockets {
             sender: Mutex::new(inside.try_clone()?),
             echoes: outside.try_clone()?,
             inside: UdpSocket::from_std(inside)?,
@@ -103,7 +103,7 @@ impl ProbeSockets {
         to: Number,
         tries: &[ProbePacket],
         patience: Duration,
-    ) -> Vec<Option<Answered>> {
+    ) -> Vec<Option<ProbeReply>> {
         let target = SocketAddr::from((to.hop(), PROBE_PORT));
         let sent = tries.iter().map(|packet| {
             let id = random();
@@ -114,7 +114,7 @@ impl ProbeSockets {
         let came = self.exchange(&sent, send, |(id, _, _)| *id, patience).await;
         let answered = came.into_iter().zip(&sent).map(|(came, (_, bytes, _))| {
             let (came, round_trip) = came?;
-            Some(Answered { round_trip, intact: came.digest == Some(digest(bytes)) })
+            Some(ProbeReply { round_trip, intact: came.digest == Some(digest(bytes)) })
         });
         answered.collect()
     }
@@ -182,7 +182,7 @@ impl ProbeSockets {
     }
 }
 
-impl Shared {
+impl SharedSockets {
     fn waiting(&self) -> MutexGuard<'_, HashMap<u64, Sender<ReceivedAnswer>>> {
         self.waiting.lock()
     }
@@ -211,7 +211,7 @@ impl Shared {
     }
 }
 
-async fn receive_inside(shared: Arc<Shared>) {
+async fn receive_inside(shared: Arc<SharedSockets>) {
     let mut bytes = vec![0; PACKET_BYTES];
     loop {
         let (length, from) = match shared.inside.recv_from(&mut bytes).await {
@@ -239,7 +239,7 @@ async fn receive_inside(shared: Arc<Shared>) {
     }
 }
 
-async fn receive_outside(shared: Arc<Shared>) {
+async fn receive_outside(shared: Arc<SharedSockets>) {
     let mut bytes = vec![0; PACKET_BYTES];
     loop {
         match shared.outside.recv_from(&mut bytes).await {

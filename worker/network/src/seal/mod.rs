@@ -6,8 +6,8 @@
 //!   ├─ members.rs     the other nodes with their channels, shared with the pump
 //!   │    └─ channel.rs   one of our keys and one of a node's: boringtun's `Tunn`, its sessions and handshakes
 //!   └─ pump.rs        two threads between the link and a UDP socket
-//!        ├─ outward.rs   frames out of the link (tap.rs) -> datagrams (outbox.rs)
-//!        └─ inward.rs    datagrams -> frames into the link; handshakes, timers
+//!        ├─ encrypt.rs   frames out of the link (tap.rs) -> datagrams (outbox.rs)
+//!        └─ decrypt.rs    datagrams -> frames into the link; handshakes, timers
 //! ```
 //!
 //! To the kernel the link is an Ethernet with all nodes on it, like the VXLAN link beside it. The destination
@@ -25,13 +25,13 @@
 //! reached (`host/tunnels.rs`). `skep doctor` and the daemon's log say why.
 
 mod channel;
-mod inward;
+mod decrypt;
+mod encrypt;
 mod keys;
 mod losses;
 mod member;
 mod members;
 mod outbox;
-mod outward;
 mod own_key;
 mod plan;
 mod pump;

@@ -10,8 +10,8 @@ use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use nix::sys::eventfd::{EfdFlags, EventFd};
 use nix::sys::socket::{setsockopt, sockopt};
 
-use super::inward::Inward;
-use super::outward::Outward;
+use super::decrypt::Decryptor;
+use super::encrypt::Encryptor;
 use super::shared::Shared;
 use super::tap::Tap;
 use crate::host::tunnel::{Number, OuterAddress};
@@ -61,7 +61,7 @@ impl Pump {
         pump.threads.push(outward.map_err(failure)?);
         let inward = Builder::new().name("skep-seal-in".into()).spawn(move || {
             let (tap, socket, shared, stop) = in_parts;
-            take_in(Inward::new(&tap, &socket, &shared, own, outer.port), &stop);
+            take_in(Decryptor::new(&tap, &socket, &shared, own, outer.port), &stop);
         });
         pump.threads.push(inward.map_err(failure)?);
         Ok(pump)
@@ -88,7 +88,7 @@ impl Drop for Pump {
 }
 
 fn send_out(tap: &Tap, socket: &UdpSocket, port: u16, shared: &Shared, stop: &EventFd) {
-    let mut outward = Outward::new();
+    let mut outward = Encryptor::new();
     while waits(tap.as_fd(), stop, None) {
         if !outward.work(tap, socket, port, shared) {
             return;
@@ -96,7 +96,7 @@ fn send_out(tap: &Tap, socket: &UdpSocket, port: u16, shared: &Shared, stop: &Ev
     }
 }
 
-fn take_in(mut inward: Inward<'_>, stop: &EventFd) {
+fn take_in(mut inward: Decryptor<'_>, stop: &EventFd) {
     let mut next = Instant::now();
     let socket = inward.socket;
     while waits(socket.as_fd(), stop, Some(next)) {

@@ -14,7 +14,7 @@ use super::announcements::Announcements;
 use super::change::Change;
 use crate::firewall::{Exceptions, FirewallMode};
 use crate::host::HostThread;
-use crate::pace::Pace;
+use crate::pace::AuditSchedule;
 use crate::{NetworkError, Result};
 
 /// A reload of a firewall is many changes in a row. This delay collects them.
@@ -37,7 +37,7 @@ struct Watch {
     announcements: Announcements,
     exceptions: Exceptions,
     mode: FirewallMode,
-    pace: Pace,
+    pace: AuditSchedule,
     retry: Duration,
     failure: Arc<Mutex<Option<String>>>,
 }
@@ -57,7 +57,7 @@ impl Watcher {
             announcements,
             exceptions,
             mode,
-            pace: Pace::new(DELAY),
+            pace: AuditSchedule::new(DELAY),
             retry: RETRY_FIRST,
             failure: Arc::clone(&failure),
         };

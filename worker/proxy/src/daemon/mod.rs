@@ -7,12 +7,12 @@
 
 mod directory;
 mod launch;
-mod ledger;
 mod listener;
 mod options;
 mod processes;
 mod proxy;
 mod stored;
+mod totals;
 
 pub use options::Options;
 pub use proxy::Proxy;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 
 use super::directory::{Directory, unexpected};
-use super::ledger::Ledger;
+use super::totals::CounterTotals;
 use super::{Options, launch, listener, stored};
 use crate::control::{Identity, Order, Reply};
 use crate::{Error, Problem, Stats, Table};
@@ -21,11 +21,11 @@ pub(super) struct Processes {
     pub(super) addresses: [SocketAddr; 2],
     /// The table on disk. It is locked while one is applied, so that all processes end with the same one.
     stored: Mutex<Option<Arc<Table>>>,
-    ledger: Mutex<Ledger>,
+    totals: Mutex<CounterTotals>,
 }
 
 /// A process that accepts connections.
-struct Serving {
+struct ProxyProcess {
     generation: u64,
     identity: Identity,
     pid: u32,
@@ -56,7 +56,7 @@ impl Processes {
             pid: serving.pid,
             addresses: [address(0)?, address(1)?],
             stored: Mutex::default(),
-            ledger: Mutex::default(),
+            totals: Mutex::default(),
         };
         for generation in processes.earlier()? {
             unless_gone(processes.directory.call(generation, &Order::Retire))?;
@@ -89,7 +89,7 @@ impl Processes {
     }
 
     pub(super) fn stats(&self) -> Result<Stats, Error> {
-        let mut ledger = self.ledger.lock();
+        let mut totals = self.totals.lock();
         let mut reports = match self.directory.call(self.current, &Order::Stats)? {
             Reply::Stats(stats) => vec![(self.current, stats)],
             other => return Err(unexpected(&other)),
@@ -99,7 +99,7 @@ impl Processes {
                 reports.push((generation, stats));
             }
         }
-        Ok(ledger.sum(reports))
+        Ok(totals.sum(reports))
     }
 
     fn send(&self, table: &Arc<Table>) -> Result<Vec<Problem>, Error> {
@@ -115,7 +115,7 @@ impl Processes {
             failure = failure.and(unless_gone(outcome).map(drop));
         }
         let reply = self.directory.call(self.current, &order)?;
-        self.ledger.lock().keep_only(table);
+        self.totals.lock().keep_only(table);
         match reply {
             Reply::Applied(problems) => failure.map(|()| problems),
             other => Err(unexpected(&other)),
@@ -156,11 +156,11 @@ pub(super) fn end(directory: &Directory) -> Result<(), Error> {
 }
 
 /// Returns `None` if the process has ended or is retired.
-fn describe(directory: &Directory, generation: u64) -> Result<Option<Serving>, Error> {
+fn describe(directory: &Directory, generation: u64) -> Result<Option<ProxyProcess>, Error> {
     match unless_gone(directory.converse(generation, &Order::Describe))? {
         Some((Reply::Described { identity, pid }, files, _)) => {
             let listeners = <[_; 2]>::try_from(files).ok().map(|files| files.map(TcpListener::from));
-            Ok(listeners.map(|listeners| Serving { generation, identity, pid, listeners }))
+            Ok(listeners.map(|listeners| ProxyProcess { generation, identity, pid, listeners }))
         }
         Some((other, ..)) => Err(unexpected(&other)),
         None => Ok(None),
@@ -168,7 +168,7 @@ fn describe(directory: &Directory, generation: u64) -> Result<Option<Serving>, E
 }
 
 /// The earlier process's socket, if it was asked for the same address; else a new one.
-fn reuse(earlier: Option<&Serving>, options: &Options, index: usize) -> Result<TcpListener, Error> {
+fn reuse(earlier: Option<&ProxyProcess>, options: &Options, index: usize) -> Result<TcpListener, Error> {
     let address = [options.http, options.https][index];
     match earlier.filter(|earlier| earlier.identity.listen[index] == address) {
         Some(earlier) => earlier.listeners[index].try_clone().map_err(Error::io("taking over a socket")),

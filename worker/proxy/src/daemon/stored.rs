@@ -14,7 +14,7 @@ const UNREADABLE: &str = "table.json.unreadable";
 const FORMAT: u32 = 1;
 
 #[derive(Serialize, Deserialize)]
-struct Stored<T> {
+struct StoredTable<T> {
     format: u32,
     table: T,
 }
@@ -26,12 +26,12 @@ pub(super) fn load(directory: &Path) -> Result<Option<Table>, Error> {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         other => other.map_err(|error| unreadable(error.to_string()))?,
     };
-    let Stored::<serde::de::IgnoredAny> { format, .. } =
+    let StoredTable::<serde::de::IgnoredAny> { format, .. } =
         serde_json::from_slice(&text).map_err(|error| unreadable(error.to_string()))?;
     if format > FORMAT {
         return Err(unreadable(format!("a later release wrote them, in format {format}")));
     }
-    let stored: Stored<Table> =
+    let stored: StoredTable<Table> =
         serde_json::from_slice(&text).map_err(|error| unreadable(error.to_string()))?;
     Ok(Some(stored.table))
 }
@@ -48,7 +48,7 @@ pub(super) fn store(directory: &Path, table: &Table) -> Result<(), Error> {
     let write = || -> io::Result<()> {
         skep_files::replace_private(
             &directory.join(NAME),
-            &serde_json::to_vec(&Stored { format: FORMAT, table })?,
+            &serde_json::to_vec(&StoredTable { format: FORMAT, table })?,
         )
     };
     write().map_err(Error::io(format!("storing the routes in {}", directory.display())))

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use http::{HeaderMap, HeaderValue, header};
 
-use super::visit::Visit;
+use super::visit::RequestContext;
 use crate::routing::{Balancer, MILLION, stable_hash};
 
 /// A million divided by the golden ratio. Its multiples spread evenly, so the share is met closely by any
@@ -26,7 +26,7 @@ pub(super) struct Affinity {
 }
 
 impl Affinity {
-    pub(super) fn of(visit: &Visit<'_>, pool: &Balancer, sticky: bool) -> Self {
+    pub(super) fn of(visit: &RequestContext<'_>, pool: &Balancer, sticky: bool) -> Self {
         let mut affinity = Self { secure: visit.is_secure(), ..Self::default() };
         let fields = &visit.request.fields;
         if sticky {
@@ -59,7 +59,7 @@ impl Affinity {
     }
 }
 
-fn draw(visit: &Visit<'_>, salt: &str) -> u64 {
+fn draw(visit: &RequestContext<'_>, salt: &str) -> u64 {
     match visit.forwarded.filter(|client| *client != visit.peer.address) {
         // A proxy's connection carries many clients.
         Some(client) => stable_hash(&format!("{salt}{client}")) % MILLION,

@@ -7,14 +7,14 @@ use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 
 use super::{Length, Response};
 
-pub(crate) struct Answer {
+pub(crate) struct LocalResponse {
     pub(super) status: StatusCode,
     body: Bytes,
     content_type: &'static str,
     field: Option<Box<(HeaderName, HeaderValue)>>,
 }
 
-impl Answer {
+impl LocalResponse {
     pub(crate) fn text(status: StatusCode, line: &str) -> Self {
         Self::exactly(status, format!("{line}\n").into())
     }

@@ -3,33 +3,33 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
-use crate::routing::{Member, Tally, Task};
+use crate::routing::{Member, RouteCounters, Task};
 
 /// While it exists, the task is not drained.
-pub(super) struct Claim<'a> {
+pub(super) struct InFlightRequest<'a> {
     pub(super) task: Arc<Task>,
     pub(super) port: u16,
     pub(super) version: u64,
     pub(super) token: u64,
-    tally: &'a Tally,
+    counters: &'a RouteCounters,
 }
 
-impl<'a> Claim<'a> {
-    pub(super) fn new(member: &Member, tally: &'a Tally) -> Self {
+impl<'a> InFlightRequest<'a> {
+    pub(super) fn new(member: &Member, counters: &'a RouteCounters) -> Self {
         member.task.open.fetch_add(1, Relaxed);
-        tally.change(Some(member.version), |counts| counts.open += 1);
+        counters.change(Some(member.version), |counts| counts.open += 1);
         Self {
             task: Arc::clone(&member.task),
             port: member.port,
             version: member.version,
             token: member.token,
-            tally,
+            counters,
         }
     }
 
     /// Counts that the request goes to another task.
     pub(super) fn pass_on(self) {
-        self.tally.change(Some(self.version), |counts| {
+        self.counters.change(Some(self.version), |counts| {
             counts.requests += 1;
             counts.passed_on += 1;
             counts.errors += 1;
@@ -38,13 +38,13 @@ impl<'a> Claim<'a> {
 
     /// Counts how a response ended whose head was counted as a success.
     pub(super) fn count_outcome(&self, status: u16) {
-        self.tally.change(Some(self.version), |counts| counts.add_outcome(status));
+        self.counters.change(Some(self.version), |counts| counts.add_outcome(status));
     }
 }
 
-impl Drop for Claim<'_> {
+impl Drop for InFlightRequest<'_> {
     fn drop(&mut self) {
-        self.tally.change(Some(self.version), |counts| counts.open = counts.open.saturating_sub(1));
+        self.counters.change(Some(self.version), |counts| counts.open = counts.open.saturating_sub(1));
         self.task.open.fetch_sub(1, Relaxed);
     }
 }

@@ -4,7 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use http::{HeaderMap, HeaderName, HeaderValue, Version, header};
 
-use super::{Answer, Broken, Peer, Request};
+use super::{Broken, LocalResponse, Peer, Request};
 use crate::routing::Routing;
 
 static FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
@@ -81,21 +81,21 @@ pub(super) fn take_authority(
     fields: &mut HeaderMap,
     named: Option<&str>,
     version: Version,
-) -> Result<HeaderValue, Answer> {
+) -> Result<HeaderValue, LocalResponse> {
     if fields.get_all(header::HOST).iter().nth(1).is_some() {
-        return Err(Answer::bad("the request has more than one Host"));
+        return Err(LocalResponse::bad("the request has more than one Host"));
     }
     match (named, fields.remove(header::HOST)) {
         (Some(named), Some(host))
             if version == Version::HTTP_2 && !host.as_bytes().eq_ignore_ascii_case(named.as_bytes()) =>
         {
-            Err(Answer::bad("Host and :authority differ"))
+            Err(LocalResponse::bad("Host and :authority differ"))
         }
         (Some(named), host) if host.is_some() || version != Version::HTTP_11 => {
-            HeaderValue::from_str(named).map_err(|_| Answer::bad("the host is not valid"))
+            HeaderValue::from_str(named).map_err(|_| LocalResponse::bad("the host is not valid"))
         }
         (None, Some(host)) => Ok(host),
-        _ => Err(Answer::bad("the request has no Host")),
+        _ => Err(LocalResponse::bad("the request has no Host")),
     }
 }
 

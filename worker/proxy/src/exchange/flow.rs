@@ -2,19 +2,19 @@
 
 use std::task::{Context, Poll, ready};
 
-use super::{Broken, Length, Piece, Side, fields};
+use super::{BodyChunk, Broken, Length, Side, fields};
 use crate::limits;
 
 /// Pieces that are remembered, however small they are.
 const PIECES_KEPT: usize = 64;
 
 pub(super) struct Flow {
-    state: State,
+    state: FlowState,
     has_body: bool,
     pub(super) bytes: u64,
     limit: u64,
     /// All pieces so far, as long as the body can be sent again.
-    kept: Option<Vec<Piece>>,
+    kept: Option<Vec<BodyChunk>>,
     /// How many pieces the sink has got.
     pushed: usize,
     /// Whether it waits for the source, and not for the sink.
@@ -24,7 +24,7 @@ pub(super) struct Flow {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum State {
+enum FlowState {
     Open,
     Flushing,
     Done,
@@ -41,7 +41,7 @@ pub(super) enum Fault {
 impl Flow {
     pub(super) fn new(length: Length) -> Self {
         let has_body = !length.is_empty();
-        let state = if has_body { State::Open } else { State::Flushing };
+        let state = if has_body { FlowState::Open } else { FlowState::Flushing };
         Self {
             state,
             has_body,
@@ -59,12 +59,12 @@ impl Flow {
     }
 
     pub(super) fn is_done(&self) -> bool {
-        self.state == State::Done
+        self.state == FlowState::Done
     }
 
     /// Starts again for another sink. Returns false if the body is not remembered.
     pub(super) fn rewind(&mut self) -> bool {
-        self.state = if self.has_body { State::Open } else { State::Flushing };
+        self.state = if self.has_body { FlowState::Open } else { FlowState::Flushing };
         self.pushed = 0;
         self.kept.is_some()
     }
@@ -84,15 +84,18 @@ impl Flow {
         self.starved = false;
         loop {
             let step = match self.state {
-                State::Done => return Poll::Ready(Ok(())),
-                State::Refused => return Poll::Ready(Err(Fault::Sink)),
-                State::Flushing => ready!(sink.poll_flush(context)).map(|()| State::Done),
-                State::Open => {
+                FlowState::Done => return Poll::Ready(Ok(())),
+                FlowState::Refused => return Poll::Ready(Err(Fault::Sink)),
+                FlowState::Flushing => ready!(sink.poll_flush(context)).map(|()| FlowState::Done),
+                FlowState::Open => {
                     match ready!(sink.poll_room(context)).map(|()| self.poll_next(context, source)) {
                         Ok(Poll::Ready(piece)) => {
                             let piece = piece?;
-                            let next =
-                                if matches!(piece, Piece::More(_)) { State::Open } else { State::Flushing };
+                            let next = if matches!(piece, BodyChunk::More(_)) {
+                                FlowState::Open
+                            } else {
+                                FlowState::Flushing
+                            };
                             self.pushed += 1;
                             sink.push(piece).map(|()| next)
                         }
@@ -108,18 +111,22 @@ impl Flow {
                     }
                 }
             };
-            self.state = step.unwrap_or(State::Refused);
+            self.state = step.unwrap_or(FlowState::Refused);
         }
     }
 
-    fn poll_next(&mut self, context: &mut Context<'_>, source: &mut dyn Side) -> Poll<Result<Piece, Fault>> {
+    fn poll_next(
+        &mut self,
+        context: &mut Context<'_>,
+        source: &mut dyn Side,
+    ) -> Poll<Result<BodyChunk, Fault>> {
         if let Some(piece) = self.kept.as_ref().and_then(|kept| kept.get(self.pushed)) {
             return Poll::Ready(Ok(piece.clone()));
         }
         let piece = ready!(source.poll_piece(context)).map_err(Fault::Source)?;
         match &piece {
-            Piece::More(bytes) | Piece::Last(bytes) => self.bytes += bytes.len() as u64,
-            Piece::Trailers(trailers) => self.grpc_failure = fields::grpc_failure(trailers),
+            BodyChunk::More(bytes) | BodyChunk::Last(bytes) => self.bytes += bytes.len() as u64,
+            BodyChunk::Trailers(trailers) => self.grpc_failure = fields::grpc_failure(trailers),
         }
         if self.bytes > self.limit {
             return Poll::Ready(Err(Fault::TooLarge));

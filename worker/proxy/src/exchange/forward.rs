@@ -6,13 +6,13 @@ use std::net::{IpAddr, SocketAddr};
 use http::{HeaderValue, StatusCode, header};
 
 use super::affinity::Affinity;
-use super::claim::Claim;
+use super::claim::InFlightRequest;
 use super::flow::Flow;
 use super::links::Link;
-use super::relay::Failure;
-use super::visit::{Stop, Visit};
-use super::{Answer, Broken, Length, Response, answer, fields};
-use crate::routing::{ReadyRoute, Wish};
+use super::relay::RelayError;
+use super::visit::{RequestContext, Stop};
+use super::{Broken, Length, LocalResponse, Response, answer, fields};
+use crate::routing::{ReadyRoute, TaskPreference};
 use crate::{Forward, limits};
 
 /// What lasts from one attempt of a request to the next.
@@ -30,19 +30,19 @@ pub(super) struct Attempts<'a> {
 }
 
 /// How an attempt fails.
-enum Miss {
+enum AttemptError {
     /// The connection was at fault, not the task.
     Stale,
     /// Another task may be tried. If there is none, this is the answer.
-    Task(Answer),
+    Task(LocalResponse),
     Stop(Stop),
 }
 
-impl Visit<'_> {
+impl RequestContext<'_> {
     pub(super) async fn forward(&mut self, route: &ReadyRoute, forward: &Forward) -> Result<(), Stop> {
         let limit = forward.max_body.unwrap_or(u64::MAX);
         if matches!(self.request.length, Length::Known(length) if length > limit) {
-            return Err(Answer::too_large().into());
+            return Err(LocalResponse::too_large().into());
         }
         let affinity = self.affinity(forward).ok_or_else(no_task)?;
         self.prepare(route, forward);
@@ -58,9 +58,9 @@ impl Visit<'_> {
             self.task = Some((claim.task.address, claim.version));
             match self.attempt(&mut attempts, &claim).await {
                 Ok(()) => return Ok(()),
-                Err(Miss::Stop(stop)) => break stop,
-                Err(Miss::Stale) if left == 0 => break closed().into(),
-                Err(Miss::Stale) => {
+                Err(AttemptError::Stop(stop)) => break stop,
+                Err(AttemptError::Stale) if left == 0 => break closed().into(),
+                Err(AttemptError::Stale) => {
                     attempts.fresh = true;
                     // The task may have left the table meanwhile.
                     if !self.peer.thread.routing.borrow().has_task(claim.task.address) {
@@ -70,8 +70,8 @@ impl Visit<'_> {
                         }
                     }
                 }
-                Err(Miss::Task(answer)) if left == 0 => break answer.into(),
-                Err(Miss::Task(answer)) => {
+                Err(AttemptError::Task(answer)) if left == 0 => break answer.into(),
+                Err(AttemptError::Task(answer)) => {
                     attempts.failed.push(claim.task.address);
                     match self.next_task(&attempts, || answer).await {
                         Ok(next) => std::mem::replace(&mut claim, next).pass_on(),
@@ -109,8 +109,8 @@ impl Visit<'_> {
     async fn next_task<'r>(
         &mut self,
         attempts: &Attempts<'r>,
-        otherwise: impl FnOnce() -> Answer,
-    ) -> Result<Claim<'r>, Stop> {
+        otherwise: impl FnOnce() -> LocalResponse,
+    ) -> Result<InFlightRequest<'r>, Stop> {
         if let Some(claim) = self.claim(attempts) {
             return Ok(claim);
         }
@@ -119,28 +119,39 @@ impl Visit<'_> {
     }
 
     /// Looks the pool up anew, since the table may have changed while the request waited.
-    fn claim<'r>(&self, attempts: &Attempts<'r>) -> Option<Claim<'r>> {
+    fn claim<'r>(&self, attempts: &Attempts<'r>) -> Option<InFlightRequest<'r>> {
         let Attempts { affinity, failed, .. } = attempts;
         let routing = self.peer.thread.routing.borrow();
-        let wish = Wish { canary: affinity.canary, sticky: affinity.sticky, failed };
-        Some(Claim::new(routing.pools.get(&attempts.forward.pool)?.choose(&wish)?, &attempts.route.tally))
+        let preference = TaskPreference { canary: affinity.canary, sticky: affinity.sticky, failed };
+        Some(InFlightRequest::new(
+            routing.pools.get(&attempts.forward.pool)?.choose(&preference)?,
+            &attempts.route.counters,
+        ))
     }
 
-    async fn attempt(&mut self, attempts: &mut Attempts<'_>, claim: &Claim<'_>) -> Result<(), Miss> {
+    async fn attempt(
+        &mut self,
+        attempts: &mut Attempts<'_>,
+        claim: &InFlightRequest<'_>,
+    ) -> Result<(), AttemptError> {
         let port = Some(attempts.forward.port).filter(|port| *port != 0).unwrap_or(claim.port);
         let task = SocketAddr::new(claim.task.address, port);
         let (mut link, reused) = self.link(attempts, task).await.map_err(|error| {
             claim.task.shun();
-            Miss::Task(unreachable(&error))
+            AttemptError::Task(unreachable(&error))
         })?;
         let head = match link.send(self.request) {
             Ok(()) => self.await_head(attempts, &mut link).await,
-            Err(Broken::Malformed) => Err(Failure::Stop(Answer::bad("the path is not valid").into())),
-            Err(broken) => Err(Failure::Task(broken)),
+            Err(Broken::Malformed) => {
+                Err(RelayError::Stop(LocalResponse::bad("the path is not valid").into()))
+            }
+            Err(broken) => Err(RelayError::Task(broken)),
         };
         let mut response = head.map_err(|failure| self.judge(attempts, failure, reused))?;
         self.finish_head(attempts, claim, &mut response);
-        self.relay(attempts, &mut link, response, claim).await.map_err(|_| Miss::Stop(Stop::Abort))?;
+        self.relay(attempts, &mut link, response, claim)
+            .await
+            .map_err(|_| AttemptError::Stop(Stop::Abort))?;
         let thread = &self.peer.thread;
         if attempts.upload.is_done() && thread.routing.borrow().has_task(task.ip()) {
             thread.links.give_back(task, link);
@@ -161,28 +172,33 @@ impl Visit<'_> {
     }
 
     /// Decides what follows a failure before the response (RFC 9110, 9.2.2).
-    fn judge(&self, attempts: &mut Attempts<'_>, failure: Failure, reused: bool) -> Miss {
+    fn judge(&self, attempts: &mut Attempts<'_>, failure: RelayError, reused: bool) -> AttemptError {
         let idempotent = self.request.method.is_idempotent();
         match failure {
-            Failure::Stop(stop) => Miss::Stop(stop),
-            Failure::Task(Broken::Malformed) => Miss::Stop(
-                Answer::text(StatusCode::BAD_GATEWAY, "the task's response is not valid HTTP").into(),
+            RelayError::Stop(stop) => AttemptError::Stop(stop),
+            RelayError::Task(Broken::Malformed) => AttemptError::Stop(
+                LocalResponse::text(StatusCode::BAD_GATEWAY, "the task's response is not valid HTTP").into(),
             ),
-            Failure::Task(broken) => {
+            RelayError::Task(broken) => {
                 let unprocessed = broken == Broken::Unprocessed;
                 if !(unprocessed || (idempotent && !attempts.harmed)) || !attempts.upload.rewind() {
-                    Miss::Stop(closed().into())
+                    AttemptError::Stop(closed().into())
                 } else if reused || (unprocessed && !attempts.fresh) {
-                    Miss::Stale
+                    AttemptError::Stale
                 } else {
                     attempts.harmed |= !unprocessed;
-                    Miss::Task(closed())
+                    AttemptError::Task(closed())
                 }
             }
         }
     }
 
-    fn finish_head(&mut self, attempts: &mut Attempts<'_>, claim: &Claim<'_>, response: &mut Response) {
+    fn finish_head(
+        &mut self,
+        attempts: &mut Attempts<'_>,
+        claim: &InFlightRequest<'_>,
+        response: &mut Response,
+    ) {
         self.count(attempts.route, response.status.as_u16());
         attempts.upload.forget();
         answer::add_date(&mut response.fields);
@@ -191,20 +207,22 @@ impl Visit<'_> {
     }
 }
 
-fn no_task() -> Answer {
-    Answer::text(StatusCode::SERVICE_UNAVAILABLE, "no task is ready").with(header::RETRY_AFTER, "1")
+fn no_task() -> LocalResponse {
+    LocalResponse::text(StatusCode::SERVICE_UNAVAILABLE, "no task is ready").with(header::RETRY_AFTER, "1")
 }
 
-fn closed() -> Answer {
-    Answer::text(StatusCode::BAD_GATEWAY, "the task closed the connection without a response")
+fn closed() -> LocalResponse {
+    LocalResponse::text(StatusCode::BAD_GATEWAY, "the task closed the connection without a response")
 }
 
-fn unreachable(error: &io::Error) -> Answer {
+fn unreachable(error: &io::Error) -> LocalResponse {
     match error.kind() {
         ErrorKind::ConnectionRefused => {
-            Answer::text(StatusCode::BAD_GATEWAY, "the task refused the connection")
+            LocalResponse::text(StatusCode::BAD_GATEWAY, "the task refused the connection")
         }
-        ErrorKind::TimedOut => Answer::text(StatusCode::GATEWAY_TIMEOUT, "connecting to the task timed out"),
-        _ => Answer::text(StatusCode::BAD_GATEWAY, &format!("the task cannot be reached: {error}")),
+        ErrorKind::TimedOut => {
+            LocalResponse::text(StatusCode::GATEWAY_TIMEOUT, "connecting to the task timed out")
+        }
+        _ => LocalResponse::text(StatusCode::BAD_GATEWAY, &format!("the task cannot be reached: {error}")),
     }
 }

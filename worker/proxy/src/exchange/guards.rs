@@ -4,48 +4,54 @@ use std::sync::Arc;
 
 use http::{HeaderValue, StatusCode, header};
 
-use super::visit::Visit;
-use super::{Answer, fields};
+use super::visit::RequestContext;
+use super::{LocalResponse, fields};
 use crate::routing::{Admission, ReadyRoute, Routing, path};
 
 /// RFC 8555, 8.3.
 const CHALLENGES: &str = "/.well-known/acme-challenge/";
 
-impl Visit<'_> {
-    pub(super) fn find_route(&self) -> Result<Arc<ReadyRoute>, Answer> {
+impl RequestContext<'_> {
+    pub(super) fn find_route(&self) -> Result<Arc<ReadyRoute>, LocalResponse> {
         let routing = self.peer.thread.routing.borrow();
         let (host, path) = (&self.request.host, self.request.path());
         if let Some(proof) = path.strip_prefix(CHALLENGES).and_then(|token| routing.challenges.get(token)) {
-            return Err(Answer::exactly(StatusCode::OK, proof.clone().into()));
+            return Err(LocalResponse::exactly(StatusCode::OK, proof.clone().into()));
         }
         let Some(route) = routing.route(host, path) else {
-            return Err(Answer::text(StatusCode::NOT_FOUND, &format!("no route for {host} with this path")));
+            return Err(LocalResponse::text(
+                StatusCode::NOT_FOUND,
+                &format!("no route for {host} with this path"),
+            ));
         };
         if self.peer.tls_name.is_some() && !route.tls {
-            return Err(Answer::text(StatusCode::NOT_FOUND, "this route is served on plain HTTP only"));
+            return Err(LocalResponse::text(
+                StatusCode::NOT_FOUND,
+                "this route is served on plain HTTP only",
+            ));
         }
         if self.is_misdirected(&routing) {
             let line = "this connection was opened for another host";
-            return Err(Answer::text(StatusCode::MISDIRECTED_REQUEST, line));
+            return Err(LocalResponse::text(StatusCode::MISDIRECTED_REQUEST, line));
         }
         let other = path::lenient(path).and_then(|lenient| routing.route(host, &lenient));
         if other.is_some_and(|other| other.is_guarded() && !Arc::ptr_eq(other, route)) {
-            return Err(Answer::bad("the path could be read as that of another route"));
+            return Err(LocalResponse::bad("the path could be read as that of another route"));
         }
         Ok(Arc::clone(route))
     }
 
-    pub(super) fn check_client(&self, route: &ReadyRoute) -> Result<(), Answer> {
+    pub(super) fn check_client(&self, route: &ReadyRoute) -> Result<(), LocalResponse> {
         if route.tls && !self.is_secure() {
             let base = match self.peer.thread.shared.https_port {
                 443 => format!("https://{}", self.request.host),
                 port => format!("https://{}:{port}", self.request.host),
             };
-            return Err(Answer::redirect(&base, self.request.target()));
+            return Err(LocalResponse::redirect(&base, self.request.target()));
         }
         let client = self.client_address();
         if !route.allow.is_empty() && !route.allow.iter().any(|range| range.contains(&client)) {
-            return Err(Answer::text(
+            return Err(LocalResponse::text(
                 StatusCode::FORBIDDEN,
                 &format!("the address {client} is not allowed here"),
             ));
@@ -53,19 +59,23 @@ impl Visit<'_> {
         Ok(())
     }
 
-    pub(super) async fn check_password(&self, route: &ReadyRoute) -> Result<(), Answer> {
+    pub(super) async fn check_password(&self, route: &ReadyRoute) -> Result<(), LocalResponse> {
         let Some(users) = &route.users else { return Ok(()) };
         match users.admit(self.request.fields.get(header::AUTHORIZATION).map(HeaderValue::as_bytes)).await {
             Admission::Admitted => Ok(()),
             Admission::Refused => {
                 let challenge = format!("Basic realm=\"{}\", charset=\"UTF-8\"", self.request.host);
-                let answer =
-                    Answer::text(StatusCode::UNAUTHORIZED, "a valid user name and password are needed");
+                let answer = LocalResponse::text(
+                    StatusCode::UNAUTHORIZED,
+                    "a valid user name and password are needed",
+                );
                 Err(answer.with(header::WWW_AUTHENTICATE, &challenge))
             }
             Admission::Busy => {
-                let answer =
-                    Answer::text(StatusCode::TOO_MANY_REQUESTS, "too many passwords wait to be checked");
+                let answer = LocalResponse::text(
+                    StatusCode::TOO_MANY_REQUESTS,
+                    "too many passwords wait to be checked",
+                );
                 Err(answer.with(header::RETRY_AFTER, "1"))
             }
         }

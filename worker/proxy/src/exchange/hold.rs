@@ -6,10 +6,10 @@ use http::{Method, StatusCode, header};
 use tokio::time::{Instant, sleep_until};
 
 use super::Response;
-use super::visit::{Stop, Visit};
+use super::visit::{RequestContext, Stop};
 use crate::{Forward, limits};
 
-impl Visit<'_> {
+impl RequestContext<'_> {
     /// Waits while the pool awaits a task, but no longer than the route would wait for a response.
     pub(super) async fn hold(&mut self, forward: &Forward) -> Result<(), Stop> {
         let thread = &self.peer.thread;

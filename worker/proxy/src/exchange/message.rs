@@ -3,7 +3,7 @@
 
 use http::{HeaderMap, HeaderValue, Method, StatusCode, Version, header};
 
-use super::{Answer, fields};
+use super::{LocalResponse, fields};
 use crate::limits;
 use crate::routing::path;
 
@@ -55,13 +55,13 @@ impl Request {
         target: &str,
         mut fields: HeaderMap,
         length: Length,
-    ) -> Result<Self, Answer> {
+    ) -> Result<Self, LocalResponse> {
         if method == Method::CONNECT {
-            return Err(Answer::text(StatusCode::METHOD_NOT_ALLOWED, "CONNECT is not supported"));
+            return Err(LocalResponse::text(StatusCode::METHOD_NOT_ALLOWED, "CONNECT is not supported"));
         }
         let authority = fields::take_authority(&mut fields, authority, version)?;
-        let host =
-            fields::host_name(authority.as_bytes()).ok_or_else(|| Answer::bad("the host is not valid"))?;
+        let host = fields::host_name(authority.as_bytes())
+            .ok_or_else(|| LocalResponse::bad("the host is not valid"))?;
         let (target, path_end) = normal_target(target)?;
         let upgrade = fields::upgrade(&fields).filter(|_| version == Version::HTTP_11 && length.is_empty());
         let takes_trailers = fields::lists(&fields, &header::TE, "trailers");
@@ -92,12 +92,13 @@ impl Request {
     }
 }
 
-fn normal_target(target: &str) -> Result<(String, usize), Answer> {
+fn normal_target(target: &str) -> Result<(String, usize), LocalResponse> {
     if target.len() > limits::TARGET_BYTES {
-        return Err(Answer::text(StatusCode::URI_TOO_LONG, "the path and query are too long"));
+        return Err(LocalResponse::text(StatusCode::URI_TOO_LONG, "the path and query are too long"));
     }
     let (path, query) = target.split_at(target.find('?').unwrap_or(target.len()));
     let clean = query.bytes().all(|byte| byte > b' ' && byte != 0x7f && byte != b'#');
-    let path = path::normal(path).filter(|_| clean).ok_or_else(|| Answer::bad("the path is not valid"))?;
+    let path =
+        path::normal(path).filter(|_| clean).ok_or_else(|| LocalResponse::bad("the path is not valid"))?;
     Ok(([&path, query].concat(), path.len()))
 }

@@ -15,9 +15,9 @@ mod relay;
 mod side;
 mod visit;
 
-pub(crate) use answer::Answer;
+pub(crate) use answer::LocalResponse;
 pub(crate) use links::Links;
 pub(crate) use message::{Length, Request, Response};
 pub(crate) use peer::Peer;
-pub(crate) use side::{Broken, Client, Piece, Side, Transport};
+pub(crate) use side::{BodyChunk, Broken, Client, Side, Transport};
 pub(crate) use visit::{refuse, serve};

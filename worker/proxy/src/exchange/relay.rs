@@ -7,56 +7,56 @@ use std::time::Duration;
 use http::StatusCode;
 use tokio::time::Instant;
 
-use super::claim::Claim;
+use super::claim::InFlightRequest;
 use super::flow::{Fault, Flow};
 use super::forward::Attempts;
 use super::links::Link;
-use super::visit::{Stop, Visit};
-use super::{Answer, Broken, Length, Response, fields};
+use super::visit::{RequestContext, Stop};
+use super::{Broken, Length, LocalResponse, Response, fields};
 use crate::limits;
 use crate::stats::CLIENT_LEFT;
 
 /// Stands for no limit.
 const YEAR: Duration = Duration::from_secs(365 * 24 * 3600);
 
-pub(super) enum Failure {
+pub(super) enum RelayError {
     Task(Broken),
     Stop(Stop),
 }
 
-impl Visit<'_> {
+impl RequestContext<'_> {
     /// Sends the request's body until the head of the response is there.
     pub(super) async fn await_head(
         &mut self,
         attempts: &mut Attempts<'_>,
         link: &mut Link,
-    ) -> Result<Response, Failure> {
+    ) -> Result<Response, RelayError> {
         let limit = attempts.forward.response_timeout.unwrap_or(limits::RESPONSE_TIME);
         let (mut informed, mut armed) = (0, false);
         poll_fn(|context| {
             let _ = self.poll_upload(context, &mut attempts.upload, link)?;
-            while let Poll::Ready(response) = link.poll_head(context).map_err(Failure::Task)? {
+            while let Poll::Ready(response) = link.poll_head(context).map_err(RelayError::Task)? {
                 if !response.status.is_informational() || response.status == StatusCode::SWITCHING_PROTOCOLS {
                     return Poll::Ready(Ok(response));
                 }
                 informed += 1;
                 if informed > limits::INFORMATIONAL {
-                    return Poll::Ready(Err(Failure::Task(Broken::Malformed)));
+                    return Poll::Ready(Err(RelayError::Task(Broken::Malformed)));
                 }
                 self.client.inform(response);
             }
             let unwritable =
                 informed > 0 && matches!(self.client.side().poll_flush(context), Poll::Ready(Err(_)));
             if unwritable || (!attempts.upload.starved && self.client.poll_gone(context).is_ready()) {
-                return Poll::Ready(Err(Failure::Stop(Stop::Abort)));
+                return Poll::Ready(Err(RelayError::Stop(Stop::Abort)));
             }
             self.poll_silence(context, &mut armed, limit).map(|()| {
                 let answer = if attempts.upload.starved {
-                    Answer::text(StatusCode::REQUEST_TIMEOUT, "the request's body timed out")
+                    LocalResponse::text(StatusCode::REQUEST_TIMEOUT, "the request's body timed out")
                 } else {
-                    Answer::text(StatusCode::GATEWAY_TIMEOUT, "the task's response timed out")
+                    LocalResponse::text(StatusCode::GATEWAY_TIMEOUT, "the task's response timed out")
                 };
-                Err(Failure::Stop(answer.into()))
+                Err(RelayError::Stop(answer.into()))
             })
         })
         .await
@@ -68,8 +68,8 @@ impl Visit<'_> {
         attempts: &mut Attempts<'_>,
         link: &mut Link,
         response: Response,
-        claim: &Claim<'_>,
-    ) -> Result<(), Failure> {
+        claim: &InFlightRequest<'_>,
+    ) -> Result<(), RelayError> {
         let tunnel = response.status == StatusCode::SWITCHING_PROTOCOLS;
         if tunnel {
             attempts.upload = Flow::new(Length::Unknown);
@@ -78,42 +78,42 @@ impl Visit<'_> {
         download.grpc_failure = fields::grpc_failure(&response.fields);
         let began_well = !tunnel && response.status.as_u16() < 400;
         let is_endless = self.is_endless(&response);
-        self.client.respond(response).map_err(|_| Failure::Stop(Stop::Abort))?;
+        self.client.respond(response).map_err(|_| RelayError::Stop(Stop::Abort))?;
         let idle = attempts.forward.idle_timeout.unwrap_or(YEAR);
         let mut armed = false;
         let mut cut = is_endless.then(|| Box::pin(claim.task.superseded.notified()));
         let relay = poll_fn(|context| {
             if cut.as_mut().is_some_and(|cut| cut.as_mut().poll(context).is_ready()) {
-                return Poll::Ready(Err(Failure::Stop(Stop::Abort)));
+                return Poll::Ready(Err(RelayError::Stop(Stop::Abort)));
             }
             let uploaded = self.poll_upload(context, &mut attempts.upload, link)?.is_ready();
             let downloaded = match download.poll(context, link.side(), self.client.side()) {
                 Poll::Ready(Err(Fault::Source(broken))) => {
                     // The client gets what came, and sees that it is not all.
                     let _ = self.client.side().poll_flush(context);
-                    return Poll::Ready(Err(Failure::Task(broken)));
+                    return Poll::Ready(Err(RelayError::Task(broken)));
                 }
-                Poll::Ready(Err(_)) => return Poll::Ready(Err(Failure::Stop(Stop::Abort))),
+                Poll::Ready(Err(_)) => return Poll::Ready(Err(RelayError::Stop(Stop::Abort))),
                 other => other.is_ready(),
             };
             if downloaded && (uploaded || !tunnel) {
                 return Poll::Ready(Ok(()));
             }
             if !attempts.upload.starved && !tunnel && self.client.poll_gone(context).is_ready() {
-                return Poll::Ready(Err(Failure::Stop(Stop::Abort)));
+                return Poll::Ready(Err(RelayError::Stop(Stop::Abort)));
             }
             let limit = match (tunnel && (uploaded || downloaded), download.starved) {
                 (true, _) => limits::HALF_CLOSED.min(idle),
                 (false, true) => idle,
                 (false, false) => limits::CLIENT_SILENCE,
             };
-            self.poll_silence(context, &mut armed, limit).map(|()| Err(Failure::Stop(Stop::Abort)))
+            self.poll_silence(context, &mut armed, limit).map(|()| Err(RelayError::Stop(Stop::Abort)))
         });
         let outcome = relay.await;
         self.sent_bytes = download.bytes;
         let failure = match outcome {
-            Err(Failure::Task(_)) => Some(StatusCode::BAD_GATEWAY.as_u16()),
-            Err(Failure::Stop(Stop::Abort)) if !is_endless => download.grpc_failure.or(Some(CLIENT_LEFT)),
+            Err(RelayError::Task(_)) => Some(StatusCode::BAD_GATEWAY.as_u16()),
+            Err(RelayError::Stop(Stop::Abort)) if !is_endless => download.grpc_failure.or(Some(CLIENT_LEFT)),
             _ => download.grpc_failure,
         };
         if let Some(status) = failure.filter(|_| began_well) {
@@ -128,14 +128,14 @@ impl Visit<'_> {
         context: &mut Context<'_>,
         upload: &mut Flow,
         link: &mut Link,
-    ) -> Poll<Result<(), Failure>> {
+    ) -> Poll<Result<(), RelayError>> {
         upload.poll(context, self.client.side(), link.side()).map(|outcome| match outcome {
             Ok(()) | Err(Fault::Sink) => Ok(()),
-            Err(Fault::TooLarge) => Err(Failure::Stop(Answer::too_large().into())),
+            Err(Fault::TooLarge) => Err(RelayError::Stop(LocalResponse::too_large().into())),
             Err(Fault::Source(Broken::Malformed)) => {
-                Err(Failure::Stop(Answer::bad("the body is malformed").into()))
+                Err(RelayError::Stop(LocalResponse::bad("the body is malformed").into()))
             }
-            Err(Fault::Source(_)) => Err(Failure::Stop(Stop::Abort)),
+            Err(Fault::Source(_)) => Err(RelayError::Stop(Stop::Abort)),
         })
     }
 

@@ -12,7 +12,7 @@ use super::Response;
 
 /// A part of a body.
 #[derive(Clone)]
-pub(crate) enum Piece {
+pub(crate) enum BodyChunk {
     More(Bytes),
     /// It may be empty.
     Last(Bytes),
@@ -30,10 +30,10 @@ pub(crate) enum Broken {
 
 /// A client or a task, as the source of one body and the sink of the other.
 pub(crate) trait Side {
-    fn poll_piece(&mut self, context: &mut Context<'_>) -> Poll<Result<Piece, Broken>>;
+    fn poll_piece(&mut self, context: &mut Context<'_>) -> Poll<Result<BodyChunk, Broken>>;
     /// Must be ready before each `push`.
     fn poll_room(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Broken>>;
-    fn push(&mut self, piece: Piece) -> Result<(), Broken>;
+    fn push(&mut self, piece: BodyChunk) -> Result<(), Broken>;
     fn poll_flush(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Broken>>;
 }
 

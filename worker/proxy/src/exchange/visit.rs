@@ -10,13 +10,13 @@ use std::task::Poll;
 use http::{Method, StatusCode, Version, header};
 use tokio::time::{Instant, Sleep};
 
-use super::{Answer, Broken, Client, Peer, Piece, Request, fields};
+use super::{BodyChunk, Broken, Client, LocalResponse, Peer, Request, fields};
 use crate::limits;
 use crate::process::Line;
-use crate::routing::{Deed, ReadyRoute};
+use crate::routing::{ReadyRoute, RouteAction};
 use crate::stats::CLIENT_LEFT;
 
-pub(super) struct Visit<'a> {
+pub(super) struct RequestContext<'a> {
     pub(super) peer: &'a Peer,
     pub(super) client: &'a mut dyn Client,
     pub(super) timer: Pin<&'a mut Sleep>,
@@ -33,13 +33,13 @@ pub(super) struct Visit<'a> {
 
 /// Why a request does not end with a task's response.
 pub(super) enum Stop {
-    Answer(Answer),
+    Answer(LocalResponse),
     /// The client has left, or has a part of a response. Its connection or stream must be aborted.
     Abort,
 }
 
-impl From<Answer> for Stop {
-    fn from(answer: Answer) -> Self {
+impl From<LocalResponse> for Stop {
+    fn from(answer: LocalResponse) -> Self {
         Self::Answer(answer)
     }
 }
@@ -58,8 +58,17 @@ pub(crate) async fn serve(
             .then(|| fields::forwarded_client(&request.fields, peer.address, &routing))
     };
     let began = Instant::now();
-    let mut visit =
-        Visit { peer, client, timer, request, forwarded, began, status: None, task: None, sent_bytes: 0 };
+    let mut visit = RequestContext {
+        peer,
+        client,
+        timer,
+        request,
+        forwarded,
+        began,
+        status: None,
+        task: None,
+        sent_bytes: 0,
+    };
     let route = match visit.find_route() {
         Ok(route) => route,
         Err(answer) => return visit.answer(answer, None).await,
@@ -79,14 +88,14 @@ pub(crate) async fn serve(
 pub(crate) async fn refuse(
     peer: &Peer,
     client: &mut dyn Client,
-    answer: Answer,
+    answer: LocalResponse,
     timer: Pin<&mut Sleep>,
 ) -> Result<(), Broken> {
     peer.thread.shared.unrouted.fetch_add(1, Relaxed);
     send(client, answer.into_parts(false), timer).await
 }
 
-impl Visit<'_> {
+impl RequestContext<'_> {
     pub(super) fn client_address(&self) -> IpAddr {
         self.forwarded.unwrap_or(self.peer.address)
     }
@@ -95,7 +104,7 @@ impl Visit<'_> {
     pub(super) fn count(&mut self, route: &ReadyRoute, status: u16) {
         if self.status.is_none() {
             self.status = Some(status);
-            route.tally.answered(self.task.map(|(_, version)| version), status, self.began.elapsed());
+            route.counters.answered(self.task.map(|(_, version)| version), status, self.began.elapsed());
         }
     }
 
@@ -109,20 +118,24 @@ impl Visit<'_> {
             Box::pin(self.check_password(route)).await?;
         }
         let unavailable = StatusCode::SERVICE_UNAVAILABLE;
-        let answer = match &route.deed {
-            Deed::Forward(forward) => return self.forward(route, forward).await,
-            Deed::Redirect { url, strip_prefix } => {
+        let answer = match &route.action {
+            RouteAction::Forward(forward) => return self.forward(route, forward).await,
+            RouteAction::Redirect { url, strip_prefix } => {
                 self.request.stripped = if *strip_prefix { route.prefix.len() } else { 0 };
-                return Err(Answer::redirect(url, self.request.target()).into());
+                return Err(LocalResponse::redirect(url, self.request.target()).into());
             }
-            Deed::Maintenance(Some(html)) => Answer::html(unavailable, html.clone()),
-            Deed::Maintenance(None) => Answer::text(unavailable, "this site is down for maintenance"),
-            Deed::Invalid => Answer::text(unavailable, "the settings of this route are not valid"),
+            RouteAction::Maintenance(Some(html)) => LocalResponse::html(unavailable, html.clone()),
+            RouteAction::Maintenance(None) => {
+                LocalResponse::text(unavailable, "this site is down for maintenance")
+            }
+            RouteAction::Invalid => {
+                LocalResponse::text(unavailable, "the settings of this route are not valid")
+            }
         };
         Err(answer.with(header::CACHE_CONTROL, "no-store").into())
     }
 
-    async fn answer(&mut self, answer: Answer, route: Option<&ReadyRoute>) -> Result<(), Broken> {
+    async fn answer(&mut self, answer: LocalResponse, route: Option<&ReadyRoute>) -> Result<(), Broken> {
         let (mut response, body) = answer.into_parts(self.request.method == Method::HEAD);
         if let Some(route) = route {
             self.count(route, response.status.as_u16());
@@ -167,7 +180,7 @@ async fn send(
     let has_body = !response.length.is_empty();
     client.respond(response)?;
     if has_body {
-        client.side().push(Piece::Last(body))?;
+        client.side().push(BodyChunk::Last(body))?;
     }
     timer.as_mut().reset(Instant::now() + limits::CLIENT_SILENCE);
     poll_fn(|context| match client.side().poll_flush(context) {

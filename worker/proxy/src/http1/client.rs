@@ -15,8 +15,10 @@ use tokio::time::{Instant, Sleep};
 
 use super::decoder::Decoder;
 use super::head;
-use super::wire::{Encoder, Wire};
-use crate::exchange::{self, Answer, Broken, Client, Length, Peer, Request, Response, Side, Transport};
+use super::wire::{Encoder, Http1Connection};
+use crate::exchange::{
+    self, Broken, Client, Length, LocalResponse, Peer, Request, Response, Side, Transport,
+};
 use crate::process::Phase;
 use crate::{http2, limits};
 
@@ -25,7 +27,7 @@ const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\n";
 
 struct FromClient<'a> {
     peer: &'a Peer,
-    wire: Wire,
+    wire: Http1Connection,
     is_1_1: bool,
     /// The client has said that this request is its last.
     leaves: bool,
@@ -34,8 +36,13 @@ struct FromClient<'a> {
 }
 
 pub(crate) async fn serve(peer: Rc<Peer>, transport: Box<dyn Transport>) {
-    let mut client =
-        FromClient { peer: &peer, wire: Wire::new(transport), is_1_1: true, leaves: false, closes: false };
+    let mut client = FromClient {
+        peer: &peer,
+        wire: Http1Connection::new(transport),
+        is_1_1: true,
+        leaves: false,
+        closes: false,
+    };
     let mut timer = pin!(tokio::time::sleep(limits::HEAD_TIME));
     let mut closed = pin!(peer.thread.reaches(Phase::Closed));
     let mut patience = limits::HEAD_TIME;
@@ -71,7 +78,7 @@ impl FromClient<'_> {
         mut timer: Pin<&mut Sleep>,
         mut closed: Pin<&mut impl Future<Output = ()>>,
         patience: Duration,
-    ) -> Option<Result<Bytes, Answer>> {
+    ) -> Option<Result<Bytes, LocalResponse>> {
         timer.as_mut().reset(Instant::now() + patience);
         let (mut searched, mut begun) = (0, false);
         poll_fn(|context| {
@@ -96,8 +103,12 @@ impl FromClient<'_> {
                     Poll::Pending if closed.as_mut().poll(context).is_ready() => return Poll::Ready(None),
                     Poll::Pending => {
                         ready!(timer.as_mut().poll(context));
-                        let late =
-                            || Err(Answer::text(StatusCode::REQUEST_TIMEOUT, "the request's head timed out"));
+                        let late = || {
+                            Err(LocalResponse::text(
+                                StatusCode::REQUEST_TIMEOUT,
+                                "the request's head timed out",
+                            ))
+                        };
                         return Poll::Ready(begun.then(late));
                     }
                 }
@@ -106,7 +117,7 @@ impl FromClient<'_> {
         .await
     }
 
-    fn parse(&mut self, text: &Bytes) -> Result<Request, Answer> {
+    fn parse(&mut self, text: &Bytes) -> Result<Request, LocalResponse> {
         let mut room = [const { MaybeUninit::uninit() }; limits::FIELDS];
         let mut parsed = httparse::Request::new(&mut []);
         match parsed.parse_with_uninit_headers(text, &mut room) {
@@ -120,7 +131,7 @@ impl FromClient<'_> {
         self.is_1_1 = parsed.version == Some(1);
         self.leaves = !head::keeps_alive(&fields, self.is_1_1);
         let length;
-        (length, self.wire.decoder) = head::framing(&mut fields, self.is_1_1).map_err(Answer::bad)?;
+        (length, self.wire.decoder) = head::framing(&mut fields, self.is_1_1).map_err(LocalResponse::bad)?;
         let line = (method, if self.is_1_1 { Version::HTTP_11 } else { Version::HTTP_10 });
         let absolute = target.strip_prefix("http://").or_else(|| target.strip_prefix("https://"));
         let Some(rest) = absolute else { return Request::new(line, None, target, fields, length) };
@@ -202,12 +213,12 @@ impl Client for FromClient<'_> {
     }
 }
 
-fn malformed() -> Answer {
-    Answer::bad("the request is not valid HTTP")
+fn malformed() -> LocalResponse {
+    LocalResponse::bad("the request is not valid HTTP")
 }
 
-fn too_large() -> Answer {
-    Answer::text(
+fn too_large() -> LocalResponse {
+    LocalResponse::text(
         StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE,
         "the request's headers are too large or too many",
     )

@@ -3,7 +3,7 @@
 use bytes::{Buf, Bytes, BytesMut};
 
 use super::head;
-use crate::exchange::{Broken, Piece, fields};
+use crate::exchange::{BodyChunk, Broken, fields};
 use crate::limits;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,19 +25,19 @@ impl Decoder {
     }
 
     /// Returns `None` if it needs more input.
-    pub(super) fn next(&mut self, input: &mut BytesMut) -> Result<Option<Piece>, Broken> {
+    pub(super) fn next(&mut self, input: &mut BytesMut) -> Result<Option<BodyChunk>, Broken> {
         loop {
             match *self {
-                Self::Done => return Ok(Some(Piece::Last(Bytes::new()))),
+                Self::Done => return Ok(Some(BodyChunk::Last(Bytes::new()))),
                 _ if input.is_empty() => return Ok(None),
-                Self::UntilClose => return Ok(Some(Piece::More(take(input, u64::MAX)))),
+                Self::UntilClose => return Ok(Some(BodyChunk::More(take(input, u64::MAX)))),
                 Self::Counted(left) => {
                     let bytes = take(input, left);
                     *self = Self::counted(left - bytes.len() as u64);
                     return Ok(Some(if *self == Self::Done {
-                        Piece::Last(bytes)
+                        BodyChunk::Last(bytes)
                     } else {
-                        Piece::More(bytes)
+                        BodyChunk::More(bytes)
                     }));
                 }
                 Self::ChunkSize => match chunk_size(input)? {
@@ -49,7 +49,7 @@ impl Decoder {
                     let bytes = take(input, left);
                     let left = left - bytes.len() as u64;
                     *self = if left == 0 { Self::ChunkEnd } else { Self::Chunk(left) };
-                    return Ok(Some(Piece::More(bytes)));
+                    return Ok(Some(BodyChunk::More(bytes)));
                 }
                 Self::ChunkEnd | Self::Trailers(_) if input.starts_with(b"\r\n") => {
                     input.advance(2);
@@ -62,7 +62,7 @@ impl Decoder {
         }
     }
 
-    fn trailers(&mut self, input: &mut BytesMut, mut searched: usize) -> Result<Option<Piece>, Broken> {
+    fn trailers(&mut self, input: &mut BytesMut, mut searched: usize) -> Result<Option<BodyChunk>, Broken> {
         if input.starts_with(b"\n") {
             return Err(Broken::Malformed);
         }
@@ -78,7 +78,7 @@ impl Decoder {
             head::fields(&text, parsed).filter(|_| text.ends_with(b"\r\n\r\n")).ok_or(Broken::Malformed)?;
         fields::clean_trailers(&mut trailers);
         *self = Self::Done;
-        Ok(Some(Piece::Trailers(Box::new(trailers))))
+        Ok(Some(BodyChunk::Trailers(Box::new(trailers))))
     }
 }
 

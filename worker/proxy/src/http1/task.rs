@@ -8,12 +8,12 @@ use http::{Method, StatusCode, header};
 
 use super::decoder::Decoder;
 use super::head;
-use super::wire::{Encoder, Wire};
+use super::wire::{Encoder, Http1Connection};
 use crate::exchange::{Broken, Length, Request, Response, Transport, fields};
 use crate::limits;
 
 pub(crate) struct ToTask {
-    pub(crate) wire: Wire,
+    pub(crate) wire: Http1Connection,
     searched: usize,
     head_only: bool,
     wants_upgrade: bool,
@@ -23,7 +23,7 @@ pub(crate) struct ToTask {
 impl ToTask {
     pub(crate) fn new(transport: Box<dyn Transport>) -> Self {
         Self {
-            wire: Wire::new(transport),
+            wire: Http1Connection::new(transport),
             searched: 0,
             head_only: false,
             wants_upgrade: false,

@@ -10,7 +10,7 @@ use tokio::io::{AsyncReadExt, AsyncWrite};
 
 use super::decoder::Decoder;
 use super::head;
-use crate::exchange::{Broken, Piece, Side, Transport};
+use crate::exchange::{BodyChunk, Broken, Side, Transport};
 use crate::limits;
 
 /// Up to this size, bytes are copied, so that they hold no large buffer and are written together.
@@ -21,7 +21,7 @@ thread_local! {
     static SCRATCH: RefCell<BytesMut> = RefCell::default();
 }
 
-pub(crate) struct Wire {
+pub(crate) struct Http1Connection {
     pub(super) transport: Box<dyn Transport>,
     pub(super) input: BytesMut,
     pub(super) decoder: Decoder,
@@ -43,7 +43,7 @@ pub(super) enum Encoder {
     UntilClose,
 }
 
-impl Wire {
+impl Http1Connection {
     pub(super) fn new(transport: Box<dyn Transport>) -> Self {
         Self {
             transport,
@@ -116,8 +116,8 @@ impl Wire {
     }
 }
 
-impl Side for Wire {
-    fn poll_piece(&mut self, context: &mut Context<'_>) -> Poll<Result<Piece, Broken>> {
+impl Side for Http1Connection {
+    fn poll_piece(&mut self, context: &mut Context<'_>) -> Poll<Result<BodyChunk, Broken>> {
         loop {
             if let Some(piece) = self.decoder.next(&mut self.input)? {
                 return Poll::Ready(Ok(piece));
@@ -138,17 +138,17 @@ impl Side for Wire {
         Poll::Ready(Ok(()))
     }
 
-    fn push(&mut self, piece: Piece) -> Result<(), Broken> {
+    fn push(&mut self, piece: BodyChunk) -> Result<(), Broken> {
         match piece {
-            Piece::More(bytes) => self.queue(bytes, false),
-            Piece::Last(bytes) => self.queue(bytes, true),
-            Piece::Trailers(trailers) if self.encoder == Encoder::Chunked => {
+            BodyChunk::More(bytes) => self.queue(bytes, false),
+            BodyChunk::Last(bytes) => self.queue(bytes, true),
+            BodyChunk::Trailers(trailers) if self.encoder == Encoder::Chunked => {
                 self.output.extend_from_slice(b"0\r\n");
                 head::write_fields(&mut self.output, &trailers);
                 self.output.extend_from_slice(b"\r\n");
                 Ok(())
             }
-            Piece::Trailers(_) => self.queue(Bytes::new(), true),
+            BodyChunk::Trailers(_) => self.queue(Bytes::new(), true),
         }
     }
 

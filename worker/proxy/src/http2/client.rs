@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::cork::Cork;
 use super::stream::{self, Stream, broken};
 use crate::exchange::{
-    self, Answer, Broken, Client, Peer, Piece, Request, Response, Side, Transport, fields,
+    self, BodyChunk, Broken, Client, LocalResponse, Peer, Request, Response, Side, Transport, fields,
 };
 use crate::limits;
 use crate::process::Phase;
@@ -142,7 +142,9 @@ fn start(
         } else if client.stream.incoming.as_ref().is_some_and(|body| !body.is_end_stream()) {
             // A reset after a whole response is allowed (RFC 9113, 8.1), but curl before 8 then drops the response.
             let rest = async {
-                while let Ok(Piece::More(_)) = poll_fn(|context| client.stream.poll_piece(context)).await {}
+                while let Ok(BodyChunk::More(_)) = poll_fn(|context| client.stream.poll_piece(context)).await
+                {
+                }
             };
             let _ = tokio::time::timeout(limits::LINGER, rest).await;
         }
@@ -165,10 +167,10 @@ impl Activity {
 }
 
 impl FromClient {
-    fn read(&mut self, request: http::Request<RecvStream>) -> Result<Request, Answer> {
+    fn read(&mut self, request: http::Request<RecvStream>) -> Result<Request, LocalResponse> {
         let (mut head, body) = request.into_parts();
         let length = stream::take_length(&mut head.headers, self.stream.incoming.insert(body));
-        let length = length.map_err(|_| Answer::bad("Content-Length does not fit the body"))?;
+        let length = length.map_err(|_| LocalResponse::bad("Content-Length does not fit the body"))?;
         // RFC 9113, 8.2.3.
         fields::join(&mut head.headers, &header::COOKIE, b"; ");
         let authority = head.uri.authority().map(|authority| authority.as_str());

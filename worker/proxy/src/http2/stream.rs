@@ -6,7 +6,7 @@ use bytes::Bytes;
 use h2::{Reason, RecvStream, SendStream};
 use http::{HeaderMap, header};
 
-use crate::exchange::{Broken, Length, Piece, Side, fields};
+use crate::exchange::{BodyChunk, Broken, Length, Side, fields};
 
 /// Each half is there once its head has passed.
 #[derive(Default)]
@@ -18,22 +18,22 @@ pub(crate) struct Stream {
 }
 
 impl Side for Stream {
-    fn poll_piece(&mut self, context: &mut Context<'_>) -> Poll<Result<Piece, Broken>> {
+    fn poll_piece(&mut self, context: &mut Context<'_>) -> Poll<Result<BodyChunk, Broken>> {
         let incoming = self.incoming.as_mut().ok_or(Broken::Closed)?;
         if let Some(bytes) = ready!(incoming.poll_data(context)).transpose().map_err(broken)? {
             let _ = incoming.flow_control().release_capacity(bytes.len());
             return Poll::Ready(Ok(if incoming.is_end_stream() {
-                Piece::Last(bytes)
+                BodyChunk::Last(bytes)
             } else {
-                Piece::More(bytes)
+                BodyChunk::More(bytes)
             }));
         }
         Poll::Ready(Ok(match ready!(incoming.poll_trailers(context)).map_err(broken)? {
             Some(mut trailers) => {
                 fields::clean_trailers(&mut trailers);
-                Piece::Trailers(Box::new(trailers))
+                BodyChunk::Trailers(Box::new(trailers))
             }
-            None => Piece::Last(Bytes::new()),
+            None => BodyChunk::Last(Bytes::new()),
         }))
     }
 
@@ -50,14 +50,14 @@ impl Side for Stream {
         Poll::Ready(Ok(()))
     }
 
-    fn push(&mut self, piece: Piece) -> Result<(), Broken> {
+    fn push(&mut self, piece: BodyChunk) -> Result<(), Broken> {
         let outgoing = self.outgoing.as_mut().ok_or(Broken::Closed)?;
         self.pushed = true;
         let sent = match piece {
-            Piece::More(bytes) if bytes.is_empty() => Ok(()),
-            Piece::More(bytes) => outgoing.send_data(bytes, false),
-            Piece::Last(bytes) => outgoing.send_data(bytes, true),
-            Piece::Trailers(trailers) => outgoing.send_trailers(*trailers),
+            BodyChunk::More(bytes) if bytes.is_empty() => Ok(()),
+            BodyChunk::More(bytes) => outgoing.send_data(bytes, false),
+            BodyChunk::Last(bytes) => outgoing.send_data(bytes, true),
+            BodyChunk::Trailers(trailers) => outgoing.send_trailers(*trailers),
         };
         sent.map_err(broken)
     }

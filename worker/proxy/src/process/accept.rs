@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use super::Thread;
-use super::census::Seat;
+use super::limiter::ConnectionPermit;
 use super::thread::{Mailbox, Message};
 
 /// The pause after a failure, such as a lack of files.
@@ -22,8 +22,8 @@ pub(super) struct Accepted {
     pub(super) stream: TcpStream,
     pub(super) address: IpAddr,
     pub(super) tls: bool,
-    /// Its places in the census and in its thread's load.
-    pub(super) places: (Seat, Arc<()>),
+    /// Its places in the limiter and in its thread's load.
+    pub(super) places: (ConnectionPermit, Arc<()>),
 }
 
 pub(super) async fn accept(thread: Rc<Thread>, listener: TcpListener, tls: bool, threads: Vec<Mailbox>) {
@@ -43,8 +43,8 @@ pub(super) async fn accept(thread: Rc<Thread>, listener: TcpListener, tls: bool,
         let address = from.ip().to_canonical();
         let trusted = thread.routing.borrow().trusts(address);
         let idlest = threads.iter().min_by_key(|thread| Arc::strong_count(&thread.load));
-        if let Some((seat, idlest)) = thread.shared.census.admit(address, trusted).zip(idlest) {
-            let places = (seat, Arc::clone(&idlest.load));
+        if let Some((permit, idlest)) = thread.shared.limiter.admit(address, trusted).zip(idlest) {
+            let places = (permit, Arc::clone(&idlest.load));
             idlest.send(Message::Connection(Accepted { stream, address, tls, places }));
         } else {
             thread.shared.refused_connections.fetch_add(1, Relaxed);

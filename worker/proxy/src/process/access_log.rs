@@ -17,12 +17,12 @@ const LAST_WRITE: Duration = Duration::from_secs(2);
 
 #[derive(Default)]
 pub(crate) struct AccessLog {
-    waiting: Mutex<Waiting>,
+    waiting: Mutex<PendingLines>,
     changed: Condvar,
 }
 
 #[derive(Default)]
-struct Waiting {
+struct PendingLines {
     text: Vec<u8>,
     writing: bool,
     dropped: u64,
@@ -74,7 +74,7 @@ impl AccessLog {
     }
 
     pub(super) fn wait_until_written(&self) {
-        let busy = |waiting: &mut Waiting| waiting.writing || !waiting.text.is_empty();
+        let busy = |waiting: &mut PendingLines| waiting.writing || !waiting.text.is_empty();
         self.changed.wait_while_for(&mut self.waiting.lock(), busy, LAST_WRITE);
     }
 

@@ -5,8 +5,8 @@
 
 mod accept;
 mod access_log;
-mod census;
 mod connection;
+mod limiter;
 mod orders;
 mod shared;
 mod start;
@@ -15,6 +15,6 @@ mod thread;
 mod tls;
 
 pub(crate) use access_log::Line;
-pub(crate) use shared::Shared;
+pub(crate) use shared::ProcessState;
 pub use start::run;
 pub(crate) use thread::{Phase, Thread};

@@ -12,7 +12,7 @@ use rustix::event::{PollFd, PollFlags, Timespec};
 use rustix::process::Uid;
 
 use super::thread::{Mailbox, Message, Receipt};
-use super::{Phase, Shared, system};
+use super::{Phase, ProcessState, system};
 use crate::control::{Identity, Order, Reply, channel};
 use crate::routing::Compiler;
 use crate::{Problem, Stats, Table};
@@ -28,7 +28,7 @@ pub(super) struct Orders {
     pub(super) identity: Identity,
     /// The user who started the process. Nobody else is obeyed.
     pub(super) owner: Uid,
-    pub(super) shared: Arc<Shared>,
+    pub(super) shared: Arc<ProcessState>,
     pub(super) compiler: Compiler,
     pub(super) threads: Vec<Mailbox>,
     /// For a successor. `None` once the process is retired.
@@ -40,7 +40,7 @@ impl Orders {
     /// Returns when the process is to end.
     pub(super) fn follow(mut self, control: &UnixListener) {
         let mut trimmed = Instant::now();
-        while self.listeners.is_some() || self.shared.census.connections() > 0 {
+        while self.listeners.is_some() || self.shared.limiter.connections() > 0 {
             let pause = if self.listeners.is_some() { TRIM_EVERY } else { LOOK_EVERY };
             let pause = Timespec::try_from(pause).ok();
             if rustix::event::poll(&mut [PollFd::new(control, PollFlags::IN)], pause.as_ref()) == Ok(1) {
@@ -140,7 +140,7 @@ impl Orders {
     fn stats(&self) -> Stats {
         Stats {
             routes: self.compiler.stats(),
-            connections: self.shared.census.connections() as u64,
+            connections: self.shared.limiter.connections() as u64,
             refused_connections: self.shared.refused_connections.load(Relaxed),
             failed_handshakes: self.shared.failed_handshakes.load(Relaxed),
             unrouted: self.shared.unrouted.load(Relaxed),

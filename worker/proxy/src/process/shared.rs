@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use super::access_log::AccessLog;
-use super::census::Census;
+use super::limiter::ConnectionLimiter;
 
-pub(crate) struct Shared {
+pub(crate) struct ProcessState {
     pub(crate) https_port: u16,
-    pub(super) census: Arc<Census>,
+    pub(super) limiter: Arc<ConnectionLimiter>,
     pub(crate) access_log: AccessLog,
     /// Rises with each client that is given a side of a canary.
     pub(crate) draws: AtomicU64,
@@ -18,11 +18,11 @@ pub(crate) struct Shared {
     pub(crate) unrouted: AtomicU64,
 }
 
-impl Shared {
+impl ProcessState {
     pub(crate) fn new(https_port: u16, connections: usize) -> Self {
         Self {
             https_port,
-            census: Arc::new(Census::new(connections)),
+            limiter: Arc::new(ConnectionLimiter::new(connections)),
             access_log: AccessLog::default(),
             // Otherwise the first client of every node would be on the same side.
             draws: AtomicU64::new(RandomState::new().hash_one(0) >> 32),

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use super::orders::Orders;
 use super::thread::{self, Message};
-use super::{Shared, system};
+use super::{ProcessState, system};
 use crate::control::{Reply, Start, channel};
 use crate::limits;
 use crate::routing::Compiler;
@@ -58,7 +58,7 @@ fn prepare(start: Start, files: Vec<OwnedFd>) -> io::Result<(Orders, UnixListene
     system::drop_privileges(user, group)
         .map_err(|error| io::Error::other(format!("changing to user {user} and group {group}: {error}")))?;
 
-    let shared = Arc::new(Shared::new(listeners[1].local_addr()?.port(), room));
+    let shared = Arc::new(ProcessState::new(listeners[1].local_addr()?.port(), room));
     let (writer, logs) = (Arc::clone(&shared), [log, earlier_log].map(File::from));
     std::thread::Builder::new().name("access-log".into()).spawn(move || writer.access_log.write_to(&logs))?;
     let mut compiler = Compiler::default();

@@ -12,12 +12,12 @@ use tokio::sync::{Notify, mpsc};
 use tokio::task::spawn_local;
 
 use super::accept::{self, Accepted};
-use super::{Shared, connection, tls};
+use super::{ProcessState, connection, tls};
 use crate::exchange::Links;
 use crate::routing::Routing;
 
 pub(crate) struct Thread {
-    pub(crate) shared: Arc<Shared>,
+    pub(crate) shared: Arc<ProcessState>,
     /// Only a message replaces it. So after its receipt, no task of an earlier table is chosen.
     pub(crate) routing: RefCell<Arc<Routing>>,
     pub(crate) routing_changed: Notify,
@@ -60,7 +60,7 @@ impl Mailbox {
     }
 }
 
-pub(super) fn start(shared: &Arc<Shared>, routing: &Arc<Routing>) -> io::Result<Mailbox> {
+pub(super) fn start(shared: &Arc<ProcessState>, routing: &Arc<Routing>) -> io::Result<Mailbox> {
     let (shared, routing) = (Arc::clone(shared), Arc::clone(routing));
     let (sender, messages) = mpsc::unbounded_channel();
     let (failure, failures) = std::sync::mpsc::channel();
@@ -80,7 +80,7 @@ pub(super) fn start(shared: &Arc<Shared>, routing: &Arc<Routing>) -> io::Result<
 }
 
 impl Thread {
-    pub(crate) fn new(shared: Arc<Shared>, routing: Arc<Routing>, links: Links) -> Rc<Self> {
+    pub(crate) fn new(shared: Arc<ProcessState>, routing: Arc<Routing>, links: Links) -> Rc<Self> {
         let (routing, phase) = (RefCell::new(routing), Cell::new(Phase::Serving));
         Rc::new(Self {
             shared,

@@ -8,13 +8,13 @@ use std::time::Instant;
 use rustls::sign::CertifiedKey;
 
 use super::users::Users;
-use super::{Balancer, ReadyRoute, Routing, Tally, Task, certificate};
+use super::{Balancer, ReadyRoute, RouteCounters, Routing, Task, certificate};
 use crate::{Action, Problem, RouteStats, Table, limits};
 
 #[derive(Default)]
 pub(crate) struct Compiler {
     tasks: BTreeMap<IpAddr, Arc<Task>>,
-    tallies: BTreeMap<String, Arc<Tally>>,
+    tallies: BTreeMap<String, Arc<RouteCounters>>,
     /// Until when each pool that awaits a task holds requests.
     holds: BTreeMap<String, Instant>,
     /// By the digest of their text.
@@ -38,11 +38,12 @@ impl Compiler {
         }
         for route in &table.routes {
             let mut report = |reason| problems.push(Problem::Route { id: route.id.clone(), reason });
-            let tally = Arc::clone(self.tallies.entry(route.id.clone()).or_default());
+            let counters = Arc::clone(self.tallies.entry(route.id.clone()).or_default());
             let users = route.basic_auth.as_ref();
             let users = users.map(|text| cached(&mut self.users, &[&text.0], || Users::parse(&text.0)));
-            let ready = users.transpose().and_then(|users| ReadyRoute::new(route, users, Arc::clone(&tally)));
-            let ready = ready.map_err(&mut report).unwrap_or_else(|()| ReadyRoute::invalid(route, tally));
+            let ready =
+                users.transpose().and_then(|users| ReadyRoute::new(route, users, Arc::clone(&counters)));
+            let ready = ready.map_err(&mut report).unwrap_or_else(|()| ReadyRoute::invalid(route, counters));
             if !routing.hosts.entry(&route.host, Default::default).add(ready) {
                 report("an earlier route has the same host and path".into());
             }
@@ -68,8 +69,9 @@ impl Compiler {
         self.users.retain(|_, users| Arc::strong_count(users) > 1);
         self.keys.retain(|_, key| Arc::strong_count(key) > 1);
         let versions = versions_by_route(table);
-        self.tallies
-            .retain(|id, tally| versions.get(id.as_str()).map(|known| tally.keep_only(known)).is_some());
+        self.tallies.retain(|id, counters| {
+            versions.get(id.as_str()).map(|known| counters.keep_only(known)).is_some()
+        });
     }
 
     pub(crate) fn open_requests(&self, task: IpAddr) -> u64 {
@@ -78,8 +80,8 @@ impl Compiler {
 
     pub(crate) fn stats(&self) -> Vec<RouteStats> {
         let mut all = Vec::new();
-        for (route, tally) in &self.tallies {
-            let versions = tally.read().into_iter();
+        for (route, counters) in &self.tallies {
+            let versions = counters.read().into_iter();
             all.extend(versions.map(|(version, counts)| RouteStats {
                 route: route.clone(),
                 version,

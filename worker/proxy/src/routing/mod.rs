@@ -2,20 +2,20 @@
 
 mod certificate;
 mod compiler;
+mod counters;
 mod lookup;
 mod names;
 pub(crate) mod path;
 mod pool;
 mod route;
-mod tally;
 mod users;
 
 pub(crate) use compiler::{Compiler, versions_by_route};
+pub(crate) use counters::RouteCounters;
 pub(crate) use lookup::Routing;
 pub use path::normal_prefix;
-pub(crate) use pool::{Balancer, MILLION, Member, Task, Wish, stable_hash};
+pub(crate) use pool::{Balancer, MILLION, Member, Task, TaskPreference, stable_hash};
 pub use route::check_route;
-pub(crate) use route::{Deed, ReadyRoute};
-pub(crate) use tally::Tally;
+pub(crate) use route::{ReadyRoute, RouteAction};
 pub(crate) use users::Admission;
 pub use users::check_users;

@@ -26,11 +26,11 @@ pub(crate) struct Balancer {
     /// Ends the names of the pool's cookies, since a host can have several pools.
     pub(crate) cookie_suffix: String,
     /// All other versions, and the canary's.
-    sides: [Side; 2],
+    sides: [MemberGroup; 2],
 }
 
 #[derive(Default)]
-struct Side {
+struct MemberGroup {
     members: Vec<Member>,
     turn: AtomicUsize,
 }
@@ -53,7 +53,7 @@ pub(crate) struct Task {
     shunned_until: AtomicU64,
 }
 
-pub(crate) struct Wish<'a> {
+pub(crate) struct TaskPreference<'a> {
     pub(crate) canary: bool,
     /// The token of the task that the client had before.
     pub(crate) sticky: Option<u64>,
@@ -67,7 +67,7 @@ impl Balancer {
         holds_until: Option<Instant>,
         mut task: impl FnMut(IpAddr) -> Arc<Task>,
     ) -> Self {
-        let mut sides = [Side::default(), Side::default()];
+        let mut sides = [MemberGroup::default(), MemberGroup::default()];
         for backend in &pool.backends {
             let side = usize::from(pool.canary.is_some_and(|canary| canary.version == backend.version));
             let token = stable_hash(&format!("{} {}", pool.name, backend.address));
@@ -90,17 +90,17 @@ impl Balancer {
         self.sides.iter().flat_map(|side| &side.members).map(|member| &*member.task)
     }
 
-    pub(crate) fn choose(&self, wish: &Wish<'_>) -> Option<&Member> {
-        let untried = |member: &&Member| !wish.failed.contains(&member.task.address);
-        if let Some(token) = wish.sticky {
+    pub(crate) fn choose(&self, preference: &TaskPreference<'_>) -> Option<&Member> {
+        let untried = |member: &&Member| !preference.failed.contains(&member.task.address);
+        if let Some(token) = preference.sticky {
             let mut all = self.sides.iter().flat_map(|side| &side.members);
             if let Some(member) = all.find(|member| member.token == token).filter(untried) {
                 return Some(member);
             }
         }
-        let first = usize::from(wish.canary != (wish.failed.len() >= ATTEMPTS_ON_A_SIDE));
+        let first = usize::from(preference.canary != (preference.failed.len() >= ATTEMPTS_ON_A_SIDE));
         [first, 1 - first].into_iter().find_map(|side| {
-            let Side { members, turn } = &self.sides[side];
+            let MemberGroup { members, turn } = &self.sides[side];
             let (before, after) = members.split_at(turn.fetch_add(1, Relaxed).checked_rem(members.len())?);
             let mut candidates = after.iter().chain(before).filter(untried);
             let sound = candidates.clone().filter(|member| !member.task.is_shunned());

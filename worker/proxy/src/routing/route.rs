@@ -7,7 +7,7 @@ use http::{HeaderMap, HeaderName, HeaderValue, Uri, header};
 use ipnet::IpNet;
 
 use super::users::Users;
-use super::{Tally, normal_prefix};
+use super::{RouteCounters, normal_prefix};
 use crate::exchange::fields;
 use crate::{Action, Forward, HeaderRules, Route, limits};
 
@@ -21,16 +21,16 @@ pub(crate) struct ReadyRoute {
     pub(crate) id: String,
     pub(crate) prefix: String,
     pub(crate) tls: bool,
-    pub(crate) deed: Deed,
+    pub(crate) action: RouteAction,
     pub(crate) allow: Vec<IpNet>,
     pub(crate) users: Option<Arc<Users>>,
     pub(crate) request_rules: Rules,
     pub(crate) response_rules: Rules,
     pub(crate) access_log: bool,
-    pub(crate) tally: Arc<Tally>,
+    pub(crate) counters: Arc<RouteCounters>,
 }
 
-pub(crate) enum Deed {
+pub(crate) enum RouteAction {
     Forward(Forward),
     /// The URL has no slash at its end.
     Redirect {
@@ -49,7 +49,11 @@ pub(crate) struct Rules {
 }
 
 impl ReadyRoute {
-    pub(super) fn new(route: &Route, users: Option<Arc<Users>>, tally: Arc<Tally>) -> Result<Self, String> {
+    pub(super) fn new(
+        route: &Route,
+        users: Option<Arc<Users>>,
+        counters: Arc<RouteCounters>,
+    ) -> Result<Self, String> {
         let name = route.host.strip_prefix("*.").unwrap_or(&route.host);
         if fields::host_name(name.as_bytes()).is_none_or(|host| host.len() < name.trim_end_matches('.').len())
         {
@@ -58,35 +62,35 @@ impl ReadyRoute {
                 route.host
             ));
         }
-        let deed = match &route.action {
-            Action::Forward(forward) => Deed::Forward(forward.clone()),
+        let action = match &route.action {
+            Action::Forward(forward) => RouteAction::Forward(forward.clone()),
             Action::Redirect { url, strip_prefix } => {
-                Deed::Redirect { url: base_url(url)?, strip_prefix: *strip_prefix }
+                RouteAction::Redirect { url: base_url(url)?, strip_prefix: *strip_prefix }
             }
-            Action::Maintenance { html } => Deed::Maintenance(html.clone().map(Bytes::from)),
+            Action::Maintenance { html } => RouteAction::Maintenance(html.clone().map(Bytes::from)),
         };
         Ok(Self {
             prefix: normal_prefix(&route.path)?,
-            deed,
+            action,
             users,
             request_rules: Rules::new(&route.request_headers)?,
             response_rules: Rules::new(&route.response_headers)?,
-            ..Self::invalid(route, tally)
+            ..Self::invalid(route, counters)
         })
     }
 
-    pub(super) fn invalid(route: &Route, tally: Arc<Tally>) -> Self {
+    pub(super) fn invalid(route: &Route, counters: Arc<RouteCounters>) -> Self {
         Self {
             id: route.id.clone(),
             prefix: normal_prefix(&route.path).unwrap_or_else(|_| route.path.clone()),
             tls: route.tls,
-            deed: Deed::Invalid,
+            action: RouteAction::Invalid,
             allow: route.allow.clone(),
             users: None,
             request_rules: Rules::default(),
             response_rules: Rules::default(),
             access_log: route.access_log,
-            tally,
+            counters,
         }
     }
 
@@ -94,7 +98,7 @@ impl ReadyRoute {
     pub(crate) fn is_guarded(&self) -> bool {
         self.users.is_some()
             || !self.allow.is_empty()
-            || matches!(self.deed, Deed::Maintenance(_) | Deed::Invalid)
+            || matches!(self.action, RouteAction::Maintenance(_) | RouteAction::Invalid)
     }
 }
 

@@ -7,7 +7,7 @@ use reqwest::header::HeaderValue;
 use tokio::sync::Mutex;
 
 use super::{Challenge, Login, Token, fetch};
-use crate::server::{Failed, RegistryRequest, Transport};
+use crate::server::{FailedAttempt, RegistryRequest, Transport};
 
 /// The challenge of one registry, and the tokens received for it.
 #[derive(Debug, Default)]
@@ -28,7 +28,7 @@ impl Authority {
         &self,
         transport: &Transport,
         ask: &RegistryRequest,
-    ) -> Result<Option<HeaderValue>, Failed> {
+    ) -> Result<Option<HeaderValue>, FailedAttempt> {
         if let Some(header) = registry_token(&ask.login) {
             return Ok(Some(header));
         }
@@ -50,7 +50,7 @@ impl Authority {
         ask: &RegistryRequest,
         challenge: Challenge,
         refused: Option<&HeaderValue>,
-    ) -> Result<Option<HeaderValue>, Failed> {
+    ) -> Result<Option<HeaderValue>, FailedAttempt> {
         if registry_token(&ask.login).is_some() {
             return Ok(None);
         }
@@ -75,7 +75,7 @@ impl AuthorityState {
         ask: &RegistryRequest,
         more: &[String],
         refused: Option<&HeaderValue>,
-    ) -> Result<HeaderValue, Failed> {
+    ) -> Result<HeaderValue, FailedAttempt> {
         let (now, scopes) = (Instant::now(), &ask.scopes);
         self.tokens.retain(|_, token| token.renew > now && Some(&token.header) != refused);
         let key = (ask.login.mark().to_vec(), scopes.clone());

@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use super::login::{Login, secret};
 use crate::Error;
-use crate::server::{Failed, RegistryRequest, Transport, body, refusal};
+use crate::server::{FailedAttempt, RegistryRequest, Transport, body, refusal};
 
 /// How long a token is valid if its answer does not say. The value comes from the token specification.
 const USUAL_LIFE: Duration = Duration::from_secs(60);
@@ -30,7 +30,7 @@ pub(crate) struct Token {
 }
 
 #[derive(Deserialize)]
-struct Answer {
+struct TokenResponse {
     #[serde(default)]
     token: Option<String>,
     #[serde(default)]
@@ -49,7 +49,7 @@ pub(crate) async fn fetch(
     ask: &RegistryRequest,
     scopes: &[String],
     offline: bool,
-) -> Result<Token, Failed> {
+) -> Result<Token, FailedAttempt> {
     let (login, what) = (&ask.login, &ask.what);
     let malformed = |reason: String| Error::Malformed {
         registry: transport.name.clone(),
@@ -73,7 +73,7 @@ pub(crate) async fn fetch(
 impl Token {
     /// Reads the answer of a token server.
     pub(crate) fn read(bytes: &[u8]) -> Result<Self, String> {
-        let answer: Answer = serde_json::from_slice(bytes).map_err(|error| error.to_string())?;
+        let answer: TokenResponse = serde_json::from_slice(bytes).map_err(|error| error.to_string())?;
         let text = answer.token.or(answer.access_token).filter(|text| !text.is_empty());
         let header = text.and_then(|text| secret(&format!("Bearer {text}")));
         let header = header.ok_or("the answer contains no token")?;

@@ -4,7 +4,7 @@ use bytes::{Bytes, BytesMut};
 use reqwest::header::HeaderMap;
 use reqwest::{Response, StatusCode, Url};
 
-use super::failed::Failed;
+use super::failed::FailedAttempt;
 use super::transport::SILENCE;
 use crate::Error;
 
@@ -33,7 +33,7 @@ pub(crate) async fn body(
     mut response: Response,
     what: &str,
     limit: u64,
-) -> Result<Bytes, Failed> {
+) -> Result<Bytes, FailedAttempt> {
     let too_large = || Error::TooLarge { what: what.to_owned(), limit };
     if response.content_length().is_some_and(|length| length > limit) {
         return Err(too_large().into());
@@ -49,7 +49,9 @@ pub(crate) async fn body(
 }
 
 /// The next piece of a body. Fails if it does not arrive in time.
-pub(crate) async fn chunk(registry: &str, response: &mut Response) -> Result<Option<Bytes>, Failed> {
+pub(crate) async fn chunk(registry: &str, response: &mut Response) -> Result<Option<Bytes>, FailedAttempt> {
     let chunk = tokio::time::timeout(SILENCE, response.chunk()).await;
-    chunk.map_err(|late| Failed::late(registry, late))?.map_err(|error| Failed::of(registry, error))
+    chunk
+        .map_err(|late| FailedAttempt::late(registry, late))?
+        .map_err(|error| FailedAttempt::of(registry, error))
 }

@@ -9,7 +9,7 @@ use crate::{Cause, Connection, Error};
 
 /// A failed attempt, and whether another one makes sense.
 #[derive(Debug)]
-pub(crate) struct Failed {
+pub(crate) struct FailedAttempt {
     pub(crate) error: Error,
     pub(crate) retry: Retry,
     /// How long the registry wants the client to wait.
@@ -27,13 +27,13 @@ pub(crate) enum Retry {
     Long,
 }
 
-impl From<Error> for Failed {
+impl From<Error> for FailedAttempt {
     fn from(error: Error) -> Self {
         Self::new(error, Retry::Never)
     }
 }
 
-impl Failed {
+impl FailedAttempt {
     pub(crate) fn new(error: Error, retry: Retry) -> Self {
         Self { error, retry, retry_after: None }
     }

@@ -16,7 +16,7 @@ mod verifier;
 
 pub(crate) use address::{Address, DOCKER_HUB};
 pub(crate) use answer::{Answer, body, chunk};
-pub(crate) use failed::{Failed, Retry};
+pub(crate) use failed::{FailedAttempt, Retry};
 pub(crate) use insecure::Insecure;
 pub(crate) use refusal::refusal;
 pub(crate) use registry_request::{Payload, RegistryRequest, Target};

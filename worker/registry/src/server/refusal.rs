@@ -6,7 +6,7 @@ use reqwest::header::{HeaderMap, RETRY_AFTER};
 use reqwest::{Response, StatusCode};
 use serde::Deserialize;
 
-use super::failed::{Failed, Retry};
+use super::failed::{FailedAttempt, Retry};
 use crate::Error;
 
 /// How many bytes of a refusal are read.
@@ -15,7 +15,7 @@ const TEXT_LIMIT: usize = 64 << 10;
 const WORDS_LIMIT: usize = 300;
 
 #[derive(Deserialize)]
-struct Refusals {
+struct ErrorBody {
     errors: Vec<Refusal>,
 }
 
@@ -27,7 +27,7 @@ struct Refusal {
 }
 
 /// Converts an answer that is not a success into an error.
-pub(crate) async fn refusal(registry: &str, what: &str, response: Response) -> Failed {
+pub(crate) async fn refusal(registry: &str, what: &str, response: Response) -> FailedAttempt {
     let (status, headers) = (response.status(), response.headers().clone());
     let answer = read(response).await;
     let reason = match (words(&answer.message), answer.code.as_str()) {
@@ -40,7 +40,7 @@ pub(crate) async fn refusal(registry: &str, what: &str, response: Response) -> F
     let error = match (status, answer.code.as_str()) {
         (StatusCode::TOO_MANY_REQUESTS, _) | (_, "TOOMANYREQUESTS") => {
             let error = Error::TooManyRequests { registry, reason, retry_after };
-            return Failed { error, retry: Retry::Some, retry_after };
+            return FailedAttempt { error, retry: Retry::Some, retry_after };
         }
         (StatusCode::UNAUTHORIZED, _) => Error::Unauthorized { registry, what, reason },
         (StatusCode::FORBIDDEN, _) => Error::Denied { what, reason },
@@ -48,7 +48,7 @@ pub(crate) async fn refusal(registry: &str, what: &str, response: Response) -> F
         (StatusCode::NOT_FOUND, _) => Error::NotFound { what, reason },
         _ => Error::Refused { registry, what, status: status.as_u16(), code: answer.code, reason },
     };
-    Failed { error, retry, retry_after }
+    FailedAttempt { error, retry, retry_after }
 }
 
 fn retry(status: StatusCode) -> Retry {
@@ -72,7 +72,7 @@ async fn read(mut response: Response) -> Refusal {
             return Refusal::default();
         }
     }
-    let refusals = serde_json::from_slice::<Refusals>(&text).map(|refusals| refusals.errors);
+    let refusals = serde_json::from_slice::<ErrorBody>(&text).map(|refusals| refusals.errors);
     refusals.unwrap_or_default().into_iter().next().unwrap_or_default()
 }
 

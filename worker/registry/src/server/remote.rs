@@ -10,7 +10,7 @@ use tokio::sync::Mutex;
 
 use super::address::Address;
 use super::answer::{Answer, body};
-use super::failed::Failed;
+use super::failed::FailedAttempt;
 use super::insecure::Insecure;
 use super::refusal::refusal;
 use super::registry_request::{Payload, RegistryRequest, Target};
@@ -99,7 +99,7 @@ impl Remote {
         }
     }
 
-    async fn fetch_once(&self, ask: &RegistryRequest, limit: u64) -> Result<Answer, Failed> {
+    async fn fetch_once(&self, ask: &RegistryRequest, limit: u64) -> Result<Answer, FailedAttempt> {
         let transport = self.transport().await?;
         let response = self.send(ask).await?;
         let (status, url, headers) = (response.status(), response.url().clone(), response.headers().clone());
@@ -111,7 +111,7 @@ impl Remote {
 
     /// Sends a request once, with the credentials that the registry wants. Returns when a successful answer
     /// begins.
-    pub(crate) async fn send(&self, ask: &RegistryRequest) -> Result<Response, Failed> {
+    pub(crate) async fn send(&self, ask: &RegistryRequest) -> Result<Response, FailedAttempt> {
         let sent = self.send_with_token(ask).await;
         match &sent {
             Ok(_) => self.has_answered.store(true, Ordering::Relaxed),
@@ -120,7 +120,7 @@ impl Remote {
         sent
     }
 
-    async fn send_with_token(&self, ask: &RegistryRequest) -> Result<Response, Failed> {
+    async fn send_with_token(&self, ask: &RegistryRequest) -> Result<Response, FailedAttempt> {
         let transport = self.transport().await?;
         let mut header = self.authority.header(&transport, ask).await?;
         for tried in 0..=TOKENS_TRIED {
@@ -141,7 +141,7 @@ impl Remote {
     }
 
     /// The connection settings for the registry. They are determined at the first use.
-    pub(crate) async fn transport(&self) -> Result<Transport, Failed> {
+    pub(crate) async fn transport(&self) -> Result<Transport, FailedAttempt> {
         let mut transport = self.transport.lock().await;
         if let Some(transport) = &*transport {
             return Ok(transport.clone());
@@ -172,7 +172,7 @@ async fn attempt(
     transport: &Transport,
     ask: &RegistryRequest,
     header: Option<&HeaderValue>,
-) -> Result<Response, Failed> {
+) -> Result<Response, FailedAttempt> {
     let malformed = |reason: String| Error::Malformed {
         registry: transport.name.clone(),
         what: ask.what.clone(),
@@ -192,7 +192,7 @@ async fn attempt(
     }
     if matches!(ask.payload, Payload::File { .. }) {
         // The caller watches the progress of the file and sets the time limit.
-        return request.send().await.map_err(|error| Failed::of(&transport.name, error));
+        return request.send().await.map_err(|error| FailedAttempt::of(&transport.name, error));
     }
     transport.send(request).await
 }
@@ -201,7 +201,7 @@ async fn accepted(
     transport: &Transport,
     ask: &RegistryRequest,
     response: Response,
-) -> Result<Response, Failed> {
+) -> Result<Response, FailedAttempt> {
     if response.status().is_success() {
         return Ok(response);
     }
@@ -209,9 +209,9 @@ async fn accepted(
 }
 
 /// The registry gave a token, but it does not permit the request. Another login may help.
-fn denied(failed: Failed) -> Failed {
+fn denied(failed: FailedAttempt) -> FailedAttempt {
     match failed.error {
         Error::Unauthorized { what, reason, .. } => Error::Denied { what, reason }.into(),
-        error => Failed { error, ..failed },
+        error => FailedAttempt { error, ..failed },
     }
 }

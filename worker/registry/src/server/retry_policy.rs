@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use rand::rngs::SmallRng;
 use rand::{Rng, SeedableRng};
 
-use super::failed::{Failed, Retry};
+use super::failed::{FailedAttempt, Retry};
 
 /// How often to try when the registry refuses a request temporarily.
 const TRIES: u32 = 5;
@@ -42,7 +42,7 @@ impl RetryPolicy {
     }
 
     /// How long to wait before the next attempt. None if there should be no more.
-    pub(crate) fn wait(&mut self, failed: &Failed) -> Option<Duration> {
+    pub(crate) fn wait(&mut self, failed: &FailedAttempt) -> Option<Duration> {
         let since = *self.failing_since.get_or_insert_with(Instant::now);
         self.tries += 1;
         let goes_on = match failed.retry {
@@ -69,9 +69,9 @@ mod tests {
     use super::*;
     use crate::Error;
 
-    fn failed(retry: Retry, retry_after: Option<u64>) -> Failed {
+    fn failed(retry: Retry, retry_after: Option<u64>) -> FailedAttempt {
         let error = Error::Name { what: "tag", value: String::new() };
-        Failed { error, retry, retry_after: retry_after.map(Duration::from_secs) }
+        FailedAttempt { error, retry, retry_after: retry_after.map(Duration::from_secs) }
     }
 
     #[test]

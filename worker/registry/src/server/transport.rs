@@ -9,7 +9,7 @@ use rustls::ClientConfig;
 
 use super::address::{Address, host_and_port};
 use super::certificates::Certificates;
-use super::failed::Failed;
+use super::failed::FailedAttempt;
 use super::insecure::Insecure;
 use super::resolver::Resolver;
 use super::tls;
@@ -40,7 +40,7 @@ impl Transport {
         address: &Address,
         insecure: &Insecure,
         dirs: &[PathBuf],
-    ) -> Result<Self, Failed> {
+    ) -> Result<Self, FailedAttempt> {
         let name = address.name.clone();
         let Some(base) = address.base.clone() else {
             return Err(Error::Name { what: "registry", value: name }.into());
@@ -52,7 +52,7 @@ impl Transport {
         if address.fixed || !insecure { Ok(transport) } else { transport.with_found_scheme().await }
     }
 
-    async fn with_found_scheme(self) -> Result<Self, Failed> {
+    async fn with_found_scheme(self) -> Result<Self, FailedAttempt> {
         if self.send(self.client.get(self.base.clone())).await.is_ok() {
             return Ok(self);
         }
@@ -68,10 +68,10 @@ impl Transport {
     }
 
     /// Sends a request with a small body and waits until the answer begins.
-    pub(crate) async fn send(&self, request: RequestBuilder) -> Result<Response, Failed> {
+    pub(crate) async fn send(&self, request: RequestBuilder) -> Result<Response, FailedAttempt> {
         let response = tokio::time::timeout(SILENCE, request.send()).await;
-        let response = response.map_err(|late| Failed::late(&self.name, late))?;
-        response.map_err(|error| Failed::of(&self.name, error))
+        let response = response.map_err(|late| FailedAttempt::late(&self.name, late))?;
+        response.map_err(|error| FailedAttempt::of(&self.name, error))
     }
 
     /// Whether a URL belongs to the registry itself, so that credentials may be sent there.

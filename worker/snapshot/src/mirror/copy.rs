@@ -7,7 +7,7 @@ use std::os::unix::fs::FileExt;
 
 use rustix::io::Errno;
 
-use crate::error::Doing;
+use crate::error::ActionContext;
 use crate::tree::{Writers, content};
 use crate::{Result, Stop};
 

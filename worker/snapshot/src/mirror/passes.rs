@@ -8,9 +8,9 @@ use std::time::{Duration, Instant};
 use rustix::fs::{Mode, OFlags, openat};
 
 use super::copy::{self, Comparison};
-use crate::error::Doing;
-use crate::room::Need;
-use crate::tree::{Listing, Navigator, Plan, Pool, SourceFiles, Writers, arrange, mount_epoch, scan};
+use crate::error::ActionContext;
+use crate::room::SpaceNeeded;
+use crate::tree::{Listing, Navigator, Pool, SourceFiles, UpdatePlan, Writers, arrange, mount_epoch, scan};
 use crate::{Error, Result, Roots, Stop, record};
 
 const LIVE_PASSES_MAX: usize = 5;
@@ -31,7 +31,7 @@ pub struct Mirror {
 struct Pass {
     old: Listing,
     new: Listing,
-    plan: Plan,
+    plan: UpdatePlan,
     pool: Pool,
     /// The stale nodes whose stamp can be trusted now.
     settled: BTreeSet<usize>,
@@ -117,9 +117,9 @@ impl Mirror {
         };
         let old = &*self.listing.insert(old);
         let mut new = scan(sources, writers, old, stop)?;
-        let plan = Plan::new(old, &BTreeSet::new(), &mut new);
+        let plan = UpdatePlan::new(old, &BTreeSet::new(), &mut new);
         let need = plan.need(old, &new);
-        Need { bytes: if self.reflinks { 0 } else { need.bytes }, ..need }.check(&self.directory)?;
+        SpaceNeeded { bytes: if self.reflinks { 0 } else { need.bytes }, ..need }.check(&self.directory)?;
         record::remove(&self.directory.join("listing"))?;
         let (old, pool) =
             (self.listing.take().unwrap_or_default(), Pool::open(&self.directory.join("pool"))?);

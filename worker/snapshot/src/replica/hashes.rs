@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use crate::error::Doing;
+use crate::error::ActionContext;
 use crate::hash::{Block, Hash, digest};
 use crate::tree::Flush;
 use crate::{Error, Result, record};

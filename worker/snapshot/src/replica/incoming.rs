@@ -7,11 +7,11 @@ use std::path::PathBuf;
 use super::Replica;
 use super::hashes::Hashes;
 use super::journal::{Journal, write_verified};
-use crate::error::Doing;
+use crate::error::ActionContext;
 use crate::hash::{BLOCK_BYTES, Block, Hash, blocks_of, digest};
-use crate::room::Need;
+use crate::room::SpaceNeeded;
 use crate::sync::{Link, Message};
-use crate::tree::{Flush, Listing, Plan, Pool};
+use crate::tree::{Flush, Listing, Pool, UpdatePlan};
 use crate::{Error, Result, Stop};
 
 /// Blocks in one message.
@@ -24,7 +24,7 @@ const UNKNOWN: Hash = [0; 16];
 pub(super) struct Incoming<'a> {
     replica: &'a Replica,
     listing: &'a mut Listing,
-    plan: &'a mut Plan,
+    plan: &'a mut UpdatePlan,
     work: PathBuf,
     pool: Pool,
     journal: Journal,
@@ -38,7 +38,7 @@ impl<'a> Incoming<'a> {
         replica: &'a Replica,
         generation: u64,
         listing: &'a mut Listing,
-        plan: &'a mut Plan,
+        plan: &'a mut UpdatePlan,
     ) -> Result<Self> {
         let work = replica.work_path(generation);
         let pool = Pool::open(&work.join("pool"))?;
@@ -172,7 +172,7 @@ impl<'a> Incoming<'a> {
 
     /// The journal must not be committed unless there is room to apply it.
     fn check_room(&self) -> Result<()> {
-        Need { bytes: self.journal.data_bytes, inodes: 0 }.check(&self.replica.directory)
+        SpaceNeeded { bytes: self.journal.data_bytes, inodes: 0 }.check(&self.replica.directory)
     }
 
     fn writing(&self, node: usize) -> String {

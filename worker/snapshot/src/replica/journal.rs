@@ -14,7 +14,7 @@ use crate::tree::{Pool, content};
 const BUFFER_BYTES: usize = 256 << 10;
 
 #[derive(Debug, Serialize, Deserialize)]
-enum Entry {
+enum JournalEntry {
     /// The frame's bytes belong at this offset.
     Data {
         node: usize,
@@ -44,20 +44,20 @@ impl Journal {
 
     pub(super) fn data(&mut self, node: usize, offset: u64, bytes: &[u8]) -> io::Result<()> {
         self.data_bytes += bytes.len() as u64;
-        self.add(&Entry::Data { node, offset, checksum: checksum(node, offset, bytes) }, bytes)
+        self.add(&JournalEntry::Data { node, offset, checksum: checksum(node, offset, bytes) }, bytes)
     }
 
     pub(super) fn hole(&mut self, node: usize, offset: u64) -> io::Result<()> {
-        self.add(&Entry::Hole { node, offset }, &[])
+        self.add(&JournalEntry::Hole { node, offset }, &[])
     }
 
     /// Returns the file, which is not synced yet.
     pub(super) fn finish(mut self) -> io::Result<File> {
-        self.add(&Entry::End, &[])?;
+        self.add(&JournalEntry::End, &[])?;
         self.file.write_all(&self.output).map(|()| self.file)
     }
 
-    fn add(&mut self, entry: &Entry, bytes: &[u8]) -> io::Result<()> {
+    fn add(&mut self, entry: &JournalEntry, bytes: &[u8]) -> io::Result<()> {
         frame::write(&mut self.output, entry, bytes)?;
         if self.output.len() >= BUFFER_BYTES {
             self.file.write_all(&self.output)?;
@@ -73,17 +73,21 @@ pub(super) fn replay(journal: File, pool: &Pool) -> io::Result<()> {
     let (mut buffer, mut read_back, mut open) = (Vec::new(), Vec::new(), None);
     loop {
         let (entry, bytes_at) = frame::read(&mut journal, &mut buffer)?;
-        let (Entry::Data { node, offset, .. } | Entry::Hole { node, offset }) = entry else { return Ok(()) };
+        let (JournalEntry::Data { node, offset, .. } | JournalEntry::Hole { node, offset }) = entry else {
+            return Ok(());
+        };
         let file = match &mut open {
             Some((of, file)) if *of == node => file,
             open => &mut open.insert((node, pool.file(node)?)).1,
         };
         let bytes = &buffer[bytes_at..];
         match entry {
-            Entry::Data { checksum: stored, .. } if stored == checksum(node, offset, bytes) => {
+            JournalEntry::Data { checksum: stored, .. } if stored == checksum(node, offset, bytes) => {
                 write_verified(file, offset, bytes, &mut read_back)?;
             }
-            Entry::Hole { .. } => content::punch_hole(file, offset..offset.saturating_add(BLOCK_BYTES))?,
+            JournalEntry::Hole { .. } => {
+                content::punch_hole(file, offset..offset.saturating_add(BLOCK_BYTES))?
+            }
             _ => return Err(io::Error::new(io::ErrorKind::InvalidData, "a checksum is wrong")),
         }
     }

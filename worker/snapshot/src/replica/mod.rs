@@ -17,4 +17,4 @@ mod receiver;
 mod store;
 mod survey;
 
-pub use store::{Replica, Whole};
+pub use store::{CompleteCopy, Replica};

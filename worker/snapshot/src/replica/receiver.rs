@@ -4,12 +4,12 @@ use std::io::{Read, Write};
 use std::path::Path;
 
 use super::incoming::Incoming;
-use super::store::State;
-use super::survey::Survey;
-use super::{Replica, Whole};
+use super::store::ReplicaState;
+use super::survey::ListingDrift;
+use super::{CompleteCopy, Replica};
 use crate::error::OTHER_TREES;
 use crate::sync::{Hello, Link, Message, VERSION, listings};
-use crate::tree::{Listing, Plan};
+use crate::tree::{Listing, UpdatePlan};
 use crate::{Error, Result, Stop};
 
 impl Replica {
@@ -40,14 +40,14 @@ impl Replica {
         let compare_only = label.is_none() && matches!(self.whole(), Ok(Some(_)));
         link.send(&Message::Ready { seed: self.state.seed, compare_only })?;
         link.flush()?;
-        let mut survey = Survey::of(&self.trees_path(), &self.state.listing);
+        let mut survey = ListingDrift::of(&self.trees_path(), &self.state.listing);
         let without_hashes =
             self.state.hashes.iter().enumerate().filter(|(_, hashes)| !self.hashes.has(hashes));
         survey.lost_nodes.extend(without_hashes.map(|(node, _)| node));
 
         let mut listing = listings::receive(link, stop)?;
         check_trees(&listing, trees)?;
-        let mut plan = Plan::new(&self.state.listing, &survey.lost_nodes, &mut listing);
+        let mut plan = UpdatePlan::new(&self.state.listing, &survey.lost_nodes, &mut listing);
         if compare_only {
             self.adopt_stamps(link, &listing, &plan, stop)?;
             return link.send(&Message::End);
@@ -58,9 +58,9 @@ impl Replica {
         plan.need(&self.state.listing, &listing).check(&self.directory)?;
         let generation = self.state.generation + 1;
         let hashes = Incoming::new(&self, generation, &mut listing, &mut plan)?.receive(link, stop)?;
-        let whole = label.map(|label| Whole { label, note });
+        let whole = label.map(|label| CompleteCopy { label, note });
         self.state =
-            State { generation, seed: self.state.seed, whole, listing, hashes, changes: plan.changes };
+            ReplicaState { generation, seed: self.state.seed, whole, listing, hashes, changes: plan.changes };
         self.commit(&self.state)?;
         self.settle()?;
         link.send(&Message::End)
@@ -71,7 +71,7 @@ impl Replica {
         &mut self,
         link: &mut Link<'_>,
         offered: &Listing,
-        plan: &Plan,
+        plan: &UpdatePlan,
         stop: &Stop,
     ) -> Result<()> {
         let pairs = plan.stale.iter().filter_map(|node| Some((*node, plan.bases[*node]?)));

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use super::hashes::{HashStore, Hashes};
 use super::journal;
-use super::survey::Survey;
-use crate::error::Doing;
+use super::survey::ListingDrift;
+use crate::error::ActionContext;
 use crate::tree::{Changes, Listing, Pool, arrange};
 use crate::{Error, Result, record};
 
@@ -19,22 +19,22 @@ use crate::{Error, Result, record};
 pub struct Replica {
     pub(super) directory: PathBuf,
     pub(super) hashes: HashStore,
-    pub(super) state: State,
+    pub(super) state: ReplicaState,
 }
 
 /// A copy that is one point in time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Whole {
+pub struct CompleteCopy {
     /// As in the sender's [`crate::Offer`].
     pub label: String,
     pub note: Vec<u8>,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub(super) struct State {
+pub(super) struct ReplicaState {
     pub(super) generation: u64,
     pub(super) seed: u64,
-    pub(super) whole: Option<Whole>,
+    pub(super) whole: Option<CompleteCopy>,
     pub(super) listing: Listing,
     /// For each node of the listing.
     pub(super) hashes: Vec<Hashes>,
@@ -57,7 +57,7 @@ impl Replica {
                 .filter(|above| above.is_dir())
                 .try_for_each(sync_directory)?;
         }
-        let state = record::read(&directory.join("state"))?.unwrap_or_else(State::empty);
+        let state = record::read(&directory.join("state"))?.unwrap_or_else(ReplicaState::empty);
         let hashes = HashStore::open(directory.join("hashes"))?;
         let mut replica = Self { directory: directory.to_owned(), hashes, state };
         match replica.settle() {
@@ -71,9 +71,9 @@ impl Replica {
     ///
     /// # Errors
     /// If files are missing, or have another size or time than they should.
-    pub fn whole(&self) -> Result<Option<&Whole>> {
+    pub fn whole(&self) -> Result<Option<&CompleteCopy>> {
         let Some(whole) = &self.state.whole else { return Ok(None) };
-        match Survey::of(&self.trees_path(), &self.state.listing).example {
+        match ListingDrift::of(&self.trees_path(), &self.state.listing).example {
             Some(path) => Err(Error::Damaged(format!("{path} is missing, or was changed on this node"))),
             None => Ok(Some(whole)),
         }
@@ -98,7 +98,7 @@ impl Replica {
     }
 
     /// Replaces the state on disk.
-    pub(super) fn commit(&self, state: &State) -> Result<()> {
+    pub(super) fn commit(&self, state: &ReplicaState) -> Result<()> {
         record::replace(&self.directory.join("state"), state)
     }
 
@@ -129,7 +129,7 @@ impl Replica {
                 if matches!(error.kind(), io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof) =>
             {
                 // The trees are between two points in time, and only a full transfer helps.
-                self.state = State::empty();
+                self.state = ReplicaState::empty();
                 self.commit(&self.state)?;
                 return Err(Error::Damaged(format!(
                     "the journal in {} cannot be read: {error}",
@@ -146,7 +146,7 @@ impl Replica {
     }
 }
 
-impl State {
+impl ReplicaState {
     fn empty() -> Self {
         Self { seed: RandomState::new().hash_one(0), ..Self::default() }
     }

@@ -9,13 +9,13 @@ use crate::tree::{Listing, Navigator, Node};
 
 /// How the trees differ from their listing.
 #[derive(Debug, Default)]
-pub(super) struct Survey {
+pub(super) struct ListingDrift {
     pub(super) lost_nodes: BTreeSet<usize>,
     /// The path of something that is lost; none if all is there.
     pub(super) example: Option<String>,
 }
 
-impl Survey {
+impl ListingDrift {
     pub(super) fn of(trees: &Path, listing: &Listing) -> Self {
         let (mut survey, mut navigator) = (Self::default(), Navigator::new(listing.roots_in(trees)));
         for (index, directory) in listing.directories.iter().enumerate() {

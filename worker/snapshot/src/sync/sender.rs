@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::{Hello, Link, Message, VERSION, listings};
-use crate::error::Doing;
+use crate::error::ActionContext;
 use crate::hash::{BLOCK_BYTES, Block, blocks_of, digest};
 use crate::tree::{Listing, Node, SourceFiles, Writers, content, scan};
 use crate::{Error, Result, Roots, Stop};

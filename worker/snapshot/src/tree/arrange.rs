@@ -14,7 +14,7 @@ use skep_files::Cursor;
 use super::scan::names_in;
 use super::{Changes, Directory, Flush, Listing, Navigator, Pool};
 use crate::Result;
-use crate::error::Doing;
+use crate::error::ActionContext;
 
 /// Puts the nodes of a filled pool in their places below `trees`, and removes what the listing does not have. It can be
 /// repeated from any point. Returns what has to be synced.

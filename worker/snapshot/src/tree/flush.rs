@@ -5,7 +5,7 @@ use std::os::fd::OwnedFd;
 use std::path::Path;
 
 use crate::Result;
-use crate::error::Doing;
+use crate::error::ActionContext;
 
 /// Up to this many files are synced one by one. A sync of the whole file system is one call for any number, but it also
 /// waits for what other programs have written.

@@ -37,7 +37,7 @@ pub(crate) struct Directory {
 /// An inode that is not a directory. It has one name or more.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Node {
-    pub(crate) kind: Kind,
+    pub(crate) kind: NodeKind,
     pub(crate) attributes: Attributes,
     /// What it takes on the source's disk.
     pub(crate) allocated_bytes: u64,
@@ -47,7 +47,7 @@ pub(crate) struct Node {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Kind {
+pub(crate) enum NodeKind {
     File { size: u64 },
     Symlink(CString),
     Fifo,
@@ -63,7 +63,7 @@ pub(crate) struct Place<'a> {
     pub(crate) name: &'a CStr,
 }
 
-impl Kind {
+impl NodeKind {
     pub(crate) fn file_type(&self) -> FileType {
         match self {
             Self::File { .. } => FileType::RegularFile,
@@ -80,7 +80,7 @@ impl Node {
     /// The size of a regular file; none for other kinds.
     pub(crate) fn size(&self) -> Option<u64> {
         match self.kind {
-            Kind::File { size } => Some(size),
+            NodeKind::File { size } => Some(size),
             _ => None,
         }
     }

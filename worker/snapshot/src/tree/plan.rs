@@ -5,14 +5,14 @@ use std::collections::{BTreeSet, HashMap};
 use serde::{Deserialize, Serialize};
 
 use super::{Listing, Node};
-use crate::room::Need;
+use crate::room::SpaceNeeded;
 
 /// What a directory or a file with little content takes on a disk.
 const INODE_BYTES: u64 = 4 << 10;
 
 /// How an old copy becomes a new one.
 #[derive(Debug)]
-pub(crate) struct Plan {
+pub(crate) struct UpdatePlan {
     /// For each new node, the old one whose inode it takes over.
     pub(crate) bases: Vec<Option<usize>>,
     /// The regular files whose content may differ, in ascending order.
@@ -30,7 +30,7 @@ pub(crate) struct Changes {
     pub(crate) directories: BTreeSet<usize>,
 }
 
-impl Plan {
+impl UpdatePlan {
     /// `lost` are old nodes that cannot be used. New nodes that are known to be unchanged become settled.
     pub(crate) fn new(old: &Listing, lost: &BTreeSet<usize>, new: &mut Listing) -> Self {
         let twins = twins(old, new);
@@ -60,14 +60,14 @@ impl Plan {
     }
 
     /// By how much the copy grows at least. What it no longer needs is removed last, and does not count.
-    pub(crate) fn need(&self, old: &Listing, new: &Listing) -> Need {
+    pub(crate) fn need(&self, old: &Listing, new: &Listing) -> SpaceNeeded {
         let directories = new.directories.len().saturating_sub(old.directories.len()) as u64;
         let inodes = self.bases.iter().filter(|base| base.is_none()).count() as u64 + directories;
         let growth = self.stale.iter().map(|node| {
             let before = self.bases[*node].map_or(0, |base| data_bytes(&old.nodes[base]));
             data_bytes(&new.nodes[*node]).saturating_sub(before)
         });
-        Need { bytes: growth.fold(directories * INODE_BYTES, u64::saturating_add), inodes }
+        SpaceNeeded { bytes: growth.fold(directories * INODE_BYTES, u64::saturating_add), inodes }
     }
 }
 

@@ -12,8 +12,8 @@ use std::path::Path;
 use rustix::fs::{AtFlags, CWD, Mode, OFlags, linkat, mknodat, openat, symlinkat};
 use skep_files::Cursor;
 
-use super::{Changes, Flush, Kind, Listing, Navigator, Plan};
-use crate::error::Doing;
+use super::{Changes, Flush, Listing, Navigator, NodeKind, UpdatePlan};
+use crate::error::ActionContext;
 use crate::{Result, record};
 
 #[derive(Debug)]
@@ -46,7 +46,7 @@ impl Pool {
     }
 
     /// Adds the nodes that change and are not in it yet. The old copy is in `trees`.
-    pub(crate) fn fill(&self, trees: &Path, old: &Listing, new: &Listing, plan: &Plan) -> Result<()> {
+    pub(crate) fn fill(&self, trees: &Path, old: &Listing, new: &Listing, plan: &UpdatePlan) -> Result<()> {
         let mut linked = Vec::new();
         for index in plan.changes.nodes.iter().copied() {
             let (name, kind) = (Self::name(index), &new.nodes[index].kind);
@@ -56,10 +56,12 @@ impl Pool {
                     linked.push((base, name));
                     continue;
                 }
-                (None, Kind::File { .. }) => self.create(index).map(drop),
-                (None, Kind::Symlink(target)) => symlinkat(target, &self.0, &name).map_err(io::Error::from),
-                (None, Kind::Fifo | Kind::Socket) => special(0),
-                (None, Kind::CharacterDevice(device) | Kind::BlockDevice(device)) => special(*device),
+                (None, NodeKind::File { .. }) => self.create(index).map(drop),
+                (None, NodeKind::Symlink(target)) => {
+                    symlinkat(target, &self.0, &name).map_err(io::Error::from)
+                }
+                (None, NodeKind::Fifo | NodeKind::Socket) => special(0),
+                (None, NodeKind::CharacterDevice(device) | NodeKind::BlockDevice(device)) => special(*device),
             };
             made.doing(|| format!("create the copy of {}", new.show(new.places()[index])))?;
         }
@@ -89,7 +91,7 @@ impl Pool {
                 } else {
                     flush.add_everything();
                 }
-                node.attributes.apply(&self.0, &Self::name(index), matches!(node.kind, Kind::Symlink(_)))
+                node.attributes.apply(&self.0, &Self::name(index), matches!(node.kind, NodeKind::Symlink(_)))
             };
             complete().doing(|| {
                 format!("set the attributes of the copy of {}", listing.show(listing.places()[index]))

@@ -12,8 +12,8 @@ use skep_files::Cursor;
 use super::listing::Place;
 use super::navigator::is_gone;
 use super::stamp::Stamper;
-use super::{Attributes, Directory, Kind, Listing, Navigator, Node, Roots, Writers};
-use crate::error::Doing;
+use super::{Attributes, Directory, Listing, Navigator, Node, NodeKind, Roots, Writers};
+use crate::error::ActionContext;
 use crate::{Error, Result, Stop};
 
 struct Scan<'a> {
@@ -140,19 +140,19 @@ impl Scan<'_> {
     }
 }
 
-fn kind_of(cursor: &Cursor, name: &CStr, stat: &Stat) -> io::Result<Option<Kind>> {
+fn kind_of(cursor: &Cursor, name: &CStr, stat: &Stat) -> io::Result<Option<NodeKind>> {
     Ok(Some(match FileType::from_raw_mode(stat.st_mode) {
         FileType::Directory => return Ok(None),
-        FileType::RegularFile => Kind::File { size: stat.st_size.unsigned_abs() },
+        FileType::RegularFile => NodeKind::File { size: stat.st_size.unsigned_abs() },
         FileType::Symlink => match readlinkat(cursor, name, Vec::new()) {
             // It is no longer a link.
             Err(Errno::INVAL) => return Err(Errno::NOENT.into()),
-            target => Kind::Symlink(target?),
+            target => NodeKind::Symlink(target?),
         },
-        FileType::Fifo => Kind::Fifo,
-        FileType::Socket => Kind::Socket,
-        FileType::CharacterDevice => Kind::CharacterDevice(stat.st_rdev),
-        FileType::BlockDevice => Kind::BlockDevice(stat.st_rdev),
+        FileType::Fifo => NodeKind::Fifo,
+        FileType::Socket => NodeKind::Socket,
+        FileType::CharacterDevice => NodeKind::CharacterDevice(stat.st_rdev),
+        FileType::BlockDevice => NodeKind::BlockDevice(stat.st_rdev),
         FileType::Unknown => return Err(Errno::NOTSUP.into()),
     }))
 }

@@ -10,7 +10,7 @@ use super::flush::SINGLY_MAX;
 use super::listing::Place;
 use super::navigator::is_gone;
 use super::{Listing, Navigator, Roots, Writers};
-use crate::error::Doing;
+use crate::error::ActionContext;
 use crate::{Error, Result};
 
 #[derive(Debug)]

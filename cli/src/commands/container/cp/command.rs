@@ -5,8 +5,8 @@ use skep_client::{Client, Failure};
 use skep_model::units::decimal_size;
 
 use super::copy::Copy;
-use super::holder::Holder;
-use super::side::Side;
+use super::holder::RemoteKind;
+use super::side::CopyLocation;
 use crate::output;
 
 /// Copy files between a container and this machine.
@@ -36,7 +36,7 @@ pub(crate) struct CopyFlags {
 
 impl Cp {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
-        self.flags.run(client, Holder::Container, &self.source, &self.destination).await
+        self.flags.run(client, RemoteKind::Container, &self.source, &self.destination).await
     }
 }
 
@@ -45,26 +45,26 @@ impl CopyFlags {
     pub(crate) async fn run(
         &self,
         client: &Client,
-        holder: Holder,
+        holder: RemoteKind,
         source: &str,
         destination: &str,
     ) -> Result<(), Failure> {
         let (noun, command, placeholder) = holder.words();
         let copy = Copy { client, holder, owners: self.archive, follows: self.follow_link };
-        let bytes = match (Side::of(source), Side::of(destination)) {
-            (Side::Container { name, path }, Side::Stream) => {
+        let bytes = match (CopyLocation::of(source), CopyLocation::of(destination)) {
+            (CopyLocation::Container { name, path }, CopyLocation::Stream) => {
                 return copy.stream_out(&name, &path).await;
             }
-            (Side::Stream, Side::Container { name, path }) => {
+            (CopyLocation::Stream, CopyLocation::Container { name, path }) => {
                 return copy.stream_in(&name, &path).await;
             }
-            (Side::Container { name, path }, Side::Local(local)) => {
+            (CopyLocation::Container { name, path }, CopyLocation::Local(local)) => {
                 copy.local_out(&name, &path, &local).await?
             }
-            (Side::Local(local), Side::Container { name, path }) => {
+            (CopyLocation::Local(local), CopyLocation::Container { name, path }) => {
                 copy.local_in(&local, &name, &path).await?
             }
-            (Side::Container { .. }, Side::Container { .. }) => {
+            (CopyLocation::Container { .. }, CopyLocation::Container { .. }) => {
                 let text = format!(
                     "copying between {noun}s is not supported: copy to this machine first, or use a pipe: \
                      {command} A:PATH - | {command} - B:PATH"

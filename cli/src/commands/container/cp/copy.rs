@@ -13,14 +13,14 @@ use skep_client::{Client, Failure, Query, body_from_stdin, body_written};
 use skep_rest::{PATH_STAT_HEADER, PathStat};
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
-use super::holder::Holder;
-use super::target::{Source, Target, There};
+use super::holder::RemoteKind;
+use super::target::{Destination, Existing, Source};
 use crate::output;
 
 /// The settings of one copy.
 pub(super) struct Copy<'a> {
     pub(super) client: &'a Client,
-    pub(super) holder: Holder,
+    pub(super) holder: RemoteKind,
     /// Whether files keep their owners.
     pub(super) owners: bool,
     /// Whether a link as the source stands for what it leads to.
@@ -56,7 +56,7 @@ impl Copy<'_> {
         let (stat, response) = self.read(&self.holder.endpoint(self.client, name).await?, path).await?;
         let text = local.to_string_lossy();
         let there = local_place(local)?;
-        let target = Target::of(Source { is_directory: stat.is_directory() }, &text, there)?;
+        let target = Destination::of(Source { is_directory: stat.is_directory() }, &text, there)?;
         let dir = fs::canonicalize(&target.dir)
             .map_err(|error| Failure::operation(format!("cannot copy to {text}: {}", target.dir), error))?;
         let topmost = !matches!(stat.name.as_str(), "." | "/");
@@ -65,7 +65,7 @@ impl Copy<'_> {
             renamed: target.renamed.map(|name| (name.into(), topmost)),
             owners: if self.owners { Owners::Archived } else { Owners::Own },
             keeps_kinds: true,
-            is_untrusted: matches!(self.holder, Holder::Task) && !self.owners,
+            is_untrusted: matches!(self.holder, RemoteKind::Task) && !self.owners,
         };
         let pieces = TryStreamExt::map_err(response.into_body().into_data_stream(), std::io::Error::other);
         let archive = SyncIoBridge::new(Box::pin(StreamReader::new(pieces)));
@@ -82,7 +82,7 @@ impl Copy<'_> {
         let found = self.local_file(local)?;
         let endpoint = self.holder.endpoint(self.client, name).await?;
         let (there, path) = self.container_place(&endpoint, path).await?;
-        let target = Target::of(Source { is_directory: found.is_directory() }, &path, there)?;
+        let target = Destination::of(Source { is_directory: found.is_directory() }, &path, there)?;
         let archive = self.unpack_path(&endpoint, &target.dir);
         let own = if found.name == "/" { OsString::from(".") } else { found.name.clone() };
         let top = target.renamed.map_or(own, OsString::from);
@@ -124,23 +124,23 @@ impl Copy<'_> {
     }
 
     /// What is at a path of a container, and the path itself or the one that it leads to.
-    async fn container_place(&self, endpoint: &str, path: &str) -> Result<(There, String), Failure> {
+    async fn container_place(&self, endpoint: &str, path: &str) -> Result<(Existing, String), Failure> {
         let mut path = if path.is_empty() { "/".to_owned() } else { path.to_owned() };
         // A link leads to something that is no link itself.
         for _ in 0..2 {
             let query = Query::new(endpoint).with("path", &path);
             let stat = match self.client.head(query.as_str()).await {
-                Err(failure) if failure.is_not_found() => return Ok((There::Nothing, path)),
+                Err(failure) if failure.is_not_found() => return Ok((Existing::Nothing, path)),
                 // The answer to HEAD has no body, and so no reason.
                 Err(_) => stat_of(&self.client.describe(query.as_str()).await?)?,
                 Ok(response) => stat_of(&response)?,
             };
             if !stat.is_link() {
-                return Ok((if stat.is_directory() { There::Directory } else { There::File }, path));
+                return Ok((if stat.is_directory() { Existing::Directory } else { Existing::File }, path));
             }
             path = stat.link_target;
         }
-        Ok((There::Nothing, path))
+        Ok((Existing::Nothing, path))
     }
 
     fn unpack_path(&self, endpoint: &str, dir: &str) -> String {
@@ -161,10 +161,10 @@ fn stat_of<T>(response: &Response<T>) -> Result<PathStat, Failure> {
 
 /// What is at a local path. A link there may be from an earlier copy out of a container, which must not get to choose
 /// the file that is overwritten.
-fn local_place(local: &OsStr) -> Result<There, Failure> {
+fn local_place(local: &OsStr) -> Result<Existing, Failure> {
     let path = Path::new(local);
     let is_directory = match fs::metadata(path) {
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(There::Nothing),
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Existing::Nothing),
         found => found.map_err(|error| Failure::file(path, error))?.is_dir(),
     };
     // A path that ends with '/' is never a link itself.
@@ -175,7 +175,7 @@ fn local_place(local: &OsStr) -> Result<There, Failure> {
         }
         output::warning(&format!("WARNING: {link}, so the files go there"));
     }
-    Ok(if is_directory { There::Directory } else { There::File })
+    Ok(if is_directory { Existing::Directory } else { Existing::File })
 }
 
 fn interrupted(error: impl std::fmt::Display) -> Failure {
@@ -196,6 +196,6 @@ mod tests {
         let there = |name: &str| local_place(dir.path().join(name).as_os_str());
         assert!(there("to-file").unwrap_err().to_string().contains("to-file is a symbolic link to file"));
         let others = ["file", "to-directory/", "to-nothing"].map(|name| there(name).unwrap());
-        assert_eq!(others, [There::File, There::Directory, There::Nothing]);
+        assert_eq!(others, [Existing::File, Existing::Directory, Existing::Nothing]);
     }
 }

@@ -6,14 +6,14 @@ use crate::commands::names::{on_this_node, task_named};
 
 /// What holds the files that are not on this machine.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Holder {
+pub(crate) enum RemoteKind {
     /// A container of the daemon's node.
     Container,
     /// A task on any node.
     Task,
 }
 
-impl Holder {
+impl RemoteKind {
     /// The API's path for the archives of what has this name.
     pub(super) async fn endpoint(self, client: &Client, name: &str) -> Result<String, Failure> {
         let (kind, id) = match self {

@@ -8,4 +8,4 @@ mod side;
 mod target;
 
 pub(crate) use command::{CopyFlags, Cp};
-pub(crate) use holder::Holder;
+pub(crate) use holder::RemoteKind;

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 /// Where files come from or go to.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Side {
+pub(super) enum CopyLocation {
     /// A path in a container.
     Container { name: String, path: String },
     /// A path on this machine.
@@ -13,7 +13,7 @@ pub(super) enum Side {
     Stream,
 }
 
-impl Side {
+impl CopyLocation {
     /// As in Docker, `/a:b` and `./a:b` are local paths.
     pub(super) fn of(text: &str) -> Self {
         match text.split_once(':') {
@@ -32,12 +32,13 @@ mod tests {
 
     #[test]
     fn a_colon_separates_container_and_path() {
-        let container = |name: &str, path: &str| Side::Container { name: name.into(), path: path.into() };
-        assert_eq!(Side::of("web:/etc/a:b"), container("web", "/etc/a:b"));
-        assert_eq!(Side::of("web:etc"), container("web", "etc"));
-        assert_eq!(Side::of("-"), Side::Stream);
+        let container =
+            |name: &str, path: &str| CopyLocation::Container { name: name.into(), path: path.into() };
+        assert_eq!(CopyLocation::of("web:/etc/a:b"), container("web", "/etc/a:b"));
+        assert_eq!(CopyLocation::of("web:etc"), container("web", "etc"));
+        assert_eq!(CopyLocation::of("-"), CopyLocation::Stream);
         for local in ["/a:b", "./a:b", "../a:b", "a", ":a", "."] {
-            assert_eq!(Side::of(local), Side::Local(local.into()));
+            assert_eq!(CopyLocation::of(local), CopyLocation::Local(local.into()));
         }
     }
 }

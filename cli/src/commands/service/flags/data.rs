@@ -9,7 +9,7 @@ use crate::commands::mount_flag;
 
 /// Mounts, secrets and configs of a new service.
 #[derive(Debug, Args)]
-pub(crate) struct Data {
+pub(crate) struct DataFlags {
     /// Attach a filesystem mount to the service: type=volume|bind|tmpfs,source=...,target=...
     #[arg(long, value_name = "FIELDS", value_parser = mount_flag::model)]
     mount: Vec<Mount>,
@@ -44,7 +44,7 @@ pub(crate) struct DataChanges {
     config_rm: Vec<String>,
 }
 
-impl Data {
+impl DataFlags {
     pub(crate) fn apply(&self, spec: &mut ServiceSpec) {
         let container = &mut spec.task.container;
         container.mounts.extend(self.mount.iter().cloned());

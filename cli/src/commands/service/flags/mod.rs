@@ -20,7 +20,7 @@ mod rollout;
 pub(in crate::commands) mod variables;
 mod waiting;
 
-pub(super) use data::{Data, DataChanges};
+pub(super) use data::{DataChanges, DataFlags};
 pub(in crate::commands) use health::Health;
 pub(super) use identity::{Identity, IdentityChanges};
 pub(in crate::commands) use kernel::KernelFlags;
@@ -33,4 +33,4 @@ pub(super) use process_lists::{ProcessChanges, ProcessLists};
 pub(super) use resources::{GenericChanges, Generics, Resources};
 pub(super) use restart::Restart;
 pub(super) use rollout::{Rollback, Rollout};
-pub(in crate::commands) use waiting::Waiting;
+pub(in crate::commands) use waiting::WaitFlags;

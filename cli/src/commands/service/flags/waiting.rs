@@ -7,7 +7,7 @@ use skep_model::units::parse_duration;
 
 /// Whether and how long a command waits for the service.
 #[derive(Debug, Args)]
-pub(crate) struct Waiting {
+pub(crate) struct WaitFlags {
     /// Exit immediately instead of waiting until the service is running as requested.
     #[arg(short, long, num_args = 0..=1, require_equals = true, default_value = "false", default_missing_value = "true")]
     pub(crate) detach: bool,

@@ -6,7 +6,7 @@ use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use skep_backup::{Address, Error, Progress, Repository, Target, TargetKey, Watched};
+use skep_backup::{Address, CancelGuard, Error, Progress, Repository, Target, TargetKey};
 use skep_manager::find_backup_target;
 use skep_model::{BackupState, BackupTarget, Timestamp};
 use skep_rest::{Backup, BackupRepository};
@@ -139,7 +139,7 @@ pub(crate) async fn in_target<T: Send + 'static>(
         secret_key: String::from_utf8_lossy(&target.secret_key.0).into_owned(),
         session_token: String::from_utf8_lossy(&target.session_token.0).into_owned(),
     };
-    let (watched, runtime) = (Watched::default(), tokio::runtime::Handle::current());
+    let (watched, runtime) = (CancelGuard::default(), tokio::runtime::Handle::current());
     let progress = watched.progress();
     let done = api.env.spawn_waiting("backup target", move || work(&address.connect(runtime)?, &progress));
     done.await.map_err(|lost| Refusal::new(StatusCode::INTERNAL_SERVER_ERROR, lost))

@@ -9,7 +9,7 @@ use super::terms::{
 };
 use super::{sets, terms, tunnel};
 use crate::family::{Family, octets};
-use crate::host::services::Kind;
+use crate::host::services::KeyKind;
 use crate::host::tunnel::TunnelEnd;
 use crate::nft::{Base, Batch, CtKey, Expression, Hook, MetaKey, Table};
 
@@ -123,8 +123,8 @@ fn discovery(batch: &mut Batch) {
 fn translate(batch: &mut Batch) {
     let family = batch.family();
     let here = local(Expression::DestinationKind { to: R0 });
-    let to_vip = Kind::Vip.find_turn(family);
-    let to_ports = [Kind::PortAt, Kind::Port].map(|kind| rule([&here, &kind.find_turn(family)]));
+    let to_vip = KeyKind::Vip.find_turn(family);
+    let to_ports = [KeyKind::PortAt, KeyKind::Port].map(|kind| rule([&here, &kind.find_turn(family)]));
     // The rules are there twice: while an element is being replaced, a lookup may find neither the old nor
     // the new one (seen as one refused connection in several thousand). The second lookup finds it.
     for _ in 0..2 {

@@ -1,6 +1,6 @@
 //! The nft chains that choose a task.
 
-use super::{Key, Kind};
+use super::{Key, KeyKind};
 use crate::family::{Family, octets};
 use crate::nft::Element;
 
@@ -8,7 +8,7 @@ use crate::nft::Element;
 /// chains, however many services there are, because for each new rule the kernel checks all rules of a chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ChoiceChain {
-    pub(super) kind: Kind,
+    pub(super) kind: KeyKind,
     last: u8,
 }
 

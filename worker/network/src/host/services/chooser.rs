@@ -56,7 +56,7 @@ impl Chooser {
         }
         // The key and an index fill at most half of the registers.
         let (address, port) = (Register(8), Register(8 + Field::Address.length(family) / 4));
-        let has_port = kind != super::Kind::Vip;
+        let has_port = kind != super::KeyKind::Vip;
         let lead = [
             Expression::Map { set: kind.targets().name, from: Register(0), to: address },
             Expression::Dnat { address, port: has_port.then_some(port) },

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::plan::Uses;
-use super::{Balance, ChoiceChain, Chooser, Key, Plan};
+use super::{Balance, ChoiceChain, Chooser, Key, ServicePlan};
 use crate::nft::{Batch, Element, Set};
 
 /// Elements by the name of their set.
@@ -25,7 +25,7 @@ pub(crate) struct Difference {
 impl Difference {
     /// The changes from `whole` to the plan in which the entries for `keys` are replaced by `part`; without
     /// `keys`, `part` is the whole new plan.
-    pub(crate) fn new(whole: &Plan, part: &Plan, keys: Option<&BTreeSet<Key>>) -> Self {
+    pub(crate) fn new(whole: &ServicePlan, part: &ServicePlan, keys: Option<&BTreeSet<Key>>) -> Self {
         let changed = part.changed(whole, keys);
         let (mut removed, mut added) = (Elements::new(), Elements::new());
         let chains: BTreeSet<ChoiceChain> = changed.iter().map(|key| ChoiceChain::of(*key)).collect();

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use skep_model::{EndpointService, Protocol, PublishedPort};
 
-use super::Kind;
+use super::KeyKind;
 use crate::family::{Family, from_octets, octets};
 use crate::host::address_pairs::AddressPairs;
 use crate::nft::Field;
@@ -57,11 +57,11 @@ impl Key {
     }
 
     /// The maps that it is in.
-    pub(crate) fn kind(self) -> Kind {
+    pub(crate) fn kind(self) -> KeyKind {
         match self {
-            Self::Vip(_) => Kind::Vip,
-            Self::Port(_, _, None) => Kind::Port,
-            Self::Port(_, _, Some(_)) => Kind::PortAt,
+            Self::Vip(_) => KeyKind::Vip,
+            Self::Port(_, _, None) => KeyKind::Port,
+            Self::Port(_, _, Some(_)) => KeyKind::PortAt,
         }
     }
 
@@ -84,16 +84,16 @@ impl Key {
 
     /// Reads a key of this kind from the start of these bytes of a map element. Also returns the remaining
     /// bytes.
-    pub(crate) fn read(family: Family, kind: Kind, bytes: &[u8]) -> Option<(Self, &[u8])> {
+    pub(crate) fn read(family: Family, kind: KeyKind, bytes: &[u8]) -> Option<(Self, &[u8])> {
         let (address, rest) = match kind {
-            Kind::Port => (None, bytes),
-            Kind::Vip | Kind::PortAt => {
+            KeyKind::Port => (None, bytes),
+            KeyKind::Vip | KeyKind::PortAt => {
                 let length = usize::try_from(Field::Address.length(family)).ok()?;
                 let (address, rest) = bytes.split_at_checked(length)?;
                 (Some(from_octets(address)?), rest)
             }
         };
-        if kind == Kind::Vip {
+        if kind == KeyKind::Vip {
             return Some((Self::Vip(address?), rest));
         }
         let ([protocol, _, _, _, high, low, _, _], rest) = rest.split_first_chunk::<8>()?;
@@ -137,6 +137,6 @@ mod tests {
             assert_eq!(Key::read(family, key.kind(), &bytes), Some((key, [7, 8].as_slice())));
             assert_eq!(Key::read(family, key.kind(), &key.bytes()[1..]), None);
         }
-        assert_eq!(Key::read(Family::V4, Kind::Port, &[1, 0, 0, 0, 0, 80, 0, 0]), None);
+        assert_eq!(Key::read(Family::V4, KeyKind::Port, &[1, 0, 0, 0, 0, 80, 0, 0]), None);
     }
 }

@@ -10,7 +10,7 @@ use crate::nft::{Base, Expression, Field, MetaKey, Register, Set};
 /// The kinds of keys that lead to services. Each has its own maps and its own way to read the key from a
 /// packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Kind {
+pub(crate) enum KeyKind {
     /// A virtual address.
     Vip,
     /// A port on all addresses of the host.
@@ -19,7 +19,7 @@ pub(crate) enum Kind {
     PortAt,
 }
 
-impl Kind {
+impl KeyKind {
     pub(crate) const ALL: [Self; 3] = [Self::Vip, Self::Port, Self::PortAt];
 
     /// The set with a number for each key that determines how a task is chosen.

@@ -20,6 +20,6 @@ pub(crate) use choice_chain::ChoiceChain;
 pub(crate) use chooser::Chooser;
 pub(crate) use difference::Difference;
 pub(crate) use key::Key;
-pub(crate) use kind::Kind;
+pub(crate) use kind::KeyKind;
 pub(crate) use part::Part;
-pub(crate) use plan::Plan;
+pub(crate) use plan::ServicePlan;

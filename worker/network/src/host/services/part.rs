@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Key, Plan};
+use super::{Key, ServicePlan};
 use crate::family::Family;
 use crate::host::address_pairs::AddressPairs;
 use crate::host::tunnel::TunnelPlan;
@@ -12,7 +12,7 @@ use crate::host::tunnel::TunnelPlan;
 pub(crate) struct Part {
     /// Its keys; some may no longer have targets. None means that it is the whole plan.
     pub(crate) keys: Option<BTreeSet<Key>>,
-    pub(crate) plan: Plan,
+    pub(crate) plan: ServicePlan,
 }
 
 impl Part {
@@ -26,7 +26,7 @@ impl Part {
         self
     }
 
-    /// The corresponding part of the IPv6 plan; see [`Plan::in_ipv6`].
+    /// The corresponding part of the IPv6 plan; see [`ServicePlan::in_ipv6`].
     pub(crate) fn in_ipv6(&self, address_pairs: &AddressPairs, tunnel_plan: &TunnelPlan) -> Self {
         let in_ipv6 =
             |keys: &BTreeSet<Key>| keys.iter().filter_map(|key| key.in_ipv6(address_pairs)).collect();

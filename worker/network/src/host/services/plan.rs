@@ -7,7 +7,7 @@ use skep_model::limits::INGRESS_NAME;
 use skep_model::{Backend, EndpointService, EndpointTable, NetworkId, PublishedPort};
 
 use super::balance::Target;
-use super::{Balance, Chooser, Key, Kind};
+use super::{Balance, Chooser, Key, KeyKind};
 use crate::family::Family;
 use crate::host::address_pairs::AddressPairs;
 use crate::host::tunnel::TunnelPlan;
@@ -18,7 +18,7 @@ pub(super) type Uses = BTreeMap<Chooser, usize>;
 
 /// The targets of all virtual addresses and published ports, or of some of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Plan {
+pub(crate) struct ServicePlan {
     pub(super) leads: BTreeMap<Key, Balance>,
     pub(super) uses: Uses,
 }
@@ -29,7 +29,7 @@ struct PublishedNetworks {
     known: BTreeSet<NetworkId>,
 }
 
-impl Plan {
+impl ServicePlan {
     /// The plan for a table, with the reachable tasks, and for the ports of single containers, which take
     /// precedence over those of services. With `only`, just the entries of these keys.
     pub(crate) fn new<'a>(
@@ -119,7 +119,7 @@ impl Plan {
     /// Reconstructs the plan from the elements of the maps in the kernel.
     pub(crate) fn left(family: Family, mut elements: impl FnMut(&'static Set) -> BTreeSet<Element>) -> Self {
         let mut plan = Self::default();
-        for kind in Kind::ALL {
+        for kind in KeyKind::ALL {
             let mut places: BTreeMap<Key, BTreeMap<u32, Target>> = BTreeMap::new();
             for element in elements(kind.targets()) {
                 let Element::Value { key, value } = element else { continue };
@@ -233,11 +233,11 @@ mod tests {
         Key::Vip(on(network, part).address.into())
     }
 
-    fn plan(table: &EndpointTable) -> Plan {
-        Plan::new(table, &TunnelPlan::default(), std::iter::empty(), None)
+    fn plan(table: &EndpointTable) -> ServicePlan {
+        ServicePlan::new(table, &TunnelPlan::default(), std::iter::empty(), None)
     }
 
-    fn at(plan: &Plan, key: Key) -> Vec<Target> {
+    fn at(plan: &ServicePlan, key: Key) -> Vec<Target> {
         plan.leads.get(&key).map(|balance| balance.targets.clone()).unwrap_or_default()
     }
 
@@ -256,7 +256,7 @@ mod tests {
         assert_eq!(at(&plan(&wanted), port), target(2, Some(80)));
         let own = [PublishedPort { protocol: Protocol::Tcp, published: 8080, target: 90, address: None }];
         let single = std::iter::once((on(3, 5).address, own.as_slice()));
-        let found = Plan::new(&wanted, &TunnelPlan::default(), single, None);
+        let found = ServicePlan::new(&wanted, &TunnelPlan::default(), single, None);
         assert_eq!(at(&found, port), target(3, Some(90)));
     }
 
@@ -292,7 +292,7 @@ mod tests {
         nothing.prepare(&mut batch);
         nothing.change(&mut batch);
         assert!(batch.is_empty());
-        Difference::new(&Plan::default(), &plan, None).change(&mut batch);
+        Difference::new(&ServicePlan::default(), &plan, None).change(&mut batch);
         assert!(!batch.is_empty());
     }
 
@@ -305,11 +305,11 @@ mod tests {
         wanted.services[4] = published(service("other", 200, &[&cell]), 8080, 80);
         let keys = [vip(1, 4), vip(1, 5), vip(1, 200)];
         let keys: BTreeSet<Key> = keys.into_iter().chain([Key::Port(Protocol::Tcp, 8080, None)]).collect();
-        let part = Plan::new(&wanted, &TunnelPlan::default(), std::iter::empty(), Some(&keys));
+        let part = ServicePlan::new(&wanted, &TunnelPlan::default(), std::iter::empty(), Some(&keys));
         assert_eq!(part.leads.len(), 3);
-        let contents = |plan: &Plan| {
+        let contents = |plan: &ServicePlan| {
             let mut batch = Batch::recording(ruleset::table(Family::V4));
-            let all = Difference::new(&Plan::default(), plan, None);
+            let all = Difference::new(&ServicePlan::default(), plan, None);
             all.prepare(&mut batch);
             all.change(&mut batch);
             batch

@@ -8,14 +8,14 @@ use super::entry::{
     ROUTE_METRICS, ROUTE_OUT, ROUTE_TABLE, ROUTE_TO, RULE_GOTO, RULE_MARK, RULE_PROTOCOL, RULE_TABLE,
 };
 use super::local_rule::is_local_rule;
-use super::{Entry, Kind, Number};
+use super::{Kind, Number, TunnelEntry};
 use crate::family::{Family, from_octets};
 use crate::host::links::ROUTE_PROTOCOL;
 use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm};
 use crate::{NetworkError, Result};
 
 /// Our routing rules for a link, whether or not the link exists.
-pub(crate) fn rules(socket: &mut NetlinkSocket, kind: Kind) -> Result<BTreeSet<Entry>> {
+pub(crate) fn rules(socket: &mut NetlinkSocket, kind: Kind) -> Result<BTreeSet<TunnelEntry>> {
     let mut entries = BTreeSet::new();
     for family in Family::ALL {
         let answers = list_rules(socket, family)?;
@@ -36,12 +36,12 @@ pub(super) fn list_rules(socket: &mut NetlinkSocket, family: Family) -> Result<V
 /// Whether a rule is one of our gates, for either link.
 pub(super) fn is_gate(body: &[u8]) -> bool {
     Kind::ALL.into_iter().any(|kind| {
-        Family::ALL.into_iter().any(|family| rule(body, kind, family) == Some(Entry::Gate(family)))
+        Family::ALL.into_iter().any(|family| rule(body, kind, family) == Some(TunnelEntry::Gate(family)))
     })
 }
 
 /// All entries that belong to a link, and our rules for it.
-pub(crate) fn read(socket: &mut NetlinkSocket, kind: Kind, index: u32) -> Result<BTreeSet<Entry>> {
+pub(crate) fn read(socket: &mut NetlinkSocket, kind: Kind, index: u32) -> Result<BTreeSet<TunnelEntry>> {
     let mut entries = rules(socket, kind)?;
     let bridge = [FAMILY_BRIDGE, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
     let forwards =
@@ -66,7 +66,7 @@ fn list(socket: &mut NetlinkSocket, kind: u16, family: Family, action: &str) -> 
 }
 
 /// Parses `struct fib_rule_hdr` with its attributes.
-fn rule(body: &[u8], kind: Kind, family: Family) -> Option<Entry> {
+fn rule(body: &[u8], kind: Kind, family: Family) -> Option<TunnelEntry> {
     let attributes = body.get(12..)?;
     let number = |wanted| first_attribute(attributes, wanted).and_then(|value| read_u32(value, 0));
     // A kernel without IPv6 rules answers with those of all families.
@@ -78,14 +78,14 @@ fn rule(body: &[u8], kind: Kind, family: Family) -> Option<Entry> {
     let mark = number(RULE_MARK)?;
     if number(RULE_GOTO).is_some() {
         let [first, second] = kind.mark_prefix();
-        return (mark.to_ne_bytes() == [first, second, 0, 0]).then_some(Entry::Gate(family));
+        return (mark.to_ne_bytes() == [first, second, 0, 0]).then_some(TunnelEntry::Gate(family));
     }
     let peer = Number::of_table(kind, number(RULE_TABLE)?)?;
-    (mark == peer.mark(kind)).then_some(Entry::Rule(family, peer))
+    (mark == peer.mark(kind)).then_some(TunnelEntry::Rule(family, peer))
 }
 
 /// Parses `struct ndmsg` with its attributes.
-fn neighbour(body: &[u8], kind: Kind, index: u32) -> Option<Entry> {
+fn neighbour(body: &[u8], kind: Kind, index: u32) -> Option<TunnelEntry> {
     let attributes = body.get(12..)?;
     let state = u16::from_ne_bytes(body.get(8..10)?.try_into().ok()?);
     if read_u32(body, 4)? != index || state & PERMANENT == 0 {
@@ -94,16 +94,16 @@ fn neighbour(body: &[u8], kind: Kind, index: u32) -> Option<Entry> {
     let number = Number::of_mac(kind, first_attribute(attributes, NEIGHBOUR_MAC)?)?;
     let to = address(attributes, NEIGHBOUR_TO)?;
     match (*body.first()?, to) {
-        (FAMILY_BRIDGE, IpAddr::V4(to)) => Some(Entry::Forward(number, to)),
+        (FAMILY_BRIDGE, IpAddr::V4(to)) => Some(TunnelEntry::Forward(number, to)),
         _ => {
             let family = Family::of(to);
-            (to == number.hop_in(family)).then_some(Entry::Neighbour(family, number))
+            (to == number.hop_in(family)).then_some(TunnelEntry::Neighbour(family, number))
         }
     }
 }
 
 /// Parses `struct rtmsg` with its attributes.
-fn route(body: &[u8], kind: Kind, index: u32) -> Option<Entry> {
+fn route(body: &[u8], kind: Kind, index: u32) -> Option<TunnelEntry> {
     let attributes = body.get(12..)?;
     let out = first_attribute(attributes, ROUTE_OUT).and_then(|value| read_u32(value, 0))?;
     if out != index || *body.get(5)? != ROUTE_PROTOCOL {
@@ -115,9 +115,9 @@ fn route(body: &[u8], kind: Kind, index: u32) -> Option<Entry> {
     let metrics = first_attribute(attributes, ROUTE_METRICS).unwrap_or_default();
     let mtu = first_attribute(metrics, METRIC_MTU).and_then(|value| read_u32(value, 0)).unwrap_or(0);
     match (*body.get(1)?, table) {
-        (0, table) if table == number.table(kind) => Some(Entry::Back(family, number, mtu)),
+        (0, table) if table == number.table(kind) => Some(TunnelEntry::Back(family, number, mtu)),
         (bits, MAIN) if bits == family.bits() => {
-            Some(Entry::Route(address(attributes, ROUTE_TO)?, number, mtu))
+            Some(TunnelEntry::Route(address(attributes, ROUTE_TO)?, number, mtu))
         }
         _ => None,
     }

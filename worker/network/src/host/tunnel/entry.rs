@@ -52,7 +52,7 @@ const PEERS_PRIORITY: u32 = 33_000;
 /// A kernel entry that leads to another node. Entries are added in the order of these variants and removed in
 /// the opposite order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Entry {
+pub(crate) enum TunnelEntry {
     /// Assigns the hardware address to a node's address inside the tunnel.
     Neighbour(Family, Number),
     /// Sends frames for this hardware address to the node's own address. Only on the unencrypted link.
@@ -70,7 +70,7 @@ pub(crate) enum Entry {
     Route(IpAddr, Number, u32),
 }
 
-impl Entry {
+impl TunnelEntry {
     /// The message that adds it, replacing an entry with the same key; `index` is the link's.
     pub(crate) fn add(self, kind: Kind, index: u32) -> Message {
         self.message(kind, index, true)
@@ -134,7 +134,7 @@ impl Entry {
     }
 }
 
-impl fmt::Display for Entry {
+impl fmt::Display for TunnelEntry {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let ip = |family: &Family| if *family == Family::V4 { "IPv4" } else { "IPv6" };
         match self {

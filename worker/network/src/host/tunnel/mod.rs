@@ -33,7 +33,7 @@ mod state;
 mod tunnel_end;
 
 pub(crate) use device::{Device, VNI};
-pub(crate) use entry::Entry;
+pub(crate) use entry::TunnelEntry;
 pub(crate) use existing_link::ExistingLink;
 pub(crate) use kind::Kind;
 pub(crate) use local_rule::{local_rule_fault, restore_local_rule};

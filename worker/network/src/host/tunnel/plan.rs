@@ -8,7 +8,7 @@ use skep_model::{
     Backend, EndpointNetwork, EndpointService, EndpointTable, NetworkId, NodeId, Peer, Subnet, TunnelKey,
 };
 
-use super::{Device, Entry, Kind, Number, OuterAddress, TunnelEnd};
+use super::{Device, Kind, Number, OuterAddress, TunnelEnd, TunnelEntry};
 use crate::family::Family;
 use crate::host::address_pairs::AddressPairs;
 use crate::host::owners::Owners;
@@ -25,7 +25,7 @@ const IPV6_MTU_MIN: u32 = 1280;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct TunnelPlan {
     /// This node; none if it has no tunnel.
-    own: Option<Own>,
+    own: Option<OwnNode>,
     nodes: BTreeMap<NodeId, Number>,
     /// The other nodes and their outer addresses.
     pub(crate) peers: BTreeMap<Number, Ipv4Addr>,
@@ -52,7 +52,7 @@ pub(crate) type Route = (Number, Kind);
 
 /// This node among the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Own {
+struct OwnNode {
     node: NodeId,
     number: Number,
     outer: OuterAddress,
@@ -83,7 +83,8 @@ impl TunnelPlan {
         };
         let port = if table.tunnel_port == 0 { TUNNEL_PORT_DEFAULT } else { table.tunnel_port };
         let outer = OuterAddress { address: own.address, port };
-        tunnel_plan.own = Some(Own { node: own.node, number, outer, local: own.address, key: own.key, mtu });
+        tunnel_plan.own =
+            Some(OwnNode { node: own.node, number, outer, local: own.address, key: own.key, mtu });
         for peer in &table.peers {
             match usable(peer) {
                 Some(other) if other != number && peer.node != own.node => {
@@ -107,7 +108,7 @@ impl TunnelPlan {
 
     /// This node's end of a link; none if it is not needed or could not be created.
     pub(crate) fn device(&self, kind: Kind) -> Option<Device> {
-        let Own { number, outer, local, mtu, .. } = self.own.filter(|_| !self.lost.contains(&kind))?;
+        let OwnNode { number, outer, local, mtu, .. } = self.own.filter(|_| !self.lost.contains(&kind))?;
         let outer = OuterAddress { address: local, ..outer };
         match kind {
             Kind::Unencrypted => Some(Device { kind, number, outer: Some(outer), mtu }),
@@ -128,7 +129,7 @@ impl TunnelPlan {
     /// possible.
     pub(crate) fn seal(&self) -> Option<SealPlan> {
         self.device(Kind::Encrypted)?;
-        let Own { number, outer, local, key, .. } = self.own?;
+        let OwnNode { number, outer, local, key, .. } = self.own?;
         let port = outer.port.checked_add(SEALED_PORT_ABOVE).unwrap_or(outer.port - SEALED_PORT_ABOVE);
         let peer = |(number, address): (&Number, &Ipv4Addr)| {
             Some((*number, SealPeer { address: *address, key: *self.keys.get(number)? }))
@@ -240,7 +241,7 @@ impl TunnelPlan {
         kind: Kind,
         local: &BTreeSet<Ipv4Addr>,
         addresses: &BTreeSet<Ipv4Addr>,
-    ) -> BTreeSet<Entry> {
+    ) -> BTreeSet<TunnelEntry> {
         let routes = addresses.iter().filter_map(|address| Some((address, self.routes.get(address)?)));
         routes.flat_map(|(address, route)| self.entries_to(kind, local, *address, *route)).collect()
     }
@@ -252,12 +253,12 @@ impl TunnelPlan {
         local: &BTreeSet<Ipv4Addr>,
         address: Ipv4Addr,
         (number, by): Route,
-    ) -> impl Iterator<Item = Entry> + use<'_> {
+    ) -> impl Iterator<Item = TunnelEntry> + use<'_> {
         let wanted = by == kind && self.leads(number, kind) && !local.contains(&address);
         let both = wanted.then(|| self.address_pairs.both(address)).into_iter().flatten();
         let ipv6 = !self.without_ipv6.contains(&number);
         both.filter(move |address| ipv6 || address.is_ipv4()).map(move |address| {
-            Entry::Route(address, number, self.route_mtu(Family::of(address), number, kind))
+            TunnelEntry::Route(address, number, self.route_mtu(Family::of(address), number, kind))
         })
     }
 
@@ -283,7 +284,7 @@ impl TunnelPlan {
 
     /// All kernel entries that a link needs. `local` are the addresses of this node's containers, for which
     /// no routes are added.
-    pub(crate) fn entries(&self, kind: Kind, local: &BTreeSet<Ipv4Addr>) -> BTreeSet<Entry> {
+    pub(crate) fn entries(&self, kind: Kind, local: &BTreeSet<Ipv4Addr>) -> BTreeSet<TunnelEntry> {
         let mut entries = BTreeSet::new();
         if self.device(kind).is_none() {
             return entries;
@@ -291,18 +292,18 @@ impl TunnelPlan {
         for (number, address) in self.peers.iter().filter(|(number, _)| self.leads(**number, kind)) {
             let number = *number;
             if kind == Kind::Unencrypted {
-                entries.insert(Entry::Forward(number, *address));
+                entries.insert(TunnelEntry::Forward(number, *address));
                 // Probes need their own route. Without it, the kernel's source check would drop the answers
                 // as forged.
-                entries.insert(Entry::Route(number.hop().into(), number, 0));
+                entries.insert(TunnelEntry::Route(number.hop().into(), number, 0));
             }
             for &family in self.families() {
                 let mtu = self.route_mtu(family, number, kind);
-                let to_node = [Entry::Back(family, number, mtu), Entry::Rule(family, number)];
-                entries.extend(to_node.into_iter().chain([Entry::Neighbour(family, number)]));
+                let to_node = [TunnelEntry::Back(family, number, mtu), TunnelEntry::Rule(family, number)];
+                entries.extend(to_node.into_iter().chain([TunnelEntry::Neighbour(family, number)]));
             }
         }
-        entries.extend(self.families().iter().map(|family| Entry::Gate(*family)));
+        entries.extend(self.families().iter().map(|family| TunnelEntry::Gate(*family)));
         let routes = self.routes.iter();
         entries.extend(routes.flat_map(|(address, route)| self.entries_to(kind, local, *address, *route)));
         entries

@@ -34,13 +34,14 @@ fn routes_lead_to_tasks_on_nodes_and_networks_that_are_known() {
     assert_eq!(reaches, [true, true, true, false]);
     let local = BTreeSet::from([on(1, 8).address]);
     let entries = tunnel_plan.entries(Kind::Unencrypted, &local);
-    let routes: Vec<_> = entries.iter().filter(|entry| matches!(entry, Entry::Route(..))).copied().collect();
-    let route = |address: Ipv4Addr, number, mtu| Entry::Route(address.into(), number, mtu);
+    let routes: Vec<_> =
+        entries.iter().filter(|entry| matches!(entry, TunnelEntry::Route(..))).copied().collect();
+    let route = |address: Ipv4Addr, number, mtu| TunnelEntry::Route(address.into(), number, mtu);
     let to_tasks = [route(on(1, 6).address, two, 0), route(on(2, 6).address, two, 0)];
     let to_nodes = [route(three.hop(), three, 0), route(two.hop(), two, 0)];
     assert_eq!(routes, [to_tasks, to_nodes].concat());
     assert_eq!(entries.len(), 2 * 5 + 1 + 2);
-    let back = |number, mtu| Entry::Back(Family::V4, number, mtu);
+    let back = |number, mtu| TunnelEntry::Back(Family::V4, number, mtu);
     assert!(entries.contains(&back(two, 0)) && entries.contains(&back(three, 1230)));
     let tunnel_plan = tunnel_plan.with_small([(two, 1230)].into());
     let entries = tunnel_plan.entries(Kind::Unencrypted, &local);
@@ -59,11 +60,11 @@ fn on_networks_with_ipv6_the_addresses_beside_are_led_to_as_well() {
     let entries = tunnel_plan.entries(Kind::Unencrypted, &BTreeSet::new());
     let six: IpAddr = "fd00:1::6".parse().unwrap();
     let of_ipv6: Vec<_> = [
-        Entry::Neighbour(Family::V6, two),
-        Entry::Back(Family::V6, two, IPV6_MTU_MIN),
-        Entry::Rule(Family::V6, two),
-        Entry::Gate(Family::V6),
-        Entry::Route(six, two, IPV6_MTU_MIN),
+        TunnelEntry::Neighbour(Family::V6, two),
+        TunnelEntry::Back(Family::V6, two, IPV6_MTU_MIN),
+        TunnelEntry::Rule(Family::V6, two),
+        TunnelEntry::Gate(Family::V6),
+        TunnelEntry::Route(six, two, IPV6_MTU_MIN),
     ]
     .into();
     assert!(of_ipv6.iter().all(|entry| entries.contains(entry)));

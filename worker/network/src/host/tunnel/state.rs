@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use nix::errno::Errno;
 
 use super::local_rule::put_behind_gates;
-use super::{Device, Entry, ExistingLink, Kind, Number, entries};
+use super::{Device, ExistingLink, Kind, Number, TunnelEntry, entries};
 use crate::Result;
 use crate::family::Family;
 use crate::host::links;
@@ -21,7 +21,7 @@ pub(crate) struct Tunnel {
     kind: Kind,
     /// The link, as we last saw it; none if there is none or we have not looked yet.
     link: Option<ExistingLink>,
-    entries: BTreeSet<Entry>,
+    entries: BTreeSet<TunnelEntry>,
 }
 
 impl Tunnel {
@@ -80,13 +80,17 @@ impl Tunnel {
     }
 
     /// Adds the missing entries, if the link exists.
-    pub(crate) fn extend(&mut self, socket: &mut NetlinkSocket, wanted: &BTreeSet<Entry>) -> Result<()> {
+    pub(crate) fn extend(
+        &mut self,
+        socket: &mut NetlinkSocket,
+        wanted: &BTreeSet<TunnelEntry>,
+    ) -> Result<()> {
         let Some(ExistingLink { index, .. }) = self.link else { return Ok(()) };
         let missing: Vec<_> = wanted.difference(&self.entries).copied().collect();
         let messages: Vec<_> = missing.iter().map(|entry| entry.add(self.kind, index)).collect();
         // The kernel accepts duplicates only for rules, unless asked to refuse them.
         socket.all(&messages, &[Errno::EEXIST])?;
-        if missing.contains(&Entry::Gate(Family::V6)) {
+        if missing.contains(&TunnelEntry::Gate(Family::V6)) {
             put_behind_gates(socket)?;
         }
         self.entries.extend(missing);
@@ -98,7 +102,7 @@ impl Tunnel {
         &mut self,
         socket: &mut NetlinkSocket,
         device: Option<Device>,
-        wanted: &BTreeSet<Entry>,
+        wanted: &BTreeSet<TunnelEntry>,
     ) -> Result<()> {
         let index = self.link.map_or(0, |link| link.index);
         let extra = self.entries.iter().rev().filter(|entry| !wanted.contains(entry));
@@ -117,10 +121,10 @@ impl Tunnel {
         &mut self,
         socket: &mut NetlinkSocket,
         addresses: &BTreeSet<IpAddr>,
-        wanted: &BTreeSet<Entry>,
+        wanted: &BTreeSet<TunnelEntry>,
     ) -> Result<()> {
         let Some(ExistingLink { index, .. }) = self.link else { return Ok(()) };
-        let there = addresses.iter().flat_map(|address| self.entries.range(Entry::routes_to(*address)));
+        let there = addresses.iter().flat_map(|address| self.entries.range(TunnelEntry::routes_to(*address)));
         let extra: Vec<_> = there.filter(|entry| !wanted.contains(entry)).copied().collect();
         let gone = extra.iter().filter(|entry| !has_replaced(wanted, entry));
         let messages: Vec<_> = gone.map(|entry| entry.remove(self.kind, index)).collect();
@@ -156,19 +160,19 @@ impl Tunnel {
     /// The MTUs of the routes to nodes, in bytes, where they differ from that of the link.
     pub(crate) fn path_mtus(&self) -> BTreeMap<Number, u32> {
         let mtus = self.entries.iter().filter_map(|entry| match entry {
-            Entry::Back(Family::V4, number, mtu) if *mtu != 0 => Some((*number, *mtu)),
+            TunnelEntry::Back(Family::V4, number, mtu) if *mtu != 0 => Some((*number, *mtu)),
             _ => None,
         });
         mtus.collect()
     }
 
     /// The entries, as last seen.
-    pub(crate) fn entries(&self) -> &BTreeSet<Entry> {
+    pub(crate) fn entries(&self) -> &BTreeSet<TunnelEntry> {
         &self.entries
     }
 }
 
 /// Whether adding a wanted entry has already replaced this one.
-fn has_replaced(wanted: &BTreeSet<Entry>, entry: &Entry) -> bool {
+fn has_replaced(wanted: &BTreeSet<TunnelEntry>, entry: &TunnelEntry) -> bool {
     entry.same_but_size().is_some_and(|same| wanted.range(same).next().is_some())
 }

@@ -9,7 +9,7 @@ use crate::stats::CLIENT_LEFT;
 use crate::{Counts, LATENCY_BOUNDS_MICROS};
 
 #[derive(Default)]
-pub(crate) struct Tally {
+pub(crate) struct RouteCounters {
     versions: Mutex<Vec<Entry>>,
 }
 
@@ -20,7 +20,7 @@ struct Entry {
     removed: bool,
 }
 
-impl Tally {
+impl RouteCounters {
     pub(crate) fn change(&self, version: Option<u64>, change: impl FnOnce(&mut Counts)) {
         let mut versions = self.versions.lock();
         let index = versions.iter().position(|entry| entry.version == version).unwrap_or_else(|| {

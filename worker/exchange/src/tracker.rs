@@ -1,8 +1,8 @@
-//! Decides who gets which piece of a layer from whom. A node that has the whole layer keeps one ledger for it.
+//! Decides who gets which piece of a layer from whom. A node that has the whole layer keeps one tracker for it.
 //!
 //! The own node sends a piece only if no other node has it or is getting it. Everybody else is sent to a node
 //! that has the piece. No node sends to many others at once, so that the number of nodes with a piece doubles
-//! again and again. The ledger may be lost at any time: every request says what its node has.
+//! again and again. The tracker may be lost at any time: every request says what its node has.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -31,13 +31,13 @@ pub(crate) struct Request {
     pub(crate) wanted: usize,
 }
 
-/// A piece to get, and from which node; none means the node with the ledger.
+/// A piece to get, and from which node; none means the node with the tracker.
 pub(crate) type Source = (usize, Option<ImageHolder>);
 
 /// Who has and who gets which pieces of one layer.
 #[derive(Debug)]
-pub(crate) struct Ledger {
-    nodes: BTreeMap<NodeId, Known>,
+pub(crate) struct PieceTracker {
+    nodes: BTreeMap<NodeId, PeerPieces>,
     /// For each piece, how many of these nodes have it.
     copies: Vec<usize>,
     /// By the receiving node and the piece: the sender, none being the own node.
@@ -47,14 +47,14 @@ pub(crate) struct Ledger {
 }
 
 #[derive(Debug)]
-struct Known {
+struct PeerPieces {
     holder: ImageHolder,
     have: PieceSet,
     /// When it was heard last; none for a node that has the whole layer and need not ask.
     heard: Option<Duration>,
 }
 
-impl Ledger {
+impl PieceTracker {
     pub(crate) fn new(total: usize) -> Self {
         let (nodes, promised, sent) = Default::default();
         Self { nodes, copies: vec![0; total], promised, sent }
@@ -63,7 +63,7 @@ impl Ledger {
     /// Notes other nodes that have the whole layer.
     pub(crate) fn add_holders(&mut self, holders: Vec<ImageHolder>) {
         for holder in holders {
-            self.add(Known { have: PieceSet::all(self.copies.len()), heard: None, holder });
+            self.add(PeerPieces { have: PieceSet::all(self.copies.len()), heard: None, holder });
         }
     }
 
@@ -80,7 +80,7 @@ impl Ledger {
             |load: &BTreeMap<_, usize>, sender| load.get(&sender).is_none_or(|load| *load < SENT_AT_ONCE);
         let mut left = self.own_share(node);
         let others = || self.nodes.values().filter(|known| !request.lost.contains(&known.holder.node));
-        let free: Vec<&Known> = others()
+        let free: Vec<&PeerPieces> = others()
             .filter(|known| known.holder.node != node && is_free(&load, Some(known.holder.node)))
             .collect();
         let mut sources: Vec<Source> = Vec::new();
@@ -88,7 +88,7 @@ impl Ledger {
             if sources.len() >= request.wanted || (free.is_empty() && (left == 0 || !is_free(&load, None))) {
                 break;
             }
-            let has = |known: &&&Known| known.have.contains(piece);
+            let has = |known: &&&PeerPieces| known.have.contains(piece);
             let is_elsewhere = match request.lost.is_empty() {
                 true => self.copies.get(piece).is_some_and(|copies| *copies > 0),
                 false => others().any(|known| has(&&known)),
@@ -125,11 +125,12 @@ impl Ledger {
         let own = request.from.node;
         // A node that has everything stops asking.
         let heard = Some(now).filter(|_| !request.have.is_complete());
-        let is_silent = |known: &Known| known.heard.is_some_and(|heard| now.saturating_sub(heard) > PATIENCE);
+        let is_silent =
+            |known: &PeerPieces| known.heard.is_some_and(|heard| now.saturating_sub(heard) > PATIENCE);
         let silent: Vec<NodeId> =
             self.nodes.iter().filter(|(_, known)| is_silent(known)).map(|(node, _)| *node).collect();
         silent.into_iter().for_each(|node| self.remove(node));
-        self.add(Known { holder: request.from.clone(), have: request.have.clone(), heard });
+        self.add(PeerPieces { holder: request.from.clone(), have: request.have.clone(), heard });
         let nodes = &self.nodes;
         self.promised.retain(|(node, piece), _| match *node == own {
             true => request.pending.contains(piece),
@@ -138,7 +139,7 @@ impl Ledger {
     }
 
     /// Adds a node, or replaces what is known about it.
-    fn add(&mut self, known: Known) {
+    fn add(&mut self, known: PeerPieces) {
         self.remove(known.holder.node);
         for piece in known.have.iter() {
             self.copies.get_mut(piece).into_iter().for_each(|copies| *copies += 1);
@@ -185,8 +186,8 @@ mod tests {
     }
 
     impl Getter {
-        fn ask(&mut self, ledger: &mut Ledger, now: Duration) -> Vec<Source> {
-            let sources = ledger.next(
+        fn ask(&mut self, tracker: &mut PieceTracker, now: Duration) -> Vec<Source> {
+            let sources = tracker.next(
                 &Request {
                     from: self.holder.clone(),
                     have: self.have.clone(),
@@ -204,12 +205,12 @@ mod tests {
 
     /// Lets everybody get everything, each promised piece in one round. Returns the number of rounds and of
     /// the pieces that the first node sent.
-    fn run(ledger: &mut Ledger, getters: &mut [Getter], dead: Option<NodeId>) -> (usize, usize) {
+    fn run(tracker: &mut PieceTracker, getters: &mut [Getter], dead: Option<NodeId>) -> (usize, usize) {
         let mut sent = 0;
         for round in 1..10_000 {
             let now = Duration::from_secs(round as u64);
             for getter in getters.iter_mut() {
-                getter.ask(ledger, now);
+                getter.ask(tracker, now);
             }
             for getter in getters.iter_mut() {
                 for (piece, sender) in std::mem::take(&mut getter.pending) {
@@ -230,7 +231,7 @@ mod tests {
     #[test]
     fn the_first_node_sends_each_piece_once() {
         for (count, total, rounds_max) in [(1, 100, 25), (4, 256, 80), (60, 64, 60), (300, 1, 10)] {
-            let (rounds, sent) = run(&mut Ledger::new(total), &mut getters(count, total), None);
+            let (rounds, sent) = run(&mut PieceTracker::new(total), &mut getters(count, total), None);
             assert_eq!(sent, total, "{count} nodes");
             assert!(rounds <= rounds_max, "{count} nodes took {rounds} rounds");
         }
@@ -238,19 +239,19 @@ mod tests {
 
     #[test]
     fn no_node_sends_much_more_than_one_copy() {
-        let mut ledger = Ledger::new(256);
-        run(&mut ledger, &mut getters(6, 256), None);
-        assert!(ledger.sent.values().all(|sent| *sent <= 280), "{:?}", ledger.sent);
+        let mut tracker = PieceTracker::new(256);
+        run(&mut tracker, &mut getters(6, 256), None);
+        assert!(tracker.sent.values().all(|sent| *sent <= 280), "{:?}", tracker.sent);
     }
 
     #[test]
     fn a_lost_node_costs_only_what_it_had() {
-        let mut ledger = Ledger::new(100);
+        let mut tracker = PieceTracker::new(100);
         let mut all = getters(4, 100);
         let gone = all.pop().unwrap();
         let mut gone = Getter { have: PieceSet::from_bytes(100, &[0xff; 3]), ..gone };
-        gone.ask(&mut ledger, Duration::ZERO);
-        let (_, sent) = run(&mut ledger, &mut all, Some(gone.holder.node));
+        gone.ask(&mut tracker, Duration::ZERO);
+        let (_, sent) = run(&mut tracker, &mut all, Some(gone.holder.node));
         assert!((100..110).contains(&sent), "{sent}");
     }
 
@@ -260,21 +261,21 @@ mod tests {
         for (index, getter) in all.iter_mut().enumerate() {
             (index * 30..(index + 1) * 30).for_each(|piece| getter.have.insert(piece));
         }
-        let mut ledger = Ledger::new(90);
+        let mut tracker = PieceTracker::new(90);
         for getter in &mut all {
             getter.lost.clear();
-            getter.ask(&mut ledger, Duration::ZERO);
+            getter.ask(&mut tracker, Duration::ZERO);
             getter.pending.clear();
         }
-        let (_, sent) = run(&mut ledger, &mut all, None);
+        let (_, sent) = run(&mut tracker, &mut all, None);
         assert!(sent <= 8, "{sent}");
     }
 
     #[test]
     fn other_holders_help() {
-        let mut ledger = Ledger::new(100);
-        ledger.add_holders(vec![ImageHolder { node: NodeId::new(99), address: "10.0.0.99:7946".into() }]);
-        let (_, sent) = run(&mut ledger, &mut getters(4, 100), None);
+        let mut tracker = PieceTracker::new(100);
+        tracker.add_holders(vec![ImageHolder { node: NodeId::new(99), address: "10.0.0.99:7946".into() }]);
+        let (_, sent) = run(&mut tracker, &mut getters(4, 100), None);
         assert!(sent < 60, "{sent}");
     }
 }

@@ -10,10 +10,10 @@ use nix::errno::Errno;
 use nix::sys::socket::{ControlMessageOwned, MsgFlags, SockaddrIn, recvmsg};
 
 use super::channel::Channel;
+use super::encrypt::{ETHERNET, IPV4, IPV6};
 use super::losses::count;
 use super::member::Member;
 use super::members::Members;
-use super::outward::{ETHERNET, IPV4, IPV6};
 use super::shared::Shared;
 use super::tap::Tap;
 use crate::host::tunnel::{Kind, Number};
@@ -25,7 +25,7 @@ const BYTES_MAX: usize = 65_536;
 
 /// The receiving side.
 #[derive(Debug)]
-pub(super) struct Inward<'a> {
+pub(super) struct Decryptor<'a> {
     pub(super) tap: &'a Tap,
     pub(super) socket: &'a UdpSocket,
     pub(super) shared: &'a Shared,
@@ -36,7 +36,7 @@ pub(super) struct Inward<'a> {
     frame: Vec<u8>,
 }
 
-impl<'a> Inward<'a> {
+impl<'a> Decryptor<'a> {
     pub(super) fn new(
         tap: &'a Tap,
         socket: &'a UdpSocket,

@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 
 use crate::limits;
 
-pub(super) struct Census {
+pub(super) struct ConnectionLimiter {
     room: usize,
     counts: Mutex<Counts>,
 }
@@ -20,17 +20,17 @@ struct Counts {
 }
 
 /// Counts as a connection until it is dropped.
-pub(super) struct Seat {
-    census: Arc<Census>,
+pub(super) struct ConnectionPermit {
+    limiter: Arc<ConnectionLimiter>,
     address: IpAddr,
 }
 
-impl Census {
+impl ConnectionLimiter {
     pub(super) fn new(room: usize) -> Self {
         Self { room, counts: Mutex::default() }
     }
 
-    pub(super) fn admit(self: &Arc<Self>, address: IpAddr, trusted: bool) -> Option<Seat> {
+    pub(super) fn admit(self: &Arc<Self>, address: IpAddr, trusted: bool) -> Option<ConnectionPermit> {
         let address = match address {
             // One subscriber has a whole /64.
             IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
@@ -44,7 +44,7 @@ impl Census {
         }
         counts.all += 1;
         counts.by_address.insert(address, own + 1);
-        Some(Seat { census: Arc::clone(self), address })
+        Some(ConnectionPermit { limiter: Arc::clone(self), address })
     }
 
     pub(super) fn connections(&self) -> usize {
@@ -52,9 +52,9 @@ impl Census {
     }
 }
 
-impl Drop for Seat {
+impl Drop for ConnectionPermit {
     fn drop(&mut self) {
-        let mut counts = self.census.counts.lock();
+        let mut counts = self.limiter.counts.lock();
         counts.all -= 1;
         if let Some(own @ 2..) = counts.by_address.remove(&self.address) {
             counts.by_address.insert(self.address, own - 1);
@@ -63,5 +63,5 @@ impl Drop for Seat {
 }
 
 #[cfg(test)]
-#[path = "census_test.rs"]
+#[path = "limiter_test.rs"]
 mod tests;

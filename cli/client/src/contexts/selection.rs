@@ -13,7 +13,7 @@ const TOKEN_VARIABLE: &str = "SKEP_TOKEN";
 /// What a user says about the daemon to connect to. What is typed wins over the environment, and a host wins over a
 /// context, as in Docker. A token wins over the rest of the environment.
 #[derive(Clone, Debug, Default)]
-pub struct Choice {
+pub struct DaemonSelection {
     /// `--host`.
     pub typed_host: Option<String>,
     /// `--context`.
@@ -26,7 +26,7 @@ pub struct Choice {
     pub token: Option<UserKey>,
 }
 
-impl Choice {
+impl DaemonSelection {
     /// The flags, and what the environment says.
     pub fn new(typed_host: Option<String>, typed_context: Option<String>) -> Self {
         let variable = |name: &str| std::env::var(name).ok();
@@ -116,10 +116,10 @@ fn read_token(text: &str) -> Result<Access, Failure> {
 mod tests {
     use super::*;
 
-    fn choice(words: [&str; 4]) -> Choice {
+    fn choice(words: [&str; 4]) -> DaemonSelection {
         let [typed_host, typed_context, host, context] =
             words.map(|word| Some(word.to_owned()).filter(|word| !word.is_empty()));
-        Choice { typed_host, typed_context, host, context, token: None }
+        DaemonSelection { typed_host, typed_context, host, context, token: None }
     }
 
     #[test]

@@ -12,33 +12,33 @@ use skep_model::ImageHolder;
 use tokio::sync::OnceCell;
 
 use crate::ExchangeError;
-use crate::ledger::{Ledger, Request, Source};
-use crate::piece_list::{Listing, PieceList};
+use crate::piece_list::{PieceHasher, PieceList};
 use crate::spool::{self, Spool};
+use crate::tracker::{PieceTracker, Request, Source};
 
 /// Number of layers whose piece lists are remembered. Making a list again means reading the whole layer.
 const LISTS_MAX: usize = 500;
-/// How long a ledger that nobody uses is kept.
+/// How long a tracker that nobody uses is kept.
 const LEDGER_KEPT: Duration = Duration::from_secs(600);
 
 type SharedList = Arc<OnceCell<Arc<PieceList>>>;
 
 /// The layers of this node.
 #[derive(Debug)]
-pub(crate) struct Shelf {
+pub(crate) struct LocalLayers {
     images: ImageStore,
     /// The directory for unfinished layers.
     dir: PathBuf,
     unfinished: Mutex<BTreeMap<String, Weak<Spool>>>,
     lists: Mutex<BTreeMap<String, SharedList>>,
     /// By layer, with the time of the last request.
-    ledgers: Mutex<BTreeMap<String, (Duration, Ledger)>>,
+    trackers: Mutex<BTreeMap<String, (Duration, PieceTracker)>>,
 }
 
-impl Shelf {
+impl LocalLayers {
     pub(crate) fn new(images: ImageStore, dir: PathBuf) -> Self {
-        let (unfinished, lists, ledgers) = Default::default();
-        Self { images, dir, unfinished, lists, ledgers }
+        let (unfinished, lists, trackers) = Default::default();
+        Self { images, dir, unfinished, lists, trackers }
     }
 
     pub(crate) fn images(&self) -> &ImageStore {
@@ -51,12 +51,12 @@ impl Shelf {
         let listed = cell.get_or_try_init(|| async {
             let (images, layer) = (self.images.clone(), layer.to_owned());
             let reading = tokio::task::spawn_blocking(move || read_list(&images, &layer));
-            reading.await.map_err(|_| Missing::Failed(ExchangeError::Stopped))?.map(Arc::new)
+            reading.await.map_err(|_| PieceListError::Failed(ExchangeError::Stopped))?.map(Arc::new)
         });
         match listed.await {
             Ok(list) => Ok(Some(Arc::clone(list))),
-            Err(Missing::Absent) => Ok(None),
-            Err(Missing::Failed(error)) => Err(error),
+            Err(PieceListError::Absent) => Ok(None),
+            Err(PieceListError::Failed(error)) => Err(error),
         }
     }
 
@@ -115,12 +115,13 @@ impl Shelf {
         holders: Vec<ImageHolder>,
         now: Duration,
     ) -> Vec<Source> {
-        let mut ledgers = self.ledgers.lock();
-        ledgers.retain(|_, (used, _)| now.saturating_sub(*used) < LEDGER_KEPT);
-        let (used, ledger) = ledgers.entry(layer.to_owned()).or_insert_with(|| (now, Ledger::new(pieces)));
+        let mut trackers = self.trackers.lock();
+        trackers.retain(|_, (used, _)| now.saturating_sub(*used) < LEDGER_KEPT);
+        let (used, tracker) =
+            trackers.entry(layer.to_owned()).or_insert_with(|| (now, PieceTracker::new(pieces)));
         *used = now;
-        ledger.add_holders(holders);
-        ledger.next(request, now)
+        tracker.add_holders(holders);
+        tracker.next(request, now)
     }
 
     pub(crate) fn failed(&self, source: io::Error) -> ExchangeError {
@@ -146,16 +147,16 @@ impl Shelf {
 }
 
 /// Why there is no list.
-enum Missing {
+enum PieceListError {
     /// The node does not have the layer.
     Absent,
     Failed(ExchangeError),
 }
 
-fn read_list(images: &ImageStore, layer: &str) -> Result<PieceList, Missing> {
-    let failed = |error: skep_image::Error| Missing::Failed(error.into());
-    let archive = images.layer_archive(layer).map_err(failed)?.ok_or(Missing::Absent)?;
-    let mut listing = Listing::new(archive.size());
+fn read_list(images: &ImageStore, layer: &str) -> Result<PieceList, PieceListError> {
+    let failed = |error: skep_image::Error| PieceListError::Failed(error.into());
+    let archive = images.layer_archive(layer).map_err(failed)?.ok_or(PieceListError::Absent)?;
+    let mut listing = PieceHasher::new(archive.size());
     archive.write(0..u64::MAX, &mut listing).map_err(failed)?;
     let damaged =
         || skep_image::Error::Layer(format!("the files of the layer {layer} were changed on the disk"));

@@ -13,7 +13,7 @@ use crate::commands::stack::Engine;
 pub(super) const PROJECT_LABEL: &str = "com.docker.compose.project";
 
 #[derive(Debug, Default)]
-pub(super) struct Survey {
+pub(super) struct Inventory {
     /// Docker's containers of the project's services.
     pub(super) containers: Vec<Container>,
     /// Its other containers that run.
@@ -40,21 +40,21 @@ pub(super) struct Container {
     pub(super) image: String,
     pub(super) image_id: String,
     pub(super) restart_policy: Value,
-    pub(super) mounts: Vec<Mounted>,
+    pub(super) mounts: Vec<ContainerMount>,
     /// Its default host name, if a directory in its mounts is named after that, as RabbitMQ's is.
     pub(super) hostname_in_data: Option<String>,
 }
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-pub(super) struct Mounted {
+pub(super) struct ContainerMount {
     /// The volume; empty for other mounts.
     pub(super) name: String,
     pub(super) source: String,
     pub(super) destination: String,
 }
 
-impl Survey {
+impl Inventory {
     pub(super) async fn read(docker: &Engine, skep: &Engine, project: &str) -> Result<Self, Failure> {
         let (theirs, ours): (Value, Value) = futures::try_join!(docker.get("/info"), skep.get("/info"))?;
         if theirs["DockerRootDir"] == ours["DockerRootDir"] {
@@ -71,7 +71,7 @@ impl Survey {
                  and skep cp".into(),
             ));
         }
-        let mut survey = Self {
+        let mut inventory = Self {
             docker_volumes: volumes(docker).await?,
             skep_volumes: volumes(skep).await?,
             swarm_volumes: skep.get("/swarm/volumes").await?,
@@ -103,12 +103,12 @@ impl Survey {
                         && text(&whole["Id"]).starts_with(name)
                         && container.mounts.iter().any(|it| has_directory_named(it.source.as_ref(), name))
                 });
-                survey.containers.push(container);
+                inventory.containers.push(container);
             } else if container.is_running {
-                survey.others.push(container);
+                inventory.others.push(container);
             }
         }
-        Ok(survey)
+        Ok(inventory)
     }
 }
 

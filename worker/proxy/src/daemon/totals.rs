@@ -6,12 +6,12 @@ use crate::routing::versions_by_route;
 use crate::{Stats, Table};
 
 #[derive(Debug, Default)]
-pub(super) struct Ledger {
+pub(super) struct CounterTotals {
     /// What each generation reported last.
     reports: BTreeMap<u64, Stats>,
 }
 
-impl Ledger {
+impl CounterTotals {
     /// Takes the reports of all processes that still run.
     pub(super) fn sum(&mut self, running: Vec<(u64, Stats)>) -> Stats {
         for report in self.reports.values_mut() {

@@ -17,11 +17,11 @@ const PIECES_WAITING: usize = 4;
 
 /// A body with what `write` writes in a thread of its own, and what that returns. If it fails, so does the request.
 pub fn body_written<T: Send + 'static>(
-    write: impl FnOnce(&mut BufWriter<Pieces>) -> io::Result<T> + Send + 'static,
+    write: impl FnOnce(&mut BufWriter<BodyWriter>) -> io::Result<T> + Send + 'static,
 ) -> (Body, JoinHandle<io::Result<T>>) {
     let (sender, receiver) = mpsc::channel(PIECES_WAITING);
     let written = tokio::task::spawn_blocking(move || {
-        let mut out = BufWriter::with_capacity(PIECE_BYTES, Pieces(sender.clone()));
+        let mut out = BufWriter::with_capacity(PIECE_BYTES, BodyWriter(sender.clone()));
         let written = write(&mut out).and_then(|done| out.flush().map(|()| done));
         if written.is_err() {
             // Fails if the daemon has stopped reading.
@@ -38,9 +38,9 @@ pub fn body_written<T: Send + 'static>(
 
 /// Sends what is written to it as pieces.
 #[derive(Debug)]
-pub struct Pieces(mpsc::Sender<io::Result<Bytes>>);
+pub struct BodyWriter(mpsc::Sender<io::Result<Bytes>>);
 
-impl Write for Pieces {
+impl Write for BodyWriter {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let sent = self.0.blocking_send(Ok(Bytes::copy_from_slice(bytes)));
         sent.map(|()| bytes.len()).map_err(|_| io::ErrorKind::BrokenPipe.into())

@@ -5,7 +5,7 @@ use skep_client::Failure;
 
 /// The flags, without help.
 #[derive(Debug, Args)]
-pub(super) struct Refused {
+pub(super) struct UnsupportedFlags {
     #[arg(long, hide = true, value_name = "VALUE")]
     cgroup_parent: Option<String>,
     #[arg(long, hide = true, value_name = "VALUE")]
@@ -18,7 +18,7 @@ pub(super) struct Refused {
     storage_opt: Vec<String>,
 }
 
-impl Refused {
+impl UnsupportedFlags {
     /// Refuses what is given, in the words of the API, which calls these settings by other names.
     pub(super) fn check(&self) -> Result<(), Failure> {
         let storage_opt = self.storage_opt.first().cloned();

@@ -14,7 +14,7 @@ const HELD_MAX: usize = 16 << 10;
 
 /// A stream whose first flush after a write lets other tasks run, so that they can add to what is sent.
 #[derive(Debug)]
-pub(crate) struct Gathered<S> {
+pub(crate) struct CoalescingStream<S> {
     stream: S,
     held: Vec<u8>,
     /// Number of bytes at the start of `held` that were sent.
@@ -23,7 +23,7 @@ pub(crate) struct Gathered<S> {
     yielded: bool,
 }
 
-impl<S: AsyncWrite + Unpin> Gathered<S> {
+impl<S: AsyncWrite + Unpin> CoalescingStream<S> {
     /// Wraps a stream.
     pub(crate) fn new(stream: S) -> Self {
         Self { stream, held: Vec::new(), sent: 0, yielded: false }
@@ -49,7 +49,7 @@ impl<S: AsyncWrite + Unpin> Gathered<S> {
     }
 }
 
-impl<S: AsyncWrite + Unpin> AsyncWrite for Gathered<S> {
+impl<S: AsyncWrite + Unpin> AsyncWrite for CoalescingStream<S> {
     fn poll_write(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -81,7 +81,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Gathered<S> {
     }
 }
 
-impl<S: AsyncRead + Unpin> AsyncRead for Gathered<S> {
+impl<S: AsyncRead + Unpin> AsyncRead for CoalescingStream<S> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -124,7 +124,7 @@ mod tests {
 
     #[tokio::test]
     async fn small_writes_are_sent_together_and_large_ones_as_they_are() {
-        let mut stream = Gathered::new(Writes::default());
+        let mut stream = CoalescingStream::new(Writes::default());
         for part in ["head ", "body ", "end"] {
             stream.write_all(part.as_bytes()).await.unwrap();
         }
@@ -142,7 +142,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_flush_lets_others_add_to_it() {
-        let shared = std::sync::Mutex::new(Gathered::new(Writes::default()));
+        let shared = std::sync::Mutex::new(CoalescingStream::new(Writes::default()));
         shared.lock().unwrap().held.extend_from_slice(b"first ");
         let flushed =
             std::future::poll_fn(|context| Pin::new(&mut *shared.lock().unwrap()).poll_flush(context));

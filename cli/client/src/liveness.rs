@@ -61,13 +61,13 @@ impl Liveness {
 }
 
 /// A connection that fails, instead of waiting, once its manager is gone.
-pub(crate) struct Watched<S> {
+pub(crate) struct MonitoredStream<S> {
     stream: S,
     liveness: Arc<Liveness>,
     gone: Pin<Box<WaitForCancellationFutureOwned>>,
 }
 
-impl<S: Unpin> Watched<S> {
+impl<S: Unpin> MonitoredStream<S> {
     pub(crate) fn new(stream: S, liveness: Arc<Liveness>) -> Self {
         liveness.heard();
         Self { stream, gone: Box::pin(liveness.gone.clone().cancelled_owned()), liveness }
@@ -89,7 +89,7 @@ impl<S: Unpin> Watched<S> {
     }
 }
 
-impl<S: AsyncRead + Unpin> AsyncRead for Watched<S> {
+impl<S: AsyncRead + Unpin> AsyncRead for MonitoredStream<S> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -104,7 +104,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for Watched<S> {
     }
 }
 
-impl<S: AsyncWrite + Unpin> AsyncWrite for Watched<S> {
+impl<S: AsyncWrite + Unpin> AsyncWrite for MonitoredStream<S> {
     fn poll_write(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -149,7 +149,8 @@ mod tests {
     async fn reads_and_writes_fail_at_the_first_probe_without_an_answer() {
         let (liveness, probes) = answering(3);
         let [(one, _open), (other, _unread)] = [duplex(1), duplex(1)];
-        let [mut reading, mut writing] = [one, other].map(|it| Watched::new(it, Arc::clone(&liveness)));
+        let [mut reading, mut writing] =
+            [one, other].map(|it| MonitoredStream::new(it, Arc::clone(&liveness)));
         let (read, written) = tokio::join!(reading.read_u8(), writing.write_all(b"ab"));
         assert_eq!([read.unwrap_err().kind(), written.unwrap_err().kind()], [io::ErrorKind::TimedOut; 2]);
         assert_eq!(probes.load(Relaxed), 4);
@@ -158,7 +159,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_manager_that_sends_is_not_gone() {
         let ((liveness, probes), (own, mut manager)) = (answering(0), duplex(1));
-        let mut own = Watched::new(own, Arc::clone(&liveness));
+        let mut own = MonitoredStream::new(own, Arc::clone(&liveness));
         for pause in [4, 4, 6, 4] {
             sleep(Duration::from_secs(pause)).await;
             manager.write_u8(1).await.unwrap();

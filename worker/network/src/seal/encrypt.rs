@@ -22,12 +22,12 @@ const TURN: usize = 64;
 
 /// The sending side.
 #[derive(Debug)]
-pub(super) struct Outward {
+pub(super) struct Encryptor {
     frame: Vec<u8>,
     sealed: Vec<u8>,
 }
 
-impl Outward {
+impl Encryptor {
     pub(super) fn new() -> Self {
         // A frame is at most as long as the largest packet with its header; 148 is the length of a handshake.
         Self { frame: vec![0; 65_536 + ETHERNET], sealed: vec![0; 65_536 + 148] }

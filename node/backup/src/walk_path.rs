@@ -6,9 +6,9 @@ use std::ffi::{CStr, CString};
 const SHOWN: usize = 8;
 
 #[derive(Default)]
-pub(crate) struct Trail(Vec<CString>);
+pub(crate) struct WalkPath(Vec<CString>);
 
-impl Trail {
+impl WalkPath {
     pub(crate) fn enter(&mut self, name: &CStr) {
         self.0.push(name.to_owned());
     }
