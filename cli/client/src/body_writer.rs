@@ -9,7 +9,7 @@ use hyper::body::Frame;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
-use crate::connection::Body;
+use crate::body::Body;
 
 /// Size of the pieces, and how many of them may wait for the daemon.
 const PIECE_BYTES: usize = 256 * 1024;

@@ -1,37 +1,26 @@
 //! The HTTP client for the daemon: plain calls, streams, uploads and upgraded connections.
 
 use std::io::{ErrorKind, Write};
-use std::os::fd::AsFd;
-use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use bytes::Bytes;
-use futures::TryStreamExt;
 use http::{Method, Request, Response, StatusCode, header};
-use http_body_util::combinators::BoxBody;
-use http_body_util::{BodyExt, Full, StreamBody};
-use hyper::body::{Frame, Incoming};
+use http_body_util::{BodyExt, Full};
+use hyper::body::Incoming;
 use hyper::upgrade::Upgraded;
 use hyper_util::rt::TokioIo;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use skep_rest::{API_VERSION, AuthConfig, DEFAULT_HOST, ErrorMessage};
-use tokio::io::AsyncRead;
-use tokio_util::io::ReaderStream;
 
+use crate::body::Body;
 use crate::connections::{Connections, SendError};
 use crate::endpoint::Endpoint;
 use crate::failure::Failure;
 use crate::logs::LogReader;
 use crate::tls_material::TlsMaterial;
-
-/// A request body.
-pub type Body = BoxBody<Bytes, std::io::Error>;
-
-/// How many bytes of a file are read at a time.
-const PIECE_BYTES: usize = 256 * 1024;
 
 /// Client of one daemon.
 #[derive(Clone, Debug)]
@@ -314,21 +303,6 @@ async fn refused(response: Response<Incoming>) -> Failure {
         Err(_) => String::from_utf8_lossy(&bytes).trim().to_owned(),
     };
     Failure::Daemon { status: status.as_u16(), message }
-}
-
-/// A request body that streams from a file or pipe.
-pub fn body_from(reader: impl AsyncRead + Send + Sync + 'static) -> Body {
-    BodyExt::boxed(StreamBody::new(ReaderStream::with_capacity(reader, PIECE_BYTES).map_ok(Frame::data)))
-}
-
-/// A request body that streams from standard input.
-///
-/// # Errors
-/// If standard input is closed.
-pub fn body_from_stdin() -> Result<Body, Failure> {
-    let failed = |error| Failure::file(Path::new("standard input"), error);
-    let input = std::io::stdin().as_fd().try_clone_to_owned().map_err(failed)?;
-    Ok(body_from(tokio::fs::File::from_std(input.into())))
 }
 
 /// For calls whose response body is empty or not needed.

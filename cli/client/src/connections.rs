@@ -10,7 +10,7 @@ use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 
-use crate::connection::Body;
+use crate::body::Body;
 use crate::endpoint::Endpoint;
 
 /// How often other work may run before a connection counts as busy. Its own task must notice that the last answer

@@ -10,6 +10,8 @@
 //! failure.rs      why a call, or a command made of calls, failed
 //! ```
 
+mod address;
+mod body;
 mod body_writer;
 mod config_directory;
 mod connection;
@@ -32,9 +34,10 @@ mod text_file;
 mod tls;
 mod tls_material;
 
+pub use body::{Body, body_from, body_from_stdin};
 pub use body_writer::{BodyWriter, body_written};
 pub use config_directory::config_directory;
-pub use connection::{Body, Client, Nothing, body_from, body_from_stdin};
+pub use connection::{Client, Nothing};
 pub use failure::Failure;
 pub use filters::Filters;
 pub use lines::TaskLine;

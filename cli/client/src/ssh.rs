@@ -9,21 +9,17 @@ use std::ffi::OsString;
 use std::io;
 use std::path::PathBuf;
 use std::process::Stdio;
-use std::time::Duration;
 
 use sha2::{Digest, Sha256};
-use tokio::io::AsyncReadExt;
-use tokio::process::{ChildStderr, Command};
+use tokio::process::Command;
 use tokio::sync::OnceCell;
 
-use crate::ssh_stream::SshStream;
+use crate::ssh_stream::{SshStream, failed, until_ended};
 
 /// How long ssh keeps the shared connection after the last session, in seconds.
 const KEPT_SECONDS: u32 = 60;
 /// How long ssh may take to connect, in seconds. It is Docker's limit.
 const CONNECT_SECONDS: u32 = 30;
-/// How long to read ssh's messages after it has ended. A process that it left behind may keep them open.
-const LAST_WORDS: Duration = Duration::from_millis(100);
 
 /// A daemon on another host.
 #[derive(Clone, Debug)]
@@ -55,7 +51,7 @@ impl Ssh {
             Some((user, place)) => (Some(user.to_owned()), place),
             None => (None, place),
         };
-        let (host, port) = match super::endpoint::host_and_port(place) {
+        let (host, port) = match super::address::host_and_port(place) {
             Some((host, port)) => (host, Some(port)),
             None => (place.trim_matches(['[', ']']), None),
         };
@@ -150,44 +146,9 @@ fn shared_socket(place: &str, user: Option<&str>) -> Option<PathBuf> {
     Some(dir.join(format!("skep-{name}")))
 }
 
-/// Waits for ssh, and reads its messages until then.
-pub(crate) async fn until_ended<T>(
-    ended: impl Future<Output = T>,
-    messages: Option<ChildStderr>,
-) -> (T, String) {
-    let mut reported = Vec::new();
-    let Some(mut messages) = messages else { return (ended.await, String::new()) };
-    let ended = {
-        let mut reading = std::pin::pin!(messages.read_to_end(&mut reported));
-        let mut ended = std::pin::pin!(ended);
-        tokio::select! {
-            biased;
-            ended = ended.as_mut() => {
-                let _ = tokio::time::timeout(LAST_WORDS, reading).await;
-                ended
-            }
-            _ = reading.as_mut() => ended.await,
-        }
-    };
-    (ended, String::from_utf8_lossy(&reported).trim().to_owned())
-}
-
 fn not_started(error: io::Error) -> io::Error {
     let hint = if error.kind() == io::ErrorKind::NotFound { ": install OpenSSH's client" } else { "" };
     io::Error::other(format!("the program ssh cannot be started: {error}{hint}"))
-}
-
-/// The error for an ssh that ended without an answer of the daemon.
-pub(crate) fn failed(reported: &str) -> io::Error {
-    io::Error::other(match reported {
-        "" => "ssh ended without a message: try \"ssh HOST skep version\"".to_owned(),
-        reported if reported.contains("not found") && reported.contains("skep") => {
-            format!(
-                "{reported}\nInstall skep on that host, in a directory that its PATH has for commands over ssh"
-            )
-        }
-        reported => reported.to_owned(),
-    })
 }
 
 #[cfg(test)]

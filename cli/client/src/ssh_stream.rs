@@ -3,13 +3,12 @@
 use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::process::{Child, ChildStdin, ChildStdout};
-
-use crate::ssh::{failed, until_ended};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf};
+use tokio::process::{Child, ChildStderr, ChildStdin, ChildStdout};
 
 /// A session of ssh. The process ends when this is dropped.
 pub(crate) struct SshStream {
@@ -83,4 +82,42 @@ impl AsyncWrite for SshStream {
         self.input = None;
         Poll::Ready(Ok(()))
     }
+}
+
+/// How long to read ssh's messages after it has ended. A process that it left behind may keep them open.
+const LAST_WORDS: Duration = Duration::from_millis(100);
+
+/// Waits for ssh, and reads its messages until then.
+pub(crate) async fn until_ended<T>(
+    ended: impl Future<Output = T>,
+    messages: Option<ChildStderr>,
+) -> (T, String) {
+    let mut reported = Vec::new();
+    let Some(mut messages) = messages else { return (ended.await, String::new()) };
+    let ended = {
+        let mut reading = std::pin::pin!(messages.read_to_end(&mut reported));
+        let mut ended = std::pin::pin!(ended);
+        tokio::select! {
+            biased;
+            ended = ended.as_mut() => {
+                let _ = tokio::time::timeout(LAST_WORDS, reading).await;
+                ended
+            }
+            _ = reading.as_mut() => ended.await,
+        }
+    };
+    (ended, String::from_utf8_lossy(&reported).trim().to_owned())
+}
+
+/// The error for an ssh that ended without an answer of the daemon.
+pub(crate) fn failed(reported: &str) -> io::Error {
+    io::Error::other(match reported {
+        "" => "ssh ended without a message: try \"ssh HOST skep version\"".to_owned(),
+        reported if reported.contains("not found") && reported.contains("skep") => {
+            format!(
+                "{reported}\nInstall skep on that host, in a directory that its PATH has for commands over ssh"
+            )
+        }
+        reported => reported.to_owned(),
+    })
 }

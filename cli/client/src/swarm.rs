@@ -9,7 +9,8 @@ use skep_model::limits::CLUSTER_PORT_DEFAULT;
 use tokio::time::Instant;
 
 use crate::Client;
-use crate::endpoint::{Endpoint, host_and_port};
+use crate::address::host_and_port;
+use crate::endpoint::Endpoint;
 use crate::failure::Failure;
 use crate::managers::{Managers, SCHEME};
 

@@ -11,7 +11,7 @@ use skep_rest::{Service, StackVolumes};
 use super::down_volumes;
 use super::migration::{self, DOCKER_SOCKET};
 use super::stack::{ProjectFlags, invalid_file, remove, remove_services};
-use crate::commands::names::of_stack;
+use crate::commands::stack_services::of_stack;
 use crate::output;
 use crate::progress::gone;
 

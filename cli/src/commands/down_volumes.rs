@@ -4,7 +4,7 @@ use skep_client::{Client, Failure};
 use skep_model::{STACK_LABEL, ServiceSpec, StackSpec};
 use skep_rest::{Service, StackVolumes, SwarmVolume};
 
-use super::names::stack_path;
+use super::stack_services::stack_path;
 use crate::output;
 
 /// The volumes of deployed services, except the external ones.

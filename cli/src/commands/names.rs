@@ -1,9 +1,10 @@
 //! Finds what a name means. People name a container, a task or a service without saying which it is.
 
-use skep_client::{Client, Failure, Filters, Query};
+use skep_client::{Client, Failure, Query};
 use skep_rest::{ContainerInspect, Service, Task};
 
 use super::service::exec::running_task;
+use super::stack_services::of_stack;
 
 /// What a name stands for.
 pub(crate) enum NamedObject {
@@ -108,19 +109,4 @@ pub(crate) async fn task_named(client: &Client, name: &str) -> Result<Task, Fail
         }
     }
     task(&running_task(client, &service?, None).await?).await
-}
-
-/// The services of a stack; empty if there is no such stack.
-///
-/// # Errors
-/// If the daemon does not answer.
-pub(crate) async fn of_stack(client: &Client, stack: &str) -> Result<Vec<Service>, Failure> {
-    let filters = Filters::default().with_stack(stack);
-    let query = Query::new("/services").with_some("filters", filters.json().as_deref());
-    Ok(client.get::<Option<Vec<Service>>>(query.as_str()).await?.unwrap_or_default())
-}
-
-/// The path of a stack in the API.
-pub(crate) fn stack_path(name: &str) -> String {
-    format!("/stacks/{}", Query::segment(name))
 }

@@ -4,9 +4,9 @@ use clap::Args;
 use skep_client::{Client, Failure};
 use skep_rest::UpdatesChanged;
 
-use super::names::stack_path;
 use super::service::flags::WaitFlags;
 use super::service::one;
+use super::stack_services::stack_path;
 use crate::exit_code::WAITING_CODES;
 use crate::output;
 use crate::progress::{Goal, converge};

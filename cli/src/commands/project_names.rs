@@ -4,8 +4,8 @@ use skep_client::{Client, Failure, Filters, Query};
 use skep_model::StackSpec;
 use skep_rest::{ContainerInspect, Service};
 
-use super::names::of_stack;
 use super::stack::ProjectFlags;
+use super::stack_services::of_stack;
 use crate::output;
 
 /// The label of a service with its `container_name`.

@@ -19,7 +19,7 @@ use super::stack::{
     follow_compose, print_addresses, remove_services, warn_of_image_volumes, with_dependencies,
 };
 use crate::commands::host_check;
-use crate::commands::names::of_stack;
+use crate::commands::stack_services::of_stack;
 use crate::output;
 
 /// Deploy a compose file and wait until it runs; starts a daemon and a swarm if needed.

@@ -4,8 +4,8 @@ use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
-use crate::connection::Answer;
 use crate::lookup;
+use crate::response::Answer;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum size of a response that is shown, in bytes.

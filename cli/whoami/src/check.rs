@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use crate::{call, server};
+use crate::{call, log};
 
 /// Asks the server in the same container for its health. Succeeds if it is healthy. `variable` reads an
 /// environment variable.
@@ -13,6 +13,6 @@ pub fn check(variable: impl Fn(&str) -> Option<String>) -> ExitCode {
     if answer.contains("\nStatus: 200\n") {
         return ExitCode::SUCCESS;
     }
-    server::say(answer.trim_end());
+    log::say(answer.trim_end());
     ExitCode::FAILURE
 }

@@ -2,16 +2,17 @@
 
 use std::io::{self, BufReader, Write};
 use std::net::TcpStream;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 use std::time::Duration;
 
+use crate::ending::Ending;
+use crate::log::{say, say_error, shown};
 use crate::request::Request;
-use crate::server::{Server, say, say_error, shown};
+use crate::response::Answer;
+use crate::settings::Settings;
 use crate::{call, failures, identity};
-
-/// An HTTP status and a text.
-pub(crate) type Answer = (u16, String);
 
 /// Answers requests until the client disconnects.
 pub(crate) fn serve(server: &Server, stream: TcpStream) {
@@ -127,4 +128,13 @@ fn write(stream: &mut TcpStream, (status, body): Answer, close: bool) -> io::Res
     );
     // Written at once, so that it is sent as one packet.
     stream.write_all((head + &body).as_bytes())
+}
+
+/// The state that all connections share.
+#[derive(Debug)]
+pub(crate) struct Server {
+    pub(crate) settings: Settings,
+    pub(crate) healthy: AtomicBool,
+    pub(crate) ignores_sigterm: Arc<AtomicBool>,
+    pub(crate) ending: Arc<Ending>,
 }

@@ -5,7 +5,7 @@ use std::thread;
 use std::time::Duration;
 
 use crate::identity;
-use crate::server::{say_error, shown};
+use crate::log::{say_error, shown};
 
 /// Pause after an error, so that a socket that always fails does not keep a CPU busy. Most errors only mean
 /// that a client is gone.

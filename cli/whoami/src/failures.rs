@@ -3,7 +3,7 @@
 use std::thread;
 use std::time::Duration;
 
-use crate::connection::Answer;
+use crate::response::Answer;
 
 /// Size of one allocation, in bytes.
 const PIECE_BYTES: usize = 4 << 20;

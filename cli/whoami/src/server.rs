@@ -6,21 +6,14 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::thread;
 
+use crate::connection::Server;
 use crate::ending::Ending;
+use crate::log::{say, say_error};
 use crate::settings::Settings;
 use crate::{connection, datagrams, failures, signals};
 
 /// Stack size of a connection's thread, in bytes. Connections need little, and there may be many.
 const STACK_BYTES: usize = 128 << 10;
-
-/// The state that all connections share.
-#[derive(Debug)]
-pub(crate) struct Server {
-    pub(crate) settings: Settings,
-    pub(crate) healthy: AtomicBool,
-    pub(crate) ignores_sigterm: Arc<AtomicBool>,
-    pub(crate) ending: Arc<Ending>,
-}
 
 /// Runs the server until a signal or a request ends it. `variable` reads an environment variable. Call this
 /// before the process starts any threads.
@@ -67,11 +60,6 @@ fn everywhere(port: u16) -> [SocketAddr; 2] {
     [(Ipv6Addr::UNSPECIFIED, port).into(), (Ipv4Addr::UNSPECIFIED, port).into()]
 }
 
-/// Shows an IPv4 address as such, even if the connection came through an IPv6 socket.
-pub(crate) fn shown(address: SocketAddr) -> SocketAddr {
-    SocketAddr::new(address.ip().to_canonical(), address.port())
-}
-
 pub(crate) fn accept(listener: &TcpListener, server: &Arc<Server>) -> Result<(), String> {
     loop {
         match server.ending.accept(listener) {
@@ -92,16 +80,6 @@ pub(crate) fn accept(listener: &TcpListener, server: &Arc<Server>) -> Result<(),
 fn start(name: &str, work: impl FnOnce() + Send + 'static) -> Result<(), String> {
     let started = thread::Builder::new().name(name.into()).stack_size(STACK_BYTES).spawn(work);
     started.map(drop).map_err(|error| format!("cannot start a thread: {error}"))
-}
-
-#[expect(clippy::print_stdout, reason = "what a container writes is its log")]
-pub(crate) fn say(line: &str) {
-    println!("{line}");
-}
-
-#[expect(clippy::print_stderr, reason = "what a container writes is its log")]
-pub(crate) fn say_error(line: &str) {
-    eprintln!("skep/whoami: {line}");
 }
 
 #[cfg(test)]

@@ -25,7 +25,7 @@ pub(crate) fn end_on_request(ignored: Arc<AtomicBool>, ending: Arc<Ending>) -> R
                 ending.wait();
                 crate::failures::end(0);
             }
-            crate::server::say("skep/whoami: SIGTERM is ignored");
+            crate::log::say("skep/whoami: SIGTERM is ignored");
         }
     };
     let started = thread::Builder::new().name("signals".into()).stack_size(64 << 10).spawn(wait);

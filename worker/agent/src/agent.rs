@@ -14,7 +14,7 @@ use crate::restart_notice::RestartNotice;
 use crate::session;
 use crate::storage::{StorageError, TaskStorage};
 use crate::table_writer::TableWriter;
-use crate::task_manager::TaskContext;
+use crate::task_context::TaskContext;
 use crate::tasks::Tasks;
 use crate::writers::Stopping;
 

@@ -6,7 +6,7 @@ use skep_model::RelayedCall;
 use skep_runtime::Duplex;
 
 use crate::manager::Manager;
-use crate::task_manager::TaskContext;
+use crate::task_context::TaskContext;
 
 /// Maximum number of messages queued in each direction.
 const PIECES_QUEUED: usize = 16;

@@ -3,7 +3,7 @@
 use skep_model::{Checkup, NodeReport, SessionId};
 
 use crate::manager::{Manager, SessionError};
-use crate::task_manager::TaskContext;
+use crate::task_context::TaskContext;
 
 /// Sends reports until the manager no longer knows the session. Other errors do not end the session: an older
 /// manager has no use for the reports, and managers repeat a checkup that they still need.

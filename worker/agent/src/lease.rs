@@ -7,7 +7,7 @@ use skep_runtime::Latest;
 use skep_wire::SessionUpdate;
 
 use crate::manager::{Manager, SessionError};
-use crate::task_manager::TaskContext;
+use crate::task_context::TaskContext;
 
 /// The lease during one session.
 pub(crate) struct Lease<'a> {

@@ -29,6 +29,7 @@ mod restart_notice;
 mod session;
 mod storage;
 mod table_writer;
+mod task_context;
 mod task_manager;
 mod tasks;
 mod volume_orders;

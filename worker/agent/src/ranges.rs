@@ -6,7 +6,7 @@ use std::time::Duration;
 use skep_model::{HostRanges, SessionId};
 
 use crate::manager::{Manager, SessionError};
-use crate::task_manager::TaskContext;
+use crate::task_context::TaskContext;
 
 /// Time between two looks at the host.
 const PERIOD: Duration = Duration::from_secs(5);

@@ -19,7 +19,7 @@ use crate::manager::{Greeting, Manager, SessionError, Updates};
 use crate::ranges::report_ranges;
 use crate::reporter::Outbox;
 use crate::storage::StorageError;
-use crate::task_manager::TaskContext;
+use crate::task_context::TaskContext;
 use crate::tasks::Tasks;
 use crate::volume_orders;
 

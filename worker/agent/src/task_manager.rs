@@ -5,35 +5,16 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use skep_executor::{Controller, ControllerError, Executor, TaskAction, next_step};
-use skep_model::{Checkup, ContainerStatus, SwarmView, TaskAssignment, TaskState, TaskStatus};
-use skep_runtime::{Backoff, Env, Latest};
+use skep_executor::{Controller, ControllerError, TaskAction, next_step};
+use skep_model::{ContainerStatus, TaskAssignment, TaskState, TaskStatus};
+use skep_runtime::{Backoff, Latest};
 
-use crate::reporter::Outbox;
-use crate::storage::TaskStorage;
-use crate::table_writer::TableWriter;
-use crate::writers::Stopping;
+use crate::task_context::TaskContext;
 
 /// Delay before the first retry after a temporary error.
 const RETRY_FIRST: Duration = Duration::from_millis(200);
 /// Longest delay between retries.
 const RETRY_LONGEST: Duration = Duration::from_secs(10);
-
-/// State shared by all tasks of an agent.
-#[derive(Clone)]
-pub(crate) struct TaskContext {
-    pub(crate) env: Env,
-    pub(crate) executor: Arc<dyn Executor>,
-    pub(crate) storage: Arc<dyn TaskStorage>,
-    pub(crate) outbox: Outbox,
-    pub(crate) swarm: Latest<Option<SwarmView>>,
-    /// Endpoint tables that are being written to disk.
-    pub(crate) tables: TableWriter,
-    /// The latest checkup requested by managers.
-    pub(crate) checkup: Latest<Option<Checkup>>,
-    pub(crate) stopping: Stopping,
-    pub(crate) orders: crate::volume_orders::OrderReports,
-}
 
 /// Takes one task through all its states, step by step.
 pub(crate) struct TaskManager {

@@ -7,7 +7,8 @@ use skep_model::{TaskAssignment, TaskId, TaskState, TaskStatus};
 use skep_runtime::{Latest, Task};
 
 use crate::records::AssignmentWriter;
-use crate::task_manager::{TaskContext, TaskManager};
+use crate::task_context::TaskContext;
+use crate::task_manager::TaskManager;
 
 /// The tasks that run on this node, each with its own task manager.
 pub(crate) struct Tasks {

@@ -7,14 +7,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use skep_executor::VolumeWorker;
-use skep_model::{OrderReport, VolumeDuties, VolumeGroupId, VolumeOrder};
-use skep_runtime::{Latest, Task};
+use skep_model::{OrderReport, VolumeDuties, VolumeOrder};
+use skep_runtime::Task;
 
 use crate::manager::{Manager, SessionError};
-use crate::task_manager::TaskContext;
-
-/// The latest report on each open order.
-pub(crate) type OrderReports = Latest<BTreeMap<u64, (VolumeGroupId, OrderReport)>>;
+use crate::task_context::{OrderReports, TaskContext};
 
 /// Follows the node's duties. Never ends.
 pub(crate) async fn follow(shared: &TaskContext, worker: Option<Arc<dyn VolumeWorker>>) {

@@ -14,10 +14,10 @@ use skep_model::limits::{IMAGE_DOCUMENT_BYTES_MAX, TRIGGERED_STAGES_MAX};
 use tokio::sync::OnceCell;
 
 use crate::arguments::{Arguments, Scope};
+use crate::blocking::blocking;
 use crate::cache::{Cache, INLINE_FIELD};
 use crate::context_file::read_text;
 use crate::digest::Digest;
-use crate::origin::blocking;
 use crate::scratch::Scratch;
 use crate::state::StageState;
 use crate::tree::Tree;

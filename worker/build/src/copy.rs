@@ -9,10 +9,11 @@ use futures::future::{join, try_join_all};
 use skep_dockerfile::{Add, Copy, Ignore, InlineFile, Instruction, expand_document};
 use tokio::sync::Semaphore;
 
+use crate::blocking::blocking;
 use crate::build::Build;
 use crate::digest::Digest;
 use crate::mode::Mode;
-use crate::origin::{Origin, blocking};
+use crate::origin::Origin;
 use crate::remote::{self, Remote};
 use crate::stage::StepPosition;
 use crate::state::StageState;

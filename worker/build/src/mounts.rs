@@ -8,9 +8,10 @@ use skep_dockerfile::{Access, Ignore, Mount, MountKind, Position, Run, Sharing};
 use tokio::sync::OwnedMutexGuard;
 
 use crate::agent::AgentSocket;
+use crate::blocking::blocking;
 use crate::build::Build;
 use crate::digest::Digest;
-use crate::origin::{Origin, blocking};
+use crate::origin::Origin;
 use crate::state::StageState;
 use crate::transfer::Transfer;
 use crate::tree::Tree;

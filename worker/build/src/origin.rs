@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use skep_dockerfile::Position;
 
+use crate::blocking::blocking;
 use crate::build::{Build, ignore};
 use crate::digest::Digest;
 use crate::transfer::{Found, Transfer};
@@ -92,11 +93,4 @@ impl Origin {
         }
         Ok((digest, Some((tree, found))))
     }
-}
-
-/// Does work on files where it holds up nobody.
-pub(crate) async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, BuildError> + Send + 'static,
-) -> Result<T, BuildError> {
-    skep_runtime::spawn_blocking(work).await.map_err(BuildError::build_host)?
 }

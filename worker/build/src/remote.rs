@@ -2,10 +2,10 @@
 
 use std::path::PathBuf;
 
+use crate::blocking::blocking;
 use crate::build::Build;
 use crate::digest::{self, Digest};
 use crate::entry::{EntryKind, Look, TreeEntry};
-use crate::origin::blocking;
 use crate::tree::SelectedFiles;
 use crate::{BuildError, StepOutput};
 

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use skep_model::units::parse_duration;
 
+use crate::input::Input;
 use crate::problem::Fault;
-use crate::read::Input;
 use crate::suggest::hint;
 use crate::tree::{Check, Command, Healthcheck, Kind};
 

@@ -11,6 +11,7 @@ mod expand;
 mod flags;
 mod health;
 mod ignore;
+mod input;
 mod json;
 mod lines;
 mod mount;

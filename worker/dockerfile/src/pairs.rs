@@ -1,7 +1,7 @@
 //! Names with values: `ENV`, `LABEL` and `ARG`.
 
+use crate::input::Input;
 use crate::problem::Fault;
-use crate::read::Input;
 use crate::span::Span;
 use crate::tree::Argument;
 

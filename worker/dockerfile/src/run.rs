@@ -1,9 +1,9 @@
 //! `RUN`.
 
 use crate::documents;
+use crate::input::Input;
 use crate::mount::MountFlag;
 use crate::problem::Fault;
-use crate::read::Input;
 use crate::tree::{Command, InlineFile, Kind, Network, Run, Security};
 use crate::{SCRIPT_DIRECTORY, suggest::hint};
 

@@ -1,8 +1,8 @@
 //! `COPY` and `ADD`.
 
 use crate::documents;
+use crate::input::Input;
 use crate::problem::Fault;
-use crate::read::Input;
 use crate::span::Span;
 use crate::tree::{Add, Copy, InlineFile, Kind};
 

@@ -9,10 +9,7 @@ use nix::sys::signal::SigSet;
 use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
 use nix::unistd::{ForkResult, Pid, fork, setpgid};
 
-use crate::runtime::{execute, reset_signals};
-
-/// The first argument that makes the keeper's program run as this process.
-pub const FIRST_PROCESS_ARGUMENT: &str = "docker-init";
+use crate::runtime::{FIRST_PROCESS_ARGUMENT, execute, reset_signals};
 
 /// Runs the command and exits as it does. The process must have a single thread.
 pub fn first_process_main(command: &[String]) -> ExitCode {

@@ -19,6 +19,7 @@ pub mod runtime;
 mod time;
 
 pub use error::{Error, Failure, FailureKind, Result};
-pub use first_process::{FIRST_PROCESS_ARGUMENT, first_process_main};
+pub use first_process::first_process_main;
 pub use open_files::{raise_open_files, restore_open_files};
+pub use runtime::FIRST_PROCESS_ARGUMENT;
 pub use time::since_boot;

@@ -11,6 +11,7 @@
 //! progress.rs    how far a transfer is
 //! ```
 
+mod blocking;
 mod error;
 #[doc(hidden)]
 pub mod fuzzing;

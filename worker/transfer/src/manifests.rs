@@ -6,8 +6,8 @@ use skep_model::ImageReference;
 use skep_registry::{Descriptor, Manifest, Repository};
 
 use crate::TransferError;
+use crate::blocking::blocking;
 use crate::manifest::{self, Content, PlatformManifest};
-use crate::pull::blocking;
 
 /// The most indexes that one index may refer to, directly or not.
 const NESTED_MAX: usize = 32;

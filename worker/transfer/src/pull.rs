@@ -10,6 +10,7 @@ use skep_model::ImageReference;
 use skep_registry::{Credentials, Descriptor, Repository};
 use tokio::io::AsyncReadExt;
 
+use crate::blocking::blocking;
 use crate::manifest::{self, Content, ImageManifest, ManifestEntry};
 use crate::manifests::Manifests;
 use crate::platform::Platform;
@@ -178,12 +179,4 @@ fn finish(
 fn remote(layer: &ManifestEntry) -> RemoteLayer {
     let Descriptor { media_type, digest, size } = layer.descriptor();
     RemoteLayer { media_type, digest, size }
-}
-
-/// Runs blocking work on another thread.
-pub(crate) async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, skep_image::Error> + Send + 'static,
-) -> Result<T, TransferError> {
-    let done = skep_runtime::spawn_blocking(work).await;
-    Ok(done.map_err(|_| TransferError::Stopped)??)
 }

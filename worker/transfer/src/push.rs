@@ -15,9 +15,9 @@ use skep_registry::{Credentials, Repository};
 use tempfile::NamedTempFile;
 
 use crate::TransferError;
+use crate::blocking::blocking;
 use crate::manifest::{self, DOCKER_CONFIG, DOCKER_LAYER, ManifestEntry};
 use crate::progress::{LayerCounter, LayerStep, Progress, short};
-use crate::pull::blocking;
 use crate::transfers::Transfers;
 
 /// Which image to push.

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use skep_client::Failure;
+use skep_client::{Failure, Query};
 use skep_rest::BackupTargetCreate;
 
 use crate::commands::swarm::secret_input;
@@ -65,4 +65,9 @@ impl TargetAccess {
             "the backup key is empty: give it with --key-file or SKEP_BACKUP_KEY".into(),
         ))
     }
+}
+
+/// The path of a target in the API.
+pub(super) fn path(name: &str) -> String {
+    format!("/backups/targets/{}", Query::segment(name))
 }

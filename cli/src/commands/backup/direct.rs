@@ -5,19 +5,16 @@ use skep_backup::{Address, Error, Target, TargetKey};
 use skep_client::Failure;
 use skep_rest::{BackupRepository, BackupTargetCreate};
 
-use super::access::TargetAccess;
-
 /// The repositories of one volume, or all.
 pub(super) async fn repositories(
-    access: &TargetAccess,
-    url: &str,
+    target: &BackupTargetCreate,
+    key: &str,
     volume: Option<String>,
 ) -> Result<Vec<BackupRepository>, Failure> {
-    let (target, key) = (access.address(url)?, access.key(true).await?);
-    let all = read_target(&target, &key, move |place, key| {
+    let all = read_target(target, key, move |place, key| {
         backup_catalog::repositories(place, key, &volume.unwrap_or_default(), None)
     });
-    Ok(all.await?.into_iter().map(|own| BackupRepository { target: url.to_owned(), ..own }).collect())
+    Ok(all.await?.into_iter().map(|own| BackupRepository { target: target.url.clone(), ..own }).collect())
 }
 
 pub(in crate::commands) async fn read_target<T: Send + 'static>(

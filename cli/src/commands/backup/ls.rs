@@ -45,7 +45,10 @@ impl Ls {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let mut all: Vec<BackupRepository> = match &self.from {
             #[cfg(feature = "daemon")]
-            Some(url) => super::direct::repositories(&self.access, url, self.choice.volume.clone()).await?,
+            Some(url) => {
+                let (target, key) = (self.access.address(url)?, self.access.key(true).await?);
+                super::direct::repositories(&target, &key, self.choice.volume.clone()).await?
+            }
             #[cfg(not(feature = "daemon"))]
             Some(_) => return Err(crate::commands::client_only::needs_daemon("--from")),
             None => client.get(self.choice.query("/backups").as_str()).await?,

@@ -8,7 +8,6 @@ use skep_client::{Client, Failure, Nothing};
 use skep_model::limits;
 use skep_rest::{BackupStatus, BackupTarget, SwarmVolume, VolumeOperation, VolumeRequest};
 
-use super::target;
 use crate::commands::volume::operation::path;
 use crate::progress::volume::{VOLUME_POLL, amount, swarm_volumes};
 use crate::progress::{ProgressDisplay, get_patiently};
@@ -82,7 +81,7 @@ impl Now {
             (None, true) => all.into_iter().filter(|own| !own.paused).map(|own| own.name).collect(),
         };
         for name in &targets {
-            let _: Nothing = client.post(&format!("{}/backup", target::path(name)), &()).await?;
+            let _: Nothing = client.post(&format!("{}/backup", super::access::path(name)), &()).await?;
         }
         let of_swarm = async || {
             let all: Vec<BackupTarget> = get_patiently(client, "/backups/targets").await?;

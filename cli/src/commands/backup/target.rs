@@ -4,6 +4,7 @@ use clap::Subcommand;
 use skep_client::{Client, Failure, Nothing, Query};
 use skep_rest::{BackupKey, BackupTarget};
 
+use super::access::path;
 use super::target_add::Add;
 use crate::output::{self, Listing, ListingFlags, Row, ago, natural};
 
@@ -38,11 +39,6 @@ pub(crate) enum Command {
         /// Name of the target.
         target: String,
     },
-}
-
-/// The path of a target in the API.
-pub(super) fn path(name: &str) -> String {
-    format!("/backups/targets/{}", Query::segment(name))
 }
 
 impl Command {

@@ -4,8 +4,7 @@ use clap::Args;
 use skep_client::{Client, Failure};
 use skep_rest::{BackupKey, BackupTarget, BackupTargetCreate};
 
-use super::access::TargetAccess;
-use super::target::path;
+use super::access::{TargetAccess, path};
 use crate::output;
 
 /// Test and add a backup target, and print its key. To change the credentials of a target, add it again.

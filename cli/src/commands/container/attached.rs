@@ -1,44 +1,16 @@
 //! Attaches this terminal to a container, shows its output and returns its exit code.
 
-use std::io::IsTerminal;
-
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
-use skep_client::{Channel, Client, Failure, LogReader, Nothing, Query};
-use skep_model::DetachKeys;
+use skep_client::{Client, Failure, LogReader, Nothing, Query};
 use skep_rest::ExitResult;
 
 use super::console;
-use super::signals::{OnSignal, Signals};
-use crate::output;
+use super::session::{Session, show};
+use super::signals::Signals;
 
 /// An exit code is one byte.
 const CODES: i32 = 256;
-
-/// Options for attaching to a container.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Session {
-    /// The container is removed when it exits (`--rm`).
-    pub(super) removes: bool,
-    /// The container has a terminal (`--tty`).
-    pub(super) terminal: bool,
-    /// Standard input goes to the container (`--interactive`).
-    pub(super) types: bool,
-    /// What signals do that reach this program.
-    pub(super) on_signal: OnSignal,
-    /// The keys that detach.
-    pub(super) detach: DetachKeys,
-}
-
-impl Session {
-    /// Fails if a terminal is requested but standard input is not one. The message is Docker's.
-    pub(super) fn check(&self) -> Result<(), Failure> {
-        if self.terminal && self.types && !std::io::stdin().is_terminal() {
-            return Err(Failure::Invalid("the input device is not a TTY".into()));
-        }
-        Ok(())
-    }
-}
 
 /// Starts a container, shows its output and fails with its exit code if that is not 0.
 ///
@@ -93,14 +65,6 @@ async fn follow(client: &Client, id: &str, session: Session, starts: bool) -> Re
         }
     }
     finished(ended, client, &path, &mut signals).await
-}
-
-/// Writes a piece of output to standard output or standard error.
-pub(super) fn show(channel: Channel, bytes: &[u8]) -> Result<(), Failure> {
-    match channel {
-        Channel::Out => output::raw(bytes),
-        Channel::Error => output::raw_error(bytes),
-    }
 }
 
 /// Waits for the container's exit code.

@@ -8,9 +8,9 @@ use skep_client::{Client, Failure, Nothing, Query};
 use skep_model::TASK_ID_LABEL;
 use skep_rest::{ExecCreate, ExecCreated, ExecInspect, ExecStart, Task};
 
-use super::attached::Session;
 use super::console::{CloseReason, Console};
 use super::detach_keys::DetachFlag;
+use super::session::Session;
 use super::signals::OnSignal;
 use crate::commands::names::{self, NamedObject};
 use crate::commands::project_names::service_here;

@@ -8,9 +8,9 @@ use skep_client::{Client, Failure, Query};
 use skep_model::{DetachKeys, PortConfig};
 use skep_rest::{ContainerCreate, HealthConfig, HostConfig, LogDriver, NetworkingConfig, PortBinding, Words};
 
-use super::attached::Session;
 use super::host_settings::HostSettings;
 use super::network_flag::{self, NetworkFlag};
+use super::session::Session;
 use super::settings::Settings;
 use super::shares::Shares;
 use super::signals::OnSignal;

@@ -25,6 +25,7 @@ pub(super) mod rename;
 pub(super) mod restart;
 pub(super) mod rm;
 pub(super) mod run;
+mod session;
 mod settings;
 mod shares;
 pub(super) mod signals;

@@ -5,8 +5,9 @@ use serde_json::Value;
 use skep_client::{Client, Failure, Query};
 use skep_rest::ContainerInspect;
 
-use super::attached::{self, Session};
+use super::attached;
 use super::detach_keys::DetachFlag;
+use super::session::Session;
 use super::signals::OnSignal;
 use crate::commands::each;
 use crate::commands::project_names::full_names;

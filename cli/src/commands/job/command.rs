@@ -1,7 +1,7 @@
 //! The commands of `skep job`.
 
 use clap::Subcommand;
-use skep_client::{Client, Failure, Query};
+use skep_client::{Client, Failure};
 
 use super::{history, logs, ls, run, stop, suspend};
 
@@ -37,9 +37,4 @@ impl Command {
             Self::Stop(stop) => stop.run(client).await,
         }
     }
-}
-
-/// The path of a job in the API.
-pub(super) fn path(name: &str) -> String {
-    format!("/jobs/{}", Query::segment(name))
 }

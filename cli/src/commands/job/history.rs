@@ -4,7 +4,7 @@ use clap::Args;
 use skep_client::{Client, Failure};
 use skep_rest::{Job, Run};
 
-use super::command::path;
+use super::path::path;
 use crate::output::{Listing, ListingFlags, Row, ago, between};
 
 /// List the runs of a job, and the scheduled times that got none; newest first.

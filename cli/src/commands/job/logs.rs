@@ -4,7 +4,7 @@ use clap::Args;
 use skep_client::{Client, Failure};
 use skep_rest::Job;
 
-use super::command::path;
+use super::path::path;
 use crate::commands::log_flags::LogFlags;
 use crate::commands::service_lines::ServiceLines;
 

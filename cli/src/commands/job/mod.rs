@@ -4,6 +4,7 @@ mod command;
 mod history;
 mod logs;
 mod ls;
+mod path;
 mod run;
 mod stop;
 mod suspend;

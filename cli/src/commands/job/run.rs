@@ -4,7 +4,7 @@ use clap::Args;
 use skep_client::{Client, Failure};
 use skep_rest::RunNumber;
 
-use super::command::path;
+use super::path::path;
 use crate::commands::service::flags::WaitFlags;
 use crate::output;
 use crate::progress::run_ended;

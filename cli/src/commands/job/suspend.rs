@@ -5,7 +5,7 @@ use skep_client::{Client, Failure, Query};
 use skep_model::{STOPPED_LABEL, SUSPENDED_LABEL};
 use skep_rest::{Job, ServiceUpdated};
 
-use super::command::path;
+use super::path::path;
 use crate::commands::{each, service};
 use crate::output;
 

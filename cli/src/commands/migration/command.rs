@@ -16,8 +16,8 @@ use super::plan::MovePlan;
 use super::volumes::Staging;
 use super::{DOCKER_SOCKET, images};
 use crate::commands::confirm::confirmed;
-use crate::commands::names::of_stack;
 use crate::commands::stack::{Deployment, Engine, Project, deploy, remove, with_dependencies};
+use crate::commands::stack_services::of_stack;
 use crate::output;
 use crate::progress::gone;
 

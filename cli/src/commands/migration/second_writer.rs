@@ -8,8 +8,8 @@ use skep_model::{MountKind, ServiceSpec, StackSpec};
 
 use super::DOCKER_SOCKET;
 use super::inventory::{PROJECT_LABEL, resolve, text};
-use crate::commands::names::of_stack;
 use crate::commands::stack::Engine;
+use crate::commands::stack_services::of_stack;
 use crate::output;
 
 /// A Docker that hangs must not hold up deployments.

@@ -5,7 +5,7 @@ use skep_client::{Client, Failure, Nothing};
 use skep_model::{GrantKind, capability};
 use skep_rest::{Grant, GrantsChange, StackGrants};
 
-use crate::commands::names::stack_path;
+use crate::commands::stack_services::stack_path;
 use crate::output::{self, Listing, ListingFlags};
 
 /// Allow a stack more than the role deploy does, or list what it is allowed.

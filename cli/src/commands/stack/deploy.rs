@@ -4,17 +4,16 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::{Args, ValueEnum};
+use clap::Args;
 use skep_client::{Client, Failure};
-use skep_compose::{HostPath, StackBuild};
-use skep_model::StackSpec;
 use skep_model::units::parse_duration;
 use skep_rest::{StackDeploy, StackDeployed, StackTicket};
 
+use super::deployment::{Deployment, ResolveImage};
 use super::{
     ComposeFile, ReleaseFlags, Selection, deployed, exposed, host_paths, images, plan, project_files,
 };
-use crate::commands::names::stack_path;
+use crate::commands::stack_services::stack_path;
 use crate::output;
 use crate::progress::{Goal, check_not_replaced, converge};
 
@@ -49,44 +48,6 @@ pub(crate) struct Deploy {
     release: ReleaseFlags,
     /// Name of the stack.
     stack: String,
-}
-
-/// When to ask a registry for the digest of an image's tag.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub(crate) enum ResolveImage {
-    /// On every deploy.
-    #[default]
-    Always,
-    /// Only if the image's name in the file has changed.
-    Changed,
-    /// Never.
-    Never,
-}
-
-/// A stack to deploy, with the options for it.
-#[derive(Debug)]
-pub(crate) struct Deployment {
-    pub(crate) spec: StackSpec,
-    /// The images to build first.
-    pub(crate) builds: Vec<StackBuild>,
-    /// The directories to create on this host.
-    pub(crate) host_paths: Vec<HostPath>,
-    /// The directory of the project, if its configuration is sent with the release.
-    pub(crate) project_directory: Option<PathBuf>,
-    pub(crate) prune: bool,
-    pub(crate) detach: bool,
-    /// Whether the wait ends when only first health checks fail.
-    pub(crate) allows_unhealthy: bool,
-    pub(crate) quiet: bool,
-    pub(crate) timeout: Duration,
-    /// Whether to print newly published ports.
-    pub(crate) announce: bool,
-    /// When to ask registries for the images' digests.
-    pub(crate) resolve_image: ResolveImage,
-    /// Whether to send the user's registry logins to the nodes.
-    pub(crate) with_registry_auth: bool,
-    pub(crate) release: ReleaseFlags,
-    pub(crate) selection: Selection,
 }
 
 /// Show what a deployment would change, and change nothing.

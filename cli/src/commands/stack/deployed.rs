@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use skep_client::{Client, Failure};
 use skep_model::{COMPOSE_LABEL, KEEP_DATA_LABEL, ServiceSpec, StackSpec};
 
-use crate::commands::names::of_stack;
+use crate::commands::stack_services::of_stack;
 
 /// The stack's current services by name.
 pub(super) async fn specs(client: &Client, stack: &str) -> Result<BTreeMap<String, ServiceSpec>, Failure> {

@@ -4,7 +4,7 @@ use clap::Args;
 use skep_client::{Client, Failure, Query};
 use skep_rest::StackDiff;
 
-use crate::commands::names::stack_path;
+use crate::commands::stack_services::stack_path;
 use crate::output::PlanFlags;
 
 /// Show the differences between two revisions of a stack.

@@ -11,7 +11,7 @@ use skep_model::{Mount, MountKind, ServiceSpec, StackSpec};
 use skep_rest::{SwarmVolume, Volumes};
 
 use super::Project;
-use crate::commands::names::of_stack;
+use crate::commands::stack_services::of_stack;
 
 impl Project {
     /// Refuses a deployment that would leave the data of the former reading behind.

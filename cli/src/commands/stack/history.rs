@@ -6,7 +6,7 @@ use clap::Args;
 use skep_client::{Client, Failure};
 use skep_rest::{HistoryEntry, PlanStep};
 
-use crate::commands::names::stack_path;
+use crate::commands::stack_services::stack_path;
 use crate::output::{Listing, ListingFlags, Row, ago, between, ellipsis};
 
 /// Characters of a change or an error that the table shows.

@@ -7,8 +7,8 @@ use skep_client::{Client, Failure, Nothing, Query};
 use skep_model::{ImageReference, ServiceSpec, StackAccess, StackSpec};
 use skep_rest::AuthConfig;
 
-use super::deploy::{Deployment, ResolveImage};
 use super::deployed;
+use super::deployment::{Deployment, ResolveImage};
 use crate::commands::{Pins, image, login_for};
 use crate::output;
 

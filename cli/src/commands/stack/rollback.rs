@@ -5,8 +5,8 @@ use skep_client::{Client, Failure};
 use skep_rest::{StackRollback, StackRolledBack};
 
 use super::ReleaseFlags;
-use crate::commands::names::stack_path;
 use crate::commands::service::flags::WaitFlags;
+use crate::commands::stack_services::stack_path;
 use crate::exit_code::WAITING_CODES;
 use crate::output::{self, capitalised, plan_counts};
 use crate::progress::{Goal, check_not_replaced, converge};

@@ -9,17 +9,6 @@ use skep_model::{ServiceSpec, StackSpec};
 use super::file::invalid_file;
 use super::{Deployment, Project, ProjectFlags};
 
-/// How a deployment treats single services. All names are full names.
-#[derive(Debug, Default)]
-pub(crate) struct Selection {
-    /// All that are in the file.
-    pub(crate) declared: Vec<ServiceSpec>,
-    /// Those that are in the file, but not part of this deployment.
-    pub(crate) left_out: Vec<String>,
-    /// Those whose tasks are replaced even if nothing has changed.
-    pub(crate) recreate: Vec<String>,
-}
-
 impl ProjectFlags {
     /// Reads the project, and returns the full names of the services among the words. A single word is a path if it leads to
     /// a compose file.

@@ -3,9 +3,9 @@
 use clap::Args;
 use skep_client::{Client, Failure};
 use skep_model::units::decimal_size;
-use skep_rest::{ContainerSummary, DiskUsage, ImageSummary};
+use skep_rest::{ContainerSummary, DiskUsage};
 
-use super::df_details::details;
+use super::df_details::{details, unique_bytes};
 use crate::output::{Listing, ListingFlags, Row};
 
 /// Show the disk usage of images, containers and volumes.
@@ -107,11 +107,6 @@ fn row(kind: &UsageSummary) -> Row {
     ]
 }
 
-/// Bytes of an image that no other image has.
-pub(super) fn unique_bytes(image: &ImageSummary) -> u64 {
-    image.size.saturating_sub(u64::try_from(image.shared_size).unwrap_or_default())
-}
-
 fn is_active(container: &ContainerSummary) -> bool {
     matches!(container.state.as_str(), "running" | "paused" | "restarting")
 }
@@ -119,6 +114,8 @@ fn is_active(container: &ContainerSummary) -> bool {
 #[cfg(test)]
 mod tests {
     use skep_rest::{Volume, VolumeUsage};
+
+    use skep_rest::ImageSummary;
 
     use super::*;
 

@@ -4,7 +4,6 @@ use skep_client::Failure;
 use skep_model::units::decimal_size;
 use skep_rest::{ContainerSummary, DiskUsage, ImageSummary};
 
-use super::df::unique_bytes;
 use crate::output::{self, Listing, ListingFlags, Row, ago_seconds, ellipsis, image_name, short_id};
 
 /// Longest command in the table, in characters.
@@ -103,4 +102,9 @@ fn container(container: &ContainerSummary) -> Row {
         ("Status", container.status.clone()),
         ("Names", names.join(",")),
     ]
+}
+
+/// Bytes of an image that no other image has.
+pub(super) fn unique_bytes(image: &ImageSummary) -> u64 {
+    image.size.saturating_sub(u64::try_from(image.shared_size).unwrap_or_default())
 }

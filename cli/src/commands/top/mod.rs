@@ -13,4 +13,5 @@ mod view;
 #[cfg(test)]
 mod view_test;
 
-pub(crate) use command::{Top, context_name, overview};
+pub(crate) use command::Top;
+pub(crate) use session::{context_name, overview};

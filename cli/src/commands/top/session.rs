@@ -8,15 +8,16 @@ use futures::stream::{self, BoxStream, LocalBoxStream};
 use futures::{FutureExt, StreamExt};
 use ratatui::DefaultTerminal;
 use ratatui::crossterm::event::{self, Event, KeyCode, KeyEvent, KeyModifiers};
-use skep_client::{Client, Failure};
+use skep_client::contexts::Contexts;
+use skep_client::{Client, Failure, Query};
 use skep_rest::{Overview, Why};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::JoinHandle;
 
 use super::draw::draw;
+use super::logs;
 use super::swarm::Swarm;
 use super::view::{KeyAction, View};
-use super::{context_name, logs, overview};
 use crate::commands::container::exec::SHELL;
 use crate::commands::why;
 
@@ -153,5 +154,25 @@ async fn explain(client: &Client, id: String) -> Vec<String> {
     match client.get::<Why>(&format!("/why/{id}")).await {
         Ok(explained) => why::lines(&explained, 0),
         Err(failure) => vec![failure.to_string()],
+    }
+}
+
+/// The name that the user has given to this daemon, if a context has its address.
+pub(crate) fn context_name(client: &Client) -> Option<String> {
+    let contexts = Contexts::read().ok()?;
+    contexts.all().iter().find(|(_, context)| context.host == client.host()).map(|(name, _)| name.clone())
+}
+
+/// Follows the swarm, and with `usage` also what it uses.
+pub(crate) async fn overview(
+    client: &Client,
+    usage: bool,
+) -> Result<BoxStream<'static, Result<Overview, Failure>>, Failure> {
+    match client.values(Query::new("/overview").with_flag("usage", usage).as_str()).await {
+        Err(failure) if failure.is_not_found() => Err(Failure::Invalid(format!(
+            "the daemon at {} is too old for this command: upgrade it",
+            client.host()
+        ))),
+        values => Ok(values?.boxed()),
     }
 }

@@ -14,7 +14,7 @@ mod signer;
 pub use checksum::Checksum;
 pub use directory::DirectoryStorage;
 pub(crate) use directory::{MARKER, TEMPORARY};
-pub use http::Patience;
+pub use http::RetryPolicy;
 pub(crate) use interface::Children;
 pub use interface::{ListedFile, ReadRange, Storage};
 #[cfg(feature = "testing")]

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
+use super::mount::RootFs;
 use super::{Device, LaterSettings, Mount, Neighbours, ProcessConfig, Resources, Seccomp};
 use crate::{Failure, FailureKind};
 
@@ -64,19 +65,6 @@ pub struct NodeNamespaces {
     pub ipc: bool,
     /// It shares the node's host name.
     pub uts: bool,
-}
-
-/// An overlay of read-only layers with one writable directory.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RootFs {
-    /// Read-only layers, topmost first. If there are none, `upper` alone is the root.
-    pub lower: Vec<PathBuf>,
-    /// Writable layer: an existing directory.
-    pub upper: PathBuf,
-    /// Overlay's work directory: existing, empty, on the same file system as `upper`.
-    pub work: PathBuf,
-    /// Whether the root is read-only for the container's processes.
-    pub readonly: bool,
 }
 
 /// Log files of a container.

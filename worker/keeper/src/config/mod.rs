@@ -12,10 +12,9 @@ mod seccomp_json;
 
 pub use capabilities::{CapabilitySet, DEFAULT_CAPABILITIES};
 pub(crate) use container::is_cgroup_path;
-pub use container::{
-    ContainerConfig, LogConfig, Network, NodeNamespaces, RootFs, masked_paths, readonly_paths,
-};
+pub use container::{ContainerConfig, LogConfig, Network, NodeNamespaces, masked_paths, readonly_paths};
 pub use later::{Hook, LaterSettings, Neighbours};
+pub use mount::RootFs;
 pub use mount::{Bind, Mount, Propagation, Recursion};
 pub use process::{Capabilities, ProcessConfig, Rlimit};
 pub use resources::{Device, DeviceKind, DeviceRule, Resources, Throttle};

@@ -4,7 +4,6 @@ use std::path::{Component, Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::RootFs;
 use crate::{Failure, FailureKind};
 
 /// One mount. A missing target is created: a directory, or an empty file if a file is bind-mounted.
@@ -123,4 +122,17 @@ impl Mount {
         }
         Ok(())
     }
+}
+
+/// An overlay of read-only layers with one writable directory.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RootFs {
+    /// Read-only layers, topmost first. If there are none, `upper` alone is the root.
+    pub lower: Vec<PathBuf>,
+    /// Writable layer: an existing directory.
+    pub upper: PathBuf,
+    /// Overlay's work directory: existing, empty, on the same file system as `upper`.
+    pub work: PathBuf,
+    /// Whether the root is read-only for the container's processes.
+    pub readonly: bool,
 }

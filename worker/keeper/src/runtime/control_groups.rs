@@ -6,9 +6,8 @@ use std::path::Path;
 use rustix::fs::{Mode, mkdirat, symlinkat};
 use rustix::mount::MountAttrFlags;
 
-use super::mounts::put;
+use super::attach::{new_mount, put};
 use super::root::Root;
-use super::standard::new_mount;
 use super::sys;
 use crate::cgroup::Hierarchies;
 use crate::error::StepContext;

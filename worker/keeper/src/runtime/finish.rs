@@ -17,7 +17,10 @@ use super::sys;
 use super::user::Identity;
 use crate::config::{CapabilitySet, ProcessConfig, Rlimit};
 use crate::error::{StepContext, plain};
-use crate::{FIRST_PROCESS_ARGUMENT, Failure, FailureKind};
+use crate::{Failure, FailureKind};
+
+/// The first argument that makes the keeper's program run as this process.
+pub const FIRST_PROCESS_ARGUMENT: &str = "docker-init";
 
 /// Docker's `PATH`, for a process that has none.
 const DEFAULT_PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";

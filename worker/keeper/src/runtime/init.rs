@@ -8,10 +8,10 @@ use rustix::mount::{MountPropagationFlags, UnmountFlags, mount_change, unmount};
 use super::channel::{Channel, Report};
 use super::finish::{self, Command, Parent};
 use super::root::Root;
-use super::{apparmor, hooks, mounts, neighbours, overlay, paths, standard, sys, terminal, user};
+use super::{apparmor, attach, hooks, mounts, neighbours, overlay, paths, standard, sys, terminal, user};
 use crate::cgroup::{Group, Hierarchies};
 use crate::config::{ContainerConfig, DeviceRule, LaterSettings, Network};
-use crate::error::{StepContext};
+use crate::error::StepContext;
 use crate::{Failure, FailureKind};
 
 /// Decisions that the keeper made before the child started.
@@ -102,7 +102,7 @@ fn build_root(plan: &InitPlan<'_>) -> Result<Root, Failure> {
     standard::mount_all(&root, config, plan.hierarchies)?;
     if let Some(memory) = memory {
         let place = root.directory(Path::new("/dev/shm"));
-        place.and_then(|place| mounts::put(&memory, &place)).step(FailureKind::Mount, || "mount /dev/shm")?;
+        place.and_then(|place| attach::put(&memory, &place)).step(FailureKind::Mount, || "mount /dev/shm")?;
     }
     prepared.iter().try_for_each(|mount| mounts::attach(mount, &root))?;
     Ok(root)

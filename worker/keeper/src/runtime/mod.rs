@@ -1,6 +1,7 @@
 //! Creates and runs containers with direct kernel calls, behind one small trait.
 
 mod apparmor;
+mod attach;
 mod call_numbers;
 mod call_search;
 mod channel;
@@ -30,6 +31,7 @@ mod user;
 mod view;
 
 pub(crate) use channel::{Channel, Received, Report};
+pub use finish::FIRST_PROCESS_ARGUMENT;
 pub(crate) use finish::{environment, execute};
 pub use linux::{LinuxRuntime, create_shared_group, missing_controllers, remove_shared_group, stats};
 pub use own_profile::check_profile;

@@ -5,11 +5,11 @@ use std::os::fd::OwnedFd;
 use std::path::Path;
 
 use rustix::fs::{CWD, Mode, OFlags, openat};
-use rustix::mount::{MountAttrFlags, MoveMountFlags, OpenTreeFlags, move_mount, open_tree};
+use rustix::mount::{MountAttrFlags, OpenTreeFlags, open_tree};
 
+use super::attach::{new_mount, put};
 use super::fill::fill;
 use super::root::{Root, is_directory};
-use super::standard::new_mount;
 use super::{overlay, sys};
 use crate::config::{Bind, Mount, Propagation, Recursion};
 use crate::error::StepContext;
@@ -146,10 +146,4 @@ fn tmpfs(
 /// The ways to keep access times exclude each other.
 fn with_times(flags: MountAttrFlags, times: MountAttrFlags) -> MountAttrFlags {
     flags.difference(MountAttrFlags::MOUNT_ATTR__ATIME).union(times)
-}
-
-/// Attaches a mount at an opened path.
-pub(super) fn put(tree: &OwnedFd, place: &OwnedFd) -> io::Result<()> {
-    let flags = MoveMountFlags::MOVE_MOUNT_F_EMPTY_PATH | MoveMountFlags::MOVE_MOUNT_T_EMPTY_PATH;
-    move_mount(tree, "", place, "", flags).map_err(Into::into)
 }

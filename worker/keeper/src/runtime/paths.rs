@@ -8,9 +8,8 @@ use rustix::fs::{Dir, OFlags};
 use rustix::io::Errno;
 use rustix::mount::{MountAttrFlags, OpenTreeFlags, open_tree};
 
-use super::mounts::put;
+use super::attach::{new_mount, put};
 use super::root::{Root, is_directory};
-use super::standard::new_mount;
 use super::sys;
 use crate::config::{ContainerConfig, Network};
 use crate::error::StepContext;

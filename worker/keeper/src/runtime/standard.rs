@@ -1,36 +1,18 @@
 //! The mounts and device nodes that every container has.
 
 use std::io;
-use std::os::fd::OwnedFd;
 use std::path::Path;
 
 use rustix::fs::{AtFlags, CWD, FileType, Gid, Mode, Uid, chownat, makedev, mknodat, statat, symlinkat};
-use rustix::mount::{
-    FsMountFlags, FsOpenFlags, MountAttrFlags, fsconfig_create, fsconfig_set_flag, fsconfig_set_string,
-    fsmount, fsopen,
-};
+use rustix::mount::MountAttrFlags;
 
+use super::attach::{new_mount, put};
 use super::control_groups;
-use super::mounts::put;
 use super::root::Root;
 use crate::cgroup::Hierarchies;
 use crate::config::{ContainerConfig, Device};
 use crate::error::StepContext;
 use crate::{Failure, FailureKind};
-
-/// Creates a mount of a file system without attaching it. An empty value sets a flag.
-pub(super) fn new_mount(kind: &str, flags: MountAttrFlags, values: &[(&str, &str)]) -> io::Result<OwnedFd> {
-    let context = fsopen(kind, FsOpenFlags::FSOPEN_CLOEXEC)?;
-    for (key, value) in values {
-        if value.is_empty() {
-            fsconfig_set_flag(&context, *key)?;
-        } else {
-            fsconfig_set_string(&context, *key, *value)?;
-        }
-    }
-    fsconfig_create(&context)?;
-    Ok(fsmount(&context, FsMountFlags::FSMOUNT_CLOEXEC, flags)?)
-}
 
 /// Mounts `/proc`, `/sys`, `/dev` and the file systems below it, and creates the device nodes.
 pub(super) fn mount_all(

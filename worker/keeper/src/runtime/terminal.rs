@@ -7,8 +7,8 @@ use std::path::Path;
 use rustix::fs::OFlags;
 use rustix::mount::{OpenTreeFlags, open_tree};
 
+use super::attach::put;
 use super::channel::{Channel, Report};
-use super::mounts::put;
 use super::root::Root;
 use super::sys;
 

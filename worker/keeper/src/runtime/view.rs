@@ -10,7 +10,7 @@ use rustix::fs::{CWD, Mode, OFlags, open, openat};
 use rustix::mount::{MountAttrFlags, MountPropagationFlags, OpenTreeFlags, mount_change, open_tree};
 
 use super::root::Root;
-use super::{mounts, overlay, standard, sys, user};
+use super::{attach, mounts, overlay, sys, user};
 use crate::config::{Mount, RootFs};
 use crate::error::StepContext;
 use crate::{Failure, FailureKind};
@@ -111,8 +111,8 @@ impl AsFd for FileView {
 /// uses.
 fn above(rootfs: RootFs) -> io::Result<RootFs> {
     let RootFs { lower, upper, work, .. } = rootfs;
-    let memory = standard::new_mount("tmpfs", MountAttrFlags::empty(), &[("mode", "755")])?;
-    mounts::put(&memory, &open(&work, DIRECTORY, Mode::empty())?)?;
+    let memory = attach::new_mount("tmpfs", MountAttrFlags::empty(), &[("mode", "755")])?;
+    attach::put(&memory, &open(&work, DIRECTORY, Mode::empty())?)?;
     let dir = |name: &str| -> io::Result<_> {
         let path = work.join(name);
         fs::create_dir(&path)?;

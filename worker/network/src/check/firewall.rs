@@ -4,21 +4,14 @@ use skep_model::limits::PROBE_PORT;
 use skep_model::{Check, Finding, Protocol, Severity};
 
 use super::firewall_ports;
+use super::firewall_ports::{BY_WHOM, INPUT, TURN_ON};
 use crate::firewall::{Builtin, DetectedFirewalls, FirewallMode};
 use crate::host::links::namesakes;
 use crate::host::tunnel::Kind;
 use crate::netlink::NetlinkSocket;
 use crate::nft::{BaseChain, names_our_links};
 
-/// `NF_INET_LOCAL_IN` and `NF_INET_FORWARD` of linux/netfilter.h.
-pub(super) const INPUT: u32 = 1;
 const FORWARD: u32 = 2;
-
-/// How to let Skep add its rules.
-pub(super) const TURN_ON: &str =
-    r#"set "firewall": "open" in the daemon's configuration (/etc/skep/daemon.json) and restart it"#;
-/// Why the setting may not be `open`.
-pub(super) const BY_WHOM: &str = "as configured, or as an upgrade has chosen so that no port opens";
 
 /// Finds firewalls that drop forwarded packets and that Skep does not add its rules to.
 pub(super) fn forwarding(survey: &DetectedFirewalls, mode: FirewallMode) -> Vec<Finding> {

@@ -2,9 +2,16 @@
 
 use skep_model::{Check, Finding, Protocol};
 
-use super::firewall::{BY_WHOM, INPUT, TURN_ON};
 use crate::family::Family;
 use crate::firewall::{Builtin, DetectedFirewalls, Filter, FirewallMode, Listing};
+
+/// `NF_INET_LOCAL_IN` and `NF_INET_FORWARD` of linux/netfilter.h.
+pub(super) const INPUT: u32 = 1;
+/// How to let Skep add its rules.
+pub(super) const TURN_ON: &str =
+    r#"set "firewall": "open" in the daemon's configuration (/etc/skep/daemon.json) and restart it"#;
+/// Why the setting may not be `open`.
+pub(super) const BY_WHOM: &str = "as configured, or as an upgrade has chosen so that no port opens";
 
 type Port = (Protocol, u16);
 

@@ -1,6 +1,6 @@
 //! Lists the tables and base chains of all firewalls on this host.
 
-use super::batch::{DUMP_CHAINS, DUMP_RULES, GET_TABLE, SUBSYSTEM};
+use super::encoding::{DUMP_CHAINS, DUMP_RULES, GET_TABLE, SUBSYSTEM};
 use crate::Result;
 use crate::host::LINK_GROUP;
 use crate::netlink::{Message, NetlinkSocket, attributes, first_attribute, text};

@@ -2,24 +2,20 @@
 
 use nix::errno::Errno;
 
+use super::encoding::{GET_TABLE, SUBSYSTEM};
 use super::{Contents, Element, Expression, Set, Table};
 use crate::family::Family;
 use crate::netlink::{Message, NetlinkSocket};
 use crate::{NetworkError, Result};
 
-pub(super) const SUBSYSTEM: u16 = 10;
 const NEW_TABLE: u16 = 0;
-pub(super) const GET_TABLE: u16 = 1;
 const DELETE_TABLE: u16 = 2;
 const NEW_CHAIN: u16 = 3;
-pub(super) const DUMP_CHAINS: u16 = 4;
 const DELETE_CHAIN: u16 = 5;
 const NEW_RULE: u16 = 6;
-pub(super) const DUMP_RULES: u16 = 7;
 const DELETE_RULE: u16 = 8;
 const NEW_SET: u16 = 9;
 const NEW_ELEMENTS: u16 = 12;
-pub(super) const GET_ELEMENTS: u16 = 13;
 const DELETE_ELEMENTS: u16 = 14;
 const CREATE: u16 = 0x400;
 const APPEND: u16 = 0x800;

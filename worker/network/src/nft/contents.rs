@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use super::batch::{DUMP_CHAINS, DUMP_RULES, GET_ELEMENTS, GET_TABLE, SUBSYSTEM};
+use super::encoding::{DUMP_CHAINS, DUMP_RULES, GET_ELEMENTS, GET_TABLE, SUBSYSTEM};
 use super::{Element, Set, Table};
 use crate::Result;
 use crate::family::octets;

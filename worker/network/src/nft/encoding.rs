@@ -4,6 +4,12 @@ use super::{CtKey, Expression, Register};
 use crate::family::Family;
 use crate::netlink::Message;
 
+pub(super) const SUBSYSTEM: u16 = 10;
+pub(super) const GET_TABLE: u16 = 1;
+pub(super) const DUMP_CHAINS: u16 = 4;
+pub(super) const DUMP_RULES: u16 = 7;
+pub(super) const GET_ELEMENTS: u16 = 13;
+
 impl Expression {
     fn name(&self) -> &'static str {
         match self {

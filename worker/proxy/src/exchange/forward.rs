@@ -1,7 +1,7 @@
 //! Gets a request to a task, and tries again where that is safe.
 
 use std::io::{self, ErrorKind};
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 
 use http::{HeaderValue, StatusCode, header};
 
@@ -9,25 +9,11 @@ use super::affinity::Affinity;
 use super::claim::InFlightRequest;
 use super::flow::Flow;
 use super::links::Link;
-use super::relay::RelayError;
+use super::relay::{Attempts, RelayError};
 use super::visit::{RequestContext, Stop};
 use super::{Broken, Length, LocalResponse, Response, answer, fields};
 use crate::routing::{ReadyRoute, TaskPreference};
 use crate::{Forward, limits};
-
-/// What lasts from one attempt of a request to the next.
-pub(super) struct Attempts<'a> {
-    route: &'a ReadyRoute,
-    pub(super) forward: &'a Forward,
-    pub(super) upload: Flow,
-    affinity: Affinity,
-    /// Tasks that have failed this request.
-    failed: Vec<IpAddr>,
-    /// A used connection has failed, so only new ones are taken.
-    fresh: bool,
-    /// A task has failed after it got the request. A second one ends it, since it may be the cause.
-    harmed: bool,
-}
 
 /// How an attempt fails.
 enum AttemptError {

@@ -1,20 +1,22 @@
 //! Moves both bodies of an exchange at once, and limits its silence.
 
 use std::future::poll_fn;
+use std::net::IpAddr;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use http::StatusCode;
 use tokio::time::Instant;
 
+use super::affinity::Affinity;
 use super::claim::InFlightRequest;
 use super::flow::{Fault, Flow};
-use super::forward::Attempts;
 use super::links::Link;
 use super::visit::{RequestContext, Stop};
 use super::{Broken, Length, LocalResponse, Response, fields};
-use crate::limits;
+use crate::routing::ReadyRoute;
 use crate::stats::CLIENT_LEFT;
+use crate::{Forward, limits};
 
 /// Stands for no limit.
 const YEAR: Duration = Duration::from_secs(365 * 24 * 3600);
@@ -147,4 +149,18 @@ impl RequestContext<'_> {
         self.timer.as_mut().reset(Instant::now() + limit.min(YEAR));
         self.timer.as_mut().poll(context)
     }
+}
+
+/// What lasts from one attempt of a request to the next.
+pub(super) struct Attempts<'a> {
+    pub(super) route: &'a ReadyRoute,
+    pub(super) forward: &'a Forward,
+    pub(super) upload: Flow,
+    pub(super) affinity: Affinity,
+    /// Tasks that have failed this request.
+    pub(super) failed: Vec<IpAddr>,
+    /// A used connection has failed, so only new ones are taken.
+    pub(super) fresh: bool,
+    /// A task has failed after it got the request. A second one ends it, since it may be the cause.
+    pub(super) harmed: bool,
 }

@@ -13,7 +13,7 @@ use http::{Method, StatusCode, Version};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::{Instant, Sleep};
 
-use super::decoder::Decoder;
+use super::decoder::{Decoder, framing};
 use super::head;
 use super::wire::{Encoder, Http1Connection};
 use crate::exchange::{
@@ -131,7 +131,7 @@ impl FromClient<'_> {
         self.is_1_1 = parsed.version == Some(1);
         self.leaves = !head::keeps_alive(&fields, self.is_1_1);
         let length;
-        (length, self.wire.decoder) = head::framing(&mut fields, self.is_1_1).map_err(LocalResponse::bad)?;
+        (length, self.wire.decoder) = framing(&mut fields, self.is_1_1).map_err(LocalResponse::bad)?;
         let line = (method, if self.is_1_1 { Version::HTTP_11 } else { Version::HTTP_10 });
         let absolute = target.strip_prefix("http://").or_else(|| target.strip_prefix("https://"));
         let Some(rest) = absolute else { return Request::new(line, None, target, fields, length) };

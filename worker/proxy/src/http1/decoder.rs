@@ -1,9 +1,10 @@
 //! Finds the end of a body, and takes chunks apart.
 
 use bytes::{Buf, Bytes, BytesMut};
+use http::{HeaderMap, header};
 
 use super::head;
-use crate::exchange::{BodyChunk, Broken, fields};
+use crate::exchange::{BodyChunk, Broken, Length, fields};
 use crate::limits;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -102,4 +103,23 @@ fn chunk_size(input: &mut BytesMut) -> Result<Option<u64>, Broken> {
     let size = size.filter(|_| plain).ok_or(Broken::Malformed)?;
     input.advance(end + 1);
     Ok(Some(size))
+}
+
+/// Reads how the body is framed, and removes `Content-Length`. What has two readings is refused
+/// (RFC 9112, 6).
+pub(super) fn framing(fields: &mut HeaderMap, is_1_1: bool) -> Result<(Length, Decoder), &'static str> {
+    let length = fields::take_length(fields).map_err(|_| "Content-Length is not one number")?;
+    let mut codings = fields.get_all(header::TRANSFER_ENCODING).iter();
+    match (codings.next(), length) {
+        (None, None) => Ok((Length::Absent, Decoder::Done)),
+        (None, Some(length)) => Ok((Length::Known(length), Decoder::counted(length))),
+        (Some(_), Some(_)) => Err("there is both Content-Length and Transfer-Encoding"),
+        (Some(coding), None) => {
+            let chunked =
+                is_1_1 && coding.as_bytes().eq_ignore_ascii_case(b"chunked") && codings.next().is_none();
+            chunked
+                .then_some((Length::Unknown, Decoder::ChunkSize))
+                .ok_or("Transfer-Encoding can only be chunked")
+        }
+    }
 }

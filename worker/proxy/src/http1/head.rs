@@ -5,8 +5,7 @@ use std::io::Write;
 use bytes::{Bytes, BytesMut};
 use http::{HeaderMap, HeaderName, HeaderValue, header};
 
-use super::decoder::Decoder;
-use crate::exchange::{Length, fields};
+use crate::exchange::fields;
 use crate::limits;
 
 /// Room for the fields that the proxy adds.
@@ -39,25 +38,6 @@ pub(super) fn fields(text: &Bytes, parsed: &[httparse::Header<'_>]) -> Option<He
         fields.append(name, HeaderValue::from_maybe_shared(text.slice_ref(field.value)).ok()?);
     }
     Some(fields)
-}
-
-/// Reads how the body is framed, and removes `Content-Length`. What has two readings is refused
-/// (RFC 9112, 6).
-pub(super) fn framing(fields: &mut HeaderMap, is_1_1: bool) -> Result<(Length, Decoder), &'static str> {
-    let length = fields::take_length(fields).map_err(|_| "Content-Length is not one number")?;
-    let mut codings = fields.get_all(header::TRANSFER_ENCODING).iter();
-    match (codings.next(), length) {
-        (None, None) => Ok((Length::Absent, Decoder::Done)),
-        (None, Some(length)) => Ok((Length::Known(length), Decoder::counted(length))),
-        (Some(_), Some(_)) => Err("there is both Content-Length and Transfer-Encoding"),
-        (Some(coding), None) => {
-            let chunked =
-                is_1_1 && coding.as_bytes().eq_ignore_ascii_case(b"chunked") && codings.next().is_none();
-            chunked
-                .then_some((Length::Unknown, Decoder::ChunkSize))
-                .ok_or("Transfer-Encoding can only be chunked")
-        }
-    }
 }
 
 pub(super) fn keeps_alive(fields: &HeaderMap, is_1_1: bool) -> bool {

@@ -6,7 +6,7 @@ use std::task::{Context, Poll, ready};
 use bytes::Bytes;
 use http::{Method, StatusCode, header};
 
-use super::decoder::Decoder;
+use super::decoder::{Decoder, framing};
 use super::head;
 use super::wire::{Encoder, Http1Connection};
 use crate::exchange::{Broken, Length, Request, Response, Transport, fields};
@@ -100,7 +100,7 @@ impl ToTask {
             .filter(|all| all.is_complete())?;
         let (status, is_1_1) = (StatusCode::from_u16(parsed.code?).ok()?, parsed.version == Some(1));
         let mut fields = head::fields(text, parsed.headers)?;
-        let (mut length, mut decoder) = head::framing(&mut fields, is_1_1).ok()?;
+        let (mut length, mut decoder) = framing(&mut fields, is_1_1).ok()?;
         self.keeps_alive = head::keeps_alive(&fields, is_1_1);
         let protocol = fields.get(header::UPGRADE).cloned();
         fields::remove_hop_by_hop(&mut fields);

@@ -1,14 +1,14 @@
 //! Everything about a group of trees except the content of its files.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 use std::ffi::{CStr, CString};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use rustix::fs::FileType;
 use serde::{Deserialize, Serialize};
 
+use super::Attributes;
 use super::stamp::Stamp;
-use super::{Attributes, Roots};
 
 /// The longest file that a listing may name. Offsets below it cannot overflow.
 const SIZE_MAX: u64 = 1 << 62;
@@ -183,3 +183,6 @@ fn is_name(name: &CStr) -> bool {
     let bytes = name.to_bytes();
     (1..=255).contains(&bytes.len()) && !bytes.contains(&b'/') && bytes != b"." && bytes != b".."
 }
+
+/// The trees of a group: their names and their directories.
+pub type Roots = BTreeMap<String, PathBuf>;

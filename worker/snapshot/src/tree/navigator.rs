@@ -1,17 +1,13 @@
 //! Opens the directories of a listing.
 
-use std::collections::BTreeMap;
 use std::io;
-use std::path::PathBuf;
 
 use rustix::fs::CWD;
 use rustix::io::Errno;
 use skep_files::Cursor;
 
 use super::Directory;
-
-/// The trees of a group: their names and their directories.
-pub type Roots = BTreeMap<String, PathBuf>;
+use super::listing::Roots;
 
 /// Moves from directory to directory on the shortest way, so that visits in the order of the listing take linear time.
 #[derive(Debug)]

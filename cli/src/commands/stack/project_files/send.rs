@@ -12,8 +12,8 @@ use skep_rest::Info;
 
 use super::archive::Archive;
 use super::rule::{ProjectMounts, may_be_rewritten};
-use crate::commands::names::stack_path;
 use crate::commands::stack::deployed;
+use crate::commands::stack_services::stack_path;
 use crate::output;
 
 struct Sender<'a> {

@@ -4,11 +4,11 @@ use std::net::IpAddr;
 
 use super::sets::{EGRESS, HOPS, INGRESS, OWN, SAME, SOURCES, SUBNETS};
 use super::terms::{
-    ORIGINAL, R0, R1, accept, container, destination, destination_twice, direction, drop, local, loopback,
-    member, outside, protocol, refuse, rule, source, source_and_destination,
+    ORIGINAL, R0, R1, REFUSE, accept, container, destination, destination_twice, direction, drop, local,
+    loopback, member, outside, protocol, refuse, rule, source, source_and_destination, source_nat,
 };
 use super::{sets, terms, tunnel};
-use crate::family::{Family, octets};
+use crate::family::Family;
 use crate::host::services::KeyKind;
 use crate::host::tunnel::TunnelEnd;
 use crate::nft::{Base, Batch, CtKey, Expression, Hook, MetaKey, Table};
@@ -18,9 +18,6 @@ use crate::nft::{Base, Batch, CtKey, Expression, Hook, MetaKey, Table};
 pub(crate) fn table(family: Family) -> Table {
     Table { family, name: "skep" }
 }
-
-/// The chain that refuses packets: with a reset for TCP, with port unreachable for other protocols.
-pub(crate) const REFUSE: &str = "refuse";
 
 /// The index of the link `lo` in every network namespace (`LOOPBACK_IFINDEX` of the kernel's net/flow.h).
 const LOOPBACK_INDEX: u32 = 1;
@@ -176,8 +173,4 @@ fn leave(batch: &mut Batch, own: Option<IpAddr>) {
     let may = [source(family, R0), member(&EGRESS, false)];
     let away = [destination(family, R0), member(&SUBNETS, true), Expression::Masquerade];
     batch.rule("leave", &rule([&outside(MetaKey::GroupOut), &may, &away]));
-}
-
-pub(super) fn source_nat(address: IpAddr) -> [Expression; 2] {
-    [Expression::Immediate { to: R0, value: octets(address) }, Expression::Snat { address: R0 }]
 }

@@ -31,10 +31,11 @@ mod sets;
 mod terms;
 mod tunnel;
 
-pub(crate) use chains::{REFUSE, install, table};
+pub(crate) use chains::{install, table};
 pub(crate) use sets::{
     BACK, EGRESS, HOPS, INGRESS, OWN, PUBLISHED, PUBLISHED_AT, PUBLISHED_AT_TARGETS, PUBLISHED_AT_TURNS,
     PUBLISHED_TARGETS, PUBLISHED_TURNS, SAME, SEALED, SETS, SOURCES, SUBNETS, VIP_TARGETS, VIP_TURNS, VIPS,
     peer_elements, peer_of_hop, peer_of_pair, range_elements, range_of_element,
 };
+pub(crate) use terms::REFUSE;
 pub(in crate::host) use terms::{destination, source};

@@ -1,12 +1,11 @@
 //! Expressions that several rules share.
 
-use std::net::Ipv6Addr;
+use std::net::{IpAddr, Ipv6Addr};
 
-use super::chains::REFUSE;
 use super::sets::SEALED;
-use crate::family::Family;
+use crate::family::{Family, octets};
 use crate::host::links::LINK_GROUP;
-use crate::host::tunnel::KeyKind;
+use crate::host::tunnel::Kind;
 use crate::nft::{Base, CtKey, Expression, Field, MetaKey, Register, Set, Verdict};
 
 pub(super) const R0: Register = Register(0);
@@ -36,13 +35,13 @@ pub(super) fn container(key: MetaKey, ours: bool) -> [Expression; 2] {
 
 /// The same for the links to other nodes.
 pub(super) fn tunnel(key: MetaKey, ours: bool) -> [Expression; 3] {
-    let [meta, compare] = of_group(key, KeyKind::Unencrypted.group(), ours);
-    let mask = KeyKind::GROUP_MASK.to_ne_bytes().to_vec();
+    let [meta, compare] = of_group(key, Kind::Unencrypted.group(), ours);
+    let mask = Kind::GROUP_MASK.to_ne_bytes().to_vec();
     [meta, Expression::Mask { register: R0, mask }, compare]
 }
 
 /// Matches packets that arrive on this link to other nodes, or with `GroupOut` leave there.
-pub(super) fn link(key: MetaKey, kind: KeyKind) -> [Expression; 2] {
+pub(super) fn link(key: MetaKey, kind: Kind) -> [Expression; 2] {
     of_group(key, kind.group(), true)
 }
 
@@ -130,8 +129,8 @@ pub(super) fn local(kind: Expression) -> [Expression; 2] {
 /// link that the connection's network uses. Connection marks of other programs are left alone.
 pub(super) fn follow_back(family: Family) -> [Vec<Expression>; 2] {
     let mark = || Expression::Ct { key: CtKey::Mark, to: R0 };
-    let [first, second] = KeyKind::Unencrypted.mark_prefix();
-    let [third, fourth] = KeyKind::Encrypted.mark_prefix();
+    let [first, second] = Kind::Unencrypted.mark_prefix();
+    let [third, fourth] = Kind::Encrypted.mark_prefix();
     let ours = [
         mark(),
         Expression::Mask { register: R0, mask: vec![255, 255, 0, 0] },
@@ -147,4 +146,11 @@ pub(super) fn follow_back(family: Family) -> [Vec<Expression>; 2] {
 /// Joins these parts to a rule.
 pub(super) fn rule<const N: usize>(parts: [&[Expression]; N]) -> Vec<Expression> {
     parts.concat()
+}
+
+/// The chain that refuses packets: with a reset for TCP, with port unreachable for other protocols.
+pub(crate) const REFUSE: &str = "refuse";
+
+pub(super) fn source_nat(address: IpAddr) -> [Expression; 2] {
+    [Expression::Immediate { to: R0, value: octets(address) }, Expression::Snat { address: R0 }]
 }

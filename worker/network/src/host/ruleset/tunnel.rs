@@ -10,14 +10,13 @@
 
 use skep_model::limits;
 
-use super::chains::source_nat;
 use super::sets::{BACK, HOPS, OWN, PEERS, SEALED, SUBNETS};
 use super::terms::{
     ORIGINAL, R0, REPLY, accept, container, destination, destination_twice, direction, drop, follow_back,
-    link, local, member, of_sealed, protocol, refuse, rule, second, source, tunnel,
+    link, local, member, of_sealed, protocol, refuse, rule, second, source, source_nat, tunnel,
 };
 use crate::family::Family;
-use crate::host::tunnel::{KeyKind, TunnelEnd, VNI};
+use crate::host::tunnel::{Kind, TunnelEnd, VNI};
 use crate::nft::{Base, Batch, CtKey, Expression, MetaKey};
 
 pub(super) fn install(batch: &mut Batch, end: Option<&TunnelEnd>) {
@@ -38,7 +37,7 @@ pub(super) fn install(batch: &mut Batch, end: Option<&TunnelEnd>) {
 
 /// Each link, and whether packets of encrypted networks are wrong there (true), or those of other networks
 /// (false).
-const STRANGE: [(KeyKind, bool); 2] = [(KeyKind::Unencrypted, true), (KeyKind::Encrypted, false)];
+const STRANGE: [(Kind, bool); 2] = [(Kind::Unencrypted, true), (Kind::Encrypted, false)];
 
 /// The last `length` bytes of the frame's source hardware address.
 fn from_mac(length: u32) -> Expression {
@@ -83,12 +82,12 @@ fn probes(batch: &mut Batch) {
     let ours = rule([&protocol(17), &ports]);
     let here = local(Expression::DestinationKind { to: R0 });
     let from_peer = [source(Family::V4, R0), member(&HOPS, false)];
-    let arriving = rule([&link(MetaKey::GroupIn, KeyKind::Unencrypted), &ours, &from_peer, &here]);
+    let arriving = rule([&link(MetaKey::GroupIn, Kind::Unencrypted), &ours, &from_peer, &here]);
     batch.rule("apart", &rule([&arriving, &[Expression::NoTrack]]));
     batch.rule("arrive", &rule([&arriving, &[accept()]]));
     // Untracked packets are not translated, so they arrive with the address inside the tunnel.
     let to_peer = [destination(Family::V4, R0), member(&HOPS, false), Expression::NoTrack];
-    batch.rule("send", &rule([&link(MetaKey::GroupOut, KeyKind::Unencrypted), &ours, &to_peer]));
+    batch.rule("send", &rule([&link(MetaKey::GroupOut, Kind::Unencrypted), &ours, &to_peer]));
 }
 
 fn go_back(batch: &mut Batch) {

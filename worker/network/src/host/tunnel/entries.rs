@@ -5,9 +5,9 @@ use std::net::IpAddr;
 
 use super::entry::{
     FAMILY_BRIDGE, MAIN, METRIC_MTU, NEIGHBOUR_MAC, NEIGHBOUR_TO, OF_KERNEL, PERMANENT, ROUTE_GATEWAY,
-    ROUTE_METRICS, ROUTE_OUT, ROUTE_TABLE, ROUTE_TO, RULE_GOTO, RULE_MARK, RULE_PROTOCOL, RULE_TABLE,
+    ROUTE_METRICS, ROUTE_OUT, ROUTE_TABLE, ROUTE_TO, RULE_GOTO, RULE_MARK, RULE_PRIORITY, RULE_PROTOCOL,
+    RULE_TABLE,
 };
-use super::local_rule::is_local_rule;
 use super::{Kind, Number, TunnelEntry};
 use crate::family::{Family, from_octets};
 use crate::host::links::ROUTE_PROTOCOL;
@@ -125,4 +125,18 @@ fn route(body: &[u8], kind: Kind, index: u32) -> Option<TunnelEntry> {
 
 fn address(attributes: &[u8], kind: u16) -> Option<IpAddr> {
     from_octets(first_attribute(attributes, kind)?)
+}
+
+/// `RT_TABLE_LOCAL`.
+pub(super) const LOCAL: u8 = 255;
+
+/// Whether a rule from the list is the kernel's own, or identical to it.
+pub(super) fn is_local_rule(body: &[u8]) -> bool {
+    let number = |kind| number(body, kind);
+    // The kernel leaves out a priority of zero.
+    number(RULE_TABLE) == Some(LOCAL.into()) && number(RULE_PRIORITY).is_none() && number(RULE_MARK).is_none()
+}
+
+pub(super) fn number(body: &[u8], kind: u16) -> Option<u32> {
+    read_u32(first_attribute(body.get(12..)?, kind)?, 0)
 }

@@ -9,21 +9,11 @@
 //!
 //! Without this rule the host has no IPv6 at all, not even ::1.
 
-use super::entries::{is_gate, list_rules};
-use super::entry::{CREATE_RULE, OF_KERNEL, RULE_MARK, RULE_PRIORITY, RULE_PROTOCOL, RULE_TABLE, TO_TABLE};
+use super::entries::{LOCAL, is_gate, is_local_rule, list_rules, number};
+use super::entry::{CREATE_RULE, OF_KERNEL, RULE_PRIORITY, RULE_PROTOCOL, RULE_TABLE, TO_TABLE};
 use crate::Result;
 use crate::family::Family;
-use crate::netlink::{Message, NetlinkSocket, first_attribute, read_u32, rtm};
-
-/// `RT_TABLE_LOCAL`.
-const LOCAL: u8 = 255;
-
-/// Whether a rule from the list is the kernel's own, or identical to it.
-pub(super) fn is_local_rule(body: &[u8]) -> bool {
-    let number = |kind| number(body, kind);
-    // The kernel leaves out a priority of zero.
-    number(RULE_TABLE) == Some(LOCAL.into()) && number(RULE_PRIORITY).is_none() && number(RULE_MARK).is_none()
-}
+use crate::netlink::{Message, NetlinkSocket, first_attribute, rtm};
 
 /// What is wrong with the host's rule, if anything.
 pub(crate) fn local_rule_fault(socket: &mut NetlinkSocket) -> Result<Option<&'static str>> {
@@ -84,8 +74,4 @@ fn message(kind: u16, flags: u16, action: &str) -> Message {
     let mut message = Message::new(kind, flags, &header, action);
     message.ne32(RULE_PRIORITY, 0).ne32(RULE_TABLE, LOCAL.into());
     message
-}
-
-fn number(body: &[u8], kind: u16) -> Option<u32> {
-    read_u32(first_attribute(body.get(12..)?, kind)?, 0)
 }

@@ -1,0 +1,4 @@
+//! A response to a request.
+
+/// An HTTP status and a text.
+pub(crate) type Answer = (u16, String);
