@@ -4,20 +4,20 @@ use std::sync::Arc;
 
 use skep_api::Host;
 
+use super::builds::start::NodeBuilds;
+use super::containers::exec::NodeExec;
+use super::containers::files::NodeFiles;
+use super::containers::lifecycle::NodeLifecycle;
+use super::containers::list::NodeContainers;
 use super::daemon::NodeDaemon;
 use super::engine::EngineAccess;
+use super::images::store::NodeImages;
 use super::membership::NodeMembership;
 use super::monitoring::NodeMonitoring;
 use super::networks::NodeNetworks;
+use super::registries::calls::NodeRegistries;
 use super::swarm::NodeSwarm;
 use super::volumes::NodeVolumes;
-use crate::api::builds::start::NodeBuilds;
-use crate::api::containers::exec::NodeExec;
-use crate::api::containers::files::NodeFiles;
-use crate::api::containers::lifecycle::NodeLifecycle;
-use crate::api::containers::list::NodeContainers;
-use crate::api::images::store::NodeImages;
-use crate::api::registries::calls::NodeRegistries;
 use crate::state::node::Node;
 
 /// This node as the API sees it.

@@ -8,7 +8,7 @@ use std::io::Write;
 
 use skep_engine::FirewallMode;
 
-use crate::config::directories::Directories;
+use super::directories::Directories;
 use crate::error::DaemonError;
 
 /// The configured mode, or else this host's default. Call it before the database is opened for the first time.

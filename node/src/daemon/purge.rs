@@ -6,9 +6,9 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, Uid};
 use skep_runtime::{Env, telemetry};
 
+use super::pidfile::PidFile;
 use crate::config::directories::{Directories, remove};
 use crate::config::options::DaemonOptions;
-use crate::daemon::pidfile::PidFile;
 use crate::error::DaemonError;
 use crate::state::node::Node;
 

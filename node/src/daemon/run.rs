@@ -13,13 +13,13 @@ use skep_runtime::{Env, Latest, Shutdown, Task, telemetry};
 use skep_usage::History;
 use tokio::net::TcpListener;
 
+use super::pidfile::PidFile;
+use super::signals::{SignalRequest, Signals};
+use super::sockets::{self, Sockets};
+use super::{audit_syslog, process, reload, systemd, tls_ports};
 use crate::api::host::host;
 use crate::config::directories::Directories;
 use crate::config::options::DaemonOptions;
-use crate::daemon::pidfile::PidFile;
-use crate::daemon::signals::{SignalRequest, Signals};
-use crate::daemon::sockets::{self, Sockets};
-use crate::daemon::{audit_syslog, process, reload, systemd, tls_ports};
 use crate::error::DaemonError;
 use crate::housekeeping::{image_budget, usage};
 use crate::member::running::Departure;

@@ -11,7 +11,7 @@ use nix::unistd::{Gid, chown};
 use tokio::net::UnixListener;
 use tokio::sync::mpsc::Receiver;
 
-use crate::daemon::tls_ports;
+use super::tls_ports;
 use crate::error::DaemonError;
 
 /// The group whose members may use the socket, if the host has it.

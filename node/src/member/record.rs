@@ -9,10 +9,10 @@ use skep_identity::{IdentityError, NodeIdentity};
 use skep_manager::Certified;
 use skep_model::{CertIssuer, ClusterId, NodeId};
 
+use super::address;
 use crate::config::directories::Directories;
 use crate::error::DaemonError;
 use crate::keys::Secrets;
-use crate::member::address;
 
 const MEMBERSHIP: &[u8] = b"membership";
 const DAEMON: &[u8] = b"daemon";

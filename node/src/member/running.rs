@@ -15,11 +15,11 @@ use skep_runtime::{Env, Latest, Task};
 use skep_worker::{Worker, WorkerError, WorkerOptions};
 use thiserror::Error;
 
+use super::address;
+use super::attachments::MemberAttachments;
+use super::record::Membership;
 use crate::acme::AcmeClient;
 use crate::keys::{self, KeyError, KeyStore};
-use crate::member::address;
-use crate::member::attachments::MemberAttachments;
-use crate::member::record::Membership;
 use crate::proxy::ProxySetup;
 
 /// Why a member of a swarm could not be started.

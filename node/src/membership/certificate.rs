@@ -6,9 +6,9 @@ use skep_manager::ca::client::{self, CaCallError};
 use skep_manager::{Certified, Manager};
 use skep_model::{NodeCertificate, SwarmView};
 
+use super::errors::FollowError;
 use crate::member::record::Membership;
 use crate::member::running::Member;
-use crate::membership::errors::FollowError;
 use crate::state::node::Node;
 
 /// What a member must do about its certificate.

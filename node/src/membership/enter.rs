@@ -8,11 +8,10 @@ use parking_lot::Mutex;
 use skep_api::HostError;
 use skep_model::{ClusterId, NodeDescription, NodeId};
 
-use super::reconcile;
+use super::errors::internal;
+use super::{leave, reconcile};
 use crate::member::record::Membership;
 use crate::member::running::{Member, MemberError};
-use crate::membership::errors::internal;
-use crate::membership::leave;
 use crate::state::local::LocalNodeState;
 use crate::state::node::Node;
 

@@ -10,15 +10,14 @@ use skep_manager::{Certified, Manager, ManagerError};
 use skep_model::{NodeRole, NodeSpec, validate_cluster};
 use skep_rest::SwarmInit;
 
-use super::enter::{enter, until_ready};
+use super::enter::{description, enter, until_ready};
+use super::errors::{already_member, internal, invalid};
+use super::old_log::remove_raft;
+use super::{leave, recover};
 use crate::keys::Secrets;
 use crate::member::address;
 use crate::member::record::Membership;
 use crate::member::running::{Member, MemberError, start_manager};
-use crate::membership::enter::description;
-use crate::membership::errors::{already_member, internal, invalid};
-use crate::membership::old_log::remove_raft;
-use crate::membership::{leave, recover};
 use crate::state::local::LocalNodeState;
 use crate::state::node::Node;
 

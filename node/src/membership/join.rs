@@ -9,13 +9,12 @@ use skep_manager::ca::client::{self, CaCallError};
 use skep_model::limits;
 use skep_rest::SwarmJoin;
 
+use super::enter::{description, enter_new, until_ready};
+use super::errors::{already_member, internal, invalid};
+use super::old_log::remove_raft;
 use crate::keys::Secrets;
 use crate::member::address;
 use crate::member::record::Membership;
-use crate::membership::enter::description;
-use crate::membership::enter::{enter_new, until_ready};
-use crate::membership::errors::{already_member, internal, invalid};
-use crate::membership::old_log::remove_raft;
 use crate::state::local::LocalNodeState;
 use crate::state::node::Node;
 

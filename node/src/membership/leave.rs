@@ -10,7 +10,7 @@ use skep_model::deadlines;
 use skep_worker::DurableStorage;
 
 use super::errors::internal;
-use crate::membership::old_log::remove_raft;
+use super::old_log::remove_raft;
 use crate::state::local::LocalNodeState;
 use crate::state::node::Node;
 

@@ -6,9 +6,9 @@ use std::io::ErrorKind;
 use skep_api::HostError;
 use skep_manager::raft_directory;
 
+use super::errors::internal;
 use crate::member::record::Membership;
 use crate::member::running::MemberSetup;
-use crate::membership::errors::internal;
 use crate::state::node::Node;
 
 /// Removes the log of a manager that was demoted. It is not needed any more, because a new promotion makes

@@ -9,11 +9,11 @@ use skep_manager::Manager;
 use skep_model::{NodeRole, SwarmView, Timestamp, deadlines};
 use skep_runtime::Env;
 
+use super::certificate::{self, CertificateStep, in_use, next_step};
 use super::errors::FollowError;
+use super::{old_log, removed};
 use crate::member::record::Membership;
 use crate::member::running::{Member, reached, start_manager};
-use crate::membership::certificate::{self, CertificateStep, in_use, next_step};
-use crate::membership::{old_log, removed};
 use crate::state::node::Node;
 
 /// Delay before a failed action is repeated.

@@ -5,11 +5,11 @@ use skep_manager::{RecoverError, Survivor, raft_directory};
 use skep_rest::SwarmInit;
 
 use super::enter::{enter, start_member, until_ready};
+use super::errors::{internal, invalid};
+use super::unlock::refuse_locked;
 use crate::member::address;
 use crate::member::record::Membership;
 use crate::member::running::Departure;
-use crate::membership::errors::{internal, invalid};
-use crate::membership::unlock::refuse_locked;
 use crate::state::local::LocalNodeState;
 use crate::state::node::Node;
 

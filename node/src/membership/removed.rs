@@ -5,9 +5,9 @@ use std::sync::Arc;
 use skep_manager::ca::Renewal;
 use skep_manager::ca::client::{self, CaCallError};
 
+use super::certificate::in_use;
 use crate::member::record::Membership;
 use crate::member::running::Member;
-use crate::membership::certificate::in_use;
 use crate::state::node::Node;
 
 /// The error that such a node shows.

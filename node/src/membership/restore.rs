@@ -5,13 +5,12 @@ use futures::TryStreamExt;
 use skep_api::{HostError, Upload};
 use skep_manager::RestoringNode;
 
-use super::enter::until_ready;
+use super::enter::{enter_new, until_ready};
+use super::errors::{already_member, internal, invalid};
+use super::old_log::remove_raft;
 use crate::keys::Secrets;
 use crate::member::address;
 use crate::member::record::Membership;
-use crate::membership::enter::enter_new;
-use crate::membership::errors::{already_member, internal, invalid};
-use crate::membership::old_log::remove_raft;
 use crate::state::local::LocalNodeState;
 use crate::state::node::Node;
 

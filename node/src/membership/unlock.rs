@@ -5,7 +5,7 @@ use skep_identity::KeyEncryptionKey;
 use skep_model::UnlockKey;
 
 use super::enter::{enter, start_member};
-use crate::membership::errors::{internal, invalid};
+use super::errors::{internal, invalid};
 use crate::state::local::LocalNodeState;
 use crate::state::node::Node;
 

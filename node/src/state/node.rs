@@ -14,6 +14,7 @@ use tokio::sync::mpsc;
 
 use super::engine::NodeEngine;
 use super::local::LocalState;
+use super::successor::Successor;
 use crate::config::directories::Directories;
 use crate::config::firewall_mode::firewall_mode;
 use crate::config::options::{DaemonOptions, Settings, labels};
@@ -21,7 +22,6 @@ use crate::error::DaemonError;
 use crate::keys::KeyStore;
 use crate::member::record::NodeRecords;
 use crate::member::running::{Departure, Member, MemberSetup};
-use crate::state::successor::Successor;
 
 /// Calls of managers that may wait for the API. Further callers wait for room.
 const CALLS_QUEUED: usize = 64;

@@ -6,8 +6,8 @@ use futures::{StreamExt, TryStreamExt};
 use skep_model::limits::DOCKERFILE_BYTES_MAX;
 use tonic::Status;
 
+use super::session::Session;
 use super::transfer::Transfer;
-use crate::buildkit::session::Session;
 use crate::host::builds::BuildFile;
 use crate::host::streams::Upload;
 

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use tonic::Status;
 
+use super::client_files::{build_file, patterns};
 use super::sessions::Sessions;
 use super::transfer::Transfer;
-use crate::buildkit::client_files::{build_file, patterns};
 use crate::context::uses::uses;
 use crate::host::builds::{BuildEvents, BuildHost, ImageBuild};
 use crate::host::streams::Upload;

@@ -10,7 +10,7 @@ use skep_rest::{Event, EventActor};
 use skep_runtime::Env;
 use skep_store::{Event as Change, Store};
 
-use crate::events::history::EventHistory;
+use super::history::EventHistory;
 use crate::host::swarm::{SwarmHost, SwarmState};
 
 /// How often to check whether this node is still a manager of the same swarm.

@@ -10,8 +10,8 @@ use skep_macros::boxed_async;
 use skep_rest::AuthConfig;
 use tokio::net::UnixStream;
 
-use crate::host::error::HostError;
-use crate::host::streams::Upload;
+use super::error::HostError;
+use super::streams::Upload;
 
 /// The progress of a build. The last event is `Built` or `Failed`.
 pub type BuildEvents = BoxStream<'static, BuildEvent>;

@@ -12,8 +12,8 @@ use skep_rest::{ContainerInspect, ContainerStats, ContainerSummary, HostConfig};
 use skep_runtime::Duplex;
 use tokio::net::TcpStream;
 
+use super::error::HostError;
 use super::logs::{LogOptions, LogOrigin, LogStream};
-use crate::host::error::HostError;
 
 /// A list of processes.
 #[derive(Clone, Debug, Default)]

@@ -8,7 +8,7 @@ use skep_macros::boxed_async;
 use skep_model::{Diagnosis, Finding, HostFacts, Inquiry, Protocol, Timestamp};
 use skep_rest::Event;
 
-use crate::host::error::HostError;
+use super::error::HostError;
 
 /// Properties of the machine and the daemon, for `/info` and `/version`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

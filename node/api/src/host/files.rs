@@ -6,8 +6,8 @@ use std::fmt::Debug;
 use skep_macros::boxed_async;
 use skep_rest::{FileChange, PathStat};
 
-use crate::host::error::HostError;
-use crate::host::streams::{Download, Upload};
+use super::error::HostError;
+use super::streams::{Download, Upload};
 
 /// A request to unpack an archive in a container.
 #[derive(Clone, Debug, Default)]

@@ -9,7 +9,7 @@ use skep_model::Traffic;
 use skep_rest::UsageHistory;
 use skep_usage::{Reading, Subject, Window};
 
-use crate::host::error::HostError;
+use super::error::HostError;
 
 /// Tells what this node and its containers use, and how its manager is doing.
 #[boxed_async]

@@ -6,7 +6,7 @@ use skep_macros::boxed_async;
 use skep_model::{HostRanges, NamedNetwork, NetworkSpec};
 use skep_rest::Network;
 
-use crate::host::error::HostError;
+use super::error::HostError;
 
 /// Networks of this node alone, for standalone containers.
 #[boxed_async]

@@ -6,7 +6,7 @@ use futures::stream::BoxStream;
 use skep_macros::boxed_async;
 use skep_rest::{AuthConfig, DistributionInspect, LoginAnswer, TransferLine};
 
-use crate::host::error::HostError;
+use super::error::HostError;
 
 /// The progress of a pull or push. A line with an error is the last one.
 pub type TransferLines = BoxStream<'static, TransferLine>;

@@ -17,9 +17,9 @@ use tokio::net::TcpStream;
 use tokio_rustls::server::TlsStream;
 use tokio_util::io::InspectReader;
 
+use super::connection::connection;
 use crate::access::{Peer, Session};
 use crate::context::api::Api;
-use crate::server::connection::connection;
 
 /// More connections than this are closed at once.
 const CONNECTIONS_MAX: usize = 4096;

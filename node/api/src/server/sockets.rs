@@ -10,16 +10,15 @@ use skep_model::deadlines;
 use skep_runtime::{Env, Shutdown, Task};
 use tokio::net::{UnixListener, UnixStream};
 
+use super::connection::connection;
 use super::parts::Parts;
-use super::router::context;
+use super::remote::{self, RemoteClient};
+use super::router::{context, router};
 use crate::access::Peer;
 use crate::events::history::EventHistory;
 use crate::events::swarm;
 use crate::host::parts::Host;
 use crate::relay::reach::TaskAccess;
-use crate::server::connection::connection;
-use crate::server::remote::{self, RemoteClient};
-use crate::server::router::router;
 
 /// Pause after a connection cannot be accepted, for example because too many files are open.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);

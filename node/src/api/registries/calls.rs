@@ -16,9 +16,8 @@ use skep_runtime::Env;
 use skep_transfer::{Platform, PullRequest, Pulled, PushRequest, Pushed, Transfers};
 
 use super::lines;
-use super::progress::{TransferTexts, follow};
+use super::progress::{TransferTexts, follow, refused};
 use crate::api::images::store::NodeImages;
-use crate::api::registries::progress::refused;
 use crate::images::exchange;
 use crate::member::running::Member;
 use crate::state::local::LocalState;

@@ -8,11 +8,11 @@ use skep_model::Ulimit;
 use skep_runtime::Env;
 
 use super::api_socket::ApiSocket;
-use crate::containers::secrets::Contents;
-use crate::containers::store::directory::Directories;
-use crate::containers::store::records::ContainerStore;
-use crate::containers::store::restart_queue::RestartQueue;
-use crate::containers::store::table::ContainerTable;
+use super::secrets::Contents;
+use super::store::directory::Directories;
+use super::store::records::ContainerStore;
+use super::store::restart_queue::RestartQueue;
+use super::store::table::ContainerTable;
 use crate::error::EngineError;
 use crate::host::cdi::CdiStore;
 use crate::images::Images;

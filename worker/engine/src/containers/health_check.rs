@@ -11,12 +11,12 @@ use std::time::Duration;
 use skep_runtime::Env;
 
 use super::dependencies::Dependencies;
+use super::exec::run_program::ContainerExec;
+use super::model::container::Container;
 use super::model::health::{Health, HealthResult};
 use super::model::health_plan::HealthPlan;
-use crate::containers::exec::run_program::ContainerExec;
-use crate::containers::model::container::Container;
-use crate::containers::model::state::{ContainerState, Phase};
-use crate::containers::store::records::ContainerStore;
+use super::model::state::{ContainerState, Phase};
+use super::store::records::ContainerStore;
 use crate::volumes::Volumes;
 
 /// How long a failed check waits for the keeper to report that the container has exited.

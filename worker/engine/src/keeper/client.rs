@@ -12,8 +12,8 @@ use skep_keeper::client::{self, Client};
 use skep_keeper::keeper::Options;
 use skep_keeper::{Error, FailureKind, Result};
 
+use super::lease::Lease;
 use crate::error::EngineError;
-use crate::keeper::lease::Lease;
 
 /// Timeout of a call. A container whose process starts slowly does not hold up the keeper.
 const CALL_TIMEOUT: Duration = Duration::from_secs(30);

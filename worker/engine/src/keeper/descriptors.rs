@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use skep_network::DescriptorStore;
 
-use crate::keeper::client::Keeper;
+use super::client::Keeper;
 
 /// Parks sockets at the keeper, which outlives the daemon.
 #[derive(Debug)]

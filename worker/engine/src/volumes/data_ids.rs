@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use skep_durable::Tree;
 use skep_model::{DataId, NodeData};
 
+use super::files::{read_json, write_synced};
 use crate::error::EngineError;
-use crate::volumes::files::{read_json, write_synced};
 
 /// The file beside `_data`.
 const ID_FILE: &str = "id.json";

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use parking_lot::Mutex;
 use tokio::sync::{OwnedRwLockReadGuard, OwnedRwLockWriteGuard, RwLock};
 
-use crate::volumes::stored_mount::StoredMount;
+use super::stored_mount::StoredMount;
 
 /// A lock for each name. Many may pass at once, or one closes it. Several are always taken in the order of their names.
 #[derive(Debug, Default)]

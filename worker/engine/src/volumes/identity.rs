@@ -5,12 +5,11 @@ use std::path::{Path, PathBuf};
 use parking_lot::MutexGuard;
 use skep_model::{BoundVolume, DataId, NodeData, NodeVolume, SlotPath};
 
-use super::data_ids::{DataNotes, NOTES_KEY, REMOVED_FOR_NS, REMOVED_MAX, VolumeReport};
+use super::data_ids::{DataNotes, NOTES_KEY, REMOVED_FOR_NS, REMOVED_MAX, VolumeReport, read_id, write_id};
 use super::disks::{inode_of, is_on_disk, is_unmounted, other_disk};
 use super::store::{VolumeStore, encoded};
 use super::{Owner, Volume, data_of};
 use crate::error::EngineError;
-use crate::volumes::data_ids::{read_id, write_id};
 
 /// Stores an id in its text form.
 pub(crate) mod as_text {

@@ -13,12 +13,12 @@ use super::files::delete;
 use super::gates::Gates;
 use super::origin::Origin;
 use super::replacing::Replacement;
+use super::sizes::measured;
 use super::store::{GOING, STAGING, VolumeStore};
+use super::stored_mount::StoredMount;
 use super::volume::{Volume, VolumeUsers, volume_name};
 use crate::error::EngineError;
 use crate::event::{EngineEvent, EngineEvents};
-use crate::volumes::sizes::measured;
-use crate::volumes::stored_mount::StoredMount;
 
 /// The volumes of this node.
 #[derive(Debug)]

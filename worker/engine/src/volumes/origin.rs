@@ -5,9 +5,9 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use super::Volume;
+use super::files::{read_json, write_synced};
 use super::swap::Swap;
 use crate::error::EngineError;
-use crate::volumes::files::{read_json, write_synced};
 
 pub(super) const NAME: &str = "origin.json";
 

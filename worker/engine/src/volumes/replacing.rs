@@ -6,15 +6,13 @@ use skep_durable::Batch;
 use skep_model::{DataId, Labels, validate_volume_name};
 
 use super::data_ids::write_id;
-use super::files::rename_synced;
-use super::origin::Origin;
+use super::files::{delete, numbered, rename_synced};
+use super::origin::{self, Origin};
 use super::store::{VolumeStore, encoded};
 use super::swap::Swap;
 use super::volume::bind_options;
 use super::{ANONYMOUS, Volume, VolumeUsers, data_of, mounting};
 use crate::error::EngineError;
-use crate::volumes::files::{delete, numbered};
-use crate::volumes::origin;
 
 /// The label of a volume that was set aside; its value is the earlier name.
 pub const KEPT_FROM: &str = "skep.volume.kept-from";

@@ -10,12 +10,12 @@ use skep_model::DataId;
 use skep_runtime::{Env, Latest};
 
 use super::data_ids::{DataNotes, VolumeReport, read_id, write_id};
+use super::files::delete;
 use super::locks::VolumeLocks;
 use super::origin::{Origin, was_installed};
 use super::volume::Volume;
 use super::{data_of, mounting};
 use crate::error::EngineError;
-use crate::volumes::files::delete;
 
 /// Prefix of directories that are being removed; no volume name starts with it.
 pub(super) const GOING: &str = ".going-";

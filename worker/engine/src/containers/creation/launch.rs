@@ -9,10 +9,9 @@ use skep_model::Ulimit;
 use skep_network::{namespace_of, new_namespace};
 use skep_runtime::{Env, Task};
 
-use super::mount_sources::MountSources;
+use super::mount_sources::{MountSources, create_directory};
 use super::{isolation, keeper_config};
 use crate::containers::cgroups::quota::QuotaGroups;
-use crate::containers::creation::mount_sources::create_directory;
 use crate::containers::dependencies::Dependencies;
 use crate::containers::lifecycle::cleanup::Cleanup;
 use crate::containers::model::container::{Container, ContainerInfo};

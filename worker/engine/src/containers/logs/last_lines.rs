@@ -2,8 +2,7 @@
 
 use skep_model::limits;
 
-use super::read::ContainerLogs;
-use crate::containers::logs::read::LogRequest;
+use super::read::{ContainerLogs, LogRequest};
 use crate::containers::model::container::Container;
 use crate::error::EngineError;
 

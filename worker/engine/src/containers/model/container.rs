@@ -13,11 +13,11 @@ use skep_model::{ContainerStatus, TaskId};
 use skep_runtime::Latest;
 use tokio::sync::oneshot;
 
-use crate::containers::model::health::Health;
-use crate::containers::model::log_target::ForwardTarget;
-use crate::containers::model::programs::Programs;
-use crate::containers::model::standalone::StandaloneRecord;
-use crate::containers::model::state::{ContainerState, Phase};
+use super::health::Health;
+use super::log_target::ForwardTarget;
+use super::programs::Programs;
+use super::standalone::StandaloneRecord;
+use super::state::{ContainerState, Phase};
 use crate::error::EngineError;
 use crate::host::apparmor::shown_profile;
 use crate::networks::connection::{HostPort, NetworkConnection, StoredDns};

@@ -5,7 +5,7 @@ use skep_image::Healthcheck;
 use skep_keeper::config::ProcessConfig;
 use skep_model::{ContainerSpec, Hook};
 
-use crate::containers::model::health_plan::HealthPlan;
+use super::health_plan::HealthPlan;
 
 /// The programs that run in a container besides its main process, and when.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

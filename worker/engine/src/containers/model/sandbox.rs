@@ -6,7 +6,7 @@ use skep_model::limits::INGRESS_NAME;
 use skep_model::{LinkOptions, PortConfig, PublishedPort, Subnet};
 use skep_network::{Address, Sandbox};
 
-use crate::containers::model::container::ContainerInfo;
+use super::container::ContainerInfo;
 use crate::networks::{HostPort, MTU_BYTES, NetworkConnection};
 
 /// What the network needs to know about a container.

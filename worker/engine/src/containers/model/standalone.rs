@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 use skep_keeper::config::ContainerConfig;
 use skep_model::{Labels, NamedNetwork, StandaloneNetwork};
 
-use crate::containers::model::host_settings::{Launch, StoredHostSettings};
-use crate::containers::model::restart_policy::Restarts;
+use super::host_settings::{Launch, StoredHostSettings};
+use super::restart_policy::Restarts;
 use crate::networks::connection::HostPort;
 
 /// What is needed to start a standalone container, and whether it was started. Part of the container's

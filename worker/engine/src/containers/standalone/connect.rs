@@ -6,12 +6,12 @@ use skep_model::{AttachmentRequest, NamedNetwork, RequestedNetwork, validate_nam
 use skep_network::namespace_of;
 use tokio::sync::OwnedMutexGuard;
 
+use super::Attachments;
 use crate::containers::dependencies::Dependencies;
 use crate::containers::model::container::{Container, ContainerInfo};
 use crate::containers::model::sandbox;
 use crate::containers::model::standalone::{StandaloneRecord, StoredNetwork};
 use crate::containers::model::state::Phase;
-use crate::containers::standalone::Attachments;
 use crate::containers::store::records::ContainerStore;
 use crate::containers::store::table::ContainerTable;
 use crate::error::EngineError;

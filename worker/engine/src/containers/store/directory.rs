@@ -10,8 +10,8 @@ use std::{fs, io};
 
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 
+use super::damage;
 use crate::containers::model::container::{ContainerInfo, Damage, StoredContainer};
-use crate::containers::store::damage;
 use crate::error::EngineError;
 
 /// Attempts to remove a directory to which something is still written.

@@ -4,7 +4,7 @@ use skep_model::template::{Term, expand};
 use skep_model::{Labels, LogDriver};
 use thiserror::Error;
 
-use crate::containers::logs::forwarding::syslog::facility;
+use super::syslog::facility;
 use crate::containers::model::container::ContainerInfo;
 use crate::containers::model::log_address::{LogAddress, LogAddressError};
 use crate::containers::model::log_target::{

@@ -4,9 +4,9 @@ use std::io;
 
 use skep_keeper::log::Stream;
 
+use super::options::SYSLOG_PORT;
 use super::sender::Sender;
 use super::syslog;
-use crate::containers::logs::forwarding::options::SYSLOG_PORT;
 use crate::containers::model::log_address::{LogAddress, LogAddressError};
 use crate::containers::model::log_target::{SyslogFormat, SyslogTarget};
 
