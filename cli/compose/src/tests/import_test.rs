@@ -49,6 +49,12 @@ services:
     ulimits: {nofile: {soft: 10, hard: 20}}
     shm_size: 1g
     oom_score_adj: -5
+    cpu_shares: 512
+    cpuset: "0"
+    mem_swappiness: 0
+    oom_kill_disable: true
+    cgroup: host
+    device_cgroup_rules: ["c 42:* rmw"]
     read_only: true
     privileged: true
     cap_add: [NET_ADMIN]
