@@ -13,11 +13,7 @@
 
 #![cfg_attr(
     not(feature = "daemon"),
-    expect(
-        dead_code,
-        unused_imports,
-        reason = "some shared code serves only the commands that need the daemon"
-    )
+    expect(dead_code, reason = "some shared code serves only the commands that need the daemon")
 )]
 
 mod cli;

@@ -197,7 +197,7 @@ fn copy_directory(from: &Path, to: &Path) -> Result<(), RecoverError> {
                 fs::File::open(target)?.sync_all()?;
             }
         }
-        fs::File::open(to)?.sync_all()
+        skep_files::sync_directory(to)
     };
     copy().map_err(file(format!("copy {} to {}", from.display(), to.display())))
 }
@@ -205,21 +205,17 @@ fn copy_directory(from: &Path, to: &Path) -> Result<(), RecoverError> {
 fn exchange(one: &Path, other: &Path) -> Result<(), RecoverError> {
     let exchanged = || {
         renameat_with(CWD, one, CWD, other, RenameFlags::EXCHANGE)?;
-        sync_parent(one)
+        skep_files::sync_parent(one)
     };
     exchanged().map_err(file(format!("exchange {} and {}", one.display(), other.display())))
 }
 
 fn rename(from: &Path, to: &Path) -> Result<(), RecoverError> {
-    let renamed = || {
-        fs::rename(from, to)?;
-        sync_parent(to)
-    };
-    renamed().map_err(file(format!("rename {} to {}", from.display(), to.display())))
-}
-
-fn sync_parent(path: &Path) -> io::Result<()> {
-    path.parent().map_or(Ok(()), |parent| fs::File::open(parent)?.sync_all())
+    skep_files::rename_synced(from, to).map_err(file(format!(
+        "rename {} to {}",
+        from.display(),
+        to.display()
+    )))
 }
 
 #[expect(

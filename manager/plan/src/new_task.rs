@@ -95,9 +95,8 @@ pub(crate) fn derived(view: &View, now: Timestamp, parts: &[u128]) -> u128 {
         state = mix(mix(state ^ part as u64) ^ (part >> 64) as u64);
     }
     let bits = (u128::from(mix(state)) << 64) | u128::from(mix(state.rotate_left(32) ^ 1));
-    // Set the version and variant bits of a UUID version 4, as all ids have them.
-    let version = (bits & !(0xf << 76)) | (0x4 << 76);
-    (version & !(0x3 << 62)) | (0x2 << 62)
+    // All ids are UUIDs of version 4.
+    uuid::Builder::from_random_bytes(bits.to_be_bytes()).into_uuid().as_u128()
 }
 
 /// The finalizer of splitmix64 (Steele, Lea, Flood 2014): every input bit affects every output bit.

@@ -10,7 +10,7 @@
 //! token.rs, joiner.rs     join tokens, and TLS before a node has a certificate
 //! identity.rs, live.rs    a node's certificate; a renewed one is used for the next connection
 //! tls.rs, peer.rs         TLS between nodes, and who the other end is
-//! coalescing.rs             small writes are sent together
+//! coalescing.rs           small writes are sent together
 //! bulk.rs                 connections to any node, for large amounts of data
 //! web.rs                  certificates for routes, and the swarm's authority for private names
 //! key_encryption_key.rs   the key behind an unlock key

@@ -75,6 +75,7 @@ const TABLE: &[(&str, &[&str])] = &[
         "skep-manager",
         &[
             "skep-access",
+            "skep-files",
             "skep-identity",
             "skep-log",
             "skep-model",

@@ -5,15 +5,15 @@
 //! without any manager, and also when the agent restarts.
 //!
 //! ```text
-//! agent.rs      resumes the stored tasks, then keeps a session
-//! session.rs    one session: applies updates in the order network, disk, tasks; sends heartbeats and reports
-//! tasks.rs      all tasks; task_manager.rs: one task, from step to step
-//! reporter.rs   the newest status of each task, until managers have it
-//! records.rs, table_writer.rs, storage.rs   assignments and endpoint tables on disk
-//! restart_notice.rs   tells the leader that the daemon will be back
-//! calls.rs      users' calls to this node
-//! diagnosis.rs  measurements for `skep doctor`
-//! grpc.rs       the connection to a manager
+//! agent.rs                                 resumes the stored tasks, then keeps a session
+//! session.rs                               one session: applies updates in the order network, disk, tasks; sends heartbeats and reports
+//! tasks.rs                                 all tasks; task_manager.rs: one task, from step to step
+//! reporter.rs                              the newest status of each task, until managers have it
+//! records.rs, table_writer.rs, storage.rs  assignments and endpoint tables on disk
+//! restart_notice.rs                        tells the leader that the daemon will be back
+//! calls.rs                                 users' calls to this node
+//! diagnosis.rs                             measurements for `skep doctor`
+//! grpc.rs                                  the connection to a manager
 //! ```
 
 mod agent;

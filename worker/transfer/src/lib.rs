@@ -5,10 +5,10 @@
 //! is already being pulled joins the running pull.
 //!
 //! ```text
-//! transfers.rs   all running transfers, and how many layers may move at once
+//! transfers.rs                 all running transfers, and how many layers may move at once
 //! pull.rs, layer.rs, push.rs   one image, one layer
 //! manifest.rs, platform.rs     which version of an image fits the machine
-//! progress.rs    how far a transfer is
+//! progress.rs                  how far a transfer is
 //! ```
 
 mod blocking;

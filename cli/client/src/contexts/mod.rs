@@ -1,9 +1,9 @@
 //! Contexts: daemons with names, so that one computer can operate several swarms.
 //!
 //! ```text
-//! context.rs   one context
-//! store.rs     the file with all contexts of a user
-//! selection.rs    which daemon a command line is for
+//! context.rs    one context
+//! store.rs      the file with all contexts of a user
+//! selection.rs  which daemon a command line is for
 //! ```
 
 mod context;

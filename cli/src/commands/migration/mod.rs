@@ -3,7 +3,7 @@
 //! Both engines have the same API, so both directions copy in the same way. Neither deletes or overwrites data.
 //!
 //! ```text
-//! inventory.rs         what the two engines have
+//! inventory.rs      what the two engines have
 //! plan.rs           what is copied, or why the project cannot move; does no I/O
 //! images.rs         copies an image
 //! volumes.rs        copies volumes, mostly while they are still in use

@@ -77,8 +77,8 @@ impl Sender<'_> {
         spec: &ServiceSpec,
         known: Option<&ServiceSpec>,
     ) -> Result<Vec<ProjectFile>, Failure> {
-        let wish = spec.labels.get(ProjectFile::LABEL).map(|value| value.parse::<bool>()).transpose();
-        let wish = wish.map_err(|_| {
+        let requested = spec.labels.get(ProjectFile::LABEL).map(|value| value.parse::<bool>()).transpose();
+        let requested = requested.map_err(|_| {
             Failure::Invalid(format!(
                 "service {}: the label {} must be true or false",
                 spec.name,
@@ -90,7 +90,7 @@ impl Sender<'_> {
         for (mount, source) in binds(spec, self.project) {
             let is_deployed_bind =
                 known.is_some_and(|it| it.mounts.contains(mount) && !it.has_copy_of(mount));
-            if wish.unwrap_or(!(is_deployed_bind || (self.node.is_some() && may_be_rewritten(mount)))) {
+            if requested.unwrap_or(!(is_deployed_bind || (self.node.is_some() && may_be_rewritten(mount)))) {
                 let before =
                     known.and_then(|it| it.project_files.iter().find(|it| it.target == mount.target));
                 files.extend(self.file(&spec.name, mount, source, before).await?);
