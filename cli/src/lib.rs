@@ -24,7 +24,8 @@ mod hints;
 mod missing;
 mod output;
 mod progress;
-#[cfg(all(test, feature = "daemon"))]
+#[cfg(test)]
+#[cfg(feature = "daemon")]
 mod surface;
 
 pub use cli::run;

@@ -46,7 +46,7 @@ impl LogReader {
     /// The next piece; `None` at the end of the log.
     pub async fn next(&mut self) -> Result<Option<(Channel, Bytes)>, Failure> {
         loop {
-            let piece = if self.raw { self.frames.lines() } else { self.frames.next()? };
+            let piece = if self.raw { self.frames.lines() } else { self.frames.next_frame()? };
             if piece.is_some() {
                 return Ok(piece);
             }
@@ -83,7 +83,7 @@ impl Frames {
     }
 
     /// The next frame, if it is complete.
-    pub fn next(&mut self) -> Result<Option<(Channel, Bytes)>, Failure> {
+    pub fn next_frame(&mut self) -> Result<Option<(Channel, Bytes)>, Failure> {
         let Some(&[kind, _, _, _, a, b, c, d]) = self.0.first_chunk::<HEADER_BYTES>() else {
             return Ok(None);
         };
@@ -115,13 +115,13 @@ mod tests {
     fn frames_come_out_whole() {
         let mut frames = Frames::default();
         frames.push(&[1, 0, 0, 0, 0, 0]);
-        assert!(frames.next().unwrap().is_none());
+        assert!(frames.next_frame().unwrap().is_none());
         frames.push(b"\0\x03on");
-        assert!(frames.next().unwrap().is_none());
+        assert!(frames.next_frame().unwrap().is_none());
         frames.push(b"e\x02\0\0\0\0\0\0\x01x");
-        assert_eq!(frames.next().unwrap(), Some((Channel::Out, Bytes::from_static(b"one"))));
-        assert_eq!(frames.next().unwrap(), Some((Channel::Error, Bytes::from_static(b"x"))));
-        assert!(frames.next().unwrap().is_none());
+        assert_eq!(frames.next_frame().unwrap(), Some((Channel::Out, Bytes::from_static(b"one"))));
+        assert_eq!(frames.next_frame().unwrap(), Some((Channel::Error, Bytes::from_static(b"x"))));
+        assert!(frames.next_frame().unwrap().is_none());
     }
 
     #[test]
@@ -140,9 +140,9 @@ mod tests {
     fn what_is_no_stream_is_refused() {
         let mut frames = Frames::default();
         frames.push(b"plain text");
-        assert!(frames.next().is_err());
+        assert!(frames.next_frame().is_err());
         let mut frames = Frames::default();
         frames.push(b"\x03\0\0\0\0\0\0\x03bad");
-        assert!(frames.next().unwrap_err().to_string().contains("bad"));
+        assert!(frames.next_frame().unwrap_err().to_string().contains("bad"));
     }
 }

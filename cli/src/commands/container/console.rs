@@ -148,7 +148,7 @@ async fn show_all(mut reading: ReadHalf<TokioIo<Upgraded>>, terminal: bool) -> R
             continue;
         }
         frames.push(bytes);
-        while let Some((channel, bytes)) = frames.next()? {
+        while let Some((channel, bytes)) = frames.next_frame()? {
             show(channel, &bytes)?;
         }
     }

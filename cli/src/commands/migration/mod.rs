@@ -18,7 +18,8 @@ mod images;
 mod inventory;
 #[cfg(feature = "daemon")]
 mod plan;
-#[cfg(all(test, feature = "daemon"))]
+#[cfg(test)]
+#[cfg(feature = "daemon")]
 mod plan_test;
 mod second_writer;
 #[cfg(feature = "daemon")]

@@ -28,7 +28,7 @@ fn read(pieces: &[&[u8]]) -> (Vec<(Channel, Bytes)>, bool) {
     for piece in pieces {
         frames.push(piece);
         loop {
-            match frames.next() {
+            match frames.next_frame() {
                 Ok(Some(piece)) => output.push(piece),
                 Ok(None) => break,
                 Err(_) => return (output, false),
