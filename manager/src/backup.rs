@@ -8,8 +8,8 @@ use sha2::{Digest, Sha256};
 use skep_identity::{Authority, IdentityError, NodeIdentity, key_digest};
 use skep_log::{Keys, RealDisk};
 use skep_model::{
-    BackupTarget, Cluster, ClusterId, ManagerStatus, Meta, Node, NodeDescription, NodeId, NodeRole, NodeSpec,
-    NodeState, NodeStatus, Object,
+    BackupTarget, Cluster, ClusterId, ManagerStatus, Meta, Node, NodeDescription, NodeId, NodeMessage,
+    NodeRole, NodeSpec, NodeState, NodeStatus, Object,
 };
 use skep_raft::{OpenError, Options, begin_with};
 use skep_runtime::Env;
@@ -159,7 +159,7 @@ fn changed(view: &View, cluster: Cluster, own: Node) -> Vec<Object> {
 fn lost(mut node: Node) -> Object {
     // A restart that was under way during the backup is no reason to wait for the node now.
     if node.status.state == NodeState::Unknown {
-        node.status.message.clear();
+        node.status.message = NodeMessage::None;
     }
     node.status.state = NodeState::Unknown;
     node.into()

@@ -10,7 +10,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use skep_log::{Keys, RealDisk};
-use skep_model::{Change, Cluster, ClusterId, Node, NodeId, NodeState, NodeStatus, Timestamp, Transaction};
+use skep_model::{
+    Change, Cluster, ClusterId, Node, NodeId, NodeMessage, NodeState, NodeStatus, Timestamp, Transaction,
+};
 use skep_raft::{
     OpenError, Options, ProposeError, Proposed, RaftMessage, ReadError, Transport, TransportError,
     become_only_member,
@@ -147,7 +149,7 @@ fn transaction(view: &View, survivor: &Survivor, now: Timestamp) -> Transaction 
     let others = view.managers().filter(|node| node.id != survivor.node);
     let others = others.map(|node| {
         let mut node = Node::clone(node).into_worker();
-        let message = "it was a manager before the swarm was recovered without it".to_owned();
+        let message = NodeMessage::LeftBehind;
         node.status = NodeStatus { state: NodeState::Unknown, message, since: now, ..node.status };
         node
     });

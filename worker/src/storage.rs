@@ -4,7 +4,7 @@ use async_trait::async_trait;
 use prost::Message;
 use skep_agent::{StorageError, StoredState, TaskStorage};
 use skep_durable::{Batch, Database, Tree};
-use skep_model::{Content, EndpointTable, TaskAssignment, TaskId, TaskState, TaskStatus};
+use skep_model::{Content, EndpointTable, TaskAssignment, TaskError, TaskId, TaskState, TaskStatus};
 use skep_runtime::Env;
 use skep_wire::{Wire, decode, encode};
 
@@ -179,7 +179,7 @@ where
 fn how_ended(bytes: &[u8]) -> TaskStatus {
     readable(bytes, "the final status of a task").unwrap_or_else(|| TaskStatus {
         state: TaskState::Failed,
-        error: "the task's final status cannot be read from its node's disk".into(),
+        error: Some(TaskError::StatusUnreadable.into()),
         ..TaskStatus::default()
     })
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use skep_model::{TaskErrorKind, TaskMessageKind};
 use skep_rest::{Service, Task};
 
 use super::baseline::Baseline;
@@ -33,11 +34,19 @@ pub(crate) struct ServiceProgress {
     /// A short description of what is happening, for users.
     pub(crate) phase: String,
     /// Set if it only waits for a node that can take its tasks: why there is none.
-    pub(crate) no_node: Option<String>,
+    pub(crate) no_node: Option<NoNode>,
     /// Set if it has not been healthy, and now only waits for a health check that fails: what the task says.
     pub(crate) unhealthy: Option<String>,
     /// Set if waiting longer is useless: the reason.
     pub(crate) ending: Option<Ending>,
+}
+
+/// Why the scheduler gives a service's tasks no node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct NoNode {
+    pub(crate) why: String,
+    /// Whether they wait for something to happen, and not for a node that fits.
+    pub(crate) awaits_event: bool,
 }
 
 /// Judges a service by its tasks and, if the command started an update, by that update. `service` must
@@ -155,26 +164,25 @@ fn unhealthy(service: &Service, mine: &[&Task]) -> Option<String> {
     let mut wanted = mine.iter().filter(|task| matches!(task.desired_state.as_str(), "ready" | "running"));
     let message = wanted.clone().next()?.status.message.clone();
     wanted
-        .all(|task| is_current(service, task) && task.status.message.starts_with(skep_model::NEVER_HEALTHY))
+        .all(|task| is_current(service, task) && task.status.message_kind() == TaskMessageKind::NeverHealthy)
         .then_some(message)
 }
 
 /// Why no node can take the tasks that are still missing; `None` if something else happens with them.
-fn no_node(service: &Service, count: Count, mine: &[&Task]) -> Option<String> {
+fn no_node(service: &Service, count: Count, mine: &[&Task]) -> Option<NoNode> {
     if count.wanted == 0 && is_global(service) {
-        return Some("no node fits, so it has no tasks".to_owned());
+        return Some(NoNode { why: "no node fits, so it has no tasks".into(), awaits_event: false });
     }
     let is_wanted = |task: &&&Task| matches!(task.desired_state.as_str(), "running" | "complete");
     let mut missing = mine.iter().filter(is_wanted).filter(|task| !is_good(service, task));
     // A task that waits for another one to stop needs nobody's help.
     let is_refused = |task: &&Task| {
         let status = &task.status;
-        status.known_state() == "pending"
-            && !status.err.is_empty()
-            && !status.err.starts_with("waiting for task ")
+        status.known_state() == "pending" && status.error_kind().is_some_and(|kind| !kind.is_handover())
     };
     let first = missing.next().filter(|task| is_refused(task))?;
-    missing.all(is_refused).then(|| first.status.err.clone())
+    let awaits_event = first.status.error_kind().is_some_and(TaskErrorKind::is_waiting);
+    missing.all(is_refused).then(|| NoNode { why: first.status.err.clone(), awaits_event })
 }
 
 /// Whether the task's program may be running on a node that can report its end.

@@ -30,7 +30,7 @@ impl Ending {
     ) -> Option<Self> {
         let name = &service.spec.name;
         let first = first_failure(name, update, tasks);
-        let fix = fix(service, update.first_failure.as_ref().map_or("", |first| &first.error));
+        let fix = fix(service, update.first_failure.as_ref().map(UpdateFailure::error_kind));
         let is_stopped = service.spec.labels.iter().any(|it| it.contains_key(skep_model::STOPPED_LABEL))
             && service.service_status.is_some_and(|it| it.desired_tasks == 0);
         match update.state.as_str() {
@@ -84,7 +84,7 @@ impl Ending {
     pub(super) fn of_task(service: &Service, task: &Task) -> Self {
         let name = &service.spec.name;
         let lines = task.status.container_status.as_ref().map_or(&[][..], |container| &container.log_tail);
-        let fix = fix(service, &task.status.err);
+        let fix = fix(service, task.status.error_kind());
         Self::Failing(format!(
             "Service {name} does not start: task {name}.{} {}: {}{}\nThe service is kept. To fix it: {fix}. To remove \
              it: skep service rm {name}. More: skep why {name}",
@@ -126,7 +126,7 @@ fn share(update: &UpdateStatus) -> String {
 /// The task that failed first, with its error and last log lines. If no task failed, the update's own
 /// message.
 fn first_failure(service: &str, update: &UpdateStatus, tasks: &[&Task]) -> String {
-    let Some(UpdateFailure { task_id, error, log_tail }) = &update.first_failure else {
+    let Some(UpdateFailure { task_id, error, log_tail, .. }) = &update.first_failure else {
         return format!(": {}", update.message);
     };
     if task_id.is_empty() {

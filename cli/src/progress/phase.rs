@@ -38,7 +38,12 @@ fn words(count: Count, mine: &[&Task], new: &[&Task]) -> Vec<String> {
     }
     let mut words: Vec<String> = states.iter().map(|(state, count)| format!("{count} {state}")).collect();
     let starting = open.clone().filter(|task| task.status.known_state() == "starting");
-    words.extend(starting.map(|task| &task.status.message).find(|it| it.starts_with("waiting for")).cloned());
+    words.extend(
+        starting
+            .map(|task| &task.status)
+            .find(|it| it.message_kind().is_waiting())
+            .map(|it| it.message.clone()),
+    );
     let waiting = open.rfind(|task| task.status.known_state() == "pending" && !task.status.err.is_empty());
     let failed =
         new.iter().copied().filter(|task| ended_badly(task)).max_by(|a, b| a.created_at.cmp(&b.created_at));

@@ -301,16 +301,15 @@ fn warn_if_only_unhealthy(services: &[ServiceProgress]) -> bool {
 /// Ends the wait for services that have no node. A global service without a node has all tasks that it wants.
 fn without_node(waiting: &[&ServiceProgress]) -> Result<(), Failure> {
     let reported = waiting.iter().map(|service| {
-        format!("Service {}: {}", service.name, service.no_node.as_deref().unwrap_or_default())
+        format!("Service {}: {}", service.name, service.no_node.as_ref().map_or("", |it| &it.why))
     });
     let reported = reported.collect::<Vec<_>>().join("\n");
     if waiting.iter().all(|service| service.count.wanted == 0) {
         output::warning(&reported);
         return Ok(());
     }
-    let waits_for_other = |service: &&ServiceProgress| {
-        service.no_node.as_ref().is_some_and(|why| why.starts_with("waiting for"))
-    };
+    let waits_for_other =
+        |service: &&ServiceProgress| service.no_node.as_ref().is_some_and(|it| it.awaits_event);
     let event = if waiting.iter().all(waits_for_other) { "that has happened" } else { "a node fits" };
     Err(Failure::TimedOut(format!("{reported}\nIts tasks start as soon as {event}, without another command")))
 }

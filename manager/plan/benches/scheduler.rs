@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use criterion::{BenchmarkId, Criterion, Throughput};
 use skep_model::{
     Change, Content, Meta, Node, NodeDescription, NodeId, NodeRole, NodeSpec, NodeState, NodeStatus, Object,
-    Service, ServiceEndpoint, ServiceId, ServiceRevision, ServiceSpec, Task, TaskId, TaskState, TaskStatus,
-    Timestamp, Transaction,
+    Service, ServiceEndpoint, ServiceId, ServiceRevision, ServiceSpec, Task, TaskId, TaskMessage, TaskState,
+    TaskStatus, Timestamp, Transaction,
 };
 use skep_plan::{Plan, Reconciler, Scheduler};
 use skep_store::{Store, View};
@@ -104,7 +104,7 @@ fn floor(view: &View, count: usize) -> Plan {
         let status = TaskStatus {
             state: TaskState::Assigned,
             at: NOW,
-            message: "scheduler assigned task to node".into(),
+            message: TaskMessage::Assigned,
             ..TaskStatus::default()
         };
         let task = Task { node: Some(*node), status, ..Task::clone(task) };

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use skep_model::{
-    Change, Kind, Node, Reservations, Service, ServiceId, ServiceMode, Task, TaskState, Timestamp, limits,
+    Change, Kind, Node, Reservations, Service, ServiceId, ServiceMode, StopReason, Task, TaskState,
+    Timestamp, limits,
 };
 use skep_store::View;
 
@@ -76,14 +77,14 @@ impl Allowed<'_> {
 
     /// The part of the service's placement that the node does not meet, for users; none if the node may keep
     /// the tasks.
-    fn unmet(&mut self, service: ServiceId, node: &Node) -> Option<String> {
+    fn unmet(&mut self, service: ServiceId, node: &Node) -> Option<StopReason> {
         let view = self.view;
         let fits = self.fits.entry(service).or_insert_with(|| {
             view.service(service).map(|service| NodeMatcher::new(&service.spec.task.placement))
         });
         // The tasks of a removed service are ended by another planner.
         let fits = fits.as_ref().filter(|fits| !fits.node(node))?;
-        is_newer(view, node, service).then(|| fits.unmet_words(node))
+        is_newer(view, node, service).then(|| fits.stop_reason(node))
     }
 }
 
@@ -117,7 +118,7 @@ fn enforce(view: &View, now: Timestamp, node: &Node, allowed: &mut Allowed<'_>, 
         let host = &node.description.hostname;
         let why = match allowed.unmet(task.service, node) {
             None if left.take(&spec.task.resources.reservations, task).is_some() => continue,
-            None => format!("its node {host} has fewer resources than its tasks reserve"),
+            None => StopReason::NodeTooSmall { host: host.clone() },
             Some(unmet) => unmet,
         };
         if let Some(service) = view.service(task.service).filter(|_| !crate::runs::has_begun(view, task)) {
@@ -157,7 +158,7 @@ pub(crate) fn moved(
     now: Timestamp,
     service: &Service,
     task: &Arc<Task>,
-    why: &str,
+    why: &StopReason,
 ) -> Vec<Change> {
     let version = version_after(view, service, task);
     let next = matches!(service.spec.mode, ServiceMode::Replicated { .. })

@@ -1,6 +1,6 @@
 //! Tests of the constraint enforcer.
 
-use skep_model::{Change, Node, NodeId, NodeState, ServiceSpec, Task, TaskId, TaskState};
+use skep_model::{Change, Node, NodeId, NodeState, ServiceSpec, StopReason, Task, TaskId, TaskState};
 
 use super::*;
 use crate::scheduler::fixture::{Fixture, WEB};
@@ -140,8 +140,11 @@ fn what_ends_a_task_is_kept_with_it() {
     assert_eq!(why(&world), None);
     world.change_node(1, |node| node.description.memory_bytes = 2 << 30);
     let (at, reason) = why(&world).unwrap();
-    assert!(at == world.now && reason.ends_with(" has fewer resources than its tasks reserve"), "{reason}");
+    assert!(at == world.now && matches!(reason, StopReason::NodeTooSmall { .. }), "{reason}");
     label(&mut world, 1, "b");
     let (_, reason) = why(&world).unwrap();
-    assert!(reason.ends_with(" does not meet node.labels.zone == a"), "{reason}");
+    assert!(
+        matches!(&reason, StopReason::ConstraintUnmet { constraint, .. } if constraint == "node.labels.zone == a"),
+        "{reason}"
+    );
 }

@@ -53,9 +53,8 @@ pub fn unplaceable(
     }
     let end = scratch.view();
     let waiting = |id: &ServiceId| {
-        let mut tasks =
-            end.wanted_tasks(*id).filter(|task| !task.is_given() && !task.status.error.is_empty());
-        let why = tasks.next()?.status.error.to_string();
+        let mut tasks = end.wanted_tasks(*id).filter(|task| !task.is_given() && task.status.error.is_some());
+        let why = tasks.next()?.status.error_text().to_string();
         Some((*id, (tasks.count() + 1, why)))
     };
     services.iter().filter_map(waiting).collect()

@@ -1,6 +1,6 @@
 //! The orchestrator of jobs: ends tasks of earlier runs and creates the tasks of replicated jobs.
 
-use skep_model::{Change, Kind, Service, ServiceMode, TaskState, Timestamp};
+use skep_model::{Change, Kind, Service, ServiceMode, StopReason, TaskState, Timestamp};
 use skep_store::View;
 
 use crate::new_task::{dismiss, new_task};
@@ -71,7 +71,7 @@ fn dismiss_earlier(view: &View, now: Timestamp, service: &Service, since: u64, p
     let desired = if is_kept { TaskState::Shutdown } else { TaskState::Remove };
     let wanted = wanted.filter(|task| !has_begun(view, task));
     for task in wanted.chain(retired).filter(|task| task.spec_version < since).take(plan.room()) {
-        plan.group(dismiss(task, desired, now, "the job was started again"));
+        plan.group(dismiss(task, desired, now, &StopReason::JobStartedAgain));
     }
 }
 
@@ -80,7 +80,7 @@ fn renew_waiting(view: &View, now: Timestamp, service: &Service, plan: &mut Plan
     let staleness = Staleness::new(view, service);
     let waiting = view.wanted_tasks(service.id).filter(|task| !task.is_given() && staleness.is_stale(task));
     for task in waiting.take(plan.room()) {
-        plan.group(dismiss(task, TaskState::Remove, now, "the job was changed before this task began"));
+        plan.group(dismiss(task, TaskState::Remove, now, &StopReason::JobChanged));
     }
 }
 
@@ -97,7 +97,7 @@ fn stop_ended_run(view: &View, now: Timestamp, service: &Service, plan: &mut Pla
             task,
             TaskState::Shutdown,
             now,
-            &format!("run {} has ended: {}", run.run, run.message),
+            &StopReason::RunEnded { run: run.run, message: run.message.clone() },
         ));
     }
 }
@@ -129,7 +129,7 @@ impl Run<'_> {
             let surplus =
                 view.wanted_tasks(service).filter(|task| u64::from(task.slot) > self.total_completions);
             let surplus = surplus.take(plan.room());
-            let why = format!("the job was set to {} completions", self.total_completions);
+            let why = StopReason::JobScaled { completions: self.total_completions };
             surplus.for_each(|task| plan.group(dismiss(task, TaskState::Remove, self.now, &why)));
             return;
         }

@@ -21,6 +21,7 @@
 //! update/          updates and rollbacks
 //! handover/        replaces running tasks; drains
 //! history/         revisions of stacks, and taking a whole stack back
+//! health/          the state and the problems of a service
 //! forecast.rs      tasks of a planned change that would fit nowhere
 //! restart.rs       restart policies: delay, attempts, window
 //! enforcer.rs      moves tasks off nodes that they do not fit any more
@@ -44,6 +45,7 @@ mod enforcer;
 mod forecast;
 mod global;
 mod handover;
+pub mod health;
 mod history;
 mod jobs;
 mod new_task;
@@ -99,7 +101,7 @@ pub use release::{
 };
 pub use removed_services::RemovedServices;
 pub use replicated::Replicated;
-pub use restart::{Restart, has_failed_for_good, should_restart};
+pub use restart::{Restart, failed_for_good, should_restart};
 pub use root_rotation::RootRotations;
 pub use runs::{Schedules, cancelled_tasks, current_run, started, unfinished_tasks};
 pub use scheduler::{Filter, MissingResource, NodeUsage, Refusal, Refusals, Scheduler, Verdict, explain};

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Change, Dismissal, Meta, Object, RestartHistory, Service, Task, TaskId, TaskState, TaskStatus, Timestamp,
+    Change, Dismissal, Meta, Object, RestartHistory, Service, StopReason, Task, TaskId, TaskMessage,
+    TaskState, TaskStatus, Timestamp,
 };
 use skep_store::View;
 
@@ -15,7 +16,7 @@ pub(crate) fn new_task(view: &View, now: Timestamp, service: &Service, slot_key:
         meta: Meta { created_at: now, updated_at: now, ..Meta::default() },
         node: slot_key.node,
         desired: goal(service),
-        status: TaskStatus { at: now, message: "created".into(), ..TaskStatus::default() },
+        status: TaskStatus { at: now, message: TaskMessage::Created, ..TaskStatus::default() },
         ..Task::new(
             derive_id(view, now, service, slot_key, None),
             service.id,
@@ -56,11 +57,16 @@ pub(crate) fn goal(service: &Service) -> TaskState {
 
 /// Changes a task's desired state to `Shutdown` or `Remove`. None if it has that state already or cannot
 /// change to it. The first reason is kept, because a later one concerns a task that was ending anyway.
-pub(crate) fn dismiss(task: &Arc<Task>, desired: TaskState, now: Timestamp, why: &str) -> Option<Change> {
+pub(crate) fn dismiss(
+    task: &Arc<Task>,
+    desired: TaskState,
+    now: Timestamp,
+    why: &StopReason,
+) -> Option<Change> {
     if task.desired == desired || !task.desired.desired_may_become(desired) {
         return None;
     }
-    let dismissed = task.dismissed.clone().unwrap_or_else(|| Dismissal { at: now, why: why.into() }.into());
+    let dismissed = task.dismissed.clone().unwrap_or_else(|| Dismissal { at: now, why: why.clone() }.into());
     let task = Task { desired, dismissed: Some(dismissed), ..Task::clone(task) };
     Some(Change::Update(Object::Task(Arc::new(task))))
 }

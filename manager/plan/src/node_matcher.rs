@@ -1,6 +1,6 @@
 //! Checks whether a node meets a service's placement constraints and platforms.
 
-use skep_model::{Constraint, Node, Placement, Platform};
+use skep_model::{Constraint, Node, Placement, Platform, StopReason};
 
 /// The constraints and platforms of a placement, parsed once for many nodes. Resources used by other tasks
 /// are not considered.
@@ -40,14 +40,14 @@ impl NodeMatcher {
     }
 
     /// The part of the placement that the node does not meet, for users.
-    pub(crate) fn unmet_words(&self, node: &Node) -> String {
-        let host = &node.description.hostname;
+    pub(crate) fn stop_reason(&self, node: &Node) -> StopReason {
+        let host = node.description.hostname.clone();
         match self.first_unmet(node) {
-            Some(constraint) => format!("its node {host} does not meet {constraint}"),
+            Some(constraint) => StopReason::ConstraintUnmet { host, constraint: constraint.to_string() },
             None if self.constraints.is_some() => {
-                format!("the platform of its node {host} is not {}", self.platform_words())
+                StopReason::WrongPlatform { host, platforms: self.platform_words() }
             }
-            None => "a constraint of its service is invalid".to_owned(),
+            None => StopReason::ConstraintInvalid,
         }
     }
 

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    Change, Invalid, Meta, MountKind, NodeId, OneOff, Service, ServiceRevision, Task, TaskId, TaskState,
-    Timestamp, limits,
+    Change, Invalid, Meta, MountKind, NodeId, OneOff, Service, ServiceRevision, StopReason, Task, TaskId,
+    TaskState, Timestamp, limits,
 };
 use skep_store::View;
 
@@ -54,7 +54,7 @@ fn node_with_files(view: &View, service: &Service) -> Option<NodeId> {
 }
 
 /// The change that ends a command. One that had a node stays in the history, with its log.
-pub fn stopped(task: &Arc<Task>, now: Timestamp, why: &str) -> Option<Change> {
+pub fn stopped(task: &Arc<Task>, now: Timestamp, why: &StopReason) -> Option<Change> {
     dismiss(task, if task.is_given() { TaskState::Shutdown } else { TaskState::Remove }, now, why)
 }
 
@@ -67,15 +67,14 @@ pub(crate) fn watch(view: &View, now: Timestamp, service: &Service, plan: &mut P
     }
 }
 
-fn end_reason(view: &View, now: Timestamp, task: &Task) -> Option<String> {
+fn end_reason(view: &View, now: Timestamp, task: &Task) -> Option<StopReason> {
     if task.status.state.is_ended() {
-        return Some("the command has ended".into());
+        return Some(StopReason::CommandEnded);
     }
     if node_lost(view, task) {
         return Some(emptied_because(view, task.node?));
     }
     let waits =
         !task.is_given() || (task.desired == TaskState::Ready && task.status.state == TaskState::Ready);
-    (waits && now >= task.meta.updated_at.plus(limits::ONE_OFF_WAIT))
-        .then(|| "the command was not started in time".into())
+    (waits && now >= task.meta.updated_at.plus(limits::ONE_OFF_WAIT)).then_some(StopReason::CommandNotStarted)
 }

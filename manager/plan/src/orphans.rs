@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
-use skep_model::{Change, Kind, NodeId, NodeState, Object, Task, TaskState, TaskStatus, Timestamp, limits};
+use skep_model::{
+    Change, Kind, NodeId, NodeState, Object, Task, TaskError, TaskMessage, TaskState, TaskStatus, Timestamp,
+    limits,
+};
 use skep_store::View;
 
 use crate::reconciler::{Plan, Reconciler};
@@ -29,7 +32,7 @@ impl Reconciler for Orphans {
             let left =
                 |task: &&Arc<Task>| task.is_given() && !task.is_wanted() && !task.status.state.is_ended();
             for task in view.node_tasks(id).filter(left).take(plan.room()) {
-                plan.group([orphaned(task, now, why)]);
+                plan.group([orphaned(task, now, &why)]);
             }
         }
         plan
@@ -37,8 +40,8 @@ impl Reconciler for Orphans {
 }
 
 /// The reason why the node will not report on its tasks any more; none if it still may.
-fn lost_because(view: &View, id: NodeId, now: Timestamp, plan: &mut Plan) -> Option<&'static str> {
-    let Some(node) = view.node(id) else { return Some("its node was removed from the swarm") };
+fn lost_because(view: &View, id: NodeId, now: Timestamp, plan: &mut Plan) -> Option<TaskError> {
+    let Some(node) = view.node(id) else { return Some(TaskError::NodeRemoved) };
     if node.status.state != NodeState::Down {
         return None;
     }
@@ -47,15 +50,15 @@ fn lost_because(view: &View, id: NodeId, now: Timestamp, plan: &mut Plan) -> Opt
         plan.wake(end);
         return None;
     }
-    Some("its node has been down for a day")
+    Some(TaskError::NodeGone)
 }
 
-fn orphaned(task: &Arc<Task>, now: Timestamp, why: &str) -> Change {
+fn orphaned(task: &Arc<Task>, now: Timestamp, why: &TaskError) -> Change {
     let status = TaskStatus {
         state: TaskState::Orphaned,
         at: now,
-        message: "orphaned".into(),
-        error: why.into(),
+        message: TaskMessage::Orphaned,
+        error: Some(Box::new(why.clone())),
         container: task.status.container.clone(),
     };
     Change::Update(Object::Task(Arc::new(Task { status, ..Task::clone(task) })))

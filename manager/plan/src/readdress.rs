@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
-use skep_model::{Change, Kind, Network, NetworkId, Service, Subnet, Timestamp};
+use skep_model::{Change, Kind, Network, NetworkId, Service, StopReason, Subnet, Timestamp};
 use skep_store::View;
 
 use crate::enforcer::moved;
@@ -82,11 +82,11 @@ impl<'v> Wrong<'v> {
         (was_moved || !of_nodes.is_empty()).then(|| (id, Self { name: &network.spec.name, subnet, of_nodes }))
     }
 
-    fn why(&self, address: Ipv4Addr) -> Option<String> {
+    fn why(&self, address: Ipv4Addr) -> Option<StopReason> {
         if self.subnet.contains(address) {
-            self.of_nodes.contains(&address).then(|| format!("its address {address} belongs to a node"))
+            self.of_nodes.contains(&address).then_some(StopReason::AddressOfNode { address })
         } else {
-            Some(format!("its network {} was moved to {}", self.name, self.subnet))
+            Some(StopReason::NetworkMoved { network: self.name.into(), subnet: self.subnet.to_string() })
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use skep_model::{Kind, ServiceId, TaskState, Timestamp};
+use skep_model::{Kind, ServiceId, StopReason, TaskState, Timestamp};
 use skep_store::View;
 
 use crate::new_task::dismiss;
@@ -40,7 +40,7 @@ impl Reconciler for RemovedServices {
         for (_, id) in gone {
             let tasks = view.wanted_tasks(id).chain(view.retired_tasks(id)).take(plan.room());
             tasks.for_each(|task| {
-                plan.group(dismiss(task, TaskState::Remove, now, "its service was removed"))
+                plan.group(dismiss(task, TaskState::Remove, now, &StopReason::ServiceRemoved))
             });
         }
         plan

@@ -4,7 +4,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use skep_model::{Change, Kind, NodeId, Service, ServiceId, ServiceMode, Task, TaskState, Timestamp};
+use skep_model::{
+    Change, Kind, NodeId, Service, ServiceId, ServiceMode, StopReason, Task, TaskState, Timestamp,
+};
 use skep_store::View;
 
 use crate::new_task::{dismiss, new_task};
@@ -60,7 +62,7 @@ fn plan_service(view: &View, now: Timestamp, service: &Service, replicas: usize,
             plan.group([Change::Create(task.into())]);
         }
     } else {
-        let why = format!("the service was scaled to {replicas}");
+        let why = StopReason::Scaled { replicas: replicas as u64 };
         let spec = &service.spec;
         let is_bound = |slot| Slot::of_service(view, service, slot).records().next().is_some();
         let has_data = !spec.binding_volumes(service.id, 1).is_empty()

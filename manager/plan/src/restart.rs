@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    Change, Kind, NodeId, RestartCondition, RestartPolicy, Service, Task, TaskState, Timestamp, UpdateOrder,
-    limits,
+    Change, Kind, NodeId, RestartCondition, RestartPolicy, Service, StopReason, Task, TaskState, Timestamp,
+    UpdateOrder, limits,
 };
 use skep_store::View;
 
@@ -115,10 +115,10 @@ pub(crate) fn gave_up(view: &View, task: &Task) -> bool {
     task.status.state.is_ended() && !frees_itself && !should_restart(&policy, task, Timestamp::NEVER)
 }
 
-/// Whether a task of the service has failed and will not be replaced unless something changes.
-pub fn has_failed_for_good(view: &View, service: &Service) -> bool {
+/// A task of the service that has failed, and that its restart policy does not replace.
+pub fn failed_for_good<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<Task>> {
     view.service_unsettled(service.id)
-        .any(|task| task.status.state != TaskState::Complete && gave_up(view, task))
+        .find(|task| task.status.state != TaskState::Complete && gave_up(view, task))
 }
 
 /// Whether the policy replaces a task after this outcome, ignoring the maximum. For jobs this is not called
@@ -139,7 +139,7 @@ fn restart(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, pla
     }
     if task.was_killed_with_host() {
         let next = replacement(view, now, service, task, version_after(view, service, task), now);
-        replace(task, next, "its node was restarted", plan);
+        replace(task, next, &StopReason::NodeRestarted, plan);
         return;
     }
     let version = version_after(view, service, task);
@@ -150,7 +150,7 @@ fn restart(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, pla
         return replace(
             task,
             replacement(view, now, service, task, version, now),
-            "it had ended, and another release took its place",
+            &StopReason::OtherRelease,
             plan,
         );
     }
@@ -167,7 +167,7 @@ fn restart(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, pla
         let kept = usize::try_from(policy.attempts_max).unwrap_or(usize::MAX).min(history.recent.len());
         history.recent.drain(..history.recent.len() - kept);
     }
-    replace(task, next, "it had ended, and the restart policy replaced it", plan);
+    replace(task, next, &StopReason::RestartPolicy, plan);
 }
 
 /// Whether the task still waits for this time, which was set when it was created. If so, the planners run
@@ -179,7 +179,7 @@ fn waits_until(task: &Task, not_before: Timestamp, now: Timestamp, plan: &mut Pl
     end.is_some()
 }
 
-fn replace(task: &Arc<Task>, next: Task, why: &str, plan: &mut Plan) {
+fn replace(task: &Arc<Task>, next: Task, why: &StopReason, plan: &mut Plan) {
     let old = dismiss(task, TaskState::Shutdown, next.meta.created_at, why);
     plan.group(old.into_iter().chain([Change::Create(next.into())]));
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use skep_model::{Kind, Service, Task, TaskId, TaskState, Timestamp};
+use skep_model::{Kind, Service, StopReason, Task, TaskId, TaskState, Timestamp};
 use skep_store::View;
 
 use crate::enforcer::moved;
@@ -33,7 +33,7 @@ impl Reconciler for SharedNetworks {
         };
         for task in view.tasks_sharing_network().filter(|task| !has_owner(task)).take(plan.room()) {
             if let Some(service) = view.service(task.service) {
-                plan.group(moved(view, now, service, task, "the task whose network it shares has stopped"));
+                plan.group(moved(view, now, service, task, &StopReason::SharedNetworkStopped));
             }
         }
         plan

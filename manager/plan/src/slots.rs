@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use skep_model::{Availability, Node, NodeId, NodeState, ServiceId, ServiceSpec, Task};
+use skep_model::{Availability, Node, NodeId, NodeState, ServiceId, ServiceSpec, StopReason, Task};
 use skep_store::View;
 
 /// Identifies a task's slot in its service: a slot number, or the node for a global service (slot 0).
@@ -73,16 +73,13 @@ pub(crate) fn may_run(view: &View, task: &Task) -> bool {
 }
 
 /// Why a node does not keep its tasks, for users.
-pub(crate) fn emptied_because(view: &View, id: NodeId) -> String {
-    match view.node(id) {
-        None => format!("its node {id} was removed"),
-        Some(node) if node.status.state == NodeState::Down => {
-            format!("its node {} is down", node.description.hostname)
-        }
-        Some(node) if node.status.shutting_down => {
-            format!("its node {} is shutting down", node.description.hostname)
-        }
-        Some(node) => format!("its node {} is drained", node.description.hostname),
+pub(crate) fn emptied_because(view: &View, id: NodeId) -> StopReason {
+    let Some(node) = view.node(id) else { return StopReason::NodeRemoved { node: id.to_string() } };
+    let host = node.description.hostname.clone();
+    match node.status.state {
+        NodeState::Down => StopReason::NodeDown { host },
+        _ if node.status.shutting_down => StopReason::NodeShuttingDown { host },
+        _ => StopReason::NodeDrained { host },
     }
 }
 

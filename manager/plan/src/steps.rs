@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use skep_model::{
-    Change, Kind, Meta, PreStart, Service, ServiceId, ServiceRevision, Task, TaskState, Timestamp,
-    UpdateFailure, limits,
+    Change, Kind, Meta, PreStart, Redactable, Service, ServiceId, ServiceRevision, StopReason, Task,
+    TaskError, TaskState, Timestamp, UpdateFailure, limits,
 };
 use skep_store::View;
 
@@ -74,7 +74,7 @@ fn watch(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan:
     if !task.is_given() {
         let is_lost = task.node.is_some_and(|node| view.node(node).is_none());
         if running_as(service, task).is_none() || is_lost {
-            plan.group(dismiss(task, TaskState::Remove, now, "the step is no longer to run there"));
+            plan.group(dismiss(task, TaskState::Remove, now, &StopReason::StepMoved));
         }
         return;
     }
@@ -85,12 +85,15 @@ fn watch(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan:
 /// The changes that stop the step of this service that is running, of whichever release; none if there is none.
 pub fn cancelled_step(view: &View, service: &Service, now: Timestamp) -> Option<Vec<Change>> {
     let task = view.wanted_tasks(service.id.steps()).find(|task| !task.status.state.is_ended())?;
-    Some(ended(service, task, Err("it was stopped by hand".into()), now))
+    Some(ended(service, task, Err(TaskError::StepStopped), now))
 }
 
-fn ended(service: &Service, task: &Arc<Task>, result: Result<(), String>, now: Timestamp) -> Vec<Change> {
+fn ended(service: &Service, task: &Arc<Task>, result: Result<(), TaskError>, now: Timestamp) -> Vec<Change> {
     let steps = running_as(service, task);
-    let why = result.as_ref().map_or_else(|error| error.clone(), |()| "the step has succeeded".into());
+    let why = result.as_ref().map_or_else(
+        |error| StopReason::StepFailed { error: Redactable::of(error) },
+        |()| StopReason::StepSucceeded,
+    );
     let next = steps.map(|steps| match result {
         Ok(()) => PreStart { done: steps.done + 1, ..steps.clone() },
         Err(error) => {
@@ -119,19 +122,16 @@ fn result(
     service: &Service,
     task: &Task,
     plan: &mut Plan,
-) -> Option<Result<(), String>> {
+) -> Option<Result<(), TaskError>> {
     if task.status.state.is_ended() {
         return Some(if task.status.state == TaskState::Complete {
             Ok(())
         } else {
-            Err(task.status.error.to_string())
+            Err(task.status.error.as_deref().cloned().unwrap_or(TaskError::EndedEarly))
         });
     }
     if let Some(node) = task.node.filter(|_| node_lost(view, task)) {
-        let why = emptied_because(view, node);
-        return Some(Err(format!(
-            "its result is unknown, because {why}; check what it has done before you deploy again"
-        )));
+        return Some(Err(TaskError::StepLost { cause: emptied_because(view, node).to_string() }));
     }
     let step = service.spec.pre_start.get((task.spec_version % limits::STEPS_MAX as u64) as usize);
     let limit = step.and_then(|step| step.timeout).unwrap_or(limits::STEP_TIMEOUT_DEFAULT);
@@ -140,5 +140,5 @@ fn result(
         plan.wake(end);
         return None;
     }
-    Some(Err(format!("it took longer than its timeout of {limit:?}")))
+    Some(Err(TaskError::StepTimedOut { timeout: format!("{limit:?}") }))
 }

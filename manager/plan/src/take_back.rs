@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use skep_model::{Availability, Change, Node, Task, TaskState, Timestamp, limits};
+use skep_model::{Availability, Change, Node, StopReason, Task, TaskState, Timestamp, limits};
 use skep_store::View;
 
 use crate::new_task::{dismiss, goal};
@@ -28,8 +28,7 @@ pub fn taken_back(view: &View, node: &Node, now: Timestamp) -> Vec<Change> {
                 slot.records().all(|record| record.node == node.id)
                     && slot.mounts.iter().all(|it| holds.get(node.id, &it.name).is_none())
             });
-        runs && task.desired == TaskState::Shutdown
-            && task.dismissed.as_ref().is_some_and(|it| *it.why == why)
+        runs && task.desired == TaskState::Shutdown && task.dismissed.as_ref().is_some_and(|it| it.why == why)
     };
     let mut slots = BTreeSet::new();
     let changes = view.node_tasks(node.id).filter(ran_on).filter_map(|task| {
@@ -48,7 +47,7 @@ pub fn taken_back(view: &View, node: &Node, now: Timestamp) -> Vec<Change> {
         let is_right = !Staleness::new(view, service).is_stale(task) || service.has_open_update();
         (is_free && is_right && slots.insert((task.service, task.slot))).then(|| {
             let kept = Task { desired: goal(service), dismissed: None, ..Task::clone(task) };
-            let why = "the task that it was to replace came back with its node";
+            let why = &StopReason::PredecessorReturned;
             let removed =
                 successors.into_iter().filter_map(move |next| dismiss(next, TaskState::Remove, now, why));
             removed.chain([Change::Update(kept.into())])

@@ -3,12 +3,9 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Config, Content, HIDDEN, Object, Role, Service, ServiceRevision, ServiceSpec, Stack, StackSpec, Task,
-    TaskRecord, TaskStatus,
+    Config, Content, Dismissal, HIDDEN, Object, Reason, Role, Service, ServiceRevision, ServiceSpec, Stack,
+    StackSpec, Task, TaskRecord, TaskStatus,
 };
-
-/// In a task's error, these words are followed by the output of a program in its container.
-const BEFORE_OUTPUT: [&str; 2] = ["unhealthy container: ", "hook failed: "];
 
 /// Without environments and the contents of configs; for the role view also without lines of logs.
 pub(super) fn redacted(object: Object, role: Role) -> Object {
@@ -22,9 +19,8 @@ pub(super) fn redacted(object: Object, role: Role) -> Object {
     let quiet = |status: &TaskStatus| {
         let mut status = status.clone();
         status.container.iter_mut().for_each(|container| container.log_tail.clear());
-        let mut error = String::from(status.error);
-        hide_output(&mut error);
-        status.error = error.into();
+        status.error.iter_mut().for_each(|error| error.replace_output(HIDDEN));
+        status.message.replace_output(HIDDEN);
         status
     };
     match object {
@@ -48,14 +44,20 @@ pub(super) fn redacted(object: Object, role: Role) -> Object {
             own.into()
         }
         Object::Config(own) => without_content(&own),
-        Object::Task(own) if role < Role::Operate => {
-            Task { status: quiet(&own.status), ..Task::clone(&own) }.into()
+        Object::Task(own) if role < Role::Operate => Task {
+            status: quiet(&own.status),
+            dismissed: quiet_dismissal(own.dismissed.clone()),
+            ..Task::clone(&own)
         }
-        Object::TaskRecord(own) if role < Role::Operate => {
-            TaskRecord { status: quiet(&own.status), ..TaskRecord::clone(&own) }.into()
+        .into(),
+        Object::TaskRecord(own) if role < Role::Operate => TaskRecord {
+            status: quiet(&own.status),
+            dismissed: quiet_dismissal(own.dismissed.clone()),
+            ..TaskRecord::clone(&own)
         }
+        .into(),
         Object::StackRecord(mut own) if role < Role::Operate => {
-            hide_output(&mut Arc::make_mut(&mut own).error);
+            Arc::make_mut(&mut own).error.replace_output(HIDDEN);
             Object::StackRecord(own)
         }
         other => other,
@@ -63,20 +65,22 @@ pub(super) fn redacted(object: Object, role: Role) -> Object {
 }
 
 fn without_output(service: &mut Service) {
-    service.update.iter_mut().for_each(|update| hide_output(&mut update.message));
-    service.runs.iter_mut().flat_map(|runs| &mut runs.records).for_each(|run| hide_output(&mut run.message));
+    service.update.iter_mut().for_each(|update| update.message.replace_output(HIDDEN));
+    service
+        .runs
+        .iter_mut()
+        .flat_map(|runs| &mut runs.records)
+        .for_each(|run| run.message.replace_output(HIDDEN));
     let of_steps = service.pre_start.iter_mut().map(|it| &mut it.failure);
     for failure in service.update.iter_mut().map(|it| &mut it.first_failure).chain(of_steps).flatten() {
         failure.log_tail.clear();
-        hide_output(&mut failure.error);
+        failure.error.replace_output(HIDDEN);
     }
 }
 
-/// Cuts off what a health check or hook has printed.
-fn hide_output(error: &mut String) {
-    if let Some(end) = BEFORE_OUTPUT.iter().filter_map(|words| Some(error.find(words)? + words.len())).min() {
-        error.replace_range(end.., HIDDEN);
-    }
+fn quiet_dismissal(mut dismissal: Option<Box<Dismissal>>) -> Option<Box<Dismissal>> {
+    dismissal.iter_mut().for_each(|it| it.why.replace_output(HIDDEN));
+    dismissal
 }
 
 pub(super) fn without_content(config: &Config) -> Object {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use skep_identity::{Authority, NodeIdentity, key_digest};
 use skep_model::{
     CertIssuer, Change, Cluster, ClusterId, Credential, ManagerStatus, Meta, Node, NodeCertificate, NodeId,
-    NodeRole, NodeSpec, NodeState, NodeStatus, Timestamp, Transaction, deadlines,
+    NodeMessage, NodeRole, NodeSpec, NodeState, NodeStatus, Timestamp, Transaction, deadlines,
 };
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View};
@@ -197,7 +197,7 @@ impl Ca {
             .change(|view| {
                 let Some(known) = view.node(id) else { return Ok((Transaction::default(), ())) };
                 let mut node = Node::clone(known).into_worker();
-                let message = "the node left the swarm".to_owned();
+                let message = NodeMessage::Left;
                 node.status = NodeStatus { state: NodeState::Down, message, since: now, ..node.status };
                 // The node's standalone containers are no longer part of the swarm either.
                 let mut changes = removals(view, view.node_attachments(id).map(|own| own.id));

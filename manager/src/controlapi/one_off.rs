@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_model::{Change, OneOff, Task, TaskId, TaskState, Transaction};
+use skep_model::{Change, OneOff, StopReason, Task, TaskId, TaskState, Transaction};
 use skep_plan::one_offs;
 use skep_store::View;
 
@@ -51,7 +51,7 @@ impl ControlApi {
     pub async fn stop_one_off(&self, task: TaskId) -> Result<(), ControlError> {
         let now = self.env.now();
         let stop = |view: &View| {
-            let changes = Vec::from_iter(one_offs::stopped(find(view, task)?, now, "it was stopped by hand"));
+            let changes = Vec::from_iter(one_offs::stopped(find(view, task)?, now, &StopReason::ByHand));
             Ok((Transaction { changes }, ()))
         };
         self.writer.change(stop).await

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use skep_model::{
     Change, Content, Kind, NetworkTarget, ObjectKey, Role, Service, ServiceId, ServiceMode, ServiceSpec,
-    Timestamp, Transaction, UpdateFailure, free_name, validate_service,
+    TaskError, Timestamp, Transaction, free_name, validate_service,
 };
 use skep_plan::Transition;
 use skep_store::View;
@@ -124,8 +124,9 @@ impl ControlApi {
                 match service.failed_steps().filter(|steps| steps.holds_tasks && next.service.proven == 0) {
                     None => Ok((Transaction { changes: next.changes() }, ())),
                     Some(steps) => Err(ControlError::Precondition(format!(
-                        "service {} cannot be restarted, because its {steps}. Deploy it again to retry that",
-                        service.spec.name
+                        "service {} cannot be restarted, because its {}. Deploy it again to retry that",
+                        service.spec.name,
+                        steps.summary()
                     ))),
                 }
             })
@@ -171,9 +172,7 @@ impl ControlApi {
                 let mut next =
                     Transition::back(view, service, spec, "manually requested rollback".into(), now);
                 if let Some(update) = next.service.update.as_mut().filter(|_| service.is_on_trial()) {
-                    let error = "a user rejected the canary".into();
-                    update.first_failure =
-                        Some(Box::new(UpdateFailure { error, ..UpdateFailure::default() }));
+                    update.first_failure = Some(Box::new(TaskError::CanaryRejected.into()));
                 }
                 Ok((Transaction { changes: next.changes() }, ()))
             })

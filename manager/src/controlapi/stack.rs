@@ -9,8 +9,8 @@ use skep_model::{
     Stack, StackId, StackRevision, StackSpec, Timestamp, Transaction, limits, validate_stack,
 };
 use skep_plan::{
-    NewRevision, closed_history, current_revision, has_failed_for_good, is_pruned_at_once, keeps_history,
-    record, records_proof,
+    NewRevision, closed_history, current_revision, failed_for_good, is_pruned_at_once, keeps_history, record,
+    records_proof,
 };
 use skep_store::{Scratch, View};
 
@@ -390,7 +390,7 @@ fn has_failed(view: &View, service: &Service) -> bool {
         && service.spec.uses_ingress()
         && service.spec.task.restart.condition != RestartCondition::Any;
     (is_server && view.task_counts(service.id).complete > 0)
-        || has_failed_for_good(view, service)
+        || failed_for_good(view, service).is_some()
         || last.is_some_and(|run| run.result == RunResult::Failed)
 }
 

@@ -7,8 +7,8 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use skep_model::{
-    CallId, CallPiece, Change, NodeCall, NodeId, NodeState, NodeStatus, ProxyReport, ProxyStatus,
-    ProxyUpdate, SessionId, TaskReport, Transaction,
+    CallId, CallPiece, Change, NodeCall, NodeId, NodeMessage, NodeState, NodeStatus, ProxyReport,
+    ProxyStatus, ProxyUpdate, SessionId, TaskReport, Transaction,
 };
 use skep_runtime::{Duplex, Env, Latest, Task};
 use skep_store::StoreWriter;
@@ -270,7 +270,7 @@ impl Dispatcher {
                     arrival.leaving && next.description.data.is_some() && known.may_be_there();
                 let state =
                     if arrival.leaving && !shutting_down { NodeState::Down } else { NodeState::Ready };
-                let message = if arrival.leaving { NodeStatus::SHUTTING_DOWN.into() } else { String::new() };
+                let message = if arrival.leaving { NodeMessage::ShuttingDown } else { NodeMessage::None };
                 if next.status.state != state
                     || next.status.address != address
                     || next.status.shutting_down != shutting_down
@@ -282,7 +282,7 @@ impl Dispatcher {
                 next.status.given_up &= arrival.leaving;
                 next.status.lease_expired = false;
                 // A node that said that it stops was told to stop its tasks.
-                let was_cut_off = known.status.message == liveness::SILENT && !arrival.leaving;
+                let was_cut_off = known.status.message == NodeMessage::Silent && !arrival.leaving;
                 let mut changes =
                     if was_cut_off { skep_plan::taken_back(view, known, now) } else { Vec::new() };
                 changes.extend(super::identities::paused_targets(view, known, arrival.description.host_id));

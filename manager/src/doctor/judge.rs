@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use skep_model::{Check, Diagnosis, Finding, NodeReport};
 
-use super::{Evidence, nodes, overlaps, paths, releases};
+use super::{Evidence, nodes, overlaps, paths, services};
 
 /// The problems found by a checkup, worst first.
 pub(crate) fn judge(evidence: &Evidence<'_>, took: Duration) -> Diagnosis {
@@ -17,7 +17,7 @@ pub(crate) fn judge(evidence: &Evidence<'_>, took: Duration) -> Diagnosis {
     }
     findings.extend(paths::judge(evidence));
     findings.extend(overlaps(evidence.view, evidence.now));
-    findings.extend(releases::findings(evidence.view));
+    findings.extend(services::findings(evidence.view, evidence.now));
     findings.extend(super::volumes::findings(evidence.view, evidence.now));
     findings.extend(crate::routes::findings(evidence.view, &evidence.proxies, evidence.now));
     let pairs = evidence.answers.values().map(|answer| answer.report.paths.len()).sum::<usize>();

@@ -14,7 +14,7 @@
 //! | `paths.rs`    | finds problems between nodes, without I/O                           |
 //! | `reach.rs`    | decides which nodes others cannot reach, without I/O                |
 //! | `addresses.rs`| finds networks that overlap addresses or routes of nodes            |
-//! | `releases.rs` | finds failed and missed runs of jobs, and mixed stacks              |
+//! | `services.rs` | lists the problems of services, and mixed stacks                    |
 //! | `judge.rs`    | combines all problems, also without managers, without I/O           |
 //! | `client.rs`   | asks the leader, from any member                                    |
 
@@ -27,7 +27,7 @@ mod judge;
 mod nodes;
 mod paths;
 mod reach;
-mod releases;
+mod services;
 mod volumes;
 
 #[cfg(test)]

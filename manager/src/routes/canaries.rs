@@ -64,7 +64,7 @@ fn verdict(service: &Service, trial: &Trial, now: Duration, notes: bool) -> Opti
     let update = service.update.as_deref().filter(|update| update.canary != CanaryState::Failed)?;
     let left = service.spec.canary?.period.saturating_sub(now.saturating_sub(trial.began));
     let (state, message) = judge_canary(&trial.old, &trial.new, left);
-    let is_news = state != update.canary || ((notes || now == trial.began) && message != update.message);
+    let is_news = state != update.canary || ((notes || now == trial.began) && *message != *update.message);
     let update = Some(Box::new(update.with_canary(state, message)));
     is_news.then(|| Change::Update(Service { update, ..service.clone() }.into()))
 }

@@ -1,9 +1,10 @@
 //! Indexes of tasks, and task counts.
 
 use std::cmp::Reverse;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use imbl::{OrdMap, OrdSet};
-use skep_model::{NetworkId, NodeId, ServiceId, Task, TaskId, TaskNetwork, TaskState, Timestamp};
+use skep_model::{NetworkId, NodeId, ServiceId, Task, TaskError, TaskId, TaskNetwork, TaskState, Timestamp};
 
 use crate::index::{recount, rekey};
 use crate::task_counts::TaskCounts;
@@ -183,18 +184,13 @@ fn waiting_key(task: &Task) -> Option<(ServiceId, u64, u32, u32, TaskId)> {
     // A task with a fixed node has its own reason for waiting. The same is true for a task that got addresses
     // from an older manager.
     let alike = task.node.is_none() && task.networks.is_empty();
-    let mark = if alike { waiting_mark(&task.status.error) } else { 0 };
+    let mark = if alike { task.status.error.as_deref().map_or(0, waiting_mark) } else { 0 };
     waits.then_some((task.service, task.spec_version, mark, task.slot, task.id))
 }
 
-/// A hash of the reason why a task waits. It uses only the text before the first colon, so texts that differ
-/// only after it give the same mark. 0 stands for a task that has not been examined yet.
-pub fn waiting_mark(text: &str) -> u32 {
-    let reason = text.split_once(": ").map_or(text, |(reason, _)| reason);
-    // FNV-1a.
-    let hash =
-        reason.bytes().fold(0x811c_9dc5_u32, |hash, byte| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193));
-    if reason.is_empty() { 0 } else { hash.max(1) }
+/// A hash of the cause for which a task waits. 0 stands for a task that has not been examined yet.
+pub fn waiting_mark(error: &TaskError) -> u32 {
+    (BuildHasherDefault::<DefaultHasher>::new().hash_one(error.cause()) as u32).max(1)
 }
 
 fn is_unsettled(task: &Task) -> bool {

@@ -49,7 +49,7 @@ mod tests {
             status: TaskStatus {
                 state: TaskState::Pending,
                 at: Timestamp::from_nanos(1),
-                message: "pending task scheduling".into(),
+                message: skep_model::TaskMessage::Pending,
                 ..TaskStatus::default()
             },
             networks: [TaskNetwork { network: NetworkId::new(1), address: number.into() }].into(),

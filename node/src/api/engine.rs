@@ -94,7 +94,10 @@ pub(crate) fn refused(error: EngineError) -> HostError {
         | EngineError::VolumeInUse { .. }
         | EngineError::Port(_) => HostErrorKind::Conflict,
         EngineError::NoRoom(_) => HostErrorKind::Unavailable,
-        EngineError::Invalid(_) | EngineError::Spec(_) | EngineError::Start { .. } => HostErrorKind::Invalid,
+        EngineError::Invalid(_)
+        | EngineError::Device(_)
+        | EngineError::Spec(_)
+        | EngineError::Start { .. } => HostErrorKind::Invalid,
         EngineError::Image(skep_image::Error::NotFound(_)) => HostErrorKind::NotFound,
         EngineError::Image(_) => HostErrorKind::Invalid,
         EngineError::Attach(AttachError::NotFound(_)) => HostErrorKind::NotFound,

@@ -13,7 +13,8 @@ use skep_image::{BUILD_LABEL, Image, ImageId, ImageStore};
 use skep_manager::{Contacts, images};
 use skep_model::protocol::IMAGE_PORT;
 use skep_model::{
-    Check, Finding, FoundImage, HeldImage, ImageReference, NodeId, SwarmView, Timestamp, is_builtin_image,
+    Check, Finding, FoundImage, HeldImage, ImageReference, NodeId, SwarmView, TaskMessage, Timestamp,
+    is_builtin_image,
 };
 use skep_runtime::{Backoff, Env, Latest};
 
@@ -104,9 +105,9 @@ impl MemberImages {
         &self,
         found: &FoundImage,
         name: &str,
-        progress: &Latest<String>,
+        progress: &Latest<TaskMessage>,
     ) -> Result<ImageId, ExchangeError> {
-        progress.set(format!("getting {name} from other nodes"));
+        progress.set(TaskMessage::Fetching { image: name.into(), bytes: 0, total: 0 });
         let moved = FetchProgress::default();
         let repository = name.parse::<ImageReference>().ok();
         let mut fetching = std::pin::pin!(self.exchange.fetch(found, repository.as_ref(), &moved));
@@ -114,13 +115,8 @@ impl MemberImages {
             match self.env.timeout(PROGRESS_PAUSE, &mut fetching).await {
                 Ok(outcome) => return outcome,
                 Err(_) => {
-                    let (moved, total) = moved.bytes();
-                    let megabytes = |bytes: u64| bytes.div_ceil(1_000_000);
-                    progress.set(format!(
-                        "getting {name} from other nodes: {} of {} MB",
-                        megabytes(moved),
-                        megabytes(total)
-                    ));
+                    let (bytes, total) = moved.bytes();
+                    progress.set(TaskMessage::Fetching { image: name.into(), bytes, total });
                 }
             }
         }
@@ -133,7 +129,7 @@ impl SwarmImages for MemberImages {
         &self,
         image: &str,
         certain: bool,
-        progress: &Latest<String>,
+        progress: &Latest<TaskMessage>,
     ) -> Result<Option<ImageId>, String> {
         let fetched = self.look_for(image, certain, progress).await.map_err(|error| error.to_string());
         let failure = fetched.as_ref().err().map(|reason| (self.env.now(), reason.clone()));
@@ -170,7 +166,7 @@ impl MemberImages {
         &self,
         image: &str,
         certain: bool,
-        progress: &Latest<String>,
+        progress: &Latest<TaskMessage>,
     ) -> Result<Option<ImageId>, ExchangeError> {
         let mut failed = None;
         loop {

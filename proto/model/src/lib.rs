@@ -32,6 +32,7 @@ mod object;
 mod pattern;
 pub mod protocol;
 mod proxy;
+mod reason;
 mod slot_volume;
 mod spec;
 mod subnet6;
@@ -98,6 +99,10 @@ pub use proxy::{
     LeavingTask, NodeProblem, ProxyReport, ProxyStatus, ProxyUpdate, RouteBackend, RouteProblem,
     RouteTraffic, ServedCertificate, ServedRoute,
 };
+pub use reason::{
+    FromLegacyText, NodeMessage, NodeMessageKind, Reason, Redactable, StopReason, StopReasonKind, TaskError,
+    TaskErrorKind, TaskMessage, TaskMessageKind,
+};
 pub use slot_volume::SlotVolume;
 pub use spec::{
     ADDRESSES_LABEL, Availability, BALANCE_LABEL, BackupPolicy, Balance, BindingRule, COMPOSE_LABEL, Canary,
@@ -105,8 +110,8 @@ pub use spec::{
     Dependency, DependencyCondition, Device, DeviceKind, DeviceRule, DiskLimit, DiskLimitKind, DnsConfig,
     EndpointMode, EndpointSpec, FailureAction, FileTarget, GenericCount, GenericResource, GenericValue,
     HealthCheck, HealthTest, Hook, HostSettings, ImageCommand, ImageMount, KEEP_DATA_LABEL, LOG_DRIVERS,
-    Labels, Limits, LogDriver, LogFiles, Mount, MountKind, NEVER_HEALTHY, NamedNetwork, NamespaceMode,
-    Neighbours, NetworkMode, NetworkSpec, NetworkTarget, NodeProperty, NodeSpec, OneOff, PREFER_LOCAL_LABEL,
+    Labels, Limits, LogDriver, LogFiles, Mount, MountKind, NamedNetwork, NamespaceMode, Neighbours,
+    NetworkMode, NetworkSpec, NetworkTarget, NodeProperty, NodeSpec, OneOff, PREFER_LOCAL_LABEL,
     PROJECT_NODE_LABEL, PROJECT_PATHS_LABEL, Placement, Platform, PortConfig, PortMode, PreStartStep,
     ProjectFile, Propagation, Protocol, PullPolicy, Recursion, ReleasePolicy, RequestedNetwork, Reservations,
     Resources, RestartCondition, RestartMode, RestartPolicy, Retention, Rights, Role, Route, RunOverlap,

@@ -238,7 +238,7 @@ async fn a_task_runs_fails_and_is_removed() {
     bench.reported(id, TaskState::Running).await;
     bench.executor.end(id, 3);
     let failed = bench.reported(id, TaskState::Failed).await;
-    assert_eq!(&*failed.status.error, "task: non-zero exit (3)");
+    assert_eq!(&*failed.status.error_text(), "task: non-zero exit (3)");
     bench.send(false, vec![], vec![id]);
     while !bench.executor.containers().is_empty() {
         tokio::task::yield_now().await;
@@ -260,7 +260,7 @@ async fn a_full_disk_keeps_no_task_from_being_stopped_and_takes_no_new_one() {
     bench.send(false, changed, vec![TaskId::new(8)]);
     bench.reported(TaskId::new(7), TaskState::Shutdown).await;
     let refused = bench.reported(TaskId::new(9), TaskState::Rejected).await;
-    assert!(refused.status.error.contains("the disk is full"), "{:?}", refused.status);
+    assert!(refused.status.error_text().contains("the disk is full"), "{:?}", refused.status);
     while bench.executor.containers().contains_key(&TaskId::new(8)) {
         tokio::task::yield_now().await;
     }
@@ -288,7 +288,7 @@ async fn the_last_lines_of_a_failed_task_come_along_however_it_failed() {
         bench.executor.write(TaskId::new(id), &["one", "two"]);
     }
     bench.executor.end(TaskId::new(7), 1);
-    bench.executor.sicken(TaskId::new(8), "task: non-zero exit (137): dockerexec: unhealthy container: no");
+    bench.executor.sicken(TaskId::new(8), "no");
     bench.executor.end(TaskId::new(9), 0);
     let ended = bench.reported(TaskId::new(7), TaskState::Failed).await;
     let sick = bench.reported(TaskId::new(8), TaskState::Failed).await;
@@ -299,7 +299,7 @@ async fn the_last_lines_of_a_failed_task_come_along_however_it_failed() {
         (vec!["one".into(), "two".into()], vec!["one".into(), "two".into()])
     );
     assert_eq!(tail(&done), Vec::<String>::new());
-    assert_eq!(&*sick.status.error, "task: non-zero exit (137): dockerexec: unhealthy container: no");
+    assert_eq!(&*sick.status.error_text(), "task: non-zero exit (137): dockerexec: unhealthy container: no");
     assert_eq!(sick.status.container.unwrap().exit_code, Some(137));
 }
 
@@ -324,7 +324,7 @@ async fn a_ready_task_waits_for_its_start_and_a_missing_image_rejects() {
     bench.send(false, vec![assignment(7, TaskState::Running), assignment(8, TaskState::Running)], vec![]);
     bench.reported(id, TaskState::Running).await;
     let rejected = bench.reported(TaskId::new(8), TaskState::Rejected).await;
-    assert_eq!(&*rejected.status.error, "No such image: web:1");
+    assert_eq!(&*rejected.status.error_text(), "No such image: web:1");
 }
 
 #[tokio::test]

@@ -7,7 +7,8 @@ use std::time::Duration;
 use futures::StreamExt;
 use skep_executor::ControllerError;
 use skep_model::{
-    HostRanges, KnownServices, SessionId, TaskAssignment, TaskId, TaskState, TaskStatus, Timestamp, deadlines,
+    HostRanges, KnownServices, SessionId, TaskAssignment, TaskError, TaskId, TaskMessage, TaskState,
+    TaskStatus, Timestamp, deadlines,
 };
 use skep_runtime::Env;
 use skep_wire::SessionUpdate;
@@ -193,8 +194,8 @@ fn refusal(shared: &TaskContext, assignment: &TaskAssignment, error: &StorageErr
     (assignment.desired <= TaskState::Complete).then(|| TaskStatus {
         state: TaskState::Rejected,
         at: shared.env.now(),
-        message: "preparing".into(),
-        error: error.to_string().into(),
+        message: TaskMessage::Preparing,
+        error: Some(TaskError::Node { detail: error.to_string() }.into()),
         ..TaskStatus::default()
     })
 }

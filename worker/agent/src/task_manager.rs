@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use skep_executor::{Controller, ControllerError, TaskAction, next_step};
-use skep_model::{ContainerStatus, TaskAssignment, TaskState, TaskStatus};
+use skep_model::{ContainerStatus, TaskAssignment, TaskError, TaskMessage, TaskState, TaskStatus};
 use skep_runtime::{Backoff, Latest};
 
 use crate::task_context::TaskContext;
@@ -87,7 +87,7 @@ impl TaskManager {
         desired: TaskState,
     ) -> Result<Option<TaskStatus>, ControllerError> {
         match step {
-            TaskAction::Accept => Ok(Some(self.next(TaskState::Accepted, "accepted"))),
+            TaskAction::Accept => Ok(Some(self.next(TaskState::Accepted, TaskMessage::Accepted))),
             TaskAction::Prepare => self.prepare().await.map(Some),
             TaskAction::Start => self.start().await.map(Some),
             TaskAction::Watch => self.watch().await.map(Some),
@@ -99,14 +99,14 @@ impl TaskManager {
 
     async fn prepare(&mut self) -> Result<TaskStatus, ControllerError> {
         if self.status.state < TaskState::Preparing {
-            let preparing = self.next(TaskState::Preparing, "preparing");
+            let preparing = self.next(TaskState::Preparing, TaskMessage::Preparing);
             self.set(preparing).await;
         }
         let controller = Arc::clone(&self.controller);
         match self.with_progress(controller.prepare()).await {
-            Ok(()) => Ok(self.next(TaskState::Ready, "prepared")),
+            Ok(()) => Ok(self.next(TaskState::Ready, TaskMessage::Prepared)),
             Err(error) if error.is_temporary() => Err(error),
-            Err(error) => Ok(self.failed(TaskState::Rejected, "preparing", &error).await),
+            Err(error) => Ok(self.failed(TaskState::Rejected, TaskMessage::Preparing, &error).await),
         }
     }
 
@@ -122,7 +122,7 @@ impl TaskManager {
                 changed = controller.progress(seen) => changed,
             };
             seen = version;
-            self.status.message = message.into();
+            self.status.message = message;
             if self.status.state == TaskState::Running {
                 self.status.container = controller.status().await.map(Box::new);
             }
@@ -133,7 +133,7 @@ impl TaskManager {
     async fn start(&mut self) -> Result<TaskStatus, ControllerError> {
         if self.status.state < TaskState::Starting {
             self.until_volumes_are_free().await;
-            let starting = self.next(TaskState::Starting, "starting");
+            let starting = self.next(TaskState::Starting, TaskMessage::Starting);
             self.set(starting).await;
         }
         let controller = Arc::clone(&self.controller);
@@ -145,10 +145,10 @@ impl TaskManager {
                 if has_ended && self.assignment.read(|task| task.spec.uses_ingress()) {
                     return self.watch().await;
                 }
-                Ok(TaskStatus { container, ..self.next(TaskState::Running, "started") })
+                Ok(TaskStatus { container, ..self.next(TaskState::Running, TaskMessage::Started) })
             }
             Err(error) if error.is_temporary() => Err(error),
-            Err(error) => Ok(self.failed(TaskState::Failed, "starting", &error).await),
+            Err(error) => Ok(self.failed(TaskState::Failed, TaskMessage::Starting, &error).await),
         }
     }
 
@@ -158,7 +158,7 @@ impl TaskManager {
         if !crate::writers::written(&task).is_empty()
             && self.controller.status().await.is_none_or(|it| it.pid.is_none())
         {
-            let report = |why: String| TaskStatus { message: why.into(), ..self.status.clone() };
+            let report = |message| TaskStatus { message, ..self.status.clone() };
             self.shared.stopping.until_free(&task, |why| self.shared.outbox.put(task.id, report(why))).await;
         }
     }
@@ -172,7 +172,7 @@ impl TaskManager {
             self.remove().await?;
         }
         let container = container.map(|container| Box::new(ContainerStatus { pid: None, ..container }));
-        Ok(TaskStatus { container, ..self.next(TaskState::Shutdown, "shutdown") })
+        Ok(TaskStatus { container, ..self.next(TaskState::Shutdown, TaskMessage::Shutdown) })
     }
 
     async fn remove(&mut self) -> Result<(), ControllerError> {
@@ -183,8 +183,8 @@ impl TaskManager {
         Ok(())
     }
 
-    fn next(&self, state: TaskState, message: &str) -> TaskStatus {
-        TaskStatus { state, at: self.shared.env.now(), message: message.into(), ..TaskStatus::default() }
+    fn next(&self, state: TaskState, message: TaskMessage) -> TaskStatus {
+        TaskStatus { state, at: self.shared.env.now(), message, ..TaskStatus::default() }
     }
 
     async fn watch(&mut self) -> Result<TaskStatus, ControllerError> {
@@ -192,28 +192,27 @@ impl TaskManager {
         match self.with_progress(controller.wait()).await {
             Ok(container) => Ok(self.ended(container).await),
             Err(error) if error.is_temporary() => Err(error),
-            Err(error) => Ok(self.failed(TaskState::Failed, "started", &error).await),
+            Err(error) => Ok(self.failed(TaskState::Failed, TaskMessage::Started, &error).await),
         }
     }
 
     async fn ended(&self, container: ContainerStatus) -> TaskStatus {
         let code = container.exit_code.unwrap_or_default();
-        let status = match (code, container.oom_killed) {
-            (0, false) => self.next(TaskState::Complete, "finished"),
-            (_, false) => {
-                let error = format!("task: non-zero exit ({code})").into();
-                TaskStatus { error, ..self.next(TaskState::Failed, "started") }
-            }
-            (_, true) => {
-                let error = format!("task: non-zero exit ({code}): out of memory").into();
-                TaskStatus { error, ..self.next(TaskState::Failed, "started") }
+        let error = match container.oom_killed {
+            true => Some(TaskError::OutOfMemory { code }),
+            false => (code != 0).then_some(TaskError::NonZeroExit { code }),
+        };
+        let status = match error {
+            None => self.next(TaskState::Complete, TaskMessage::Finished),
+            Some(error) => {
+                TaskStatus { error: Some(error.into()), ..self.next(TaskState::Failed, TaskMessage::Started) }
             }
         };
         let container = Some(Box::new(self.with_tail(container, status.state).await));
         TaskStatus { container, ..status }
     }
 
-    async fn failed(&self, state: TaskState, message: &str, error: &ControllerError) -> TaskStatus {
+    async fn failed(&self, state: TaskState, message: TaskMessage, error: &ControllerError) -> TaskStatus {
         let mut container = self.controller.status().await;
         if let ControllerError::Failed { exit_code: Some(code), .. } = error {
             container.get_or_insert_default().exit_code = Some(*code);
@@ -222,7 +221,7 @@ impl TaskManager {
             Some(container) => Some(Box::new(self.with_tail(container, state).await)),
             None => None,
         };
-        TaskStatus { error: error.to_string().into(), container, ..self.next(state, message) }
+        TaskStatus { error: Some(error.reason().clone().into()), container, ..self.next(state, message) }
     }
 
     /// Adds the last lines of output if the task failed.
@@ -237,13 +236,13 @@ impl TaskManager {
     fn note_temporary(&mut self, error: &ControllerError) {
         let task = self.assignment.get().id;
         tracing::warn!(%task, %error, state = %self.status.state, "a step of the task failed and will be tried again");
-        self.status.error = error.to_string().into();
+        self.status.error = Some(error.reason().clone().into());
         self.shared.outbox.put(task, self.status.clone());
     }
 
     async fn set(&mut self, status: TaskStatus) {
         let task = self.assignment.get().id;
-        tracing::debug!(%task, state = %status.state, error = %status.error, "task");
+        tracing::debug!(%task, state = %status.state, error = %status.error_text(), "task");
         if status.state.is_ended()
             && let Err(error) = self.shared.storage.put_ended(task, &status).await
         {

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use skep_model::{TaskAssignment, TaskId};
+use skep_model::{TaskAssignment, TaskId, TaskMessage};
 use skep_runtime::Latest;
 
 /// The tasks that were told to stop and have not ended, with the volumes that they write.
@@ -38,7 +38,7 @@ impl Stopping {
     }
 
     /// Waits until no stopping task writes one of this task's volumes. Tells `waits` of each that it waits for.
-    pub(crate) async fn until_free(&self, task: &TaskAssignment, mut waits: impl FnMut(String)) {
+    pub(crate) async fn until_free(&self, task: &TaskAssignment, mut waits: impl FnMut(TaskMessage)) {
         let own = written(task);
         loop {
             let (seen, all) = self.0.get_versioned();
@@ -49,7 +49,7 @@ impl Stopping {
             else {
                 return;
             };
-            waits(format!("waiting for task {other} to stop, which writes to volume {volume}"));
+            waits(TaskMessage::WaitingForVolume { task: other, volume: volume.clone() });
             self.0.changed(seen).await;
         }
     }

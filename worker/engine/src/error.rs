@@ -68,6 +68,9 @@ pub enum EngineError {
     /// The request is not valid.
     #[error("{0}")]
     Invalid(String),
+    /// The node does not have a device that is asked for.
+    #[error("{0}")]
+    Device(String),
     /// A spec is not valid.
     #[error(transparent)]
     Spec(#[from] skep_model::Invalid),

@@ -1,7 +1,7 @@
 //! The interface to the container of one task.
 
 use async_trait::async_trait;
-use skep_model::ContainerStatus;
+use skep_model::{ContainerStatus, TaskMessage};
 
 use crate::ControllerError;
 
@@ -14,7 +14,7 @@ pub trait Controller: Send + Sync {
 
     /// Waits for news of the current call that is newer than version `seen`. Returns the new version and a short
     /// message for users. While the container runs, its status may have changed too.
-    async fn progress(&self, _seen: u64) -> (u64, String) {
+    async fn progress(&self, _seen: u64) -> (u64, TaskMessage) {
         std::future::pending().await
     }
 

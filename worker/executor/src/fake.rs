@@ -7,7 +7,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use parking_lot::Mutex;
 use skep_model::{
-    ContainerStatus, EndpointTable, NodeDescription, TaskAssignment, TaskId, TunnelKey, deadlines,
+    ContainerStatus, EndpointTable, NodeDescription, Redactable, TaskAssignment, TaskError, TaskId,
+    TunnelKey, deadlines,
 };
 use skep_runtime::{Env, Latest};
 
@@ -25,7 +26,7 @@ pub enum FakeContainer {
     Prepared,
     Running,
     /// Running but unhealthy, for this reason.
-    Sick(String),
+    Sick(Box<TaskError>),
     /// Ended with this exit code.
     Ended(i32),
 }
@@ -183,9 +184,10 @@ impl FakeExecutor {
     }
 
     /// Makes a running container unhealthy.
-    pub fn sicken(&self, task: TaskId, reason: &str) {
+    pub fn sicken(&self, task: TaskId, output: &str) {
         if let Some(container) = self.machine.lock().containers.get(&task) {
-            container.set(FakeContainer::Sick(reason.to_owned()));
+            let error = TaskError::Unhealthy { code: 137, output: Redactable::output(output) };
+            container.set(FakeContainer::Sick(error.into()));
         }
     }
 
@@ -316,11 +318,15 @@ impl Controller for FakeController {
         let mut machine = self.executor.machine.lock();
         let image = &self.task.spec.task.container.image;
         if machine.missing_images.contains(image) {
-            return Err(ControllerError::Rejected(format!("No such image: {image}")));
+            return Err(ControllerError::Rejected(TaskError::Image {
+                detail: format!("No such image: {image}"),
+            }));
         }
         let is_made = machine.containers.contains_key(&self.task.id);
         if let Some(other) = self.task.data.volumes.iter().find(|it| !is_made && !machine.disk.admits(it)) {
-            return Err(ControllerError::Rejected(format!("volume {} has other data", other.name)));
+            return Err(ControllerError::Rejected(TaskError::Mount {
+                detail: format!("volume {} has other data", other.name),
+            }));
         }
         for volume in self.task.spec.slot_volumes(self.task.service, self.task.slot) {
             machine.mounting.insert(self.task.id, self.task.clone());
@@ -333,24 +339,27 @@ impl Controller for FakeController {
     }
 
     async fn start(&self) -> Result<(), ControllerError> {
-        let container = self.container().ok_or_else(|| ControllerError::Rejected("not prepared".into()))?;
+        let container =
+            self.container().ok_or_else(|| ControllerError::Rejected(TaskError::ContainerGone))?;
         if container.get() == FakeContainer::Prepared {
             if self.task.spec.is_leased() && !self.executor.has_lease() {
                 container.set(FakeContainer::Ended(128));
-                return Err(ControllerError::Rejected("this node has no lease".into()));
+                return Err(ControllerError::Rejected(TaskError::WaitingForLease));
             }
             container.set(FakeContainer::Running);
             self.record(FakeEvent::Started);
         }
         if self.task.spec.task.container.command == [NEVER_READY] {
             let exit_code = self.wait().await?.exit_code;
-            return Err(ControllerError::Failed { reason: "it has not become ready".into(), exit_code });
+            let reason = TaskError::NeverReady { code: exit_code.unwrap_or(0), awaited: "a server".into() };
+            return Err(ControllerError::Failed { reason, exit_code });
         }
         Ok(())
     }
 
     async fn wait(&self) -> Result<ContainerStatus, ControllerError> {
-        let container = self.container().ok_or_else(|| ControllerError::Rejected("gone".into()))?;
+        let container =
+            self.container().ok_or_else(|| ControllerError::Rejected(TaskError::ContainerGone))?;
         let over = |state: &FakeContainer| matches!(state, FakeContainer::Ended(_) | FakeContainer::Sick(_));
         match container.wait_for(over).await {
             FakeContainer::Ended(exit_code) => {
@@ -358,7 +367,7 @@ impl Controller for FakeController {
             }
             FakeContainer::Sick(reason) => {
                 container.set(FakeContainer::Ended(137));
-                Err(ControllerError::Failed { reason, exit_code: Some(137) })
+                Err(ControllerError::Failed { reason: *reason, exit_code: Some(137) })
             }
             FakeContainer::Prepared | FakeContainer::Running => unreachable!("wait_for gives what fits"),
         }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clap::Args;
 use skep_client::{Client, Failure, Nothing};
+use skep_model::TaskMessageKind;
 use skep_rest::{ExecCreated, ExecInspect, OneOffCreate, Task};
 
 use super::flags::variables::read;
@@ -191,7 +192,9 @@ async fn until(client: &Client, id: &str, state: &str) -> Result<Task, Failure> 
 
 /// Fails as `skep run` does if the container could not be created or started.
 fn check_started(Task { status, .. }: &Task) -> Result<(), Failure> {
-    if status.state == "rejected" || (status.state == "failed" && status.message == "starting") {
+    if status.state == "rejected"
+        || (status.state == "failed" && status.message_kind() == TaskMessageKind::Starting)
+    {
         let message = format!("The command could not start: {}", status.err);
         let code = status.container_status.as_ref().and_then(|it| u8::try_from(it.exit_code).ok());
         return Err(match code {

@@ -186,9 +186,8 @@ fn note(service: &ServiceOverview) -> String {
         (_, Some(job)) if job.state == "running" => format!("job, started {}", ago(job.started_at)),
         ("ok", None) => String::new(),
         // The count before the cause has a column of its own.
-        _ => {
-            service.reason.split_once(" tasks run; ").map_or(&*service.reason, |(_, cause)| cause).to_owned()
-        }
+        _ if service.cause.is_empty() => service.reason.clone(),
+        _ => service.cause.clone(),
     }
 }
 

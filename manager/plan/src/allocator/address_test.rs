@@ -160,7 +160,7 @@ impl World {
     }
 
     fn error(&self, id: u128) -> String {
-        self.view().task(TaskId::new(id)).unwrap().status.error.to_string()
+        self.view().task(TaskId::new(id)).unwrap().status.error_text().to_string()
     }
 
     /// All addresses in use. Fails if one is used twice.
@@ -474,8 +474,8 @@ proptest! {
                 let short = spec.task.networks.iter().filter_map(|place| place.target.id()).any(|id| {
                     free(&world, view.network(id).unwrap(), &released, limits::ADDRESS_REST_MIN) == 0
                 });
-                prop_assert!(short && !task.status.error.is_empty());
-                prop_assert!(!task.status.error.contains("waiting") || world.wake_at.is_some());
+                prop_assert!(short && !task.status.error_text().is_empty());
+                prop_assert!(!task.status.error_text().contains("waiting") || world.wake_at.is_some());
             }
             before = after;
         }

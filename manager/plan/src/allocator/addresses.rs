@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use skep_model::{
-    Change, ClusterId, Network, NetworkId, Object, Subnet, Task, TaskNetwork, Timestamp, limits,
+    Change, ClusterId, Network, NetworkId, Object, Subnet, Task, TaskError, TaskNetwork, Timestamp, limits,
 };
 use skep_store::View;
 
@@ -122,12 +122,12 @@ impl<'a> Addresses<'a> {
         &mut self,
         task: &Task,
         TaskNetwork { network, address }: TaskNetwork,
-    ) -> Result<(), String> {
+    ) -> Result<(), TaskError> {
         match !is_taken(self.view, task, network, address)
             && self.given.entry(network).or_default().insert(address)
         {
             true => Ok(()),
-            false => Err(format!("waiting for another service to give up the address {address}")),
+            false => Err(TaskError::AddressHeldByService { address }),
         }
     }
 

@@ -22,7 +22,7 @@ pub(super) fn plan(view: &View, addresses: &mut Addresses<'_>, plan: &mut Plan) 
             }
             Err((network, shortage)) => {
                 shortage.wake(plan);
-                let error = shortage.text(&addresses.name(network));
+                let error = shortage.error(addresses.name(network)).to_string();
                 Attachment { error, ..Attachment::clone(attachment) }
             }
         };

@@ -64,7 +64,7 @@ fn allocate(
             Ok(address) => endpoint.vips.push((network, address)),
             Err(shortage) => {
                 shortage.wake(plan);
-                endpoint.error = shortage.text(&addresses.name(network));
+                endpoint.error = shortage.error(addresses.name(network)).to_string();
             }
         }
     }

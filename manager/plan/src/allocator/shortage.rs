@@ -1,6 +1,6 @@
 //! The reasons why a network has no address to allocate.
 
-use skep_model::{Timestamp, limits};
+use skep_model::{TaskError, Timestamp};
 
 use crate::reconciler::Plan;
 
@@ -20,18 +20,12 @@ pub(crate) enum Shortage {
 impl Shortage {
     /// The message for users; `network` is the network's name. It contains no time, because a changing text
     /// would be written to the store again and again.
-    pub(crate) fn text(self, network: &str) -> String {
+    pub(crate) fn error(self, network: String) -> TaskError {
         match self {
-            Self::NoNetwork => format!("the network {network} no longer exists"),
-            Self::NoSubnet => format!(
-                "the network {network} has no subnet: the swarm's address pools are used up, or the requested subnet \
-                 belongs to another network; remove unused networks, or create it with another --subnet"
-            ),
-            Self::Full => format!("the network {network} has no free address: give it a larger subnet"),
-            Self::Resting(_) => format!(
-                "the network {network} has no address available yet: the free ones were in use less than {} s ago",
-                limits::ADDRESS_REST_MIN.as_secs()
-            ),
+            Self::NoNetwork => TaskError::NetworkRemoved { network },
+            Self::NoSubnet => TaskError::NetworkWithoutSubnet { network },
+            Self::Full => TaskError::NetworkFull { network },
+            Self::Resting(_) => TaskError::AddressesResting { network },
         }
     }
 

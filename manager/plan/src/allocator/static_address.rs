@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
-use skep_model::{NetworkId, Service, ServiceSpec, Task, TaskNetwork, TaskState};
+use skep_model::{NetworkId, Service, ServiceSpec, Task, TaskError, TaskNetwork, TaskState};
 use skep_store::View;
 
 use crate::obstacles::competes;
@@ -38,20 +38,19 @@ pub(crate) fn address_conflict(view: &View, spec: &ServiceSpec) -> Option<String
 }
 
 /// The static addresses of a task that is about to get a node, or why it has to wait.
-pub(crate) fn static_places(view: &View, task: &Task) -> Result<Vec<TaskNetwork>, String> {
+pub(crate) fn static_places(view: &View, task: &Task) -> Result<Vec<TaskNetwork>, TaskError> {
     let Some(spec) = view.task_spec(task) else { return Ok(Vec::new()) };
     let take = |address| {
         if let Some(holder) =
             view.service_tasks(task.service).find(|it| holds(it, address) && may_run(view, it))
         {
-            return Err(format!("waiting for task {} to give up the address {address}", holder.id));
+            return Err(TaskError::AddressHeldByTask { task: holder.id, address });
         }
         // Only one task of a slot is told to start. One that is merely prepared must not take the address from it.
         if task.desired == TaskState::Ready {
-            return Err("waiting for its turn to start".to_owned());
+            return Err(TaskError::WaitingForTurn);
         }
-        place(view, spec, address)
-            .map_err(|problem| format!("it cannot have the address {address}: {problem}"))
+        place(view, spec, address).map_err(|detail| TaskError::AddressUnusable { address, detail })
     };
     spec.static_addresses().map(take).collect()
 }

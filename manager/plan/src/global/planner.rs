@@ -80,7 +80,7 @@ fn plan_nodes(view: &View, now: Timestamp, service: &Service, nodes: &BTreeSet<N
             }
             Some(_) => {}
             None => tasks.filter(|task| !stays(task) && !has_run_once(view, task, id)).for_each(|task| {
-                let why = node.map_or_else(|| emptied_because(view, id), |node| fits.unmet_words(node));
+                let why = node.map_or_else(|| emptied_because(view, id), |node| fits.stop_reason(node));
                 plan.group(dismiss(task, TaskState::Shutdown, now, &why));
             }),
         }

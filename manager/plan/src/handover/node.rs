@@ -1,6 +1,8 @@
 //! Empties a node that is drained or shuts down: replicated tasks hand over, jobs finish, and global tasks stop last.
 
-use skep_model::{Change, Node, NodeState, NodeStatus, Task, TaskState, Timestamp, deadlines};
+use skep_model::{
+    Change, Node, NodeMessage, NodeState, NodeStatus, StopReason, Task, TaskState, Timestamp, deadlines,
+};
 use skep_store::View;
 
 use crate::new_task::dismiss;
@@ -27,7 +29,7 @@ pub(crate) fn stays_for_now(view: &View, task: &Task) -> bool {
 }
 
 /// Why a running task needs a successor on another node. One with data goes with that, and one that shares a network with the owner.
-pub(super) fn must_move(view: &View, task: &Task) -> Option<String> {
+pub(super) fn must_move(view: &View, task: &Task) -> Option<StopReason> {
     let node = draining_node(view, task).filter(|_| task.slot != 0 && task.network_of.is_none())?;
     (!has_data(view, task) && !has_begun(view, task)).then(|| emptied_because(view, node.id))
 }
@@ -49,7 +51,7 @@ pub(super) fn finish(view: &View, now: Timestamp, node: &Node, plan: &mut Plan) 
     match node.status.since.wait_end(deadlines::SHUTDOWN_HANDOVER, now).filter(|_| is_busy) {
         Some(end) => plan.wake(end),
         None => {
-            let message = NodeStatus::SHUTTING_DOWN.into();
+            let message = NodeMessage::ShuttingDown;
             let status = NodeStatus { state: NodeState::Down, message, since: now, ..node.status.clone() };
             plan.group([Change::Update(Node { status, ..node.clone() }.into())]);
         }

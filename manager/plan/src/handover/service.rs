@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    Availability, Change, NodeState, Service, ServiceRevision, Task, TaskState, Timestamp, UpdateOrder,
+    Availability, Change, NodeState, Service, ServiceRevision, StopReason, Task, TaskState, Timestamp,
+    UpdateOrder,
 };
 use skep_store::View;
 
@@ -29,7 +30,7 @@ const RETRY: Duration = Duration::from_secs(20);
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Cause {
     /// With the reason for users.
-    Drain(String),
+    Drain(StopReason),
     /// The proven release was restarted, or got another secret.
     Restart,
     Rebalance,
@@ -115,7 +116,7 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
             None => !is_held && self.is_prepared(next),
         };
         if may_stop {
-            self.dismiss(old, &format!("the service is updated to version {}", self.service.spec_version));
+            self.dismiss(old, &StopReason::Updated { version: self.service.spec_version });
         }
         may_stop
     }
@@ -139,7 +140,7 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
         let next =
             best.filter(|task| old.as_ref().is_none_or(|(_, cause)| cause.is_some() && is_right(task)));
         let surplus: Vec<_> = others().filter(|task| next.is_none_or(|next| next.id != task.id)).collect();
-        self.dismiss(&surplus, "its slot keeps another task");
+        self.dismiss(&surplus, &StopReason::Surplus);
         let (old, Some(cause)) = old? else { return None };
         let Some(next) = next else { return (cause != Cause::Rebalance).then_some(old) };
         self.moving += 1;
@@ -147,8 +148,8 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
             let host = next.node.and_then(|id| self.view.node(id)).map_or("", |it| &it.description.hostname);
             let why = match cause {
                 Cause::Drain(why) => why,
-                Cause::Restart => "the service was restarted with the release that has worked".into(),
-                Cause::Rebalance => format!("it was moved to node {host} to spread the service"),
+                Cause::Restart => StopReason::ServiceRestarted,
+                Cause::Rebalance => StopReason::Rebalanced { host: host.into() },
             };
             self.dismiss(&[old], &why);
         }
@@ -189,7 +190,7 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
         if gave_up(view, next) {
             match next.status.at.wait_end(RETRY, now) {
                 Some(end) => self.plan.wake(end),
-                None => self.dismiss(&[next], "it has ended before it could take over"),
+                None => self.dismiss(&[next], &StopReason::EndedBeforeHandover),
             }
             return false;
         }
@@ -276,7 +277,7 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
             || specs().is_some_and(|(own, other)| is_interchangeable(own, &other.spec))
     }
 
-    fn dismiss(&mut self, tasks: &[&Arc<Task>], why: &str) {
+    fn dismiss(&mut self, tasks: &[&Arc<Task>], why: &StopReason) {
         self.plan.group(tasks.iter().filter_map(|task| dismiss(task, TaskState::Shutdown, self.now, why)));
     }
 }

@@ -1,8 +1,8 @@
 //! Decides whether a revision of a stack has succeeded, from the services that it has changed.
 
 use skep_model::{
-    Change, RecordedService, RevisionCause, RevisionOutcome, RunResult, Service, StackRecord, Task,
-    TaskState, Timestamp, limits,
+    Change, RecordedService, Redactable, RevisionCause, RevisionOutcome, RunResult, Service, StackRecord,
+    Task, TaskState, Timestamp, limits,
 };
 use skep_store::View;
 
@@ -19,13 +19,13 @@ pub(super) enum Progress {
     Watched(Timestamp),
     /// With the name of a service that is not ready.
     Waiting(String),
-    Failed(String),
+    Failed(Redactable),
 }
 
 pub(super) fn progress(view: &View, record: &StackRecord, now: Timestamp) -> Progress {
     let watched = record.services.iter().filter(|it| it.watched).filter_map(|it| view.service(it.id));
     let each = watched.map(|service| match of_service(view, record, service, now) {
-        Progress::Failed(error) => Progress::Failed(format!("service {}: {error}", service.spec.name)),
+        Progress::Failed(error) => Progress::Failed(error.after(&format!("service {}: ", service.spec.name))),
         progress => progress,
     });
     each.max().unwrap_or(Progress::Done)
@@ -65,14 +65,19 @@ pub(super) fn has_unproven_release(view: &View, record: &StackRecord) -> bool {
 }
 
 /// The change that gives a record its outcome.
-pub(super) fn ended(record: &StackRecord, outcome: RevisionOutcome, error: String, now: Timestamp) -> Change {
+pub(super) fn ended(
+    record: &StackRecord,
+    outcome: RevisionOutcome,
+    error: Redactable,
+    now: Timestamp,
+) -> Change {
     Change::Update(StackRecord { outcome, error, ended_at: now, ..record.clone() }.into())
 }
 
 pub(super) fn of_service(view: &View, record: &StackRecord, service: &Service, now: Timestamp) -> Progress {
     let waiting = || Progress::Waiting(service.spec.name.clone());
     if let Some(steps) = service.pre_start.as_deref().filter(|steps| !steps.has_succeeded()) {
-        return if steps.is_running() { waiting() } else { Progress::Failed(steps.to_string()) };
+        return if steps.is_running() { waiting() } else { Progress::Failed(steps.summary()) };
     }
     let goes_forward = matches!(record.cause, RevisionCause::Deployment | RevisionCause::ServiceChange);
     match service.update.as_deref() {
@@ -82,7 +87,7 @@ pub(super) fn of_service(view: &View, record: &StackRecord, service: &Service, n
                 && update.state.is_rollback()
                 && let Some(failure) = &update.first_failure =>
         {
-            Progress::Failed(format!("its update was rolled back: {}", failure.error))
+            Progress::Failed(Redactable::of(&failure.error).after("its update was rolled back: "))
         }
         Some(update) if update.state.is_running() => waiting(),
         Some(_) => Progress::Done,
@@ -117,7 +122,7 @@ fn crashing(view: &View, record: &StackRecord, service: &Service) -> Option<Prog
     };
     let mut failed = view.failed_after(service.id, record.at).filter(|task| !task.was_killed_with_host());
     let task = failed.find(|task| task.spec_version == service.spec_version && is_hopeless(task))?;
-    Some(Progress::Failed(format!("task {} failed: {}", task.id, task.status.error)))
+    Some(Progress::Failed(task.status.error_text().after(&format!("task {} failed: ", task.id))))
 }
 
 /// None if tasks are missing.

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use skep_model::{Change, Kind, ObjectKey, RevisionCause, RevisionOutcome, StackRecord, Timestamp};
+use skep_model::{
+    Change, Kind, ObjectKey, Redactable, RevisionCause, RevisionOutcome, StackRecord, Timestamp,
+};
 use skep_store::{Scratch, View};
 
 use super::outcome::{Progress, ended, progress, success};
@@ -83,7 +85,7 @@ fn judge(view: &View, record: &StackRecord, now: Timestamp, plan: &mut Plan) -> 
         return Vec::new();
     }
     let error = match progress(view, record, now) {
-        Progress::Done => return vec![ended(record, success(view, record), String::new(), now)],
+        Progress::Done => return vec![ended(record, success(view, record), Redactable::default(), now)],
         Progress::Failed(error) => error,
         Progress::Watched(until) => {
             plan.wake(until);
@@ -91,7 +93,7 @@ fn judge(view: &View, record: &StackRecord, now: Timestamp, plan: &mut Plan) -> 
         }
         Progress::Waiting(service) => match record.policy.timeout.filter(|_| !is_held(view, record)) {
             Some(limit) if record.at.plus(limit) <= now => {
-                format!("service {service} was not ready after {limit:?}")
+                format!("service {service} was not ready after {limit:?}").into()
             }
             limit => {
                 limit.into_iter().for_each(|limit| plan.wake(record.at.plus(limit)));
@@ -106,7 +108,7 @@ fn judge(view: &View, record: &StackRecord, now: Timestamp, plan: &mut Plan) -> 
         vec![ended(
             record,
             RevisionOutcome::Failed,
-            format!("{error}; it cannot be rolled back: {obstacle}"),
+            error.before(&format!("; it cannot be rolled back: {obstacle}")),
             now,
         )]
     })
@@ -117,11 +119,16 @@ fn is_held(view: &View, record: &StackRecord) -> bool {
     updates.any(|update| update.held)
 }
 
-fn taken_back(view: &View, failed: &StackRecord, error: &str, now: Timestamp) -> Result<Vec<Change>, String> {
+fn taken_back(
+    view: &View,
+    failed: &StackRecord,
+    error: &Redactable,
+    now: Timestamp,
+) -> Result<Vec<Change>, String> {
     let target =
         last_good(view, &failed.name, failed.revision).ok_or("there is no earlier revision that worked")?;
     let mut scratch = Scratch::new(view.clone());
-    scratch.apply([ended(failed, RevisionOutcome::RolledBack, error.to_owned(), now)]);
+    scratch.apply([ended(failed, RevisionOutcome::RolledBack, error.clone(), now)]);
     let message = format!("revision {} failed", failed.revision);
     let new =
         NewRevision { cause: RevisionCause::AutomaticRollback, message, at: now, ..NewRevision::default() };

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use skep_model::{
-    AuditClass, Change, Cluster, Meta, ObjectKey, RecordedNetwork, RecordedService, ReleasePolicy,
-    RevisionCause, RevisionOutcome, Service, ServiceMode, ServiceSpec, StackRecord, Timestamp, limits,
+    AuditClass, Change, Cluster, Meta, ObjectKey, RecordedNetwork, RecordedService, Redactable,
+    ReleasePolicy, RevisionCause, RevisionOutcome, Service, ServiceMode, ServiceSpec, StackRecord, Timestamp,
+    limits,
 };
 use skep_store::{Scratch, View};
 
@@ -72,11 +73,11 @@ pub fn closed_history(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
     for open in view.stack_records(name).filter(|record| record.outcome == RevisionOutcome::InProgress) {
         let (outcome, error) = match progress(&view, open, now) {
             Progress::Watched(_) if prunes(&view, open) || has_unproven_release(&view, open) => {
-                (RevisionOutcome::Superseded, String::new())
+                (RevisionOutcome::Superseded, Redactable::default())
             }
-            Progress::Done | Progress::Watched(_) => (success(&view, open), String::new()),
+            Progress::Done | Progress::Watched(_) => (success(&view, open), Redactable::default()),
             Progress::Failed(error) => (RevisionOutcome::Failed, error),
-            Progress::Waiting(_) => (RevisionOutcome::Superseded, String::new()),
+            Progress::Waiting(_) => (RevisionOutcome::Superseded, Redactable::default()),
         };
         scratch.apply([ended(open, outcome, error, now)]);
     }
@@ -248,7 +249,7 @@ fn snapshot(view: &View, name: &str, revision: u64, new: NewRevision) -> StackRe
         services: services.iter().map(recorded).collect(),
         networks: networks.map(|it| RecordedNetwork { id: it.id, spec: it.spec.clone() }).collect(),
         outcome: RevisionOutcome::InProgress,
-        error: String::new(),
+        error: Redactable::default(),
         ended_at: Timestamp::NEVER,
     }
 }

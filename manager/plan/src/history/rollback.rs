@@ -292,7 +292,7 @@ impl Rollback<'_> {
         let only_scales = spec.is_same_release(&service.spec);
         let mut next = match only_scales || self.runs_steps(&spec) {
             true => Transition::to(self.view, service, spec, self.new.at),
-            false => Transition::back(self.view, service, spec, message, self.new.at),
+            false => Transition::back(self.view, service, spec, message.into(), self.new.at),
         };
         if self.new.cause == RevisionCause::AutomaticRollback && !only_scales {
             next.service.previous_spec = None;

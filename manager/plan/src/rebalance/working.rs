@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_model::{Change, Service, Task, TaskId, TaskState, Timestamp};
+use skep_model::{Change, Service, StopReason, Task, TaskId, TaskState, Timestamp};
 use skep_store::View;
 
 use super::moves::{may_move, moves};
@@ -20,7 +20,7 @@ pub(super) fn step(view: &View, now: Timestamp, service: &Arc<Service>) -> Vec<C
         _ if !may_move(service) => vec![listed(service, Vec::new())],
         (Some(old), None) if stands(view, old) => start(view, now, service, old),
         (Some(old), Some(next)) if stands(view, old) && failed(view, next) => {
-            let why = "it did not start to run, so the task that it should replace stays";
+            let why = &StopReason::RebalanceFailed;
             dismiss(next, TaskState::Remove, now, why).into_iter().chain([done(service)]).collect()
         }
         (Some(old), Some(next))
@@ -47,7 +47,7 @@ fn stands(view: &View, old: &Task) -> bool {
 /// Whether the successor will not get to run: it has ended, its node is down, drained or removed, or no node
 /// has room for it.
 fn failed(view: &View, next: &Task) -> bool {
-    let refused = next.status.state <= TaskState::Pending && !next.status.error.is_empty();
+    let refused = next.status.state <= TaskState::Pending && next.status.error.is_some();
     let keeps = |id| view.node(id).is_some_and(|node| node.keeps_tasks());
     next.status.state.is_ended() || next.node.is_some_and(|id| !keeps(id)) || refused
 }

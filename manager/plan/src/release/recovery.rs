@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_model::{Change, Kind, Service, Task, TaskState, Timestamp};
+use skep_model::{Change, Kind, Service, StopReason, Task, TaskState, Timestamp};
 use skep_store::View;
 
 use super::stage::{has_failed, stand_in};
@@ -54,7 +54,7 @@ fn recover(view: &View, now: Timestamp, service: &Service, proven: u64, plan: &m
         let is_filled = others.iter().any(|task| task.is_given() || task.spec_version == proven);
         let next =
             (!is_filled).then(|| Change::Create(replacement(view, now, service, last, proven, now).into()));
-        let why = "its slot returns to the release that has worked";
+        let why = &StopReason::BackToProvenRelease;
         plan.group(
             obsolete.iter().filter_map(|task| dismiss(task, TaskState::Shutdown, now, why)).chain(next),
         );

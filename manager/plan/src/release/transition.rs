@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use skep_model::{Change, Meta, Service, ServiceRevision, ServiceSpec, Timestamp, UpdateState, UpdateStatus};
+use skep_model::{
+    Change, Meta, Redactable, Service, ServiceRevision, ServiceSpec, Timestamp, UpdateState, UpdateStatus,
+};
 use skep_store::View;
 
 use super::proof::{proven, proven_now, records_proof};
@@ -29,7 +31,13 @@ impl Transition {
     }
 
     /// Returns to an earlier release. Its `pre_start` steps do not run again: they would not undo those of the newer one.
-    pub fn back(view: &View, service: &Service, spec: ServiceSpec, message: String, now: Timestamp) -> Self {
+    pub fn back(
+        view: &View,
+        service: &Service,
+        spec: ServiceSpec,
+        message: Redactable,
+        now: Timestamp,
+    ) -> Self {
         let mut next = Self::release(view, service, spec, now);
         let state = UpdateState::RollbackStarted;
         let rollback = UpdateStatus { state, started_at: now, message, ..UpdateStatus::default() };

@@ -85,7 +85,11 @@ fn advance(view: &View, now: Timestamp, service: &Service, plan: &mut Plan) {
             }
             (Some((result, message)), _) => runs.end_run(result, message, now),
             (None, Some((limit, end))) if end <= now => {
-                runs.end_run(RunResult::Failed, format!("it took longer than its timeout of {limit:?}"), now);
+                runs.end_run(
+                    RunResult::Failed,
+                    format!("it took longer than its timeout of {limit:?}").into(),
+                    now,
+                );
             }
             (None, deadline) => deadline.into_iter().for_each(|(_, end)| plan.wake(end)),
         }

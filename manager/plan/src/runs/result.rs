@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Change, DependencyCondition, RestartCondition, RunRecord, RunResult, Service, ServiceMode, ServiceSpec,
-    Task, TaskState, Timestamp,
+    Change, DependencyCondition, Redactable, RestartCondition, RunRecord, RunResult, Service, ServiceMode,
+    ServiceSpec, StopReason, Task, TaskState, Timestamp,
 };
 use skep_store::View;
 
@@ -35,7 +35,7 @@ pub fn current_run(view: &View, service: &Service) -> Option<RunRecord> {
 }
 
 /// The result of the current run and why it failed; none while it goes on.
-pub(crate) fn ending(view: &View, service: &Service) -> Option<(RunResult, String)> {
+pub(crate) fn ending(view: &View, service: &Service) -> Option<(RunResult, Redactable)> {
     let (id, since) = (service.id, service.job?.since_spec_version);
     if view.wanted_versions(id).any(|(version, _)| version < since) {
         return None;
@@ -43,7 +43,7 @@ pub(crate) fn ending(view: &View, service: &Service) -> Option<(RunResult, Strin
     let counts = view.task_counts(id);
     let wanted = service.spec.mode.replicas().unwrap_or(counts.slots.max(1).into());
     if u64::from(counts.complete) >= wanted {
-        return Some((RunResult::Succeeded, String::new()));
+        return Some((RunResult::Succeeded, Redactable::default()));
     }
     let is_lost =
         |task: &Task| runs_only_once(service, task) && !task.status.state.is_ended() && node_lost(view, task);
@@ -54,7 +54,7 @@ pub(crate) fn ending(view: &View, service: &Service) -> Option<(RunResult, Strin
     {
         return Some((
             RunResult::Failed,
-            format!("its result is unknown, because {}", emptied_because(view, node)),
+            format!("its result is unknown, because {}", emptied_because(view, node)).into(),
         ));
     }
     let failed = || {
@@ -62,7 +62,7 @@ pub(crate) fn ending(view: &View, service: &Service) -> Option<(RunResult, Strin
             .filter(|task| task.status.state != TaskState::Complete && gave_up(view, task))
     };
     let is_over = u64::from(counts.complete) + failed().count() as u64 >= wanted;
-    failed().next().filter(|_| is_over).map(|task| (RunResult::Failed, task.status.error.to_string()))
+    failed().next().filter(|_| is_over).map(|task| (RunResult::Failed, task.status.error_text()))
 }
 
 /// Whether the task may have begun, and must not be run again on another node.
@@ -103,5 +103,5 @@ pub fn unfinished_tasks<'v>(view: &'v View, service: &Service) -> Vec<&'v Arc<Ta
 /// The changes that stop these tasks.
 pub fn cancelled_tasks(view: &View, service: &Service, now: Timestamp) -> Vec<Change> {
     let tasks = unfinished_tasks(view, service).into_iter();
-    tasks.filter_map(|task| dismiss(task, TaskState::Shutdown, now, "it was stopped by hand")).collect()
+    tasks.filter_map(|task| dismiss(task, TaskState::Shutdown, now, &StopReason::ByHand)).collect()
 }

@@ -3,10 +3,10 @@
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
-use skep_model::{Change, Node, ServiceId, Task, Timestamp, Volume};
+use skep_model::{Change, Node, ServiceId, Task, TaskError, Timestamp, Volume};
 use skep_store::View;
 
-use super::group::{Group, Text};
+use super::group::Group;
 use super::node_set::NodeSet;
 use super::partners::Mounters;
 use super::volumes::{Home, from_history};
@@ -40,7 +40,7 @@ impl<'v> Bound<'v> {
     ///
     /// # Errors
     /// Why it has to wait.
-    pub(super) fn home(&self, view: &View, task: &Task, now: Timestamp) -> Result<Option<Home>, String> {
+    pub(super) fn home(&self, view: &View, task: &Task, now: Timestamp) -> Result<Option<Home>, TaskError> {
         if task.slot != 0 && !view.cluster().is_some_and(|cluster| cluster.records_volumes()) {
             return Ok(from_history(view, task, now));
         }
@@ -92,7 +92,7 @@ impl<'v> Binder<'v> {
     }
 
     /// Like [`Bound::home`], but also waits for operations.
-    pub(super) fn home(&self, task: &Task, bound: &Bound<'_>) -> Result<Option<Home>, String> {
+    pub(super) fn home(&self, task: &Task, bound: &Bound<'_>) -> Result<Option<Home>, TaskError> {
         match bound.data.iter().find_map(|record| self.holds().get(record.node, &record.name)) {
             Some(reason) => Err(reason.clone()),
             None => bound.home(self.view, task, self.now),
@@ -105,7 +105,7 @@ impl<'v> Binder<'v> {
         (group, nodes): (&mut Group, &mut NodeSet<'_>),
         task: &Task,
         slot: &Slot<'v>,
-    ) -> Result<Option<usize>, Text> {
+    ) -> Result<Option<usize>, TaskError> {
         let (view, partners) = (self.view, self.partners(slot));
         let home = group.next_copy(nodes, &slot.mounts).or_else(|| {
             let mut theirs =
@@ -130,7 +130,7 @@ impl<'v> Binder<'v> {
     }
 
     /// Why the task cannot have its volumes on this node.
-    pub(super) fn obstacle(&self, bound: &Bound<'_>, node: &Node) -> Option<String> {
+    pub(super) fn obstacle(&self, bound: &Bound<'_>, node: &Node) -> Option<TaskError> {
         let held = bound.slot.mounts.iter().find_map(|mount| self.holds().get(node.id, &mount.name)).cloned();
         held.or_else(|| bound.unbound().find_map(|name| bound.slot.obstacle(node, name)))
     }

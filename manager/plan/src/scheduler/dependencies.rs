@@ -4,11 +4,11 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Dependency, DependencyCondition, PreStart, Service, ServiceId, ServiceMode, ServiceSpec, Task, TaskState,
+    Dependency, DependencyCondition, PreStart, Service, ServiceId, ServiceMode, ServiceSpec, Task, TaskError,
+    TaskState,
 };
 use skep_store::View;
 
-use super::group::Text;
 use crate::release::{has_failed, is_same_release, is_unproven, records_proof};
 use crate::update::{Staleness, is_interchangeable, is_possible};
 
@@ -17,10 +17,10 @@ use crate::update::{Staleness, is_interchangeable, is_possible};
 /// Once a task like these has run, dependencies are no longer checked. Otherwise a restart could fail
 /// because of another service that has a problem at that moment, and one failure could spread to all
 /// dependent services.
-pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &ServiceSpec) -> Option<Text> {
+pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &ServiceSpec) -> Option<TaskError> {
     // Pruning removes a service in the middle of a round, and with it the record of its steps.
     if view.owner(service).is_none() {
-        return Some("its service was removed".to_owned().into());
+        return Some(TaskError::ServiceRemoved);
     }
     if let Some(own) = view.service(service).filter(|own| own.proven != version) {
         // A release that a newer one has replaced while it waited never gets its turn.
@@ -28,10 +28,10 @@ pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &Servic
             && !(spec.pre_start.is_empty() && spec.depends_on.is_empty())
             && !was_let_in(view, service, spec);
         if let Some(steps) = own.awaited_steps().filter(|steps| was_held || version >= steps.version) {
-            return Some(awaited(view, own, steps).into());
+            return awaited(view, own, steps);
         }
         if was_held && spec.task.container != own.spec.task.container {
-            return Some("waiting for a task of the newer release to take its place".to_owned().into());
+            return Some(TaskError::WaitingForNewerRelease);
         }
     }
     if spec.depends_on.is_empty() {
@@ -53,9 +53,7 @@ pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &Servic
         return None;
     }
     let updated_at = updated_at(view, service, spec);
-    let text =
-        spec.depends_on.iter().find_map(|dependency| missing(view, service, dependency, updated_at))?;
-    Some(text.into())
+    spec.depends_on.iter().find_map(|dependency| missing(view, service, dependency, updated_at))
 }
 
 /// Whether a task with this container has had a node.
@@ -82,28 +80,35 @@ pub(crate) fn written_at(view: &View, service: &Service) -> u64 {
     revision.map(|it| it.meta.version).filter(|version| *version != 0).unwrap_or(u64::MAX)
 }
 
-fn awaited(view: &View, service: &Service, steps: &PreStart) -> String {
+fn awaited(view: &View, service: &Service, steps: &PreStart) -> Option<TaskError> {
     let mut running = view.wanted_tasks(service.id.steps()).filter(|task| task.is_given());
     match running.find(|task| steps.is_running() && task.spec_version != steps.version_of(steps.done)) {
-        None => steps.to_string(),
-        Some(earlier) => format!(
-            "{steps}, which waits for task {}, a step of an earlier release: to end that, run \"skep job stop {}\"",
-            earlier.id, service.spec.name
-        ),
+        None => steps.obstacle(),
+        Some(earlier) => Some(TaskError::WaitingForEarlierStep {
+            step: steps.done + 1,
+            steps: steps.steps,
+            task: earlier.id,
+            service: service.spec.name.clone(),
+        }),
     }
 }
 
-/// The message for a dependency that is not ready; none if it is. An update waits for its current release.
-fn missing(view: &View, own: ServiceId, dependency: &Dependency, updated_at: Option<u64>) -> Option<String> {
+/// Why a dependency is not ready; none if it is. An update waits for its current release.
+fn missing(
+    view: &View,
+    own: ServiceId,
+    dependency: &Dependency,
+    updated_at: Option<u64>,
+) -> Option<TaskError> {
     let name = &dependency.service;
     let Some(service) = view.service_named(name) else {
-        return dependency.required.then(|| format!("waiting for service {name}, which does not exist"));
+        return dependency.required.then(|| TaskError::DependencyMissing { service: name.clone() });
     };
     let is_back = service.update.as_ref().is_some_and(|it| it.state.is_rollback());
     if updated_at
         .is_some_and(|at| (is_back && written_at(view, service) > at) || went_back_alone(view, own, service))
     {
-        return Some(format!("waiting for another deployment, because service {name} was rolled back"));
+        return Some(TaskError::DependencyRolledBack { service: name.clone() });
     }
     let (counts, staleness) = (view.task_counts(service.id), Staleness::new(view, service));
     let is_current = |task: &&Arc<Task>| !service.is_on_trial() && !staleness.is_stale(task);
@@ -141,8 +146,11 @@ fn missing(view: &View, own: ServiceId, dependency: &Dependency, updated_at: Opt
         }
     };
     let has_older = || view.wanted_tasks(service.id).any(|task| has_run(task) && staleness.is_stale(task));
-    let which = || if has_older() { "the new release of service" } else { "service" };
-    (!ready).then(|| format!("waiting for {} {name} to {what}", which()))
+    (!ready).then(|| TaskError::WaitingForDependency {
+        service: name.clone(),
+        new_release: has_older(),
+        goal: what.into(),
+    })
 }
 
 /// Whether the dependency has returned to a release from before the last deployment, and the service has not. The history still

@@ -122,7 +122,7 @@ impl Fixture {
     }
 
     pub(crate) fn error(&self, id: TaskId) -> String {
-        self.view().task(id).unwrap().status.error.to_string()
+        self.view().task(id).unwrap().status.error_text().to_string()
     }
 
     /// Number of active tasks of `web` on each node, sorted by node id.

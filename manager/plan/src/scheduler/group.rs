@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use skep_model::{GenericResource, NodeId, ServiceId, ServiceSpec, Task, Timestamp, limits};
-use skep_store::{View, waiting_mark};
+use skep_model::{GenericResource, NodeId, ServiceId, ServiceSpec, Task, TaskError, Timestamp, limits};
+use skep_store::View;
 
 use super::branch::{Branch, Leaf, Rank};
 use super::filter::Candidate;
@@ -24,9 +24,9 @@ pub(crate) struct Group {
     /// The tree of nodes; none until a task without a fixed node needs it.
     tree: Option<Branch>,
     /// Why no node is left for tasks that may run anywhere; none while there may be one.
-    refused: Option<Text>,
+    refused: Option<TaskError>,
     /// Why none of the tasks can start, regardless of the nodes.
-    blocked: Option<Text>,
+    blocked: Option<TaskError>,
 }
 
 /// The state of one node with regard to these tasks.
@@ -36,28 +36,6 @@ pub(crate) struct NodeLoad {
     pub(crate) active: u32,
     /// Number of recent failures of tasks with this spec on the node.
     pub(crate) failures: u32,
-}
-
-/// The reason why a task has no node.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Text {
-    /// The part that is compared with the stored text. The whole text is only written again if this part
-    /// changes, because the numbers change all the time.
-    pub(crate) headline: String,
-    pub(crate) whole: String,
-}
-
-impl Text {
-    /// The mark under which the store groups tasks that wait for this reason.
-    pub(super) fn mark(&self) -> u32 {
-        waiting_mark(&self.headline)
-    }
-}
-
-impl From<String> for Text {
-    fn from(whole: String) -> Self {
-        Self { headline: whole.clone(), whole }
-    }
 }
 
 /// The node chosen for a task, and the generic resources reserved there.
@@ -85,22 +63,22 @@ impl Group {
     }
 
     /// Why no further task without a fixed node can be placed; none while this is not known.
-    pub(crate) fn refused(&self) -> Option<&Text> {
+    pub(crate) fn refused(&self) -> Option<&TaskError> {
         self.refused.as_ref()
     }
 
     /// Why no further task can start, regardless of the nodes; none while some may.
-    pub(super) fn blocked(&self) -> Option<&Text> {
+    pub(super) fn blocked(&self) -> Option<&TaskError> {
         self.blocked.as_ref()
     }
 
     /// Records that no further task can start, for this reason.
-    pub(super) fn block(&mut self, text: Text) {
-        self.blocked = Some(text);
+    pub(super) fn block(&mut self, error: TaskError) {
+        self.blocked = Some(error);
     }
 
     /// Checks the only node on which a task may run, and returns its position.
-    pub(crate) fn check(&mut self, nodes: &mut NodeSet<'_>, node: NodeId) -> Result<usize, Text> {
+    pub(crate) fn check(&mut self, nodes: &mut NodeSet<'_>, node: NodeId) -> Result<usize, TaskError> {
         let Some(position) = nodes.position(node) else { return Err(Refusals::default().into()) };
         // The previous task may still be there while it shuts down, so do not count it.
         self.node_loads.get_mut(position).into_iter().for_each(|node_load| node_load.active = 0);
@@ -115,7 +93,7 @@ impl Group {
     }
 
     /// Returns the position of the best node for one more task.
-    pub(crate) fn choose(&mut self, nodes: &mut NodeSet<'_>) -> Result<usize, Text> {
+    pub(crate) fn choose(&mut self, nodes: &mut NodeSet<'_>) -> Result<usize, TaskError> {
         let mut tree = self.tree.take().unwrap_or_else(|| self.tree(nodes));
         let (view, requirements) = (nodes.view, &self.requirements);
         let mut has_room = |(_, active, _, position): Rank| {
@@ -125,9 +103,9 @@ impl Group {
         let found = tree.take(&mut has_room);
         self.tree = Some(tree);
         found.ok_or_else(|| {
-            let text = Text::from(self.refusals(nodes));
-            self.refused = Some(text.clone());
-            text
+            let error = TaskError::from(self.refusals(nodes));
+            self.refused = Some(error.clone());
+            error
         })
     }
 
@@ -190,12 +168,6 @@ impl NodeLoad {
         } else {
             0
         }
-    }
-}
-
-impl From<Refusals> for Text {
-    fn from(refusals: Refusals) -> Self {
-        Self { headline: refusals.headline(), whole: refusals.to_string() }
     }
 }
 

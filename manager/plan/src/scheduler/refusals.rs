@@ -1,7 +1,8 @@
 //! Collects the reasons why no node could get a task, and sums them up in a message.
 
 use std::collections::BTreeMap;
-use std::fmt;
+
+use skep_model::TaskError;
 
 use super::refusal::{Filter, Refusal};
 
@@ -30,16 +31,6 @@ impl Refusals {
         }
     }
 
-    /// Docker Swarm's message, with the most common reason first.
-    pub fn headline(&self) -> String {
-        let counted = self.by_count().into_iter().map(|(filter, refused)| filter.text(refused.nodes));
-        let texts: Vec<String> = counted.collect();
-        if texts.is_empty() {
-            return "no suitable node".to_owned();
-        }
-        format!("no suitable node ({})", texts.join("; "))
-    }
-
     fn by_count(&self) -> Vec<(Filter, &Refused)> {
         let mut all: Vec<(Filter, &Refused)> =
             self.filters.iter().map(|(filter, refused)| (*filter, refused)).collect();
@@ -48,12 +39,15 @@ impl Refusals {
     }
 }
 
-impl fmt::Display for Refusals {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str(&self.headline())?;
-        let examples: Vec<&str> =
-            self.by_count().into_iter().map(|(_, refused)| refused.example.as_str()).collect();
-        if examples.is_empty() { Ok(()) } else { write!(out, ": {}", examples.join("; ")) }
+/// Docker Swarm's message, with the most common reason first.
+impl From<Refusals> for TaskError {
+    fn from(refusals: Refusals) -> Self {
+        let (filters, examples): (Vec<String>, Vec<&str>) = refusals
+            .by_count()
+            .into_iter()
+            .map(|(filter, it)| (filter.text(it.nodes), it.example.as_str()))
+            .unzip();
+        Self::NoSuitableNode { filters: filters.join("; "), examples: examples.join("; ") }
     }
 }
 
@@ -67,7 +61,7 @@ mod tests {
     #[test]
     fn the_most_common_reason_comes_first_and_the_nearest_node_is_named() {
         let mut refusals = Refusals::default();
-        assert_eq!(refusals.to_string(), "no suitable node");
+        assert_eq!(TaskError::from(Refusals::default()).to_string(), "no suitable node");
         refusals.add("a", &Refusal::NotReady(NodeState::Down));
         let lack = |free| Refusal::Resources(MissingResource::Memory { asked: 512 << 20, free });
         for (host, free) in [("b", 100 << 20), ("c", 200 << 20), ("d", 0)] {
@@ -75,6 +69,6 @@ mod tests {
         }
         let text = "no suitable node (insufficient resources on 3 nodes; 1 node not available for new tasks): \
                     memory: 512 MiB asked, at most 200 MiB free, on c; a is down";
-        assert_eq!(refusals.to_string(), text);
+        assert_eq!(TaskError::from(refusals).to_string(), text);
     }
 }

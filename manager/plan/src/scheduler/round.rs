@@ -4,15 +4,16 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use skep_model::{
-    Change, GenericResource, NetworkId, NetworkMode, NodeId, Object, ServiceId, ServiceSpec, Task,
-    TaskNetwork, TaskState, TaskStatus, Timestamp,
+    Change, GenericResource, NetworkId, NetworkMode, NodeId, Object, ServiceId, ServiceSpec, Task, TaskError,
+    TaskMessage, TaskNetwork, TaskState, TaskStatus, Timestamp,
 };
-use skep_store::View;
+use skep_store::{View, waiting_mark};
 
 use super::binding::{Binder, Bound};
 use super::dependencies;
-use super::group::{Group, Text};
+use super::group::Group;
 use super::node_set::{Counted, NodeSet};
+use super::refusals::Refusals;
 use super::shared_network::{owner_of, with_sharers};
 use crate::allocator::{Addresses, static_places};
 use crate::reconciler::Plan;
@@ -61,8 +62,8 @@ impl<'v> Round<'v> {
         let together = with_sharers(view, waiting.spec);
         let shares_network = matches!(together, Cow::Owned(_)) || !waiting.spec.task.network_of.is_empty();
         let mut group = Group::new(&self.nodes, waiting.service, waiting.version, &together, self.now);
-        if let Some(text) = dependencies::unmet(view, waiting.service, waiting.version, waiting.spec) {
-            group.block(text);
+        if let Some(error) = dependencies::unmet(view, waiting.service, waiting.version, waiting.spec) {
+            group.block(error);
         }
         let networks = networks_of(view, waiting.spec);
         let marks = view.waiting_marks(waiting.service, waiting.version);
@@ -100,11 +101,11 @@ impl<'v> Round<'v> {
             }
             match self.place(group, networks, task, bound.as_ref()) {
                 Ok(placed) => self.placed.push(placed),
-                Err(text) if task.node.is_none() && mark == Some(text.mark()) => return,
+                Err(error) if task.node.is_none() && mark == Some(waiting_mark(&error)) => return,
                 Err(_) if self.refused.len() >= ROUND_OBJECTS_MAX => return,
-                Err(text) => {
+                Err(error) => {
                     let claims = bound.map(|bound| self.binder.claim(task, &bound)).unwrap_or_default();
-                    self.refused.extend(claims.into_iter().chain(refused(task, &text)));
+                    self.refused.extend(claims.into_iter().chain(refused(task, &error)));
                 }
             }
         }
@@ -116,27 +117,27 @@ impl<'v> Round<'v> {
         networks: &[NetworkId],
         task: &Task,
         bound: Option<&Bound<'v>>,
-    ) -> Result<Vec<Change>, Text> {
-        if let Some(text) = group.blocked() {
-            return Err(text.clone());
+    ) -> Result<Vec<Change>, TaskError> {
+        if let Some(error) = group.blocked() {
+            return Err(error.clone());
         }
         let view = self.nodes.view;
         let home = bound.map(|bound| self.binder.home(task, bound)).transpose()?.flatten();
         let owner = owner_of(view, task)?;
         let position = match (task.node, owner, home) {
             (Some(node), _, Some((home, name))) if home != node => {
-                return Err(format!("volume {name} is on another node").into());
+                return Err(TaskError::VolumeElsewhere { volume: name });
             }
             (Some(node), ..) => group.check(&mut self.nodes, node)?,
             (None, Some(owner), home) => group.follow(&mut self.nodes, owner, home)?,
             (None, None, Some(home)) => group.send_home(&mut self.nodes, home)?,
             (None, None, None) => self.position(group, task, bound)?,
         };
-        let chosen = self.nodes.all.get(position).ok_or_else(Text::default)?.node;
+        let chosen = self.nodes.all.get(position).ok_or_else(Refusals::default)?.node;
         // A task that is only to get ready is held back by the restart supervisor.
         let writer = || (task.desired > TaskState::Ready).then(|| stopping_writer(view, task, chosen.id))?;
         if let Some(reason) = bound.and_then(|bound| self.binder.obstacle(bound, chosen).or_else(writer)) {
-            return Err(reason.into());
+            return Err(reason);
         }
         // Older managers allocated addresses before there was a node. Such a task keeps its addresses.
         let places = match task.networks.is_empty() {
@@ -144,7 +145,7 @@ impl<'v> Round<'v> {
             true => self.places(group, networks, task)?,
             false => task.networks.clone(),
         };
-        let (node, generic) = group.take(&mut self.nodes, position).ok_or_else(Text::default)?;
+        let (node, generic) = group.take(&mut self.nodes, position).ok_or_else(Refusals::default)?;
         let network_of = owner.map(|owner| Box::new(owner.id));
         let placed = Task { network_of, ..assigned(task, node, generic, places, self.now) };
         let mut changes = vec![Change::Update(placed.into())];
@@ -162,7 +163,12 @@ impl<'v> Round<'v> {
     }
 
     /// For a task that is bound to no node.
-    fn position(&mut self, group: &mut Group, task: &Task, bound: Option<&Bound<'v>>) -> Result<usize, Text> {
+    fn position(
+        &mut self,
+        group: &mut Group,
+        task: &Task,
+        bound: Option<&Bound<'v>>,
+    ) -> Result<usize, TaskError> {
         let fixed = match (group.home_of_sharers(&mut self.nodes, task, self.now), bound) {
             (Some(home), _) => Some(group.send_home(&mut self.nodes, home)?),
             (None, Some(bound)) => self.binder.first_position((group, &mut self.nodes), task, &bound.slot)?,
@@ -174,7 +180,7 @@ impl<'v> Round<'v> {
         }
         // If one task without a fixed node could not be placed, the same is true for the others.
         match group.refused() {
-            Some(text) => Err(text.clone()),
+            Some(error) => Err(error.clone()),
             None => group.choose(&mut self.nodes),
         }
     }
@@ -186,7 +192,7 @@ impl<'v> Round<'v> {
         group: &mut Group,
         networks: &[NetworkId],
         task: &Task,
-    ) -> Result<Box<[TaskNetwork]>, Text> {
+    ) -> Result<Box<[TaskNetwork]>, TaskError> {
         let mut places = static_places(self.nodes.view, task)?;
         places.iter().try_for_each(|place| self.addresses.claim(task, *place))?;
         let dynamic =
@@ -201,9 +207,9 @@ impl<'v> Round<'v> {
             }
             Err((network, shortage)) => {
                 shortage.wake(&mut self.plan);
-                let text = Text::from(shortage.text(&self.addresses.name(network)));
-                group.block(text.clone());
-                Err(text)
+                let error = shortage.error(self.addresses.name(network));
+                group.block(error.clone());
+                Err(error)
             }
         }
     }
@@ -249,23 +255,22 @@ fn assigned(
     let status = TaskStatus {
         state: TaskState::Assigned,
         at: now,
-        message: "scheduler assigned task to node".into(),
+        message: TaskMessage::Assigned,
         ..TaskStatus::default()
     };
     Task { node: Some(node), status, generic, networks, ..task.clone() }
 }
 
 /// Updates the reason in the task's status, unless only the numbers in it have changed.
-fn refused(task: &Task, text: &Text) -> Option<Change> {
+fn refused(task: &Task, error: &TaskError) -> Option<Change> {
     let waiting = task.status.state == TaskState::Pending && task.networks.is_empty();
-    let rest = task.status.error.strip_prefix(text.headline.as_str()).filter(|_| waiting);
-    if rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(':')) {
+    if waiting && task.status.error.as_ref().is_some_and(|known| known.cause() == error.cause()) {
         return None;
     }
     let status = TaskStatus {
         state: TaskState::Pending,
-        message: "pending task scheduling".into(),
-        error: text.whole.as_str().into(),
+        message: TaskMessage::Pending,
+        error: Some(Box::new(error.clone())),
         ..task.status.clone()
     };
     Some(Change::Update(Object::Task(Arc::new(Task { status, networks: Box::default(), ..task.clone() }))))

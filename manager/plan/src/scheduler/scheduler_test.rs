@@ -213,7 +213,10 @@ fn unscheduleable_tasks_do_not_hold_up_others() {
     assert_eq!(world.schedule(), 1);
     assert!(world.node_of(other).is_some());
     let view = world.view();
-    assert!(view.service_tasks(WEB).all(|task| !task.status.error.is_empty()), "each of them says why");
+    assert!(
+        view.service_tasks(WEB).all(|task| !task.status.error_text().is_empty()),
+        "each of them says why"
+    );
 }
 
 #[test]

@@ -5,12 +5,13 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use skep_model::{ServiceSpec, Task, Timestamp};
+use skep_model::{ServiceSpec, Task, TaskError, Timestamp};
 use skep_store::View;
 
 use super::binding::Bound;
-use super::group::{Group, Text, hostname};
+use super::group::{Group, hostname};
 use super::node_set::NodeSet;
+use super::refusals::Refusals;
 use super::volumes::Home;
 use crate::shared_network::offers_network;
 
@@ -28,14 +29,13 @@ pub(super) fn with_sharers<'v>(view: &View, spec: &'v ServiceSpec) -> Cow<'v, Se
 ///
 /// # Errors
 /// Why it has to wait.
-pub(super) fn owner_of<'v>(view: &'v View, task: &Task) -> Result<Option<&'v Arc<Task>>, Text> {
+pub(super) fn owner_of<'v>(view: &'v View, task: &Task) -> Result<Option<&'v Arc<Task>>, TaskError> {
     let Some(name) = view.task_spec(task).map(|spec| &spec.task.network_of).filter(|name| !name.is_empty())
     else {
         return Ok(None);
     };
-    let service = view
-        .service_named(name)
-        .ok_or_else(|| format!("waiting for service {name}, which does not exist"))?;
+    let service =
+        view.service_named(name).ok_or_else(|| TaskError::DependencyMissing { service: name.clone() })?;
     let offered = |owner: &&Arc<Task>| owner.service == service.id && offers_network(owner);
     let newest = |owner: &&Arc<Task>| (owner.meta.created_at, owner.id);
     let index = task.slot.saturating_sub(1) as usize;
@@ -48,10 +48,10 @@ pub(super) fn owner_of<'v>(view: &'v View, task: &Task) -> Result<Option<&'v Arc
         }
         None => view.slot_tasks(service.id, task.slot).filter(offered).max_by_key(newest),
     };
-    let place = if task.node.is_some() { " on this node" } else { "" };
-    found
-        .map(Some)
-        .ok_or_else(|| format!("waiting for service {name} to start{place}, to share its network").into())
+    found.map(Some).ok_or_else(|| TaskError::WaitingForSharedNetwork {
+        service: name.clone(),
+        on_node: task.node.is_some(),
+    })
 }
 
 impl Group {
@@ -61,19 +61,21 @@ impl Group {
         nodes: &mut NodeSet<'_>,
         owner: &Task,
         home: Option<Home>,
-    ) -> Result<usize, Text> {
+    ) -> Result<usize, TaskError> {
         let view = nodes.view;
         let name = view.task_spec(owner).map_or("", |spec| &spec.name);
-        let position = owner.node.and_then(|node| nodes.position(node)).ok_or_else(Text::default)?;
-        let place = format!("it shares the network of {name} on {}", hostname(nodes, position));
-        let cure = format!("'skep service update --force {name}' places both again");
-        if let Some((home, _)) = home.filter(|home| Some(home.0) != owner.node) {
-            let host = view.node(home).map_or("", |node| &node.description.hostname);
-            return Err(format!("no suitable node ({place}, but its volume is on {host}; {cure})").into());
+        let position = owner.node.and_then(|node| nodes.position(node)).ok_or_else(Refusals::default)?;
+        let (owner_node, owner, host) = (owner.node, name.to_owned(), hostname(nodes, position).to_owned());
+        if let Some((home, _)) = home.filter(|home| Some(home.0) != owner_node) {
+            let volume_host =
+                view.node(home).map(|node| node.description.hostname.clone()).unwrap_or_default();
+            return Err(TaskError::SharedNetworkElsewhere { owner, host, volume_host });
         }
         match self.refusal(nodes, position) {
             None => Ok(position),
-            Some(refusal) => Err(format!("no suitable node ({place}, which {refusal}; {cure})").into()),
+            Some(refusal) => {
+                Err(TaskError::SharedNetworkUnsuitable { owner, host, refusal: refusal.to_string() })
+            }
         }
     }
 

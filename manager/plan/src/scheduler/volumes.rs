@@ -6,10 +6,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use skep_model::{DataMount, NodeId, PROJECT_PATHS_LABEL, Task, TaskState, Timestamp, limits};
+use skep_model::{DataMount, NodeId, PROJECT_PATHS_LABEL, Task, TaskError, TaskState, Timestamp, limits};
 use skep_store::View;
 
-use super::group::{Group, Text, hostname};
+use super::group::{Group, hostname};
 use super::node_set::{Counted, NodeSet};
 use super::refusal::Refusal;
 use super::refusals::Refusals;
@@ -40,19 +40,19 @@ pub(super) fn from_history(view: &View, task: &Task, now: Timestamp) -> Option<H
 
 impl Group {
     /// Checks the node that has the task's volumes, and returns its position.
-    pub(super) fn send_home(&mut self, nodes: &mut NodeSet<'_>, (home, volume): Home) -> Result<usize, Text> {
+    pub(super) fn send_home(
+        &mut self,
+        nodes: &mut NodeSet<'_>,
+        (home, volume): Home,
+    ) -> Result<usize, TaskError> {
         let Some(position) = nodes.position(home) else { return Err(Refusals::default().into()) };
         self.with_copy.claimed.insert(position);
         let Some(refusal) = self.refusal(nodes, position) else { return Ok(position) };
         let is_movable =
             nodes.view.node(home).and_then(|it| it.volume(&volume)).is_some_and(|it| it.directory.is_empty());
-        let (host, is_excluded) = (hostname(nodes, position), matches!(refusal, Refusal::Constraint(_)));
-        let cure = if is_movable && is_excluded {
-            format!("; run \"skep volume move {volume}\"")
-        } else {
-            String::new()
-        };
-        Err(format!("no suitable node (volume {volume} is on {host}, which {refusal}{cure})").into())
+        let movable = is_movable && matches!(refusal, Refusal::Constraint(_));
+        let (host, refusal) = (hostname(nodes, position).into(), refusal.to_string());
+        Err(TaskError::VolumeNodeUnsuitable { volume, host, refusal, movable })
     }
 
     /// The node that should get a task of a new slot because it has some of these volumes, if any.
@@ -101,7 +101,7 @@ impl Group {
         nodes: &mut NodeSet<'_>,
         task: &Task,
         slot: &Slot<'_>,
-    ) -> Result<Option<usize>, Text> {
+    ) -> Result<Option<usize>, TaskError> {
         let (view, spec) = (nodes.view, slot.current);
         let mut earlier: Vec<_> =
             view.slot_tasks(task.service, task.slot).filter(|it| it.is_given()).collect();
@@ -126,9 +126,10 @@ impl Group {
                 return Ok(Some(position));
             }
             if let Some(last) = last.filter(|last| !last.is_wanted() && !last.status.state.is_ended()) {
-                return Err(
-                    format!("waiting for task {} to stop on {}", last.id, hostname(nodes, position)).into()
-                );
+                return Err(TaskError::WaitingForRoom {
+                    task: last.id,
+                    host: hostname(nodes, position).into(),
+                });
             }
         }
         Ok(None)

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use skep_model::{Availability, Change, NodeState, Service, Task, TaskState, Timestamp, UpdateOrder};
+use skep_model::{
+    Availability, Change, NodeState, Service, StopReason, Task, TaskState, Timestamp, UpdateOrder,
+};
 use skep_store::View;
 
 use super::overlap::Overlap;
@@ -146,15 +148,15 @@ impl<'a> Slot<'a> {
         let gone =
             self.stale.iter().filter(|task| served || (task.status.state.is_ended() && !overlap.heals));
         let why = || match self.newest() {
-            Some(next) => format!("a task of version {} of the service took its place", next.spec_version),
-            None => "it had ended when the service was updated".to_owned(),
+            Some(next) => StopReason::Replaced { version: next.spec_version },
+            None => StopReason::EndedBeforeUpdate,
         };
         gone.for_each(|task| plan.group(dismiss(task, TaskState::Shutdown, now, &why())));
     }
 
     /// Leaves the slot with one task when its update is called off: the new task if it serves, otherwise the
     /// old one. The old one is also kept if it is not running at the moment because its node was lost.
-    pub(super) fn call_off(&self, now: Timestamp, overlap: Overlap, why: &str, plan: &mut Plan) {
+    pub(super) fn call_off(&self, now: Timestamp, overlap: Overlap, why: &StopReason, plan: &mut Plan) {
         self.retire(now, overlap, plan);
         let begun = !self.is_served(now, overlap, plan);
         if begun && self.stale.iter().any(|task| !task.status.state.is_ended()) {
@@ -173,7 +175,7 @@ impl<'a> Slot<'a> {
         let next = successor(by.view, by.now, by.service, old, by.service.spec_version, order);
         let stays = (running.is_some() || by.overlap.heals).then_some(old.id);
         let others = self.stale.iter().chain(&self.fresh).filter(|task| Some(task.id) != stays);
-        let why = format!("the service is updated to version {}", by.service.spec_version);
+        let why = StopReason::Updated { version: by.service.spec_version };
         let retired = others.filter_map(|task| dismiss(task, TaskState::Shutdown, by.now, &why));
         plan.group(retired.chain([Change::Create(next.into())]));
     }

@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    CanaryState, Change, Service, ServiceMode, Task, Timestamp, UpdateConfig, UpdateState, UpdateStatus,
+    CanaryState, Change, Service, ServiceMode, StopReason, Task, Timestamp, UpdateConfig, UpdateState,
+    UpdateStatus,
 };
 use skep_store::View;
 
@@ -57,7 +58,7 @@ pub(super) fn plan_service(
     let overlap = Overlap::of(view, service, &config, leading_since);
     if let Some(failed) = verdict::tally(service, &mut status, &config, &results) {
         plan.group(verdict::act(view, service, status, &config, failed, now));
-        let why = "the update stopped before this task took over, so the previous task stays";
+        let why = &StopReason::UpdateStopped;
         slots.iter().for_each(|slot| slot.call_off(now, overlap, why, plan));
         return;
     }
@@ -156,7 +157,7 @@ fn go_on(view: &View, now: Timestamp, service: &Service, rollout: &Rollout<'_, '
     for slot in slots.iter().filter(|slot| !slot.stale.is_empty() && !slot.fresh.is_empty()) {
         let waits = slot.waits();
         if waits && (may_wait == 0 || slot.readiness == Readiness::Paused) {
-            slot.call_off(now, overlap, "its slot is updated later, so the previous task stays", plan);
+            slot.call_off(now, overlap, &StopReason::UpdatePostponed, plan);
             continue;
         }
         may_wait -= usize::from(waits);
@@ -230,7 +231,7 @@ fn conclude(
     };
     (status.state, status.held) = (state, false);
     status.message = match status.canary {
-        CanaryState::Promoted => format!("{message}; {}", status.message),
+        CanaryState::Promoted => status.message.after(&format!("{message}; ")),
         _ => message.into(),
     };
     status.completed_at = Some(now);

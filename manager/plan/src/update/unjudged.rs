@@ -1,6 +1,8 @@
 //! Judges a release that no update has proven, such as one that was deployed while its service was stopped.
 
-use skep_model::{Change, FailureAction, Service, Task, TaskState, Timestamp, UpdateStatus, limits};
+use skep_model::{
+    Change, FailureAction, Redactable, Service, Task, TaskState, Timestamp, UpdateStatus, limits,
+};
 use skep_store::View;
 
 use super::step::watch_time;
@@ -23,7 +25,8 @@ pub(super) fn judge(view: &View, now: Timestamp, service: &Service, plan: &mut P
     let may_fail = service.update.is_none() && config.failure_action != FailureAction::Continue;
     if let Some(task) = view.service_unsettled(service.id).find(|task| may_fail && is_last_attempt(task)) {
         let failure = Box::new(verdict::failure(task));
-        let because = format!("because task {} keeps failing: {}", task.id, failure.error);
+        let because =
+            Redactable::of(&failure.error).after(&format!("because task {} keeps failing: ", task.id));
         let status =
             UpdateStatus { started_at: now, first_failure: Some(failure), ..UpdateStatus::default() };
         return plan.group(verdict::act(view, service, status, &config, because, now));

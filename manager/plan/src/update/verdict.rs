@@ -1,8 +1,8 @@
 //! Decides what to do when tasks fail during an update.
 
 use skep_model::{
-    CanaryState, Change, FailureAction, Service, Task, Timestamp, UpdateConfig, UpdateFailure, UpdateState,
-    UpdateStatus,
+    CanaryState, Change, FailureAction, Redactable, Service, Task, TaskError, Timestamp, UpdateConfig,
+    UpdateFailure, UpdateState, UpdateStatus,
 };
 
 use skep_store::View;
@@ -17,15 +17,15 @@ pub(super) fn tally(
     status: &mut UpdateStatus,
     config: &UpdateConfig,
     results: &[SlotResult<'_>],
-) -> Option<String> {
+) -> Option<Redactable> {
     if let Some(steps) = service.failed_steps().filter(|steps| steps.holds_tasks) {
         status.first_failure.clone_from(&steps.failure);
-        return Some(format!("because {steps}"));
+        return Some(steps.summary().after("because "));
     }
     if status.canary == CanaryState::Failed {
         status.first_failure =
-            Some(Box::new(UpdateFailure { error: status.message.clone(), ..UpdateFailure::default() }));
-        return Some(format!("because {}", status.message));
+            Some(Box::new(TaskError::CanaryFailed { verdict: status.message.to_string() }.into()));
+        return Some(status.message.after("because "));
     }
     let failed = results.iter().filter_map(|result| result.failure);
     let first = failed.clone().min_by_key(|task| (task.status.at, task.id))?;
@@ -37,8 +37,10 @@ pub(super) fn tally(
     status.failures = status.failures.max(count);
     let share = u64::from(status.failures) * 1_000_000;
     let too_many = share > u64::from(config.max_failure_ppm) * u64::from(status.slots);
-    (too_many && config.failure_action != FailureAction::Continue)
-        .then(|| format!("due to failure or early termination of task {}: {}", first.id, reason(first)))
+    (too_many && config.failure_action != FailureAction::Continue).then(|| {
+        Redactable::of(reason(first))
+            .after(&format!("due to failure or early termination of task {}: ", first.id))
+    })
 }
 
 /// Returns the changes that pause the update or start a rollback to the previous spec.
@@ -47,7 +49,7 @@ pub(super) fn act(
     service: &Service,
     mut status: UpdateStatus,
     config: &UpdateConfig,
-    mut because: String,
+    mut because: Redactable,
     now: Timestamp,
 ) -> Vec<Change> {
     // A rollback is never rolled back.
@@ -57,11 +59,11 @@ pub(super) fn act(
         .as_ref()
         .and_then(|spec| missing(view, spec).or_else(|| taken_port(view, Some(service.id), spec)));
     if let Some(obstacle) = obstacle {
-        because += &format!("; it cannot be rolled back, because {obstacle}");
+        because = because.before(&format!("; it cannot be rolled back, because {obstacle}"));
     } else if let Some(spec) = previous {
         let paused = Some(Box::new(UpdateStatus { state: UpdateState::Paused, ..status.clone() }));
         let failed = Service { update: paused, ..service.clone() };
-        let mut next = Transition::back(view, &failed, spec, format!("update rolled back {because}"), now);
+        let mut next = Transition::back(view, &failed, spec, because.after("update rolled back "), now);
         // This is the reason for the rollback. A failure during the rollback replaces it.
         next.service
             .update
@@ -75,20 +77,15 @@ pub(super) fn act(
     };
     (status.state, status.held) = (state, false);
     status.completed_at = Some(now);
-    status.message = format!("{what} paused {because}");
+    status.message = because.after(&format!("{what} paused "));
     vec![Change::Update(Service { update: Some(Box::new(status)), ..service.clone() }.into())]
 }
 
 pub(super) fn failure(task: &Task) -> UpdateFailure {
     let log_tail = task.status.container.as_deref().map(|container| container.log_tail.clone());
-    UpdateFailure {
-        task: Some(task.id),
-        error: reason(task).to_owned(),
-        log_tail: log_tail.unwrap_or_default(),
-    }
+    UpdateFailure { task: Some(task.id), error: reason(task).clone(), log_tail: log_tail.unwrap_or_default() }
 }
 
-/// The task's error message.
-fn reason(task: &Task) -> &str {
-    if task.status.error.is_empty() { "it ended by itself" } else { &task.status.error }
+fn reason(task: &Task) -> &TaskError {
+    task.status.error.as_deref().unwrap_or(&TaskError::EndedEarly)
 }

@@ -1,6 +1,6 @@
 //! Finds the node that has the data of a slot.
 
-use skep_model::{Availability, Node, NodeId, NodeState, Volume};
+use skep_model::{Availability, Node, NodeId, NodeState, TaskError, Volume};
 use skep_store::View;
 
 use super::groups::is_recoverable;
@@ -9,25 +9,21 @@ use super::groups::is_recoverable;
 ///
 /// # Errors
 /// Why no node has it, and what the operator can do.
-pub(crate) fn home_of(view: &View, bindings: &[Volume]) -> Result<Option<NodeId>, String> {
+pub(crate) fn home_of(view: &View, bindings: &[Volume]) -> Result<Option<NodeId>, TaskError> {
     for record in bindings {
         let (Volume { name, hostname: host, .. }, mounted) = (record, record.mounted_name());
         if mounted != name {
-            return Err(format!(
-                "its volume {mounted} was set aside on {host}: move {name} to another node and rename it, or start empty \
-                 with \"skep volume rm --force --node {host} {name}\""
-            ));
+            return Err(TaskError::VolumeSetAside {
+                volume: mounted.into(),
+                host: host.clone(),
+                name: name.clone(),
+            });
         }
         let Some(node) = view.node(record.node).filter(|node| binds(view, node)) else {
-            return Err(format!(
-                "waiting for volume {name} to be recovered from a copy or a backup: see \"skep doctor\""
-            ));
+            return Err(TaskError::VolumeBeingRecovered { volume: name.clone() });
         };
         if is_missing(node, record) {
-            return Err(format!(
-                "the data of volume {name} is missing on {host}: is its disk mounted? Use \"skep volume failover --force\" or \
-                 \"skep volume restore\", or give it up with \"skep volume rm --force --node {host} {name}\""
-            ));
+            return Err(TaskError::VolumeMissing { volume: name.clone(), host: host.clone() });
         }
     }
     let is_there = |record: &Volume| view.node(record.node).is_some_and(|node| node.may_be_there());
@@ -37,14 +33,13 @@ pub(crate) fn home_of(view: &View, bindings: &[Volume]) -> Result<Option<NodeId>
     let Some(other) = bindings.iter().find(|other| other.node != first.node) else {
         return Ok(Some(first.node));
     };
-    let (name, from, to) = (&other.name, &other.hostname, &first.hostname);
-    let cure = match is_there(other) && other.directory.is_empty() {
-        true => format!("run \"skep volume move --from {from} {name} {to}\""),
-        false => format!(
-            "to go on without the data of the second, run \"skep volume rm --force --node {from} {name}\""
-        ),
-    };
-    Err(format!("volume {} is on {to}, but {name} is on {from}: {cure}", first.name))
+    Err(TaskError::VolumesApart {
+        first: first.name.clone(),
+        to: first.hostname.clone(),
+        volume: other.name.clone(),
+        from: other.hostname.clone(),
+        movable: is_there(other) && other.directory.is_empty(),
+    })
 }
 
 /// Whether the node reports other data under the record's name, or none.
@@ -55,14 +50,14 @@ pub(super) fn is_missing(node: &Node, record: &Volume) -> bool {
 }
 
 /// Why no slot may take the node's volume of this name: its data has gone on elsewhere.
-pub(super) fn outdated(view: &View, node: &Node, name: &str) -> Option<String> {
+pub(super) fn outdated(view: &View, node: &Node, name: &str) -> Option<TaskError> {
     let (id, host) = (node.volume(name)?.id, &node.description.hostname);
     let newer = view.volumes_named(name, None).find(|it| it.data.supersedes(id) && is_kept(view, it))?;
-    Some(format!(
-        "{host} has an outdated copy of volume {name}, which is now on {}: rename it, or run \"skep volume rm --node {host} \
-         {name}\"",
-        newer.hostname
-    ))
+    Some(TaskError::VolumeOutdated {
+        volume: name.into(),
+        host: host.clone(),
+        current_host: newer.hostname.clone(),
+    })
 }
 
 /// Whether the record's data is on a node that counts, or can be recovered.

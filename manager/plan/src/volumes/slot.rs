@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use skep_model::{
     BindingRule, BoundVolume, Change, DataId, DataMount, LeftCopy, Meta, Mount, MountKind, Node, ObjectKey,
-    STOPPED_LABEL, Service, ServiceId, ServiceSpec, Task, TaskData, TaskId, Timestamp, Volume, clean_path,
+    STOPPED_LABEL, Service, ServiceId, ServiceSpec, Task, TaskData, TaskError, TaskId, Timestamp, Volume,
+    clean_path,
 };
 use skep_store::View;
 
@@ -129,16 +130,15 @@ impl<'v> Slot<'v> {
     }
 
     /// Why the slot must not begin to use the node's volume of this name.
-    pub(crate) fn obstacle(&self, node: &Node, name: &str) -> Option<String> {
+    pub(crate) fn obstacle(&self, node: &Node, name: &str) -> Option<TaskError> {
         let (host, mut there) = (&node.description.hostname, claims(self.view, node, name));
         let other = there.find(|it| it.slot == self.number && self.is_apart_from(it));
-        let said = other.map(|it| {
-            format!(
-                "volume {name} on {host} is that of {}: run \"skep volume move --from {host} {name}\"",
-                it.service
-            )
+        let error = other.map(|it| TaskError::VolumeOfOtherService {
+            volume: name.into(),
+            host: host.clone(),
+            service: it.service.clone(),
         });
-        said.or_else(|| outdated(self.view, node, name))
+        error.or_else(|| outdated(self.view, node, name))
     }
 
     /// Services whose constraints exclude each other have a volume each, as in Docker Swarm.

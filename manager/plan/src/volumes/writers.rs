@@ -1,6 +1,6 @@
 //! Finds tasks that still write to a volume while they stop.
 
-use skep_model::{BindingRule, NodeId, SlotVolume, Task};
+use skep_model::{BindingRule, NodeId, SlotVolume, Task, TaskError};
 use skep_store::View;
 
 use super::Slot;
@@ -11,7 +11,7 @@ use crate::slots::node_lost;
 /// It waits for every stopping task that writes one of its volumes there, however long that takes. Other nodes can reach
 /// a volume with driver options, so it waits for the earlier tasks of its slot there too, unless their node is lost
 /// and they have no lease there any more.
-pub(crate) fn stopping_writer(view: &View, task: &Task, node: NodeId) -> Option<String> {
+pub(crate) fn stopping_writer(view: &View, task: &Task, node: NodeId) -> Option<TaskError> {
     let own = Some(written(view, task)).filter(|own| !own.is_empty())?;
     let in_slot = (task.slot != 0).then(|| view.slot_tasks(task.service, task.slot)).into_iter().flatten();
     let others = view
@@ -28,10 +28,11 @@ pub(crate) fn stopping_writer(view: &View, task: &Task, node: NodeId) -> Option<
         let mut shared =
             own.iter().filter(|volume| !volume.binds || other.node == Some(node) || is_leased(view, other));
         let volume = &shared.find(|volume| written.iter().any(|it| it.name == volume.name))?.name;
-        Some(format!(
-            "waiting for task {} of {} to stop, which writes to volume {volume}",
-            other.id, theirs.name
-        ))
+        Some(TaskError::WaitingForWriter {
+            task: other.id,
+            service: theirs.name.clone(),
+            volume: volume.clone(),
+        })
     })
 }
 

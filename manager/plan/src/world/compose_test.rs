@@ -107,7 +107,7 @@ fn an_address_that_is_not_free_is_refused_or_waited_for() {
         );
     }
     world.deploy_as(79, on_lan("new", Some("172.20.0.6")));
-    assert_eq!(world.count(|task| task.status.error.contains("172.20.0.6: it is in use")), 1);
+    assert_eq!(world.count(|task| task.status.error_text().contains("172.20.0.6: it is in use")), 1);
 }
 
 #[test]

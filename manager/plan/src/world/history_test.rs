@@ -244,7 +244,9 @@ fn failed_releases_change_neither_the_way_back_nor_the_releases_that_are_kept() 
 
 fn roll_back_first_service(world: &mut World) {
     let back = rollback_target(&world.view(), &world.service()).unwrap();
-    world.write(Transition::back(&world.view(), &world.service(), back, String::new(), world.now).changes());
+    world.write(
+        Transition::back(&world.view(), &world.service(), back, Default::default(), world.now).changes(),
+    );
     world.finish();
 }
 

@@ -79,7 +79,7 @@ fn after_a_failed_release_all_commands_act_on_the_proven_one() {
         );
         assert_eq!(world.count(|task| task.service == service.id.steps()), steps);
         let back = rollback_target(&world.view(), &service).unwrap();
-        world.write(Transition::back(&world.view(), &service, back, String::new(), world.now).changes());
+        world.write(Transition::back(&world.view(), &service, back, Default::default(), world.now).changes());
         world.settle();
         assert_eq!((world.count(is_to_run), running(&world, 77)), (0, vec!["web:1/1".into(); 3]));
         assert_eq!(

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use skep_model::{
-    Availability, Mount, MountKind, NetworkMode, NodeId, ServiceId, ServiceSpec, TaskState, UpdateState,
-    VolumeMount,
+    Availability, Mount, MountKind, NetworkMode, NodeId, ServiceId, ServiceSpec, TaskError, TaskState,
+    UpdateState, VolumeMount,
 };
 
 use super::fixture::{World, is_to_run, spec};
@@ -45,9 +45,13 @@ impl World {
 fn each_slot_follows_its_owner_through_failures_and_drains() {
     let mut world = World::new(3);
     world.deploy_as(APP, app(3));
-    assert_eq!(world.count(|task| &*task.status.error == "waiting for service vpn, which does not exist"), 3);
+    let missing = TaskError::DependencyMissing { service: "vpn".into() };
+    assert_eq!(world.count(|task| task.status.error.as_deref() == Some(&missing)), 3);
     world.deploy_as(VPN, vpn(2));
-    assert_eq!(world.count(|task| task.status.error.starts_with("waiting for service vpn to start")), 3);
+    assert_eq!(
+        world.count(|task| task.status.error_text().starts_with("waiting for service vpn to start")),
+        3
+    );
     world.finish();
     assert_eq!(world.owner_slots(), [1, 2, 1]);
     world.report(TaskState::Failed, |task| task.service == ServiceId::new(VPN) && task.slot == 2);

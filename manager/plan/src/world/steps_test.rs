@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use skep_model::{
     Change, Dependency, DependencyCondition, FailureAction, Mount, MountKind, NodeState, ObjectKey,
-    PreStartStep, ServiceId, ServiceSpec, Task, TaskState, UpdateConfig, UpdateState, VolumeMount,
+    PreStartStep, ServiceId, ServiceSpec, Task, TaskError, TaskErrorKind, TaskState, UpdateConfig,
+    UpdateState, VolumeMount,
 };
 
 use super::fixture::{World, spec};
@@ -64,7 +65,7 @@ fn steps_run_once_for_each_version_and_not_for_restarts_or_rollbacks() {
     world.finish();
     assert_eq!((serving(&world, 3), world.count(|task| task.service == WEB.steps())), (2, 4));
     assert!(
-        Transition::back(&world.view(), &world.service(), version(1), String::new(), world.now)
+        Transition::back(&world.view(), &world.service(), version(1), Default::default(), world.now)
             .service
             .pre_start
             .is_none()
@@ -102,7 +103,10 @@ fn a_step_is_neither_stopped_for_a_newer_version_nor_repeated_after_its_node_is_
     world.work();
     let node = world.view().tasks().find(|task| is_step(task)).unwrap().node.unwrap();
     world.change_node(node.value(), |node| node.status.state = NodeState::Down);
-    assert!(world.service().failed_steps().unwrap().to_string().contains("its result is unknown"));
+    assert_eq!(
+        world.service().failed_steps().unwrap().failure.as_ref().unwrap().error.kind(),
+        TaskErrorKind::StepLost
+    );
     assert_eq!(world.view().wanted_tasks(WEB.steps()).count(), 0);
 }
 
@@ -162,7 +166,7 @@ fn no_rollback_leads_to_a_release_whose_steps_have_not_succeeded() {
     }
     let good = rollback_target(&world.view(), &world.service()).unwrap();
     assert_eq!(good.task.container.image, "web:1");
-    let back = Transition::back(&world.view(), &world.service(), good, String::new(), world.now).service;
+    let back = Transition::back(&world.view(), &world.service(), good, Default::default(), world.now).service;
     assert_eq!((back.previous_spec, back.pre_start), (None, None));
 }
 
@@ -184,7 +188,10 @@ fn a_hung_step_of_an_earlier_release_is_named_and_can_be_stopped() {
     world.work();
     world.write(cancelled_step(&world.view(), &world.service(), world.now).unwrap());
     world.finish();
-    assert!(world.service().failed_steps().unwrap().to_string().ends_with("it was stopped by hand"));
+    assert_eq!(
+        world.service().failed_steps().unwrap().failure.as_ref().unwrap().error,
+        TaskError::StepStopped
+    );
     assert_eq!((world.running(), cancelled_step(&world.view(), &world.service(), world.now)), (2, None));
 }
 

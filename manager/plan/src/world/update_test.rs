@@ -2,7 +2,7 @@
 
 use skep_model::{
     Change, Cluster, ContainerStatus, FailureAction, NetworkId, NodeId, NodeState, Placement, Service,
-    ServiceSpec, Task, TaskState, TaskStatus, Timestamp, UpdateConfig, UpdateOrder, UpdateState,
+    ServiceSpec, Task, TaskError, TaskState, TaskStatus, Timestamp, UpdateConfig, UpdateOrder, UpdateState,
 };
 
 use std::sync::Arc;
@@ -93,7 +93,7 @@ fn updater_waits_for_the_delay_after_each_slot_and_watches_the_last() {
     assert_eq!(world.update().completed_at, None);
     world.wait(SECOND);
     let done = world.update();
-    assert_eq!((done.state, done.message.as_str()), (UpdateState::Completed, "update completed"));
+    assert_eq!((done.state, &*done.message), (UpdateState::Completed, "update completed"));
     assert_eq!(done.completed_at, Some(world.now));
 }
 
@@ -120,7 +120,7 @@ fn updater_failure_action_pause() {
     task.status = TaskStatus {
         state: TaskState::Failed,
         at: world.now,
-        error: "task: non-zero exit (1)".into(),
+        error: Some(TaskError::NonZeroExit { code: 1 }.into()),
         container: Some(Box::new(container)),
         ..TaskStatus::default()
     };
@@ -129,7 +129,7 @@ fn updater_failure_action_pause() {
     let paused = world.update();
     assert_eq!((paused.state, paused.failures, paused.slots), (UpdateState::Paused, 1, 3));
     let because = "update paused due to failure or early termination of task";
-    assert_eq!(paused.message, format!("{because} {failed}: task: non-zero exit (1)"));
+    assert_eq!(*paused.message, format!("{because} {failed}: task: non-zero exit (1)"));
     let first = *paused.first_failure.unwrap();
     assert_eq!((first.task, first.log_tail), (Some(failed), log_tail));
     world.finish();
@@ -235,7 +235,7 @@ fn updater_rollback() {
     world.finish();
     assert_eq!((world.runs(1), world.runs(2)), (3, 0));
     let done = world.update();
-    assert_eq!((done.state, done.message.as_str()), (UpdateState::RollbackCompleted, "rollback completed"));
+    assert_eq!((done.state, &*done.message), (UpdateState::RollbackCompleted, "rollback completed"));
     assert_eq!(done.slots, 1, "a slot that was not reached keeps its task, and the failed one has healed");
 }
 

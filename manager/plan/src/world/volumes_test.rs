@@ -45,7 +45,7 @@ impl World {
     }
 
     pub(super) fn waits_for(&self, text: &str) -> bool {
-        self.count(|task| task.is_wanted() && task.status.error.contains(text)) == 1
+        self.count(|task| task.is_wanted() && task.status.error_text().contains(text)) == 1
     }
 
     pub(super) fn remove_service(&mut self) {

@@ -6,12 +6,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use skep_model::{Node, NodeId, NodeState, Timestamp, deadlines};
+use skep_model::{Node, NodeId, NodeMessage, NodeState, Timestamp, deadlines};
 use skep_store::View;
 
 use super::judge::Evidence;
 use super::restart::is_restarting;
-use super::watch::SILENT;
 
 /// Since when each node that matters has been silent.
 #[derive(Debug, Default)]
@@ -29,7 +28,7 @@ struct Silence {
 impl Silence {
     /// A node that came and went between two looks has a new status. But one that is down for its silence has not been back.
     fn continues(&self, node: &Node) -> bool {
-        self.status_at == node.status.since || (self.restarting && node.status.message == SILENT)
+        self.status_at == node.status.since || (self.restarting && node.status.message == NodeMessage::Silent)
     }
 }
 

@@ -14,4 +14,4 @@ mod watch;
 
 pub(super) use judge::{Heard, heartbeat_period};
 pub(crate) use restart::is_restarting;
-pub(super) use watch::{SILENT, watch};
+pub(super) use watch::watch;

@@ -6,14 +6,12 @@
 use std::time::Duration;
 
 use skep_model::{
-    Availability, Change, Node, NodeId, NodeState, NodeStatus, OperationKind, Transaction, deadlines,
+    Availability, Change, Node, NodeId, NodeMessage, NodeState, NodeStatus, OperationKind, Transaction,
+    deadlines,
 };
 use skep_store::View;
 
 use crate::dispatcher::{DispatchError, Dispatcher};
-
-/// The status message of such a node. Leaders of other versions recognize it by this text, so it must not change.
-const RESTARTING: &str = "the node's daemon is restarting";
 
 impl Dispatcher {
     /// Notes that a node's daemon stops while its containers keep running. A node that is down stays down.
@@ -32,7 +30,7 @@ impl Dispatcher {
                 // Before the write, because a node with a session is marked as ready again.
                 self.sessions.close(node);
                 if !is_restarting(known) {
-                    let message = RESTARTING.into();
+                    let message = NodeMessage::Restarting;
                     let status =
                         NodeStatus { state: NodeState::Unknown, message, since, ..known.status.clone() };
                     changes.push(Change::Update(Node { status, ..Node::clone(known) }.into()));
@@ -45,7 +43,7 @@ impl Dispatcher {
 }
 
 pub(crate) fn is_restarting(node: &Node) -> bool {
-    node.status.state == NodeState::Unknown && node.status.message == RESTARTING
+    node.status.state == NodeState::Unknown && node.status.message == NodeMessage::Restarting
 }
 
 /// How long the node may be away for its restart; zero if it has announced none.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_model::{Change, Node, NodeId, NodeState, NodeStatus, Transaction};
+use skep_model::{Change, Node, NodeId, NodeMessage, NodeState, NodeStatus, Transaction};
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View, WriteError};
 
@@ -13,8 +13,6 @@ use crate::dispatcher::Dispatcher;
 use crate::dispatcher::admission::Admission;
 use crate::dispatcher::session::Sessions;
 
-/// The status message of a node that is down because it stopped answering.
-pub(in crate::dispatcher) const SILENT: &str = "heartbeat failure: the node's agent does not answer";
 /// A leader whose process is younger than this has just started.
 const JUST_STARTED: Duration = Duration::from_secs(60);
 /// Maximum number of nodes that are marked in one write.
@@ -132,14 +130,12 @@ async fn carry_out(
         let has_session = sessions.last_seen(node).is_some();
         let message = match (known.status.state, state, has_session) {
             _ if memory.has_new_notice(known) => return None,
-            (NodeState::Ready | NodeState::Unknown, NodeState::Down, false) => SILENT,
-            (NodeState::Ready, NodeState::Unknown, false) => {
-                "the node has not connected to the current leader yet"
-            }
-            (NodeState::Unknown, NodeState::Ready, true) => "",
+            (NodeState::Ready | NodeState::Unknown, NodeState::Down, false) => NodeMessage::Silent,
+            (NodeState::Ready, NodeState::Unknown, false) => NodeMessage::NotConnected,
+            (NodeState::Unknown, NodeState::Ready, true) => NodeMessage::None,
             _ => return None,
         };
-        let status = NodeStatus { state, message: message.into(), since, ..known.status.clone() };
+        let status = NodeStatus { state, message, since, ..known.status.clone() };
         Some(Change::Update(Node { status, ..Node::clone(known) }.into()))
     };
     let changes = |view: &View| verdicts.iter().filter_map(|verdict| marked(view, verdict)).collect();

@@ -9,7 +9,7 @@ use axum::http::{Request, StatusCode};
 use futures::StreamExt;
 use serde_json::{Value, json};
 use skep_manager::{Binding, Throttle};
-use skep_model::{AuditClass, Change, Cluster, Role, STACK_LABEL, TaskId};
+use skep_model::{AuditClass, Change, Cluster, Redactable, Role, STACK_LABEL, TaskError, TaskId};
 
 use super::bench::{Bench, update};
 use crate::access::{Audit, Peer, Scope, Session};
@@ -274,7 +274,8 @@ async fn the_history_names_changed_values_that_a_role_may_not_read() {
         assert!(status.is_success(), "{text}");
     }
     let mut failed = skep_model::StackRecord::clone(bench.control.view().stack_record("wiki", 2).unwrap());
-    failed.error = "service wiki_web: unhealthy container: hunter2".into();
+    let unhealthy = TaskError::Unhealthy { code: 1, output: Redactable::output("hunter2") };
+    failed.error = Redactable::of(&unhealthy).after("service wiki_web: ");
     bench.write(vec![update(failed)]).await;
     let viewer = token(&bench, Role::View, &["wiki"]).await;
     for path in ["/stacks/wiki/history?changes=1", "/stacks/wiki/diff?from=1&to=2"] {

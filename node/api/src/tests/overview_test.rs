@@ -7,8 +7,8 @@ use axum::http::Request;
 use futures::StreamExt;
 use serde_json::{Value, json};
 use skep_model::{
-    CallPiece, Change, Meta, Node, NodeId, NodeState, RestartHistory, Service, Task, TaskId, TaskState,
-    TaskStatus, UpdateStatus, Volume,
+    CallPiece, Change, Meta, Node, NodeId, NodeState, RestartHistory, Service, Task, TaskError, TaskId,
+    TaskState, TaskStatus, UpdateStatus, Volume,
 };
 use skep_rest::{EventBatch, Overview, ServiceOverview};
 
@@ -104,8 +104,12 @@ async fn a_service_that_crashes_again_and_again_is_failing_even_while_it_runs() 
         [(3, Default::default(), "ok"), (4, bench.env.now(), "ok"), (5, bench.env.now(), "failing")]
     {
         let id = bench.task("web", id).await;
-        let status =
-            TaskStatus { state: TaskState::Failed, at, error: "exit 3".into(), ..TaskStatus::default() };
+        let status = TaskStatus {
+            state: TaskState::Failed,
+            at,
+            error: Some(TaskError::Node { detail: "exit 3".into() }.into()),
+            ..TaskStatus::default()
+        };
         let task = Task::clone(bench.control.view().task(id).unwrap());
         bench.write(vec![update(Task { status, desired: TaskState::Shutdown, ..task })]).await;
         let changes = next(&mut open(&bench, "/overview").await).await;
@@ -262,7 +266,8 @@ async fn events_come_once_from_the_store_and_from_other_nodes() {
     bench.write(vec![Change::Create(node.into())]).await;
     let mut lines = open(&bench, "/overview/events").await;
     change_task(&bench, id, |task| {
-        (task.status.state, task.status.error) = (TaskState::Failed, "exit 3".into())
+        (task.status.state, task.status.error) =
+            (TaskState::Failed, Some(TaskError::Node { detail: "exit 3".into() }.into()))
     })
     .await;
 
@@ -299,6 +304,6 @@ async fn the_end_of_a_task_is_newer_than_its_start_at_the_same_time() {
         let mut lines = open(&bench, "/overview/events").await;
         let batch: EventBatch = serde_json::from_slice(&lines.next().await.unwrap().unwrap()).unwrap();
         let [newer, older] = &batch.events[..] else { panic!("{:?}", batch.events) };
-        assert_eq!((newer.at, older.message.as_str()), (older.at, "started"));
+        assert_eq!((newer.at, &*older.message), (older.at, "started"));
     }
 }

@@ -1,6 +1,6 @@
 //! Tests updates, rollbacks and jobs as clients see them.
 
-use skep_model::{Service, UpdateFailure, UpdateState, UpdateStatus};
+use skep_model::{Service, TaskError, UpdateFailure, UpdateState, UpdateStatus};
 
 use super::bench::{Bench, spec, update};
 
@@ -43,7 +43,7 @@ async fn an_updates_failure_is_shown_and_the_same_spec_lets_a_paused_one_go_on()
     let (same, spec_version) = (spec("web", 0), service.spec_version);
     let failure = UpdateFailure {
         task: Some(task),
-        error: "task: non-zero exit (1)".into(),
+        error: TaskError::NonZeroExit { code: 1 },
         log_tail: vec!["boom".into()],
     };
     let paused = UpdateStatus {
@@ -62,6 +62,7 @@ async fn an_updates_failure_is_shown_and_the_same_spec_lets_a_paused_one_go_on()
     );
     assert_eq!(shown["FirstFailure"]["TaskID"], task.to_string());
     assert_eq!(shown["FirstFailure"]["LogTail"], serde_json::json!(["boom"]));
+    assert_eq!(shown["FirstFailure"]["ErrorCode"], "non-zero-exit");
     assert!(shown.get("CompletedAt").is_none());
     bench.post(&path(&bench, ""), &same).await.json();
     let view = bench.control.view();

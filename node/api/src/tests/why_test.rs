@@ -1,8 +1,8 @@
 //! Tests the explanations of tasks.
 
 use skep_model::{
-    Change, ContainerStatus, Dismissal, NodeId, RestartHistory, Task, TaskId, TaskRecord, TaskState,
-    TaskStatus, Timestamp,
+    Change, ContainerStatus, Dismissal, NodeId, RestartHistory, StopReason, Task, TaskError, TaskId,
+    TaskMessage, TaskRecord, TaskState, TaskStatus, Timestamp,
 };
 
 use super::bench::{Bench, update};
@@ -19,8 +19,8 @@ async fn failed(bench: &Bench, id: u128) -> TaskId {
     let status = TaskStatus {
         state: TaskState::Failed,
         at: seconds(20),
-        message: "started".into(),
-        error: "task: non-zero exit (3)".into(),
+        message: TaskMessage::Started,
+        error: Some(TaskError::NonZeroExit { code: 3 }.into()),
         container: Some(Box::new(container)),
     };
     bench.write(vec![update(Task { status, ..Task::clone(&task) })]).await;
@@ -68,7 +68,7 @@ async fn a_task_that_is_gone_is_explained_by_its_record() {
         desired: TaskState::Shutdown,
         status: TaskStatus {
             state: TaskState::Rejected,
-            error: "No such image: web:1".into(),
+            error: Some(TaskError::Image { detail: "No such image: web:1".into() }.into()),
             ..TaskStatus::default()
         },
         timeline: [(TaskState::Assigned, seconds(11)), (TaskState::Rejected, seconds(12))].into(),
@@ -90,7 +90,8 @@ async fn a_task_that_was_stopped_says_what_ended_it() {
     bench.service("web").await;
     let id = bench.task("web", 1).await;
     let task = Task::clone(bench.control.view().task(id).unwrap());
-    let dismissed = Some(Dismissal { at: seconds(30), why: "its node one is drained".into() }.into());
+    let dismissed =
+        Some(Dismissal { at: seconds(30), why: StopReason::NodeDrained { host: "one".into() } }.into());
     let task = Task { desired: TaskState::Shutdown, dismissed, ..task };
     bench.write(vec![update(task)]).await;
     let reason = bench.get(&format!("/why/{id}")).await.json()["Reason"].as_str().unwrap().to_owned();

@@ -1,8 +1,7 @@
-//! Finds tasks by what users call them, and the nodes that tasks are lost on.
+//! Finds tasks by what users call them.
 
 use std::sync::Arc;
 
-use skep_model::{NodeState, TaskState};
 use skep_store::{FindError, View};
 
 /// Finds a task by id, unique prefix of an id, or `service.slot`.
@@ -20,11 +19,4 @@ pub(crate) fn task_in_slot<'a>(view: &'a View, reference: &str) -> Option<&'a Ar
     let tasks =
         view.slot_tasks(service, slot).filter(|task| slot != 0 || (node.is_some() && task.node == node));
     tasks.max_by_key(|task| (task.is_wanted(), task.meta.created_at))
-}
-
-/// If the task was alive when contact to its node was lost: that node. The task's real state is unknown then.
-pub(crate) fn lost_node<'a>(view: &'a View, task: &skep_model::Task) -> Option<&'a Arc<skep_model::Node>> {
-    let alive = (TaskState::Assigned..=TaskState::Running).contains(&task.status.state);
-    let node = view.node(task.node.filter(|_| alive)?)?;
-    (node.status.state != NodeState::Ready).then_some(node)
 }

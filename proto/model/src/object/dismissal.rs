@@ -1,13 +1,12 @@
 //! Why and when managers decided to stop a task.
 
-use crate::Timestamp;
+use crate::{StopReason, Timestamp};
 
 /// The decision of managers to stop a task. `skep why` shows it.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct Dismissal {
     /// When they decided.
     pub at: Timestamp,
-    /// The reason, for users: `node host2 was drained`.
-    pub why: Box<str>,
+    pub why: StopReason,
 }

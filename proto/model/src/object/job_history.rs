@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::{Timestamp, limits};
+use crate::{Redactable, Timestamp, limits};
 
 /// What a job has done. Only jobs with a schedule, and those that were run by hand, have one.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -48,7 +48,7 @@ pub struct RunRecord {
     pub ended_at: Timestamp,
     pub result: RunResult,
     /// Why it did not succeed.
-    pub message: String,
+    pub message: Redactable,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -86,7 +86,7 @@ impl JobHistory {
     }
 
     /// Ends the run that has not ended, if there is one.
-    pub fn end_run(&mut self, result: RunResult, message: String, at: Timestamp) {
+    pub fn end_run(&mut self, result: RunResult, message: Redactable, at: Timestamp) {
         let Some(record) = self.records.iter_mut().rfind(|record| record.result == RunResult::Running) else {
             return;
         };

@@ -5,8 +5,8 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
 use crate::{
-    GenericResource, HostRanges, Labels, Meta, NodeCertificate, NodeData, NodeId, NodeSpec, Subnet,
-    Timestamp, TunnelKey,
+    GenericResource, HostRanges, Labels, Meta, NodeCertificate, NodeData, NodeId, NodeMessage, NodeSpec,
+    Subnet, Timestamp, TunnelKey,
 };
 
 /// One host of the swarm.
@@ -195,7 +195,7 @@ impl NodeDescription {
 pub struct NodeStatus {
     pub state: NodeState,
     /// The reason for the state, for users.
-    pub message: String,
+    pub message: NodeMessage,
     /// The address from which it last connected.
     pub address: String,
     /// When it entered this state.
@@ -229,9 +229,6 @@ pub struct ClonedHost {
 }
 
 impl NodeStatus {
-    /// The message of a node that is about to stop.
-    pub const SHUTTING_DOWN: &str = "the node is shutting down gracefully";
-
     /// Converts a time that the node has just reported to the leader's clock, which shows `now`.
     ///
     /// The node's clock may have been set since it connected. So nothing is subtracted if it was ahead: the

@@ -1,6 +1,6 @@
 //! How far the `pre_start` steps of a service's version have come.
 
-use crate::{UpdateFailure, limits};
+use crate::{Redactable, TaskError, UpdateFailure, limits};
 
 /// The progress of the steps of one version.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -32,15 +32,20 @@ impl PreStart {
     pub fn version_of(&self, step: u32) -> u64 {
         self.version.saturating_mul(limits::STEPS_MAX as u64).saturating_add(step.into())
     }
-}
 
-impl std::fmt::Display for PreStart {
-    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+    /// Why tasks cannot start; none if all steps have succeeded.
+    pub fn obstacle(&self) -> Option<TaskError> {
         let (step, steps) = (self.done.saturating_add(1), self.steps);
         match &self.failure {
-            Some(failure) => write!(out, "pre_start step {step} of {steps} failed: {}", failure.error),
-            None if self.has_succeeded() => write!(out, "the pre_start steps have succeeded"),
-            None => write!(out, "waiting for pre_start step {step} of {steps}"),
+            Some(failure) => {
+                Some(TaskError::StepFailed { step, steps, error: Redactable::of(&failure.error) })
+            }
+            None => self.is_running().then_some(TaskError::WaitingForStep { step, steps }),
         }
+    }
+
+    /// How far the steps have come, for users.
+    pub fn summary(&self) -> Redactable {
+        self.obstacle().map_or_else(|| "the pre_start steps have succeeded".into(), |it| Redactable::of(&it))
     }
 }

@@ -2,7 +2,9 @@
 
 use std::fmt;
 
-use crate::{Content, Meta, NetworkId, NetworkSpec, ReleasePolicy, ServiceId, StackId, Timestamp};
+use crate::{
+    Content, Meta, NetworkId, NetworkSpec, Redactable, ReleasePolicy, ServiceId, StackId, Timestamp,
+};
 
 /// What a stack ran after one change, and how that change ended. It keeps the specs that it names in the store, and with
 /// them their images, secrets and configs.
@@ -31,7 +33,7 @@ pub struct StackRecord {
     pub networks: Vec<RecordedNetwork>,
     pub outcome: RevisionOutcome,
     /// Why it failed.
-    pub error: String,
+    pub error: Redactable,
     /// When the outcome was known.
     pub ended_at: Timestamp,
 }

@@ -3,7 +3,10 @@
 use std::net::Ipv4Addr;
 
 use super::Dismissal;
-use crate::{GenericResource, Meta, NetworkId, NodeId, PortConfig, ServiceId, TaskId, TaskState, Timestamp};
+use crate::{
+    GenericResource, Meta, NetworkId, NodeId, PortConfig, Redactable, ServiceId, TaskError, TaskId,
+    TaskMessage, TaskState, Timestamp,
+};
 
 /// One run of a service's container. Kept small: a pending task must take well under a kilobyte.
 #[derive(Clone, Debug, PartialEq)]
@@ -54,10 +57,9 @@ pub struct TaskStatus {
     pub state: TaskState,
     /// When it entered this state.
     pub at: Timestamp,
-    /// What it is doing, for users.
-    pub message: Box<str>,
-    /// What went wrong; empty when nothing did.
-    pub error: Box<str>,
+    pub message: TaskMessage,
+    /// Why it waits or has failed.
+    pub error: Option<Box<TaskError>>,
     /// Its container, once created.
     pub container: Option<Box<ContainerStatus>>,
 }
@@ -99,6 +101,13 @@ pub struct RestartHistory {
     pub replaces: Option<TaskId>,
     /// The task must not start before this time.
     pub not_before: Timestamp,
+}
+
+impl TaskStatus {
+    /// The error for users; empty if there is none.
+    pub fn error_text(&self) -> Redactable {
+        self.error.as_deref().map(Redactable::of).unwrap_or_default()
+    }
 }
 
 impl Task {

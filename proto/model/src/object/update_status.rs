@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::{TaskId, Timestamp};
+use crate::{Redactable, TaskError, TaskId, Timestamp};
 
 /// The state of the latest update of a service.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -14,7 +14,7 @@ pub struct UpdateStatus {
     /// When it ended, successfully or not.
     pub completed_at: Option<Timestamp>,
     /// What it is doing, for users.
-    pub message: String,
+    pub message: Redactable,
     /// Number of slots to change when it began. The allowed failures are a share of this number.
     pub slots: u32,
     /// Number of tasks with the new spec that failed during the update.
@@ -53,7 +53,7 @@ impl UpdateStatus {
         let waits = [self.canary, canary].map(|state| state == CanaryState::TooFewRequests);
         Self {
             canary,
-            message,
+            message: message.into(),
             held: if waits[0] == waits[1] { self.held } else { waits[1] },
             ..self.clone()
         }
@@ -70,14 +70,20 @@ impl UpdateStatus {
 }
 
 /// A task that failed during an update.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
 pub struct UpdateFailure {
     /// The task; none if a canary has failed by its requests.
     pub task: Option<TaskId>,
-    pub error: String,
+    pub error: TaskError,
     /// The last lines of its output, oldest first.
     pub log_tail: Vec<String>,
+}
+
+impl From<TaskError> for UpdateFailure {
+    fn from(error: TaskError) -> Self {
+        Self { task: None, error, log_tail: Vec::new() }
+    }
 }
 
 /// The states of an update, named as in Docker.

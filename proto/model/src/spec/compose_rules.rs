@@ -9,8 +9,6 @@ use crate::{Invalid, NetworkMode, RestartCondition, ServiceMode, ServiceSpec, Up
 pub const COMPOSE_LABEL: &str = "skep.compose";
 /// The static addresses of a service's only task, separated by commas. Each is on the network whose subnet contains it.
 pub const ADDRESSES_LABEL: &str = "skep.ipv4-addresses";
-/// How the status message of a task begins that is left running although it has never been healthy.
-pub const NEVER_HEALTHY: &str = "waiting for its health check, which fails";
 /// Leaves room for a slot number within the 63 bytes of a DNS label.
 const HOSTNAME_PREFIX_MAX: usize = 55;
 

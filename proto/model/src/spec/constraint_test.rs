@@ -1,7 +1,9 @@
 //! Tests of placement constraints: parsing, and matching against a node.
 
 use super::*;
-use crate::{Meta, NodeDescription, NodeId, NodeRole, NodeSpec, NodeState, NodeStatus, Timestamp};
+use crate::{
+    Meta, NodeDescription, NodeId, NodeMessage, NodeRole, NodeSpec, NodeState, NodeStatus, Timestamp,
+};
 
 fn node() -> Node {
     Node {
@@ -22,7 +24,7 @@ fn node() -> Node {
             shutting_down: false,
             clones: Vec::new(),
             state: NodeState::Ready,
-            message: String::new(),
+            message: NodeMessage::None,
             address: "10.1.2.3".into(),
             since: Timestamp::NEVER,
             clock_ahead_ms: 0,

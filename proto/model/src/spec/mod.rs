@@ -42,7 +42,7 @@ mod volume_policy;
 
 pub use balance::{BALANCE_LABEL, Balance, PREFER_LOCAL_LABEL};
 pub use cluster::ClusterSpec;
-pub use compose_rules::{ADDRESSES_LABEL, COMPOSE_LABEL, NEVER_HEALTHY};
+pub use compose_rules::{ADDRESSES_LABEL, COMPOSE_LABEL};
 pub use constraint::{Constraint, NodeProperty};
 pub use container::ContainerSpec;
 pub use content::ContentSpec;

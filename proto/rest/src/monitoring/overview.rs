@@ -65,6 +65,8 @@ pub struct ServiceOverview {
     pub state: String,
     /// The reason, in one sentence.
     pub reason: String,
+    /// The same without the number of tasks that run.
+    pub cause: String,
     /// Published ports, like `8080:80/tcp`.
     pub ports: Vec<String>,
     /// Running tasks that need no update.

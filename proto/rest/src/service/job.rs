@@ -55,7 +55,7 @@ impl From<&RunRecord> for Run {
         Self {
             run: record.run,
             result: record.result.to_string(),
-            message: record.message.clone(),
+            message: record.message.to_string(),
             due_at: known_time(record.due_at),
             count: record.ticks,
             started_at: known_time(record.started_at),

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use skep_model::{FromLegacyText, Reason, TaskError, TaskErrorKind, TaskMessage, TaskMessageKind};
 
 use crate::spec::{PortConfig, TaskSpec};
 use crate::{Version, rfc3339};
@@ -76,8 +77,14 @@ pub struct TaskStatus {
     /// What it is doing.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub message: String,
+    /// The stable code of the message. Docker does not have this field.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub message_code: String,
     #[serde(skip_serializing_if = "String::is_empty")]
     pub err: String,
+    /// The same for the error.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub err_code: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub container_status: Option<ContainerStatus>,
     /// Host-mode ports published for this task alone: `{"Ports": [...]}`, or empty.
@@ -130,11 +137,25 @@ impl TaskStatus {
         if self.contact_lost_at.is_empty() { &self.state } else { "unknown" }
     }
 
+    pub fn message_kind(&self) -> TaskMessageKind {
+        let known = TaskMessageKind::from_code(&self.message_code).filter(|_| !self.message_code.is_empty());
+        known.unwrap_or_else(|| TaskMessage::from_legacy_text(self.message.clone()).kind())
+    }
+
+    pub fn error_kind(&self) -> Option<TaskErrorKind> {
+        (!self.err.is_empty()).then(|| error_kind(&self.err_code, &self.err))
+    }
+
     /// The host-mode ports published for this task alone.
     pub fn ports(&self) -> Vec<PortConfig> {
         let ports = self.port_status.get("Ports").cloned().unwrap_or_default();
         serde_json::from_value(ports).unwrap_or_default()
     }
+}
+
+/// Older daemons send no code.
+pub(super) fn error_kind(code: &str, text: &str) -> TaskErrorKind {
+    TaskErrorKind::from_code(code).unwrap_or_else(|| TaskError::from_legacy_text(text.into()).kind())
 }
 
 fn port_status(status: &skep_model::TaskStatus) -> Value {
@@ -149,7 +170,9 @@ impl From<&skep_model::TaskStatus> for TaskStatus {
             timestamp: rfc3339(status.at),
             state: status.state.to_string(),
             message: status.message.to_string(),
-            err: status.error.to_string(),
+            message_code: status.message.code().into(),
+            err: status.error_text().to_string(),
+            err_code: status.error.as_ref().map_or("", |error| error.code()).into(),
             container_status: status.container.as_deref().map(|container| ContainerStatus {
                 container_id: container.id.clone(),
                 pid: container.pid.unwrap_or_default(),

@@ -1,6 +1,7 @@
 //! The progress of a service update, and of a job.
 
 use serde::{Deserialize, Serialize};
+use skep_model::{Reason, TaskErrorKind};
 
 use crate::{Version, rfc3339};
 
@@ -57,6 +58,8 @@ pub struct UpdateFailure {
     #[serde(rename = "TaskID")]
     pub task_id: String,
     pub error: String,
+    /// The stable code of the error.
+    pub error_code: String,
     /// The last lines of its output, oldest first.
     pub log_tail: Vec<String>,
 }
@@ -81,7 +84,7 @@ impl From<&skep_model::UpdateStatus> for UpdateStatus {
             state: status.shown_state().to_string(),
             started_at: rfc3339(status.started_at),
             completed_at: status.completed_at.map(rfc3339).unwrap_or_default(),
-            message: if paused_by_user { "paused by a user".into() } else { status.message.clone() },
+            message: if paused_by_user { "paused by a user".into() } else { status.message.to_string() },
             paused_by_user,
             canary: status.is_trial(),
             slots: status.slots,
@@ -91,11 +94,18 @@ impl From<&skep_model::UpdateStatus> for UpdateStatus {
     }
 }
 
+impl UpdateFailure {
+    pub fn error_kind(&self) -> TaskErrorKind {
+        super::task::error_kind(&self.error_code, &self.error)
+    }
+}
+
 impl From<&skep_model::UpdateFailure> for UpdateFailure {
     fn from(failure: &skep_model::UpdateFailure) -> Self {
         Self {
             task_id: failure.task.map(|task| task.to_string()).unwrap_or_default(),
-            error: failure.error.clone(),
+            error: failure.error.to_string(),
+            error_code: failure.error.code().into(),
             log_tail: failure.log_tail.clone(),
         }
     }

@@ -86,7 +86,7 @@ impl From<&skep_model::StackRecord> for HistoryEntry {
             message: record.message.clone(),
             user: record.user.clone(),
             outcome: record.outcome.to_string(),
-            error: record.error.clone(),
+            error: record.error.to_string(),
             ended_at: crate::known_time(record.ended_at),
             services: record.services.len() as u64,
             steps: None,

@@ -178,7 +178,7 @@ impl From<&skep_model::Node> for Node {
             },
             status: NodeStatus {
                 state: node.status.state.to_string(),
-                message: node.status.message.clone(),
+                message: node.status.message.to_string(),
                 addr: node.status.address.clone(),
                 clock_ahead_ms: node.status.clock_ahead_ms,
                 unreachable: node.status.unreachable,

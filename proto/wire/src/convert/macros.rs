@@ -2,11 +2,12 @@
 
 /// Implements the conversion of a struct whose fields have the same names on both sides. Fields that are
 /// messages are listed after `nested`, or after `defaulted` if older versions leave them out.
-/// `as` names the message if its name differs from the type's.
+/// A text with its meaning in a second field is listed after `worded`. `as` names the message if its name differs from the type's.
 macro_rules! message {
     (
         $type:ident as $form:ident { $($field:ident),* $(,)? }
         $(nested { $($nested:ident),* $(,)? })? $(defaulted { $($added:ident),* $(,)? })?
+        $(worded { $($text:ident + $meaning:ident),* $(,)? })?
     ) => {
         impl crate::Wire for skep_model::$type {
             type Form = crate::v1::$form;
@@ -16,6 +17,8 @@ macro_rules! message {
                     $($($nested: Some(crate::Wire::to_wire(&self.$nested)),)*)?
                     $($($added: Some(crate::Wire::to_wire(&self.$added))
                         .filter(|form| *form != Default::default()),)*)?
+                    $($($text: $crate::convert::Worded::text(&self.$text),
+                        $meaning: $crate::convert::Worded::meaning(&self.$text),)*)?
                 }
             }
             fn from_wire(form: Self::Form) -> Result<Self, crate::WireError> {
@@ -24,6 +27,7 @@ macro_rules! message {
                     $($($nested: $crate::convert::required(
                         form.$nested, concat!(stringify!($form), ".", stringify!($nested)))?,)*)?
                     $($($added: crate::Wire::from_wire(form.$added.unwrap_or_default())?,)*)?
+                    $($($text: $crate::convert::Worded::read(form.$text, form.$meaning),)*)?
                 })
             }
         }

@@ -21,9 +21,11 @@ mod spec;
 mod store;
 mod volume;
 mod wire;
+mod worded;
 
 pub use ca::Certified;
 pub use dispatcher::{Session, SessionUpdate};
 pub(crate) use macros::{defaulted_words, message, words};
 pub(crate) use wire::required;
 pub use wire::{Wire, decode, encode};
+use worded::Worded;

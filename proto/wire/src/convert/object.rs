@@ -33,17 +33,8 @@ message!(NodeDescription {
 });
 message!(HostRanges { addresses, routes });
 message!(NodeStatus {
-    state,
-    message,
-    address,
-    since,
-    clock_ahead_ms,
-    unreachable,
-    given_up,
-    lease_expired,
-    shutting_down,
-    clones
-});
+    state, address, since, clock_ahead_ms, unreachable, given_up, lease_expired, shutting_down, clones,
+} worded { message + message_reason });
 message!(ClonedHost { host_id, hostname, address, tried_at, confirmed });
 message!(ManagerStatus { raft_id, address });
 message!(Stack { id, revision, previous, began_at } nested { meta, spec });
@@ -53,8 +44,8 @@ message!(Service { id, spec_version, previous_spec, proven, pruned, update, job,
 message!(ServiceEndpoint { spec_version, ports, vips, error });
 message!(ServiceRevision { service, spec_version } nested { meta, spec });
 message!(Task { id, service, spec_version, slot, node, desired, networks, restarts, generic, timeline, dismissed, network_of } nested { meta, status });
-message!(Dismissal { at, why });
-message!(TaskStatus { state, at, message, error, container });
+message!(Dismissal { at } worded { why + why_reason });
+message!(TaskStatus { state, at, container } worded { message + message_reason, error + error_reason });
 message!(ContainerStatus {
     id,
     pid,
@@ -70,17 +61,9 @@ message!(Attachment { id, node, container, name, places, error } nested { meta }
 message!(AttachedNetwork as AttachedPlace { network, aliases, address });
 words!(UpdateState { Updating, Paused, Completed, RollbackStarted, RollbackPaused, RollbackCompleted });
 message!(UpdateStatus {
-    state,
-    started_at,
-    completed_at,
-    message,
-    slots,
-    failures,
-    first_failure,
-    held,
-    canary
-});
-message!(UpdateFailure { task, error, log_tail });
+    state, started_at, completed_at, slots, failures, first_failure, held, canary,
+} worded { message + message_output_at });
+message!(UpdateFailure { task, log_tail } worded { error + error_reason });
 message!(JobRun { iteration, since_spec_version, started_at });
 message!(ContentVersion { number, created_at, content, rotated });
 message!(TaskRecord {

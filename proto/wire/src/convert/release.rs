@@ -12,10 +12,10 @@ message!(PreStart { version, steps, done, holds_tasks, failure });
 message!(Schedule { cron, zone, overlap, timeout } nested { catch_up });
 message!(JobHistory { next_at, planned_at, used, records, succeeded_at, failures, misses });
 message!(Period { first, last });
-message!(RunRecord { run, since_spec_version, due_at, ticks, started_at, ended_at, result, message });
+message!(RunRecord { run, since_spec_version, due_at, ticks, started_at, ended_at, result } worded { message + message_output_at });
 message!(ReleasePolicy { rolls_back, timeout });
 message!(StackRecord {
-    stack, revision, name, at, cause, restores, message, user, services, networks, outcome, error, ended_at,
-} nested { meta, policy });
+    stack, revision, name, at, cause, restores, message, user, services, networks, outcome, ended_at,
+} nested { meta, policy } worded { error + error_output_at });
 message!(RecordedService { name, id, spec_version, replicas, registry_login, watched });
 message!(RecordedNetwork { id } nested { spec });

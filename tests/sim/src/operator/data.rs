@@ -215,7 +215,8 @@ impl Command {
     /// Gives the commands that waiting tasks name, and those that their refusals name.
     pub(super) async fn follow_advice(&self) {
         let Some(view) = view(&self.world) else { return };
-        let errors = view.tasks().filter(|task| task.is_wanted()).map(|task| task.status.error.to_string());
+        let errors =
+            view.tasks().filter(|task| task.is_wanted()).map(|task| task.status.error_text().to_string());
         for error in Vec::from_iter(errors) {
             if let Some(refusal) = self.follow(&error).await {
                 self.follow(&refusal).await;

@@ -116,7 +116,9 @@ impl Command {
                 if !is_new || task.status.state != TaskState::Running {
                     left.push(format!(
                         "{} is {}: {}",
-                        service.spec.name, task.status.state, task.status.error
+                        service.spec.name,
+                        task.status.state,
+                        task.status.error_text()
                     ));
                 }
             }

@@ -13,7 +13,7 @@ use skep_build::{
     Base, BuildError, BuildHost, Channel, Download, Keyring, LayerId, NewImage, RunRequest, StepOutput, View,
 };
 use skep_image::{BuildLayers, UnpackedDirectory};
-use skep_model::{Content, ImageReference, PullPolicy, Quota};
+use skep_model::{Content, ImageReference, PullPolicy, Quota, TaskMessage};
 use skep_runtime::Latest;
 use tokio::sync::OwnedRwLockReadGuard;
 
@@ -144,7 +144,7 @@ impl BuildHost for BuildMachine {
         let name = self.base_name(name);
         let policy = if fresh { PullPolicy::Always } else { PullPolicy::Missing };
         let (login, progress) =
-            (self.login(name, fresh).await.unwrap_or_default(), Latest::new(String::new()));
+            (self.login(name, fresh).await.unwrap_or_default(), Latest::new(TaskMessage::None));
         let obtained =
             self.engine.images.obtain(ImageRequest { image: name, policy, login: &login }, &progress);
         tokio::pin!(obtained);
@@ -152,9 +152,9 @@ impl BuildHost for BuildMachine {
         let image = loop {
             tokio::select! {
                 image = &mut obtained => break image.map_err(BuildError::build_host)?,
-                (version, text) = progress.changed(seen) => {
+                (version, message) = progress.changed(seen) => {
                     seen = version;
-                    output.line(Channel::Stderr, &text).await;
+                    output.line(Channel::Stderr, &message.to_string()).await;
                 }
             }
         };

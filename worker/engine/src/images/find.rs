@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_image::{Image, ImageId, ImageStore, builtin};
-use skep_model::{Content, ImageReference, PullPolicy, is_builtin_image};
+use skep_model::{Content, ImageReference, PullPolicy, TaskMessage, is_builtin_image};
 use skep_registry::Credentials;
 use skep_runtime::{Env, Latest};
 use skep_transfer::{PullRequest, Pulled, Transfer, TransferError, Transfers};
@@ -82,7 +82,7 @@ impl Images {
         login: &Content,
     ) -> Result<(), EngineError> {
         let request = ImageRequest { image, policy, login };
-        self.obtain(request, &Latest::new(String::new())).await.map(drop)
+        self.obtain(request, &Latest::new(TaskMessage::None)).await.map(drop)
     }
 
     /// Returns the image that a task needs; pulls it if necessary or if the policy says so. Progress is
@@ -90,7 +90,7 @@ impl Images {
     pub(crate) async fn obtain(
         &self,
         needed: ImageRequest<'_>,
-        progress: &Latest<String>,
+        progress: &Latest<TaskMessage>,
     ) -> Result<Image, EngineError> {
         let here = self.find(needed.image).await;
         let is_builtin = is_builtin_image(needed.image);
@@ -125,18 +125,22 @@ impl Images {
         &self,
         image: &str,
         error: EngineError,
-        progress: &Latest<String>,
+        progress: &Latest<TaskMessage>,
     ) -> Result<Image, EngineError> {
         self.image_of_swarm(image, false, progress).await?.ok_or(error)
     }
 
-    async fn pull(&self, needed: ImageRequest<'_>, progress: &Latest<String>) -> Result<Image, EngineError> {
+    async fn pull(
+        &self,
+        needed: ImageRequest<'_>,
+        progress: &Latest<TaskMessage>,
+    ) -> Result<Image, EngineError> {
         // An id is not a name, so no registry knows it.
         let missing = || skep_image::Error::NotFound(needed.image.to_owned());
         let image: ImageReference = needed.image.parse().map_err(|_| missing())?;
         let request = PullRequest::new(image, login(needed.login));
         if let Some((next, reason)) = self.failed_pulls.next(&request, self.env.now()) {
-            progress.set(format!("waiting to pull {} again: {reason}", needed.image));
+            progress.set(TaskMessage::PullBackoff { image: needed.image.into(), error: reason.to_string() });
             self.env.sleep_until(next).await;
         }
         let transfer = self.transfers.pull(request.clone());
@@ -157,20 +161,16 @@ impl Images {
         &self,
         image: &str,
         transfer: &Transfer<Pulled>,
-        progress: &Latest<String>,
+        progress: &Latest<TaskMessage>,
     ) -> Result<Pulled, Arc<TransferError>> {
-        progress.set(format!("pulling {image}"));
+        progress.set(TaskMessage::Pulling { image: image.into(), bytes: 0, total: 0 });
         loop {
             match self.env.timeout(PROGRESS_PAUSE, transfer.outcome()).await {
                 Ok(outcome) => return outcome,
                 Err(_) => {
-                    let (moved, total) = transfer.progress().snapshot().bytes();
+                    let (bytes, total) = transfer.progress().snapshot().bytes();
                     if total > 0 {
-                        progress.set(format!(
-                            "pulling {image}: {} of {} MB",
-                            megabytes(moved),
-                            megabytes(total)
-                        ));
+                        progress.set(TaskMessage::Pulling { image: image.into(), bytes, total });
                     }
                 }
             }
@@ -187,7 +187,7 @@ impl Images {
         &self,
         name: &str,
         certain: bool,
-        progress: &Latest<String>,
+        progress: &Latest<TaskMessage>,
     ) -> Result<Option<Image>, EngineError> {
         let Some(source) = self.swarm.get() else { return Ok(None) };
         let fetched = source.fetch(name, certain, progress).await;
@@ -202,10 +202,6 @@ impl Images {
 fn is_exact(name: &str, here: &Result<Image, EngineError>) -> bool {
     let id = name.parse().ok().as_ref().and_then(ImageId::in_name);
     here.as_ref().is_ok_and(|image| Some(&image.id) == id.as_ref())
-}
-
-fn megabytes(bytes: u64) -> u64 {
-    bytes.div_ceil(1_000_000)
 }
 
 /// Reads the login in the form that managers send.

@@ -4,7 +4,7 @@ use std::fmt;
 
 use async_trait::async_trait;
 use skep_image::ImageId;
-use skep_model::Finding;
+use skep_model::{Finding, TaskMessage};
 use skep_runtime::Latest;
 
 /// Gets images from other nodes of the swarm.
@@ -20,7 +20,7 @@ pub trait SwarmImages: fmt::Debug + Send + Sync {
         &self,
         image: &str,
         certain: bool,
-        progress: &Latest<String>,
+        progress: &Latest<TaskMessage>,
     ) -> Result<Option<ImageId>, String>;
 
     /// What `skep doctor` should report.

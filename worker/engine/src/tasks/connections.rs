@@ -1,7 +1,7 @@
 //! Describes how the container of a task is connected to its networks.
 
 use skep_executor::ControllerError;
-use skep_model::{NetworkId, ServiceNetwork, ServiceSpec, TaskAssignment};
+use skep_model::{NetworkId, ServiceNetwork, ServiceSpec, TaskAssignment, TaskError};
 
 use crate::networks::KnownNetworks;
 use crate::networks::NetworkConnection;
@@ -14,7 +14,7 @@ pub(super) fn connections(
 ) -> Result<Vec<NetworkConnection>, ControllerError> {
     let connection = |(id, address): &(NetworkId, std::net::Ipv4Addr)| {
         let network = known.get(id).ok_or_else(|| {
-            ControllerError::Temporary(format!("network {id} is not known on this node yet"))
+            ControllerError::Temporary(TaskError::NetworkUnknown { network: id.to_string() })
         })?;
         let joined = assignment.spec.task.networks.iter().find(|own| own.target.id() == Some(*id));
         let (options, aliases) =

@@ -7,16 +7,17 @@ use std::time::Duration;
 use async_trait::async_trait;
 use skep_executor::{Controller, ControllerError};
 use skep_image::Image;
-use skep_keeper::FailureKind;
+
 use skep_keeper::config::Mount as KeeperMount;
-use skep_keeper::protocol::{LEASE_EXPIRED, LEASE_MISSING};
+use skep_keeper::protocol::LEASE_EXPIRED;
 use skep_model::{
-    AdoptedTask, ContainerSpec, ContainerStatus, NEVER_HEALTHY, NamedNetwork, Neighbours, NetworkMode,
-    TaskAssignment, limits,
+    AdoptedTask, ContainerSpec, ContainerStatus, NamedNetwork, Neighbours, NetworkMode, Redactable,
+    TaskAssignment, TaskError, TaskMessage, limits,
 };
 use skep_runtime::Latest;
 
 use super::connections::connections;
+use super::errors::{reason, rejected, start_error, temporary, volume_rejected};
 use super::listening::{OpenPorts, PortWatch};
 use super::project_files::ProjectFileCopies;
 use super::readiness::Readiness;
@@ -49,7 +50,7 @@ pub(crate) struct ContainerController {
     assignment: TaskAssignment,
     id: String,
     /// What the task is doing or waiting for, for users to see.
-    progress: Latest<String>,
+    progress: Latest<TaskMessage>,
     open_ports: Latest<OpenPorts>,
     /// Set if the container is made only at its start, because its volumes depend on what its predecessor writes last.
     is_put_off: AtomicBool,
@@ -63,7 +64,7 @@ impl ContainerController {
             engine,
             assignment,
             id,
-            progress: Latest::new(String::new()),
+            progress: Latest::new(TaskMessage::None),
             open_ports: Latest::new(OpenPorts::default()),
             is_put_off: AtomicBool::new(false),
         }
@@ -88,7 +89,7 @@ impl ContainerController {
         let found = self.engine.images.obtain(needed, &self.progress).await;
         found.map_err(|error| match error {
             // Another node may have the image, or reach the registry.
-            EngineError::Image(_) | EngineError::Pull { .. } => ControllerError::Rejected(error.to_string()),
+            EngineError::Image(_) | EngineError::Pull { .. } => ControllerError::Rejected(reason(&error)),
             other => temporary(other),
         })
     }
@@ -108,10 +109,8 @@ impl ContainerController {
         {
             return Ok(());
         }
-        let service = &self.assignment.spec.task.network_of;
-        Err(ControllerError::Temporary(format!(
-            "the task of {service} whose network it shares is not running"
-        )))
+        let service = self.assignment.spec.task.network_of.clone();
+        Err(ControllerError::Temporary(TaskError::SharedNetworkStopped { service }))
     }
 
     fn in_slot(&self) -> AdoptedTask {
@@ -134,7 +133,7 @@ impl ContainerController {
         let copies = Box::pin(copies).await.map_err(temporary)?;
         image.config.volumes.retain(|path| !copies.cover(path));
         self.until_network_owner_runs().await?;
-        self.engine.volume_data().check_task(&self.assignment.data).await.map_err(rejected)?;
+        self.engine.volume_data().check_task(&self.assignment.data).await.map_err(volume_rejected)?;
         let _turn = self
             .containers
             .processes
@@ -143,7 +142,7 @@ impl ContainerController {
             .await
             .map_err(|_| temporary(EngineError::Stopped))?;
         // Another node may have room.
-        check_room(&self.engine.data_root).map_err(|error| ControllerError::Rejected(error.to_string()))?;
+        check_room(&self.engine.data_root).map_err(|error| ControllerError::Rejected(reason(&error)))?;
         Box::pin(self.make(&image, copies, may_put_off)).await
     }
 
@@ -186,13 +185,15 @@ impl ContainerController {
     /// The container's spec on this node, and the files of its secrets and configs.
     fn on_node(&self) -> Result<(ContainerSpec, Vec<ContentFile>), ControllerError> {
         let (task, facts) = (&self.assignment, read_host_facts());
-        let mut spec =
-            task_spec::on_node(task, &facts).map_err(|error| ControllerError::Rejected(error.to_string()))?;
-        task_spec::check_hostname(&spec.hostname).map_err(ControllerError::Rejected)?;
+        let invalid = |detail| ControllerError::Rejected(TaskError::Node { detail });
+        let mut spec = task_spec::on_node(task, &facts).map_err(|error| invalid(error.to_string()))?;
+        task_spec::check_hostname(&spec.hostname).map_err(invalid)?;
         let files = self.containers.contents.files(&spec, &task_spec::template_of(task, &facts));
         let files = files.map_err(|error| match error {
-            ContentError::Missing { .. } => ControllerError::Temporary(error.to_string()),
-            _ => ControllerError::Rejected(error.to_string()),
+            ContentError::Missing { .. } => {
+                ControllerError::Temporary(TaskError::Node { detail: error.to_string() })
+            }
+            _ => invalid(error.to_string()),
         })?;
         // The shared /etc/hosts has only the owner's name.
         if let Some(owner) = self.network_owner().filter(|_| spec.hostname.is_empty()) {
@@ -287,7 +288,7 @@ impl ContainerController {
             _ = container.state.wait_for(|state| state.phase == Phase::Exited) => Ok(()),
             ready = watch.until_ready() => match ready {
                 Ok(()) => directory.unmark(NOT_READY).map_err(temporary),
-                Err(reason) => Err(self.stop_failed(container, &reason).await?),
+                Err(awaited) => Err(self.stop_failed(container, |code| TaskError::NeverReady { code, awaited }).await?),
             },
         }
     }
@@ -305,9 +306,9 @@ impl ContainerController {
                 _ = container.state.wait_for(|state| state.phase == Phase::Exited) => return Ok(()),
                 ran = self.containers.exec.run_hook(container, hook) => ran,
             };
-            if let Err(reason) = ran {
+            if let Err(output) = ran.map_err(Redactable::output) {
                 return Err(self
-                    .stop_failed(container, &format!("post-start hook failed: {reason}"))
+                    .stop_failed(container, |code| TaskError::HookFailed { code, output })
                     .await?);
             }
         }
@@ -316,14 +317,15 @@ impl ContainerController {
 
     /// Waits until the first health check has passed, while the container runs.
     async fn until_healthy(&self, container: &Container) -> Result<(), ControllerError> {
-        self.progress.set("waiting for its health check to pass".into());
+        self.progress.set(TaskMessage::WaitingForHealth);
         let has = |status| {
             container.health.wait_for(move |health| health.as_ref().is_some_and(|it| it.status == status))
         };
         let failed = async {
             let reason = has(HealthStatus::Unhealthy).await.unwrap_or_default().reason();
             if self.assignment.waits_for_health {
-                self.progress.set(format!("{NEVER_HEALTHY}: {}", reason.replace('\n', " ")));
+                self.progress
+                    .set(TaskMessage::NeverHealthy { output: Redactable::output(reason.replace('\n', " ")) });
                 std::future::pending::<()>().await;
             }
         };
@@ -337,24 +339,20 @@ impl ContainerController {
 
     /// Stops a container whose health checks fail, and returns the task's error.
     async fn stop_unhealthy(&self, container: &Container) -> Result<ControllerError, ControllerError> {
-        let reason = container.health.get().unwrap_or_default().reason();
-        self.stop_failed(container, &format!("dockerexec: unhealthy container: {reason}")).await
+        let output = Redactable::output(container.health.get().unwrap_or_default().reason());
+        self.stop_failed(container, |code| TaskError::Unhealthy { code, output }).await
     }
 
-    /// Stops a container after a failure, and returns the task's error in Docker's words.
+    /// Stops a container after a failure, and returns the task's error, which `reason` makes from the exit code.
     async fn stop_failed(
         &self,
         container: &Container,
-        reason: &str,
+        reason: impl FnOnce(i32) -> TaskError,
     ) -> Result<ControllerError, ControllerError> {
         let grace = Duration::from_millis(container.info.stop_grace_ms);
         self.containers.processes.stop(container, grace).await.map_err(temporary)?;
         let exit_code = container.state.get().exit_code;
-        let reason = match exit_code.unwrap_or_default() {
-            0 => format!("task: {reason}"),
-            code => format!("task: non-zero exit ({code}): {reason}"),
-        };
-        Ok(ControllerError::Failed { exit_code, reason })
+        Ok(ControllerError::Failed { exit_code, reason: reason(exit_code.unwrap_or_default()) })
     }
 }
 
@@ -364,7 +362,7 @@ impl Controller for ContainerController {
         self.provide(true).await
     }
 
-    async fn progress(&self, seen: u64) -> (u64, String) {
+    async fn progress(&self, seen: u64) -> (u64, TaskMessage) {
         self.progress.changed(seen).await
     }
 
@@ -373,22 +371,21 @@ impl Controller for ContainerController {
             self.provide(false).await?;
         }
         let Some(container) = self.made() else {
-            return Err(ControllerError::Rejected("the container is gone".into()));
+            return Err(ControllerError::Rejected(TaskError::ContainerGone));
         };
         // One that runs or has ended is not started again.
         if container.state.get().phase <= Phase::Created {
             let data = self.engine.volume_data();
             // A volume may have been replaced before the container held it.
-            data.check_task(&self.assignment.data).await.map_err(rejected)?;
+            data.check_task(&self.assignment.data).await.map_err(volume_rejected)?;
             data.adopt(&self.in_slot()).await.map_err(temporary)?;
             if self.assignment.expected_ports.must_listen {
                 self.containers.directories.of(&self.id).mark(NOT_READY).map_err(temporary)?;
             }
-            self.containers
-                .processes
-                .start(&container)
-                .await
-                .map_err(|error| start_error(error, &container))?;
+            self.containers.processes.start(&container).await.map_err(|error| {
+                let state = container.state.get();
+                start_error(error, (state.phase == Phase::Exited).then_some(state.exit_code))
+            })?;
         }
         self.run_hooks(&container).await?;
         if container.info.programs.health.is_some() {
@@ -398,8 +395,7 @@ impl Controller for ContainerController {
     }
 
     async fn wait(&self) -> Result<ContainerStatus, ControllerError> {
-        let container =
-            self.made().ok_or_else(|| ControllerError::Temporary("the container is gone".into()))?;
+        let container = self.made().ok_or_else(|| ControllerError::Temporary(TaskError::ContainerGone))?;
         let unhealthy = container.health.wait_for(|health| {
             health.as_ref().is_some_and(|health| health.status == HealthStatus::Unhealthy)
         });
@@ -413,7 +409,7 @@ impl Controller for ContainerController {
         tokio::select! {
             biased;
             state = container.state.wait_for(|state| state.phase == Phase::Exited) => match state.error == LEASE_EXPIRED {
-                true => Err(ControllerError::Failed { exit_code: state.exit_code, reason: state.error }),
+                true => Err(ControllerError::Failed { exit_code: state.exit_code, reason: TaskError::LeaseExpired }),
                 false => Ok(container.status()),
             },
             _ = unhealthy, if self.assignment.spec.stops_unhealthy_tasks() => Err(self.stop_unhealthy(&container).await?),
@@ -451,41 +447,4 @@ impl Controller for ContainerController {
             Vec::new()
         })
     }
-}
-
-/// What the keeper refuses because of the task itself would be refused again, so the task is rejected.
-fn rejected(error: EngineError) -> ControllerError {
-    match error {
-        EngineError::Keeper(skep_keeper::Error::Refused(failure)) => match failure.kind {
-            FailureKind::System | FailureKind::AlreadyExists | FailureKind::WrongState => {
-                ControllerError::Temporary(failure.message)
-            }
-            _ => ControllerError::Rejected(failure.message),
-        },
-        // A port that is taken may be free on another node.
-        EngineError::Invalid(_) | EngineError::Spec(_) | EngineError::State(_) | EngineError::Port(_) => {
-            ControllerError::Rejected(error.to_string())
-        }
-        other => temporary(other),
-    }
-}
-
-fn start_error(error: EngineError, container: &Container) -> ControllerError {
-    match error {
-        EngineError::Keeper(skep_keeper::Error::Refused(failure)) if failure.message == LEASE_MISSING => {
-            ControllerError::Temporary(failure.message)
-        }
-        EngineError::Keeper(skep_keeper::Error::Refused(failure)) => {
-            ControllerError::Failed { exit_code: Some(failure.kind.exit_code()), reason: failure.message }
-        }
-        other if container.state.get().phase == Phase::Exited => {
-            ControllerError::Failed { exit_code: container.state.get().exit_code, reason: other.to_string() }
-        }
-        other => temporary(other),
-    }
-}
-
-/// An error that may not come again at the next attempt.
-pub(crate) fn temporary(error: impl Into<EngineError>) -> ControllerError {
-    ControllerError::Temporary(error.into().to_string())
 }

@@ -14,10 +14,11 @@ use skep_model::{
 };
 use skep_runtime::Duplex;
 
+use super::errors::temporary;
 use crate::engine::Engine;
 use crate::host::disk_space::DiskSpace;
 use crate::host::facts::read_host_facts;
-use crate::tasks::controller::{ContainerController, temporary};
+use crate::tasks::controller::ContainerController;
 use crate::volumes::VolumeReport;
 
 /// Delay before changed volumes are reported: they come and go together with a service's tasks, so that one

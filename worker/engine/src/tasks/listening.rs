@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use skep_model::Protocol;
 use skep_model::limits::LISTEN_TIME_MAX;
+use skep_model::{Protocol, TaskMessage};
 use skep_network::{Listener, Listeners, NetworkError, namespace_of};
 use skep_runtime::{Env, Latest};
 
@@ -35,7 +35,7 @@ pub(super) struct PortWatch<'a> {
     /// How long the task has already had to open its ports.
     pub(super) waited: Duration,
     pub(super) open: &'a Latest<OpenPorts>,
-    pub(super) progress: &'a Latest<String>,
+    pub(super) progress: &'a Latest<TaskMessage>,
 }
 
 /// Looks at the sockets of one namespace again and again.
@@ -47,14 +47,11 @@ struct Scanner {
 }
 
 impl PortWatch<'_> {
-    /// Waits until clients can reach the task. The error says why they cannot.
+    /// Waits until clients can reach the task. The error is what was awaited in vain.
     pub(super) async fn until_ready(&self) -> Result<(), String> {
         match self.awaited_in_vain().await {
             Ok(None) => Ok(()),
-            Ok(Some(awaited)) => Err(format!(
-                "gave up after {} minutes of waiting for {awaited}",
-                LISTEN_TIME_MAX.as_secs() / 60
-            )),
+            Ok(Some(awaited)) => Err(awaited),
             Err(error) => {
                 // If the process is gone, the caller stops waiting meanwhile. Otherwise the kernel does not tell.
                 self.env.sleep(EXIT_NOTICED).await;
@@ -85,7 +82,10 @@ impl PortWatch<'_> {
             if reported.as_ref() != Some(&open) {
                 let awaited =
                     self.readiness.awaited(&sockets).filter(|_| open.all.is_empty() && !sockets.serves_udp);
-                self.progress.set(awaited.map_or("started".into(), |it| format!("started without {it}")));
+                self.progress.set(
+                    awaited
+                        .map_or(TaskMessage::Started, |awaited| TaskMessage::StartedWithoutPort { awaited }),
+                );
             }
             if is_complete(&open) || sockets.waited >= LISTEN_TIME_MAX {
                 return Ok(());
@@ -109,7 +109,7 @@ impl PortWatch<'_> {
             if sockets.waited >= LISTEN_TIME_MAX {
                 return Ok(Some(awaited));
             }
-            let message = format!("waiting for {awaited}");
+            let message = TaskMessage::WaitingForPort { awaited };
             if sockets.waited >= report_at && self.progress.read(|last| *last != message) {
                 self.progress.set(message);
                 report_at = sockets.waited + REPORT_PERIOD;
@@ -160,7 +160,7 @@ mod tests {
     #[tokio::test]
     async fn the_wait_ends_with_a_reachable_server_or_an_error() {
         let env = Env::real();
-        let (open, progress) = (&Latest::new(OpenPorts::default()), &Latest::new(String::new()));
+        let (open, progress) = (&Latest::new(OpenPorts::default()), &Latest::new(TaskMessage::None));
         let servers = ["127.0.0.1:0", "0.0.0.0:0"].map(|address| TcpListener::bind(address).unwrap());
         let [local, public] = servers.each_ref().map(|server| server.local_addr().unwrap().port());
         let pid = std::process::id().cast_signed();
@@ -173,9 +173,11 @@ mod tests {
             progress,
         };
         let error = watch(local).until_ready().await.unwrap_err();
-        assert!(error.starts_with("gave up after 10 minutes") && error.contains("on 127.0.0.1:"), "{error}");
+        assert!(error.starts_with("a server on port") && error.contains("on 127.0.0.1:"), "{error}");
         watch(local).follow().await.unwrap();
-        assert!(progress.get().starts_with("started without a server on port"));
+        assert!(
+            matches!(progress.get(), TaskMessage::StartedWithoutPort { awaited } if awaited.starts_with("a server on port"))
+        );
         assert_eq!(open.get(), OpenPorts::default());
         assert_eq!(watch(public).until_ready().await, Ok(()));
         assert_eq!(open.get().all, [public].into());

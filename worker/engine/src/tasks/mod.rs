@@ -10,6 +10,7 @@
 mod calls;
 mod connections;
 mod controller;
+mod errors;
 mod executor;
 mod listening;
 mod one_off;

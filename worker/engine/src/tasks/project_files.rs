@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use skep_image::Image;
-use skep_model::{ImageMount, ProjectFile, TaskAssignment};
+use skep_model::{ImageMount, ProjectFile, TaskAssignment, TaskMessage};
 use skep_runtime::Latest;
 
 use crate::containers::Containers;
@@ -20,7 +20,7 @@ impl ProjectFileCopies {
     pub(super) async fn obtain(
         images: &Images,
         task: &TaskAssignment,
-        progress: &Latest<String>,
+        progress: &Latest<TaskMessage>,
     ) -> Result<Self, EngineError> {
         let files = task.spec.task.container.project_files.iter();
         let mut copies = Vec::new();

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use skep_model::{NodeId, Task, VolumeGroup};
+use skep_model::{NodeId, Task, TaskError, VolumeGroup};
 use skep_store::View;
 
 use super::automatic::is_being_drained;
 use crate::volumes::Slot;
 
-/// The volumes that no task may get, by node and name, each with the reason for users.
+/// The volumes that no task may get, by node and name, each with the reason.
 #[derive(Debug, Default)]
-pub(crate) struct Holds(BTreeMap<NodeId, BTreeMap<String, String>>);
+pub(crate) struct Holds(BTreeMap<NodeId, BTreeMap<String, TaskError>>);
 
 impl Holds {
     pub(crate) fn of(view: &View) -> Self {
@@ -19,27 +19,26 @@ impl Holds {
         holds
     }
 
-    pub(crate) fn get(&self, node: NodeId, volume: &str) -> Option<&String> {
+    pub(crate) fn get(&self, node: NodeId, volume: &str) -> Option<&TaskError> {
         self.0.get(&node)?.get(volume)
     }
 
     fn add(&mut self, view: &View, group: &VolumeGroup) {
-        let mut hold = |node: NodeId, names: &[String], what: &str| {
-            let reasons =
-                names.iter().map(|name| (name.clone(), format!("waiting for volume {name} {what}")));
+        let mut hold = |node: NodeId, names: &[String], error: &dyn Fn(String) -> TaskError| {
+            let reasons = names.iter().map(|name| (name.clone(), error(name.clone())));
             self.0.entry(node).or_default().extend(reasons);
         };
         for order in &group.leftovers {
-            hold(order.node, &order.volumes, "with outdated data to be set aside");
+            hold(order.node, &order.volumes, &|volume| TaskError::VolumeBeingSetAside { volume });
         }
         let Some(operation) = group.active() else { return };
-        let what = format!("during its {}", operation.kind);
+        let busy = |volume| TaskError::VolumeBusy { volume, operation: operation.kind.to_string() };
         if operation.to != group.node {
-            hold(operation.to, &group.names(), &what);
+            hold(operation.to, &group.names(), &busy);
         }
         let is_there = view.node(group.node).is_some_and(|node| node.may_be_there());
         if !is_there || group.step().is_some_and(|step| step.excludes_tasks()) {
-            hold(group.node, &group.names(), &what);
+            hold(group.node, &group.names(), &busy);
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use skep_model::{OperationKind, Task, TaskState, VolumeOperation, VolumeOrder, VolumeStep};
+use skep_model::{OperationKind, StopReason, Task, TaskState, VolumeOperation, VolumeOrder, VolumeStep};
 
 use super::members::tasks_using;
 use super::tending::Tending;
@@ -90,7 +90,8 @@ impl Tending<'_> {
         }
         let mut users = tasks_using(view, self.group.node, &self.stopped());
         users.sort_by_key(|task| std::cmp::Reverse((task.meta.created_at, task.id)));
-        let (mut slots, why) = (BTreeSet::new(), format!("its volume is part of a {}", operation.kind));
+        let (mut slots, why) =
+            (BTreeSet::new(), StopReason::VolumeOperation { operation: operation.kind.to_string() });
         // The planners of jobs decide what becomes of a run on a lost node.
         for task in users.iter().filter(|task| task.desired < TaskState::Complete) {
             let is_other =

@@ -1,5 +1,6 @@
 //! The metrics of the swarm. Every manager reports them from its own copy of the state.
 
+use skep_manager::health::{problems, task_counts};
 use skep_manager::{Delays, RaftMetrics};
 use skep_model::{NodeState, STACK_LABEL, Service, TaskState};
 use skep_store::View;
@@ -7,7 +8,6 @@ use skep_store::View;
 use super::sheet::{Sheet, Values, labels};
 use crate::host::parts::Host;
 use crate::host::swarm::SwarmState;
-use crate::monitoring::overview::counts;
 
 /// `led` says whether a leader with a majority answers.
 pub(super) fn all(sheet: &mut Sheet, host: &Host, led: bool, now: skep_model::Timestamp) {
@@ -20,6 +20,7 @@ pub(super) fn all(sheet: &mut Sheet, host: &Host, led: bool, now: skep_model::Ti
     sheet.gauge("skep_raft_has_leader", "1 if this manager reaches a leader with a majority.", led.into());
     objects(sheet, &view);
     services(sheet, &view);
+    service_problems(sheet, &view, now);
     super::releases::all(sheet, &view);
     super::volumes::all(sheet, &view, now);
     super::routes::states(sheet, &view, now);
@@ -60,7 +61,7 @@ fn objects(sheet: &mut Sheet, view: &View) {
 }
 
 fn services(sheet: &mut Sheet, view: &View) {
-    let counted: Vec<_> = view.services().map(|service| (service, counts(view, service))).collect();
+    let counted: Vec<_> = view.services().map(|service| (service, task_counts(view, service))).collect();
     let mut add = |name: &str, help, read: &dyn Fn(&Service, (u64, u64)) -> u64| {
         let values = counted.iter().map(|(service, counts)| {
             let spec = &service.spec;
@@ -83,6 +84,16 @@ fn services(sheet: &mut Sheet, view: &View) {
     add("skep_service_update_paused", "1 if an update or rollback is paused.", &|service, _| {
         service.update.as_ref().is_some_and(|update| update.shown_state().is_paused()).into()
     });
+}
+
+fn service_problems(sheet: &mut Sheet, view: &View, now: skep_model::Timestamp) {
+    let all = view.services().flat_map(|service| {
+        let (name, stack) = (&service.spec.name, service.spec.stack().unwrap_or_default());
+        problems(view, service, now)
+            .into_iter()
+            .map(move |it| (labels([("service", name), ("stack", stack), ("problem", it.code())]), 1))
+    });
+    sheet.gauges("skep_service_problem", "1 for each problem that skep doctor reports about a service.", all);
 }
 
 fn raft(sheet: &mut Sheet, view: &View, raft: &RaftMetrics) {

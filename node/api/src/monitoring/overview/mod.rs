@@ -27,5 +27,4 @@ mod stream;
 pub(crate) use event_stream::events;
 pub(crate) use releases::{details, releases, spec_change};
 pub(crate) use resources::resources;
-pub(crate) use rows::counts;
 pub(crate) use stream::follow;

@@ -4,16 +4,15 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use skep_manager::Staleness;
+use skep_manager::health::{Problem, ServiceHealth, ServiceState, lost_node, task_counts};
 use skep_model::{
-    Node, NodeId, NodeState, PortConfig, STACK_LABEL, Service, ServiceMode, Task, TaskId, TaskState,
+    Node, NodeId, NodeMessage, NodeState, PortConfig, STACK_LABEL, Service, Task, TaskId, TaskState,
     Timestamp, UpdateOrder,
 };
 use skep_rest::{JobOverview, NodeOverview, ServiceOverview, TaskOverview};
 use skep_store::View;
 
-use crate::monitoring::why::{changes, crashes, left_behind, state_of};
-use crate::views::services::status;
-use crate::views::tasks::lost_node;
+use crate::monitoring::why::changes;
 
 pub(super) type Tasks = BTreeMap<TaskId, TaskOverview>;
 
@@ -39,8 +38,8 @@ pub(super) fn node(node: &Node, leader: Option<NodeId>) -> NodeOverview {
                 "other nodes cannot reach it, so it gets no new tasks with networks or ports".into()
             }
             NodeState::Ready => String::new(),
-            _ if status.message.is_empty() => "it does not answer".into(),
-            _ => status.message.clone(),
+            _ if status.message == NodeMessage::None => "it does not answer".into(),
+            _ => status.message.to_string(),
         },
         availability: node.spec.availability.to_string(),
         address: status.address.clone(),
@@ -51,34 +50,31 @@ pub(super) fn node(node: &Node, leader: Option<NodeId>) -> NodeOverview {
     }
 }
 
-/// The tasks of a service that run, and those that should. Of a job, complete ones count.
-pub(crate) fn counts(view: &View, service: &Service) -> (u64, u64) {
-    let status = status(view, service);
-    match service.spec.mode {
-        // Alerts compare the two numbers, and nothing is missing.
-        _ if service.is_between_runs() && service.spec.schedule.is_some() => {
-            (status.completed_tasks, status.completed_tasks)
-        }
-        ServiceMode::Replicated { .. } | ServiceMode::Global => (status.running_tasks, status.desired_tasks),
-        ServiceMode::ReplicatedJob { total_completions, .. } => (status.completed_tasks, total_completions),
-        ServiceMode::GlobalJob => (status.completed_tasks, status.completed_tasks + status.desired_tasks),
-    }
+/// The state, the reason, and the reason without the count. What needs no attention is "ok" here.
+fn verdict(health: &ServiceHealth, is_full: bool) -> (&'static str, String, String) {
+    let left = health.problems.iter().find(|it| matches!(it, Problem::DataLeftBehind { .. }));
+    let has_failed = health.problems.iter().any(|it| matches!(it, Problem::RolledBack { .. }));
+    let is_ok = health.state == ServiceState::Ok
+        || (health.state == ServiceState::RolledBack && is_full && !has_failed);
+    let state = match (is_ok, left) {
+        (true, None) => "ok",
+        (true, Some(_)) => "data left behind",
+        (false, _) => health.state.word(),
+    };
+    let texts = health
+        .crash()
+        .map_or_else(|| [health.summary(), health.cause.clone()], |it| [it.to_string(), it.to_string()]);
+    let [reason, cause] = texts.map(|text| match left {
+        Some(left) if text.is_empty() => left.to_string(),
+        Some(left) => format!("{text}; {left}"),
+        None => text,
+    });
+    (state, reason, cause)
 }
 
 pub(super) fn service(view: &View, service: &Service, tasks: &Tasks, now: Timestamp) -> ServiceOverview {
-    let (spec, (running, desired)) = (&service.spec, counts(view, service));
-    let (state, reason) = state_of(view, service, (running, desired));
-    // A rollback that a user has asked for needs no attention once it is done.
-    let had_failure = service.update.as_ref().is_some_and(|update| update.first_failure.is_some());
-    let state = if state == "rolled back" && !had_failure && running >= desired { "ok" } else { state };
-    let (state, reason) =
-        crashes(view, service, state, now).map_or((state, reason), |reason| ("failing", reason));
-    let (state, reason) = match left_behind(view, service, now) {
-        Some(warning) => {
-            (if state == "ok" { "data left behind" } else { state }, format!("{reason}; {warning}"))
-        }
-        None => (state, reason),
-    };
+    let (spec, (running, desired)) = (&service.spec, task_counts(view, service));
+    let (state, reason, cause) = verdict(&ServiceHealth::of(view, service, now), running >= desired);
     let port = |port: &PortConfig| format!("{}:{}/{}", port.published, port.target, port.protocol);
     let update = spec.update.unwrap_or_default();
     ServiceOverview {
@@ -90,6 +86,7 @@ pub(super) fn service(view: &View, service: &Service, tasks: &Tasks, now: Timest
         desired,
         state: state.into(),
         reason,
+        cause,
         ports: service.endpoint.ports.iter().map(port).collect(),
         up_to_date: tasks.values().filter(|task| task.state == "running" && !task.outdated).count() as u64,
         parallelism: update.parallelism,
@@ -152,7 +149,7 @@ pub(super) fn tasks(view: &View, service: &Service) -> Tasks {
         slot: task.slot,
         state: task_state(view, task).into(),
         since: seconds(task.status.at),
-        error: task.status.error.to_string(),
+        error: task.status.error_text().to_string(),
         outdated: staleness.is_stale(task),
         restarts: restarts(task),
     };

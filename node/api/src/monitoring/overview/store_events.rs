@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use skep_manager::health::failure_summary;
 use skep_model::{
     Dismissal, Kind, Service, ServiceId, Task, TaskId, TaskRecord, TaskState, TaskStatus, Timestamp,
     UpdateState,
@@ -10,7 +11,6 @@ use skep_rest::EventOverview;
 use skep_store::View;
 
 use super::daemon_events::{ERROR, INFO, WARNING, milliseconds};
-use crate::monitoring::why::failure;
 
 /// Remembers which events a client has been sent.
 #[derive(Default)]
@@ -93,7 +93,7 @@ impl<'a> TaskFacts<'a> {
             (TaskState::Running, _) => (INFO, "started".into()),
             (TaskState::Complete, _) => (INFO, "completed".into()),
             (TaskState::Failed | TaskState::Rejected, _) => {
-                (ERROR, format!("{state}: {}", failure(self.status)))
+                (ERROR, format!("{state}: {}", failure_summary(self.status)))
             }
             (TaskState::Orphaned, _) => (WARNING, "lost with its node".into()),
             (_, Some(dismissal)) => (INFO, format!("stopped: {}", dismissal.why)),
@@ -132,6 +132,6 @@ fn rollout(service: &Service) -> Option<EventOverview> {
         name: service.spec.name.clone(),
         service: service.spec.name.clone(),
         node: String::new(),
-        message: update.message.clone(),
+        message: update.message.to_string(),
     })
 }

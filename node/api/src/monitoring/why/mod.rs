@@ -1,10 +1,8 @@
 //! Explains the state of a task, service or stack: from the user's request to the container's last log line.
 //! It only reads the store, which also has records of removed tasks, and asks no other node.
 
-mod crashes;
 mod explain;
 mod history;
-mod job;
 mod route;
 mod service;
 mod spec_change;
@@ -12,9 +10,6 @@ mod stack;
 mod task;
 mod volumes;
 
-pub(crate) use crashes::{crashes, failure};
 pub(crate) use explain::explain;
 pub(crate) use route::explain_url;
-pub(crate) use service::state_of;
 pub(crate) use spec_change::{changes, differences};
-pub(crate) use volumes::left_behind;

@@ -1,52 +1,42 @@
 //! Explains the state of a service.
 
-use std::collections::BTreeMap;
-
 use skep_manager::Verdict;
-use skep_model::{
-    RestartCondition, Service, ServiceId, Task, TaskState, Timestamp, UpdateFailure, UpdateState,
-};
+use skep_manager::health::{Problem, ServiceHealth, abandoned_volumes, lost_node, troubled_tasks};
+use skep_model::{Service, ServiceId, TaskState, Timestamp, UpdateFailure, UpdateState};
 use skep_rest::{Why, WhyLink, WhyNode, rfc3339};
 use skep_store::View;
 
-use super::crashes::crashes;
 use super::history::TaskHistory;
 use super::{task, volumes};
-use crate::views::tasks::lost_node;
 
 /// Maximum number of tasks to explain for one service: one for each distinct problem.
 const PARTS_MAX: usize = 5;
 
 pub(super) fn explain(view: &View, service: &Service, now: Timestamp) -> Why {
-    let counts = view.task_counts(service.id);
-    let wanted = service.spec.mode.replicas().unwrap_or(counts.slots.into());
-    let (running, complete) = (u64::from(counts.running), u64::from(counts.complete));
-    let done = if service.spec.mode.is_job() { complete } else { running };
-    let problems = problems(view, service);
+    let (health, groups) = (ServiceHealth::of(view, service, now), troubled_tasks(view, service));
     let waits =
-        problems.iter().any(|problem| problem.task.node.is_none() && !problem.task.status.state.is_ended());
+        groups.iter().any(|group| group.newest.node.is_none() && !group.newest.status.state.is_ended());
     let is_cut_off = |verdict: &Verdict| verdict.rank == Err(skep_manager::Refusal::Unreachable);
     // Tasks on such a node run but get no traffic, so it is worth showing even if none waits.
     let has_unreachable = view.nodes().any(|node| node.status.unreachable)
         && skep_manager::explain(view, service.id, now).iter().any(is_cut_off);
-    let (state, reason) = judged(view, service, (done, wanted), &problems);
-    let (state, reason) = match crashes(view, service, state, now).filter(|_| state == "ok") {
-        Some(failure) => ("failing", format!("its tasks keep crashing: {failure}")),
-        None => (state, reason),
-    };
+    // The other problems are the cause of its state.
+    let beside = health
+        .problems
+        .iter()
+        .filter(|it| matches!(it, Problem::DataLeftBehind { .. } | Problem::RestartLoop));
     let notes = [
-        volumes::left_behind(view, service, now),
-        super::crashes::clean_exits(view, service, now),
         absent_node(view, service),
         draining_node(view, service),
-        super::job::earlier_run(view, service),
+        earlier_run(view, service),
         release_note(view, service),
     ];
-    let reason = notes.into_iter().flatten().fold(reason, |reason, note| format!("{reason}; {note}"));
-    let moves = volumes::moves(view, service).into_iter();
+    let notes = beside.map(Problem::to_string).chain(notes.into_iter().flatten());
+    let reason = notes.fold(health.summary(), |reason, note| format!("{reason}; {note}"));
+    let moves = abandoned_volumes(view, service).into_iter();
     let moves = moves.map(|(at, what)| WhyLink { at: rfc3339(at), by: "scheduler".into(), what });
-    let parts = problems.iter().take(PARTS_MAX).map(|problem| {
-        let mut part = task::explain(view, &TaskHistory::of(view, problem.task), now);
+    let parts = groups.iter().take(PARTS_MAX).map(|group| {
+        let mut part = task::explain(view, &TaskHistory::of(view, group.newest), now);
         // The verdicts on the nodes are shown once, for the service.
         part.nodes.clear();
         part
@@ -55,7 +45,7 @@ pub(super) fn explain(view: &View, service: &Service, now: Timestamp) -> Why {
         kind: "service".into(),
         id: service.id.to_string(),
         name: service.spec.name.clone(),
-        state: state.into(),
+        state: health.state.word().into(),
         reason,
         chain: chain(service).into_iter().chain(moves).collect(),
         nodes: if waits || has_unreachable { verdicts(view, service.id, now) } else { Vec::new() },
@@ -99,9 +89,13 @@ fn release_note(view: &View, service: &Service) -> Option<String> {
     ))
 }
 
-/// Only the state and its reason. `counts` are the tasks that run, and those that should.
-pub(crate) fn state_of(view: &View, service: &Service, counts: (u64, u64)) -> (&'static str, String) {
-    judged(view, service, counts, &problems(view, service))
+/// Names the task of an earlier run for which the job waits.
+fn earlier_run(view: &View, service: &Service) -> Option<String> {
+    let task = skep_manager::unfinished_tasks(view, service).first()?.id;
+    Some(format!(
+        "it waits for task {task} of an earlier run: to end that, run \"skep job stop {}\"",
+        service.spec.name
+    ))
 }
 
 /// The scheduler's verdict on each node for one more task. Nodes that fit come first, best one first.
@@ -135,96 +129,6 @@ fn verdict_of(verdict: &Verdict, volume: Option<&String>) -> WhyNode {
     WhyNode { node: verdict.hostname.clone(), fits: verdict.rank.is_ok(), verdict: verdict_text }
 }
 
-/// A problem that keeps tasks from running: one task as an example, and the number of tasks that have it.
-struct TaskProblem<'a> {
-    task: &'a Task,
-    count: usize,
-}
-
-impl TaskProblem<'_> {
-    /// The problem as text: `2 pending: no suitable node`.
-    fn words(&self) -> String {
-        let status = &self.task.status;
-        let cause = if status.error.is_empty() { &status.message } else { &status.error };
-        format!("{} {}: {cause}", self.count, status.state)
-    }
-}
-
-/// Groups tasks by state and error. The newest task represents its group, and the largest group comes first.
-fn problems<'a>(view: &'a View, service: &Service) -> Vec<TaskProblem<'a>> {
-    let mut by_error: BTreeMap<(TaskState, &str), TaskProblem<'a>> = BTreeMap::new();
-    let waiting = view.wanted_tasks(service.id).filter(|task| task.status.state != TaskState::Running);
-    let current = view.failed_tasks(service.id).filter(|task| task.spec_version == service.spec_version);
-    for task in waiting.chain(current) {
-        if task.status.state == TaskState::Complete {
-            continue;
-        }
-        let key = (task.status.state, &*task.status.error);
-        let problem = by_error.entry(key).or_insert(TaskProblem { task, count: 0 });
-        problem.count += 1;
-        if task.meta.created_at > problem.task.meta.created_at {
-            problem.task = task;
-        }
-    }
-    let mut all: Vec<TaskProblem<'_>> = by_error.into_values().collect();
-    all.sort_by_key(|problem| std::cmp::Reverse((problem.count, problem.task.meta.created_at)));
-    all
-}
-
-/// The service's state as a word and a sentence.
-fn judged(
-    view: &View,
-    service: &Service,
-    (done, wanted): (u64, u64),
-    problems: &[TaskProblem<'_>],
-) -> (&'static str, String) {
-    if !service.endpoint.error.is_empty() {
-        return ("waiting", service.endpoint.error.clone());
-    }
-    if let Some(steps) = service.failed_steps() {
-        return ("failing", steps.to_string());
-    }
-    if let Some(state) = super::job::between_runs(service) {
-        return state;
-    }
-    let is_done = service.spec.task.restart.condition != RestartCondition::Any
-        && !service.spec.mode.is_job()
-        && u64::from(view.task_counts(service.id).complete) >= wanted.max(1);
-    let done = if is_done { wanted } else { done };
-    let what = if is_done || service.spec.mode.is_job() { "tasks are complete" } else { "tasks run" };
-    let count = format!("{done} of {wanted} {what}");
-    if let Some(update) = service.update.as_deref().filter(|update| update.state != UpdateState::Completed) {
-        if update.is_trial() && !(update.held && update.canary == skep_model::CanaryState::Trying) {
-            return (if update.held { "paused" } else { "updating" }, format!("{count}; {}", update.message));
-        }
-        if update.held {
-            return ("paused", format!("{count}; a user has paused the update"));
-        }
-        let state = match update.state {
-            UpdateState::Paused | UpdateState::RollbackPaused => "paused",
-            UpdateState::RollbackCompleted => "rolled back",
-            _ => "updating",
-        };
-        // While the new task waits for a node, the old one keeps running.
-        let refused = |problem: &&TaskProblem<'_>| {
-            let status = &problem.task.status;
-            !status.error.is_empty() && (done < wanted || !status.state.is_ended())
-        };
-        let held_up = problems.iter().find(refused).filter(|_| update.state.is_running());
-        let held_up = held_up.map(|problem| format!("; {}", problem.words())).unwrap_or_default();
-        return (state, format!("{count}; {}{held_up}", update.message));
-    }
-    match problems.first() {
-        None if done >= wanted => ("ok", count),
-        None => ("waiting", count),
-        Some(problem) if done >= wanted => ("ok", format!("{count}; before: {}", problem.words())),
-        Some(problem) => {
-            let state = if problem.task.status.state.is_ended() { "failing" } else { "waiting" };
-            (state, format!("{count}; {}", problem.words()))
-        }
-    }
-}
-
 fn chain(service: &Service) -> Vec<WhyLink> {
     let link = |at, by: &str, what: String| WhyLink { at: rfc3339(at), by: by.to_owned(), what };
     let mut chain =
@@ -242,14 +146,14 @@ fn chain(service: &Service) -> Vec<WhyLink> {
         if let Some(failure) = update.first_failure.as_deref() {
             let task = failure.task.map(|task| task.to_string()).unwrap_or_default();
             let what = match update.failures {
-                _ if failure.task.is_none() => failure.error.clone(),
+                _ if failure.task.is_none() => failure.error.to_string(),
                 0 | 1 => format!("task {task} failed during the update: {}", failure.error),
                 count => format!("{count} tasks failed during the update, first {task}: {}", failure.error),
             };
             chain.push(link(update.completed_at.unwrap_or(update.started_at), "orchestrator", what));
         }
         if let Some(at) = update.completed_at {
-            chain.push(link(at, "orchestrator", update.message.clone()));
+            chain.push(link(at, "orchestrator", update.message.to_string()));
         }
     }
     chain

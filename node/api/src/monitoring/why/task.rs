@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use skep_model::units::precise_duration;
-use skep_model::{Dismissal, RestartCondition, ServiceSpec, TaskState, Timestamp};
+use skep_model::{Dismissal, RestartCondition, ServiceSpec, TaskMessageKind, TaskState, Timestamp};
 use skep_rest::{Why, WhyLink, rfc3339};
 use skep_store::View;
 
@@ -36,8 +36,8 @@ pub(super) fn reason(view: &View, history: &TaskHistory, now: Timestamp) -> Stri
     if let Some(node) = lost(view, history) {
         return format!("its node {node} is down, so the task's real state is unknown");
     }
-    if !status.error.is_empty() {
-        return status.error.to_string();
+    if let Some(error) = &status.error {
+        return error.to_string();
     }
     if let Some(dismissal) = history.dismissed.as_ref().filter(|_| !status.state.is_ended()) {
         return format!("it is being stopped: {}", dismissal.why);
@@ -49,10 +49,10 @@ pub(super) fn reason(view: &View, history: &TaskHistory, now: Timestamp) -> Stri
             format!("it waits another {} (restart delay)", precise_duration(history.not_before.since(now)))
         }
         TaskState::Ready => "its container is created and waits for the previous task to end".into(),
-        TaskState::Starting if status.message.starts_with("waiting for") => {
+        TaskState::Starting if status.message.kind().is_waiting() => {
             format!("it is {}", status.message)
         }
-        TaskState::Running if status.message.starts_with("started without") => {
+        TaskState::Running if status.message.kind() == TaskMessageKind::StartedWithoutPort => {
             format!("it {}", status.message)
         }
         TaskState::Starting => "its container starts, or is not healthy yet".into(),
@@ -132,8 +132,8 @@ fn made_because(view: &View, history: &TaskHistory) -> String {
     let record = || view.task_record(former).map(|record| (&record.status, record.dismissed.as_deref()));
     let ended = match task.or_else(record) {
         None => "which has been removed".to_owned(),
-        Some((status, _)) if !status.error.is_empty() => {
-            format!("whose state is {}: {}", status.state, status.error)
+        Some((status, _)) if let Some(error) = &status.error => {
+            format!("whose state is {}: {error}", status.state)
         }
         Some((_, Some(dismissal))) => format!("which had to stop: {}", dismissal.why),
         Some((status, None)) => format!("whose state is {}", status.state),
@@ -172,7 +172,7 @@ fn ended_badly(history: &TaskHistory, state: TaskState) -> String {
     let container = history.status.container.as_deref();
     let code = container.and_then(|container| container.exit_code).map(|code| format!(", exit code {code}"));
     let memory = if container.is_some_and(|container| container.oom_killed) { ", out of memory" } else { "" };
-    format!("{state}: {}{}{memory}", history.status.error, code.unwrap_or_default())
+    format!("{state}: {}{}{memory}", history.status.error_text(), code.unwrap_or_default())
 }
 
 /// What happens next, according to the service's restart policy.

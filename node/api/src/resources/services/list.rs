@@ -90,8 +90,7 @@ fn steps_status(view: &View, service: &skep_model::Service, steps: &PreStart) ->
     let (mut started, waiting): (Vec<_>, Vec<_>) =
         own.partition(|task| task.status.state >= TaskState::Running);
     started.sort_by_key(|task| task.spec_version);
-    let why =
-        waiting.iter().map(|task| &task.status.error).find(|error| !error.is_empty() && steps.is_running());
+    let why = waiting.iter().find_map(|task| task.status.error.as_ref()).filter(|_| steps.is_running());
     let state = match (steps.has_succeeded(), steps.is_running()) {
         (true, _) => "succeeded",
         (_, true) => "running",
@@ -99,7 +98,7 @@ fn steps_status(view: &View, service: &skep_model::Service, steps: &PreStart) ->
     };
     PreStartStatus {
         state: state.into(),
-        message: why.map_or_else(|| steps.to_string(), |why| format!("{steps}: {why}")),
+        message: why.map_or_else(|| steps.summary().to_string(), |why| format!("{}: {why}", steps.summary())),
         tasks: started.iter().map(|task| task.id.to_string()).collect(),
     }
 }

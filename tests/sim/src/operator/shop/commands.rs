@@ -191,7 +191,11 @@ impl Command {
                 let spec = view.task_spec(task).map(|spec| (image(spec), spec.task.force_update));
                 format!(
                     "{}: version {} {spec:?} {}/{} {}",
-                    task.slot, task.spec_version, task.status.state, task.desired, task.status.error
+                    task.slot,
+                    task.spec_version,
+                    task.status.state,
+                    task.desired,
+                    task.status.error_text()
                 )
             });
             let update = service.update.as_ref().map(|it| (&it.message, it.held));

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use skep_executor::fake::{FakeContainer, FakeEvent};
 use skep_model::{
-    Availability, NodeState, RevisionOutcome, Service, ServiceId, ServiceSpec, Task, TaskAssignment, TaskId,
-    TaskState, UpdateOrder,
+    Availability, NodeMessage, NodeState, RevisionOutcome, Service, ServiceId, ServiceSpec, Task,
+    TaskAssignment, TaskId, TaskState, UpdateOrder,
 };
 use skep_store::View;
 
@@ -209,7 +209,7 @@ impl ReleaseLedger {
             view.nodes().any(|it| {
                 it.manager.is_none()
                     && it.status.state == NodeState::Ready
-                    && it.status.message.is_empty()
+                    && it.status.message == NodeMessage::None
                     && it.spec.availability == Availability::Active
             })
         };

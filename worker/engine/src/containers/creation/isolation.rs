@@ -45,7 +45,7 @@ pub(crate) fn apply(
         let (source, target) = (Path::new(&device.source), Path::new(&device.target));
         let found = devices(source, target, &device.permissions);
         if found.is_empty() {
-            return Err(EngineError::Invalid(format!("{} is not a device of this node", device.source)));
+            return Err(EngineError::Device(format!("{} is not a device of this node", device.source)));
         }
         config.devices.extend(found);
     }

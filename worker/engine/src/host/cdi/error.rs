@@ -46,6 +46,6 @@ pub(super) enum CdiError {
 
 impl From<CdiError> for EngineError {
     fn from(error: CdiError) -> Self {
-        Self::Invalid(error.to_string())
+        Self::Device(error.to_string())
     }
 }

@@ -54,7 +54,7 @@ impl CdiStore {
             let common = used.insert(path).then_some(&file.container_edits);
             for part in common.into_iter().chain([&device.container_edits]) {
                 edits::apply(part, config)
-                    .map_err(|reason| EngineError::Invalid(format!("{}: {reason}", path.display())))?;
+                    .map_err(|reason| EngineError::Device(format!("{}: {reason}", path.display())))?;
             }
         }
         Ok(())

@@ -1,0 +1,128 @@
+//! Finds the problems of a service.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use skep_model::{
+    RestartCondition, RunResult, Service, Task, TaskErrorKind, TaskMessageKind, TaskState, Timestamp,
+    UpdateState, Volume,
+};
+use skep_store::View;
+
+use super::Problem;
+use super::tasks::task_counts;
+use crate::restart::failed_for_good;
+
+/// How long an ended task counts against its service.
+const FAILURE_COUNTS: Duration = Duration::from_secs(60);
+/// How long it is a problem that a slot has left its data behind.
+const DATA_COUNTS: Duration = Duration::from_secs(24 * 3600);
+
+/// The gravest first.
+pub fn problems(view: &View, service: &Service, now: Timestamp) -> Vec<Problem> {
+    let endpoint = Some(&service.endpoint.error).filter(|error| !error.is_empty());
+    let gave_up = failed_for_good(view, service).filter(|_| !service.spec.mode.is_job());
+    let left = abandoned_volumes(view, service).pop().filter(|(at, _)| now.since(*at) < DATA_COUNTS);
+    let all = [
+        endpoint.map(|error| Problem::NoEndpoint { error: error.clone() }),
+        service.failed_steps().and_then(|steps| steps.obstacle()).map(|error| Problem::StepFailed { error }),
+        last_run(service),
+        failed_update(service),
+        gave_up.map(|task| Problem::NotRestarted { last: task.status.clone() }),
+        crashes(view, service, now).filter(|_| gave_up.is_none()),
+        stuck_task(view, service),
+        has_restart_loop(view, service, now).then_some(Problem::RestartLoop),
+        left.map(|(_, warning)| Problem::DataLeftBehind { warning }),
+    ];
+    all.into_iter().flatten().collect()
+}
+
+fn last_run(service: &Service) -> Option<Problem> {
+    let record = service.runs.as_ref()?.trouble()?.clone();
+    Some(match record.result {
+        RunResult::Failed => Problem::RunFailed { run: record },
+        _ => Problem::RunsMissed { runs: record },
+    })
+}
+
+/// A rollback that a user has asked for is no problem.
+fn failed_update(service: &Service) -> Option<Problem> {
+    let update = service.update.as_deref().filter(|_| service.failed_steps().is_none())?;
+    let failure = update.first_failure.as_ref();
+    match update.state {
+        state if state.is_paused() => Some(Problem::UpdatePaused { message: update.message.to_string() }),
+        UpdateState::RollbackCompleted => {
+            failure.map(|it| Problem::RolledBack { message: it.error.to_string() })
+        }
+        _ => None,
+    }
+}
+
+/// A service in a crash loop looks healthy each time that its tasks start again. An update judges its tasks by itself.
+fn crashes(view: &View, service: &Service, now: Timestamp) -> Option<Problem> {
+    let is_judged = service.update.as_ref().is_some_and(|it| it.state.is_running() || it.state.is_paused());
+    let failed = view.failed_tasks(service.id).filter(|task| is_recent(service, task, now));
+    let (count, last) = failed.fold((0, None), |(count, last): (usize, Option<&Arc<Task>>), task| {
+        (count + 1, last.filter(|last| last.status.at > task.status.at).or(Some(task)))
+    });
+    let last = last.filter(|_| !is_judged && !service.is_between_runs())?;
+    let (running, desired) = task_counts(view, service);
+    let is_short = running.max(view.task_counts(service.id).complete.into()) < desired;
+    (is_short || (count > 1 && !service.spec.mode.is_job()))
+        .then(|| Problem::Crashing { last: last.status.clone() })
+}
+
+fn is_recent(service: &Service, task: &Task, now: Timestamp) -> bool {
+    task.spec_version == service.spec_version && now.since(task.status.at) < FAILURE_COUNTS
+}
+
+fn stuck_task(view: &View, service: &Service) -> Option<Problem> {
+    let is_lasting = |kind: TaskErrorKind| match kind {
+        TaskErrorKind::DependencyMissing
+        | TaskErrorKind::DependencyRolledBack
+        | TaskErrorKind::VolumeBeingRecovered => true,
+        TaskErrorKind::StepFailed => false,
+        kind => !kind.is_waiting(),
+    };
+    let mut waiting = view.wanted_tasks(service.id).filter(|task| task.status.state < TaskState::Running);
+    waiting.find_map(|task| match task.status.error.as_deref().filter(|error| is_lasting(error.kind())) {
+        Some(error) => Some(Problem::Blocked { error: error.clone() }),
+        None => (task.status.message.kind() == TaskMessageKind::NeverHealthy)
+            .then(|| Problem::NeverHealthy { task: task.status.clone() }),
+    })
+}
+
+fn has_restart_loop(view: &View, service: &Service, now: Timestamp) -> bool {
+    let was_restarted = |task: &Arc<Task>| {
+        task.status.state == TaskState::Complete
+            && is_recent(service, task, now)
+            && task.dismissed.as_ref().is_some_and(|it| it.at >= task.status.at)
+    };
+    !service.spec.mode.is_job()
+        && service.spec.task.restart.condition == RestartCondition::Any
+        && view.service_tasks(service.id).any(was_restarted)
+}
+
+/// When slots of the service left their data behind, oldest first, and what users are told about it.
+pub fn abandoned_volumes(view: &View, service: &Service) -> Vec<(Timestamp, String)> {
+    let mut all: Vec<_> = volume_records(view, service)
+        .filter_map(|(_, record)| Some((record.left.as_ref()?.at, record.warning()?)))
+        .collect();
+    all.sort();
+    all.dedup();
+    all
+}
+
+/// The records of the volumes that the service's wanted tasks mount, each with such a task.
+pub fn volume_records<'a>(
+    view: &'a View,
+    service: &'a Service,
+) -> impl Iterator<Item = (&'a Arc<Task>, &'a Arc<Volume>)> {
+    let spec = &service.spec;
+    let tasks = (spec.has_named_volumes() || spec.keeps_data()).then(|| view.wanted_tasks(service.id));
+    tasks.into_iter().flatten().flat_map(move |task| {
+        let mounts = spec.data_mounts(service.id, task.slot, spec).into_iter();
+        let named = mounts.filter_map(move |mount| view.slot_volume(&spec.name, task.slot, &mount.name));
+        named.chain(view.anonymous_volumes(&spec.name, task.slot)).map(move |record| (task, record))
+    })
+}

@@ -1,0 +1,157 @@
+//! What can be wrong with a service.
+
+use std::fmt;
+
+use skep_model::{Check, Finding, RunRecord, Service, TaskError, TaskStatus};
+
+/// Something about a service that needs an operator's attention. It is shown as its cause.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Problem {
+    /// It has no virtual address or published port.
+    NoEndpoint {
+        error: String,
+    },
+    StepFailed {
+        error: TaskError,
+    },
+    RunFailed {
+        run: RunRecord,
+    },
+    /// Scheduled runs were missed or skipped.
+    RunsMissed {
+        runs: RunRecord,
+    },
+    /// An update or rollback has failed, and goes no further.
+    UpdatePaused {
+        message: String,
+    },
+    /// An update has failed, and was taken back.
+    RolledBack {
+        message: String,
+    },
+    /// `last` is the status of the task that failed last.
+    Crashing {
+        last: TaskStatus,
+    },
+    /// Its restart policy has given up.
+    NotRestarted {
+        last: TaskStatus,
+    },
+    NeverHealthy {
+        task: TaskStatus,
+    },
+    /// A task cannot start, and that will not pass by itself.
+    Blocked {
+        error: TaskError,
+    },
+    /// Its program ends well and is started again, which is seldom meant.
+    RestartLoop,
+    DataLeftBehind {
+        warning: String,
+    },
+}
+
+impl Problem {
+    /// Its name in metrics. It never changes.
+    pub fn code(&self) -> &'static str {
+        match self {
+            Self::NoEndpoint { .. } => "no-endpoint",
+            Self::StepFailed { .. } => "step-failed",
+            Self::RunFailed { .. } => "run-failed",
+            Self::RunsMissed { .. } => "runs-missed",
+            Self::UpdatePaused { .. } => "update-paused",
+            Self::RolledBack { .. } => "rolled-back",
+            Self::Crashing { .. } => "crashing",
+            Self::NotRestarted { .. } => "not-restarted",
+            Self::NeverHealthy { .. } => "never-healthy",
+            Self::Blocked { .. } => "blocked",
+            Self::RestartLoop => "restart-loop",
+            Self::DataLeftBehind { .. } => "data-left-behind",
+        }
+    }
+
+    /// The problem as `skep doctor` lists it. Only a failed scheduled run is a fault: no command has reported that.
+    pub fn finding(&self, service: &Service) -> Finding {
+        let name = &service.spec.name;
+        let is_fault = matches!(self, Self::RunFailed { .. }) && service.spec.schedule.is_some();
+        let finding = if is_fault { Finding::fault } else { Finding::warning };
+        finding(Check::Services, self.headline(name)).cause(self.to_string()).fix(self.fix(name)).at(name)
+    }
+
+    fn headline(&self, name: &str) -> String {
+        match self {
+            Self::NoEndpoint { .. } => format!("service {name} cannot be reached"),
+            Self::StepFailed { .. } => format!("the new release of service {name} does not start"),
+            Self::RunFailed { run } => format!("run {} of job {name} failed", run.run),
+            Self::RunsMissed { runs } => {
+                format!("job {name} has {} {} of its scheduled runs", runs.result, runs.ticks)
+            }
+            Self::UpdatePaused { .. } => format!("the update of service {name} has failed"),
+            Self::RolledBack { .. } => format!("the last update of service {name} was rolled back"),
+            Self::Crashing { .. } => format!("tasks of service {name} keep failing"),
+            Self::NotRestarted { .. } => format!("service {name} has failed, and is not restarted"),
+            Self::NeverHealthy { .. } => format!("a task of service {name} has never been healthy"),
+            Self::Blocked { .. } => format!("a task of service {name} cannot start"),
+            Self::RestartLoop => format!("service {name} is restarted again and again"),
+            Self::DataLeftBehind { .. } => format!("service {name} has left data behind"),
+        }
+    }
+
+    fn fix(&self, name: &str) -> String {
+        match self {
+            Self::StepFailed { .. } | Self::RolledBack { .. } => {
+                format!("read \"skep why {name}\", and deploy a corrected version")
+            }
+            Self::RunFailed { .. } => {
+                format!("read \"skep job logs {name}\", then run it again with \"skep job run {name}\"")
+            }
+            Self::RunsMissed { .. } => {
+                format!("see \"skep job history {name}\"; raise its catch_up, or give it a timeout")
+            }
+            Self::UpdatePaused { .. } => {
+                format!("deploy a corrected version, or run \"skep service rollback {name}\"")
+            }
+            Self::Crashing { .. } | Self::RestartLoop => {
+                format!("read \"skep why {name}\" and \"skep service logs {name}\"")
+            }
+            Self::NotRestarted { .. } => {
+                format!("run \"skep start {name}\"; if it is a server, give it restart: always")
+            }
+            Self::NeverHealthy { .. } => {
+                format!(
+                    "read the check's output with \"skep why {name}\", and correct the program or its healthcheck"
+                )
+            }
+            Self::NoEndpoint { .. } | Self::Blocked { .. } | Self::DataLeftBehind { .. } => {
+                format!("see \"skep why {name}\"")
+            }
+        }
+    }
+}
+
+impl fmt::Display for Problem {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NoEndpoint { error: text }
+            | Self::UpdatePaused { message: text }
+            | Self::RolledBack { message: text }
+            | Self::DataLeftBehind { warning: text } => out.write_str(text),
+            Self::StepFailed { error } | Self::Blocked { error } => error.fmt(out),
+            Self::RunFailed { run: record } | Self::RunsMissed { runs: record } => record.message.fmt(out),
+            Self::Crashing { last } | Self::NotRestarted { last } => out.write_str(&failure_summary(last)),
+            Self::NeverHealthy { task } => write!(out, "it is {}", task.message),
+            Self::RestartLoop => out.write_str(
+                "its program exits with code 0 and is started again: to run it once, set restart: \"no\" (--restart-condition none)",
+            ),
+        }
+    }
+}
+
+/// A failed task's error, with the last line that it wrote.
+pub fn failure_summary(status: &TaskStatus) -> String {
+    let error = status.error.as_deref().map(TaskError::brief).unwrap_or_default();
+    match status.container.as_ref().and_then(|container| container.log_tail.last()) {
+        Some(line) => format!("{error}; its last line: {line}"),
+        None => error,
+    }
+}

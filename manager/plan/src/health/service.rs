@@ -1,0 +1,144 @@
+//! Sums up how a service is doing.
+
+use skep_model::{CanaryState, RestartCondition, Service, Ticks, Timestamp, UpdateState, UpdateStatus};
+use skep_store::View;
+
+use super::Problem;
+use super::detect::problems;
+use super::tasks::{TaskGroup, task_counts, troubled_tasks};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ServiceState {
+    Ok,
+    Waiting,
+    Failing,
+    /// Scheduled runs did not start.
+    Missed,
+    Updating,
+    Paused,
+    RolledBack,
+}
+
+impl ServiceState {
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Ok => "ok",
+            Self::Waiting => "waiting",
+            Self::Failing => "failing",
+            Self::Missed => "missed",
+            Self::Updating => "updating",
+            Self::Paused => "paused",
+            Self::RolledBack => "rolled back",
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct ServiceHealth {
+    pub state: ServiceState,
+    /// How many tasks run, such as `1 of 2 tasks run`; empty if the cause says more without it.
+    pub count: String,
+    /// Why it is in this state; may be empty.
+    pub cause: String,
+    pub problems: Vec<Problem>,
+}
+
+impl ServiceHealth {
+    pub fn of(view: &View, service: &Service, now: Timestamp) -> Self {
+        let problems = problems(view, service, now);
+        let (state, count, cause) = match problems.first() {
+            Some(it @ Problem::NoEndpoint { .. }) => (ServiceState::Waiting, String::new(), it.to_string()),
+            Some(it @ Problem::StepFailed { .. }) => (ServiceState::Failing, String::new(), it.to_string()),
+            first => between_runs(service, first).unwrap_or_else(|| of_tasks(view, service)),
+        };
+        let health = Self { state, count, cause, problems };
+        match health.crash() {
+            Some(crash) if matches!(state, ServiceState::Ok | ServiceState::RolledBack) => {
+                let cause = format!("its tasks keep crashing: {crash}");
+                Self { state: ServiceState::Failing, count: String::new(), cause, ..health }
+            }
+            Some(_) => Self { state: ServiceState::Failing, ..health },
+            None => health,
+        }
+    }
+
+    /// The count and the cause in one sentence.
+    pub fn summary(&self) -> String {
+        let separator = if self.count.is_empty() || self.cause.is_empty() { "" } else { "; " };
+        format!("{}{separator}{}", self.count, self.cause)
+    }
+
+    /// The problem of tasks that have failed, unless an update has judged them.
+    pub fn crash(&self) -> Option<&Problem> {
+        let is_judged = matches!(self.state, ServiceState::Updating | ServiceState::Paused);
+        self.problems
+            .iter()
+            .find(|it| !is_judged && matches!(it, Problem::Crashing { .. } | Problem::NotRestarted { .. }))
+    }
+}
+
+/// None if the service has a run, or is no job with a history.
+fn between_runs(service: &Service, problem: Option<&Problem>) -> Option<(ServiceState, String, String)> {
+    let runs = service.runs.as_ref().filter(|_| service.is_between_runs())?;
+    let ticks = service.spec.schedule.as_deref().and_then(|schedule| Ticks::of(schedule).ok());
+    let next =
+        ticks.map(|ticks| format!("; the next run is at {}", ticks.shown(runs.next_at))).unwrap_or_default();
+    let (state, what) = match (problem, runs.last_run()) {
+        (Some(it @ Problem::RunFailed { run }), _) => {
+            (ServiceState::Failing, format!("run {} failed: {it}", run.run))
+        }
+        (Some(it @ Problem::RunsMissed { runs }), _) => (
+            ServiceState::Missed,
+            format!("{} of its scheduled runs did not start, because {it}", runs.ticks),
+        ),
+        (_, Some(record)) => (ServiceState::Ok, format!("run {} {}", record.run, record.result)),
+        (_, None) => (ServiceState::Ok, "it has not run yet".to_owned()),
+    };
+    Some((state, String::new(), format!("{what}{next}")))
+}
+
+fn of_tasks(view: &View, service: &Service) -> (ServiceState, String, String) {
+    let ((done, wanted), groups) = (task_counts(view, service), troubled_tasks(view, service));
+    let is_done = service.spec.task.restart.condition != RestartCondition::Any
+        && !service.spec.mode.is_job()
+        && u64::from(view.task_counts(service.id).complete) >= wanted.max(1);
+    let done = if is_done { wanted } else { done };
+    let what = if is_done || service.spec.mode.is_job() { "tasks are complete" } else { "tasks run" };
+    let update = service.update.as_deref().filter(|update| update.state != UpdateState::Completed);
+    let (state, cause) = match (update, groups.first()) {
+        (Some(update), _) => of_update(update, done >= wanted, &groups),
+        (None, None) => {
+            (if done >= wanted { ServiceState::Ok } else { ServiceState::Waiting }, String::new())
+        }
+        (None, Some(group)) if done >= wanted => (ServiceState::Ok, format!("before: {group}")),
+        (None, Some(group)) if group.newest.status.state.is_ended() => {
+            (ServiceState::Failing, group.to_string())
+        }
+        (None, Some(group)) => (ServiceState::Waiting, group.to_string()),
+    };
+    (state, format!("{done} of {wanted} {what}"), cause)
+}
+
+fn of_update(update: &UpdateStatus, is_full: bool, groups: &[TaskGroup<'_>]) -> (ServiceState, String) {
+    if update.is_trial() && !(update.held && update.canary == CanaryState::Trying) {
+        return (
+            if update.held { ServiceState::Paused } else { ServiceState::Updating },
+            update.message.to_string(),
+        );
+    }
+    if update.held {
+        return (ServiceState::Paused, "a user has paused the update".into());
+    }
+    let state = match update.state {
+        UpdateState::Paused | UpdateState::RollbackPaused => ServiceState::Paused,
+        UpdateState::RollbackCompleted => ServiceState::RolledBack,
+        _ => ServiceState::Updating,
+    };
+    // While the new task waits for a node, the old one keeps running.
+    let holds_up = |group: &&TaskGroup<'_>| {
+        let status = &group.newest.status;
+        update.state.is_running() && status.error.is_some() && !(is_full && status.state.is_ended())
+    };
+    let held_up = groups.iter().find(holds_up).map(|group| format!("; {group}")).unwrap_or_default();
+    (state, format!("{}{held_up}", update.message))
+}

@@ -1,0 +1,109 @@
+//! Reads the sentences of versions up to 0.4, which stored and sent no reasons.
+//!
+//! These texts are history: they stay as they are when a reason is reworded. Only what a decision depends on is recognised.
+
+use super::{NodeMessage, Redactable, StopReason, TaskError, TaskMessage};
+
+pub trait FromLegacyText {
+    /// Never loses a word of the text.
+    fn from_legacy_text(text: String) -> Self;
+}
+
+impl FromLegacyText for Redactable {
+    fn from_legacy_text(text: String) -> Self {
+        let ends =
+            ["unhealthy container: ", "hook failed: "].map(|words| Some(text.find(words)? + words.len()));
+        Self::new(text, ends.into_iter().flatten().min())
+    }
+}
+
+impl FromLegacyText for TaskMessage {
+    fn from_legacy_text(text: String) -> Self {
+        match text.as_str() {
+            "" => Self::None,
+            "starting" => Self::Starting,
+            "waiting for its health check to pass" => Self::WaitingForHealth,
+            _ if let Some(output) = text.strip_prefix("waiting for its health check, which fails: ") => {
+                Self::NeverHealthy { output: Redactable::output(output) }
+            }
+            _ if let Some(awaited) = text.strip_prefix("waiting for ") => {
+                Self::WaitingForPort { awaited: awaited.into() }
+            }
+            _ if let Some(awaited) = text.strip_prefix("started without ") => {
+                Self::StartedWithoutPort { awaited: awaited.into() }
+            }
+            _ => Self::Other { text: Redactable::from_legacy_text(text) },
+        }
+    }
+}
+
+impl FromLegacyText for TaskError {
+    fn from_legacy_text(text: String) -> Self {
+        let text = Redactable::from_legacy_text(text);
+        let known = of_process(&text).or_else(|| of_scheduler(&text));
+        known
+            .or_else(|| of_node(&text).filter(|_| text.output_at().is_none()))
+            .unwrap_or(Self::Other { text })
+    }
+}
+
+fn of_process(text: &str) -> Option<TaskError> {
+    let text = text.strip_prefix("task: ")?;
+    let (code, rest) = match text.strip_prefix("non-zero exit (").and_then(|rest| rest.split_once(')')) {
+        Some((code, "")) => return Some(TaskError::NonZeroExit { code: code.parse().ok()? }),
+        Some((code, ": out of memory")) => return Some(TaskError::OutOfMemory { code: code.parse().ok()? }),
+        Some((code, rest)) => (code.parse().ok()?, rest.strip_prefix(": ")?),
+        None => (0, text),
+    };
+    let output = Redactable::output(rest.strip_prefix("dockerexec: unhealthy container: ")?);
+    Some(TaskError::Unhealthy { code, output })
+}
+
+fn of_scheduler(text: &str) -> Option<TaskError> {
+    if let Some(rest) = text.strip_prefix("waiting for service ") {
+        let (service, goal) = rest.split_once(" to ")?;
+        return Some(TaskError::WaitingForDependency {
+            service: service.into(),
+            new_release: false,
+            goal: goal.into(),
+        });
+    }
+    let (task, rest) = text.strip_prefix("waiting for task ")?.split_once(" of ")?;
+    let (service, volume) = rest.split_once(" to stop, which writes to volume ")?;
+    Some(TaskError::WaitingForWriter {
+        task: task.parse().ok()?,
+        service: service.into(),
+        volume: volume.into(),
+    })
+}
+
+fn of_node(text: &str) -> Option<TaskError> {
+    match text {
+        _ if text.starts_with("No such image") => Some(TaskError::Image { detail: text.into() }),
+        _ if text.contains("bind source path does not exist") => {
+            Some(TaskError::BindSourceMissing { detail: text.into() })
+        }
+        _ => None,
+    }
+}
+
+impl FromLegacyText for StopReason {
+    fn from_legacy_text(text: String) -> Self {
+        match text.strip_prefix("its node ").and_then(|rest| rest.strip_suffix(" is down")) {
+            Some(host) => Self::NodeDown { host: host.into() },
+            None => Self::Other { text: Redactable::from_legacy_text(text) },
+        }
+    }
+}
+
+impl FromLegacyText for NodeMessage {
+    fn from_legacy_text(text: String) -> Self {
+        match text.as_str() {
+            "" => Self::None,
+            "heartbeat failure: the node's agent does not answer" => Self::Silent,
+            "the node's daemon is restarting" => Self::Restarting,
+            "the node is shutting down gracefully" => Self::ShuttingDown,
+            _ => Self::Other { text },
+        }
+    }
+}
