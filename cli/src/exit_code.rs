@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use skep_client::Failure;
+use skep_rest::ErrorCode;
 
 /// Exit code if an argument is missing, as the parser of arguments gives it.
 const EXIT_USAGE: u8 = 2;
@@ -44,14 +45,14 @@ pub(crate) fn of(failure: &Failure) -> ExitCode {
 }
 
 /// Turns failures to start a container into exit codes 125 to 127, as `docker run` does. The container's
-/// own exit code stays. Docker's API has no field for the reason, so its clients look for these words.
+/// own exit code stays.
 pub(crate) fn not_run(failure: Failure) -> Failure {
     let message = failure.to_string();
-    let says = |words: &[&str]| words.iter().any(|word| message.contains(word));
+
     let code = match &failure {
         Failure::Ended(_) | Failure::OutputClosed => return failure,
-        Failure::Daemon { .. } if says(&["executable file not found"]) => EXIT_NOT_FOUND,
-        Failure::Daemon { .. } if says(&["permission denied"]) => EXIT_NOT_EXECUTABLE,
+        Failure::Daemon { code: ErrorCode::CommandNotFound, .. } => EXIT_NOT_FOUND,
+        Failure::Daemon { code: ErrorCode::CommandNotExecutable, .. } => EXIT_NOT_EXECUTABLE,
         _ => EXIT_NOT_RUN,
     };
     Failure::NotRun { message, code }

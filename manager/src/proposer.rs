@@ -186,9 +186,7 @@ fn propose_error(error: skep_raft::ProposeError) -> ProposeError {
         From::NotLeader { leader } => ProposeError::NotLeader { leader: leader.map(|(_, address)| address) },
         From::Unknown => ProposeError::Unknown,
         From::TooLarge { bytes, max } => ProposeError::TooLarge { bytes, bytes_max: max },
-        From::Storage(_) => {
-            ProposeError::Stopped { reason: format!("{error}; the change may or may not have been made") }
-        }
+        From::Storage(_) => ProposeError::Storage { reason: error.to_string() },
         From::Stopped => ProposeError::Stopped { reason: error.to_string() },
     }
 }

@@ -13,7 +13,7 @@ use hyper_util::rt::TokioIo;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use skep_rest::{API_VERSION, AuthConfig, DEFAULT_HOST, ErrorMessage};
+use skep_rest::{API_VERSION, AuthConfig, DEFAULT_HOST, ErrorCode, ErrorMessage};
 
 use crate::body::Body;
 use crate::connections::{Connections, SendError};
@@ -244,9 +244,7 @@ impl Client {
             return Ok(response);
         }
         let failure = refused(response).await;
-        // Docker's errors have no field for this, so the words say it.
-        if matches!(&failure, Failure::Daemon { status: 503, message } if message.contains("may or may not"))
-        {
+        if failure.code() == Some(ErrorCode::OutcomeUnknown) {
             self.lost_answer(&method, path);
         }
         Err(failure)
@@ -262,7 +260,7 @@ impl Client {
                 _ => Failure::operation(format!("cannot connect to the Skep daemon at {host}"), error),
             },
             SendError::Unreachable(error) if self.is_swarm() => match error.kind() {
-                ErrorKind::PermissionDenied => Failure::Daemon { status: 401, message: error.to_string() },
+                ErrorKind::PermissionDenied => Failure::daemon(401, error.to_string()),
                 _ => Failure::operation("cannot reach the swarm", error),
             },
             SendError::Broken(reason) if self.is_swarm() && !doing.starts_with("GET ") => {
@@ -297,12 +295,15 @@ fn encoded(body: &impl Serialize) -> Result<Bytes, Failure> {
 async fn refused(response: Response<Incoming>) -> Failure {
     let status = response.status();
     let bytes = response.into_body().collect().await.map(|body| body.to_bytes()).unwrap_or_default();
-    let message = match serde_json::from_slice::<ErrorMessage>(&bytes) {
-        Ok(error) => error.message,
-        Err(_) if bytes.is_empty() => status.to_string(),
-        Err(_) => String::from_utf8_lossy(&bytes).trim().to_owned(),
-    };
-    Failure::Daemon { status: status.as_u16(), message }
+    let error = serde_json::from_slice(&bytes).unwrap_or_else(|_| {
+        let message = if bytes.is_empty() {
+            status.to_string()
+        } else {
+            String::from_utf8_lossy(&bytes).trim().to_owned()
+        };
+        ErrorMessage { message, code: None }
+    });
+    Failure::Daemon { status: status.as_u16(), code: error.code_for(status.as_u16()), message: error.message }
 }
 
 /// For calls whose response body is empty or not needed.

@@ -1,5 +1,6 @@
 //! Why a call failed, or a command that is made of calls.
 
+use skep_rest::ErrorCode;
 use thiserror::Error;
 
 use crate::socket_advice;
@@ -21,7 +22,7 @@ pub enum Failure {
     Unreachable { host: String, reason: String },
     /// The daemon refused the request, or failed.
     #[error("Error response from daemon: {message}")]
-    Daemon { status: u16, message: String },
+    Daemon { status: u16, code: ErrorCode, message: String },
     /// The daemon's answer cannot be read or is incomplete, or a local operation failed.
     #[error("{doing}: {reason}")]
     Operation { doing: String, reason: String },
@@ -75,6 +76,16 @@ pub enum Failure {
 }
 
 impl Failure {
+    /// An error that came without an answer of its own, such as one in the middle of a stream.
+    pub fn daemon(status: u16, message: impl Into<String>) -> Self {
+        Self::Daemon { status, code: ErrorCode::of_status(status), message: message.into() }
+    }
+
+    /// The code with which the daemon refused.
+    pub fn code(&self) -> Option<ErrorCode> {
+        if let Self::Daemon { code, .. } = self { Some(*code) } else { None }
+    }
+
     /// Whether the daemon does not know the named object.
     pub fn is_not_found(&self) -> bool {
         matches!(self, Self::Daemon { status: 404, .. })

@@ -120,9 +120,11 @@ impl Client {
             "volumes" => method == http::Method::GET,
             _ => false,
         };
-        (is_of_node && self.is_confined().await).then(|| Failure::Daemon {
-            status: 404,
-            message: format!("no such object: {name}. Only an admin for all stacks sees a node's own {kind}"),
+        (is_of_node && self.is_confined().await).then(|| {
+            Failure::daemon(
+                404,
+                format!("no such object: {name}. Only an admin for all stacks sees a node's own {kind}"),
+            )
         })
     }
 

@@ -3,6 +3,7 @@
 use clap::Args;
 use serde_json::Value;
 use skep_client::{Client, Failure, Query};
+use skep_rest::ErrorCode;
 
 use crate::output::inspected;
 
@@ -58,9 +59,7 @@ impl Inspect {
                 continue;
             }
             match client.get(&format!("{before}{}{after}", Query::segment(name))).await {
-                Err(Failure::Daemon { status: 400, message }) if message.contains(" is ambiguous ") => {
-                    return Err(Failure::Daemon { status: 400, message });
-                }
+                Err(ambiguous @ Failure::Daemon { code: ErrorCode::Ambiguous, .. }) => return Err(ambiguous),
                 // Outside a swarm, only the node's own objects can be looked up; other kinds answer with an
                 // error.
                 Err(Failure::Daemon { status: 404 | 503 | 400, .. }) => {}

@@ -3,6 +3,7 @@
 use std::io::{ErrorKind, IsTerminal, Write};
 
 use skep_client::Failure;
+use skep_rest::ErrorCode;
 
 use super::colour::{self, Colour};
 use super::escape::{escaped, with_tabs};
@@ -55,7 +56,7 @@ pub(crate) fn failure(failure: &Failure) {
     if !matches!(failure, Failure::OutputClosed | Failure::FaultsFound | Failure::Ended(_)) {
         reported(&failure.to_string(), Some(colour::RED));
     }
-    if matches!(failure, Failure::Daemon { status: 404, message } if message == "page not found") {
+    if matches!(failure, Failure::Daemon { code: ErrorCode::NoSuchCall, .. }) {
         warning(
             "The daemon does not know this call. It may be older than this program: see \"skep version\".",
         );

@@ -217,7 +217,7 @@ pub(crate) fn steps_id(service: &str) -> Option<String> {
 pub(crate) async fn converge(client: &Client, goal: &Goal) -> Result<(), Failure> {
     follow(client, goal).await.map_err(|failure| match failure {
         // Exit code 1 would say that nothing has changed.
-        Failure::Daemon { status: 401, message } => Failure::TimedOut(format!(
+        Failure::Daemon { status: 401, message, .. } => Failure::TimedOut(format!(
             "The change was accepted, and the swarm keeps working on it. Cannot wait for it: {message}"
         )),
         other => {

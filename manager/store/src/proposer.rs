@@ -57,6 +57,9 @@ pub enum ProposeError {
         "the swarm did not confirm the change in time; it may or may not have been made: check before trying again"
     )]
     Unknown,
+    /// The log could not be written. The command may or may not have been applied.
+    #[error("{reason}; the change may or may not have been made")]
+    Storage { reason: String },
     /// The command is too large for one transaction.
     #[error(
         "the change has {bytes} bytes, but one transaction takes at most {bytes_max}: split it into smaller changes"

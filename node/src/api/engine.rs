@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use skep_api::{HostError, HostErrorKind};
 use skep_engine::{AttachError, Attachments, Containers, Engine, EngineError};
+use skep_rest::ErrorCode;
 use skep_runtime::Env;
 use tokio::sync::oneshot;
 
@@ -106,6 +107,20 @@ pub(crate) fn refused(error: EngineError) -> HostError {
         EngineError::Stopped => HostErrorKind::Unavailable,
         _ => HostErrorKind::Internal,
     };
+    let code = match &error {
+        EngineError::Image(error) => image_code(error),
+        EngineError::Ambiguous(_) => Some(ErrorCode::Ambiguous),
+        EngineError::NameTaken { .. } => Some(ErrorCode::NameTaken),
+        _ => None,
+    };
     let exit_code = error.exit_code();
-    HostError::new(kind, error).with_exit_code(exit_code)
+    HostError::new(kind, error).with_exit_code(exit_code).with_code(code)
+}
+
+pub(crate) fn image_code(error: &skep_image::Error) -> Option<ErrorCode> {
+    match error {
+        skep_image::Error::NotFound(_) => Some(ErrorCode::NoSuchImage),
+        skep_image::Error::Ambiguous(_) => Some(ErrorCode::Ambiguous),
+        _ => None,
+    }
 }

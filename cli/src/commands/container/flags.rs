@@ -6,7 +6,9 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use skep_client::{Client, Failure, Query};
 use skep_model::{DetachKeys, PortConfig};
-use skep_rest::{ContainerCreate, HealthConfig, HostConfig, LogDriver, NetworkingConfig, PortBinding, Words};
+use skep_rest::{
+    ContainerCreate, ErrorCode, HealthConfig, HostConfig, LogDriver, NetworkingConfig, PortBinding, Words,
+};
 
 use super::host_settings::HostSettings;
 use super::network_flag::{self, NetworkFlag};
@@ -155,7 +157,7 @@ impl Flags {
             image::pull(client, self.program.image(), platform).await?;
         }
         let created = match client.post(query.as_str(), &body).await {
-            Err(failure) if failure.is_not_found() && is_image(&failure) && self.pull != "never" => {
+            Err(failure) if failure.code() == Some(ErrorCode::NoSuchImage) && self.pull != "never" => {
                 output::warning(&format!("Unable to find image '{}' locally", self.program.image()));
                 image::pull(client, self.program.image(), platform).await?;
                 client.post(query.as_str(), &body).await?
@@ -265,12 +267,6 @@ impl Flags {
         }
         NetworkingConfig { endpoints_config: Some(places) }
     }
-}
-
-/// Whether the image is what was not found. It can also be a network, and Docker's API tells the two apart
-/// only by these words.
-fn is_image(failure: &Failure) -> bool {
-    failure.to_string().contains("No such image")
 }
 
 /// Makes a relative source path absolute: the daemon has another working directory.

@@ -7,7 +7,7 @@ use futures::{Stream, StreamExt};
 use http::{StatusCode, header};
 use serde::Serialize;
 use skep_client::Failure;
-use skep_rest::ErrorMessage;
+use skep_rest::{ErrorCode, ErrorMessage};
 
 /// Why a request was not carried out. The page shows the text.
 #[derive(Debug)]
@@ -23,10 +23,10 @@ impl From<Failure> for Refusal {
     /// The daemon's status is not passed on: a registry's 401 would look like a wrong token.
     fn from(failure: Failure) -> Self {
         match failure {
-            Failure::Daemon { status: 404, message } if message == "page not found" => {
+            Failure::Daemon { code: ErrorCode::NoSuchCall, .. } => {
                 Self::new(StatusCode::NOT_FOUND, "The daemon is too old for this view: upgrade it.")
             }
-            Failure::Daemon { status: 404, message } => Self(StatusCode::NOT_FOUND, message),
+            Failure::Daemon { status: 404, message, .. } => Self(StatusCode::NOT_FOUND, message),
             Failure::Daemon { message, .. } | Failure::Invalid(message) => {
                 Self(StatusCode::BAD_REQUEST, message)
             }
@@ -37,7 +37,7 @@ impl From<Failure> for Refusal {
 
 impl IntoResponse for Refusal {
     fn into_response(self) -> Response {
-        (self.0, Json(ErrorMessage { message: self.1 })).into_response()
+        (self.0, Json(ErrorMessage { message: self.1, code: None })).into_response()
     }
 }
 

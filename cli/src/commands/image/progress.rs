@@ -47,7 +47,7 @@ fn show(line: &[u8], shown: Verbosity, id: &mut Option<String>) -> Result<(), Fa
     let line: ProgressLine = serde_json::from_slice(line)
         .map_err(|error| Failure::operation("the daemon's answer cannot be read", error))?;
     if let Some(message) = line.error {
-        return Err(Failure::Daemon { status: 500, message });
+        return Err(Failure::daemon(500, message));
     }
     if let Some(built) = line.aux {
         let id = id.insert(built.id);

@@ -73,7 +73,7 @@ impl TransferDisplay {
         let line: TransferLine = serde_json::from_slice(line)
             .map_err(|error| Failure::operation("the daemon's answer cannot be read", error))?;
         if let Some(message) = line.error {
-            return Err(Failure::Daemon { status: 500, message });
+            return Err(Failure::daemon(500, message));
         }
         if self.quiet || line.aux.is_some() {
             return Ok(());

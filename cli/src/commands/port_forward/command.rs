@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use clap::Args;
 use skep_client::{Client, Failure, Query};
+use skep_rest::ErrorCode;
 use tokio::io::copy_bidirectional_with_sizes;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::signal::unix::{SignalKind, signal};
@@ -123,7 +124,7 @@ async fn forward(client: Client, target: Arc<Target>, mut local: TcpStream, port
 
 fn reason(failure: Failure) -> String {
     match failure {
-        Failure::Daemon { status: 404, message } if message == "page not found" => {
+        Failure::Daemon { code: ErrorCode::NoSuchCall, .. } => {
             "the daemon runs an older version of Skep, which cannot forward ports: upgrade it".to_owned()
         }
         Failure::Daemon { message, .. } => message,

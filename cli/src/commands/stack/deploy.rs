@@ -119,7 +119,7 @@ pub(crate) async fn deploy(client: &Client, deployment: Deployment) -> Result<()
     match super::failover::until_done(client, |is_repeat| attempt(client, &deployment, ticket, is_repeat))
         .await
     {
-        Err(Failure::Daemon { status: 412, message }) => {
+        Err(Failure::Daemon { status: 412, message, .. }) => {
             Err(Failure::NotConverged(output::capitalised(&message)))
         }
         outcome => outcome,

@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 use skep_manager::ControlApi;
 use skep_manager::access::{Call, Caller};
 use skep_model::NodeId;
+use skep_rest::ErrorCode;
 use skep_runtime::{Env, Shutdown};
 use skep_store::View;
 
@@ -120,25 +121,30 @@ impl Api {
 
     /// This node as a manager, for calls that change something. Fails if it is not one.
     pub(crate) fn managing(&self) -> Result<Managing, Refusal> {
-        let unavailable = |text: &str| Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, text));
+        let unavailable =
+            |code, text: &str| Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, text).coded(code));
         match self.swarm.swarm() {
             SwarmState::Inactive => unavailable(
+                ErrorCode::NotManager,
                 "This node is not a swarm manager. Use \"skep swarm init\" to make it the first manager of a swarm and \
                  try again.",
             ),
             SwarmState::Starting(_) => unavailable(
+                ErrorCode::Unavailable,
                 "Manager is being prepared or has trouble connecting to the cluster. Try again in a moment.",
             ),
-            SwarmState::Locked => unavailable(SWARM_LOCKED),
-            SwarmState::Error(_, reason) => {
-                unavailable(&format!("This node cannot work as a member of its swarm: {reason}"))
-            }
+            SwarmState::Locked => unavailable(ErrorCode::Locked, SWARM_LOCKED),
+            SwarmState::Error(_, reason) => unavailable(
+                ErrorCode::Unavailable,
+                &format!("This node cannot work as a member of its swarm: {reason}"),
+            ),
             SwarmState::Member(member) => match member.control {
                 Some(control) => {
                     let (node, leader, voters) = (member.node, member.leader, member.voters);
                     Ok(Managing { control: control.on_behalf_of(self.call.clone()), node, leader, voters })
                 }
                 None => unavailable(
+                    ErrorCode::NotManager,
                     "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state. \
                      Please run this command on a manager node.",
                 ),

@@ -1,5 +1,6 @@
 //! The errors that the node behind the API returns.
 
+use skep_rest::ErrorCode;
 use thiserror::Error;
 
 /// The kind of an error; `http/status.rs` maps each kind to an HTTP status.
@@ -35,12 +36,19 @@ pub struct HostError {
     /// The exit code of a command that could not be run: 127 if there is no such program. None for other
     /// errors.
     pub exit_code: Option<i32>,
+    /// The API's code, if it says more than the kind.
+    pub code: Option<ErrorCode>,
 }
 
 impl HostError {
     /// Creates an error.
     pub fn new(kind: HostErrorKind, message: impl std::fmt::Display) -> Self {
-        Self { kind, message: message.to_string(), exit_code: None }
+        Self { kind, message: message.to_string(), exit_code: None, code: None }
+    }
+
+    #[must_use]
+    pub fn with_code(self, code: Option<ErrorCode>) -> Self {
+        Self { code, ..self }
     }
 
     /// Adds the exit code of a command that could not be run.

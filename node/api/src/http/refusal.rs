@@ -3,19 +3,25 @@
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
-use skep_rest::ErrorMessage;
+use skep_rest::{ErrorCode, ErrorMessage};
 
-/// An error response: an HTTP status and a message for the user.
+/// An error response: an HTTP status, a stable code and a message for the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Refusal {
     pub(crate) status: StatusCode,
+    pub(crate) code: ErrorCode,
     /// What failed, why, and what to do.
     pub(crate) message: String,
 }
 
 impl Refusal {
     pub(crate) fn new(status: StatusCode, message: impl std::fmt::Display) -> Self {
-        Self { status, message: message.to_string() }
+        Self { status, code: ErrorCode::of_status(status.as_u16()), message: message.to_string() }
+    }
+
+    /// With a code that says more than the status.
+    pub(crate) fn coded(self, code: ErrorCode) -> Self {
+        Self { code, ..self }
     }
 
     /// The request is invalid (400).
@@ -46,7 +52,8 @@ impl Refusal {
 
 impl IntoResponse for Refusal {
     fn into_response(self) -> Response {
-        (self.status, Extension(self.clone()), Json(ErrorMessage { message: self.message })).into_response()
+        let body = ErrorMessage { message: self.message.clone(), code: Some(self.code) };
+        (self.status, Extension(self), Json(body)).into_response()
     }
 }
 

@@ -1,30 +1,38 @@
-//! Maps errors to the HTTP statuses that Docker's Engine API uses for them.
+//! Maps errors to their codes, and to the HTTP statuses that Docker's Engine API uses for them.
 
 use axum::http::StatusCode;
 use skep_manager::ControlError;
-use skep_rest::{RequestError, Unsupported};
-use skep_store::FindError;
+use skep_rest::{ErrorCode, RequestError, Unsupported};
+use skep_store::{FindError, ProposeError};
 
 use crate::host::error::{HostError, HostErrorKind};
 use crate::http::refusal::Refusal;
 
 impl From<ControlError> for Refusal {
     fn from(error: ControlError) -> Self {
-        let status = match &error {
-            ControlError::Invalid(_)
-            | ControlError::Harmful(_)
-            | ControlError::Precondition(_)
-            | ControlError::Ambiguous(_) => StatusCode::BAD_REQUEST,
-            ControlError::Overtaken(_) => StatusCode::PRECONDITION_FAILED,
-            ControlError::Unsupported(_) => StatusCode::NOT_IMPLEMENTED,
-            ControlError::Denied(_) => StatusCode::FORBIDDEN,
-            ControlError::NotFound(_) => StatusCode::NOT_FOUND,
-            ControlError::NameTaken { .. } => StatusCode::CONFLICT,
-            // The status is Docker's. Clients look for "update out of sequence" in the text.
-            ControlError::OutOfSequence => StatusCode::INTERNAL_SERVER_ERROR,
-            ControlError::Unavailable(_) | ControlError::Tokens(_) => StatusCode::SERVICE_UNAVAILABLE,
+        let (status, code) = match &error {
+            ControlError::Invalid(_) => (StatusCode::BAD_REQUEST, ErrorCode::Invalid),
+            ControlError::Harmful(_) => (StatusCode::BAD_REQUEST, ErrorCode::Harmful),
+            ControlError::Precondition(_) => (StatusCode::BAD_REQUEST, ErrorCode::Precondition),
+            ControlError::Ambiguous(_) => (StatusCode::BAD_REQUEST, ErrorCode::Ambiguous),
+            ControlError::Overtaken(_) => (StatusCode::PRECONDITION_FAILED, ErrorCode::Overtaken),
+            ControlError::Unsupported(_) => (StatusCode::NOT_IMPLEMENTED, ErrorCode::Unsupported),
+            ControlError::Denied(_) => (StatusCode::FORBIDDEN, ErrorCode::Forbidden),
+            ControlError::NotFound(_) => (StatusCode::NOT_FOUND, ErrorCode::NotFound),
+            ControlError::NameTaken { .. } => (StatusCode::CONFLICT, ErrorCode::NameTaken),
+            // The status is Docker's. Its clients look for "update out of sequence" in the text.
+            ControlError::OutOfSequence => (StatusCode::INTERNAL_SERVER_ERROR, ErrorCode::OutOfSequence),
+            ControlError::Unavailable(ProposeError::Unknown | ProposeError::Storage { .. }) => {
+                (StatusCode::SERVICE_UNAVAILABLE, ErrorCode::OutcomeUnknown)
+            }
+            ControlError::Unavailable(ProposeError::NoQuorum { .. }) => {
+                (StatusCode::SERVICE_UNAVAILABLE, ErrorCode::NoQuorum)
+            }
+            ControlError::Unavailable(_) | ControlError::Tokens(_) => {
+                (StatusCode::SERVICE_UNAVAILABLE, ErrorCode::Unavailable)
+            }
         };
-        Self::new(status, error)
+        Self::new(status, error).coded(code)
     }
 }
 
@@ -47,7 +55,13 @@ impl From<HostError> for Refusal {
             }
             HostErrorKind::Internal => StatusCode::INTERNAL_SERVER_ERROR,
         };
-        Self::new(status, error)
+        let code = error.code.unwrap_or(match (error.kind, error.exit_code) {
+            (_, Some(127)) => ErrorCode::CommandNotFound,
+            (_, Some(126)) => ErrorCode::CommandNotExecutable,
+            (HostErrorKind::AlreadyInSwarm, _) => ErrorCode::AlreadyInSwarm,
+            _ => ErrorCode::of_status(status.as_u16()),
+        });
+        Self::new(status, error).coded(code)
     }
 }
 

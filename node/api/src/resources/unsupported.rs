@@ -2,6 +2,7 @@
 
 use axum::extract::Path;
 use axum::http::Method;
+use skep_rest::ErrorCode;
 
 use crate::http::refusal::Refusal;
 
@@ -24,7 +25,7 @@ pub(crate) fn refusal(method: &Method, path: &str) -> Refusal {
     });
     match known {
         Some((_, _, what)) => Refusal::unsupported(format!("{what} ({method} {path})")),
-        None => Refusal::not_found("page not found"),
+        None => Refusal::not_found("page not found").coded(ErrorCode::NoSuchCall),
     }
 }
 
@@ -64,7 +65,11 @@ mod tests {
         assert_eq!(socket.status, StatusCode::NOT_IMPLEMENTED);
         let unknown = [("/containers", Method::POST), ("/volumes/", Method::POST), ("/x", Method::GET)];
         for (path, method) in unknown {
-            assert_eq!(refusal(&method, path), Refusal::not_found("page not found"), "{path}");
+            assert_eq!(
+                refusal(&method, path),
+                Refusal::not_found("page not found").coded(ErrorCode::NoSuchCall),
+                "{path}"
+            );
         }
     }
 }

@@ -15,7 +15,7 @@ use tokio_util::io::{StreamReader, SyncIoBridge};
 
 use super::inspect;
 use crate::api::download::download;
-use crate::api::engine::EngineAccess;
+use crate::api::engine::{EngineAccess, image_code};
 use crate::housekeeping::image_budget;
 use crate::state::local::LocalState;
 
@@ -241,5 +241,5 @@ pub(crate) fn refused(error: Error) -> HostError {
         }
         _ => HostErrorKind::Invalid,
     };
-    HostError::new(kind, error)
+    HostError::new(kind, &error).with_code(image_code(&error))
 }

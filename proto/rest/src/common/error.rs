@@ -3,11 +3,23 @@
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
+use super::ErrorCode;
+
 /// The body of every error answer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ErrorMessage {
     /// What failed, why, and what to do.
     pub message: String,
+    /// Docker and older versions of Skep send none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub code: Option<ErrorCode>,
+}
+
+impl ErrorMessage {
+    /// The code of the answer that came with this status.
+    pub fn code_for(&self, status: u16) -> ErrorCode {
+        self.code.unwrap_or_else(|| ErrorCode::from_legacy_answer(status, &self.message))
+    }
 }
 
 /// A request contains something that this version does not support. Nothing is silently ignored.

@@ -1,6 +1,7 @@
 //! The data of a task that explanations use.
 
 use skep_model::{Dismissal, NodeId, ServiceId, Task, TaskId, TaskRecord, TaskState, TaskStatus, Timestamp};
+use skep_rest::ErrorCode;
 use skep_store::{FindError, View};
 
 use crate::http::refusal::Refusal;
@@ -46,7 +47,7 @@ impl TaskHistory {
             (Some(record), 0) => Ok(Some(Self::recorded(record))),
             (Some(_), more) => {
                 let text = format!("task {reference} is ambiguous ({} matches found)", more + 1);
-                Err(Refusal::malformed(text))
+                Err(Refusal::malformed(text).coded(ErrorCode::Ambiguous))
             }
             (None, _) => Ok(None),
         }

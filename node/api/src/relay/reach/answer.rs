@@ -38,7 +38,7 @@ pub(crate) fn answer(access: &TaskAccess, task: TaskId, what: Reach, line: Duple
     let answering = async move {
         let served = async {
             let input = received(ReceiverStream::new(incoming));
-            if let Err(Refusal { status, message }) = serve(&own, task, what, input, &outgoing).await {
+            if let Err(Refusal { status, message, .. }) = serve(&own, task, what, input, &outgoing).await {
                 send_answer(&outgoing, status, message).await;
             }
         };
