@@ -57,6 +57,7 @@ const FOUND: &[(Scenario, u64, u64)] = &[
     (Tokens, 1_798_317_950_836_005, 2_000),
     (Tokens, 1_798_292_838_915_909, 2_000),
     (Tokens, 1_798_371_454_846_601, 2_000),
+    (Operator, 48_414, 4_000),
 ];
 
 fn parse(command: &str) -> Arguments {

@@ -6,10 +6,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_model::{CanaryState, Service, Task, TaskState, Traffic, limits};
+use skep_model::{CanaryState, Service, ServiceSpec, Task, TaskState, Traffic, limits};
 use skep_store::View;
 
 use super::slot::Slot;
+use crate::release::with_rotated_secrets;
 
 /// By how many standard deviations the canary must be worse at the end of its time.
 const CERTAIN: f64 = 3.0;
@@ -30,19 +31,25 @@ const MORE_SLOW: f64 = 0.1;
 /// A response is slow if it takes this long, and twice as long as 90% of the old version's do.
 const SLOW_MIN: Duration = Duration::from_millis(25);
 
-/// Whether an update begins with a canary: an old version runs, and its container differs. A restart needs none, nor
-/// does the return to the proven release, or to an older version that still serves.
+/// Whether an update begins with a canary: an old version runs, and its container differs. A restart or a rotation needs
+/// none, nor does the return to the proven release, or to an older version that still serves.
 pub(super) fn is_called_for(view: &View, service: &Service, slots: &[Slot<'_>]) -> bool {
     let running =
         slots.iter().flat_map(|slot| &slot.stale).filter(|task| task.status.state == TaskState::Running);
     let mut specs = running.filter_map(|task| view.task_spec(task));
     let oldest = running_since(slots.iter().flat_map(|slot| &slot.stale));
     let proven = view.revision(service.id, service.proven);
-    let is_known = proven.is_some_and(|it| it.spec.task.container == service.spec.task.container)
+    let is_known = proven.is_some_and(|it| !has_other_container(view, &it.spec, service))
         || running_since(slots.iter().flat_map(|slot| &slot.fresh)) < oldest;
     service.spec.canary.is_some()
         && !is_known
-        && specs.any(|old| old.is_proxied() && old.task.container != service.spec.task.container)
+        && specs.any(|old| old.is_proxied() && has_other_container(view, old, service))
+}
+
+/// A rotated secret is an operator's setting, and no release to be tried.
+fn has_other_container(view: &View, spec: &ServiceSpec, service: &Service) -> bool {
+    let container = |spec: &ServiceSpec| with_rotated_secrets(view, spec.clone()).task.container;
+    spec.task.container != service.spec.task.container && container(spec) != container(&service.spec)
 }
 
 /// The lowest spec version of those of these tasks that run.
@@ -58,9 +65,8 @@ pub(crate) fn version_for_new_slots(view: &View, service: &Service) -> u64 {
     let oldest =
         may_be_tried.then(|| view.wanted_versions(service.id).map(|(version, _)| version).min()).flatten();
     let differs = |version: &u64| {
-        view.revision(service.id, *version).is_some_and(|old| {
-            old.spec.is_proxied() && old.spec.task.container != service.spec.task.container
-        })
+        view.revision(service.id, *version)
+            .is_some_and(|old| old.spec.is_proxied() && has_other_container(view, &old.spec, service))
     };
     oldest.filter(differs).unwrap_or(service.spec_version)
 }

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use skep_model::{
-    Canary, CanaryState, Change, Route, Service, ServiceSpec, TaskState, UpdateConfig, UpdateOrder,
-    UpdateState,
+    Canary, CanaryState, Change, Content, ContentSpec, ContentVersion, FileTarget, Meta, Route, Secret,
+    SecretId, SecretReference, Service, ServiceSpec, TaskState, UpdateConfig, UpdateOrder, UpdateState,
 };
 
 use super::fixture::{World, spec};
@@ -82,6 +82,55 @@ fn a_restart_has_no_canary() {
     world.deploy(restarted);
     pass_time(&mut world);
     assert_eq!((world.update().state, world.update().canary), (UpdateState::Completed, CanaryState::None));
+}
+
+/// A proven release with a secret, whose second content an operator has set.
+fn with_leaked_secret() -> World {
+    let mut world = World::new(3);
+    let content = |number| ContentVersion {
+        number,
+        created_at: world.now,
+        content: Content::default(),
+        rotated: number == 2,
+    };
+    let (id, spec) = (SecretId::new(1), ContentSpec { name: "key".into(), ..ContentSpec::default() });
+    let secret = Secret { id, meta: Meta::default(), spec, versions: vec![content(1), content(2)] };
+    world.write(vec![Change::Create(secret.into())]);
+    let mut spec = version(1);
+    spec.task.container.secrets.push(SecretReference {
+        id: Some(id),
+        name: "key".into(),
+        version: 1,
+        file: FileTarget::default(),
+    });
+    world.deploy(spec);
+    world.finish();
+    world
+}
+
+#[test]
+fn a_rotation_has_no_canary_even_if_a_restart_comes_before_or_after_it() {
+    let rotate: &dyn Fn(&mut ServiceSpec) = &|it| it.task.container.secrets[0].version = 2;
+    let restart: &dyn Fn(&mut ServiceSpec) = &|it| it.task.force_update += 1;
+    for edits in [&[rotate][..], &[restart, rotate], &[rotate, restart]] {
+        let mut world = with_leaked_secret();
+        for edit in edits {
+            world.write(
+                crate::Transition::operate(&world.view(), &world.service(), *edit, world.now).changes(),
+            );
+            world.settle();
+        }
+        pass_time(&mut world);
+        assert_eq!(
+            (world.update().state, world.update().canary),
+            (UpdateState::Completed, CanaryState::None)
+        );
+        let version = world.service().spec_version;
+        assert_eq!(
+            (world.running(), world.count(|task| task.is_wanted() && task.spec_version == version)),
+            (4, 4)
+        );
+    }
 }
 
 #[test]
