@@ -9,15 +9,15 @@ use skep_runtime::{Env, Task, TimedOut};
 use skep_store::{Store, StoreWriter, WriteError};
 use thiserror::Error;
 
-use crate::authorize::Authorizer;
+use crate::ca::authorize::Authorizer;
+use crate::consensus::leader_calls::LeaderCalls;
+use crate::consensus::proposer::{ForwardingProposer, RaftProposer};
+use crate::consensus::quorum::Quorum;
+use crate::consensus::replica::Replica;
+use crate::consensus::{compaction, format};
 use crate::controlapi::ControlApi;
 use crate::dispatcher::Dispatcher;
 use crate::leader::{Leader, LeaderSlot};
-use crate::leader_calls::LeaderCalls;
-use crate::proposer::{ForwardingProposer, RaftProposer};
-use crate::quorum::Quorum;
-use crate::replica::Replica;
-use crate::{compaction, format};
 
 /// Time limit for the first member of a new swarm to become its leader.
 const BOOTSTRAP_TIMEOUT: Duration = Duration::from_secs(20);

@@ -7,10 +7,10 @@ use skep_raft::RaftNode;
 use skep_runtime::{Env, Latest, Task};
 use skep_store::StoreWriter;
 
+use crate::consensus::leader_calls::LeaderCalls;
+use crate::consensus::{format, members};
 use crate::dispatcher::Dispatcher;
-use crate::leader_calls::LeaderCalls;
 use crate::routes::Proxies;
-use crate::{format, members};
 
 /// The leader's background tasks. Dropping it stops them.
 #[derive(Debug)]

@@ -13,21 +13,25 @@ use skep_raft::{Metrics, OpenError, Options};
 use skep_runtime::{Env, Latest, Shutdown, Task};
 use thiserror::Error;
 
-use crate::backups::{AccessServer, Vault, keep_saving, keep_verifying};
-use crate::ca::{Ca, CaServer};
-use crate::clients::ApiClients;
+use crate::access::autolock::Locking;
+use crate::backups::{Vault, keep_saving, keep_verifying};
+use crate::ca::Ca;
+use crate::consensus::quorum::Quorum;
+use crate::consensus::thread::RaftThread;
+use crate::consensus::transport::GrpcTransport;
 use crate::controlapi::ControlApi;
 use crate::core::{BootstrapError, Core};
-use crate::dispatcher::DispatcherServer;
-use crate::images::ImageDirectoryServer;
-use crate::locking::Locking;
-use crate::quorum::Quorum;
-use crate::raft_server::RaftServer;
-use crate::raft_thread::RaftThread;
-use crate::relay::{OwnCall, RelayServer};
-use crate::routes::{Acme, ProxiesServer, judge_canaries, keep_certificates};
-use crate::server::{self, Services};
-use crate::transport::GrpcTransport;
+use crate::grpc::api_clients::ApiClients;
+use crate::grpc::backups::AccessServer;
+use crate::grpc::ca::CaServer;
+use crate::grpc::dispatcher::DispatcherServer;
+use crate::grpc::images::ImageDirectoryServer;
+use crate::grpc::listener::{self, Services};
+use crate::grpc::raft::RaftServer;
+use crate::grpc::relay::RelayServer;
+use crate::grpc::routes::ProxiesServer;
+use crate::relay::OwnCall;
+use crate::routes::{Acme, judge_canaries, keep_certificates};
 
 /// Time limit for closing the port.
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -112,13 +116,13 @@ impl Manager {
         let ManagerOptions { env, cluster, raft_id, identity, directory, keys, epoch, begun, listen } =
             options;
         let listener =
-            server::listen(listen).map_err(|source| ManagerError::Listen { address: listen, source })?;
+            listener::listen(listen).map_err(|source| ManagerError::Listen { address: listen, source })?;
         let disk = skep_log::RealDisk::open(&directory)
             .map_err(|source| ManagerError::Directory { directory: directory.clone(), source })?;
         let mut options = Options::new(raft_id, Arc::new(disk), keys, cluster.value());
         (options.epoch, options.begun) = (epoch, begun);
         options.timings.max_command_bytes = limits::TRANSACTION_BYTES_MAX;
-        options.timings.snapshot_entries = crate::compaction::ENTRIES_MAX;
+        options.timings.snapshot_entries = crate::consensus::compaction::ENTRIES_MAX;
         options.spawner = Arc::new(RaftThread::start().map_err(ManagerError::Thread)?);
         let raft_runtime = options.spawner.runtime().unwrap_or_else(tokio::runtime::Handle::current);
         // A connection is served by the thread that opened it. Raft's messages must not wait for others.
@@ -144,7 +148,8 @@ impl Manager {
             proxies: ProxiesServer { leader: core.slot().clone(), authorizer: authorizer.clone() },
         };
         let shutdown = Shutdown::new();
-        let serving = server::serve(env.clone(), listener, identity, services, authorizer, shutdown.clone());
+        let serving =
+            listener::serve(env.clone(), listener, identity, services, authorizer, shutdown.clone());
         let serving = async move {
             if let Err(error) = serving.await {
                 tracing::error!(%error, "the manager's port for members is no longer served");

@@ -16,13 +16,13 @@ const SECTOR: usize = 512;
 /// undone from some point on.
 #[derive(Clone, Debug, Default)]
 pub struct MemoryDisk {
-    state: Arc<Mutex<State>>,
+    state: Arc<Mutex<DiskState>>,
     /// The number of crashes before this handle was created.
     life: u64,
 }
 
 #[derive(Debug, Default)]
-struct State {
+struct DiskState {
     names: BTreeMap<String, u64>,
     synced_names: BTreeMap<String, u64>,
     moves: Vec<Move>,
@@ -118,17 +118,17 @@ impl MemoryDisk {
             let bytes = content.bytes.clone();
             (id, Content { synced: bytes.clone(), bytes, pending: Vec::new() })
         });
-        let state = State {
+        let state = DiskState {
             names: state.names.clone(),
             synced_names: state.names.clone(),
             files: files.collect(),
             next: state.next,
-            ..State::default()
+            ..DiskState::default()
         };
         Self { state: Arc::new(Mutex::new(state)), life: 0 }
     }
 
-    fn alive(&self) -> io::Result<MutexGuard<'_, State>> {
+    fn alive(&self) -> io::Result<MutexGuard<'_, DiskState>> {
         let state = self.state.lock();
         if state.life != self.life {
             return Err(io::Error::other("this handle was opened before a crash"));
@@ -214,7 +214,7 @@ struct MemoryFile {
 }
 
 impl MemoryFile {
-    fn with<T>(&self, work: impl FnOnce(&mut State, &mut Content) -> io::Result<T>) -> io::Result<T> {
+    fn with<T>(&self, work: impl FnOnce(&mut DiskState, &mut Content) -> io::Result<T>) -> io::Result<T> {
         let mut state = self.disk.alive()?;
         let mut content = state.files.remove(&self.id).ok_or(io::ErrorKind::NotFound)?;
         let result = work(&mut state, &mut content);

@@ -39,7 +39,7 @@ impl Reconciler for Enforcer {
 
     fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
         let mut plan = Plan::default();
-        let mut allowed = Allowed { view, fits: BTreeMap::new() };
+        let mut allowed = PlacementCache { view, fits: BTreeMap::new() };
         let changed: Vec<&Arc<Node>> = match view.nodes_changed_since(settled) {
             Some(ids) => ids.into_iter().filter_map(|id| view.node(id)).collect(),
             None => view.nodes().collect(),
@@ -58,7 +58,7 @@ impl Reconciler for Enforcer {
 }
 
 /// Remembers for each service whether nodes meet its placement, so that each placement is parsed only once.
-struct Allowed<'v> {
+struct PlacementCache<'v> {
     view: &'v View,
     fits: BTreeMap<ServiceId, Option<NodeMatcher>>,
 }
@@ -70,7 +70,7 @@ fn is_newer(view: &View, node: &Node, service: ServiceId) -> bool {
     revision.is_some_and(|revision| node.meta.version > revision.meta.version)
 }
 
-impl Allowed<'_> {
+impl PlacementCache<'_> {
     fn on(&mut self, service: ServiceId, node: &Node) -> bool {
         self.unmet(service, node).is_none()
     }
@@ -90,7 +90,7 @@ impl Allowed<'_> {
 
 /// A quick check whether any task on the node may have to go. It looks only at the specs in use, which are
 /// fewer than the tasks.
-fn may_have_to_go(view: &View, node: &Node, allowed: &mut Allowed<'_>) -> bool {
+fn may_have_to_go(view: &View, node: &Node, allowed: &mut PlacementCache<'_>) -> bool {
     let (mut nano_cpus, mut memory_bytes) = (0_u64, 0_u64);
     for (service, version, count) in view.specs_on_node(node.id) {
         let Some(revision) = view.revision(service, version) else { continue };
@@ -106,7 +106,7 @@ fn may_have_to_go(view: &View, node: &Node, allowed: &mut Allowed<'_>) -> bool {
 
 /// Checks the node's tasks, oldest first. If the resources are not enough for all, the newest tasks have to
 /// go.
-fn enforce(view: &View, now: Timestamp, node: &Node, allowed: &mut Allowed<'_>, plan: &mut Plan) {
+fn enforce(view: &View, now: Timestamp, node: &Node, allowed: &mut PlacementCache<'_>, plan: &mut Plan) {
     let runs = |task: &&Arc<Task>| {
         (TaskState::Assigned..=TaskState::Running).contains(&task.status.state) && task.is_wanted()
     };

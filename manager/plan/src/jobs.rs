@@ -50,7 +50,7 @@ impl Reconciler for Jobs {
                 renew_waiting(view, now, service, &mut plan);
             }
             if let ServiceMode::ReplicatedJob { max_concurrent, total_completions } = service.spec.mode {
-                let job = Run { view, now, service, max_concurrent, total_completions, since };
+                let job = ReplicatedRun { view, now, service, max_concurrent, total_completions, since };
                 job.plan(&mut plan);
             }
         }
@@ -103,7 +103,7 @@ fn stop_ended_run(view: &View, now: Timestamp, service: &Service, plan: &mut Pla
 }
 
 /// The current run of a replicated job.
-struct Run<'a> {
+struct ReplicatedRun<'a> {
     view: &'a View,
     now: Timestamp,
     service: &'a Service,
@@ -112,7 +112,7 @@ struct Run<'a> {
     since: u64,
 }
 
-impl Run<'_> {
+impl ReplicatedRun<'_> {
     fn plan(&self, plan: &mut Plan) {
         let (view, service) = (self.view, self.service.id);
         // Runs never overlap.

@@ -25,7 +25,8 @@ impl Reconciler for Readdress {
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
         let mut plan = Plan::default();
-        let wrong: BTreeMap<_, _> = view.networks().filter_map(|network| Wrong::on(view, network)).collect();
+        let wrong: BTreeMap<_, _> =
+            view.networks().filter_map(|network| AddressConflict::on(view, network)).collect();
         if wrong.is_empty() {
             return plan;
         }
@@ -57,14 +58,14 @@ impl Reconciler for Readdress {
 }
 
 /// A network on which wrong addresses are in use.
-struct Wrong<'v> {
+struct AddressConflict<'v> {
     name: &'v str,
     subnet: Subnet,
     /// The addresses in use at which nodes are reached.
     of_nodes: BTreeSet<Ipv4Addr>,
 }
 
-impl<'v> Wrong<'v> {
+impl<'v> AddressConflict<'v> {
     /// Looks only at indexes, so that tasks are not visited while all is well.
     fn on(view: &View, network: &'v Network) -> Option<(NetworkId, Self)> {
         let (id, subnet) = (network.id, network.subnet?);

@@ -18,7 +18,7 @@ use tokio::sync::oneshot;
 
 use crate::error::OpenError;
 use crate::log_cache::LogCache;
-use crate::log_writer::{self, Job, Weight};
+use crate::log_writer::{self, Job, LogSize};
 use crate::spawner::Spawner;
 use crate::types::{Entry, LogId, TypeConfig, Vote};
 
@@ -35,13 +35,13 @@ pub(crate) struct LogStore {
     /// Needs no bound of its own: appended entries belong to proposals and messages that wait for them, and all other
     /// jobs are awaited.
     jobs: UnboundedSender<Job>,
-    state: Arc<Mutex<State>>,
+    state: Arc<Mutex<LogStoreState>>,
     /// The index after the last synced entry.
     durable: Arc<AtomicU64>,
 }
 
 #[derive(Debug)]
-struct State {
+struct LogStoreState {
     vote: Option<Vote>,
     /// The index of the first entry in the log. It is greater than the index of `last` when the log is empty.
     first: u64,
@@ -69,7 +69,7 @@ impl LogStore {
         // Opening a log syncs it, so all its entries are durable.
         let durable = Arc::new(AtomicU64::new(log.next()));
         spawner.dedicated("raft-log", Box::pin(log_writer::run(log, queue, Arc::clone(&durable))))?;
-        let state = State { vote, first, last, purged, cache: LogCache::default() };
+        let state = LogStoreState { vote, first, last, purged, cache: LogCache::default() };
         Ok(Self { jobs, state: Arc::new(Mutex::new(state)), durable })
     }
 
@@ -123,7 +123,7 @@ impl LogStore {
 
     /// Measures the log on disk. `snapshot` is the last index that the snapshot covers; `kept` is how many
     /// bytes of the covered entries are kept.
-    pub(crate) async fn weigh(&self, snapshot: u64, kept: u64) -> io::Result<Weight> {
+    pub(crate) async fn weigh(&self, snapshot: u64, kept: u64) -> io::Result<LogSize> {
         self.ask(|done| Job::Weigh { snapshot, kept, done }).await
     }
 

@@ -57,13 +57,13 @@ pub(crate) enum Job {
     Weigh {
         snapshot: u64,
         kept: u64,
-        done: Sender<io::Result<Weight>>,
+        done: Sender<io::Result<LogSize>>,
     },
 }
 
 /// The size of the log on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Weight {
+pub(crate) struct LogSize {
     /// The size of the entries after the snapshot, in bytes.
     pub(crate) after_snapshot: u64,
     /// The index of the first entry that is kept although the snapshot covers it.
@@ -110,7 +110,7 @@ fn perform(log: &mut SegmentedLog, job: Job, appended: &mut Vec<IOFlushed<TypeCo
         Job::Weigh { snapshot, kept, done } => {
             let after_snapshot = log.weight(snapshot + 1..log.next());
             let kept_from = log.start_of_last(kept, snapshot + 1);
-            answer(done, Ok(Weight { after_snapshot, kept_from }));
+            answer(done, Ok(LogSize { after_snapshot, kept_from }));
         }
     }
 }

@@ -28,12 +28,12 @@ pub(crate) struct Witness {
     own: u64,
     log: LogStore,
     snapshots: Snapshots,
-    state: Arc<Mutex<State>>,
+    state: Arc<Mutex<WitnessState>>,
     lost: Arc<Notify>,
 }
 
 #[derive(Debug, Default)]
-struct State {
+struct WitnessState {
     known: BTreeMap<u64, u64>,
     /// The last term in which this member led. `matched` holds the indexes that members acknowledged since
     /// then, of which only those up to `committed` are committed.
@@ -46,7 +46,7 @@ struct State {
     lost: Option<u64>,
 }
 
-impl State {
+impl WitnessState {
     /// Adds the committed part of what this leader knows to what is told to other members.
     fn settle(&mut self) {
         for (id, matched) in &self.matched {
@@ -60,7 +60,7 @@ impl State {
 impl Witness {
     /// Starts with the indexes that were stored earlier.
     pub(crate) fn new(own: u64, log: LogStore, snapshots: Snapshots, known: BTreeMap<u64, u64>) -> Self {
-        let state = State { known, ..State::default() };
+        let state = WitnessState { known, ..WitnessState::default() };
         Self { own, log, snapshots, state: Arc::new(Mutex::new(state)), lost: Arc::default() }
     }
 

@@ -11,8 +11,8 @@ use skep_model::{
 use skep_store::View;
 
 use super::{Call, Caller, stack_of};
-use crate::ca::Joiner;
-use crate::controlapi::known_join_token;
+
+use super::join_tokens::known_join_token;
 
 /// Time between two entries for refused joins with one token.
 const REFUSED_JOIN_PAUSE: Duration = Duration::from_secs(600);
@@ -112,17 +112,18 @@ pub(crate) fn joined(view: &View, node: &Node, token: &str, source: &str, at: Ti
 /// cause it, so all unknown tokens count as one.
 pub(crate) fn refused_join(
     view: &View,
-    joiner: &Joiner,
+    token: &str,
+    hostname: &str,
     source: &str,
     at: Timestamp,
     random: u64,
 ) -> Option<Change> {
-    let (token, reason) = match known_join_token(view, &joiner.token) {
+    let (token, reason) = match known_join_token(view, token) {
         Some(known) if known.has_expired(at) => (known.name.as_str(), "the join token has expired"),
         Some(known) => (known.name.as_str(), "the join token is used up"),
         None => ("(unknown)", "the join token is not valid: it may have been rotated or removed"),
     };
-    let call = join_call(token, source, &joiner.description.hostname);
+    let call = join_call(token, source, hostname);
     let refusals = view.audit(AuditClass::Refusal).rev();
     let mut recent = refusals.take_while(|entry| at.since(entry.meta.created_at) < REFUSED_JOIN_PAUSE);
     let is_due = is_kept(view) && !recent.any(|entry| entry.action == call.action && entry.user == token);

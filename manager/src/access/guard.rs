@@ -93,7 +93,7 @@ pub fn holds_names(view: &View, stack: &str) -> bool {
 
 /// Returns the changes that record what the stacks own afterwards.
 pub(super) fn admit(before: &View, changes: &[Change], call: &Call) -> Result<Vec<Change>, String> {
-    let mut stacks = BTreeMap::<String, Touched>::new();
+    let mut stacks = BTreeMap::<String, ChangedObjects>::new();
     for change in changes {
         let old = before.get(change.key());
         let new = match change {
@@ -119,7 +119,7 @@ pub(super) fn admit(before: &View, changes: &[Change], call: &Call) -> Result<Ve
     let mut after = Scratch::new(before.clone());
     after.apply(changes.iter().filter(|_| !stacks.is_empty()).cloned());
     let (after, mut claims) = (after.view(), Vec::new());
-    for (stack, Touched { mut needs, runs_other_specs }) in stacks {
+    for (stack, ChangedObjects { mut needs, runs_other_specs }) in stacks {
         let mut access = StackAccess { delegated: true, ..before.access_of(&stack) };
         access.removed_revision = after.removed_revision(&stack);
         volumes::claim(before, &after, &mut access)?;
@@ -139,7 +139,7 @@ pub(super) fn admit(before: &View, changes: &[Change], call: &Call) -> Result<Ve
 }
 
 #[derive(Default)]
-struct Touched {
+struct ChangedObjects {
     needs: Needs,
     runs_other_specs: bool,
 }

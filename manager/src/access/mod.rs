@@ -12,33 +12,38 @@
 //! volumes.rs    who owns a volume; images.rs: and an image
 //! reservations.rs   keeps them within a stack's quota
 //! takeover.rs   keeps an admin's deployment from adopting what another stack has left under its names
-//! sight.rs      what a caller sees; redact.rs: without which values
+//! visibility.rs      what a caller sees; redact.rs: without which values
 //! disposal.rs   which volumes are deleted with a stack
 //! audit.rs      makes audit entries
 //! ```
 
 mod audit;
+pub(crate) mod autolock;
 mod caller;
 mod disposal;
+mod error;
 mod guard;
 #[cfg(test)]
 mod guard_test;
 mod images;
+mod join_tokens;
 mod redact;
 mod reservations;
 mod settings;
 mod shared;
-mod sight;
 mod takeover;
+mod visibility;
 mod volumes;
 mod writer;
 
 pub(crate) use audit::{joined, of_change, refused_join};
 pub use caller::{Call, Caller};
 pub use disposal::{Disposal, StackVolume};
+pub use error::ControlError;
 pub use guard::{check_inside, holds_names, stack_of};
 pub use images::{check_image_name, is_own_image_name, needs_proof};
+pub(crate) use join_tokens::limited_join_token;
 pub(crate) use redact::unhidden;
 pub(crate) use shared::check_reservation;
-pub(crate) use sight::visible;
+pub(crate) use visibility::visible;
 pub(crate) use writer::UserWriter;

@@ -6,8 +6,8 @@ use skep_model::{AuditResult, Change, Transaction, limits};
 use skep_runtime::Env;
 use skep_store::{Command, Decide, StoreWriter, View, WriteError};
 
+use super::ControlError;
 use super::{Call, audit, guard, takeover};
-use crate::controlapi::ControlError;
 
 /// Checks each write against the caller's rights, and adds its audit entry.
 #[derive(Clone, Debug)]
@@ -62,7 +62,7 @@ impl UserWriter {
         self.check(view, transaction)?;
         let command =
             Command { at: self.env.now(), transaction: transaction.clone(), reads: Default::default() };
-        crate::proposer::encoded(self.unchecked.store(), command).map_err(WriteError::Propose)?;
+        crate::consensus::proposer::encoded(self.unchecked.store(), command).map_err(WriteError::Propose)?;
         Ok(())
     }
 

@@ -7,7 +7,7 @@ use skep_wire::v1::volume_access_client::VolumeAccessClient;
 use skep_wire::{Wire, v1};
 use tonic::{Code, Response, Status};
 
-use crate::contacts::{ContactError, Contacts, NoLeader};
+use crate::consensus::contacts::{ContactError, Contacts, NoLeader};
 
 /// Time limit for the answer of one manager.
 const CALL_TIMEOUT: Duration = Duration::from_secs(5);

@@ -4,19 +4,17 @@
 //!
 //! ```text
 //! vault.rs     the interface to keys, signatures and targets
-//! server.rs    answers nodes; client.rs: their side
+//! client.rs    how a node asks for them
 //! swarm.rs     saves the swarm's state
 //! verify.rs    verifies targets on their schedule
 //! ```
 
 mod client;
-mod server;
 mod swarm;
 mod vault;
 mod verify;
 
 pub use client::{OrderedRepository, locate};
-pub(crate) use server::AccessServer;
 pub(crate) use swarm::keep_saving;
 pub use vault::{Vault, Verification};
 pub(crate) use verify::keep_verifying;

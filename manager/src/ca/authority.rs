@@ -16,10 +16,10 @@ use tokio::sync::Mutex;
 use super::error::CaError;
 use super::joiner::Joiner;
 use super::renewal::Renewal;
-use crate::access::{joined, refused_join};
-use crate::controlapi::limited_join_token;
+use crate::access::{joined, limited_join_token, refused_join};
+
+use crate::consensus::quorum::Quorum;
 use crate::dispatcher::attachments::removals;
-use crate::quorum::Quorum;
 
 /// Issues certificates. Every manager can do this.
 #[derive(Clone, Debug)]
@@ -57,7 +57,7 @@ impl Ca {
     /// The advertised addresses of all managers that are not down; empty without a valid join token. If all
     /// managers count as down, returns all addresses, because this manager's own address may be the wrong
     /// one.
-    pub(super) fn advertised(&self, token: &str) -> Vec<String> {
+    pub(crate) fn advertised(&self, token: &str) -> Vec<String> {
         let view = self.writer.view();
         if role_of_token(&view, token, self.env.now()).is_none() {
             return Vec::new();
@@ -117,11 +117,13 @@ impl Ca {
     }
 
     /// Records that a host with this address has shown a join token that is not valid.
-    pub(super) async fn note_refusal(&self, joiner: &Joiner, source: &str) {
+    pub(crate) async fn note_refusal(&self, joiner: &Joiner, source: &str) {
         // One at a time, so that each sees the entry of the one before.
         let _turn = self.noting.lock().await;
         let (now, random) = (self.env.now(), self.env.random().number());
-        let entry = |view: &View| refused_join(view, joiner, source, now, random);
+        let entry = |view: &View| {
+            refused_join(view, &joiner.token, &joiner.description.hostname, source, now, random)
+        };
         // Finding out that nothing is due must cost the other managers nothing.
         if entry(&self.writer.view()).is_none() {
             return;
@@ -217,17 +219,12 @@ impl Ca {
             certificate_pem: Authority::of(cluster)?.sign(request, who, now, valid)?,
             root_pem: cluster.root_ca.certificate_pem.clone(),
             raft_id: node.manager.as_ref().map(|manager| manager.raft_id),
-            managers: manager_addresses(&view),
+            managers: view.manager_addresses(),
             at: now,
             epoch: cluster.epoch,
         };
         Ok((cluster.id, certified))
     }
-}
-
-/// The addresses of all managers.
-pub(crate) fn manager_addresses(view: &View) -> Vec<String> {
-    view.managers().filter_map(|node| Some(node.manager.as_ref()?.address.clone())).collect()
 }
 
 /// The role that a join token grants. The comparison takes constant time, so that it does not reveal how much

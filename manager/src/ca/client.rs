@@ -17,7 +17,7 @@ use tonic::{Code, Request, Status};
 use super::joiner::Joiner;
 use super::reach::reach_all;
 use super::renewal::Renewal;
-use crate::contacts::ContactError;
+use crate::consensus::contacts::ContactError;
 
 /// A call to a manager's certificate authority failed.
 #[derive(Debug, Error)]
@@ -270,7 +270,7 @@ mod tests {
     #[test]
     fn only_a_refusal_that_says_so_means_that_the_node_is_unknown() {
         let unknown = |status: Status| matches!(refused("a", status), CaCallError::UnknownNode { .. });
-        assert!(unknown(crate::status::unknown_node("who?")));
+        assert!(unknown(crate::consensus::status::unknown_node("who?")));
         // Released managers send only the text.
         let denied = |text: &str| Status::permission_denied(text);
         assert!(unknown(denied("node 7 is not part of the swarm (any more): let it leave")));

@@ -13,18 +13,16 @@
 //! and a node whose certificate has expired can still get a new one.
 
 mod authority;
+pub(crate) mod authorize;
 mod bootstrap;
 pub mod client;
 mod error;
 mod joiner;
 mod reach;
 mod renewal;
-mod server;
 
 pub use authority::Ca;
-pub(crate) use authority::manager_addresses;
 pub use bootstrap::{FirstNode, NewSwarm, new_swarm};
 pub use error::CaError;
 pub use joiner::Joiner;
 pub use renewal::Renewal;
-pub(crate) use server::CaServer;

@@ -15,7 +15,6 @@ use subtle::ConstantTimeEq;
 
 use super::{ControlApi, ControlError};
 use crate::access::of_change;
-use crate::ca::manager_addresses;
 
 /// How long one that has expired is still listed, and named in the refusal.
 const KEPT_EXPIRED: Duration = Duration::from_hours(30 * 24);
@@ -190,21 +189,6 @@ pub fn proven<'v>(view: &'v View, proof: &Proof) -> Option<&'v Arc<Credential>> 
     })
 }
 
-/// The join token with an expiry or a number of uses that this text is. It may have no use left.
-pub(crate) fn limited_join_token<'v>(
-    view: &'v View,
-    token: &str,
-    now: Timestamp,
-) -> Option<&'v Arc<Credential>> {
-    known_join_token(view, token).filter(|it| !it.has_expired(now))
-}
-
-/// The same, also if it has expired.
-pub(crate) fn known_join_token<'v>(view: &'v View, token: &str) -> Option<&'v Arc<Credential>> {
-    let hash = Sha256::digest(token);
-    view.credentials().find(|it| it.kind.joins_as().is_some() && bool::from(it.secret_hash.0.ct_eq(&hash)))
-}
-
 pub(super) fn removal(credential: &Credential) -> Change {
     Change::Remove { key: ObjectKey::Credential(credential.id), version: credential.meta.version }
 }
@@ -231,7 +215,7 @@ fn reveal(
     let mut access = Access::new(kind, id, secret, &cluster.root_ca.certificate_pem)
         .map_err(|AccessError { what, reason }| IdentityError::Unusable { what, reason })?;
     access.managers =
-        if request.addresses.is_empty() { manager_addresses(view) } else { request.addresses.clone() };
+        if request.addresses.is_empty() { view.manager_addresses() } else { request.addresses.clone() };
     Ok((access.reveal(), access.secret_hash()))
 }
 

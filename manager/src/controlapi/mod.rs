@@ -11,7 +11,6 @@ mod content_kind;
 #[cfg(test)]
 mod controlapi_test;
 mod credential;
-mod error;
 mod grant;
 #[cfg(test)]
 mod history_test;
@@ -38,14 +37,13 @@ mod stack_rollback;
 mod stack_rollback_test;
 mod volume;
 
+pub use crate::access::ControlError;
 pub use api::ControlApi;
 pub use backup_target::{check_backup_target, find_backup_target};
 pub use cluster::Rotation;
 pub use content::ContentRotated;
 pub use content_kind::ContentKind;
 pub use credential::{CredentialRequest, proven};
-pub(crate) use credential::{known_join_token, limited_join_token};
-pub use error::ControlError;
 pub use network::is_leaving;
 pub use pause::Updates;
 pub use root::GivenRoot;

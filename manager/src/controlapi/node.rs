@@ -6,7 +6,6 @@ use skep_model::{
 };
 
 use super::{ControlApi, ControlError, quorum_guard};
-use crate::dispatcher::is_restarting;
 
 /// Whether a task on the node may still write to a named volume.
 fn has_writers(view: &skep_store::View, node: NodeId) -> bool {
@@ -85,7 +84,7 @@ impl ControlApi {
                     );
                     return Err(ControlError::Precondition(text));
                 }
-                if !force && is_restarting(node) && has_writers(view, node.id) {
+                if !force && node.is_restarting() && has_writers(view, node.id) {
                     return Err(ControlError::Precondition(format!(
                         "node {} is not down and can't be removed: its daemon is restarting, and its tasks still write to \
                          volumes. Start the daemon and drain the node, or use --force",

@@ -24,7 +24,7 @@ pub(super) struct Admission(Arc<Semaphore>);
 
 /// An agent's turn to open a session. It ends when this is dropped.
 #[derive(Debug)]
-pub(super) struct Turn(OwnedSemaphorePermit);
+pub(super) struct SessionPermit(OwnedSemaphorePermit);
 
 /// Drop this when the agent has answered its first update.
 pub(super) type Unanswered = oneshot::Sender<()>;
@@ -43,16 +43,16 @@ impl Admission {
 
     /// Waits for a turn in a swarm of so many nodes. Gives up well before the agent would, so that no turn goes to
     /// one that is about to leave.
-    pub(super) async fn turn(&self, env: &Env, nodes: usize) -> Result<Turn, DispatchError> {
+    pub(super) async fn turn(&self, env: &Env, nodes: usize) -> Result<SessionPermit, DispatchError> {
         let peers = u16::try_from(nodes).unwrap_or(u16::MAX);
         let waited = env
             .timeout(deadlines::SESSION_QUEUED, Arc::clone(&self.0).acquire_many_owned(peers.into()))
             .await;
-        waited.ok().and_then(Result::ok).map(Turn).ok_or(DispatchError::Busy)
+        waited.ok().and_then(Result::ok).map(SessionPermit).ok_or(DispatchError::Busy)
     }
 }
 
-impl Turn {
+impl SessionPermit {
     /// Keeps the turn until the agent has answered, or has had time for it.
     pub(super) fn until_answered(self, env: &Env) -> Unanswered {
         let ((unanswered, answered), clock) = (oneshot::channel(), env.clone());

@@ -15,7 +15,7 @@ use skep_store::StoreWriter;
 use skep_wire::{Session, SessionUpdate};
 use tokio_stream::wrappers::ReceiverStream;
 
-use super::admission::{Admission, Turn};
+use super::admission::{Admission, SessionPermit};
 use super::arrival::Arrival;
 use super::endpoints::SentEndpoints;
 use super::error::DispatchError;
@@ -166,7 +166,7 @@ impl Dispatcher {
     }
 
     /// Waits until it is the node's turn. Managers and nodes that are about to stop need none.
-    async fn turn(&self, node: NodeId, arrival: &Arrival) -> Result<Option<Turn>, DispatchError> {
+    async fn turn(&self, node: NodeId, arrival: &Arrival) -> Result<Option<SessionPermit>, DispatchError> {
         let is_manager = self.writer.view().node(node).is_some_and(|known| known.manager.is_some());
         if is_manager || arrival.leaving {
             return Ok(None);

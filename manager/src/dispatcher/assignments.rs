@@ -14,10 +14,9 @@ use skep_wire::{Session, SessionUpdate};
 use tokio::sync::Notify;
 use tokio::sync::mpsc::Sender;
 
-use super::concerned::Pending;
+use super::affected::Pending;
 use super::endpoints::{EndpointDelta, SentEndpoints};
 use super::session::Sessions;
-use crate::ca::manager_addresses;
 use crate::doctor::Checkups;
 use crate::relay::CallQueue;
 
@@ -62,7 +61,7 @@ pub(super) struct Feed {
 }
 
 /// What goes to a node besides its tasks.
-struct Extras {
+struct NodeExtras {
     endpoints: Option<EndpointDelta>,
     checkup: Option<Checkup>,
     calls: Vec<RelayedCall>,
@@ -109,7 +108,7 @@ pub(super) async fn run(feed: Feed, endpoints: SentEndpoints, updates: Sender<Se
         let update = delivered.update(
             &view,
             &delta,
-            Extras { endpoints, checkup, calls: asked_calls },
+            NodeExtras { endpoints, checkup, calls: asked_calls },
             &sessions,
             env.now(),
         );
@@ -169,7 +168,7 @@ impl SentState {
         &mut self,
         view: &View,
         delta: &Pending,
-        Extras { endpoints, checkup, calls }: Extras,
+        NodeExtras { endpoints, checkup, calls }: NodeExtras,
         sessions: &Sessions,
         now: Timestamp,
     ) -> Option<SessionUpdate> {
@@ -323,7 +322,7 @@ fn swarm_view(view: &View, node: NodeId) -> Option<SwarmView> {
     Some(SwarmView {
         role,
         raft_id: node.manager.as_ref().map(|manager| manager.raft_id),
-        managers: manager_addresses(view),
+        managers: view.manager_addresses(),
         root_pem: cluster.root_ca.certificate_pem.clone(),
         issuer: asked.then(|| cluster.issuing_root().issuer.clone()),
         certificate: node.certificate.clone(),

@@ -3,8 +3,6 @@
 //! A greeting that was long on its way looks like one from a clock that is behind. So the node also says when
 //! the first update arrived. Delays can only make that time later: if it is still behind, the clock is.
 
-use std::time::Duration;
-
 use skep_model::{Change, Node, NodeId, SessionId, Timestamp, Transaction, deadlines, limits};
 
 use super::{DispatchError, Dispatcher};
@@ -14,18 +12,7 @@ use super::{DispatchError, Dispatcher};
 pub(super) fn greeted_ahead_ms(clock: Timestamp, now: Timestamp) -> Option<i64> {
     // An agent gives up after this time, but a frozen leader may read its greeting a little later.
     let doubtful = limits::CLOCK_SKEW_SHOWN..deadlines::SESSION_OPENED * 2;
-    (!doubtful.contains(&now.since(clock))).then(|| ahead_ms(clock, now))
-}
-
-/// How far `clock` is ahead of `now`, in milliseconds. Small differences give 0, because they include the time
-/// that a call takes.
-pub(crate) fn ahead_ms(clock: Timestamp, now: Timestamp) -> i64 {
-    let (ahead, behind) = (clock.since(now), now.since(clock));
-    if ahead.max(behind) < limits::CLOCK_SKEW_SHOWN {
-        return 0;
-    }
-    let ms = |span: Duration| i64::try_from(span.as_millis()).unwrap_or(i64::MAX);
-    ms(ahead) - ms(behind)
+    (!doubtful.contains(&now.since(clock))).then(|| clock.ahead_ms(now))
 }
 
 /// Logs a difference.
@@ -48,7 +35,7 @@ impl Dispatcher {
         clock: Timestamp,
     ) -> Result<(), DispatchError> {
         let Some(sent) = self.sessions.take_clock_doubt(node, session) else { return Ok(()) };
-        let clock_ahead_ms = ahead_ms(clock, sent).min(0);
+        let clock_ahead_ms = clock.ahead_ms(sent).min(0);
         warn_of(node, clock_ahead_ms);
         let noted = self.writer.change(|view| {
             let known = view.node(node).filter(|known| known.status.clock_ahead_ms != clock_ahead_ms);

@@ -8,7 +8,6 @@ use skep_model::{Checkup, Diagnosis, NodeId, NodeReport, PathReport, SessionId, 
 use skep_store::View;
 
 use super::{DispatchError, Dispatcher};
-use crate::ca::manager_addresses;
 use crate::doctor::{Answer, Evidence, judge, overlaps, recalled};
 
 impl Dispatcher {
@@ -44,7 +43,7 @@ impl Dispatcher {
         let view = self.writer.view();
         self.checkups.retain(|node| view.node(node).is_some());
         let connected = self.sessions.nodes();
-        let checkup = Checkup { id: 0, repair, managers: manager_addresses(&view) };
+        let checkup = Checkup { id: 0, repair, managers: view.manager_addresses() };
         let answers = self.checkups.ask(&self.env, &connected, checkup).await;
         // Use the current state for the result, because a node may have been removed in the meantime.
         let view = self.writer.view();

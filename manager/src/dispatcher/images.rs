@@ -3,7 +3,7 @@
 use skep_model::{FoundImage, ImageDuties, NodeId};
 
 use super::Dispatcher;
-use crate::images::{ImageCatalogue, Now, Report};
+use crate::images::{ImageCatalogue, Report, SwarmSnapshot};
 
 impl Dispatcher {
     /// Notes which images a node has, and returns what it should do about their copies.
@@ -16,9 +16,9 @@ impl Dispatcher {
         self.with_images(|images, now| images.find(image, now))
     }
 
-    pub(super) fn with_images<T>(&self, read: impl FnOnce(&ImageCatalogue, Now<'_>) -> T) -> T {
+    pub(super) fn with_images<T>(&self, read: impl FnOnce(&ImageCatalogue, SwarmSnapshot<'_>) -> T) -> T {
         let (view, connected) = (self.writer.view(), self.sessions.nodes());
         let (used, time) = (self.named_images(), self.env.uptime());
-        read(&self.images, Now { view: &view, connected: &connected, used: &used, time })
+        read(&self.images, SwarmSnapshot { view: &view, connected: &connected, used: &used, time })
     }
 }

@@ -4,7 +4,7 @@
 //! ```text
 //! admission.rs     agents take turns to open a session
 //! session.rs       the open sessions
-//! concerned.rs     which sessions a commit concerns
+//! affected.rs     which sessions a commit concerns
 //! announce.rs      wakes them
 //! assignments.rs   what a node should run: the whole at first, then the differences
 //! endpoints/       what a node's network must know
@@ -24,15 +24,15 @@
 //! has an open request to it, or its grace period is over. If new requests wait for its successor, it gets only a second.
 
 mod admission;
+mod affected;
+#[cfg(test)]
+mod affected_test;
 mod announce;
 mod api;
 mod arrival;
 mod assignments;
 pub mod attachments;
 mod clock;
-mod concerned;
-#[cfg(test)]
-mod concerned_test;
 mod diagnosis;
 #[cfg(test)]
 mod dispatcher_test;
@@ -48,19 +48,14 @@ mod needed;
 #[cfg(test)]
 mod pace_test;
 mod ports;
-mod server;
 mod session;
 mod status;
 mod volume_orders;
 
 pub use api::Dispatcher;
 pub use arrival::Arrival;
-pub(crate) use clock::ahead_ms;
-pub(crate) use endpoints::is_reached;
 pub use error::DispatchError;
 pub(crate) use host_notes::storable;
 pub(crate) use identities::is_clone;
-pub(crate) use liveness::is_restarting;
 pub(crate) use needed::images as needed_images;
 pub use needed::{Needed, needed};
-pub(crate) use server::DispatcherServer;

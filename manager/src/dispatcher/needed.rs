@@ -9,7 +9,7 @@ use skep_wire::v1;
 use skep_wire::v1::dispatcher_client::DispatcherClient;
 use tonic::Request;
 
-use crate::contacts::{Contacts, NoLeader};
+use crate::consensus::contacts::{Contacts, NoLeader};
 
 /// Time limit for the answer of one manager.
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);

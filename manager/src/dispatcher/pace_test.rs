@@ -12,7 +12,7 @@ use skep_plan::{Allocator, Driver};
 use skep_runtime::Latest;
 use skep_store::{Command, ProposeError, Proposer, StoreWriter};
 
-use super::concerned::{Concerned, Pending};
+use super::affected::{AffectedNodes, Pending};
 use super::dispatcher_test::{arrival, env, node, task, writer};
 use super::liveness::heartbeat_period;
 use super::session::Sessions;
@@ -232,7 +232,7 @@ async fn no_node_is_down_while_a_crowd_still_answers_its_first_updates() {
 fn further_backends_wait_for_a_slow_node_but_tasks_and_removals_do_not() {
     let id = SessionId::new(1);
     let tell = |sessions: &Sessions, everybody| {
-        sessions.announce(&Concerned { everybody, ..Concerned::default() }, 6)
+        sessions.announce(&AffectedNodes { everybody, ..AffectedNodes::default() }, 6)
     };
     let ends: [&dyn Fn(&Sessions); 3] = [
         &|sessions| assert!(sessions.touch(NODE, id, Duration::ZERO, 5)),

@@ -10,9 +10,9 @@ use skep_runtime::Latest;
 use tokio::sync::Notify;
 
 use super::admission::Unanswered;
-use super::concerned::{Concerned, Pending};
+use super::affected::{AffectedNodes, Pending};
 use super::endpoints::EndpointIndex;
-use super::liveness::Heard;
+use super::liveness::SessionActivity;
 
 /// How long a session that has just sent an update waits before it sends more of what is not urgent, for each open
 /// session. With a thousand nodes, each would otherwise get an update for every task of a large service, and for
@@ -60,7 +60,7 @@ impl Open {
 }
 
 #[derive(Debug, Default)]
-struct State {
+struct SessionTable {
     open: BTreeMap<NodeId, Open>,
     /// The store version up to which all sessions were told what concerns them.
     announced: u64,
@@ -69,7 +69,7 @@ struct State {
 /// All open sessions by node.
 #[derive(Debug)]
 pub(super) struct Sessions {
-    state: Mutex<State>,
+    state: Mutex<SessionTable>,
     /// Changes whenever a node reports an applied table, and with each commit.
     acknowledged: Latest<u64>,
     /// The source of the endpoint tables for all sessions.
@@ -113,7 +113,7 @@ impl Sessions {
     }
 
     /// Gives the sessions what they have to look at, and wakes them. `version` is that of the latest commit.
-    pub(super) fn announce(&self, concerned: &Concerned, version: u64) {
+    pub(super) fn announce(&self, concerned: &AffectedNodes, version: u64) {
         let mut state = self.state.lock();
         let first = state.announced + 1;
         let add = |open: &mut Open, delta: &Pending| {
@@ -216,10 +216,10 @@ impl Sessions {
     }
 
     /// What is known of each session at this uptime.
-    pub(super) fn heard(&self, now: Duration) -> BTreeMap<NodeId, Heard> {
+    pub(super) fn heard(&self, now: Duration) -> BTreeMap<NodeId, SessionActivity> {
         let heard = |open: &Open| {
             let opening = open.sent == NOTHING_SENT && now < open.seen + deadlines::SESSION_OPENED;
-            Heard { at: open.seen, leaving: open.leaving, opening }
+            SessionActivity { at: open.seen, leaving: open.leaving, opening }
         };
         self.state.lock().open.iter().map(|(node, open)| (*node, heard(open))).collect()
     }

@@ -5,7 +5,7 @@ use skep_wire::v1::dispatcher_client::DispatcherClient;
 use skep_wire::{Wire, v1};
 use tonic::Request;
 
-use crate::contacts::{ContactError, Contacts, NoLeader};
+use crate::consensus::contacts::{ContactError, Contacts, NoLeader};
 
 /// Asks the leader.
 ///

@@ -5,7 +5,6 @@ use std::time::Duration;
 use skep_model::{Check, Finding, Node, NodeId, NodeState, TaskState, limits};
 
 use super::{Answer, Evidence};
-use crate::dispatcher::{ahead_ms, is_reached, is_restarting};
 
 /// Clock difference from which it is a fault. A certificate issued now may then not be valid yet on another
 /// host.
@@ -35,7 +34,7 @@ pub(super) fn silent(evidence: &Evidence<'_>, node: &Node) -> Finding {
     } else {
         Finding::fault(Check::Managers, "it is not connected to the managers")
     };
-    let finding = if is_restarting(node) {
+    let finding = if node.is_restarting() {
         let seconds = evidence.now.since(node.status.since).as_secs();
         finding.cause(format!("its daemon was stopped or restarted {seconds} s ago ({seen})")).fix(format!(
             "wait for it, or start the daemon on {name}; to replace its tasks now: skep node drain {name}"
@@ -85,7 +84,7 @@ pub(super) fn answered(evidence: &Evidence<'_>, id: NodeId, answer: &Answer) -> 
 }
 
 fn clock(answer: &Answer) -> Option<Finding> {
-    let ahead_ms = ahead_ms(answer.report.clock, answer.at);
+    let ahead_ms = answer.report.clock.ahead_ms(answer.at);
     let apart = Duration::from_millis(ahead_ms.unsigned_abs());
     let side = if ahead_ms < 0 { "behind" } else { "ahead of" };
     let failed = format!("its clock is {:.1} s {side} the leader's", apart.as_secs_f64());
@@ -195,7 +194,7 @@ fn services(evidence: &Evidence<'_>, id: NodeId) -> Option<Finding> {
     let running = evidence.view.node_tasks(id).filter(|task| task.status.state == TaskState::Running);
     let count = running.filter(|task| task.is_wanted()).count();
     let alone = evidence.view.nodes().count() == 1;
-    (count > 0 && !alone && !is_reached(node)).then(|| {
+    (count > 0 && !alone && node.as_peer().is_none()).then(|| {
         let failed = format!("other nodes cannot reach the tasks that run on it ({count})");
         Finding::fault(Check::Services, failed)
             .cause(format!(

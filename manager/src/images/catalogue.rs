@@ -38,7 +38,7 @@ pub(crate) struct ImageCatalogue {
 
 /// The state of the swarm at the moment.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Now<'a> {
+pub(crate) struct SwarmSnapshot<'a> {
     pub(crate) view: &'a View,
     /// The nodes that have a session. Others may be gone.
     pub(crate) connected: &'a BTreeSet<NodeId>,
@@ -51,7 +51,13 @@ pub(crate) struct Now<'a> {
 impl ImageCatalogue {
     /// Replaces a node's report, and returns what the node should do. `unfit` are nodes that it could not give
     /// a copy to.
-    pub(crate) fn report(&self, node: NodeId, report: Report, unfit: &[NodeId], now: Now<'_>) -> ImageDuties {
+    pub(crate) fn report(
+        &self,
+        node: NodeId,
+        report: Report,
+        unfit: &[NodeId],
+        now: SwarmSnapshot<'_>,
+    ) -> ImageDuties {
         let mut reports = self.reports.lock();
         reports.retain(|node, _| now.view.node(*node).is_some());
         let images = report.images.clone();
@@ -84,13 +90,13 @@ impl ImageCatalogue {
     }
 
     /// The address of a node's port for other nodes; none until it has reported.
-    pub(crate) fn address(&self, node: NodeId, now: Now<'_>) -> Option<String> {
+    pub(crate) fn address(&self, node: NodeId, now: SwarmSnapshot<'_>) -> Option<String> {
         Some(holder(now, node, self.reports.lock().get(&node)?)?.address)
     }
 
     /// The nodes with an image, which is given by its id or canonical name. If images on several nodes have the
     /// name, those on managers come first, and among them the newest.
-    pub(crate) fn find(&self, wanted: &str, now: Now<'_>) -> FoundImage {
+    pub(crate) fn find(&self, wanted: &str, now: SwarmSnapshot<'_>) -> FoundImage {
         let reports = self.reports.lock();
         let connected = reports.iter().filter(|(node, _)| now.connected.contains(node));
         let manages = |node| now.view.node(node).is_some_and(|node| node.role == NodeRole::Manager);
@@ -112,12 +118,12 @@ impl ImageCatalogue {
 
 /// The connected nodes that have an image. All callers get them in the same order, so that all ask the same node
 /// first, which then shares out the work.
-fn holders(reports: &BTreeMap<NodeId, Report>, now: Now<'_>, id: &str) -> Vec<ImageHolder> {
+fn holders(reports: &BTreeMap<NodeId, Report>, now: SwarmSnapshot<'_>, id: &str) -> Vec<ImageHolder> {
     let having = reports.iter().filter(|(_, report)| report.images.iter().any(|image| image.id == id));
     having.filter_map(|(node, report)| holder(now, *node, report)).collect()
 }
 
-fn holder(now: Now<'_>, node: NodeId, report: &Report) -> Option<ImageHolder> {
+fn holder(now: SwarmSnapshot<'_>, node: NodeId, report: &Report) -> Option<ImageHolder> {
     let address: IpAddr = now.view.node(node)?.status.address.parse().ok()?;
     let address = SocketAddr::new(address, report.port).to_string();
     now.connected.contains(&node).then_some(ImageHolder { node, address })
@@ -140,7 +146,7 @@ fn key(name: &str) -> String {
 /// The node for another copy: one that runs the service, if possible, because it gets the image anyway.
 fn place(
     reports: &BTreeMap<NodeId, Report>,
-    now: Now<'_>,
+    now: SwarmSnapshot<'_>,
     (own, image, name): (NodeId, &HeldImage, &str),
     unfit: &[NodeId],
 ) -> Option<ImageHolder> {
@@ -212,7 +218,7 @@ mod tests {
     fn an_image_is_found_by_id_and_the_newest_by_name() {
         let (store, catalogue) = (store(3), ImageCatalogue::default());
         let (view, connected) = (store.view(), (1..=3).map(NodeId::new).collect::<BTreeSet<_>>());
-        let now = Now { view: &view, connected: &connected, used: &[], time: Duration::ZERO };
+        let now = SwarmSnapshot { view: &view, connected: &connected, used: &[], time: Duration::ZERO };
         let web = "docker.io/library/web:1";
         catalogue.report(NodeId::new(1), report(vec![held("sha256:a", web, "2026-01-01")]), &[], now);
         catalogue.report(NodeId::new(2), report(vec![held("sha256:b", web, "2026-01-02")]), &[], now);
@@ -230,7 +236,7 @@ mod tests {
         assert_eq!((found(web, now).0.as_str(), catalogue.find(web, now).certain), ("sha256:c", true));
         catalogue.report(NodeId::new(3), report(vec![held("sha256:a", "", "2026-01-01")]), &[], now);
         let connected = BTreeSet::from([NodeId::new(3)]);
-        let now = Now { connected: &connected, ..now };
+        let now = SwarmSnapshot { connected: &connected, ..now };
         assert_eq!(found("sha256:a", now).1, "10.0.0.3:7946");
         assert_eq!(found(web, now), Default::default());
     }
@@ -240,7 +246,7 @@ mod tests {
         let (store, catalogue) = (store(3), ImageCatalogue::default());
         let (view, connected) = (store.view(), (1..=3).map(NodeId::new).collect::<BTreeSet<_>>());
         let used = ["web".to_owned(), "db:1@sha256:b".to_owned()];
-        let now = Now { view: &view, connected: &connected, used: &used, time: Duration::ZERO };
+        let now = SwarmSnapshot { view: &view, connected: &connected, used: &used, time: Duration::ZERO };
         for node in [2, 3] {
             let duties = catalogue.report(NodeId::new(node), report(Vec::new()), &[], now);
             assert_eq!((duties.copies.len(), duties.again), (0, LATER));
@@ -266,7 +272,7 @@ mod tests {
         catalogue.report(NodeId::new(3), images(), &[], now);
         assert!(copies(&[], now).is_empty());
         let connected = BTreeSet::from([NodeId::new(1), NodeId::new(2)]);
-        let wanted = copies(&[], Now { connected: &connected, ..now });
+        let wanted = copies(&[], SwarmSnapshot { connected: &connected, ..now });
         assert!(wanted.len() == 2 && wanted.iter().all(|copy| copy.to.node == NodeId::new(2)));
     }
 

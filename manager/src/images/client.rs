@@ -7,7 +7,7 @@ use skep_wire::v1::image_directory_client::ImageDirectoryClient;
 use skep_wire::{Wire, v1};
 use tonic::Request;
 
-use crate::contacts::{Contacts, NoLeader};
+use crate::consensus::contacts::{Contacts, NoLeader};
 
 /// Time limit for the answer of one manager.
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);

@@ -6,8 +6,6 @@
 
 mod catalogue;
 mod client;
-mod server;
 
-pub(crate) use catalogue::{ImageCatalogue, Now, Report};
+pub(crate) use catalogue::{ImageCatalogue, Report, SwarmSnapshot};
 pub use client::{find, report};
-pub(crate) use server::ImageDirectoryServer;

@@ -12,7 +12,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;
 use tonic::transport::Channel;
 
-use crate::contacts::{ContactError, Contacts, NoLeader};
+use crate::consensus::contacts::{ContactError, Contacts, NoLeader};
 
 /// Maximum number of messages queued in each direction.
 const PIECES_QUEUED: usize = 16;

@@ -10,8 +10,6 @@
 
 mod client;
 mod queue;
-mod server;
 
 pub use client::{OwnCall, RelayCallError, call};
 pub(crate) use queue::CallQueue;
-pub(crate) use server::RelayServer;

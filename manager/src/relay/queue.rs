@@ -11,7 +11,7 @@ const PIECES_QUEUED: usize = 16;
 
 /// A call that its node has not joined yet.
 #[derive(Debug)]
-struct Waiting {
+struct PendingCall {
     call: NodeCall,
     /// Number of the call. Sessions use it to announce each call only once.
     number: u64,
@@ -21,12 +21,12 @@ struct Waiting {
 /// The calls that are waiting for their nodes.
 #[derive(Debug, Default)]
 pub(crate) struct CallQueue {
-    state: Mutex<State>,
+    state: Mutex<QueueState>,
 }
 
 #[derive(Debug, Default)]
-struct State {
-    waiting: BTreeMap<(NodeId, CallId), Waiting>,
+struct QueueState {
+    waiting: BTreeMap<(NodeId, CallId), PendingCall>,
     /// The number of the latest call.
     newest: u64,
 }
@@ -39,7 +39,7 @@ impl CallQueue {
         let mut state = self.state.lock();
         state.newest += 1;
         let number = state.newest;
-        state.waiting.insert((node, id), Waiting { call, number, line });
+        state.waiting.insert((node, id), PendingCall { call, number, line });
         own
     }
 

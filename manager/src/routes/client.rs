@@ -10,7 +10,7 @@ use skep_wire::{Wire, v1};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 
-use crate::contacts::{ContactError, Contacts, NoLeader};
+use crate::consensus::contacts::{ContactError, Contacts, NoLeader};
 
 /// Time limit for the answer of one manager.
 const CALL_TIMEOUT: Duration = Duration::from_secs(5);

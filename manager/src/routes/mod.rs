@@ -7,7 +7,7 @@
 //! canaries.rs      has canaries judged by these requests
 //! certificates/    orders and renews certificates
 //! state.rs         the state of one route, and what is wrong with it
-//! server.rs, client.rs   gRPC
+//! client.rs              the caller's side
 //! ```
 
 mod canaries;
@@ -17,7 +17,6 @@ mod feed;
 mod proxies;
 #[cfg(test)]
 mod proxies_test;
-mod server;
 mod state;
 mod table;
 mod traffic;
@@ -28,6 +27,5 @@ pub(crate) use certificates::{keep_certificates, web_root};
 pub use client::{follow, status};
 pub(crate) use feed::{Recipient, feed};
 pub(crate) use proxies::Proxies;
-pub(crate) use server::ProxiesServer;
 pub(crate) use state::findings;
 pub use state::{RouteState, route_for, route_state};

@@ -18,7 +18,7 @@ use crate::tables::Tables;
 pub struct View {
     tables: Arc<Tables>,
     /// Only in views on which a write is decided.
-    notes: Option<Arc<Notes>>,
+    notes: Option<Arc<ReadLog>>,
 }
 
 /// What a decision has read, apart from the objects that it writes.
@@ -35,13 +35,13 @@ pub struct Reads {
 }
 
 #[derive(Debug, Default)]
-struct Notes {
+struct ReadLog {
     kinds: AtomicU32,
-    single: Mutex<Single>,
+    single: Mutex<PointReads>,
 }
 
 #[derive(Debug, Default)]
-struct Single {
+struct PointReads {
     objects: BTreeSet<ObjectKey>,
     names: BTreeSet<(Kind, String)>,
 }
@@ -111,7 +111,7 @@ impl View {
     pub(crate) fn reads(&self, transaction: &Transaction) -> Reads {
         let Some(notes) = &self.notes else { return Reads::default() };
         let kinds = notes.kinds.load(Ordering::Relaxed);
-        let Single { mut objects, names } = std::mem::take(&mut *notes.single.lock());
+        let PointReads { mut objects, names } = std::mem::take(&mut *notes.single.lock());
         for change in &transaction.changes {
             objects.remove(&change.key());
         }
@@ -122,7 +122,7 @@ impl View {
     }
 
     /// The place to note a single read; none if there is no need.
-    fn single(&self, kind: Kind) -> Option<MutexGuard<'_, Single>> {
+    fn single(&self, kind: Kind) -> Option<MutexGuard<'_, PointReads>> {
         self.notes
             .as_ref()
             .filter(|notes| notes.kinds.load(Ordering::Relaxed) & bit(kind) == 0)
@@ -130,4 +130,4 @@ impl View {
     }
 }
 
-impl Notes {}
+impl ReadLog {}

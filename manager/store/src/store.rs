@@ -13,7 +13,7 @@ use crate::proposer::Command;
 use crate::reads::View;
 use crate::refused::Refused;
 use crate::tables::Tables;
-use crate::watch::{Commit, Hub, Watch};
+use crate::watch::{Commit, CommitChannel, Watch};
 
 /// One replica of the cluster's state.
 #[derive(Debug)]
@@ -21,7 +21,7 @@ pub struct Store {
     tables: ArcSwap<Tables>,
     /// Held while changes are applied. Readers never wait for it.
     writer: Mutex<()>,
-    hub: Arc<Hub>,
+    hub: Arc<CommitChannel>,
     /// Writes of this manager share it, unless one needs to be alone ([`crate::Turn`]).
     pub(crate) turns: Arc<RwLock<()>>,
 }
@@ -31,7 +31,7 @@ impl Default for Store {
         Self {
             tables: ArcSwap::default(),
             writer: Mutex::default(),
-            hub: Arc::new(Hub::new()),
+            hub: Arc::new(CommitChannel::new()),
             turns: Arc::default(),
         }
     }

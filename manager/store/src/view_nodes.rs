@@ -37,6 +37,10 @@ impl View {
         self.reading(&[Kind::Node]).indexes.nodes.managers.iter().filter_map(|id| self.node(*id))
     }
 
+    pub fn manager_addresses(&self) -> Vec<String> {
+        self.managers().filter_map(|node| Some(node.manager.as_ref()?.address.clone())).collect()
+    }
+
     /// The manager with this Raft id.
     pub fn member(&self, raft_id: u64) -> Option<&Arc<Node>> {
         self.managers().find(|node| node.is_member(raft_id))

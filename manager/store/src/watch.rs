@@ -38,7 +38,7 @@ pub struct WatcherBehind;
 
 /// The latest commits, and a signal for new ones.
 #[derive(Debug)]
-pub(crate) struct Hub {
+pub(crate) struct CommitChannel {
     commits: Mutex<Ring>,
     version: Latest<u64>,
 }
@@ -66,7 +66,7 @@ impl Ring {
     }
 }
 
-impl Hub {
+impl CommitChannel {
     pub(crate) fn new() -> Self {
         Self { commits: Mutex::default(), version: Latest::new(0) }
     }
@@ -123,7 +123,7 @@ impl Hub {
 /// Reads all commits in order.
 #[derive(Debug)]
 pub struct Watch {
-    hub: Arc<Hub>,
+    hub: Arc<CommitChannel>,
     id: u64,
     seen: u64,
 }
@@ -135,7 +135,7 @@ impl Drop for Watch {
 }
 
 impl Watch {
-    pub(crate) fn new(hub: Arc<Hub>, seen: u64) -> Self {
+    pub(crate) fn new(hub: Arc<CommitChannel>, seen: u64) -> Self {
         let id = hub.register(seen);
         Self { hub, id, seen }
     }

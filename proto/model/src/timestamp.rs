@@ -42,6 +42,17 @@ impl Timestamp {
         let end = self.plus(length);
         (now < end && self.since(now) < limits::CLOCK_SKEW_SHOWN).then_some(end)
     }
+
+    /// How far this reading of a node's clock is ahead of `now`, in milliseconds. Small differences give 0, because they include
+    /// the time that a call takes.
+    pub fn ahead_ms(self, now: Self) -> i64 {
+        let (ahead, behind) = (self.since(now), now.since(self));
+        if ahead.max(behind) < crate::limits::CLOCK_SKEW_SHOWN {
+            return 0;
+        }
+        let ms = |span: Duration| i64::try_from(span.as_millis()).unwrap_or(i64::MAX);
+        ms(ahead) - ms(behind)
+    }
 }
 
 #[cfg(test)]

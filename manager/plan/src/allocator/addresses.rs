@@ -10,7 +10,7 @@ use skep_model::{
 };
 use skep_store::View;
 
-use super::avoided::Avoided;
+use super::avoided::AvoidedRanges;
 use super::shortage::Shortage;
 use super::static_address::is_taken;
 
@@ -22,7 +22,7 @@ pub(crate) struct Addresses<'a> {
     networks: BTreeMap<NetworkId, Network>,
     given: BTreeMap<NetworkId, BTreeSet<Ipv4Addr>>,
     /// Filled for a network when its first address is needed.
-    avoided: BTreeMap<NetworkId, Avoided>,
+    avoided: BTreeMap<NetworkId, AvoidedRanges>,
     /// Addresses that were released recently, with the time of release, oldest first. Filled only for
     /// networks that have no other free addresses.
     rested: BTreeMap<NetworkId, VecDeque<(Timestamp, Ipv4Addr)>>,
@@ -142,7 +142,7 @@ impl<'a> Addresses<'a> {
     fn search(&mut self, id: NetworkId) -> Result<(Ipv4Addr, u32), Shortage> {
         let network = self.networks.get(&id).ok_or(Shortage::NoNetwork)?;
         let (subnet, all) = network.subnet.zip(network.assignable()).ok_or(Shortage::NoSubnet)?;
-        self.avoided.entry(id).or_insert_with(|| Avoided::of(self.view, network));
+        self.avoided.entry(id).or_insert_with(|| AvoidedRanges::of(self.view, network));
         let base = subnet.address.to_bits() & subnet.mask();
         let (first, last) = (all.start().to_bits(), all.end().to_bits());
         // If the cursor is outside the range (not set yet, or from a larger subnet), start from the

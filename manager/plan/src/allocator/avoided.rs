@@ -9,9 +9,9 @@ use super::static_address::reserved;
 
 /// Ranges of addresses, each from its first to its last. They are sorted and do not touch.
 #[derive(Debug, Default)]
-pub(super) struct Avoided(Vec<(u32, u32)>);
+pub(super) struct AvoidedRanges(Vec<(u32, u32)>);
 
-impl Avoided {
+impl AvoidedRanges {
     /// If routes cover the whole network, only single addresses are avoided: those of nodes and their routers.
     /// Otherwise no task on the network could start any more.
     pub(super) fn of(view: &View, network: &Network) -> Self {

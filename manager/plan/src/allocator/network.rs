@@ -6,7 +6,7 @@ use skep_store::View;
 use super::addresses::Addresses;
 use super::ingress;
 use super::pools::{self, Distance};
-use super::search::Search;
+use super::search::SubnetSearch;
 use crate::reconciler::Plan;
 
 /// The networks that overlap an address or route of a node, each with its subnet. Those that the allocator is about
@@ -26,7 +26,7 @@ pub fn overlapping(view: &View, now: Timestamp) -> Vec<(Network, Subnet)> {
 /// # Errors
 /// The name of a network for which the pools have no room.
 pub fn relocations(view: &View, now: Timestamp, spec: &ClusterSpec) -> Result<Vec<Change>, String> {
-    let (mut addresses, mut search) = (Addresses::new(view, now), Search::new(view, now, spec));
+    let (mut addresses, mut search) = (Addresses::new(view, now), SubnetSearch::new(view, now, spec));
     let is_inside =
         |subnet: Subnet| spec.address_pools.iter().any(|pool| subnet.widened(pool.prefix_bits) == *pool);
     let is_misplaced = |subnet| !is_inside(subnet) || !Distance::Clear.is_kept(view, subnet);
@@ -76,7 +76,7 @@ fn give_subnets(
     if chosen.is_empty() && open.is_empty() {
         return;
     }
-    let mut search = Search::new(view, now, spec);
+    let mut search = SubnetSearch::new(view, now, spec);
     // Subnets requested by users come first, so that no other network gets them.
     for (subnet, network) in chosen {
         if !search.give(addresses, &network, subnet) {

@@ -10,7 +10,7 @@ use super::ingress;
 use super::pools::{Distance, pools_are_covered};
 
 /// The search for subnets in one plan.
-pub(super) struct Search<'a> {
+pub(super) struct SubnetSearch<'a> {
     view: &'a View,
     now: Timestamp,
     spec: &'a ClusterSpec,
@@ -20,7 +20,7 @@ pub(super) struct Search<'a> {
     pub(super) wake_at: Option<Timestamp>,
 }
 
-impl<'a> Search<'a> {
+impl<'a> SubnetSearch<'a> {
     pub(super) fn new(view: &'a View, now: Timestamp, spec: &'a ClusterSpec) -> Self {
         let subnets = view.networks().filter_map(|network| network.subnet);
         let taken = subnets.map(|subnet| (subnet.address.to_bits(), subnet.last().to_bits())).collect();

@@ -256,14 +256,14 @@ fn snapshot(view: &View, name: &str, revision: u64, new: NewRevision) -> StackRe
 
 /// The kinds of revisions. Each is counted apart, so that only releases push releases out of the history.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Class {
+enum RevisionClass {
     Release,
     /// With the rollback that has followed it.
     FailedAttempt,
     ServiceChange,
 }
 
-impl Class {
+impl RevisionClass {
     fn of(record: &StackRecord) -> Self {
         match (record.cause, record.outcome) {
             (cause, _) if !cause.is_whole() => Self::ServiceChange,
@@ -284,14 +284,16 @@ fn with_oldest_dropped(view: &View, new: StackRecord, replaced: Option<&Arc<Stac
     };
     let is_basis = |record: &StackRecord| {
         let next = view.stack_records(&new.name).find(|it| it.revision > record.revision);
-        Class::of(record) == Class::FailedAttempt && next.is_some_and(|next| !next.cause.is_whole())
+        RevisionClass::of(record) == RevisionClass::FailedAttempt
+            && next.is_some_and(|next| !next.cause.is_whole())
     };
     let good = all().find(|it| it.outcome == RevisionOutcome::Succeeded).map(|it| it.revision);
-    let oldest = |class| all().filter(move |it| Class::of(it) == class).skip(limits::STACK_REVISIONS_KEPT);
+    let oldest =
+        |class| all().filter(move |it| RevisionClass::of(it) == class).skip(limits::STACK_REVISIONS_KEPT);
     let classes = if new.cause.is_whole() {
-        &[Class::Release, Class::FailedAttempt][..]
+        &[RevisionClass::Release, RevisionClass::FailedAttempt][..]
     } else {
-        &[Class::ServiceChange]
+        &[RevisionClass::ServiceChange]
     };
     let dropped =
         classes.iter().copied().flat_map(oldest).filter(|it| Some(it.revision) != good && !is_basis(it));

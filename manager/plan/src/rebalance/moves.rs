@@ -68,7 +68,7 @@ pub(super) fn moves_to(
     });
     let open: BTreeSet<usize> = open.collect();
     let all = (0..nodes.all.len()).collect();
-    let mut leveller = Leveller { nodes, group, movable, open, moves: Vec::new() };
+    let mut leveller = Balancer { nodes, group, movable, open, moves: Vec::new() };
     leveller.level(all, 0);
     leveller.moves
 }
@@ -76,7 +76,7 @@ pub(super) fn moves_to(
 /// Moves tasks from the fullest part to the emptiest until all parts are level, starting with the outermost
 /// spread preference. Each of these moves is needed, because moves within a part do not change the balance
 /// between parts.
-struct Leveller<'v> {
+struct Balancer<'v> {
     nodes: NodeSet<'v>,
     group: Group,
     movable: BTreeMap<usize, Vec<&'v Arc<Task>>>,
@@ -85,7 +85,7 @@ struct Leveller<'v> {
     moves: Vec<Move>,
 }
 
-impl Leveller<'_> {
+impl Balancer<'_> {
     fn level(&mut self, positions: Vec<usize>, depth: usize) {
         let parts = self.parts(&positions, depth);
         while let Some((from, to)) = self.next_pair(&parts, depth) {

@@ -8,7 +8,7 @@ use skep_store::View;
 
 use super::group::Group;
 use super::node_set::NodeSet;
-use super::partners::Mounters;
+use super::partners::VolumeUsers;
 use super::volumes::{Home, from_history};
 use crate::volumes::groups::Holds;
 use crate::volumes::{Slot, home_of};
@@ -19,19 +19,19 @@ pub(super) struct Binder<'v> {
     view: &'v View,
     now: Timestamp,
     holds: OnceCell<Holds>,
-    mounters: OnceCell<Mounters<'v>>,
+    mounters: OnceCell<VolumeUsers<'v>>,
     /// The volumes that got their first record in this run, each with the service and spec version that it is for.
     new: BTreeMap<String, (ServiceId, u64)>,
 }
 
 /// A slot with the data that it must have.
 #[derive(Debug)]
-pub(super) struct Bound<'v> {
+pub(super) struct BoundSlot<'v> {
     pub(super) slot: Slot<'v>,
     pub(super) data: Vec<Volume>,
 }
 
-impl<'v> Bound<'v> {
+impl<'v> BoundSlot<'v> {
     pub(super) fn of(view: &'v View, task: &Task) -> Option<Self> {
         Slot::of_task(view, task).map(|slot| Self { data: slot.bindings(), slot })
     }
@@ -73,13 +73,15 @@ impl<'v> Binder<'v> {
     }
 
     fn partners(&self, slot: &Slot<'v>) -> Vec<&'v std::sync::Arc<skep_model::Service>> {
-        let mounters =
-            slot.current.has_named_volumes().then(|| self.mounters.get_or_init(|| Mounters::of(self.view)));
+        let mounters = slot
+            .current
+            .has_named_volumes()
+            .then(|| self.mounters.get_or_init(|| VolumeUsers::of(self.view)));
         mounters.map(|all| all.partners(self.view, slot.current, slot.number)).unwrap_or_default()
     }
 
     /// Whether the task's place depends on a record that only the next run can see.
-    pub(super) fn is_early(&self, task: &Task, bound: &Bound<'v>) -> bool {
+    pub(super) fn is_early(&self, task: &Task, bound: &BoundSlot<'v>) -> bool {
         let is_new =
             |name: &String| self.new.get(name).is_some_and(|own| *own != (task.service, task.spec_version));
         let of_partners = || {
@@ -91,8 +93,8 @@ impl<'v> Binder<'v> {
         !self.new.is_empty() && (bound.unrecorded().any(is_new) || (bound.data.is_empty() && of_partners()))
     }
 
-    /// Like [`Bound::home`], but also waits for operations.
-    pub(super) fn home(&self, task: &Task, bound: &Bound<'_>) -> Result<Option<Home>, TaskError> {
+    /// Like [`BoundSlot::home`], but also waits for operations.
+    pub(super) fn home(&self, task: &Task, bound: &BoundSlot<'_>) -> Result<Option<Home>, TaskError> {
         match bound.data.iter().find_map(|record| self.holds().get(record.node, &record.name)) {
             Some(reason) => Err(reason.clone()),
             None => bound.home(self.view, task, self.now),
@@ -130,19 +132,19 @@ impl<'v> Binder<'v> {
     }
 
     /// Why the task cannot have its volumes on this node.
-    pub(super) fn obstacle(&self, bound: &Bound<'_>, node: &Node) -> Option<TaskError> {
+    pub(super) fn obstacle(&self, bound: &BoundSlot<'_>, node: &Node) -> Option<TaskError> {
         let held = bound.slot.mounts.iter().find_map(|mount| self.holds().get(node.id, &mount.name)).cloned();
         held.or_else(|| bound.unbound().find_map(|name| bound.slot.obstacle(node, name)))
     }
 
     /// The changes that go with the task's assignment.
-    pub(super) fn bind(&mut self, task: &Task, bound: &Bound<'_>, node: &Node) -> Vec<Change> {
+    pub(super) fn bind(&mut self, task: &Task, bound: &BoundSlot<'_>, node: &Node) -> Vec<Change> {
         self.note(task, bound.unrecorded());
         bound.slot.bind(&bound.data, task.id, node, self.now)
     }
 
     /// The records that a waiting task takes over from other services, so that the data is recovered for it.
-    pub(super) fn claim(&mut self, task: &Task, bound: &Bound<'_>) -> Vec<Change> {
+    pub(super) fn claim(&mut self, task: &Task, bound: &BoundSlot<'_>) -> Vec<Change> {
         self.note(task, bound.taken_over());
         bound.data.iter().filter_map(|record| bound.slot.stored(record.clone())).collect()
     }

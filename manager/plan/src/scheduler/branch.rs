@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BinaryHeap};
 
 use skep_model::NodeProperty;
 
-use super::node_set::Counted;
+use super::node_set::NodeInfo;
 
 /// The rank of a node; smaller is better. Compares recent failures (if there are many), tasks of the service,
 /// all tasks, and the node's position in the list.
@@ -38,7 +38,7 @@ enum Inner {
 impl Branch {
     /// Builds the tree for these labels, outermost first. Nodes without a label form the branch with the
     /// empty value.
-    pub(super) fn new(nodes: &[Counted<'_>], leaves: Vec<Leaf>, spread: &[NodeProperty]) -> Self {
+    pub(super) fn new(nodes: &[NodeInfo<'_>], leaves: Vec<Leaf>, spread: &[NodeProperty]) -> Self {
         let tasks = leaves.iter().map(|leaf| leaf.rank.1).sum();
         let Some((label, inner)) = spread.split_first() else {
             let open = leaves.iter().filter(|leaf| leaf.open).map(|leaf| Reverse(leaf.rank));

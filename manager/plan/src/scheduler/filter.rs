@@ -3,7 +3,7 @@
 use skep_model::{Availability, NodeState, PortConfig, ServiceId};
 use skep_store::View;
 
-use super::node_set::Counted;
+use super::node_set::NodeInfo;
 use super::refusal::{MissingResource, Refusal};
 use super::requirements::Requirements;
 use crate::slots::takes_tasks;
@@ -12,7 +12,7 @@ use crate::slots::takes_tasks;
 #[derive(Debug)]
 pub(super) struct Candidate<'c, 'v> {
     pub(super) view: &'c View,
-    pub(super) counted: &'c mut Counted<'v>,
+    pub(super) counted: &'c mut NodeInfo<'v>,
     pub(super) requirements: &'c Requirements,
     /// Number of the service's tasks that use the node.
     pub(super) active: u32,

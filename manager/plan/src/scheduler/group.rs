@@ -11,7 +11,7 @@ use super::node_set::NodeSet;
 use super::refusal::Refusal;
 use super::refusals::Refusals;
 use super::requirements::Requirements;
-use super::volumes::Copies;
+use super::volumes::NodesWithVolume;
 
 /// What the scheduler knows about the tasks of one service and spec.
 #[derive(Debug)]
@@ -20,7 +20,7 @@ pub(crate) struct Group {
     pub(crate) requirements: Requirements,
     /// The state of each node, by position.
     pub(crate) node_loads: Vec<NodeLoad>,
-    pub(super) with_copy: Copies,
+    pub(super) with_copy: NodesWithVolume,
     /// The tree of nodes; none until a task without a fixed node needs it.
     tree: Option<Branch>,
     /// Why no node is left for tasks that may run anywhere; none while there may be one.
@@ -55,7 +55,7 @@ impl Group {
             service,
             requirements,
             node_loads,
-            with_copy: Copies::default(),
+            with_copy: NodesWithVolume::default(),
             tree: None,
             refused: None,
             blocked: None,

@@ -11,19 +11,19 @@ use super::requirements::{Requirements, fixed_ports};
 /// One node. Its free resources are computed only when needed, because most nodes are never examined in a
 /// plan.
 #[derive(Debug)]
-pub(crate) struct Counted<'v> {
+pub(crate) struct NodeInfo<'v> {
     /// The node's id, here so that a search does not load each node from memory.
     pub(crate) id: NodeId,
     pub(crate) node: &'v Arc<Node>,
     /// Number of tasks that use the node, including those placed by this plan.
     pub(crate) tasks: u32,
-    free: Option<Box<Free>>,
+    free: Option<Box<NodeCapacity>>,
     stock: Option<Box<FreeGenericResources>>,
 }
 
 /// The free resources of a node.
 #[derive(Clone, Debug)]
-pub(crate) struct Free {
+pub(crate) struct NodeCapacity {
     pub(crate) nano_cpus: u64,
     pub(crate) memory_bytes: u64,
     /// The host-mode ports in use, and the services that use them.
@@ -34,12 +34,12 @@ pub(crate) struct Free {
 #[derive(Debug)]
 pub(crate) struct NodeSet<'v> {
     pub(crate) view: &'v View,
-    pub(crate) all: Vec<Counted<'v>>,
+    pub(crate) all: Vec<NodeInfo<'v>>,
 }
 
 impl<'v> NodeSet<'v> {
     pub(crate) fn new(view: &'v View) -> Self {
-        let all = view.nodes_with_load().map(|(id, node, tasks)| Counted {
+        let all = view.nodes_with_load().map(|(id, node, tasks)| NodeInfo {
             id,
             node,
             tasks,
@@ -55,9 +55,9 @@ impl<'v> NodeSet<'v> {
     }
 }
 
-impl Counted<'_> {
-    pub(crate) fn free(&mut self, view: &View) -> &Free {
-        self.free.get_or_insert_with(|| Free::of(view, self.node).into())
+impl NodeInfo<'_> {
+    pub(crate) fn free(&mut self, view: &View) -> &NodeCapacity {
+        self.free.get_or_insert_with(|| NodeCapacity::of(view, self.node).into())
     }
 
     pub(crate) fn stock(&mut self, view: &View) -> &FreeGenericResources {
@@ -76,7 +76,7 @@ impl Counted<'_> {
         if !requirements.takes() {
             return Box::default();
         }
-        let free = self.free.get_or_insert_with(|| Free::of(view, self.node).into());
+        let free = self.free.get_or_insert_with(|| NodeCapacity::of(view, self.node).into());
         free.nano_cpus = free.nano_cpus.saturating_sub(requirements.reserved.nano_cpus);
         free.memory_bytes = free.memory_bytes.saturating_sub(requirements.reserved.memory_bytes);
         free.ports.extend(requirements.ports.iter().map(|port| (*port, service)));
@@ -89,7 +89,7 @@ impl Counted<'_> {
     }
 }
 
-impl Free {
+impl NodeCapacity {
     fn of(view: &View, node: &Node) -> Self {
         let description = &node.description;
         let (nano_cpus, memory_bytes) = (description.nano_cpus, description.memory_bytes);

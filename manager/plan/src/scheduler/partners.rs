@@ -12,7 +12,7 @@ use crate::volumes::fit_together;
 
 /// The services that mount each plain volume, by its name as they write it.
 #[derive(Debug, Default)]
-pub(super) struct Mounters<'v>(BTreeMap<&'v str, Vec<&'v Arc<Service>>>);
+pub(super) struct VolumeUsers<'v>(BTreeMap<&'v str, Vec<&'v Arc<Service>>>);
 
 fn names(spec: &ServiceSpec) -> impl Iterator<Item = &str> {
     let plain = spec.named_volumes().filter(|(_, volume)| volume.options.is_empty());
@@ -21,7 +21,7 @@ fn names(spec: &ServiceSpec) -> impl Iterator<Item = &str> {
         .filter(|name| !name.contains(".Service.") && !name.contains(".Node."))
 }
 
-impl<'v> Mounters<'v> {
+impl<'v> VolumeUsers<'v> {
     pub(super) fn of(view: &'v View) -> Self {
         let mut all = Self::default();
         for service in view.services().filter(|service| !service.spec.mode.is_global()) {

@@ -9,10 +9,10 @@ use skep_model::{
 };
 use skep_store::{View, waiting_mark};
 
-use super::binding::{Binder, Bound};
+use super::binding::{Binder, BoundSlot};
 use super::dependencies;
 use super::group::Group;
-use super::node_set::{Counted, NodeSet};
+use super::node_set::{NodeInfo, NodeSet};
 use super::refusals::Refusals;
 use super::shared_network::{owner_of, with_sharers};
 use crate::allocator::{Addresses, static_places};
@@ -75,7 +75,7 @@ impl<'v> Round<'v> {
             // place. Each has its own reason for waiting.
             let (homed, new): (Vec<&Arc<Task>>, Vec<&Arc<Task>>) =
                 marks.flat_map(of_mark).partition(|task| {
-                    Bound::of(view, task).is_some_and(|it| it.home(view, task, self.now) != Ok(None))
+                    BoundSlot::of(view, task).is_some_and(|it| it.home(view, task, self.now) != Ok(None))
                 });
             return self.place_all(&mut group, &networks, None, homed.into_iter().chain(new));
         }
@@ -95,7 +95,7 @@ impl<'v> Round<'v> {
             if self.is_full() {
                 return;
             }
-            let bound = Bound::of(self.nodes.view, task);
+            let bound = BoundSlot::of(self.nodes.view, task);
             if bound.as_ref().is_some_and(|bound| self.binder.is_early(task, bound)) {
                 continue;
             }
@@ -116,7 +116,7 @@ impl<'v> Round<'v> {
         group: &mut Group,
         networks: &[NetworkId],
         task: &Task,
-        bound: Option<&Bound<'v>>,
+        bound: Option<&BoundSlot<'v>>,
     ) -> Result<Vec<Change>, TaskError> {
         if let Some(error) = group.blocked() {
             return Err(error.clone());
@@ -156,7 +156,7 @@ impl<'v> Round<'v> {
     /// Whether the task goes without an address on the ingress network, whose last addresses are kept for
     /// published ports. Its node then gives it one of its own. Nodes of the first release cannot do that.
     fn stays_local(&self, group: &Group, networks: &[NetworkId], position: usize) -> bool {
-        let is_able = |counted: &Counted<'_>| !counted.node.description.engine_version.starts_with("0.1.");
+        let is_able = |counted: &NodeInfo<'_>| !counted.node.description.engine_version.starts_with("0.1.");
         !group.requirements.is_reached
             && networks.iter().all(|network| self.addresses.is_scarce(*network))
             && self.nodes.all.get(position).is_some_and(is_able)
@@ -167,7 +167,7 @@ impl<'v> Round<'v> {
         &mut self,
         group: &mut Group,
         task: &Task,
-        bound: Option<&Bound<'v>>,
+        bound: Option<&BoundSlot<'v>>,
     ) -> Result<usize, TaskError> {
         let fixed = match (group.home_of_sharers(&mut self.nodes, task, self.now), bound) {
             (Some(home), _) => Some(group.send_home(&mut self.nodes, home)?),

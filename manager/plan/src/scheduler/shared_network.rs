@@ -8,7 +8,7 @@ use std::sync::Arc;
 use skep_model::{ServiceSpec, Task, TaskError, Timestamp};
 use skep_store::View;
 
-use super::binding::Bound;
+use super::binding::BoundSlot;
 use super::group::{Group, hostname};
 use super::node_set::NodeSet;
 use super::refusals::Refusals;
@@ -91,7 +91,7 @@ impl Group {
         let mut tasks = sharers
             .filter_map(|sharer| view.slot_tasks(sharer.id, task.slot).find(|other| other.is_wanted()));
         tasks.find_map(|sharer| {
-            let bound = Bound::of(view, sharer)?;
+            let bound = BoundSlot::of(view, sharer)?;
             // A copy of which nothing is recorded belongs to the first slot.
             bound
                 .home(view, sharer, now)

@@ -3,11 +3,11 @@
 use skep_model::{ServiceId, ServiceSpec, Task, Timestamp};
 use skep_store::View;
 
-use super::binding::Bound;
+use super::binding::BoundSlot;
 use super::dependencies;
 use super::generic::FreeGenericResources;
 use super::group::Group;
-use super::node_set::{Counted, NodeSet};
+use super::node_set::{NodeInfo, NodeSet};
 
 /// The nodes that could run tasks of a spec if nothing else ran there. If there is
 /// none, stopping the old task would only interrupt the service.
@@ -48,7 +48,7 @@ impl<'v> SuitableNodes<'v> {
     /// Whether there is a suitable node for this task. The task need not exist yet.
     pub(crate) fn has_one_for(&self, task: &Task) -> bool {
         let view = self.nodes.view;
-        let Ok(home) = Bound::of(view, task).map_or(Ok(None), |it| it.home(view, task, self.now)) else {
+        let Ok(home) = BoundSlot::of(view, task).map_or(Ok(None), |it| it.home(view, task, self.now)) else {
             return false;
         };
         let only = task.node.or(home.map(|home| home.0));
@@ -61,7 +61,7 @@ impl<'v> SuitableNodes<'v> {
 }
 
 /// Whether the node could provide what a task reserves if nothing else ran there.
-fn is_large_enough(counted: &Counted<'_>, group: &Group) -> bool {
+fn is_large_enough(counted: &NodeInfo<'_>, group: &Group) -> bool {
     let (reserved, has) = (&group.requirements.reserved, &counted.node.description);
     let stock = FreeGenericResources::whole(counted.node);
     reserved.nano_cpus <= has.nano_cpus

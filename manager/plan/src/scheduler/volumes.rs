@@ -10,7 +10,7 @@ use skep_model::{DataMount, NodeId, PROJECT_PATHS_LABEL, Task, TaskError, TaskSt
 use skep_store::View;
 
 use super::group::{Group, hostname};
-use super::node_set::{Counted, NodeSet};
+use super::node_set::{NodeInfo, NodeSet};
 use super::refusal::Refusal;
 use super::refusals::Refusals;
 use crate::volumes::{Slot, binds};
@@ -20,7 +20,7 @@ pub(super) type Home = (NodeId, String);
 
 /// The nodes that may still receive a task because they have its volumes.
 #[derive(Debug, Default)]
-pub(super) struct Copies {
+pub(super) struct NodesWithVolume {
     /// The mounts that were last looked for, and the positions of the nodes that have them, the best one last.
     found: (Vec<DataMount>, Vec<usize>),
     /// The positions of those that a task was sent to.
@@ -67,7 +67,7 @@ impl Group {
     /// The positions of the free nodes that have the largest number of the volumes, the best one last.
     fn copies(&self, nodes: &mut NodeSet<'_>, mounts: &[DataMount]) -> Vec<usize> {
         let (view, is_allowed) =
-            (nodes.view, |counted: &Counted<'_>| self.requirements.fits.node(counted.node));
+            (nodes.view, |counted: &NodeInfo<'_>| self.requirements.fits.node(counted.node));
         // A copy that the constraints rule out only holds the task back if there is no other.
         let has_other = nodes
             .all

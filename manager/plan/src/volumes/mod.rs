@@ -7,7 +7,7 @@
 //! ```text
 //! slot.rs          the volumes of a slot, and the records that bind it to them
 //! home.rs          the node to which these lead, or why the slot must wait
-//! whereabouts.rs   finds data by its id in what nodes report
+//! locator.rs   finds data by its id in what nodes report
 //! records.rs       the planner that keeps the records up to date
 //! writers.rs       the task that must end before another one may use a volume
 //! groups/          backups, copies, moves, failover and restores
@@ -15,10 +15,10 @@
 
 pub mod groups;
 mod home;
+mod locator;
 mod project_files;
 mod records;
 mod slot;
-mod whereabouts;
 mod writers;
 
 pub(crate) use home::{binds, home_of};

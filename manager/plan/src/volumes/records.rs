@@ -9,8 +9,8 @@ use skep_model::{
 use skep_store::View;
 
 use super::home::{binds, is_kept};
+use super::locator::{LastSeen, VolumeLocator, is_aside};
 use super::slot::{Slot, new_record, ties, user_of};
-use super::whereabouts::{LastSeen, Whereabouts, is_aside};
 use crate::reconciler::{Plan, Reconciler, services_to_check};
 
 /// Lets records follow their data, and deletes those that say nothing any more. Adds those that the scheduler could not
@@ -126,9 +126,9 @@ fn revised(view: &View, record: &Volume, now: Timestamp, plan: &mut Plan) -> Opt
         since: record.since,
     };
     let (node, volume) = match seen.whereabouts(view) {
-        Whereabouts::AsBefore => return Some(record.clone()),
-        Whereabouts::On(node, volume) => (node, volume),
-        Whereabouts::Removed => {
+        VolumeLocator::AsBefore => return Some(record.clone()),
+        VolumeLocator::On(node, volume) => (node, volume),
+        VolumeLocator::Removed => {
             let live = users(view, record).find(|task| !task.status.state.is_ended()).map(|task| task.id);
             let is_replaced = view.node(record.node).is_some_and(|node| node.has_volume(&record.name));
             let task = live.or(is_replaced.then_some(record.task))?;

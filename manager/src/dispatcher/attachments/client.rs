@@ -9,7 +9,7 @@ use skep_wire::{Wire, WireError, v1};
 use thiserror::Error;
 use tonic::{Code, Request, Response, Status};
 
-use crate::contacts::{ContactError, Contacts, NoLeader};
+use crate::consensus::contacts::{ContactError, Contacts, NoLeader};
 
 /// The result of attaching a container.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use skep_model::NetworkId;
 
 use super::listeners::Listeners;
-use crate::dispatcher::concerned::{Concerned, Pending};
+use crate::dispatcher::affected::{AffectedNodes, Pending};
 
 /// The nodes that are told about a service.
 #[derive(Clone, Debug, PartialEq)]
@@ -23,7 +23,7 @@ impl Audience {
     }
 
     /// Notes that there are changes for these nodes.
-    pub(super) fn tell(&self, delta: &Pending, listeners: &Listeners, concerned: &mut Concerned) {
+    pub(super) fn tell(&self, delta: &Pending, listeners: &Listeners, concerned: &mut AffectedNodes) {
         if self.everybody {
             concerned.everybody.add(delta);
         }

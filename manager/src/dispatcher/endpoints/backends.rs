@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use skep_model::{Backend, BackendChanges, NodeId, ServiceId, TaskId};
 
 use super::versioned_map::VersionedMap;
-use crate::dispatcher::concerned::Pending;
+use crate::dispatcher::affected::Pending;
 
 /// Number of removed backends that are remembered for each service, beyond the number that it has.
 const GONE_KEPT: usize = 64;

@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 
 use skep_model::{
     AttachedNetwork, Attachment, AttachmentId, Backend, Balance, EndpointNetwork, EndpointService, NetworkId,
-    Node, NodeId, Peer, PortConfig, PortMode, PublishedPort, Service, ServiceId, Task, TaskId, TaskState,
-    Vip,
+    NodeId, PortConfig, PortMode, PublishedPort, Service, ServiceId, Task, TaskId, TaskState, Vip,
 };
 use skep_plan::reached_spec;
 use skep_store::View;
@@ -73,13 +72,6 @@ pub(super) fn audience(view: &View, service: &Service) -> Audience {
 /// The UDP port of the tunnel; 0 means the default.
 pub(super) fn tunnel_port(view: &View) -> u16 {
     view.cluster().map_or(0, |cluster| cluster.spec.data_path_port)
-}
-
-/// The tunnel endpoint of a node; none while it has no number or no address that others can reach.
-pub(super) fn peer(node: &Node) -> Option<Peer> {
-    let address = node.data_path()?;
-    let (key, ipv6) = (node.description.tunnel_key, node.description.ipv6);
-    (node.number != 0).then_some(Peer { node: node.id, number: node.number, address, key, ipv6 })
 }
 
 /// The ingress network, and the networks of all tasks and standalone containers that are or will be on the
@@ -178,9 +170,4 @@ fn has_lost_address(view: &View, service: &Service, task: &Task) -> bool {
 /// Only such a task can be a backend.
 pub(super) fn has_started(task: &Task) -> bool {
     matches!(task.status.state, TaskState::Starting | TaskState::Running)
-}
-
-/// Whether other nodes can reach the tasks on this node.
-pub(crate) fn is_reached(node: &skep_model::Node) -> bool {
-    peer(node).is_some()
 }

@@ -13,10 +13,10 @@ use super::audience::Audience;
 use super::backends::{Backends, Receiver};
 use super::compute::{self, attached_id, networks_of};
 use super::listeners::Listeners;
-use super::outdated::Outdated;
+use super::outdated::DirtySet;
 use super::sent_endpoints::SentEndpoints;
 use super::versioned_map::VersionedMap;
-use crate::dispatcher::concerned::{Concerned, Pending};
+use crate::dispatcher::affected::{AffectedNodes, Pending};
 
 /// All endpoints of the swarm. A change in the store is processed once for all sessions and costs only as
 /// much as it affects.
@@ -42,7 +42,7 @@ struct Pages {
     /// The nodes on each network.
     listeners: Listeners,
     /// The nodes that changes concern, since this was last asked.
-    concerned: Concerned,
+    concerned: AffectedNodes,
 }
 
 /// What a node is told.
@@ -69,7 +69,7 @@ impl EndpointIndex {
     }
 
     /// The nodes that all commits since the last call concern, and the version of the latest one.
-    pub(in crate::dispatcher) fn concerned(&self, store: &Store) -> (Concerned, u64) {
+    pub(in crate::dispatcher) fn concerned(&self, store: &Store) -> (AffectedNodes, u64) {
         let mut pages = self.pages.lock();
         let pages = pages.get_or_insert_with(|| Pages::new(store));
         pages.catch_up(store);
@@ -91,7 +91,7 @@ impl Pages {
             networks: VersionedMap::default(),
             peers: VersionedMap::default(),
             listeners: Listeners::default(),
-            concerned: Concerned::default(),
+            concerned: AffectedNodes::default(),
         };
         pages.concerned.tell_everything();
         pages.look_at(&pages.all());
@@ -99,9 +99,9 @@ impl Pages {
     }
 
     /// All objects that exist, or existed at the last update.
-    fn all(&self) -> Outdated {
+    fn all(&self) -> DirtySet {
         let view = &self.view;
-        Outdated {
+        DirtySet {
             services: view
                 .services()
                 .map(|service| service.id)
@@ -117,7 +117,7 @@ impl Pages {
     }
 
     fn catch_up(&mut self, store: &Store) {
-        let mut outdated = Outdated::default();
+        let mut outdated = DirtySet::default();
         let lost = loop {
             match self.watch.ready() {
                 Ok(Some(commit)) => commit.events.iter().for_each(|event| {
@@ -138,11 +138,11 @@ impl Pages {
         self.look_at(&outdated);
     }
 
-    fn look_at(&mut self, outdated: &Outdated) {
+    fn look_at(&mut self, outdated: &DirtySet) {
         let (view, revision) = (&self.view, self.revision + 1);
         let mut changed = false;
         for id in &outdated.nodes {
-            let peer = view.node(*id).and_then(|node| compute::peer(node));
+            let peer = view.node(*id).and_then(|node| node.as_peer());
             if self.peers.set(revision, *id, peer) {
                 changed = true;
                 self.concerned.tell_of_tunnels();

@@ -32,7 +32,7 @@ fn attachment(id: u128, node: u128, networks: &[u128]) -> Attachment {
 /// The complete table of a node, computed directly from the state.
 fn whole(view: &View, node: NodeId) -> EndpointTable {
     let networks = compute::networks_of(view, node);
-    let all: Vec<_> = view.nodes().filter_map(|one| compute::peer(one)).collect();
+    let all: Vec<_> = view.nodes().filter_map(|one| one.as_peer()).collect();
     let own = all.iter().find(|peer| peer.node == node).copied().filter(|_| all.len() > 1);
     let reached = |id| id == node || own.is_some() && all.iter().any(|peer| peer.node == id);
     let known = view.services().filter(|service| compute::audience(view, service).includes(&networks));

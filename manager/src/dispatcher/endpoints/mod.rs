@@ -19,6 +19,5 @@ mod sent_endpoints;
 mod versioned_map;
 
 pub(super) use compute::endpoint_network;
-pub(crate) use compute::is_reached;
 pub(super) use endpoint_index::{EndpointDelta, EndpointIndex};
 pub(super) use sent_endpoints::SentEndpoints;

@@ -9,7 +9,7 @@ use super::compute::{self, attached_id};
 
 /// The objects that must be computed again.
 #[derive(Debug, Default)]
-pub(super) struct Outdated {
+pub(super) struct DirtySet {
     /// Services and standalone containers, each with its changed tasks.
     pub(super) services: BTreeMap<ServiceId, BTreeSet<TaskId>>,
     /// Whether all tasks of these services count as changed.
@@ -20,12 +20,12 @@ pub(super) struct Outdated {
     pub(super) cluster: bool,
 }
 
-impl Outdated {
+impl DirtySet {
     /// Notes the object of an event.
     pub(super) fn note(&mut self, event: &Event) {
         let both = [&event.before, &event.after];
         let nodes = both.map(|object| match object {
-            Some(Object::Node(node)) => Some((compute::peer(node), node.may_be_there())),
+            Some(Object::Node(node)) => Some((node.as_peer(), node.may_be_there())),
             _ => None,
         });
         for object in both.into_iter().flatten() {

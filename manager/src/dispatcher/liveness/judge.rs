@@ -9,7 +9,7 @@ use std::time::Duration;
 use skep_model::{Node, NodeId, NodeState, Timestamp, limits};
 use skep_store::View;
 
-use super::restart::{grace, is_restarting};
+use super::restart::grace;
 
 /// How much longer than usual a node may be silent if it has to connect first.
 const CONNECT_FACTOR: u32 = 2;
@@ -25,7 +25,7 @@ const _: () = assert!(
 
 /// What the leader knows of a node's session.
 #[derive(Clone, Copy, Debug, Default)]
-pub(in crate::dispatcher) struct Heard {
+pub(in crate::dispatcher) struct SessionActivity {
     /// The last sign of life.
     pub(in crate::dispatcher) at: Duration,
     /// Whether the node is about to stop.
@@ -41,7 +41,7 @@ pub(super) struct Evidence {
     pub(super) clock: Timestamp,
     /// How long the leader slept before this look.
     pub(super) slept: Duration,
-    pub(super) sessions: BTreeMap<NodeId, Heard>,
+    pub(super) sessions: BTreeMap<NodeId, SessionActivity>,
     /// Number of agents that have not answered their first update.
     pub(super) unanswered: usize,
     pub(super) queue_is_full: bool,
@@ -53,7 +53,7 @@ pub(super) struct Evidence {
 
 /// What one look passes on to the next.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Memory {
+pub(super) struct LivenessState {
     /// Since when nodes without a session have been missing.
     absent: BTreeMap<NodeId, Duration>,
     /// The nodes that restart, with the times of their notices.
@@ -63,10 +63,10 @@ pub(super) struct Memory {
     pub(super) unanswered: usize,
 }
 
-impl Memory {
+impl LivenessState {
     /// Whether the node has announced a restart since the look. It may have come and gone meanwhile.
     pub(super) fn has_new_notice(&self, node: &Node) -> bool {
-        is_restarting(node) && self.restarts.get(&node.id) != Some(&node.status.since)
+        node.is_restarting() && self.restarts.get(&node.id) != Some(&node.status.since)
     }
 }
 
@@ -87,36 +87,40 @@ pub(in crate::dispatcher) fn heartbeat_period(view: &View) -> Duration {
 }
 
 /// The verdicts on the nodes whose state is not what the evidence says.
-pub(super) fn judge(view: &View, evidence: &Evidence, before: &Memory) -> (Memory, Vec<(NodeId, Verdict)>) {
+pub(super) fn judge(
+    view: &View,
+    evidence: &Evidence,
+    before: &LivenessState,
+) -> (LivenessState, Vec<(NodeId, Verdict)>) {
     let (period, now) = (heartbeat_period(view), evidence.now);
     let doubted = if may_be_deaf(period, evidence, before) { Some(now) } else { before.doubted };
     let absent = view.nodes().filter(|node| node.may_be_there() && !evidence.sessions.contains_key(&node.id));
     let absent = absent.map(|node| (node.id, absent_since(node, before).unwrap_or(now))).collect();
-    let restarts = view.nodes().filter(|node| is_restarting(node));
+    let restarts = view.nodes().filter(|node| node.is_restarting());
     let restarts = restarts.map(|node| (node.id, node.status.since)).collect();
-    let memory = Memory { absent, restarts, doubted, unanswered: evidence.unanswered };
+    let memory = LivenessState { absent, restarts, doubted, unanswered: evidence.unanswered };
     let verdicts = view.nodes().filter_map(|node| Some((node.id, verdict(view, node, evidence, &memory)?)));
     let verdicts = verdicts.collect();
     (memory, verdicts)
 }
 
-fn absent_since(node: &Node, before: &Memory) -> Option<Duration> {
+fn absent_since(node: &Node, before: &LivenessState) -> Option<Duration> {
     before.absent.get(&node.id).copied().filter(|_| !before.has_new_notice(node))
 }
 
 /// Whether the leader did not run, is too busy to let agents in, or has lost most nodes at once.
-fn may_be_deaf(period: Duration, evidence: &Evidence, before: &Memory) -> bool {
+fn may_be_deaf(period: Duration, evidence: &Evidence, before: &LivenessState) -> bool {
     let arrived = before.absent.keys().filter(|node| evidence.sessions.contains_key(node)).count();
     let answered = before.unanswered.saturating_sub(evidence.unanswered);
     let overdue = period * 3 / 2..period * limits::HEARTBEATS_MISSED_MAX * DOUBT_FACTOR;
     let is_missed =
-        |heard: &&Heard| !heard.leaving && overdue.contains(&evidence.now.saturating_sub(heard.at));
+        |heard: &&SessionActivity| !heard.leaving && overdue.contains(&evidence.now.saturating_sub(heard.at));
     let missed = evidence.sessions.values().filter(is_missed).count();
     let is_busy = evidence.queue_is_full || arrived.max(answered) >= RUSH;
     evidence.slept > period || is_busy || (missed > 1 && missed * 2 > evidence.sessions.len())
 }
 
-fn verdict(view: &View, node: &Node, evidence: &Evidence, memory: &Memory) -> Option<Verdict> {
+fn verdict(view: &View, node: &Node, evidence: &Evidence, memory: &LivenessState) -> Option<Verdict> {
     let (period, state) = (heartbeat_period(view), node.status.state);
     let patience = period * limits::HEARTBEATS_MISSED_MAX;
     let is_over = |since: Duration, time: Duration| evidence.now.saturating_sub(since) > time;
@@ -140,7 +144,9 @@ fn verdict(view: &View, node: &Node, evidence: &Evidence, memory: &Memory) -> Op
         {
             Some(Verdict::Is(NodeState::Unknown))
         }
-        (None | Some(Heard { leaving: true, .. } | Heard { opening: true, .. }), _) => None,
+        (None | Some(SessionActivity { leaving: true, .. } | SessionActivity { opening: true, .. }), _) => {
+            None
+        }
         // The node was marked while its agent connected, found it ready and wrote nothing.
         (_, NodeState::Unknown) => Some(Verdict::Is(NodeState::Ready)),
         // The session of a node that has just left the swarm gets time to end.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use skep_model::{Change, Meta, Node, NodeId, NodeRole, NodeState, NodeStatus, Timestamp, Transaction};
 use skep_store::{Store, View};
 
-use super::judge::{Evidence, Heard, Memory, Verdict, judge};
+use super::judge::{Evidence, LivenessState, SessionActivity, Verdict, judge};
 
 const DOWN: Verdict = Verdict::Is(NodeState::Down);
 
@@ -31,10 +31,14 @@ pub(super) fn swarm(state: NodeState) -> View {
 
 /// The first second in which a node is judged down, with that node. `seen` says when a node was last heard at a second.
 fn first_down(seen: impl Fn(u128, u64) -> u64, change: impl Fn(u64, &mut Evidence)) -> Option<(u64, u128)> {
-    let (view, mut memory) = (swarm(NodeState::Ready), Memory::default());
+    let (view, mut memory) = (swarm(NodeState::Ready), LivenessState::default());
     (0..200).find_map(|second| {
-        let heard =
-            |id| (NodeId::new(id), Heard { at: Duration::from_secs(seen(id, second)), ..Heard::default() });
+        let heard = |id| {
+            (
+                NodeId::new(id),
+                SessionActivity { at: Duration::from_secs(seen(id, second)), ..SessionActivity::default() },
+            )
+        };
         let (now, sessions) = (Duration::from_secs(second), (1..=5).map(heard).collect());
         let mut evidence = Evidence { now, sessions, own: Some(NodeId::new(1)), ..Evidence::default() };
         change(second, &mut evidence);
@@ -78,13 +82,20 @@ fn time_in_which_the_leader_could_not_hear_counts_against_nobody() {
 fn a_mark_that_a_session_contradicts_is_undone_once_the_session_is_open() {
     let verdicts = |state, heard| {
         let (clock, sessions) = (Timestamp::from_nanos(60_000_000_000), [(NodeId::new(2), heard)].into());
-        judge(&swarm(state), &Evidence { clock, sessions, ..Evidence::default() }, &Memory::default()).1
+        judge(&swarm(state), &Evidence { clock, sessions, ..Evidence::default() }, &LivenessState::default())
+            .1
     };
-    assert_eq!(verdicts(NodeState::Down, Heard::default()), [(NodeId::new(2), Verdict::Reconnect)]);
+    assert_eq!(verdicts(NodeState::Down, SessionActivity::default()), [(NodeId::new(2), Verdict::Reconnect)]);
     assert_eq!(
-        verdicts(NodeState::Unknown, Heard::default()),
+        verdicts(NodeState::Unknown, SessionActivity::default()),
         [(NodeId::new(2), Verdict::Is(NodeState::Ready))]
     );
-    assert_eq!(verdicts(NodeState::Down, Heard { opening: true, ..Heard::default() }), []);
-    assert_eq!(verdicts(NodeState::Down, Heard { leaving: true, ..Heard::default() }), []);
+    assert_eq!(
+        verdicts(NodeState::Down, SessionActivity { opening: true, ..SessionActivity::default() }),
+        []
+    );
+    assert_eq!(
+        verdicts(NodeState::Down, SessionActivity { leaving: true, ..SessionActivity::default() }),
+        []
+    );
 }

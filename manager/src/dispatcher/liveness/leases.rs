@@ -10,14 +10,13 @@ use skep_model::{Node, NodeId, NodeMessage, NodeState, Timestamp, deadlines};
 use skep_store::View;
 
 use super::judge::Evidence;
-use super::restart::is_restarting;
 
 /// Since when each node that matters has been silent.
 #[derive(Debug, Default)]
-pub(super) struct Leases(BTreeMap<NodeId, Silence>);
+pub(super) struct Leases(BTreeMap<NodeId, SilentNode>);
 
 #[derive(Debug)]
-struct Silence {
+struct SilentNode {
     /// The leader's uptime at which it began.
     since: Duration,
     /// The time of the node's status at the last look.
@@ -25,7 +24,7 @@ struct Silence {
     restarting: bool,
 }
 
-impl Silence {
+impl SilentNode {
     /// A node that came and went between two looks has a new status. But one that is down for its silence has not been back.
     fn continues(&self, node: &Node) -> bool {
         self.status_at == node.status.since || (self.restarting && node.status.message == NodeMessage::Silent)
@@ -35,12 +34,12 @@ impl Silence {
 impl Leases {
     /// Returns the nodes whose leases are now over.
     pub(super) fn look(&mut self, view: &View, evidence: &Evidence) -> Vec<NodeId> {
-        let away = view.nodes().filter(|node| is_restarting(node) || waits_for_lease(view, node));
+        let away = view.nodes().filter(|node| node.is_restarting() || waits_for_lease(view, node));
         let silence = |node: &Node| {
             let known = self.0.get(&node.id).filter(|known| known.continues(node));
             let heard = evidence.sessions.get(&node.id).map(|heard| heard.at).unwrap_or_default();
             let since = known.map_or(evidence.now, |known| known.since).max(heard);
-            Silence { since, status_at: node.status.since, restarting: is_restarting(node) }
+            SilentNode { since, status_at: node.status.since, restarting: node.is_restarting() }
         };
         self.0 = away.map(|node| (node.id, silence(node))).collect();
         let over = self.0.iter().filter(|(_, silence)| {
@@ -65,7 +64,7 @@ mod tests {
     use skep_model::{Change, Transaction, VolumeGroup, VolumeGroupId};
     use skep_store::Store;
 
-    use super::super::judge::Heard;
+    use super::super::judge::SessionActivity;
     use super::*;
 
     #[test]
@@ -82,7 +81,10 @@ mod tests {
         let first_over = |heard_until: u64| {
             let mut leases = Leases::default();
             (100..200).find_map(|second: u64| {
-                let heard = Heard { at: Duration::from_secs(second.min(heard_until)), ..Heard::default() };
+                let heard = SessionActivity {
+                    at: Duration::from_secs(second.min(heard_until)),
+                    ..SessionActivity::default()
+                };
                 let evidence = Evidence {
                     now: Duration::from_secs(second),
                     sessions: [(id, heard)].into(),

@@ -12,6 +12,5 @@ mod restart;
 mod restart_test;
 mod watch;
 
-pub(super) use judge::{Heard, heartbeat_period};
-pub(crate) use restart::is_restarting;
+pub(super) use judge::{SessionActivity, heartbeat_period};
 pub(super) use watch::watch;

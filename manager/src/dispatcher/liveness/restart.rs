@@ -29,7 +29,7 @@ impl Dispatcher {
             if known.may_be_there() {
                 // Before the write, because a node with a session is marked as ready again.
                 self.sessions.close(node);
-                if !is_restarting(known) {
+                if !known.is_restarting() {
                     let message = NodeMessage::Restarting;
                     let status =
                         NodeStatus { state: NodeState::Unknown, message, since, ..known.status.clone() };
@@ -42,13 +42,9 @@ impl Dispatcher {
     }
 }
 
-pub(crate) fn is_restarting(node: &Node) -> bool {
-    node.status.state == NodeState::Unknown && node.status.message == NodeMessage::Restarting
-}
-
 /// How long the node may be away for its restart; zero if it has announced none.
 pub(super) fn grace(view: &View, node: &Node) -> Duration {
-    if !is_restarting(node) || is_being_left(view, node) {
+    if !node.is_restarting() || is_being_left(view, node) {
         return Duration::ZERO;
     }
     let mut wanted = view.node_tasks(node.id).filter(|task| task.is_wanted());

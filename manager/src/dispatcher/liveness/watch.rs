@@ -7,7 +7,7 @@ use skep_model::{Change, Node, NodeId, NodeMessage, NodeState, NodeStatus, Trans
 use skep_runtime::Env;
 use skep_store::{StoreWriter, View, WriteError};
 
-use super::judge::{Evidence, Memory, Verdict, heartbeat_period, judge};
+use super::judge::{Evidence, LivenessState, Verdict, heartbeat_period, judge};
 use super::leases::{Leases, waits_for_lease};
 use crate::dispatcher::Dispatcher;
 use crate::dispatcher::admission::Admission;
@@ -48,7 +48,7 @@ pub(in crate::dispatcher) async fn watch(
     own: u64,
 ) {
     let (mut memory, mut slept, mut just_started) =
-        (Memory::default(), Duration::ZERO, env.uptime() < JUST_STARTED);
+        (LivenessState::default(), Duration::ZERO, env.uptime() < JUST_STARTED);
     let mut leases = Leases::default();
     loop {
         let (view, now) = (writer.view(), env.uptime());
@@ -111,7 +111,7 @@ async fn carry_out(
     writer: &StoreWriter,
     sessions: &Sessions,
     verdicts: &[(NodeId, Verdict)],
-    (looked, memory): (Duration, &Memory),
+    (looked, memory): (Duration, &LivenessState),
 ) -> Result<(), WriteError> {
     for &(node, verdict) in verdicts {
         let is_silent = sessions.last_seen(node).is_none_or(|seen| seen < looked);

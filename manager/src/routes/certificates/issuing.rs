@@ -43,7 +43,7 @@ impl From<WriteError> for AcmeError {
 
 impl Issuing<'_> {
     /// Does what is due for a name. If it was checked, returns the time until the next check.
-    pub(super) async fn tend(&self, name: &str, is_checked: bool) -> Option<Duration> {
+    pub(super) async fn keep_valid(&self, name: &str, is_checked: bool) -> Option<Duration> {
         match self.steps(name, is_checked).await {
             Ok(again) => again,
             Err(error) => {

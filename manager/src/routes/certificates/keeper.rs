@@ -42,7 +42,7 @@ pub(crate) async fn keep_certificates(env: &Env, writer: &StoreWriter, proxies: 
         {
             let (issuing, is_checked) = (&issuing, checks.get(&name).is_some_and(|at| *at > now));
             busy.insert(name.clone());
-            running.push(async move { (issuing.tend(&name, is_checked).await, name) });
+            running.push(async move { (issuing.keep_valid(&name, is_checked).await, name) });
         }
         tokio::select! {
             biased;

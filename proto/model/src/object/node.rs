@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::{
     GenericResource, HostRanges, Labels, Meta, NodeCertificate, NodeData, NodeId, NodeMessage, NodeSpec,
-    Subnet, Timestamp, TunnelKey,
+    Peer, Subnet, Timestamp, TunnelKey,
 };
 
 /// One host of the swarm.
@@ -36,6 +36,18 @@ pub struct Node {
 }
 
 impl Node {
+    /// Whether its daemon has announced a restart, and is not back yet.
+    pub fn is_restarting(&self) -> bool {
+        self.status.state == NodeState::Unknown && self.status.message == NodeMessage::Restarting
+    }
+
+    /// The node as other nodes know it; none if they cannot reach its tasks.
+    pub fn as_peer(&self) -> Option<Peer> {
+        let address = self.data_path()?;
+        let (key, ipv6) = (self.description.tunnel_key, self.description.ipv6);
+        (self.number != 0).then_some(Peer { node: self.id, number: self.number, address, key, ipv6 })
+    }
+
     /// Whether it keeps its tasks: it is not down, drained or shutting down.
     #[must_use]
     pub fn keeps_tasks(&self) -> bool {

@@ -6,10 +6,10 @@ use skep_model::{
     Availability, BackupPlace, GroupVolume, Node, NodeState, OperationKind, Timestamp, VolumeOperation,
 };
 
+use super::group_plan::GroupPlan;
 use super::health::rounded;
 use super::members::tasks_using;
 use super::planner::{is_recoverable, is_saved};
-use super::tending::Tending;
 
 /// The pause after such an operation has failed.
 const RETRY: Duration = Duration::from_secs(20);
@@ -19,7 +19,7 @@ pub(super) fn is_being_drained(node: &Node) -> bool {
     node.spec.availability == Availability::Drain && node.may_be_there() && node.protects_volumes()
 }
 
-impl Tending<'_> {
+impl GroupPlan<'_> {
     /// The operation that the group needs now, if any.
     pub(super) fn needed_operation(&mut self) -> Option<VolumeOperation> {
         let failed = self.group.operation.clone().filter(|last| !last.error.is_empty());

@@ -8,10 +8,10 @@ use skep_model::{
 };
 use skep_store::View;
 
+use super::group_plan::GroupPlan;
 use super::health::rounded;
 use super::members::tasks_using;
 use super::planner::{is_saved, new_group};
-use super::tending::Tending;
 use crate::volumes::home::is_missing;
 
 /// What a user wants done with a volume.
@@ -53,7 +53,7 @@ pub fn requested(
 ) -> Result<(Vec<Change>, u64), String> {
     let group =
         view.group_of(node, volume).map_or_else(|| new_group(view, now, node, volume), |it| (**it).clone());
-    let mut own = Tending::new(view, now, group);
+    let mut own = GroupPlan::new(view, now, group);
     if let Some(operation) = own.group.active().filter(|_| *request != Request::Cancel) {
         return Err(format!(
             "a {} of volume {volume} is in progress: wait for it, or run \"skep volume cancel {volume}\"",
@@ -96,7 +96,7 @@ pub(super) fn backups_of(volume: &GroupVolume) -> BackupPlace {
     }
 }
 
-impl Tending<'_> {
+impl GroupPlan<'_> {
     /// An operation that begins now.
     pub(super) fn operation(&self, kind: OperationKind, to: NodeId) -> VolumeOperation {
         VolumeOperation {

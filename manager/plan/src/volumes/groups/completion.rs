@@ -4,9 +4,9 @@ use skep_model::{
     BackupPlace, BackupTarget, Change, GroupVolume, Node, ObjectKey, Timestamp, Volume, VolumeOperation,
 };
 
-use super::tending::Tending;
+use super::group_plan::GroupPlan;
 
-impl Tending<'_> {
+impl GroupPlan<'_> {
     pub(super) fn complete(&mut self, operation: &VolumeOperation) {
         let (from, placed) = (self.group.node, self.carried());
         // Without an id, a volume that its node has not reported would count as removed.

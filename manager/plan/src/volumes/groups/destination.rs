@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use skep_model::{Availability, Node, NodeId, NodeState, OperationKind, Timestamp, VolumeCopy, VolumeGroup};
 
-use super::tending::Tending;
+use super::group_plan::GroupPlan;
 use crate::node_matcher::NodeMatcher;
 use crate::scheduler::explain;
 use crate::volumes::user_of;
 
-impl Tending<'_> {
+impl GroupPlan<'_> {
     /// For each other node: its rank, the lower the better, or why the tasks could not start there with this data. The
     /// reason follows the node's name in a sentence.
     pub(super) fn verdicts(&self) -> BTreeMap<NodeId, Result<usize, String>> {

@@ -9,7 +9,7 @@ use skep_model::{
 };
 use skep_store::View;
 
-use super::tending::Tending;
+use super::group_plan::GroupPlan;
 
 /// How late a backup may be before it is reported.
 const BACKUP_GRACE: Duration = Duration::from_secs(3600);
@@ -31,7 +31,7 @@ pub struct Protection {
 
 /// The state of one volume of a group.
 pub fn protection(view: &View, now: Timestamp, group: &VolumeGroup, volume: &GroupVolume) -> Protection {
-    let own = Tending::new(view, now, group.clone());
+    let own = GroupPlan::new(view, now, group.clone());
     let (policy, backup) = (own.members.policy(), own.members.backup(&volume.name));
     let backup_due_at = backup.and_then(|backup| own.scheduled(volume, backup)).unwrap_or_default();
     let problems =
@@ -67,7 +67,7 @@ pub fn describe_operation(view: &View, group: &VolumeGroup, operation: &VolumeOp
             format!("waiting for the lease of {from} to expire")
         }
         (Some(VolumeStep::Stop), _) => {
-            match Tending::new(view, operation.started_at, group.clone()).running_job() {
+            match GroupPlan::new(view, operation.started_at, group.clone()).running_job() {
                 Some(job) => format!("waiting for {job} to finish"),
                 None => "stopping its tasks".into(),
             }
@@ -111,7 +111,7 @@ pub(super) fn rounded(time: Duration) -> String {
     if text.is_empty() { "0s".into() } else { text }
 }
 
-impl Tending<'_> {
+impl GroupPlan<'_> {
     /// What managers should do by themselves, and cannot.
     fn stuck(&self, name: &str) -> Option<Finding> {
         let last = self.group.operation.as_ref().filter(|last| last.automatic && !last.error.is_empty());

@@ -4,15 +4,15 @@ use std::time::Duration;
 
 use skep_model::{NodeId, VolumeOrder, VolumeStep};
 
+use super::group_plan::GroupPlan;
 use super::members::tasks_using;
-use super::tending::Tending;
+use crate::volumes::locator::present_node;
 use crate::volumes::user_of;
-use crate::volumes::whereabouts::present_node;
 
 /// The pause after a node could not do it, for example because a standalone container uses the volume.
 const RETRY: Duration = Duration::from_secs(30);
 
-impl Tending<'_> {
+impl GroupPlan<'_> {
     /// Notes that these volumes of the node are outdated by the current operation.
     pub(super) fn leave_behind(&mut self, node: NodeId, volumes: Vec<String>) {
         // No node gets the step `Stop`: the order waits for the node's tasks.

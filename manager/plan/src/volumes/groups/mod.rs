@@ -29,6 +29,7 @@ mod begin;
 mod completion;
 mod destination;
 mod duties;
+mod group_plan;
 mod health;
 mod holds;
 mod leftovers;
@@ -37,7 +38,6 @@ mod operation;
 mod planner;
 mod regroup;
 mod routine;
-mod tending;
 
 pub use begin::{Request, requested};
 pub use duties::duties;

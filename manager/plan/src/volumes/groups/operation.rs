@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use skep_model::{OperationKind, StopReason, Task, TaskState, VolumeOperation, VolumeOrder, VolumeStep};
 
+use super::group_plan::GroupPlan;
 use super::members::tasks_using;
-use super::tending::Tending;
 use crate::enforcer::moved;
 use crate::new_task::dismiss;
 use crate::runs::has_begun;
 
-impl Tending<'_> {
+impl GroupPlan<'_> {
     /// Goes on with the current operation as far as the reports allow.
     pub(super) fn advance(&mut self) {
         let (Some(operation), Some(order)) = (self.group.active().cloned(), self.group.order.clone()) else {

@@ -8,8 +8,8 @@ use skep_model::{
 use skep_store::{Scratch, View};
 
 use super::automatic::is_being_drained;
+use super::group_plan::GroupPlan;
 use super::members::Members;
-use super::tending::Tending;
 use crate::new_task::derived;
 use crate::reconciler::{Plan, Reconciler};
 use crate::volumes::{binds, user_of};
@@ -49,24 +49,24 @@ impl Reconciler for VolumeGroups {
         let mut scratch = Scratch::new(view.clone());
         for id in view.volume_groups().map(|group| group.id) {
             let group = scratch.view().volume_group(id).map(|group| VolumeGroup::clone(group));
-            group.into_iter().for_each(|group| tend(&mut scratch, now, group, &mut plan));
+            group.into_iter().for_each(|group| reconcile(&mut scratch, now, group, &mut plan));
         }
         for record in view.volumes().filter(|record| needs_group(view, record)) {
             if scratch.view().slot_volume(&record.service, record.slot, &record.name) == Some(record)
                 && needs_group(&scratch.view(), record)
             {
                 let group = new_group(&scratch.view(), now, record.node, &record.name);
-                tend(&mut scratch, now, group, &mut plan);
+                reconcile(&mut scratch, now, group, &mut plan);
             }
         }
         plan
     }
 }
 
-fn tend(scratch: &mut Scratch, now: Timestamp, group: VolumeGroup, plan: &mut Plan) {
+fn reconcile(scratch: &mut Scratch, now: Timestamp, group: VolumeGroup, plan: &mut Plan) {
     let view = scratch.view();
-    let mut own = Tending::new(&view, now, group);
-    let is_kept = own.tend();
+    let mut own = GroupPlan::new(&view, now, group);
+    let is_kept = own.reconcile();
     own.wake_at.into_iter().for_each(|moment| plan.wake(moment));
     let removal =
         Change::Remove { key: ObjectKey::VolumeGroup(own.group.id), version: own.group.meta.version };
@@ -128,9 +128,9 @@ pub(super) fn new_group(view: &View, now: Timestamp, node: NodeId, volume: &str)
     }
 }
 
-impl Tending<'_> {
+impl GroupPlan<'_> {
     /// Returns whether the group is still needed.
-    fn tend(&mut self) -> bool {
+    fn reconcile(&mut self) -> bool {
         self.tend_leftovers();
         if self.group.active().is_some() {
             self.advance();

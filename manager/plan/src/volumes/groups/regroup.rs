@@ -7,15 +7,15 @@ use skep_model::{
     VolumeStep,
 };
 
+use super::group_plan::GroupPlan;
 use super::members::Members;
-use super::tending::Tending;
 use crate::new_task::derived;
 use crate::volumes::fit_together;
-use crate::volumes::whereabouts::{LastSeen, Whereabouts, present_node};
+use crate::volumes::locator::{LastSeen, VolumeLocator, present_node};
 
 const CHANGED: &str = "the task's volumes were changed meanwhile";
 
-impl Tending<'_> {
+impl GroupPlan<'_> {
     pub(super) fn regroup(&mut self) {
         let before = (self.group.node, self.group.names());
         self.follow_copies();
@@ -84,10 +84,10 @@ impl Tending<'_> {
             })
             .whereabouts(self.view)
             {
-                Whereabouts::AsBefore => {}
-                Whereabouts::Removed => continue,
-                Whereabouts::On(home, None) if is_gone(home, &own) => continue,
-                Whereabouts::On(home, found) => {
+                VolumeLocator::AsBefore => {}
+                VolumeLocator::Removed => continue,
+                VolumeLocator::On(home, None) if is_gone(home, &own) => continue,
+                VolumeLocator::On(home, found) => {
                     if home.id != node {
                         (self.group.node, self.group.hostname) = (home.id, home.description.hostname.clone());
                     }

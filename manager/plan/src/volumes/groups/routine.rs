@@ -7,8 +7,8 @@ use skep_model::{
     Timestamp, VolumeCopy, VolumeOrder, VolumePolicy, VolumeStep, limits,
 };
 
+use super::group_plan::GroupPlan;
 use super::members::tasks_using;
-use super::tending::Tending;
 
 /// The least time between two rounds of copies, when there is a new node for one.
 const COPY_SOON: Duration = Duration::from_secs(1);
@@ -17,7 +17,7 @@ const FIRST_BACKUP: Duration = Duration::from_secs(15);
 /// For how long after its deployment a volume is taken to hold nothing of value.
 const FRESH: Duration = Duration::from_secs(300);
 
-impl Tending<'_> {
+impl GroupPlan<'_> {
     /// Looks after a group without an operation.
     pub(super) fn routine(&mut self) {
         if self.group.order.as_ref().is_some_and(|order| order.report.done) {

@@ -1,0 +1,151 @@
+//! One group while it is being planned.
+
+use std::sync::Arc;
+
+use skep_model::{
+    BoundVolume, Change, DataId, GroupVolume, Node, NodeId, OperationKind, OrderReport, Timestamp,
+    VolumeGroup, VolumeOrder, VolumeStep,
+};
+use skep_store::View;
+
+use super::members::Members;
+use crate::new_task::derived;
+use crate::volumes::binds;
+
+/// A group as it will be written, and what goes with that.
+#[derive(Debug)]
+pub(super) struct GroupPlan<'v> {
+    pub(super) view: &'v View,
+    pub(super) now: Timestamp,
+    pub(super) group: VolumeGroup,
+    pub(super) members: Members<'v>,
+    /// Changes to tasks, records and other groups.
+    pub(super) changes: Vec<Change>,
+    pub(super) wake_at: Option<Timestamp>,
+}
+
+impl<'v> GroupPlan<'v> {
+    pub(super) fn new(view: &'v View, now: Timestamp, group: VolumeGroup) -> Self {
+        let members = Members::of(view, group.node, group.names());
+        Self { view, now, group, members, changes: Vec::new(), wake_at: None }
+    }
+
+    /// The node with the data that counts, unless it was removed.
+    pub(super) fn home(&self) -> Option<&'v Arc<Node>> {
+        self.view.node(self.group.node)
+    }
+
+    /// Whether the node may be running.
+    pub(super) fn is_there(&self, node: NodeId) -> bool {
+        self.view.node(node).is_some_and(|node| node.may_be_there())
+    }
+
+    /// Whether the operator has given up the node with the data.
+    pub(super) fn is_given_up(&self) -> bool {
+        self.home().is_none_or(|node| !binds(self.view, node))
+    }
+
+    /// Whether services use the volumes, and their node is to be emptied.
+    pub(super) fn is_drained(&self) -> bool {
+        self.home().is_some_and(|home| super::automatic::is_being_drained(home))
+            && !self.members.services.is_empty()
+    }
+
+    pub(super) fn hostname(&self, node: NodeId) -> String {
+        self.view.node(node).map_or_else(|| node.to_string(), |node| node.description.hostname.clone())
+    }
+
+    pub(super) fn wake(&mut self, moment: Timestamp) {
+        self.wake_at = Some(self.wake_at.map_or(moment, |earlier| earlier.min(moment)));
+    }
+
+    /// Whether a wait is not over; the planner then runs again at its end.
+    pub(super) fn waits(&mut self, since: Timestamp, length: std::time::Duration) -> bool {
+        since.wait_end(length, self.now).map(|end| self.wake(end)).is_some()
+    }
+
+    pub(super) fn new_id(&self, salt: u128) -> u64 {
+        derived(self.view, self.now, &[self.group.id.value(), salt]) as u64
+    }
+
+    /// The volumes that the current operation puts on its destination, or else those that copies hold.
+    pub(super) fn carried(&self) -> Vec<String> {
+        let is_carried = |volume: &&GroupVolume| match self.group.active() {
+            Some(it) if it.kind == OperationKind::Restore => {
+                it.backups.iter().any(|place| place.volume == volume.name)
+            }
+            Some(it) if it.kind == OperationKind::Failover => {
+                self.group.copies.iter().any(|copy| copy.node == it.to && copy.has(&volume.name))
+            }
+            _ => volume.directory.is_empty(),
+        };
+        self.group.volumes.iter().filter(is_carried).map(|volume| volume.name.clone()).collect()
+    }
+
+    /// The id that the current operation gives to a volume's data.
+    pub(super) fn next_id(&self, volume: &GroupVolume) -> DataId {
+        let has_ids = |node| self.view.node(node).is_some_and(|node| node.description.data.is_some());
+        let Some(operation) = self.group.active().filter(|it| has_ids(it.to)) else { return DataId::UNKNOWN };
+        // A volume that is restored under its old name goes on with its history.
+        let own = operation
+            .backups
+            .iter()
+            .find(|it| it.volume == volume.name && it.repository == volume.repository());
+        let new = (operation.id ^ skep_model::Volume::id_of("", 0, &volume.name).value() as u64).max(1);
+        let known = [volume.data.history, own.map_or(0, |place| place.history)]
+            .into_iter()
+            .find(|history| *history != 0);
+        DataId {
+            history: known.unwrap_or(new),
+            branch: operation.started_at.as_nanos().max(volume.data.branch.saturating_add(1)),
+        }
+    }
+
+    /// An order about the carried volumes, as a step of the current operation if there is one.
+    pub(super) fn order(&self, step: VolumeStep, node: NodeId) -> VolumeOrder {
+        let operation = self.group.active();
+        let is_placing = matches!(step, VolumeStep::Promote | VolumeStep::Install);
+        let bound = |volume: &GroupVolume| BoundVolume {
+            name: volume.name.clone(),
+            id: if is_placing { self.next_id(volume) } else { volume.data },
+            directory: volume.directory.clone(),
+            target: String::new(),
+        };
+        let volumes = self.carried();
+        let named =
+            self.group.volumes.iter().filter(|it| step == VolumeStep::Backup || volumes.contains(&it.name));
+        VolumeOrder {
+            data: named.map(bound).collect(),
+            id: self.new_id(node.value() ^ step as u128),
+            group: self.group.id,
+            step,
+            node,
+            since: self.now,
+            volumes,
+            to: operation.map(|own| own.to).into_iter().collect(),
+            backups: operation.map(|own| own.backups.clone()).unwrap_or_default(),
+            before: Vec::new(),
+            freeze_limit: self.members.policy().freeze_limit,
+            operation: operation.map_or(0, |own| own.id),
+            data_at: operation.map_or(Timestamp::NEVER, |own| own.data_at),
+            suffix: operation.map(|own| own.suffix()).unwrap_or_default(),
+            report: OrderReport::default(),
+        }
+    }
+
+    /// The changes to write; none if everything stays as it is.
+    pub(super) fn into_changes(mut self) -> Vec<Change> {
+        self.store(self.group.clone());
+        self.changes
+    }
+
+    pub(super) fn store(&mut self, group: VolumeGroup) {
+        let has_ids = self.view.cluster().is_some_and(|cluster| cluster.has_identities());
+        let group = if has_ids { group } else { group.without_identities() };
+        match self.view.volume_group(group.id) {
+            Some(stored) if **stored == group => {}
+            Some(_) => self.changes.push(Change::Update(group.into())),
+            None => self.changes.push(Change::Create(group.into())),
+        }
+    }
+}
