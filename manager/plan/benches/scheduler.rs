@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use criterion::{BenchmarkId, Criterion, Throughput};
 use skep_model::{
     Change, Content, Meta, Node, NodeDescription, NodeId, NodeRole, NodeSpec, NodeState, NodeStatus, Object,
-    Service, ServiceEndpoint, ServiceId, ServiceRevision, ServiceSpec, Task, TaskId, TaskMessage, TaskState,
+    Service, ServiceEndpoint, ServiceId, ServiceRelease, ServiceSpec, Task, TaskId, TaskMessage, TaskState,
     TaskStatus, Timestamp, Transaction,
 };
 use skep_plan::{Plan, Reconciler, Scheduler};
@@ -130,13 +130,13 @@ fn world(services: u32, state: TaskState, spec: ServiceSpec) -> View {
     let mut objects: Vec<Object> = (0..NODES).map(|id| node(id).into()).collect();
     let spec = Arc::new(spec);
     for id in 1..=u128::from(services) {
-        let revision = ServiceRevision {
+        let release = ServiceRelease {
             service: ServiceId::new(id),
             spec_version: 1,
             meta: Meta::default(),
             spec: Arc::clone(&spec),
         };
-        objects.extend([service(id, &spec).into(), Object::ServiceRevision(Arc::new(revision))]);
+        objects.extend([service(id, &spec).into(), Object::ServiceRelease(Arc::new(release))]);
     }
     objects.extend((0..TASKS).map(|number| task(number, services, state).into()));
     if state == TaskState::Running {

@@ -66,8 +66,8 @@ struct PlacementCache<'v> {
 /// Whether the node changed after the service's current spec was written. If not, an update is responsible
 /// for moving the tasks.
 fn is_newer(view: &View, node: &Node, service: ServiceId) -> bool {
-    let revision = view.service(service).and_then(|known| view.revision(service, known.spec_version));
-    revision.is_some_and(|revision| node.meta.version > revision.meta.version)
+    let release = view.service(service).and_then(|known| view.release(service, known.spec_version));
+    release.is_some_and(|release| node.meta.version > release.meta.version)
 }
 
 impl PlacementCache<'_> {
@@ -93,8 +93,8 @@ impl PlacementCache<'_> {
 fn may_have_to_go(view: &View, node: &Node, allowed: &mut PlacementCache<'_>) -> bool {
     let (mut nano_cpus, mut memory_bytes) = (0_u64, 0_u64);
     for (service, version, count) in view.specs_on_node(node.id) {
-        let Some(revision) = view.revision(service, version) else { continue };
-        let reserved = &revision.spec.task.resources.reservations;
+        let Some(release) = view.release(service, version) else { continue };
+        let reserved = &release.spec.task.resources.reservations;
         nano_cpus = nano_cpus.saturating_add(reserved.nano_cpus.saturating_mul(u64::from(count)));
         memory_bytes = memory_bytes.saturating_add(reserved.memory_bytes.saturating_mul(u64::from(count)));
         if !reserved.generic.is_empty() || !allowed.on(service, node) {

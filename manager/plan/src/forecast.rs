@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use skep_model::{
     Availability, Change, JobRun, Node, NodeState, ObjectKey, Service, ServiceId, ServiceMode,
-    ServiceRevision, ServiceSpec, Task, TaskState, Timestamp,
+    ServiceRelease, ServiceSpec, Task, TaskState, Timestamp,
 };
 use skep_store::{Scratch, View};
 
@@ -103,7 +103,7 @@ fn at_the_end(view: &View, service: &Service) -> Vec<Change> {
         old.map(|task| Change::Remove { key: ObjectKey::Task(task.id), version: 0 }).collect();
     let spec =
         Arc::new(ServiceSpec { depends_on: Vec::new(), schedule: None, ..ServiceSpec::clone(&service.spec) });
-    let revision = ServiceRevision {
+    let release = ServiceRelease {
         service: service.id,
         spec_version: service.spec_version,
         meta: service.meta,
@@ -112,6 +112,6 @@ fn at_the_end(view: &View, service: &Service) -> Vec<Change> {
     let job = spec.mode.is_job().then(JobRun::default);
     changes
         .push(Change::Update(Service { spec, job, pre_start: None, update: None, ..service.clone() }.into()));
-    changes.push(Change::Update(revision.into()));
+    changes.push(Change::Update(release.into()));
     changes
 }

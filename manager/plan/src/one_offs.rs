@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    Change, Invalid, Meta, MountKind, NodeId, OneOff, Service, ServiceRevision, StopReason, Task, TaskId,
+    Change, Invalid, Meta, MountKind, NodeId, OneOff, Service, ServiceRelease, StopReason, Task, TaskId,
     TaskState, Timestamp, limits,
 };
 use skep_store::View;
@@ -36,12 +36,11 @@ pub fn created(
     spec.task.placement.constraints.extend(node_with_files(view, service).map(|id| format!("node.id=={id}")));
     let id = service.id.one_offs();
     // With the store's version, a number is not used again after its revision was deleted.
-    let spec_version =
-        view.service_revisions(id).map(|it| it.spec_version).fold(view.version(), u64::max) + 1;
+    let spec_version = view.service_releases(id).map(|it| it.spec_version).fold(view.version(), u64::max) + 1;
     let owner = Service { id, spec_version, spec: Arc::new(spec), ..service.clone() };
     let desired = if one_off.detached { TaskState::Complete } else { TaskState::Ready };
     let task = Task { desired, ..new_task(view, now, &owner, SlotKey::slot(1)) };
-    let revision = ServiceRevision { service: id, spec_version, meta: Meta::default(), spec: owner.spec };
+    let revision = ServiceRelease { service: id, spec_version, meta: Meta::default(), spec: owner.spec };
     let task_id = task.id;
     Ok((vec![Change::Create(revision.into()), Change::Create(task.into())], task_id))
 }

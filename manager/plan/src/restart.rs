@@ -144,7 +144,7 @@ fn restart(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, pla
     }
     let version = version_after(view, service, task);
     let specs =
-        view.task_spec(task).zip(view.revision(service.id, version)).filter(|_| service.has_open_update());
+        view.task_spec(task).zip(view.release(service.id, version)).filter(|_| service.has_open_update());
     if specs.is_some_and(|(own, next)| own.task.container != next.spec.task.container) {
         // Another release is not to blame for this end.
         return replace(

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use skep_model::{
-    Change, Kind, Meta, PreStart, Redactable, Service, ServiceId, ServiceRevision, StopReason, Task,
+    Change, Kind, Meta, PreStart, Redactable, Service, ServiceId, ServiceRelease, StopReason, Task,
     TaskError, TaskState, Timestamp, UpdateFailure, limits,
 };
 use skep_store::View;
@@ -66,8 +66,8 @@ fn begin(view: &View, now: Timestamp, service: &Service, steps: &PreStart, plan:
     let slot = if spec.task.network_of.is_empty() { steps.done + 1 } else { 1 };
     let owner = Service { id, spec_version, spec: Arc::clone(&spec), ..service.clone() };
     let task = new_task(view, now, &owner, SlotKey::slot(slot));
-    let revision = ServiceRevision { service: id, spec_version, meta: Meta::default(), spec };
-    plan.group([Change::Create(revision.into()), Change::Create(task.into())]);
+    let release = ServiceRelease { service: id, spec_version, meta: Meta::default(), spec };
+    plan.group([Change::Create(release.into()), Change::Create(task.into())]);
 }
 
 fn watch(view: &View, now: Timestamp, service: &Service, task: &Arc<Task>, plan: &mut Plan) {

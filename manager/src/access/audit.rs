@@ -58,7 +58,7 @@ pub(crate) fn of_change(
             continue;
         }
         // The arguments of a command may hold a password.
-        if let Change::Create(Object::ServiceRevision(new)) = change
+        if let Change::Create(Object::ServiceRelease(new)) = change
             && view.is_one_off(new.service)
         {
             let container = &new.spec.task.container;
@@ -141,7 +141,7 @@ fn join_call(token: &str, source: &str, hostname: &str) -> Call {
 /// Names the user in the revision that a deployment or rollback makes.
 pub(super) fn sign_revisions(changes: &mut [Change], user: &str) {
     let newest = changes.iter_mut().filter_map(|change| match change {
-        Change::Create(Object::StackRecord(record)) => Some(record),
+        Change::Create(Object::StackRevision(record)) => Some(record),
         _ => None,
     });
     if let Some(record) = newest.max_by_key(|record| record.revision) {

@@ -62,12 +62,12 @@ impl Needs {
 pub fn stack_of(object: &Object) -> Option<&str> {
     match object {
         Object::Service(own) => own.spec.stack(),
-        Object::ServiceRevision(own) => own.spec.stack(),
+        Object::ServiceRelease(own) => own.spec.stack(),
         Object::Network(own) => labelled(&own.spec.labels),
         Object::Secret(own) => labelled(&own.spec.labels),
         Object::Config(own) => labelled(&own.spec.labels),
         Object::Stack(own) => Some(&own.spec.name),
-        Object::StackRecord(own) => Some(&own.name),
+        Object::StackRevision(own) => Some(&own.name),
         Object::StackAccess(own) => Some(&own.stack),
         _ => None,
     }
@@ -219,11 +219,11 @@ fn deployed(
         }
         (Some(Object::Service(old)), Some(Object::Service(new)), _) if is_operated(old, new) => Role::Operate,
         // A revision has the spec of its service, and a record is updated only to lift a time limit.
-        (None, _, Object::ServiceRevision(_)) | (Some(_), Some(_), Object::StackRecord(_)) => Role::Operate,
+        (None, _, Object::ServiceRelease(_)) | (Some(_), Some(_), Object::StackRevision(_)) => Role::Operate,
         (_, _, Object::Service(_) | Object::Network(_) | Object::Secret(_) | Object::Config(_)) => {
             Role::Deploy
         }
-        (_, _, Object::Stack(_) | Object::StackRecord(_)) => Role::Deploy,
+        (_, _, Object::Stack(_) | Object::StackRevision(_)) => Role::Deploy,
         (_, Some(Object::StackAccess(new)), _) if only_keeps_revision(view, new) => Role::Deploy,
         _ => {
             return Err(caller.lacks(

@@ -411,7 +411,7 @@ async fn a_change_and_its_audit_entry_are_one_write() {
     assert_eq!(entry.meta.version, view.service_named("shop_web").unwrap().meta.version);
     assert_eq!([&entry.user, &entry.source, &entry.stack], ["ci-deploy", "10.0.0.9", "shop"]);
     assert_eq!(entry.detail, "created network shop_net; created service shop_web; created secret shop_key");
-    assert_eq!(view.stack_record("shop", 1).unwrap().user, "ci-deploy");
+    assert_eq!(view.stack_revision("shop", 1).unwrap().user, "ci-deploy");
 
     swarm.admin.remove_credential("token", "ci-deploy").await.unwrap();
     assert!(denial(ci.scale_service("shop_web", 2).await).contains("was removed"));

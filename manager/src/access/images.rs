@@ -32,8 +32,8 @@ pub fn needs_proof<'s>(view: &View, stack: &str, spec: &'s ServiceSpec) -> Vec<&
     };
     let has_had = |image: &str| {
         let service = view.service_named(&spec.name).into_iter();
-        let recorded = view.stack_records(stack).filter_map(|record| record.service(&spec.name));
-        let recorded = recorded.filter_map(|it| Some(&*view.revision(it.id, it.spec_version)?.spec));
+        let recorded = view.stack_revisions(stack).filter_map(|record| record.service(&spec.name));
+        let recorded = recorded.filter_map(|it| Some(&*view.release(it.id, it.spec_version)?.spec));
         service
             .flat_map(|it| [Some(&*it.spec), it.previous_spec.as_deref()])
             .flatten()

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Config, Content, Dismissal, HIDDEN, Object, Reason, Role, Service, ServiceRevision, ServiceSpec, Stack,
+    Config, Content, Dismissal, HIDDEN, Object, Reason, Role, Service, ServiceRelease, ServiceSpec, Stack,
     StackSpec, Task, TaskRecord, TaskStatus,
 };
 
@@ -35,8 +35,8 @@ pub(super) fn redacted(object: Object, role: Role) -> Object {
             }
             own.into()
         }
-        Object::ServiceRevision(own) => {
-            ServiceRevision { spec: spec(&own.spec), ..ServiceRevision::clone(&own) }.into()
+        Object::ServiceRelease(own) => {
+            ServiceRelease { spec: spec(&own.spec), ..ServiceRelease::clone(&own) }.into()
         }
         Object::Stack(own) => {
             let mut own = Stack { spec: stack(&own.spec), ..Stack::clone(&own) };
@@ -56,9 +56,9 @@ pub(super) fn redacted(object: Object, role: Role) -> Object {
             ..TaskRecord::clone(&own)
         }
         .into(),
-        Object::StackRecord(mut own) if role < Role::Operate => {
+        Object::StackRevision(mut own) if role < Role::Operate => {
             Arc::make_mut(&mut own).error.replace_output(HIDDEN);
-            Object::StackRecord(own)
+            Object::StackRevision(own)
         }
         other => other,
     }

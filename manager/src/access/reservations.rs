@@ -47,7 +47,7 @@ fn reserved(view: &View, quota: &Quota) -> [u64; 2] {
         let each = &spec.task.resources.reservations;
         // Until the wanted release is proven, tasks may be of either.
         let proven =
-            view.revision(service.id, service.proven).map_or(each, |it| &it.spec.task.resources.reservations);
+            view.release(service.id, service.proven).map_or(each, |it| &it.spec.task.resources.reservations);
         [(memory, each.memory_bytes.max(proven.memory_bytes)), (cpus, each.nano_cpus.max(proven.nano_cpus))]
             .map(|(sum, one)| sum.saturating_add(one.saturating_mul(tasks)))
     })

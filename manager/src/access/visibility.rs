@@ -40,7 +40,7 @@ impl Visibility<'_> {
     fn stacks(&self) -> Vec<Object> {
         let Self { view, rights, .. } = *self;
         let services = view.services().filter(|it| rights.covers(it.spec.stack()));
-        let revisions: Vec<_> = view.revisions().filter(|it| rights.covers(it.spec.stack())).collect();
+        let revisions: Vec<_> = view.releases().filter(|it| rights.covers(it.spec.stack())).collect();
         let ids: BTreeSet<_> = revisions.iter().map(|it| it.service).collect();
         let tasks = ids.iter().flat_map(|id| view.service_tasks(*id));
         let tasks = tasks.filter(|task| view.task_spec(task).is_none_or(|spec| rights.covers(spec.stack())));
@@ -49,12 +49,12 @@ impl Visibility<'_> {
             .stacks()
             .cloned()
             .map(Object::Stack)
-            .chain(view.all_stack_records().cloned().map(Object::StackRecord));
+            .chain(view.all_stack_revisions().cloned().map(Object::StackRevision));
         stacks
             .filter(|it| rights.covers(stack_of(it)))
             .chain(self.access.iter().copied().cloned().map(Object::StackAccess))
             .chain(services.cloned().map(Object::Service))
-            .chain(revisions.into_iter().cloned().map(Object::ServiceRevision))
+            .chain(revisions.into_iter().cloned().map(Object::ServiceRelease))
             .chain(tasks.cloned().map(Object::Task))
             .chain(records.cloned().map(Object::TaskRecord))
             .collect()

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Change, RevisionOutcome, Service, ServiceSpec, StackRecord, Timestamp, Transaction, UpdateStatus,
+    Change, RevisionOutcome, Service, ServiceSpec, StackRevision, Timestamp, Transaction, UpdateStatus,
 };
 use skep_store::View;
 
@@ -64,8 +64,8 @@ pub(super) fn held(service: &Service, held: bool) -> Option<Change> {
 /// Whoever pauses a deployment decides how long it takes.
 fn without_time_limit(view: &View, stack: &str) -> Option<Change> {
     let open =
-        view.stack_records(stack).next_back().filter(|it| it.outcome == RevisionOutcome::InProgress)?;
-    let mut record = StackRecord::clone(open);
+        view.stack_revisions(stack).next_back().filter(|it| it.outcome == RevisionOutcome::InProgress)?;
+    let mut record = StackRevision::clone(open);
     record.policy.timeout.take().map(|_| Change::Update(record.into()))
 }
 

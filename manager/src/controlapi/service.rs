@@ -118,7 +118,7 @@ impl ControlApi {
             .change(|view| {
                 let service = view.find_service(reference)?;
                 // A rollback may have lowered the counter below that of tasks which still run.
-                let counts = view.service_revisions(service.id).map(|it| it.spec.task.force_update);
+                let counts = view.service_releases(service.id).map(|it| it.spec.task.force_update);
                 let count = counts.max().unwrap_or_default().wrapping_add(1);
                 let next = Transition::operate(view, service, &|spec| spec.task.force_update = count, now);
                 match service.failed_steps().filter(|steps| steps.holds_tasks && next.service.proven == 0) {
@@ -278,16 +278,16 @@ fn scaled(mode: ServiceMode, replicas: u64) -> Result<ServiceMode, ControlError>
     }
 }
 
-/// The changes that create a service and its first revision.
+/// The changes that create a service and its first release.
 pub(super) fn created_with_login(
     id: ServiceId,
     spec: ServiceSpec,
     registry_login: Content,
     now: Timestamp,
 ) -> Vec<Change> {
-    let (service, revision) = Service::new(id, Arc::new(spec), now);
+    let (service, release) = Service::new(id, Arc::new(spec), now);
     let service = Service { registry_login, ..service };
-    vec![Change::Create(service.into()), Change::Create(revision.into())]
+    vec![Change::Create(service.into()), Change::Create(release.into())]
 }
 
 /// The changes that give a service a new spec. None if the spec stays the same, unless there is a paused

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use skep_model::{
     Change, ConfigId, Content, Dependency, DependencyCondition, Meta, Network, NetworkId, NetworkTarget,
-    ObjectKey, RestartCondition, RunResult, SUSPENDED_LABEL, SecretId, Service, ServiceId, ServiceSpec,
-    Stack, StackId, StackRevision, StackSpec, Timestamp, Transaction, limits, validate_stack,
+    ObjectKey, PreviousStackSpec, RestartCondition, RunResult, SUSPENDED_LABEL, SecretId, Service, ServiceId,
+    ServiceSpec, Stack, StackId, StackSpec, Timestamp, Transaction, limits, validate_stack,
 };
 use skep_plan::{
     NewRevision, closed_history, current_revision, failed_for_good, is_pruned_at_once, keeps_history, record,
@@ -150,8 +150,8 @@ impl ControlApi {
                         version: stack.meta.version,
                     });
                 }
-                changes.extend(view.stack_records(name).map(|record| Change::Remove {
-                    key: ObjectKey::StackRecord((record.stack, record.revision)),
+                changes.extend(view.stack_revisions(name).map(|record| Change::Remove {
+                    key: ObjectKey::StackRevision((record.stack, record.revision)),
                     version: record.meta.version,
                 }));
                 if changes.is_empty() {
@@ -370,7 +370,7 @@ impl<'a> Deploy<'a> {
             return self.scratch.apply([Change::Create(stack.into())]);
         };
         let mut previous = stack.previous.clone();
-        let before = StackRevision {
+        let before = PreviousStackSpec {
             revision: stack.revision,
             deployed_at: stack.meta.updated_at.max(stack.meta.created_at),
             spec: Arc::clone(&stack.spec),

@@ -31,7 +31,7 @@ impl Ticket {
         update
             .is_some_and(|it| it.state.is_rollback() && it.first_failure.is_none() && it.started_at > self.at)
             && view
-                .stack_record(stack, current_revision(view, stack))
+                .stack_revision(stack, current_revision(view, stack))
                 .is_none_or(|last| last.revision > self.revision && !last.cause.is_whole())
     }
 
@@ -42,7 +42,7 @@ impl Ticket {
         let competes = |last: &Stack| {
             prune || last.spec.services.iter().any(|it| file.services.iter().any(|own| own.name == it.name))
         };
-        let mut since = view.stack_records(name).filter(|record| record.revision > self.revision);
+        let mut since = view.stack_revisions(name).filter(|record| record.revision > self.revision);
         let reason = if let Some(last) = view.stack_named(name).filter(|it| is_later(it) && competes(it)) {
             format!("a command that began later has deployed revision {}", last.revision)
         } else if since.any(|record| record.cause == RevisionCause::Rollback) {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_model::{Invalid, RevisionCause, StackRecord, Timestamp, Transaction, limits};
+use skep_model::{Invalid, RevisionCause, StackRevision, Timestamp, Transaction, limits};
 use skep_plan::{
     NewRevision, RolledBack, current_revision, is_current_release, last_good, original, roll_back,
 };
@@ -85,9 +85,10 @@ pub fn find_revision<'v>(
     view: &'v View,
     name: &str,
     revision: u64,
-) -> Result<&'v Arc<StackRecord>, ControlError> {
-    view.stack_record(name, revision).ok_or_else(|| {
-        let kept: Vec<String> = view.stack_records(name).map(|record| record.revision.to_string()).collect();
+) -> Result<&'v Arc<StackRevision>, ControlError> {
+    view.stack_revision(name, revision).ok_or_else(|| {
+        let kept: Vec<String> =
+            view.stack_revisions(name).map(|record| record.revision.to_string()).collect();
         ControlError::NotFound(match (view.has_stack(name), kept.is_empty()) {
             (false, _) => format!("nothing found in stack: {name}"),
             (true, true) => {
@@ -133,14 +134,14 @@ fn decide(
     Ok((Transaction { changes }, done))
 }
 
-fn default_target<'v>(view: &'v View, name: &str) -> Result<&'v Arc<StackRecord>, ControlError> {
+fn default_target<'v>(view: &'v View, name: &str) -> Result<&'v Arc<StackRevision>, ControlError> {
     let current = current_revision(view, name);
     // After an automatic rollback, the stack runs an earlier revision already.
-    let running = view.stack_record(name, current).map_or(current, |it| original(view, it).revision);
+    let running = view.stack_revision(name, current).map_or(current, |it| original(view, it).revision);
     let last = last_good(view, name, running);
     let mut good = std::iter::successors(last, |it| last_good(view, name, it.revision));
     // A rotation is undone only if it was the last change. Otherwise a second rollback would bring an old password back.
-    let may_undo = view.stack_record(name, current).is_none_or(|it| !it.cause.is_whole());
+    let may_undo = view.stack_revision(name, current).is_none_or(|it| !it.cause.is_whole());
     match good.find(|it| !is_current_release(view, it)).or(last.filter(|_| may_undo)) {
         Some(target) => Ok(target),
         None => find_revision(view, name, current).and_then(|_| {

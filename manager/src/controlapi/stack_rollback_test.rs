@@ -159,7 +159,7 @@ async fn an_automatic_rollback_keeps_a_rotated_secret() {
     let cause = skep_model::RevisionCause::AutomaticRollback;
     let new = skep_plan::NewRevision { cause, ..Default::default() };
     let mut after = skep_store::Scratch::new(view.clone());
-    after.apply(skep_plan::roll_back(&view, view.stack_record("app", 4).unwrap(), new).unwrap().changes);
+    after.apply(skep_plan::roll_back(&view, view.stack_revision("app", 4).unwrap(), new).unwrap().changes);
     let [now, then] =
         [view, after.view()].map(|it| it.service_named("app_web").unwrap().spec.task.container.clone());
     assert_eq!((then.image.as_str(), &then.secrets), ("web:4", &now.secrets));

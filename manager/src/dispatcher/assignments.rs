@@ -225,7 +225,7 @@ impl SentState {
         let specs: Vec<_> =
             view.specs_on_node(self.node).map(|(service, version, _)| (service, version)).collect();
         let needs = |(service, version): &(ServiceId, u64)| {
-            view.revision(*service, *version).into_iter().flat_map(|revision| revision.spec.contents())
+            view.release(*service, *version).into_iter().flat_map(|release| release.spec.contents())
         };
         if specs == self.specs {
             return Default::default();
@@ -242,7 +242,7 @@ impl SentState {
         let changed_at = view
             .changed_at(Kind::Node)
             .max(view.changed_at(Kind::Cluster))
-            .max(view.changed_at(Kind::ServiceRevision))
+            .max(view.changed_at(Kind::ServiceRelease))
             .max(view.changed_at(Kind::VolumeGroup));
         if self.swarm.as_ref().is_some_and(|swarm| swarm.has_routes == view.has_routes())
             && changed_at <= self.looked

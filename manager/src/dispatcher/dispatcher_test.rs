@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures::StreamExt;
 use skep_model::{
     Change, Meta, Node, NodeDescription, NodeId, NodeReport, NodeRole, NodeSpec, NodeState, NodeStatus,
-    Object, ServiceId, ServiceRevision, ServiceSpec, SessionId, Task, TaskId, TaskReport, TaskState,
+    Object, ServiceId, ServiceRelease, ServiceSpec, SessionId, Task, TaskId, TaskReport, TaskState,
     TaskStatus, Timestamp, Transaction, limits,
 };
 use skep_runtime::{Clock, Env, Latest, Random, SteeredClock};
@@ -41,13 +41,12 @@ pub(super) fn node(id: NodeId) -> Node {
     }
 }
 
-/// A store with one node and one service revision.
+/// A store with one node and one service release.
 pub(super) async fn writer(env: &Env) -> StoreWriter {
     let writer = DirectProposer::writer(env.clone());
     let spec = Arc::new(ServiceSpec { name: "web".into(), ..ServiceSpec::default() });
-    let revision =
-        ServiceRevision { service: ServiceId::new(1), spec_version: 1, meta: Meta::default(), spec };
-    write(&writer, vec![Change::Create(node(NODE).into()), Change::Create(revision.into())]).await;
+    let release = ServiceRelease { service: ServiceId::new(1), spec_version: 1, meta: Meta::default(), spec };
+    write(&writer, vec![Change::Create(node(NODE).into()), Change::Create(release.into())]).await;
     writer
 }
 

@@ -107,7 +107,7 @@ fn http_port(status: &TaskStatus) -> u16 {
 #[cfg(test)]
 mod tests {
     use skep_model::{
-        Change, ContainerStatus, PortConfig, Route, Service, ServiceId, ServiceRevision, Timestamp,
+        Change, ContainerStatus, PortConfig, Route, Service, ServiceId, ServiceRelease, Timestamp,
     };
     use skep_store::Store;
 
@@ -137,7 +137,7 @@ mod tests {
     fn after(old: ServiceSpec, open: &[u16], new: ServiceSpec, desired: TaskState) -> ExpectedPorts {
         let store = Store::default();
         let (service, first) = Service::new(ServiceId::new(1), old.into(), Timestamp::from_nanos(1));
-        let second = ServiceRevision { spec_version: 2, spec: new.into(), ..first.clone() };
+        let second = ServiceRelease { spec_version: 2, spec: new.into(), ..first.clone() };
         let running = Task { status: listening(open), ..task(1, 1, 1, &[]) };
         write(
             &store,

@@ -171,8 +171,8 @@ fn place(
 /// Whether the node has a task with this image.
 fn runs(view: &View, node: NodeId, name: &str) -> bool {
     let mut specs =
-        view.specs_on_node(node).filter_map(|(service, version, _)| view.revision(service, version));
-    specs.any(|revision| revision.spec.task.container.images().any(|image| image == name))
+        view.specs_on_node(node).filter_map(|(service, version, _)| view.release(service, version));
+    specs.any(|release| release.spec.task.container.images().any(|image| image == name))
 }
 
 #[cfg(test)]

@@ -162,11 +162,11 @@ pub(crate) fn name_of(object: &Object) -> Option<&str> {
         Object::Credential(credential) => Some(&credential.name),
         Object::Cluster(_)
         | Object::Node(_)
-        | Object::ServiceRevision(_)
+        | Object::ServiceRelease(_)
         | Object::Task(_)
         | Object::TaskRecord(_)
         | Object::Attachment(_)
-        | Object::StackRecord(_)
+        | Object::StackRevision(_)
         | Object::Certificate(_)
         | Object::VolumeGroup(_)
         | Object::BackupTarget(_)

@@ -15,7 +15,7 @@ pub(crate) fn mark(object: &Object) -> u64 {
     match object {
         Object::Cluster(own) => whole(own.id.value(), &own.meta),
         Object::Stack(own) => whole(own.id.value(), &own.meta),
-        Object::ServiceRevision(own) => whole(own.service.value() ^ u128::from(own.spec_version), &own.meta),
+        Object::ServiceRelease(own) => whole(own.service.value() ^ u128::from(own.spec_version), &own.meta),
         Object::Attachment(own) => whole(own.id.value(), &own.meta),
         Object::Secret(own) => whole(own.id.value(), &own.meta),
         Object::Config(own) => whole(own.id.value(), &own.meta),
@@ -27,7 +27,7 @@ pub(crate) fn mark(object: &Object) -> u64 {
         Object::StackAccess(own) => whole(own.id.value(), &own.meta),
         Object::AuditEntry(own) => whole(own.id.value(), &own.meta),
         Object::Certificate(own) => whole(own.id.value(), &own.meta),
-        Object::StackRecord(own) => whole(own.stack.value() ^ u128::from(own.revision), &own.meta),
+        Object::StackRevision(own) => whole(own.stack.value() ^ u128::from(own.revision), &own.meta),
         Object::Node(node) => of_node(node),
         Object::Network(network) => of_network(network),
         Object::Service(service) => of_service(service),

@@ -39,7 +39,7 @@ impl View {
 
     /// The same for services. A change of a task or of a spec version counts as one of its service.
     pub fn services_changed_since(&self, version: u64) -> Option<BTreeSet<ServiceId>> {
-        let tables = self.reading(&[Kind::Service, Kind::ServiceRevision, Kind::Task]);
+        let tables = self.reading(&[Kind::Service, Kind::ServiceRelease, Kind::Task]);
         tables.recent.services.since(version, tables.restored)
     }
 
@@ -58,8 +58,8 @@ impl Recent {
         match object {
             Object::Node(node) => self.nodes.note(node.id, version),
             Object::Service(service) => self.services.note(service.id, version),
-            Object::ServiceRevision(revision) => self.services.note(revision.service, version),
-            Object::StackRecord(record) => {
+            Object::ServiceRelease(revision) => self.services.note(revision.service, version),
+            Object::StackRevision(record) => {
                 record.services.iter().for_each(|it| self.services.note(it.id, version))
             }
             Object::Task(task) => {

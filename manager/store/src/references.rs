@@ -56,8 +56,8 @@ impl View {
             let hold = if is_updated { Hold::Fallback } else { Hold::Previous };
             Some(Reference { hold, service: Some(own.id), spec: own.previous_spec.as_ref()? })
         });
-        let of_tasks = self.revisions().filter_map(|revision| {
-            let (id, version) = (revision.service, revision.spec_version);
+        let of_tasks = self.releases().filter_map(|release| {
+            let (id, version) = (release.service, release.spec_version);
             let hold = match self.owner(id) {
                 Some(service) if (service.id, service.spec_version) == (id, version) => return None,
                 Some(service)
@@ -75,7 +75,7 @@ impl View {
                 _ if self.is_recorded(id, version) => Hold::Kept,
                 _ => Hold::Ended,
             };
-            Some(Reference { hold, service: Some(id), spec: &revision.spec })
+            Some(Reference { hold, service: Some(id), spec: &release.spec })
         });
         let deployments =
             self.stacks().flat_map(|own| own.previous.iter().map(|kept| &kept.spec).chain([&own.spec]));

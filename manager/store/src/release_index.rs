@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use imbl::{OrdMap, OrdSet};
 use skep_model::{
-    Kind, Object, ObjectKey, RevisionOutcome, Service, ServiceId, StackId, StackRecord, Timestamp,
+    Kind, Object, ObjectKey, RevisionOutcome, Service, ServiceId, StackId, StackRevision, Timestamp,
 };
 
 use crate::index::{recount, rekey};
@@ -26,7 +26,7 @@ pub(crate) struct ReleaseIndexes {
 impl ReleaseIndexes {
     pub(crate) fn change(&mut self, both: [Option<&Object>; 2]) {
         let records = both
-            .map(|object| if let Some(Object::StackRecord(record)) = object { Some(record) } else { None });
+            .map(|object| if let Some(Object::StackRevision(record)) = object { Some(record) } else { None });
         let specs = |index: usize| {
             records[index].into_iter().flat_map(|it| &it.services).map(|it| (it.id, it.spec_version))
         };
@@ -35,7 +35,7 @@ impl ReleaseIndexes {
             specs(1).for_each(|spec| recount(&mut self.recorded, None, Some(spec)));
         }
         let is_open =
-            |it: &&Arc<StackRecord>| it.outcome == RevisionOutcome::InProgress || it.services.is_empty();
+            |it: &&Arc<StackRevision>| it.outcome == RevisionOutcome::InProgress || it.services.is_empty();
         let [old, new] = records.map(|record| record.filter(is_open).map(|it| (it.stack, it.revision)));
         rekey(&mut self.open, old, new);
         let services =
@@ -55,31 +55,37 @@ fn due_at(service: &Service) -> Option<Timestamp> {
 
 impl View {
     /// The history of the stack with this name, oldest first.
-    pub fn stack_records(&self, name: &str) -> impl DoubleEndedIterator<Item = &Arc<StackRecord>> + use<'_> {
-        let id = StackRecord::id_of(name);
-        self.reading(&[Kind::StackRecord]).stack_records.range((id, 0)..=(id, u64::MAX)).map(|entry| entry.1)
+    pub fn stack_revisions(
+        &self,
+        name: &str,
+    ) -> impl DoubleEndedIterator<Item = &Arc<StackRevision>> + use<'_> {
+        let id = StackRevision::id_of(name);
+        self.reading(&[Kind::StackRevision])
+            .stack_revisions
+            .range((id, 0)..=(id, u64::MAX))
+            .map(|entry| entry.1)
     }
 
     /// One revision of the stack with this name.
-    pub fn stack_record(&self, name: &str, revision: u64) -> Option<&Arc<StackRecord>> {
-        let key = (StackRecord::id_of(name), revision);
-        self.reading_one(ObjectKey::StackRecord(key)).stack_records.get(&key)
+    pub fn stack_revision(&self, name: &str, revision: u64) -> Option<&Arc<StackRevision>> {
+        let key = (StackRevision::id_of(name), revision);
+        self.reading_one(ObjectKey::StackRevision(key)).stack_revisions.get(&key)
     }
 
     /// The history of all stacks.
-    pub fn all_stack_records(&self) -> impl Iterator<Item = &Arc<StackRecord>> {
-        self.reading(&[Kind::StackRecord]).stack_records.values()
+    pub fn all_stack_revisions(&self) -> impl Iterator<Item = &Arc<StackRevision>> {
+        self.reading(&[Kind::StackRevision]).stack_revisions.values()
     }
 
     /// The records without an outcome, and those without services, whose stack may be about to go.
-    pub fn open_stack_records(&self) -> impl Iterator<Item = &Arc<StackRecord>> {
-        let tables = self.reading(&[Kind::StackRecord]);
-        tables.indexes.releases.open.iter().filter_map(|key| tables.stack_records.get(key))
+    pub fn open_stack_revisions(&self) -> impl Iterator<Item = &Arc<StackRevision>> {
+        let tables = self.reading(&[Kind::StackRevision]);
+        tables.indexes.releases.open.iter().filter_map(|key| tables.stack_revisions.get(key))
     }
 
     /// Whether the history of a stack has this spec.
     pub fn is_recorded(&self, service: ServiceId, spec_version: u64) -> bool {
-        self.reading(&[Kind::StackRecord]).indexes.releases.recorded.contains_key(&(service, spec_version))
+        self.reading(&[Kind::StackRevision]).indexes.releases.recorded.contains_key(&(service, spec_version))
     }
 
     /// The jobs with a schedule or a recorded run, by their next tick. Those with a run come first, as never.

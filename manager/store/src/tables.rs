@@ -6,8 +6,8 @@ use imbl::OrdMap;
 use skep_model::{
     Attachment, AttachmentId, AuditClass, AuditEntry, AuditId, BackupTarget, BackupTargetId, Certificate,
     CertificateId, Cluster, ClusterId, Config, ConfigId, Credential, CredentialId, Kind, Network, NetworkId,
-    Node, NodeId, Object, ObjectKey, Secret, SecretId, Service, ServiceId, ServiceRevision, Stack,
-    StackAccess, StackId, StackRecord, Task, TaskId, TaskRecord, Volume, VolumeGroup, VolumeGroupId,
+    Node, NodeId, Object, ObjectKey, Secret, SecretId, Service, ServiceId, ServiceRelease, Stack,
+    StackAccess, StackId, StackRevision, Task, TaskId, TaskRecord, Volume, VolumeGroup, VolumeGroupId,
     VolumeId,
 };
 
@@ -72,14 +72,14 @@ tables! {
     stacks: Stack by StackId,
     networks: Network by NetworkId,
     services: Service by ServiceId,
-    revisions: ServiceRevision by (ServiceId, u64),
+    releases: ServiceRelease by (ServiceId, u64),
     tasks: Task by TaskId,
     attachments: Attachment by AttachmentId,
     secrets: Secret by SecretId,
     configs: Config by ConfigId,
     records: TaskRecord by TaskId,
     volumes: Volume by VolumeId,
-    stack_records: StackRecord by (StackId, u64),
+    stack_revisions: StackRevision by (StackId, u64),
     certificates: Certificate by CertificateId,
     volume_groups: VolumeGroup by VolumeGroupId,
     backup_targets: BackupTarget by BackupTargetId,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use skep_model::{
     Attachment, AttachmentId, Cluster, Kind, Network, NetworkId, Node, NodeId, Object, ObjectKey, Service,
-    ServiceId, ServiceRevision, ServiceSpec, Stack, StackId, Subnet, Task, TaskId, Timestamp, Transaction,
+    ServiceId, ServiceRelease, ServiceSpec, Stack, StackId, Subnet, Task, TaskId, Timestamp, Transaction,
 };
 use thiserror::Error;
 
@@ -172,28 +172,28 @@ impl View {
     }
 
     /// One version of a service's spec that tasks refer to.
-    pub fn revision(&self, service: ServiceId, spec_version: u64) -> Option<&Arc<ServiceRevision>> {
-        self.reading_one(ObjectKey::ServiceRevision((service, spec_version)))
-            .revisions
+    pub fn release(&self, service: ServiceId, spec_version: u64) -> Option<&Arc<ServiceRelease>> {
+        self.reading_one(ObjectKey::ServiceRelease((service, spec_version)))
+            .releases
             .get(&(service, spec_version))
     }
 
     /// All spec versions that tasks may refer to.
-    pub fn revisions(&self) -> impl Iterator<Item = &Arc<ServiceRevision>> {
-        self.reading(&[Kind::ServiceRevision]).revisions.values()
+    pub fn releases(&self) -> impl Iterator<Item = &Arc<ServiceRelease>> {
+        self.reading(&[Kind::ServiceRelease]).releases.values()
     }
 
     /// Those of one service, even if it was removed.
-    pub fn service_revisions(&self, service: ServiceId) -> impl Iterator<Item = &Arc<ServiceRevision>> {
-        self.reading(&[Kind::ServiceRevision])
-            .revisions
+    pub fn service_releases(&self, service: ServiceId) -> impl Iterator<Item = &Arc<ServiceRelease>> {
+        self.reading(&[Kind::ServiceRelease])
+            .releases
             .range((service, 0)..=(service, u64::MAX))
             .map(|entry| entry.1)
     }
 
     /// The spec that a task runs.
     pub fn task_spec(&self, task: &Task) -> Option<&Arc<ServiceSpec>> {
-        self.revision(task.service, task.spec_version).map(|revision| &revision.spec)
+        self.release(task.service, task.spec_version).map(|release| &release.spec)
     }
 
     /// One task.

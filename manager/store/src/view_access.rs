@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use skep_model::{
     AuditClass, AuditEntry, Credential, CredentialId, Kind, Object, ObjectKey, Quota, StackAccess,
-    StackRecord,
+    StackRevision,
 };
 
 use crate::reads::View;
@@ -20,7 +20,7 @@ impl View {
     }
 
     pub fn stack_access(&self, stack: &str) -> Option<&Arc<StackAccess>> {
-        let id = StackRecord::id_of(stack);
+        let id = StackRevision::id_of(stack);
         self.reading_one(ObjectKey::StackAccess(id)).stack_access.get(&id).filter(|own| own.stack == stack)
     }
 
@@ -38,7 +38,7 @@ impl View {
     pub fn is_removed_stack(&self, stack: &str) -> bool {
         self.removed_revision(stack) != 0
             && self.stack_named(stack).is_none()
-            && self.stack_records(stack).next().is_none()
+            && self.stack_revisions(stack).next().is_none()
             && self.stack_services(stack).is_empty()
     }
 

@@ -89,9 +89,9 @@ pub use object::{
     Content, ContentObject, ContentVersion, Credential, CredentialKind, Dismissal, GroupVolume, HttpKeys,
     JobHistory, JobRun, JoinTokens, Kind, LeftCopy, ManagerStatus, MergedGroup, Meta, Network, Node,
     NodeCertificate, NodeDescription, NodeRole, NodeState, NodeStatus, Object, ObjectKey, OperationKind,
-    Period, PreStart, RecordedNetwork, RecordedService, RestartHistory, RevisionCause, RevisionOutcome,
-    RootCa, RootRotation, RunRecord, RunResult, Secret, Service, ServiceEndpoint, ServiceRevision, Stack,
-    StackAccess, StackRecord, StackRevision, Task, TaskNetwork, TaskRecord, TaskStatus, UnlockKey,
+    Period, PreStart, PreviousStackSpec, RecordedNetwork, RecordedService, RestartHistory, RevisionCause,
+    RevisionOutcome, RootCa, RootRotation, RunRecord, RunResult, Secret, Service, ServiceEndpoint,
+    ServiceRelease, Stack, StackAccess, StackRevision, Task, TaskNetwork, TaskRecord, TaskStatus, UnlockKey,
     UpdateFailure, UpdateState, UpdateStatus, Volume, VolumeCopy, VolumeGroup, VolumeOperation,
 };
 pub use pattern::{Pattern, PatternError, clean_path};

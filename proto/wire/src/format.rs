@@ -80,7 +80,7 @@ fn of_object(object: &Object) -> (u32, &'static str) {
         Object::Credential(_) => (Cluster::FORMAT_ACCESS, "a user or token"),
         Object::StackAccess(_) => (Cluster::FORMAT_ACCESS, "a grant for a stack"),
         Object::AuditEntry(_) => (Cluster::FORMAT_ACCESS, "the audit log"),
-        Object::StackRecord(record) if !record.user.is_empty() => {
+        Object::StackRevision(record) if !record.user.is_empty() => {
             (Cluster::FORMAT_ACCESS, "the user of a revision")
         }
         Object::VolumeGroup(_) => (Cluster::FORMAT_DATA, "moving, saving or restoring a volume"),
@@ -107,7 +107,7 @@ fn of_object(object: &Object) -> (u32, &'static str) {
         }
         Object::Cluster(cluster) => (received_format(cluster.format), "the swarm's new format"),
         Object::Volume(_) => (Cluster::FORMAT_VOLUMES, "the record of a volume"),
-        Object::StackRecord(_) => (Cluster::FORMAT_RELEASES, "the history of a stack"),
+        Object::StackRevision(_) => (Cluster::FORMAT_RELEASES, "the history of a stack"),
         Object::Stack(stack) if stack.spec.release.is_some() => {
             (Cluster::FORMAT_RELEASES, "a stack's x-skep key")
         }
@@ -115,7 +115,7 @@ fn of_object(object: &Object) -> (u32, &'static str) {
         Object::Node(_)
         | Object::Stack(_)
         | Object::Network(_)
-        | Object::ServiceRevision(_)
+        | Object::ServiceRelease(_)
         | Object::Task(_)
         | Object::Attachment(_)
         | Object::Secret(_)

@@ -9,7 +9,7 @@ use proptest::prelude::*;
 use skep_model::{
     Change, Cluster, ClusterId, ClusterSpec, Content, JoinTokens, Meta, Network, NetworkId, NetworkSpec,
     NetworkTarget, Object, ObjectKey, RootCa, Service, ServiceEndpoint, ServiceId, ServiceNetwork,
-    ServiceRevision, ServiceSpec, Subnet, Task, TaskId, TaskNetwork, TaskState, TaskStatus, Timestamp,
+    ServiceRelease, ServiceSpec, Subnet, Task, TaskId, TaskNetwork, TaskState, TaskStatus, Timestamp,
     Transaction, UnlockKey, limits,
 };
 use skep_runtime::Env;
@@ -116,8 +116,8 @@ impl World {
         let mut spec = ServiceSpec { name: format!("s{id}"), ..ServiceSpec::default() };
         spec.task.networks = networks.iter().map(place).collect();
         let (id, spec) = (ServiceId::new(id), Arc::new(spec));
-        let revision =
-            ServiceRevision { service: id, spec_version: 1, meta: Meta::default(), spec: Arc::clone(&spec) };
+        let release =
+            ServiceRelease { service: id, spec_version: 1, meta: Meta::default(), spec: Arc::clone(&spec) };
         let service = Service {
             id,
             meta: Meta::default(),
@@ -135,7 +135,7 @@ impl World {
             registry_login: Content::default(),
             endpoint: ServiceEndpoint::default(),
         };
-        self.write(vec![Change::Create(service.into()), Change::Create(revision.into())]);
+        self.write(vec![Change::Create(service.into()), Change::Create(release.into())]);
     }
 
     pub(super) fn task(&mut self, id: u128, service: u128) {
@@ -395,7 +395,7 @@ fn take(world: &mut World, step: &Step) {
         // Each service is on one of the two networks, and the third service is on both.
         Step::Service(id)
             if view.service(ServiceId::new(id)).is_none()
-                && view.revision(ServiceId::new(id), 1).is_none() =>
+                && view.release(ServiceId::new(id), 1).is_none() =>
         {
             world.service(
                 id,
@@ -407,11 +407,11 @@ fn take(world: &mut World, step: &Step) {
             );
         }
         Step::RemoveService(id) => {
-            // A revision is removed with its last task. Here everything is removed at once.
+            // A release is removed with its last task. Here everything is removed at once.
             let tasks: Vec<_> = view.service_tasks(ServiceId::new(id)).map(|task| task.id).collect();
             tasks.into_iter().for_each(|task| world.remove(ObjectKey::Task(task)));
             world.remove(ObjectKey::Service(ServiceId::new(id)));
-            world.remove(ObjectKey::ServiceRevision((ServiceId::new(id), 1)));
+            world.remove(ObjectKey::ServiceRelease((ServiceId::new(id), 1)));
         }
         Step::Task(id, service)
             if view.task(TaskId::new(id)).is_none() && view.service(ServiceId::new(service)).is_some() =>

@@ -69,7 +69,7 @@ fn allocate(
         }
     }
     // Clients still reach the proven release on the networks that the wanted one leaves.
-    if let Some(proven) = view.revision(service.id, service.proven).filter(|_| service.has_open_update()) {
+    if let Some(proven) = view.release(service.id, service.proven).filter(|_| service.has_open_update()) {
         let left = proven
             .spec
             .task

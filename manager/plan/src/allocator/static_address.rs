@@ -17,7 +17,7 @@ pub(super) fn reserved(view: &View) -> BTreeSet<Ipv4Addr> {
 /// The proven release may need its addresses again.
 fn reserved_by<'v>(view: &'v View, service: &'v Service) -> impl Iterator<Item = Ipv4Addr> {
     let proven = (service.proven != 0 && service.proven != service.spec_version)
-        .then(|| view.revision(service.id, service.proven));
+        .then(|| view.release(service.id, service.proven));
     service
         .spec
         .static_addresses()

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_model::{
-    Availability, Change, NodeState, Service, ServiceRevision, StopReason, Task, TaskState, Timestamp,
+    Availability, Change, NodeState, Service, ServiceRelease, StopReason, Task, TaskState, Timestamp,
     UpdateOrder,
 };
 use skep_store::View;
@@ -41,7 +41,7 @@ pub(super) struct ServiceHandover<'a, 'v> {
     now: Timestamp,
     leading_since: Timestamp,
     service: &'v Service,
-    stand_in: Option<&'v Arc<ServiceRevision>>,
+    stand_in: Option<&'v Arc<ServiceRelease>>,
     parallelism: usize,
     /// The slots that have a task on a node, but none that runs.
     down: usize,
@@ -170,7 +170,7 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
     }
 
     fn cause(&self, task: &Task) -> Option<Cause> {
-        let is_outdated = |proven: &Arc<ServiceRevision>| {
+        let is_outdated = |proven: &Arc<ServiceRelease>| {
             task.spec_version < proven.spec_version
                 && !self.is_like(task, proven.spec_version)
                 && !self.is_like(task, self.service.spec_version)
@@ -244,12 +244,12 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
     /// A task that needs the old one's resources or ports cannot be prepared beside it.
     fn is_prepared(&mut self, next: &Task) -> bool {
         let Self { view, now, .. } = *self;
-        match (next.status.state, view.revision(next.service, next.spec_version)) {
-            (TaskState::Pending, Some(revision)) => self
+        match (next.status.state, view.release(next.service, next.spec_version)) {
+            (TaskState::Pending, Some(release)) => self
                 .suitable_nodes
                 .entry(next.spec_version)
                 .or_insert_with(|| {
-                    SuitableNodes::new(view, next.service, next.spec_version, &revision.spec, now)
+                    SuitableNodes::new(view, next.service, next.spec_version, &release.spec, now)
                 })
                 .has_one_for(next),
             (state, _) => state == TaskState::Ready,
@@ -272,7 +272,7 @@ impl<'a, 'v> ServiceHandover<'a, 'v> {
     }
 
     fn is_like(&self, task: &Task, version: u64) -> bool {
-        let specs = || self.view.task_spec(task).zip(self.view.revision(task.service, version));
+        let specs = || self.view.task_spec(task).zip(self.view.release(task.service, version));
         task.spec_version == version
             || specs().is_some_and(|(own, other)| is_interchangeable(own, &other.spec))
     }

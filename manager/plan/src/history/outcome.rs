@@ -1,7 +1,7 @@
 //! Decides whether a revision of a stack has succeeded, from the services that it has changed.
 
 use skep_model::{
-    Change, RecordedService, Redactable, RevisionCause, RevisionOutcome, RunResult, Service, StackRecord,
+    Change, RecordedService, Redactable, RevisionCause, RevisionOutcome, RunResult, Service, StackRevision,
     Task, TaskState, Timestamp, limits,
 };
 use skep_store::View;
@@ -22,7 +22,7 @@ pub(super) enum Progress {
     Failed(Redactable),
 }
 
-pub(super) fn progress(view: &View, record: &StackRecord, now: Timestamp) -> Progress {
+pub(super) fn progress(view: &View, record: &StackRevision, now: Timestamp) -> Progress {
     let watched = record.services.iter().filter(|it| it.watched).filter_map(|it| view.service(it.id));
     let each = watched.map(|service| match of_service(view, record, service, now) {
         Progress::Failed(error) => Progress::Failed(error.after(&format!("service {}: ", service.spec.name))),
@@ -32,12 +32,12 @@ pub(super) fn progress(view: &View, record: &StackRecord, now: Timestamp) -> Pro
 }
 
 /// The outcome of a revision whose services all run. One of them may have left it before that was proven.
-pub(super) fn success(view: &View, record: &StackRecord) -> RevisionOutcome {
+pub(super) fn success(view: &View, record: &StackRevision) -> RevisionOutcome {
     let was_left = |recorded: &RecordedService| {
         let service = view
             .service(recorded.id)
             .filter(|it| it.spec_version != recorded.spec_version && !it.spec.mode.is_job());
-        service.zip(view.revision(recorded.id, recorded.spec_version)).is_some_and(|(service, own)| {
+        service.zip(view.release(recorded.id, recorded.spec_version)).is_some_and(|(service, own)| {
             ![&service.spec]
                 .into_iter()
                 .chain(&service.previous_spec)
@@ -51,12 +51,12 @@ pub(super) fn success(view: &View, record: &StackRecord) -> RevisionOutcome {
 }
 
 /// Whether a service of the stack waits to be pruned. Its successor then gets no benefit of the doubt.
-pub(super) fn prunes(view: &View, record: &StackRecord) -> bool {
+pub(super) fn prunes(view: &View, record: &StackRevision) -> bool {
     view.stack_services(&record.name).iter().any(|service| service.pruned.is_some())
 }
 
 /// Whether one of its services has had another release that worked, and the new one has yet to.
-pub(super) fn has_unproven_release(view: &View, record: &StackRecord) -> bool {
+pub(super) fn has_unproven_release(view: &View, record: &StackRevision) -> bool {
     record
         .services
         .iter()
@@ -66,15 +66,15 @@ pub(super) fn has_unproven_release(view: &View, record: &StackRecord) -> bool {
 
 /// The change that gives a record its outcome.
 pub(super) fn ended(
-    record: &StackRecord,
+    record: &StackRevision,
     outcome: RevisionOutcome,
     error: Redactable,
     now: Timestamp,
 ) -> Change {
-    Change::Update(StackRecord { outcome, error, ended_at: now, ..record.clone() }.into())
+    Change::Update(StackRevision { outcome, error, ended_at: now, ..record.clone() }.into())
 }
 
-pub(super) fn of_service(view: &View, record: &StackRecord, service: &Service, now: Timestamp) -> Progress {
+pub(super) fn of_service(view: &View, record: &StackRevision, service: &Service, now: Timestamp) -> Progress {
     let waiting = || Progress::Waiting(service.spec.name.clone());
     if let Some(steps) = service.pre_start.as_deref().filter(|steps| !steps.has_succeeded()) {
         return if steps.is_running() { waiting() } else { Progress::Failed(steps.summary()) };
@@ -105,7 +105,7 @@ pub(super) fn of_service(view: &View, record: &StackRecord, service: &Service, n
 }
 
 /// A stop proves nothing.
-fn was_stopped_early(view: &View, record: &StackRecord, service: &Service) -> bool {
+fn was_stopped_early(view: &View, record: &StackRevision, service: &Service) -> bool {
     service.spec.mode.replicas() == Some(0)
         && record.cause == RevisionCause::Deployment
         && record.service(&service.spec.name).is_some_and(|it| it.replicas != Some(0))
@@ -113,7 +113,7 @@ fn was_stopped_early(view: &View, record: &StackRecord, service: &Service) -> bo
 }
 
 /// The failure of a service that has no update to judge it, because it is new or a job.
-fn crashing(view: &View, record: &StackRecord, service: &Service) -> Option<Progress> {
+fn crashing(view: &View, record: &StackRevision, service: &Service) -> Option<Progress> {
     let is_hopeless = |task: &Task| {
         let attempts = task.restarts.as_ref().map_or(0, |history| history.attempts);
         // A job with a limit of attempts gets them all.

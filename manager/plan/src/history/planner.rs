@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use skep_model::{
-    Change, Kind, ObjectKey, Redactable, RevisionCause, RevisionOutcome, StackRecord, Timestamp,
+    Change, Kind, ObjectKey, Redactable, RevisionCause, RevisionOutcome, StackRevision, Timestamp,
 };
 use skep_store::{Scratch, View};
 
@@ -23,7 +23,7 @@ impl Reconciler for StackHistory {
 
     fn watches(&self) -> &'static [Kind] {
         &[
-            Kind::StackRecord,
+            Kind::StackRevision,
             Kind::Service,
             Kind::Task,
             Kind::Cluster,
@@ -39,7 +39,7 @@ impl Reconciler for StackHistory {
 
     fn plan_since(&self, view: &View, now: Timestamp, settled: u64) -> Plan {
         let (mut plan, mut changed) = (Plan::default(), BTreeSet::new());
-        for record in view.open_stack_records() {
+        for record in view.open_stack_revisions() {
             if changed.contains(&record.name) {
                 continue;
             }
@@ -63,7 +63,7 @@ fn stacks_to_check(view: &View, settled: u64) -> BTreeSet<String> {
     // The format may just have been raised.
     let changed = view.services_changed_since(settled).filter(|_| view.changed_at(Kind::Cluster) <= settled);
     let Some(changed) = changed else {
-        let names = view.all_stack_records().map(|record| record.name.clone());
+        let names = view.all_stack_revisions().map(|record| record.name.clone());
         return names.chain(view.services().filter_map(|it| it.spec.stack().map(str::to_owned))).collect();
     };
     let mut names = BTreeSet::new();
@@ -73,14 +73,14 @@ fn stacks_to_check(view: &View, settled: u64) -> BTreeSet<String> {
             it.spec.stack().filter(|stack| !names.contains(*stack) && is_unrecorded(view, stack, it))
         });
         // A service that was removed, or has lost its label, has left the stack of an earlier spec.
-        let earlier = view.service_revisions(id).filter_map(|revision| revision.spec.stack());
+        let earlier = view.service_releases(id).filter_map(|revision| revision.spec.stack());
         let left = earlier.filter(|stack| service.is_none_or(|it| it.spec.stack() != Some(stack)));
         names.extend(current.into_iter().chain(left).map(str::to_owned));
     }
     names
 }
 
-fn judge(view: &View, record: &StackRecord, now: Timestamp, plan: &mut Plan) -> Vec<Change> {
+fn judge(view: &View, record: &StackRevision, now: Timestamp, plan: &mut Plan) -> Vec<Change> {
     if record.outcome != RevisionOutcome::InProgress {
         return Vec::new();
     }
@@ -114,14 +114,14 @@ fn judge(view: &View, record: &StackRecord, now: Timestamp, plan: &mut Plan) -> 
     })
 }
 
-fn is_held(view: &View, record: &StackRecord) -> bool {
+fn is_held(view: &View, record: &StackRevision) -> bool {
     let mut updates = record.services.iter().filter_map(|it| view.service(it.id)?.update.as_ref());
     updates.any(|update| update.held)
 }
 
 fn taken_back(
     view: &View,
-    failed: &StackRecord,
+    failed: &StackRevision,
     error: &Redactable,
     now: Timestamp,
 ) -> Result<Vec<Change>, String> {
@@ -141,7 +141,7 @@ fn forgotten(view: &View, name: &str) -> Vec<Change> {
     let stack = view
         .stack_named(name)
         .map(|it| Change::Remove { key: ObjectKey::Stack(it.id), version: it.meta.version });
-    view.stack_records(name)
+    view.stack_revisions(name)
         .map(|record| removal(record))
         .chain(stack)
         .chain(super::kept_revision(view, name))

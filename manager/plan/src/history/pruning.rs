@@ -24,7 +24,7 @@ impl Reconciler for Pruning {
     }
 
     fn watches(&self) -> &'static [Kind] {
-        &[Kind::Service, Kind::Task, Kind::Node, Kind::StackRecord]
+        &[Kind::Service, Kind::Task, Kind::Node, Kind::StackRevision]
     }
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
@@ -60,7 +60,7 @@ fn changed<'v>(view: &'v View, pruned: &Service) -> impl Iterator<Item = &'v Arc
 
 /// How far these have come; none if that does not decide it.
 fn release(view: &View, pruned: &Service, now: Timestamp) -> Option<Progress> {
-    let record = view.stack_records(pruned.spec.stack()?).rfind(|record| record.cause.is_whole())?;
+    let record = view.stack_revisions(pruned.spec.stack()?).rfind(|record| record.cause.is_whole())?;
     // To remove a service that fails, or to roll it back, is no success.
     let is_whole = record.services.iter().all(|it| !it.watched || view.service(it.id).is_some())
         && success(view, record) == RevisionOutcome::Succeeded;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use skep_model::{
     AuditClass, Change, Cluster, Meta, ObjectKey, RecordedNetwork, RecordedService, Redactable,
-    ReleasePolicy, RevisionCause, RevisionOutcome, Service, ServiceMode, ServiceSpec, StackRecord, Timestamp,
-    limits,
+    ReleasePolicy, RevisionCause, RevisionOutcome, Service, ServiceMode, ServiceSpec, StackRevision,
+    Timestamp, limits,
 };
 use skep_store::{Scratch, View};
 
@@ -34,7 +34,7 @@ pub fn keeps_history(view: &View, name: &str) -> bool {
 
 /// The number of the stack's revision, counting a change of services that has no record yet; 0 for a new stack.
 pub fn current_revision(view: &View, name: &str) -> u64 {
-    match view.stack_records(name).next_back() {
+    match view.stack_revisions(name).next_back() {
         Some(last) => last.revision + u64::from(keeps_history(view, name) && !changed(view, last).is_empty()),
         None => match view.stack_named(name) {
             Some(stack) => stack.revision,
@@ -60,7 +60,7 @@ pub fn kept_revision(view: &View, name: &str) -> Option<Change> {
 
 /// A service's spec in a revision.
 pub fn recorded_spec(view: &View, service: &RecordedService) -> Option<ServiceSpec> {
-    let mut spec = ServiceSpec::clone(&view.revision(service.id, service.spec_version)?.spec);
+    let mut spec = ServiceSpec::clone(&view.release(service.id, service.spec_version)?.spec);
     spec.mode = service.replicas.map_or(spec.mode, |replicas| ServiceMode::Replicated { replicas });
     Some(spec)
 }
@@ -70,7 +70,7 @@ pub fn closed_history(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
     let mut scratch = Scratch::new(view.clone());
     scratch.apply(service_changes(view, name, now));
     let view = scratch.view();
-    for open in view.stack_records(name).filter(|record| record.outcome == RevisionOutcome::InProgress) {
+    for open in view.stack_revisions(name).filter(|record| record.outcome == RevisionOutcome::InProgress) {
         let (outcome, error) = match progress(&view, open, now) {
             Progress::Watched(_) if prunes(&view, open) || has_unproven_release(&view, open) => {
                 (RevisionOutcome::Superseded, Redactable::default())
@@ -86,13 +86,13 @@ pub fn closed_history(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
 
 /// The changes that record a deployment or rollback as this revision. `view` is the state after it.
 pub fn record(view: &View, name: &str, revision: u64, new: NewRevision) -> Vec<Change> {
-    let last = view.stack_records(name).next_back();
+    let last = view.stack_revisions(name).next_back();
     let cut_short = view
-        .stack_records(name)
+        .stack_revisions(name)
         .filter(|it| it.outcome == RevisionOutcome::Superseded && it.ended_at == new.at);
     let unjudged: BTreeSet<&str> =
         cut_short.flat_map(|it| &it.services).filter(|it| it.watched).map(|it| it.name.as_str()).collect();
-    let restored = view.stack_record(name, new.restores);
+    let restored = view.stack_revision(name, new.restores);
     let mut record = snapshot(view, name, revision, new);
     for own in &mut record.services {
         // A rollback leaves a service as it was scaled by hand, and the next one must still know that.
@@ -111,7 +111,7 @@ pub fn record(view: &View, name: &str, revision: u64, new: NewRevision) -> Vec<C
 
 /// The changes that record what was done to single services since the last revision.
 pub(super) fn service_changes(view: &View, name: &str, now: Timestamp) -> Vec<Change> {
-    let Some(last) = view.stack_records(name).next_back() else { return first_record(view, name, now) };
+    let Some(last) = view.stack_revisions(name).next_back() else { return first_record(view, name, now) };
     let names = changed(view, last);
     if names.is_empty() || !keeps_history(view, name) {
         return Vec::new();
@@ -150,7 +150,7 @@ pub(super) fn service_changes(view: &View, name: &str, now: Timestamp) -> Vec<Ch
 fn changed_by(view: &View, stack: &str, services: &BTreeSet<&str>, since: Timestamp) -> String {
     let written = |name: &&str| {
         let service = view.service_named(name)?;
-        Some(view.revision(service.id, service.spec_version)?.meta.version)
+        Some(view.release(service.id, service.spec_version)?.meta.version)
     };
     let versions: Option<BTreeSet<u64>> = services.iter().map(written).collect();
     let recent = view.audit(AuditClass::Change).rev().take(ENTRIES_SEARCHED);
@@ -164,7 +164,7 @@ fn changed_by(view: &View, stack: &str, services: &BTreeSet<&str>, since: Timest
 
 /// Whether the service differs from the last revision of its stack.
 pub(super) fn is_unrecorded(view: &View, stack: &str, service: &Service) -> bool {
-    let recorded = view.stack_records(stack).next_back().and_then(|last| last.service(&service.spec.name));
+    let recorded = view.stack_revisions(stack).next_back().and_then(|last| last.service(&service.spec.name));
     recorded.is_none_or(|recorded| differs(view, recorded, service))
 }
 
@@ -193,7 +193,7 @@ pub(super) fn released_services<'v>(view: &'v View, name: &str) -> Vec<&'v Arc<S
 }
 
 /// The names of the services that were added, changed or removed since this record.
-fn changed<'a>(view: &'a View, last: &'a StackRecord) -> BTreeSet<&'a str> {
+fn changed<'a>(view: &'a View, last: &'a StackRevision) -> BTreeSet<&'a str> {
     let now: BTreeMap<&str, &Arc<Service>> =
         released_services(view, &last.name).into_iter().map(|it| (it.spec.name.as_str(), it)).collect();
     let gone = last.services.iter().map(|it| it.name.as_str()).filter(|name| !now.contains_key(name));
@@ -219,7 +219,7 @@ fn differs(view: &View, recorded: &RecordedService, service: &Service) -> bool {
             .is_none_or(|spec| !suspended_like(spec, &service.spec).is_same_release(&service.spec))
 }
 
-fn snapshot(view: &View, name: &str, revision: u64, new: NewRevision) -> StackRecord {
+fn snapshot(view: &View, name: &str, revision: u64, new: NewRevision) -> StackRevision {
     let mut services = released_services(view, name);
     services.sort_by(|one, other| one.spec.name.cmp(&other.spec.name));
     let used = services.iter().flat_map(|it| &it.spec.task.networks).filter_map(|it| it.target.id());
@@ -235,8 +235,8 @@ fn snapshot(view: &View, name: &str, revision: u64, new: NewRevision) -> StackRe
         watched: false,
     };
     let NewRevision { cause, restores, message, policy, at } = new;
-    StackRecord {
-        stack: StackRecord::id_of(name),
+    StackRevision {
+        stack: StackRevision::id_of(name),
         revision,
         meta: Meta::default(),
         name: name.to_owned(),
@@ -264,7 +264,7 @@ enum RevisionClass {
 }
 
 impl RevisionClass {
-    fn of(record: &StackRecord) -> Self {
+    fn of(record: &StackRevision) -> Self {
         match (record.cause, record.outcome) {
             (cause, _) if !cause.is_whole() => Self::ServiceChange,
             (RevisionCause::AutomaticRollback, _) => Self::FailedAttempt,
@@ -276,14 +276,18 @@ impl RevisionClass {
 
 /// The last revision that has succeeded always stays. So does a failed attempt that changes of single services build on: without
 /// it, they would seem to have worked.
-fn with_oldest_dropped(view: &View, new: StackRecord, replaced: Option<&Arc<StackRecord>>) -> Vec<Change> {
+fn with_oldest_dropped(
+    view: &View,
+    new: StackRevision,
+    replaced: Option<&Arc<StackRevision>>,
+) -> Vec<Change> {
     let all = || {
-        view.stack_records(&new.name)
+        view.stack_revisions(&new.name)
             .rev()
             .filter(|it| replaced.is_none_or(|replaced| replaced.revision != it.revision))
     };
-    let is_basis = |record: &StackRecord| {
-        let next = view.stack_records(&new.name).find(|it| it.revision > record.revision);
+    let is_basis = |record: &StackRevision| {
+        let next = view.stack_revisions(&new.name).find(|it| it.revision > record.revision);
         RevisionClass::of(record) == RevisionClass::FailedAttempt
             && next.is_some_and(|next| !next.cause.is_whole())
     };
@@ -302,9 +306,9 @@ fn with_oldest_dropped(view: &View, new: StackRecord, replaced: Option<&Arc<Stac
     changes
 }
 
-pub(super) fn removal(record: &StackRecord) -> Change {
+pub(super) fn removal(record: &StackRevision) -> Change {
     Change::Remove {
-        key: ObjectKey::StackRecord((record.stack, record.revision)),
+        key: ObjectKey::StackRevision((record.stack, record.revision)),
         version: record.meta.version,
     }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use skep_model::{
     Change, ContentObject, ContentReference, Network, NetworkId, NetworkTarget, ObjectKey, RecordedNetwork,
     RecordedService, RevisionCause, RevisionOutcome, STACK_LABEL, STOPPED_LABEL, SUSPENDED_LABEL, Service,
-    ServiceId, ServiceSpec, StackRecord, limits, validate_no_overlap,
+    ServiceId, ServiceSpec, StackRevision, limits, validate_no_overlap,
 };
 use skep_store::{Scratch, View};
 
@@ -26,15 +26,16 @@ pub struct RolledBack {
 }
 
 /// The revision before this one to which a rollback returns: the last proven one, or else the last that has not failed.
-pub fn last_good<'v>(view: &'v View, name: &str, before: u64) -> Option<&'v Arc<StackRecord>> {
+pub fn last_good<'v>(view: &'v View, name: &str, before: u64) -> Option<&'v Arc<StackRevision>> {
     let earlier = || {
-        let all = view.stack_records(name).rev().filter(|it| it.revision < before && !it.services.is_empty());
+        let all =
+            view.stack_revisions(name).rev().filter(|it| it.revision < before && !it.services.is_empty());
         all.filter(|it| it.cause != RevisionCause::ServiceRollback)
     };
     let has_failed =
-        |it: &StackRecord| matches!(it.outcome, RevisionOutcome::Failed | RevisionOutcome::RolledBack);
+        |it: &StackRevision| matches!(it.outcome, RevisionOutcome::Failed | RevisionOutcome::RolledBack);
     // A change of one service during a release may mix two of them.
-    let is_open = |it: &&Arc<StackRecord>| {
+    let is_open = |it: &&Arc<StackRevision>| {
         !has_failed(it)
             && (it.cause.is_whole()
                 || basis(view, it).is_none_or(|it| it.outcome == RevisionOutcome::Succeeded))
@@ -43,15 +44,15 @@ pub fn last_good<'v>(view: &'v View, name: &str, before: u64) -> Option<&'v Arc<
 }
 
 /// The revision that an automatic rollback has restored; any other is its own.
-pub fn original<'v>(view: &'v View, record: &'v Arc<StackRecord>) -> &'v Arc<StackRecord> {
+pub fn original<'v>(view: &'v View, record: &'v Arc<StackRevision>) -> &'v Arc<StackRevision> {
     let is_repeat = record.cause == RevisionCause::AutomaticRollback && record.restores < record.revision;
-    let restored = view.stack_record(&record.name, record.restores).filter(|_| is_repeat);
+    let restored = view.stack_revision(&record.name, record.restores).filter(|_| is_repeat);
     restored.map_or(record, |it| original(view, it))
 }
 
 /// Whether the stack differs from this revision at most by what an operator has set.
-pub fn is_current_release(view: &View, record: &StackRecord) -> bool {
-    let last = view.stack_records(&record.name).next_back();
+pub fn is_current_release(view: &View, record: &StackRevision) -> bool {
+    let last = view.stack_revisions(&record.name).next_back();
     let is_same = |recorded: &RecordedService| {
         let specs = recorded_spec(view, recorded).zip(view.service_named(&recorded.name));
         last.and_then(|last| last.service(&recorded.name)).is_some_and(|it| it.replicas == recorded.replicas)
@@ -63,21 +64,21 @@ pub fn is_current_release(view: &View, record: &StackRecord) -> bool {
 }
 
 /// Whether all its services have worked. A change of one service says nothing about the others.
-fn is_proven(view: &View, record: &StackRecord) -> bool {
-    let has_succeeded = |it: &StackRecord| it.outcome == RevisionOutcome::Succeeded;
+fn is_proven(view: &View, record: &StackRevision) -> bool {
+    let has_succeeded = |it: &StackRevision| it.outcome == RevisionOutcome::Succeeded;
     has_succeeded(record) && basis(view, record).is_none_or(|it| has_succeeded(it))
 }
 
 /// The deployment or rollback that a revision is, or builds on.
-fn basis<'v>(view: &'v View, record: &StackRecord) -> Option<&'v Arc<StackRecord>> {
-    view.stack_records(&record.name).rfind(|it| it.cause.is_whole() && it.revision <= record.revision)
+fn basis<'v>(view: &'v View, record: &StackRevision) -> Option<&'v Arc<StackRevision>> {
+    view.stack_revisions(&record.name).rfind(|it| it.cause.is_whole() && it.revision <= record.revision)
 }
 
 /// The changes that make `target` the stack's new revision.
 ///
 /// # Errors
 /// Why that is not possible, for users.
-pub fn roll_back(view: &View, target: &StackRecord, new: NewRevision) -> Result<RolledBack, String> {
+pub fn roll_back(view: &View, target: &StackRevision, new: NewRevision) -> Result<RolledBack, String> {
     let (name, now) = (&target.name, new.at);
     let mut way = Rollback {
         view,
@@ -126,15 +127,15 @@ pub fn roll_back(view: &View, target: &StackRecord, new: NewRevision) -> Result<
 }
 
 /// Whether a deployment or rollback since the target has added, changed or removed this service.
-fn was_released(view: &View, target: &StackRecord, service: &str) -> bool {
+fn was_released(view: &View, target: &StackRevision, service: &str) -> bool {
     let mut later =
-        view.stack_records(&target.name).filter(|it| it.cause.is_whole() && it.revision > target.revision);
+        view.stack_revisions(&target.name).filter(|it| it.cause.is_whole() && it.revision > target.revision);
     later.any(|record| record.service(service).map_or(target.service(service).is_some(), |it| it.watched))
 }
 
 struct Rollback<'a> {
     view: &'a View,
-    target: &'a StackRecord,
+    target: &'a StackRevision,
     new: &'a NewRevision,
     /// Rotations are undone only if there is nothing else to undo.
     keeps_rotations: bool,
@@ -213,7 +214,7 @@ impl Rollback<'_> {
             let (new, revision) =
                 Service::new(ServiceId::new(derived(view, now, &[recorded.id.value()])), Arc::new(spec), now);
             let logins = view
-                .stack_records(&self.target.name)
+                .stack_revisions(&self.target.name)
                 .filter_map(|it| it.service(&recorded.name))
                 .map(|it| &it.registry_login);
             let registry_login = logins.rev().find(|login| !login.0.is_empty()).cloned().unwrap_or_default();
@@ -247,7 +248,7 @@ impl Rollback<'_> {
         };
         let service = view.service_named(&spec.name);
         let current = service.filter(|it| it.awaited_steps().is_none()).map(|it| &it.spec);
-        let proven = view.stack_records(&self.target.name).filter(|it| is_proven(view, it));
+        let proven = view.stack_revisions(&self.target.name).filter(|it| is_proven(view, it));
         let mut proven = proven.filter_map(|it| recorded_spec(view, it.service(&spec.name)?));
         !spec.pre_start.is_empty()
             && !current
@@ -258,8 +259,11 @@ impl Rollback<'_> {
     }
 
     fn update(&mut self, service: &Service, mut spec: ServiceSpec) {
-        let last =
-            self.view.stack_records(&self.target.name).next_back().and_then(|last| last.service(&spec.name));
+        let last = self
+            .view
+            .stack_revisions(&self.target.name)
+            .next_back()
+            .and_then(|last| last.service(&spec.name));
         let replicas = service.spec.mode.replicas();
         if spec.schedule.is_some()
             || spec.mode.replicas() == replicas
@@ -270,7 +274,7 @@ impl Rollback<'_> {
         // A schedule stays suspended or resumed, unless the deployment that is undone made it so.
         let deployed = self
             .view
-            .stack_records(&self.target.name)
+            .stack_revisions(&self.target.name)
             .next_back()
             .filter(|it| it.cause == RevisionCause::Deployment);
         if deployed

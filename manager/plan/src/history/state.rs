@@ -38,10 +38,11 @@ pub fn stack_state(view: &View, name: &str) -> StackState {
     if !names(&|it| it.update.as_ref().is_some_and(|update| update.held)).is_empty() {
         return StackState::Paused;
     }
-    let mut records = view.stack_records(name).rev().filter(|it| it.cause != RevisionCause::ServiceRollback);
+    let mut records =
+        view.stack_revisions(name).rev().filter(|it| it.cause != RevisionCause::ServiceRollback);
     let (Some(last), before) = (records.next(), records.next()) else { return StackState::Deployed };
     let whole = view
-        .stack_records(name)
+        .stack_revisions(name)
         .rfind(|it| it.cause.is_whole())
         .filter(|it| it.outcome == RevisionOutcome::Failed);
     let went_back = |it: &Service| {

@@ -28,12 +28,12 @@ impl Reconciler for Reaper {
         &[
             Kind::Task,
             Kind::Service,
-            Kind::ServiceRevision,
+            Kind::ServiceRelease,
             Kind::Network,
             Kind::Cluster,
             Kind::Node,
             Kind::Attachment,
-            Kind::StackRecord,
+            Kind::StackRevision,
         ]
     }
 
@@ -54,14 +54,14 @@ impl Reconciler for Reaper {
 
 fn reap_revisions(view: &View, settled: u64, plan: &mut Plan) {
     let revisions: Vec<_> = match view.services_changed_since(settled) {
-        Some(services) => services.into_iter().flat_map(|id| view.service_revisions(id)).collect(),
-        None => view.revisions().collect(),
+        Some(services) => services.into_iter().flat_map(|id| view.service_releases(id)).collect(),
+        None => view.releases().collect(),
     };
     for revision in revisions {
         let (service, version) = (revision.service, revision.spec_version);
         let current = view.service(service).is_some_and(|it| [it.spec_version, it.proven].contains(&version));
         if !current && !view.names_version(service, version) && !view.is_recorded(service, version) {
-            let key = ObjectKey::ServiceRevision((service, version));
+            let key = ObjectKey::ServiceRelease((service, version));
             plan.group([Change::Remove { key, version: revision.meta.version }]);
         }
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_model::{Cluster, Service, ServiceRevision, Task, TaskState, Timestamp};
+use skep_model::{Cluster, Service, ServiceRelease, Task, TaskState, Timestamp};
 use skep_store::View;
 
 use crate::obstacles::missing;
@@ -15,16 +15,16 @@ pub fn records_proof(view: &View) -> bool {
 }
 
 /// The last release that is known to have served, if it can still run.
-pub(super) fn proven<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRevision>> {
+pub(super) fn proven<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
     let version =
         Some(service.proven).filter(|version| *version != 0).or_else(|| oldest_running(view, service))?;
-    view.revision(service.id, version).filter(|revision| missing(view, &revision.spec).is_none())
+    view.release(service.id, version).filter(|release| missing(view, &release.spec).is_none())
 }
 
 /// Whether the proven release has other tasks than the wanted one.
 pub(crate) fn is_unproven(view: &View, service: &Service) -> bool {
     let older =
-        (service.proven != service.spec_version).then(|| view.revision(service.id, service.proven)).flatten();
+        (service.proven != service.spec_version).then(|| view.release(service.id, service.proven)).flatten();
     older.is_some_and(|older| !is_interchangeable(&older.spec, &service.spec))
 }
 
@@ -37,7 +37,7 @@ pub(crate) fn proven_now(view: &View, service: &Service, now: Timestamp) -> u64 
     } else if service.proven == service.spec_version || has_served(view, service, now) {
         service.spec_version
     } else {
-        proven(view, service).map_or(0, |revision| revision.spec_version)
+        proven(view, service).map_or(0, |release| release.spec_version)
     }
 }
 
@@ -74,7 +74,7 @@ fn has_served(view: &View, service: &Service, now: Timestamp) -> bool {
     if is_blocked || service.awaited_steps().is_some() {
         return false;
     }
-    let before = view.revision(service.id, service.proven);
+    let before = view.release(service.id, service.proven);
     if before.is_some_and(|before| is_interchangeable(&before.spec, &service.spec)) {
         return true;
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_model::{Service, ServiceRevision, ServiceSpec, Task, TaskState, UpdateState};
+use skep_model::{Service, ServiceRelease, ServiceSpec, Task, TaskState, UpdateState};
 use skep_store::View;
 
 use super::proof::{is_unproven, proven};
@@ -49,12 +49,12 @@ fn is_open(view: &View, service: &Service) -> bool {
 }
 
 /// The proven release, while the wanted one waits or has failed.
-pub(crate) fn stand_in<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRevision>> {
+pub(crate) fn stand_in<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
     matches!(Stage::of(view, service), Stage::Waiting | Stage::Failed).then(|| proven(view, service))?
 }
 
 /// The proven release, while another one is on its way or has failed.
-pub fn serving_release<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRevision>> {
+pub fn serving_release<'v>(view: &'v View, service: &Service) -> Option<&'v Arc<ServiceRelease>> {
     let proven = (has_failed(service) || service.has_open_update()).then(|| proven(view, service))??;
     (service.awaited_steps().is_some()
         || service.is_on_trial()
@@ -90,7 +90,7 @@ fn has_new_task(view: &View, service: &Service) -> bool {
 /// The spec version for the first task of a slot.
 pub(crate) fn version_for_new_slot(view: &View, service: &Service) -> u64 {
     let proven = if is_untried(view, service) { proven(view, service) } else { stand_in(view, service) };
-    proven.map_or_else(|| version_for_new_slots(view, service), |revision| revision.spec_version)
+    proven.map_or_else(|| version_for_new_slots(view, service), |release| release.spec_version)
 }
 
 /// The spec version for the replacement of a task that has ended or must move. Only an update spreads a new release.
@@ -109,7 +109,7 @@ pub(crate) fn version_after(view: &View, service: &Service, task: &Task) -> u64 
         {
             service.spec_version
         }
-        proven => proven.map_or(own, |revision| revision.spec_version),
+        proven => proven.map_or(own, |release| release.spec_version),
     }
 }
 

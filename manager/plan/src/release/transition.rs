@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use skep_model::{
-    Change, Meta, Redactable, Service, ServiceRevision, ServiceSpec, Timestamp, UpdateState, UpdateStatus,
+    Change, Meta, Redactable, Service, ServiceRelease, ServiceSpec, Timestamp, UpdateState, UpdateStatus,
 };
 use skep_store::View;
 
@@ -15,7 +15,7 @@ use super::stage::has_failed;
 #[derive(Clone, Debug)]
 pub struct Transition {
     pub service: Service,
-    revisions: Vec<ServiceRevision>,
+    releases: Vec<ServiceRelease>,
 }
 
 impl Transition {
@@ -56,12 +56,12 @@ impl Transition {
             edit(&mut spec);
             spec
         };
-        let is_other = |it: &&Arc<ServiceRevision>| {
+        let is_other = |it: &&Arc<ServiceRelease>| {
             service.awaited_steps().is_some()
                 || service.is_on_trial()
                 || !is_same_release(view, &it.spec, &service.spec)
         };
-        let proven = view.revision(service.id, proven_now(view, service, now)).filter(is_other);
+        let proven = view.release(service.id, proven_now(view, service, now)).filter(is_other);
         let Some(proven) = proven.filter(|_| records_proof(view)) else {
             let mut next = Self::release(view, service, edited(&service.spec), now);
             if next.service.spec.is_same_release(&service.spec) {
@@ -69,7 +69,7 @@ impl Transition {
             }
             return next;
         };
-        let [proven, wanted] = [(1, &proven.spec), (2, &service.spec)].map(|(step, spec)| ServiceRevision {
+        let [proven, wanted] = [(1, &proven.spec), (2, &service.spec)].map(|(step, spec)| ServiceRelease {
             service: service.id,
             spec_version: service.spec_version + step,
             meta: Meta::default(),
@@ -82,23 +82,23 @@ impl Transition {
             update: service.update.clone().filter(|_| service.has_open_update()),
             ..service.clone()
         };
-        Self { service: next, revisions: vec![proven, wanted] }
+        Self { service: next, releases: vec![proven, wanted] }
     }
 
     pub fn changes(self) -> Vec<Change> {
-        let revisions = self.revisions.into_iter().map(|revision| Change::Create(revision.into()));
-        [Change::Update(self.service.into())].into_iter().chain(revisions).collect()
+        let releases = self.releases.into_iter().map(|release| Change::Create(release.into()));
+        [Change::Update(self.service.into())].into_iter().chain(releases).collect()
     }
 
     fn release(view: &View, service: &Service, spec: ServiceSpec, now: Timestamp) -> Self {
-        let (next, revision) = service.with_spec(Arc::new(spec), now);
-        Self { revisions: vec![revision], ..Self::new(view, service, next, now) }
+        let (next, release) = service.with_spec(Arc::new(spec), now);
+        Self { releases: vec![release], ..Self::new(view, service, next, now) }
     }
 
     fn new(view: &View, service: &Service, mut next: Service, now: Timestamp) -> Self {
         let mut proven = proven_now(view, service, now);
         // A restart or rotation that a new release interrupts still holds if that fails. So does a restart that a rotation interrupts.
-        let is_interrupted = |it: &Arc<ServiceRevision>| match it.spec.is_same_release(&service.spec) {
+        let is_interrupted = |it: &Arc<ServiceRelease>| match it.spec.is_same_release(&service.spec) {
             true => !next.spec.is_same_release(&service.spec),
             false => {
                 !has_failed(service)
@@ -106,12 +106,12 @@ impl Transition {
                     && !is_same_release(view, &next.spec, &service.spec)
             }
         };
-        if view.revision(service.id, proven).is_some_and(is_interrupted) {
+        if view.release(service.id, proven).is_some_and(is_interrupted) {
             proven = service.spec_version;
         }
         next.previous_spec = previous_after(view, service, proven, &next.spec);
         next.proven = if records_proof(view) { proven } else { 0 };
-        Self { service: next, revisions: Vec::new() }
+        Self { service: next, releases: Vec::new() }
     }
 }
 
@@ -130,7 +130,7 @@ fn previous_after(
             is_doubtful || *spec == *service.spec || service.previous_spec.as_ref().is_some_and(is_other);
         return if stays { service.previous_spec.clone() } else { Some(Arc::clone(&service.spec)) };
     }
-    let good = match view.revision(service.id, proven) {
+    let good = match view.release(service.id, proven) {
         Some(proven) => Some(Arc::new(ServiceSpec::clone(&proven.spec).scaled_like(&service.spec))),
         None if is_doubtful => service.previous_spec.clone(),
         None => Some(Arc::clone(&service.spec)),
@@ -151,7 +151,7 @@ pub fn rollback_target(view: &View, service: &Service) -> Option<ServiceSpec> {
 
 /// What a failed update returns to. If it was a restart or a rotation, that is undone.
 pub(crate) fn before_update(view: &View, service: &Service) -> Option<ServiceSpec> {
-    let before = proven(view, service).map(|revision| &revision.spec).or(service.previous_spec.as_ref())?;
+    let before = proven(view, service).map(|release| &release.spec).or(service.previous_spec.as_ref())?;
     let mut spec = as_now(service, before);
     // So the tasks that the update has not reached can stay.
     spec.task.force_update = before.task.force_update;

@@ -38,14 +38,13 @@ pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &Servic
         return None;
     }
     let is_alike = |other: &ServiceSpec| is_interchangeable(other, spec);
-    let alike = view
-        .service_revisions(service)
-        .filter(|other| other.spec_version == version || is_alike(&other.spec));
+    let alike =
+        view.service_releases(service).filter(|other| other.spec_version == version || is_alike(&other.spec));
     let alike: Vec<u64> = alike.map(|other| other.spec_version).collect();
     if view.service_tasks(service).any(|task| alike.contains(&task.spec_version) && has_run(task)) {
         return None;
     }
-    let restarted = view.service_revisions(service).filter(|other| other.spec.is_same_release(spec));
+    let restarted = view.service_releases(service).filter(|other| other.spec.is_same_release(spec));
     let restarted: Vec<u64> = restarted.map(|other| other.spec_version).collect();
     // A deployment retries a service that has failed in the same way as a restart.
     let has_served = |task: &Task| has_run(task) && task.status.state != TaskState::Failed;
@@ -58,7 +57,7 @@ pub(crate) fn unmet(view: &View, service: ServiceId, version: u64, spec: &Servic
 
 /// Whether a task with this container has had a node.
 fn was_let_in(view: &View, service: ServiceId, spec: &ServiceSpec) -> bool {
-    let same = view.service_revisions(service).filter(|it| it.spec.task.container == spec.task.container);
+    let same = view.service_releases(service).filter(|it| it.spec.task.container == spec.task.container);
     let same: Vec<u64> = same.map(|it| it.spec_version).collect();
     view.service_tasks(service).any(|task| task.is_given() && same.contains(&task.spec_version))
 }
@@ -66,7 +65,7 @@ fn was_let_in(view: &View, service: ServiceId, spec: &ServiceSpec) -> bool {
 /// The store's version at which the service, or the one whose step it is, was last deployed. None if the spec has served
 /// before: then any release of its dependencies will do, as it must after a stop.
 fn updated_at(view: &View, service: ServiceId, spec: &ServiceSpec) -> Option<u64> {
-    let own = view.owner(service).filter(|it| match view.revision(it.id, it.proven) {
+    let own = view.owner(service).filter(|it| match view.release(it.id, it.proven) {
         Some(proven) => !is_interchangeable(&proven.spec, spec) && !is_same_release(view, &proven.spec, spec),
         None => records_proof(view) || it.spec.mode.is_job() || is_possible(view, it),
     })?;
@@ -76,7 +75,7 @@ fn updated_at(view: &View, service: ServiceId, spec: &ServiceSpec) -> Option<u64
 
 /// The store's version at which the service got its spec. One of this round is not written yet.
 pub(crate) fn written_at(view: &View, service: &Service) -> u64 {
-    let revision = view.revision(service.id, service.spec_version);
+    let revision = view.release(service.id, service.spec_version);
     revision.map(|it| it.meta.version).filter(|version| *version != 0).unwrap_or(u64::MAX)
 }
 
@@ -157,14 +156,14 @@ fn missing(
 /// shows that when the rollback itself is forgotten.
 fn went_back_alone(view: &View, own: ServiceId, dependency: &Service) -> bool {
     let deployed = |service: &Service| {
-        let record = view.stack_records(service.spec.stack()?).rfind(|it| it.cause.is_whole())?;
-        view.revision(service.id, record.service(&service.spec.name)?.spec_version)
+        let record = view.stack_revisions(service.spec.stack()?).rfind(|it| it.cause.is_whole())?;
+        view.release(service.id, record.service(&service.spec.name)?.spec_version)
     };
     let is_as = |service: &Service, spec: &ServiceSpec| is_same_release(view, &service.spec, spec);
     let left = deployed(dependency)
         .filter(|it| it.spec_version != dependency.spec_version && !is_as(dependency, &it.spec));
     left.is_some_and(|left| {
-        view.service_revisions(dependency.id)
+        view.service_releases(dependency.id)
             .any(|it| it.spec_version < left.spec_version && is_as(dependency, &it.spec))
             && view.owner(own).is_some_and(|own| deployed(own).is_some_and(|it| is_as(own, &it.spec)))
     })

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use skep_model::{
     Change, Content, Meta, Node, NodeDescription, NodeId, NodeRole, NodeSpec, NodeState, NodeStatus, Object,
-    Service, ServiceEndpoint, ServiceId, ServiceRevision, ServiceSpec, Task, TaskId, TaskState, TaskStatus,
+    Service, ServiceEndpoint, ServiceId, ServiceRelease, ServiceSpec, Task, TaskId, TaskState, TaskStatus,
     Timestamp, Transaction,
 };
 use skep_store::{Store, View};
@@ -44,12 +44,12 @@ impl Fixture {
     pub(crate) fn service(&mut self, id: ServiceId, spec: ServiceSpec) {
         let (spec, spec_version) = (Arc::new(spec), self.view().version() + 1);
         let meta = Meta::default();
-        let revision = ServiceRevision { service: id, spec_version, meta, spec: Arc::clone(&spec) };
+        let release = ServiceRelease { service: id, spec_version, meta, spec: Arc::clone(&spec) };
         let service = match self.view().service(id) {
             Some(old) => Change::Update(Service { spec, spec_version, ..Service::clone(old) }.into()),
             None => Change::Create(service(id, spec_version, spec).into()),
         };
-        self.write(vec![service, Change::Create(revision.into())]);
+        self.write(vec![service, Change::Create(release.into())]);
     }
 
     pub(crate) fn change_node(&mut self, id: u128, change: impl FnOnce(&mut Node)) {

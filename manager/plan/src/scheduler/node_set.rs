@@ -95,11 +95,11 @@ impl NodeCapacity {
         let (nano_cpus, memory_bytes) = (description.nano_cpus, description.memory_bytes);
         let mut free = Self { nano_cpus, memory_bytes, ports: Vec::new() };
         for (service, version, count) in view.specs_on_node(node.id) {
-            let Some(revision) = view.revision(service, version) else { continue };
-            let (reserved, count) = (&revision.spec.task.resources.reservations, u64::from(count));
+            let Some(release) = view.release(service, version) else { continue };
+            let (reserved, count) = (&release.spec.task.resources.reservations, u64::from(count));
             free.nano_cpus = free.nano_cpus.saturating_sub(reserved.nano_cpus.saturating_mul(count));
             free.memory_bytes = free.memory_bytes.saturating_sub(reserved.memory_bytes.saturating_mul(count));
-            free.ports.extend(fixed_ports(&revision.spec).map(|port| (*port, service)));
+            free.ports.extend(fixed_ports(&release.spec).map(|port| (*port, service)));
         }
         free
     }

@@ -35,7 +35,7 @@ impl Reconciler for Scheduler {
 
     fn plan(&self, view: &View, now: Timestamp) -> Plan {
         let waiting = view.waiting_groups().filter_map(|(service, version)| {
-            Some(WaitingSpec { service, version, spec: view.revision(service, version)?.spec.as_ref() })
+            Some(WaitingSpec { service, version, spec: view.release(service, version)?.spec.as_ref() })
         });
         let mut groups: Vec<WaitingSpec<'_>> = waiting.collect();
         if groups.is_empty() {

@@ -38,7 +38,7 @@ pub(super) fn is_called_for(view: &View, service: &Service, slots: &[Slot<'_>]) 
         slots.iter().flat_map(|slot| &slot.stale).filter(|task| task.status.state == TaskState::Running);
     let mut specs = running.filter_map(|task| view.task_spec(task));
     let oldest = running_since(slots.iter().flat_map(|slot| &slot.stale));
-    let proven = view.revision(service.id, service.proven);
+    let proven = view.release(service.id, service.proven);
     let is_known = proven.is_some_and(|it| !has_other_container(view, &it.spec, service))
         || running_since(slots.iter().flat_map(|slot| &slot.fresh)) < oldest;
     service.spec.canary.is_some()
@@ -65,7 +65,7 @@ pub(crate) fn version_for_new_slots(view: &View, service: &Service) -> u64 {
     let oldest =
         may_be_tried.then(|| view.wanted_versions(service.id).map(|(version, _)| version).min()).flatten();
     let differs = |version: &u64| {
-        view.revision(service.id, *version)
+        view.release(service.id, *version)
             .is_some_and(|old| old.spec.is_proxied() && has_other_container(view, &old.spec, service))
     };
     oldest.filter(differs).unwrap_or(service.spec_version)

@@ -85,7 +85,7 @@ fn difference(view: &View, service: &Service, version: u64) -> Difference {
     if version == service.spec_version {
         return Difference::Nothing;
     }
-    view.revision(service.id, version).map_or(Difference::Task, |old| compare(&old.spec, &service.spec))
+    view.release(service.id, version).map_or(Difference::Task, |old| compare(&old.spec, &service.spec))
 }
 
 /// Whether a task of one spec would do for the other, apart from its node.

@@ -21,7 +21,7 @@ pub(super) fn copies(view: &View, task: &Task) -> Vec<String> {
 
 fn last_deployed<'v>(view: &'v View, task: &Task) -> Option<&'v ServiceSpec> {
     let spec = &view.owner(task.service)?.spec;
-    let record = view.stack_records(spec.stack()?).rfind(|it| it.cause == RevisionCause::Deployment)?;
+    let record = view.stack_revisions(spec.stack()?).rfind(|it| it.cause == RevisionCause::Deployment)?;
     let recorded = record.service(&spec.name)?;
-    Some(&view.revision(recorded.id, recorded.spec_version)?.spec)
+    Some(&view.release(recorded.id, recorded.spec_version)?.spec)
 }

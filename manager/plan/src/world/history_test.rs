@@ -58,7 +58,7 @@ fn first_release() -> World {
 }
 
 fn history(world: &World) -> Vec<(u64, RevisionCause, RevisionOutcome)> {
-    world.view().stack_records("shop").map(|it| (it.revision, it.cause, it.outcome)).collect()
+    world.view().stack_revisions("shop").map(|it| (it.revision, it.cause, it.outcome)).collect()
 }
 
 fn images(world: &World) -> Vec<String> {
@@ -146,7 +146,7 @@ fn changes_of_single_services_are_recorded_and_never_push_deployments_out() {
     let kept = history(&world);
     assert_eq!((kept.len(), kept[0].0), (12, 1));
     let view = world.view();
-    assert!(view.revision(ServiceId::new(1), 1).is_some() && view.revision(ServiceId::new(1), 5).is_none());
+    assert!(view.release(ServiceId::new(1), 1).is_some() && view.release(ServiceId::new(1), 5).is_none());
 }
 
 #[test]
@@ -216,7 +216,7 @@ fn a_rollback_to_a_revision_whose_steps_have_failed_runs_them() {
     world.finish();
     let view = world.view();
     let new = NewRevision { cause: RevisionCause::Rollback, at: world.now, ..NewRevision::default() };
-    world.write(roll_back(&view, view.stack_record("shop", 2).unwrap(), new).unwrap().changes);
+    world.write(roll_back(&view, view.stack_revision("shop", 2).unwrap(), new).unwrap().changes);
     world.settle();
     end_step(&mut world, TaskState::Failed);
     world.finish();
@@ -236,7 +236,7 @@ fn failed_releases_change_neither_the_way_back_nor_the_releases_that_are_kept() 
         end_step(&mut world, TaskState::Failed);
         world.finish();
         let view = world.view();
-        let running = original(&view, view.stack_records("shop").next_back().unwrap()).revision;
+        let running = original(&view, view.stack_revisions("shop").next_back().unwrap()).revision;
         assert_eq!((running, last_good(&view, "shop", running).unwrap().revision), (2, 1));
     }
     assert!(history(&world).len() <= 14, "{:?}", history(&world));

@@ -21,7 +21,7 @@ fn removing_a_service_leaves_nothing() {
     assert_eq!(world.count(|task| task.desired == TaskState::Remove), 3);
     world.work();
     let view = world.view();
-    assert_eq!((view.tasks().count(), view.revisions().count()), (0, 0));
+    assert_eq!((view.tasks().count(), view.releases().count()), (0, 0));
 }
 
 #[test]

@@ -63,7 +63,7 @@ fn a_changed_spec_replaces_one_task_at_a_time() {
     world.work();
     assert_eq!((world.runs(1), world.runs(2)), (0, 3));
     assert_eq!(world.count(|task| task.desired == TaskState::Shutdown), 3);
-    assert_eq!(world.view().revisions().count(), 2, "history still names the old spec");
+    assert_eq!(world.view().releases().count(), 2, "history still names the old spec");
 }
 
 #[test]

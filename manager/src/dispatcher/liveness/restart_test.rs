@@ -5,7 +5,7 @@ use std::time::Duration;
 use skep_model::deadlines::{RESTART_GRACE, TASK_LEASE, TASK_LEASE_OVER};
 use skep_model::limits::{HEARTBEAT_PERIOD_DEFAULT, HEARTBEATS_MISSED_MAX};
 use skep_model::{
-    Availability, Change, Meta, Node, NodeId, NodeState, ServiceId, ServiceRevision, ServiceSpec, Task,
+    Availability, Change, Meta, Node, NodeId, NodeState, ServiceId, ServiceRelease, ServiceSpec, Task,
     Transaction, VolumePolicy,
 };
 
@@ -81,10 +81,9 @@ async fn restarting_with_a_lease() -> Dispatcher {
     let dispatcher = restarting().await;
     let volume_policies = vec![VolumePolicy { auto_failover: true, ..VolumePolicy::default() }];
     let spec = ServiceSpec { volume_policies, ..ServiceSpec::default() }.into();
-    let revision =
-        ServiceRevision { service: ServiceId::new(2), spec_version: 1, meta: Meta::default(), spec };
-    let leased = Task { service: revision.service, ..task(1) };
-    let changes = vec![Change::Create(revision.into()), Change::Create(leased.into())];
+    let release = ServiceRelease { service: ServiceId::new(2), spec_version: 1, meta: Meta::default(), spec };
+    let leased = Task { service: release.service, ..task(1) };
+    let changes = vec![Change::Create(release.into()), Change::Create(leased.into())];
     dispatcher.writer.write(Transaction { changes }).await.unwrap();
     dispatcher
 }

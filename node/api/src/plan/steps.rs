@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use skep_manager::{recorded_spec, unplaceable};
 use skep_model::{
-    ContentObject, NetworkId, NetworkTarget, STACK_LABEL, Service, ServiceId, ServiceSpec, StackRecord,
+    ContentObject, NetworkId, NetworkTarget, STACK_LABEL, Service, ServiceId, ServiceSpec, StackRevision,
     Timestamp,
 };
 use skep_rest::PlanStep;
@@ -39,7 +39,7 @@ impl StackServices {
         )
     }
 
-    pub(crate) fn of(view: &View, record: &StackRecord) -> Self {
+    pub(crate) fn of(view: &View, record: &StackRevision) -> Self {
         let networks: BTreeMap<NetworkId, &String> =
             record.networks.iter().map(|it| (it.id, &it.spec.name)).collect();
         let specs = record.services.iter().filter_map(|service| recorded_spec(view, service));
@@ -69,7 +69,7 @@ pub(crate) fn between_revisions(view: &View, from: &StackServices, to: &StackSer
 /// first, and unchanged services last.
 pub(crate) fn between_views(before: &View, after: &View, stack: &str, now: Timestamp) -> Vec<PlanStep> {
     let deployed = before
-        .stack_records(stack)
+        .stack_revisions(stack)
         .rfind(|record| record.cause.is_whole())
         .map(|record| StackServices::of(before, record));
     let is_changed = |service: &&Arc<Service>| before.service(service.id) != Some(*service);

@@ -273,7 +273,8 @@ async fn the_history_names_changed_values_that_a_role_may_not_read() {
         let (status, text) = send(&bench, &admin, "PUT", "/stacks/wiki", &json!({"Services": [spec]})).await;
         assert!(status.is_success(), "{text}");
     }
-    let mut failed = skep_model::StackRecord::clone(bench.control.view().stack_record("wiki", 2).unwrap());
+    let mut failed =
+        skep_model::StackRevision::clone(bench.control.view().stack_revision("wiki", 2).unwrap());
     let unhealthy = TaskError::Unhealthy { code: 1, output: Redactable::output("hunter2") };
     failed.error = Redactable::of(&unhealthy).after("service wiki_web: ");
     bench.write(vec![update(failed)]).await;

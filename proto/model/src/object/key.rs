@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::{
     Attachment, AttachmentId, AuditEntry, AuditId, BackupTarget, BackupTargetId, Certificate, CertificateId,
     Cluster, ClusterId, Config, ConfigId, Credential, CredentialId, Meta, Network, NetworkId, Node, NodeId,
-    Secret, SecretId, Service, ServiceId, ServiceRevision, Stack, StackAccess, StackId, StackRecord, Task,
+    Secret, SecretId, Service, ServiceId, ServiceRelease, Stack, StackAccess, StackId, StackRevision, Task,
     TaskId, TaskRecord, Volume, VolumeGroup, VolumeGroupId, VolumeId,
 };
 
@@ -87,10 +87,10 @@ objects! {
     Stack(Stack, StackId, |object: &Stack| object.id, "stack"),
     Network(Network, NetworkId, |object: &Network| object.id, "network"),
     Service(Service, ServiceId, |object: &Service| object.id, "service"),
-    ServiceRevision(
-        ServiceRevision,
+    ServiceRelease(
+        ServiceRelease,
         (ServiceId, u64),
-        |object: &ServiceRevision| (object.service, object.spec_version),
+        |object: &ServiceRelease| (object.service, object.spec_version),
         "service revision"
     ),
     Task(Task, TaskId, |object: &Task| object.id, "task"),
@@ -99,7 +99,7 @@ objects! {
     Config(Config, ConfigId, |object: &Config| object.id, "config"),
     TaskRecord(TaskRecord, TaskId, |object: &TaskRecord| object.id, "task record"),
     Volume(Volume, VolumeId, |object: &Volume| object.id, "volume"),
-    StackRecord(StackRecord, (StackId, u64), |object: &StackRecord| (object.stack, object.revision), "stack revision"),
+    StackRevision(StackRevision, (StackId, u64), |object: &StackRevision| (object.stack, object.revision), "stack revision"),
     Certificate(Certificate, CertificateId, |object: &Certificate| object.id, "certificate"),
     VolumeGroup(VolumeGroup, VolumeGroupId, |object: &VolumeGroup| object.id, "volume group"),
     BackupTarget(BackupTarget, BackupTargetId, |object: &BackupTarget| object.id, "backup target"),

@@ -49,9 +49,9 @@ impl Service {
         (self.spec.schedule.is_some() && needs_login).then_some(&container.image)
     }
 
-    /// Creates a service, and the spec revision that its tasks will refer to.
+    /// Creates a service, and the release that its tasks will refer to.
     #[must_use]
-    pub fn new(id: ServiceId, spec: Arc<ServiceSpec>, now: Timestamp) -> (Self, ServiceRevision) {
+    pub fn new(id: ServiceId, spec: Arc<ServiceSpec>, now: Timestamp) -> (Self, ServiceRelease) {
         let job = JobRun { iteration: 0, since_spec_version: 1, started_at: now };
         let service = Self {
             id,
@@ -70,7 +70,7 @@ impl Service {
             rebalance: Vec::new(),
             registry_login: Content::default(),
         };
-        (service, ServiceRevision { service: id, spec_version: 1, meta: Meta::default(), spec })
+        (service, ServiceRelease { service: id, spec_version: 1, meta: Meta::default(), spec })
     }
 
     /// The service with this spec, if that changes the number of replicas and nothing else. Scaling is no part of the
@@ -95,11 +95,11 @@ impl Service {
         self.pre_start.as_deref().filter(|steps| steps.holds_tasks && !steps.has_succeeded())
     }
 
-    /// The service with a new spec, and the revision that its tasks will refer to. The old spec is kept as
+    /// The service with a new spec, and the release that its tasks will refer to. The old spec is kept as
     /// the previous one, and a running update ends. If the tasks of a job without a schedule change, the job runs
     /// again from the start.
     #[must_use]
-    pub fn with_spec(&self, spec: Arc<ServiceSpec>, now: Timestamp) -> (Self, ServiceRevision) {
+    pub fn with_spec(&self, spec: Arc<ServiceSpec>, now: Timestamp) -> (Self, ServiceRelease) {
         let spec_version = self.spec_version + 1;
         let is_new = spec.task != self.spec.task || self.spec.schedule.is_some();
         let (mut job, mut runs) = (self.job, self.runs.clone());
@@ -131,7 +131,7 @@ impl Service {
 
     /// The job with another run of the same spec. A run is known by its spec version, so this makes a new one.
     #[must_use]
-    pub fn run_again(&self, now: Timestamp) -> (Self, ServiceRevision) {
+    pub fn run_again(&self, now: Timestamp) -> (Self, ServiceRelease) {
         Self { spec_version: self.spec_version + 1, job: Some(self.next_run(now)), ..self.clone() }
             .with_revision()
     }
@@ -170,9 +170,9 @@ impl Service {
         steps_of(spec, self.spec_version + 1, is_other || was_held || spec.task != self.spec.task)
     }
 
-    fn with_revision(self) -> (Self, ServiceRevision) {
+    fn with_revision(self) -> (Self, ServiceRelease) {
         let (service, spec_version, spec) = (self.id, self.spec_version, Arc::clone(&self.spec));
-        (self, ServiceRevision { service, spec_version, meta: Meta::default(), spec })
+        (self, ServiceRelease { service, spec_version, meta: Meta::default(), spec })
     }
 }
 
@@ -218,7 +218,7 @@ impl ServiceEndpoint {
 /// A spec that tasks still refer to. It is stored once for all of them.
 #[derive(Clone, Debug, PartialEq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
-pub struct ServiceRevision {
+pub struct ServiceRelease {
     /// The service, which may have been removed.
     pub service: ServiceId,
     /// The service's `spec_version` for this spec.

@@ -15,7 +15,7 @@ pub struct Stack {
     /// Number of deployments so far.
     pub revision: u64,
     /// Earlier deployments, newest first.
-    pub previous: Vec<StackRevision>,
+    pub previous: Vec<PreviousStackSpec>,
     /// When the command of the last deployment began, before it built its images.
     pub began_at: Option<Timestamp>,
 }
@@ -23,7 +23,7 @@ pub struct Stack {
 /// An earlier deployment of a stack.
 #[derive(Clone, Debug, PartialEq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
-pub struct StackRevision {
+pub struct PreviousStackSpec {
     /// Number of the deployment, from 1.
     pub revision: u64,
     /// When it was deployed.

@@ -28,7 +28,7 @@ impl StackAccess {
     pub fn new(stack: &str) -> Self {
         let (meta, grants, volumes, delegated, removed_revision) = Default::default();
         Self {
-            id: crate::StackRecord::id_of(stack),
+            id: crate::StackRevision::id_of(stack),
             meta,
             stack: stack.into(),
             grants,

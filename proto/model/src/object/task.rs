@@ -16,7 +16,7 @@ pub struct Task {
     pub meta: Meta,
     /// Its service, which may have been removed.
     pub service: ServiceId,
-    /// The service's spec version that it runs (see `ServiceRevision`).
+    /// The service's spec version that it runs (see `ServiceRelease`).
     pub spec_version: u64,
     /// Slot number among the replicas, from 1; 0 for a global service, where the node takes the place of the
     /// slot.

@@ -76,8 +76,8 @@ pub struct UpdatesChanged {
     pub services: Vec<String>,
 }
 
-impl From<&skep_model::StackRecord> for HistoryEntry {
-    fn from(record: &skep_model::StackRecord) -> Self {
+impl From<&skep_model::StackRevision> for HistoryEntry {
+    fn from(record: &skep_model::StackRevision) -> Self {
         Self {
             revision: record.revision,
             created_at: rfc3339(record.at),

@@ -38,11 +38,11 @@ message!(NodeStatus {
 message!(ClonedHost { host_id, hostname, address, tried_at, confirmed });
 message!(ManagerStatus { raft_id, address });
 message!(Stack { id, revision, previous, began_at } nested { meta, spec });
-message!(StackRevision { revision, deployed_at } nested { spec });
+message!(PreviousStackSpec { revision, deployed_at } nested { spec });
 message!(Network { id, subnet, subnet6, address_cursor, removing } nested { meta, spec });
 message!(Service { id, spec_version, previous_spec, proven, pruned, update, job, runs, pre_start, paused_routes, rebalance, registry_login } nested { meta, spec, endpoint });
 message!(ServiceEndpoint { spec_version, ports, vips, error });
-message!(ServiceRevision { service, spec_version } nested { meta, spec });
+message!(ServiceRelease { service, spec_version } nested { meta, spec });
 message!(Task { id, service, spec_version, slot, node, desired, networks, restarts, generic, timeline, dismissed, network_of } nested { meta, status });
 message!(Dismissal { at } worded { why + why_reason });
 message!(TaskStatus { state, at, container } worded { message + message_reason, error + error_reason });
@@ -119,14 +119,14 @@ impl Wire for Object {
             Self::Stack(object) => Form::Stack(object.to_wire()),
             Self::Network(object) => Form::Network(object.to_wire()),
             Self::Service(object) => Form::Service(object.to_wire().into()),
-            Self::ServiceRevision(object) => Form::ServiceRevision(object.to_wire().into()),
+            Self::ServiceRelease(object) => Form::ServiceRelease(object.to_wire().into()),
             Self::Task(object) => Form::Task(object.to_wire().into()),
             Self::Attachment(object) => Form::Attachment(object.to_wire()),
             Self::Secret(object) => Form::Secret(object.to_wire()),
             Self::Config(object) => Form::Config(object.to_wire()),
             Self::TaskRecord(object) => Form::TaskRecord(object.to_wire().into()),
             Self::Volume(object) => Form::Volume(object.to_wire().into()),
-            Self::StackRecord(object) => Form::StackRecord(object.to_wire().into()),
+            Self::StackRevision(object) => Form::StackRevision(object.to_wire().into()),
             Self::Certificate(object) => Form::Certificate(object.to_wire().into()),
             Self::VolumeGroup(object) => Form::VolumeGroup(object.to_wire().into()),
             Self::BackupTarget(object) => Form::BackupTarget(object.to_wire().into()),
@@ -144,14 +144,14 @@ impl Wire for Object {
             Form::Stack(object) => Self::Stack(Wire::from_wire(object)?),
             Form::Network(object) => Self::Network(Wire::from_wire(object)?),
             Form::Service(object) => Self::Service(Wire::from_wire(*object)?),
-            Form::ServiceRevision(object) => Self::ServiceRevision(Wire::from_wire(*object)?),
+            Form::ServiceRelease(object) => Self::ServiceRelease(Wire::from_wire(*object)?),
             Form::Task(object) => Self::Task(Wire::from_wire(*object)?),
             Form::Attachment(object) => Self::Attachment(Wire::from_wire(object)?),
             Form::Secret(object) => Self::Secret(Wire::from_wire(object)?),
             Form::Config(object) => Self::Config(Wire::from_wire(object)?),
             Form::TaskRecord(object) => Self::TaskRecord(Wire::from_wire(*object)?),
             Form::Volume(object) => Self::Volume(Wire::from_wire(*object)?),
-            Form::StackRecord(object) => Self::StackRecord(Wire::from_wire(*object)?),
+            Form::StackRevision(object) => Self::StackRevision(Wire::from_wire(*object)?),
             Form::Certificate(object) => Self::Certificate(Wire::from_wire(*object)?),
             Form::VolumeGroup(object) => Self::VolumeGroup(Wire::from_wire(*object)?),
             Form::BackupTarget(object) => Self::BackupTarget(Wire::from_wire(*object)?),
@@ -165,14 +165,14 @@ impl Wire for Object {
 impl Wire for ObjectKey {
     type Form = v1::ObjectKey;
     fn to_wire(&self) -> v1::ObjectKey {
-        use v1::object_key::{Key, ServiceRevisionKey, StackRecordKey};
+        use v1::object_key::{Key, ServiceReleaseKey, StackRevisionKey};
         let key = match self {
             Self::Cluster(id) => Key::Cluster(id.to_wire()),
             Self::Node(id) => Key::Node(id.to_wire()),
             Self::Stack(id) => Key::Stack(id.to_wire()),
             Self::Network(id) => Key::Network(id.to_wire()),
             Self::Service(id) => Key::Service(id.to_wire()),
-            Self::ServiceRevision((service, spec_version)) => Key::ServiceRevision(ServiceRevisionKey {
+            Self::ServiceRelease((service, spec_version)) => Key::ServiceRelease(ServiceReleaseKey {
                 service: service.to_wire(),
                 spec_version: *spec_version,
             }),
@@ -188,8 +188,8 @@ impl Wire for ObjectKey {
             Self::AuditEntry(id) => Key::AuditEntry(id.to_wire()),
             Self::TaskRecord(id) => Key::TaskRecord(id.to_wire()),
             Self::Volume(id) => Key::Volume(id.to_wire()),
-            Self::StackRecord((stack, revision)) => {
-                Key::StackRecord(StackRecordKey { stack: stack.to_wire(), revision: *revision })
+            Self::StackRevision((stack, revision)) => {
+                Key::StackRevision(StackRevisionKey { stack: stack.to_wire(), revision: *revision })
             }
         };
         v1::ObjectKey { key: Some(key) }
@@ -202,8 +202,8 @@ impl Wire for ObjectKey {
             Key::Stack(id) => Self::Stack(Wire::from_wire(id)?),
             Key::Network(id) => Self::Network(Wire::from_wire(id)?),
             Key::Service(id) => Self::Service(Wire::from_wire(id)?),
-            Key::ServiceRevision(key) => {
-                Self::ServiceRevision((Wire::from_wire(key.service)?, key.spec_version))
+            Key::ServiceRelease(key) => {
+                Self::ServiceRelease((Wire::from_wire(key.service)?, key.spec_version))
             }
             Key::Task(id) => Self::Task(Wire::from_wire(id)?),
             Key::Attachment(id) => Self::Attachment(Wire::from_wire(id)?),
@@ -217,7 +217,7 @@ impl Wire for ObjectKey {
             Key::Credential(id) => Self::Credential(Wire::from_wire(id)?),
             Key::StackAccess(id) => Self::StackAccess(Wire::from_wire(id)?),
             Key::AuditEntry(id) => Self::AuditEntry(Wire::from_wire(id)?),
-            Key::StackRecord(key) => Self::StackRecord((Wire::from_wire(key.stack)?, key.revision)),
+            Key::StackRevision(key) => Self::StackRevision((Wire::from_wire(key.stack)?, key.revision)),
         })
     }
 }

@@ -14,7 +14,7 @@ message!(JobHistory { next_at, planned_at, used, records, succeeded_at, failures
 message!(Period { first, last });
 message!(RunRecord { run, since_spec_version, due_at, ticks, started_at, ended_at, result } worded { message + message_output_at });
 message!(ReleasePolicy { rolls_back, timeout });
-message!(StackRecord {
+message!(StackRevision {
     stack, revision, name, at, cause, restores, message, user, services, networks, outcome, ended_at,
 } nested { meta, policy } worded { error + error_output_at });
 message!(RecordedService { name, id, spec_version, replicas, registry_login, watched });

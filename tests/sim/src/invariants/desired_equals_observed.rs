@@ -44,7 +44,7 @@ fn service_runs(view: &View, service: &Service) -> Result<(), String> {
         tasks.filter(|task| task.desired == TaskState::Running && task.status.state == TaskState::Running);
     let slots: Vec<(u32, u64)> = running.map(|task| (task.slot, task.spec_version)).collect();
     let newest = |version: u64| {
-        let spec = view.revision(service.id, version).map(|revision| revision.spec.task.clone());
+        let spec = view.release(service.id, version).map(|release| release.spec.task.clone());
         spec.as_ref() == Some(&service.spec.task)
     };
     if slots.len() as u64 != replicas || !slots.iter().all(|(_, version)| newest(*version)) {

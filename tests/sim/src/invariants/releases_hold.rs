@@ -50,10 +50,10 @@ impl Releases {
 
 fn is_whole(view: &View) -> Result<(), String> {
     let last =
-        view.stack_records(STACK).next_back().filter(|last| last.cause == RevisionCause::AutomaticRollback);
-    let restored = last.and_then(|last| view.stack_record(STACK, last.restores));
+        view.stack_revisions(STACK).next_back().filter(|last| last.cause == RevisionCause::AutomaticRollback);
+    let restored = last.and_then(|last| view.stack_revision(STACK, last.restores));
     for recorded in restored.into_iter().flat_map(|record| &record.services) {
-        let wanted = view.revision(recorded.id, recorded.spec_version).map(|revision| &revision.spec);
+        let wanted = view.release(recorded.id, recorded.spec_version).map(|revision| &revision.spec);
         if view.service_named(&recorded.name).map(|service| &service.spec) != wanted {
             return Err(format!("{} was left out of the rollback", recorded.name));
         }

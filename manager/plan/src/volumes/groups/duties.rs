@@ -80,7 +80,7 @@ fn images(view: &View, group: &VolumeGroup) -> Vec<NeededImage> {
         users.filter(|task| (task.desired, task.status.state) == (TaskState::Running, TaskState::Running));
     let needed = running.filter_map(|task| {
         let service = view.service(task.service)?;
-        let container = &view.revision(service.id, version_after(view, service, task))?.spec.task.container;
+        let container = &view.release(service.id, version_after(view, service, task))?.spec.task.container;
         Some(NeededImage {
             name: container.image.clone(),
             pull: container.pull,
@@ -106,7 +106,7 @@ fn adopted(view: &View, node: NodeId) -> Vec<AdoptedTask> {
     let mut all = Vec::new();
     for (id, version, _) in view.specs_on_node(node) {
         let Some(service) = view.service(id).filter(|service| service.spec.keeps_data()) else { continue };
-        if view.revision(id, version).is_some_and(|revision| !revision.spec.keeps_data()) {
+        if view.release(id, version).is_some_and(|release| !release.spec.keeps_data()) {
             let tasks =
                 view.node_tasks(node).filter(|task| (task.service, task.spec_version) == (id, version));
             all.extend(tasks.filter(|task| !task.status.state.is_ended()).map(|task| AdoptedTask {

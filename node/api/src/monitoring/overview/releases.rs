@@ -24,7 +24,7 @@ pub(crate) async fn details(
     let mut before: Option<ServiceSpec> = None;
     for release in &mut releases {
         // A revision has the number of replicas of its time, which is no part of a release.
-        let revision = view.revision(service.id, release.version);
+        let revision = view.release(service.id, release.version);
         let spec = revision.map(|revision| with_names(&view, &revision.spec).scaled_like(&service.spec));
         release.changes =
             before.as_ref().zip(spec.as_ref()).map(|(before, spec)| changes(&view, Some(before), spec));
@@ -59,7 +59,7 @@ pub(crate) fn spec_change(before: &View, after: &View, name: &str) -> SpecChange
 /// Sorted by service and version. A release whose revision is gone dates from its first recorded task.
 fn known(view: &View, is_wanted: impl Fn(ServiceId) -> bool) -> Vec<Release> {
     let revisions = view
-        .revisions()
+        .releases()
         .map(|it| ((it.service, it.spec_version), it.meta.created_at, &it.spec.task.container.image));
     let records = view.task_records().map(|it| ((it.service, it.spec_version), it.made_at, &it.image));
     let mut first = BTreeMap::<(ServiceId, u64), (Timestamp, &String)>::new();

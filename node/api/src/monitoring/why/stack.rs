@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use skep_manager::{StackState, stack_state};
-use skep_model::{RevisionCause, StackRecord, Timestamp};
+use skep_model::{RevisionCause, StackRevision, Timestamp};
 use skep_rest::{Why, WhyLink, rfc3339};
 use skep_store::View;
 
@@ -34,7 +34,7 @@ pub(super) fn explain(view: &View, name: &str, now: Timestamp) -> Why {
         ),
     };
     let stack = view.stack_named(name);
-    let link = |record: &Arc<StackRecord>| WhyLink {
+    let link = |record: &Arc<StackRevision>| WhyLink {
         at: rfc3339(record.at),
         by: if matches!(record.cause, RevisionCause::AutomaticRollback | RevisionCause::ServiceRollback) {
             "orchestrator"
@@ -48,7 +48,7 @@ pub(super) fn explain(view: &View, name: &str, now: Timestamp) -> Why {
         },
     };
     let deployed = view
-        .stack_records(name)
+        .stack_revisions(name)
         .rfind(|record| record.cause == RevisionCause::Deployment)
         .map_or(0, |it| it.revision);
     let is_mixed = matches!(release, StackState::Mixed(_));
@@ -58,7 +58,7 @@ pub(super) fn explain(view: &View, name: &str, now: Timestamp) -> Why {
         name: name.to_owned(),
         state: state.into(),
         reason,
-        chain: view.stack_records(name).filter(|record| record.revision >= deployed).map(link).collect(),
+        chain: view.stack_revisions(name).filter(|record| record.revision >= deployed).map(link).collect(),
         next: if is_mixed {
             format!("nothing, until you deploy a corrected version or go back (skep stack rollback {name})")
         } else {

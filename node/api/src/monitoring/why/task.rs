@@ -105,19 +105,19 @@ fn dismissal_link(dismissal: &Dismissal) -> WhyLink {
 /// The user's change to the service that led to this task.
 fn spec_link(view: &View, history: &TaskHistory) -> WhyLink {
     let version = history.spec_version;
-    let revision = view.revision(history.service, version);
-    let at = revision.map_or(history.made_at, |revision| revision.meta.created_at);
-    let before = version.checked_sub(1).and_then(|number| view.revision(history.service, number));
+    let release = view.release(history.service, version);
+    let at = release.map_or(history.made_at, |release| release.meta.created_at);
+    let before = version.checked_sub(1).and_then(|number| view.release(history.service, number));
     let former = || {
         view.service(history.service).filter(|service| service.spec_version == version)?.previous_spec.clone()
     };
-    let before = before.map(|revision| revision.spec.clone()).or_else(former);
-    let what = match (revision, before) {
-        (Some(revision), Some(before)) => {
+    let before = before.map(|release| release.spec.clone()).or_else(former);
+    let what = match (release, before) {
+        (Some(release), Some(before)) => {
             format!(
                 "service {} got release {version}: {}",
                 history.service_name,
-                spec_change::changes(&before, &revision.spec)
+                spec_change::changes(&before, &release.spec)
             )
         }
         (_, _) if version <= 1 => format!("service {} was created", history.service_name),

@@ -72,7 +72,7 @@ fn insert_defaults(spec: &mut ServiceSpec, stored: &skep_model::ServiceSpec) {
 fn shown(view: &View, whole: &View, service: &skep_model::Service) -> Service {
     let mut shown = Service::from(service);
     let proven = whole.service(service.id).and_then(|own| skep_manager::serving_release(whole, own));
-    let proven = proven.and_then(|it| view.revision(service.id, it.spec_version));
+    let proven = proven.and_then(|it| view.release(service.id, it.spec_version));
     shown.proven_spec = proven.map(|it| {
         Box::new(ServiceSpec::from(&skep_model::ServiceSpec::clone(&it.spec).scaled_like(&service.spec)))
     });

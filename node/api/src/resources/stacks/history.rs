@@ -24,7 +24,7 @@ pub(crate) async fn history(
         return Err(Refusal::not_found(format!("nothing found in stack: {name}")));
     }
     let (mut entries, mut before) = (Vec::new(), None);
-    for record in visible.stack_records(&name) {
+    for record in visible.stack_revisions(&name) {
         let mut entry = HistoryEntry::from(&**record);
         if params.flag("changes") {
             let services = StackServices::of(&view, record);
@@ -53,7 +53,7 @@ pub(crate) async fn diff(
     let to = number("to")?;
     let last = to.unwrap_or_else(|| current_revision(&view, &name));
     let before =
-        || view.stack_records(&name).map(|record| record.revision).rfind(|revision| *revision < last);
+        || view.stack_revisions(&name).map(|record| record.revision).rfind(|revision| *revision < last);
     let from = number("from")?.or_else(before).unwrap_or(last);
     let of = |revision| find_revision(&view, &name, revision).map(|record| StackServices::of(&view, record));
     let new = to.map_or_else(|| Ok(StackServices::running(&view, &name)), of)?;

@@ -96,8 +96,8 @@ impl<'a> TaskConditions<'a> {
             (Some(services), _) => Box::new(services.iter().flat_map(move |id| view.service_tasks(*id))),
             (None, Some(nodes)) => Box::new(nodes.iter().flat_map(move |id| view.node_tasks(*id))),
             (None, None) if ["name", "label"].iter().any(|key| self.filters.values(key).is_some()) => {
-                let fitting = view.revisions().filter(|revision| self.may_fit(&revision.spec));
-                let services: BTreeSet<ServiceId> = fitting.map(|revision| revision.service).collect();
+                let fitting = view.releases().filter(|release| self.may_fit(&release.spec));
+                let services: BTreeSet<ServiceId> = fitting.map(|release| release.service).collect();
                 Box::new(services.into_iter().flat_map(move |id| view.service_tasks(id)))
             }
             (None, None) => Box::new(view.tasks()),

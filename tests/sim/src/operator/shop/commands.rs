@@ -208,7 +208,7 @@ impl Command {
             )
         };
         let last = view
-            .stack_records(SHOP)
+            .stack_revisions(SHOP)
             .next_back()
             .map(|it| format!("{} {} {}", it.cause, it.outcome, it.error));
         last.into_iter().chain(view.stack_services(SHOP).iter().map(|it| service(it))).collect()
@@ -216,7 +216,7 @@ impl Command {
 }
 
 fn has_succeeded(view: &View) -> bool {
-    view.stack_records(SHOP).next_back().is_some_and(|it| it.outcome == RevisionOutcome::Succeeded)
+    view.stack_revisions(SHOP).next_back().is_some_and(|it| it.outcome == RevisionOutcome::Succeeded)
 }
 
 /// Returns the leader's state before and afterwards.

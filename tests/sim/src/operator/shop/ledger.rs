@@ -175,13 +175,13 @@ impl ReleaseLedger {
     /// A deployment that is reported to have succeeded has.
     fn check_history(&self, before: &View, after: &View) -> Result<(), String> {
         let has_succeeded = |view: &View, number| {
-            view.stack_record(SHOP, number).is_some_and(|it| it.outcome == RevisionOutcome::Succeeded)
+            view.stack_revision(SHOP, number).is_some_and(|it| it.outcome == RevisionOutcome::Succeeded)
         };
-        let new = after.stack_records(SHOP).filter(|it| {
+        let new = after.stack_revisions(SHOP).filter(|it| {
             it.cause.is_whole() && has_succeeded(after, it.revision) && !has_succeeded(before, it.revision)
         });
         for record in new {
-            let mut specs = record.services.iter().filter_map(|it| after.revision(it.id, it.spec_version));
+            let mut specs = record.services.iter().filter_map(|it| after.release(it.id, it.spec_version));
             if let Some(bad) = specs.find(|it| !it.spec.routes.is_empty() && !self.may_work(&it.spec)) {
                 return Err(format!("false success: revision {} has {}", record.revision, image(&bad.spec)));
             }
@@ -199,7 +199,7 @@ impl ReleaseLedger {
     ) -> Result<(), String> {
         let works = |view: &View, task: &Task| view.task_spec(task).is_some_and(|spec| is_good(spec));
         let is_whole = after.wanted_tasks(web.id).all(|task| serves(task) && works(after, task));
-        let has_lasted = after.stack_records(SHOP).any(|it| {
+        let has_lasted = after.stack_revisions(SHOP).any(|it| {
             it.outcome == RevisionOutcome::Succeeded
                 && it.services.iter().any(|it| it.id == web.id && it.watched)
         });

@@ -10,7 +10,7 @@ use crate::{
 /// them their images, secrets and configs.
 #[derive(Clone, Debug, PartialEq)]
 #[cfg_attr(feature = "testing", derive(proptest_derive::Arbitrary))]
-pub struct StackRecord {
+pub struct StackRevision {
     /// Follows from the name ([`Self::id_of`]): a stack of Docker's client has no object of its own.
     pub stack: StackId,
     /// From 1.
@@ -43,7 +43,7 @@ pub struct StackRecord {
 pub struct RecordedService {
     pub name: String,
     pub id: ServiceId,
-    /// Names its [`crate::ServiceRevision`].
+    /// Names its [`crate::ServiceRelease`].
     pub spec_version: u64,
     /// As deployed, if the service is replicated. Scaling is no part of the history.
     pub replicas: Option<u64>,
@@ -88,7 +88,7 @@ pub enum RevisionOutcome {
     Superseded,
 }
 
-impl StackRecord {
+impl StackRevision {
     /// The id under which the records of the stack with this name are stored.
     pub fn id_of(name: &str) -> StackId {
         StackId::new(crate::ids::hashed(name.bytes()))
