@@ -153,6 +153,7 @@ mod tests {
         let first = UpdateFailure {
             task_id: "abc".into(),
             error: "task: non-zero exit (3)".into(),
+            error_code: "non-zero-exit".into(),
             log_tail: vec!["no such thing".into()],
         };
         UpdateStatus {

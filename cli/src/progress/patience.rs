@@ -71,7 +71,8 @@ mod tests {
             converged,
             has_crashed: false,
             phase: String::new(),
-            no_node: no_node.map(str::to_owned),
+            no_node: no_node
+                .map(|why| crate::progress::assess::NoNode { why: why.into(), awaits_event: false }),
             unhealthy: None,
             ending: None,
         };

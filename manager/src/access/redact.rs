@@ -99,3 +99,25 @@ pub(crate) fn unhidden(sent: &ServiceSpec, current: &ServiceSpec) -> Option<Serv
     };
     (operated(current.redacted()) == *sent).then(|| operated(current.clone()))
 }
+
+#[cfg(test)]
+mod tests {
+    use skep_model::{Redactable, ServiceId, StopReason, TaskError, TaskId, TaskMessage, Timestamp};
+
+    use super::*;
+
+    #[test]
+    fn the_role_view_reads_no_output_of_a_task() {
+        let output = Redactable::output("hunter2");
+        let error = TaskError::HookFailed { code: 1, output: output.clone() };
+        let why = StopReason::StepFailed { error: Redactable::of(&error) };
+        let message = TaskMessage::NeverHealthy { output };
+        let task = Task {
+            status: TaskStatus { message, error: Some(error.into()), ..TaskStatus::default() },
+            dismissed: Some(Dismissal { at: Timestamp::NEVER, why }.into()),
+            ..Task::new(TaskId::new(1), ServiceId::new(1), 1, 1)
+        };
+        let seen = |role| format!("{:?}", redacted(task.clone().into(), role)).matches("hunter2").count();
+        assert_eq!([Role::View, Role::Operate].map(seen), [0, 3]);
+    }
+}

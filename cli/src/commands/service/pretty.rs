@@ -299,6 +299,7 @@ mod tests {
         let first = skep_rest::UpdateFailure {
             task_id: "t1".into(),
             error: "task: non-zero exit (3)".into(),
+            error_code: "non-zero-exit".into(),
             log_tail: vec!["no such thing".into()],
         };
         let status = UpdateStatus {

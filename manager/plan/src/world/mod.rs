@@ -9,6 +9,7 @@ mod fixture;
 mod global_test;
 mod groups_test;
 mod handover_test;
+mod health_test;
 mod history_test;
 mod identity_test;
 mod jobs_test;

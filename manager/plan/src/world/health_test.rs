@@ -1,0 +1,65 @@
+//! Tests of the problems that services are found to have.
+
+use std::time::Duration;
+
+use skep_model::{RestartCondition, Severity, TaskState};
+
+use super::fixture::{World, spec};
+use crate::health::{ServiceHealth, ServiceState};
+
+fn health(world: &World) -> (ServiceState, Vec<&'static str>) {
+    let service = world.service();
+    let health = ServiceHealth::of(&world.view(), &service, world.now);
+    assert!(health.problems.iter().all(|it| it.finding(&service).severity == Severity::Warning));
+    (health.state, health.problems.iter().map(|it| it.code()).collect())
+}
+
+fn crash(world: &mut World) {
+    world.report(TaskState::Failed, |task| task.status.state == TaskState::Running);
+    world.settle();
+}
+
+#[test]
+fn a_crash_loop_stays_a_problem_while_its_task_runs_again() {
+    let mut world = World::new(1);
+    let mut spec = spec(1);
+    spec.task.restart.delay = Duration::ZERO;
+    world.deploy(spec);
+    world.settle();
+    assert_eq!(health(&world), (ServiceState::Waiting, vec![]));
+    world.work();
+    assert_eq!(health(&world), (ServiceState::Ok, vec![]));
+    for _ in 0..2 {
+        crash(&mut world);
+        assert_eq!(health(&world), (ServiceState::Failing, vec!["crashing"]));
+        for _ in 0..5 {
+            world.wait(Duration::from_secs(1));
+            world.work();
+        }
+    }
+    assert_eq!((world.running(), health(&world)), (1, (ServiceState::Failing, vec!["crashing"])));
+    world.wait(Duration::from_secs(61));
+    assert_eq!(health(&world), (ServiceState::Ok, vec![]));
+}
+
+#[test]
+fn a_task_that_is_not_restarted_stays_a_problem() {
+    let mut world = World::new(1);
+    let mut spec = spec(1);
+    spec.task.restart.condition = RestartCondition::None;
+    world.deploy(spec);
+    world.finish();
+    crash(&mut world);
+    world.wait(Duration::from_secs(600));
+    assert_eq!(health(&world), (ServiceState::Failing, vec!["not-restarted"]));
+}
+
+#[test]
+fn a_task_that_fits_no_node_is_blocked() {
+    let mut world = World::new(1);
+    let mut spec = spec(1);
+    spec.task.placement.constraints.push("node.labels.zone == nowhere".into());
+    world.deploy(spec);
+    world.settle();
+    assert_eq!(health(&world), (ServiceState::Waiting, vec!["blocked"]));
+}
