@@ -25,7 +25,8 @@ pub(super) struct SlotResult<'a> {
 }
 
 impl<'a> SlotResult<'a> {
-    /// Examines the slot of this task, which has the new spec. None if the task did not come from an update.
+    /// Examines the slot of this task, which has the new spec. None if the task did not come from an update, unless
+    /// the slot was added since `added_since`.
     ///
     /// A task has failed if it ended before it ran, or within `monitor` after it started to run. Tasks of
     /// earlier updates that already match the current spec also count, but not their failures. An update can
@@ -36,6 +37,7 @@ impl<'a> SlotResult<'a> {
         staleness: &Staleness<'_>,
         newest: &'a Arc<Task>,
         monitor: Duration,
+        added_since: Option<Timestamp>,
     ) -> Option<Self> {
         let mut result = Self { failure: None, settled_at: None, holds_up: true, before: None };
         let mut task = newest;
@@ -49,7 +51,9 @@ impl<'a> SlotResult<'a> {
             if task.spec_version == service.spec_version && ends_too_early(service, task, monitor) {
                 result.failure = Some(task);
             }
-            let replaced = task.restarts.as_deref()?.replaces?;
+            let Some(replaced) = task.restarts.as_ref().and_then(|history| history.replaces) else {
+                return added_since.is_some_and(|since| task.meta.created_at >= since).then_some(result);
+            };
             match view.task(replaced) {
                 Some(before) if !staleness.is_stale(before) => task = before,
                 Some(before) => {

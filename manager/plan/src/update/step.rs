@@ -112,8 +112,8 @@ fn results<'a>(
         slot.newest().filter(|task| slot.readiness != Readiness::Paused || task.is_given())
     });
     let awaited = awaited_owners(view, service);
-    let result = |task: &'a Arc<Task>| {
-        let result = SlotResult::of(view, service, staleness, task, monitor)?;
+    let result = |task: &'a Arc<Task>, added_since| {
+        let result = SlotResult::of(view, service, staleness, task, monitor, added_since)?;
         let waits = task
             .restarts
             .as_deref()
@@ -121,7 +121,13 @@ fn results<'a>(
             .is_some_and(|old| awaited.contains(&old));
         Some(SlotResult { settled_at: result.settled_at.filter(|_| !waits), ..result })
     };
-    newest.filter_map(result).collect()
+    let replaced: Vec<_> = newest.clone().filter_map(|task| result(task, None)).collect();
+    // Without a task to replace, as after a stop, the release has to prove itself in the slots that were added.
+    let is_unjudged = replaced.is_empty() && slots.iter().all(|slot| slot.stale.is_empty());
+    match service.update.as_ref().filter(|update| is_unjudged && update.state == UpdateState::Updating) {
+        Some(update) => newest.filter_map(|task| result(task, Some(update.started_at))).collect(),
+        None => replaced,
+    }
 }
 
 /// The settings of an update, and how far it has come.

@@ -166,6 +166,25 @@ fn a_release_that_is_deployed_while_stopped_is_judged_too() {
 }
 
 #[test]
+fn a_stop_and_a_start_complete_no_update_of_a_service_that_has_never_run() {
+    for (outcome, state) in
+        [(TaskState::Running, UpdateState::Completed), (TaskState::Failed, UpdateState::Paused)]
+    {
+        let mut world = World::new(1);
+        for spec in [version(1, 2), version(2, 2), version(2, 0)] {
+            world.deploy(spec);
+        }
+        world.report(TaskState::Shutdown, |task| !task.is_wanted() && !task.status.state.is_ended());
+        world.deploy(version(2, 2));
+        world.wait(std::time::Duration::from_secs(60));
+        assert_eq!(world.update().state, UpdateState::Updating);
+        world.report(outcome, is_to_run);
+        world.wait(std::time::Duration::from_secs(60));
+        assert_eq!(world.update().state, state);
+    }
+}
+
+#[test]
 fn a_release_that_never_gets_ready_takes_no_more_slots_than_its_parallelism() {
     let mut world = World::new(2);
     world.deploy(version(1, 3));
