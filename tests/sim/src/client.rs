@@ -9,7 +9,7 @@ use skep_store::{ProposeError, View};
 
 use crate::chance::Chance;
 use crate::faults::AT_ANSWER;
-use crate::ledger::Wish;
+use crate::ledger::Intent;
 use crate::managers::Running;
 use crate::world::{Stream, World};
 
@@ -72,10 +72,10 @@ impl Client {
         self.names += 1;
         let name = format!("c{}-{}", self.number, self.names);
         let replicas = 1 + self.chance.below(REPLICAS_MAX);
-        let (spec, wish) = service(&name, replicas, 1);
+        let (spec, intent) = service(&name, replicas, 1);
         let control = manager.core.control();
         let answer = self.ask(&manager, async move { control.create_service(spec).await.map(drop) }).await;
-        if self.record_reply(&manager, "create", &name, wish, answer) {
+        if self.record_reply(&manager, "create", &name, intent, answer) {
             self.services.push((name, replicas, 1));
         }
     }
@@ -86,17 +86,17 @@ impl Client {
         let own = name.clone();
         if self.chance.below(3) > 0 {
             let replicas = 1 + self.chance.below(REPLICAS_MAX);
-            let wish = service(&name, replicas, image).1;
+            let intent = service(&name, replicas, image).1;
             let scaling = async move { control.scale_service(&own, replicas).await };
             let answer = self.ask(&manager, scaling).await;
-            if self.record_reply(&manager, "scale", &name, wish, answer) {
+            if self.record_reply(&manager, "scale", &name, intent, answer) {
                 self.services.push((name, replicas, image));
             }
         } else {
-            let (spec, wish) = service(&name, replicas, image + 1);
+            let (spec, intent) = service(&name, replicas, image + 1);
             let updating = async move { control.update_service(&own, None, spec).await };
             let answer = self.ask(&manager, updating).await;
-            if self.record_reply(&manager, "update", &name, wish, answer) {
+            if self.record_reply(&manager, "update", &name, intent, answer) {
                 self.services.push((name, replicas, image + 1));
             }
         }
@@ -133,15 +133,15 @@ impl Client {
         manager: &Running,
         verb: &str,
         name: &str,
-        wish: Wish,
+        intent: Intent,
         answer: Answer,
     ) -> bool {
         let (world, own, site) = (&self.world, self.number, manager.site);
         match answer {
             Answer::Done => {
-                world.events.note(format_args!("c{own} {verb} {name} at {site}: done {wish:?}"));
-                let stays = wish.is_some();
-                world.ledger.acknowledged(name, wish);
+                world.events.note(format_args!("c{own} {verb} {name} at {site}: done {intent:?}"));
+                let stays = intent.is_some();
+                world.ledger.acknowledged(name, intent);
                 self.services.retain(|service| service.0 != name);
                 if world.faults.strike(&manager.life, AT_ANSWER) {
                     manager.life.kill();
@@ -155,7 +155,7 @@ impl Client {
             // The change may still take effect at any time, so the client never uses this service again.
             Answer::Unknown(text) => {
                 world.events.note(format_args!("c{own} {verb} {name} at {site}: unknown, {text}"));
-                world.ledger.unknown(name, wish);
+                world.ledger.unknown(name, intent);
                 self.services.retain(|service| service.0 != name);
                 false
             }
@@ -193,7 +193,7 @@ pub(crate) fn is_certain(error: &ProposeError) -> bool {
     matches!(error, ProposeError::NotLeader { .. } | ProposeError::NoQuorum { .. })
 }
 
-fn service(name: &str, replicas: u64, image: u64) -> (ServiceSpec, Wish) {
+fn service(name: &str, replicas: u64, image: u64) -> (ServiceSpec, Intent) {
     let mut spec = ServiceSpec { name: name.to_owned(), ..ServiceSpec::default() };
     spec.task.container.image = format!("web:{image}");
     spec.task.restart.delay = Duration::from_secs(1);
@@ -201,6 +201,6 @@ fn service(name: &str, replicas: u64, image: u64) -> (ServiceSpec, Wish) {
     // Tasks fail at random here. Updates must continue anyway, so that the last spec is reached.
     spec.update = Some(UpdateConfig { failure_action: FailureAction::Continue, ..UpdateConfig::default() });
     let spec = spec.normalized();
-    let wish = (replicas, spec.task.container.image.clone());
-    (spec, Some(wish))
+    let intent = (replicas, spec.task.container.image.clone());
+    (spec, Some(intent))
 }

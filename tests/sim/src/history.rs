@@ -17,7 +17,7 @@ pub(crate) type Seen = (Value, u64);
 
 /// An operation on an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Wish {
+pub(crate) enum Intent {
     Read,
     /// Creates the object with a value.
     Create(Value),
@@ -51,7 +51,7 @@ pub(crate) enum Reply {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Moment {
     /// The user sends the request.
-    Asked(usize, Wish),
+    Asked(usize, Intent),
     /// The user gets the outcome.
     Reply(usize, Reply),
 }
@@ -71,12 +71,12 @@ struct Object {
 
 impl Histories {
     /// Records the start of an operation and returns its number.
-    pub(crate) fn asked(&self, object: &str, wish: Wish) -> usize {
+    pub(crate) fn asked(&self, object: &str, intent: Intent) -> usize {
         let mut objects = self.objects.lock();
         let held = objects.entry(object.to_owned()).or_default();
         let number = held.asked;
         held.asked += 1;
-        held.moments.push(Moment::Asked(number, wish));
+        held.moments.push(Moment::Asked(number, intent));
         number
     }
 

@@ -7,7 +7,7 @@ use skep_model::ServiceMode;
 use skep_store::View;
 
 /// The state of a service that a client requested: replicas and image. `None` means that it must not exist.
-pub(crate) type Wish = Option<(u64, String)>;
+pub(crate) type Intent = Option<(u64, String)>;
 
 /// The possible states of each service that a client has ever used.
 #[derive(Debug, Default)]
@@ -17,21 +17,21 @@ pub(crate) struct Ledger {
 
 #[derive(Debug, Default)]
 struct State {
-    services: BTreeMap<String, Vec<Wish>>,
+    services: BTreeMap<String, Vec<Intent>>,
     acknowledged: u64,
 }
 
 impl Ledger {
     /// Records an acknowledged request. The service must be in this state from now on.
-    pub(crate) fn acknowledged(&self, service: &str, wish: Wish) {
+    pub(crate) fn acknowledged(&self, service: &str, intent: Intent) {
         let mut state = self.state.lock();
         state.acknowledged += 1;
-        state.services.insert(service.to_owned(), vec![wish]);
+        state.services.insert(service.to_owned(), vec![intent]);
     }
 
     /// Records a request with an unknown outcome. It may or may not have taken effect.
-    pub(crate) fn unknown(&self, service: &str, wish: Wish) {
-        self.state.lock().services.entry(service.to_owned()).or_insert_with(|| vec![None]).push(wish);
+    pub(crate) fn unknown(&self, service: &str, intent: Intent) {
+        self.state.lock().services.entry(service.to_owned()).or_insert_with(|| vec![None]).push(intent);
     }
 
     /// The number of acknowledged requests.
@@ -52,7 +52,7 @@ impl Ledger {
     }
 }
 
-fn found(view: &View, name: &str) -> Wish {
+fn found(view: &View, name: &str) -> Intent {
     let service = view.service_named(name)?;
     let ServiceMode::Replicated { replicas } = service.spec.mode else { return None };
     Some((replicas, service.spec.task.container.image.clone()))

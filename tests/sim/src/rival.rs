@@ -11,7 +11,7 @@ use skep_store::View;
 use crate::chance::Chance;
 use crate::client::is_certain;
 use crate::faults::AT_ANSWER;
-use crate::history::{Reply, Seen, Value, Wish};
+use crate::history::{Intent, Reply, Seen, Value};
 use crate::managers::Running;
 use crate::plant::Plant;
 use crate::world::{Stream, World};
@@ -52,36 +52,36 @@ impl Rival {
             let running = self.world.managers.all_running();
             let Some(manager) = self.chance.pick(&running).cloned() else { continue };
             let object = self.world.histories.current(self.chance.below(SHARED));
-            let wish = self.wish(&object);
-            self.ask(&manager, object, wish).await;
+            let intent = self.intent(&object);
+            self.ask(&manager, object, intent).await;
         }
     }
 
-    fn wish(&mut self, object: &str) -> Wish {
+    fn intent(&mut self, object: &str) -> Intent {
         self.value += 1;
         match (self.chance.below(12), self.seen.get(object)) {
-            (0..=4, _) => Wish::Read,
-            (5..=6, _) => Wish::Create(self.value),
-            (7..=8, Some(seen)) => Wish::Update(*seen, self.value),
-            (11, _) => Wish::Remove,
-            _ => Wish::Replace(self.value),
+            (0..=4, _) => Intent::Read,
+            (5..=6, _) => Intent::Create(self.value),
+            (7..=8, Some(seen)) => Intent::Update(*seen, self.value),
+            (11, _) => Intent::Remove,
+            _ => Intent::Replace(self.value),
         }
     }
 
     /// Sends a request, waits for a random time, and records the outcome.
-    async fn ask(&mut self, manager: &Running, object: String, wish: Wish) {
+    async fn ask(&mut self, manager: &Running, object: String, intent: Intent) {
         let (histories, site) = (&self.world.histories, manager.site);
-        let number = histories.asked(&object, wish);
+        let number = histories.asked(&object, intent);
         let plant = self.world.plant;
-        let asked = manager.life.spawn(perform(Arc::clone(&manager.core), object.clone(), wish, plant));
+        let asked = manager.life.spawn(perform(Arc::clone(&manager.core), object.clone(), intent, plant));
         let patience = if self.chance.below(4) == 0 { self.chance.millis(10, 500) } else { PATIENCE };
-        let reply = match (tokio::time::timeout(patience, asked).await, wish) {
+        let reply = match (tokio::time::timeout(patience, asked).await, intent) {
             (Ok(Ok(reply)), _) => reply,
-            (_, Wish::Read) => Reply::Failed,
+            (_, Intent::Read) => Reply::Failed,
             _ => Reply::Unknown,
         };
         histories.reply(&object, number, reply);
-        self.world.events.note(format_args!("{object} {number} {wish:?} at {site}: {reply:?}"));
+        self.world.events.note(format_args!("{object} {number} {intent:?} at {site}: {reply:?}"));
         if let Reply::Found(Some(seen)) = reply {
             self.seen.insert(object, seen);
         }
@@ -93,24 +93,24 @@ impl Rival {
 
 /// Carries out a request on a manager. Like the API, it waits for all earlier acknowledged writes before it
 /// reads the state.
-async fn perform(core: Arc<Core>, name: String, wish: Wish, plant: Option<Plant>) -> Reply {
-    let waits = match wish {
-        Wish::Create(_) => false,
-        Wish::Read => !skips_barrier(plant, &core),
-        Wish::Update(..) | Wish::Replace(_) | Wish::Remove => true,
+async fn perform(core: Arc<Core>, name: String, intent: Intent, plant: Option<Plant>) -> Reply {
+    let waits = match intent {
+        Intent::Create(_) => false,
+        Intent::Read => !skips_barrier(plant, &core),
+        Intent::Update(..) | Intent::Replace(_) | Intent::Remove => true,
     };
     if waits && core.quorum().read_barrier(READ_LIMIT).await.is_err() {
         return Reply::Failed;
     }
     let control = core.control();
-    let result = match wish {
-        Wish::Read => return Reply::Found(found(&control.view(), &name)),
-        Wish::Create(value) => control.create_service(spec(&name, value)).await.map(drop),
-        Wish::Update((_, version), value) => {
+    let result = match intent {
+        Intent::Read => return Reply::Found(found(&control.view(), &name)),
+        Intent::Create(value) => control.create_service(spec(&name, value)).await.map(drop),
+        Intent::Update((_, version), value) => {
             control.update_service(&name, Some(version), spec(&name, value)).await
         }
-        Wish::Replace(value) => control.update_service(&name, None, spec(&name, value)).await,
-        Wish::Remove => control.remove_service(&name).await.map(drop),
+        Intent::Replace(value) => control.update_service(&name, None, spec(&name, value)).await,
+        Intent::Remove => control.remove_service(&name).await.map(drop),
     };
     match result {
         Ok(()) => Reply::Done,

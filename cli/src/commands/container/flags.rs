@@ -13,7 +13,7 @@ use skep_rest::{
 use super::host_settings::HostSettings;
 use super::network_flag::{self, NetworkFlag};
 use super::session::Session;
-use super::settings::Settings;
+use super::settings::ContainerSettings;
 use super::shares::Shares;
 use super::signals::OnSignal;
 use super::unsupported::UnsupportedFlags;
@@ -107,7 +107,7 @@ pub(super) struct Flags {
     #[command(flatten)]
     shares: Shares,
     #[command(flatten)]
-    settings: Settings,
+    settings: ContainerSettings,
     #[command(flatten)]
     host_settings: HostSettings,
     #[command(flatten)]

@@ -12,7 +12,7 @@ use crate::commands::service::flags::{KernelFlags, ulimit};
 
 /// What the container may do on its node, and how much of it.
 #[derive(Debug, Args)]
-pub(super) struct Settings {
+pub(super) struct ContainerSettings {
     /// Give extended privileges to the container: nearly all that root may do on this host.
     #[arg(long)]
     privileged: bool,
@@ -73,7 +73,7 @@ pub(super) struct Settings {
     memory_swappiness: Option<i64>,
 }
 
-impl Settings {
+impl ContainerSettings {
     /// Puts the flags into the request.
     ///
     /// # Errors

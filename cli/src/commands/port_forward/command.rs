@@ -12,7 +12,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::ports::Ports;
-use super::target::Target;
+use super::target::ForwardTarget;
 use crate::output;
 
 /// Bytes that are copied at once in each direction.
@@ -39,7 +39,7 @@ pub(crate) struct PortForward {
 impl PortForward {
     pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
         let handled = |kind| signal(kind).map_err(|error| Failure::operation("cannot handle signals", error));
-        let target = Arc::new(Target::named(client, &self.service).await?);
+        let target = Arc::new(ForwardTarget::named(client, &self.service).await?);
         if client.role().await? < skep_model::Role::Deploy {
             return Err(Failure::Invalid(
                 "permission denied: port-forward needs role deploy. An admin can give it".into(),
@@ -86,7 +86,7 @@ async fn listen(address: SocketAddr, remote: u16) -> Result<(TcpListener, Socket
     Ok((listener, bound))
 }
 
-async fn accept(client: Client, target: Arc<Target>, listener: TcpListener, port: u16) {
+async fn accept(client: Client, target: Arc<ForwardTarget>, listener: TcpListener, port: u16) {
     loop {
         match listener.accept().await {
             Ok((local, _)) => drop(tokio::spawn(forward(client.clone(), Arc::clone(&target), local, port))),
@@ -99,7 +99,7 @@ async fn accept(client: Client, target: Arc<Target>, listener: TcpListener, port
 }
 
 /// Carries one connection. If it fails, it is reset, as a direct one would be.
-async fn forward(client: Client, target: Arc<Target>, mut local: TcpStream, port: u16) {
+async fn forward(client: Client, target: Arc<ForwardTarget>, mut local: TcpStream, port: u16) {
     let opened = async {
         let task = Query::segment(&target.task(&client).await?);
         client.take_over(&format!("/tasks/{task}/forward?port={port}")).await

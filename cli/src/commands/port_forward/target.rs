@@ -8,12 +8,12 @@ use crate::commands::service::exec::wanted_tasks;
 use crate::commands::service::one;
 
 /// The place of a task in its service: its slot, or its node if it has no slot.
-pub(super) struct Target {
+pub(super) struct ForwardTarget {
     service: String,
     first: Task,
 }
 
-impl Target {
+impl ForwardTarget {
     /// The place of the task that a name means.
     pub(super) async fn named(client: &Client, name: &str) -> Result<Self, Failure> {
         let first = task_named(client, name).await?;
@@ -60,7 +60,7 @@ mod tests {
     #[test]
     fn connections_stay_in_the_slot_or_on_the_node() {
         let chosen = |slot, tasks: &[Task]| {
-            let target = Target { service: "db".into(), first: task("first", slot, "a", "running") };
+            let target = ForwardTarget { service: "db".into(), first: task("first", slot, "a", "running") };
             target.choose(tasks).map(|task| task.id.clone()).unwrap_or_default()
         };
         let other = || task("other", 2, "a", "running");

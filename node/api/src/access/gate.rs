@@ -78,7 +78,7 @@ fn admit(api: &Api, rule: &Rule, call: &mut Call) -> Result<(), Refusal> {
     let found = match rule.scope {
         Scope::All | Scope::Own => None,
         Scope::Stack => {
-            Some(Target { name: call.target.clone(), stack: Some(call.target.clone()), is_exact: true })
+            Some(CallTarget { name: call.target.clone(), stack: Some(call.target.clone()), is_exact: true })
         }
         Scope::Service | Scope::Task | Scope::Inside => {
             view.and_then(|view| target(&view, rule.scope, &call.target))
@@ -106,14 +106,14 @@ fn admit(api: &Api, rule: &Rule, call: &mut Call) -> Result<(), Refusal> {
     refusal.map_or(Ok(()), Err)
 }
 
-struct Target {
+struct CallTarget {
     name: String,
     stack: Option<String>,
     /// False for a prefix of an id, by which nobody shall find out what else there is.
     is_exact: bool,
 }
 
-fn target(view: &View, scope: Scope, reference: &str) -> Option<Target> {
+fn target(view: &View, scope: Scope, reference: &str) -> Option<CallTarget> {
     let (id, spec, slot) = if scope == Scope::Service {
         view.find_service(reference)
             .ok()
@@ -123,7 +123,11 @@ fn target(view: &View, scope: Scope, reference: &str) -> Option<Target> {
         (task.id.to_string(), view.task_spec(task)?, format!(".{}", task.slot))
     };
     let is_exact = id == reference || !id.starts_with(reference);
-    Some(Target { name: format!("{}{slot}", spec.name), stack: spec.stack().map(str::to_owned), is_exact })
+    Some(CallTarget {
+        name: format!("{}{slot}", spec.name),
+        stack: spec.stack().map(str::to_owned),
+        is_exact,
+    })
 }
 
 /// Finds the task as the handler will.

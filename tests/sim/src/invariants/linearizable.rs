@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use skep_store::View;
 use todc_utils::{Action, History, Specification, WGLChecker};
 
-use crate::history::{Moment, Reply, Seen, Value, Wish};
+use crate::history::{Intent, Moment, Reply, Seen, Value};
 use crate::rival::found;
 use crate::world::World;
 
@@ -25,7 +25,7 @@ struct State {
 
 #[derive(Clone, Copy, Debug)]
 struct Operation {
-    wish: Wish,
+    intent: Intent,
     reply: Reply,
 }
 
@@ -40,11 +40,11 @@ impl Specification for OneMachine {
     }
 
     fn apply(operation: &Operation, state: &State) -> (bool, State) {
-        let after = match (operation.wish, operation.reply) {
-            (Wish::Read, Reply::Found(found)) => read(found, *state),
-            (_, Reply::Done) => done(operation.wish, *state),
+        let after = match (operation.intent, operation.reply) {
+            (Intent::Read, Reply::Found(found)) => read(found, *state),
+            (_, Reply::Done) => done(operation.intent, *state),
             // If the operation was not possible in this state, it changed nothing.
-            (_, Reply::Unknown) => Some(done(operation.wish, *state).unwrap_or(*state)),
+            (_, Reply::Unknown) => Some(done(operation.intent, *state).unwrap_or(*state)),
             (_, Reply::Missing) => state.value.is_none().then_some(*state),
             (_, Reply::Taken | Reply::Changed) => state.value.is_some().then_some(*state),
             _ => Some(*state),
@@ -60,16 +60,16 @@ fn read(found: Option<Seen>, state: State) -> Option<State> {
     right.then_some(State { version_min: version, ..state })
 }
 
-fn done(wish: Wish, state: State) -> Option<State> {
-    let (right, value) = match wish {
-        Wish::Read => return Some(state),
-        Wish::Create(value) => (state.value.is_none(), Some(value)),
-        Wish::Update((seen, version), value) => {
+fn done(intent: Intent, state: State) -> Option<State> {
+    let (right, value) = match intent {
+        Intent::Read => return Some(state),
+        Intent::Create(value) => (state.value.is_none(), Some(value)),
+        Intent::Update((seen, version), value) => {
             // What the swarm itself has written since does not matter.
             (state.value == Some(seen) && version >= state.user_version_min, Some(value))
         }
-        Wish::Replace(value) => (state.value.is_some(), Some(value)),
-        Wish::Remove => (state.value.is_some(), None),
+        Intent::Replace(value) => (state.value.is_some(), Some(value)),
+        Intent::Remove => (state.value.is_some(), None),
     };
     let version_min = state.version_min + 1;
     right.then_some(State { value, version_min, user_version_min: version_min })
@@ -79,7 +79,7 @@ fn done(wish: Wish, state: State) -> Option<State> {
 pub(crate) fn histories_fit_one_order(world: &World, view: &View) -> Result<(), String> {
     for (object, mut moments) in world.histories.all() {
         let last = moments.len();
-        moments.push(Moment::Asked(last, Wish::Read));
+        moments.push(Moment::Asked(last, Intent::Read));
         moments.push(Moment::Reply(last, Reply::Found(found(view, &object))));
         linearizable(&object, &moments)?;
     }
@@ -109,10 +109,10 @@ fn actions(moments: &[Moment]) -> Vec<(usize, Action<Operation>)> {
     let mut actions = Vec::new();
     for moment in moments {
         match *moment {
-            Moment::Asked(number, wish) => {
+            Moment::Asked(number, intent) => {
                 let reply = outcomes.get(&number).copied().unwrap_or(Reply::Unknown);
-                open.insert(number, Operation { wish, reply });
-                actions.push((number, Action::Call(Operation { wish, reply })));
+                open.insert(number, Operation { intent, reply });
+                actions.push((number, Action::Call(Operation { intent, reply })));
             }
             Moment::Reply(number, reply) if reply != Reply::Unknown => {
                 let ended = open.remove(&number);
@@ -127,7 +127,7 @@ fn actions(moments: &[Moment]) -> Vec<(usize, Action<Operation>)> {
 
 fn shown(moments: &[Moment]) -> String {
     let line = |moment: &Moment| match moment {
-        Moment::Asked(number, wish) => format!("{number}? {wish:?}"),
+        Moment::Asked(number, intent) => format!("{number}? {intent:?}"),
         Moment::Reply(number, reply) => format!("{number}: {reply:?}"),
     };
     moments.iter().map(line).collect::<Vec<_>>().join("; ")
@@ -138,55 +138,55 @@ mod tests {
     use super::*;
 
     /// Checks operations that run one after the other.
-    fn check(operations: &[(Wish, Reply)]) -> bool {
-        let moments = operations.iter().enumerate().flat_map(|(number, (wish, reply))| {
-            [Moment::Asked(number, *wish), Moment::Reply(number, *reply)]
+    fn check(operations: &[(Intent, Reply)]) -> bool {
+        let moments = operations.iter().enumerate().flat_map(|(number, (intent, reply))| {
+            [Moment::Asked(number, *intent), Moment::Reply(number, *reply)]
         });
         linearizable("it", &moments.collect::<Vec<_>>()).is_ok()
     }
 
-    fn found(value: Value, version: u64) -> (Wish, Reply) {
-        (Wish::Read, Reply::Found(Some((value, version))))
+    fn found(value: Value, version: u64) -> (Intent, Reply) {
+        (Intent::Read, Reply::Found(Some((value, version))))
     }
 
-    const NOTHING: (Wish, Reply) = (Wish::Read, Reply::Found(None));
+    const NOTHING: (Intent, Reply) = (Intent::Read, Reply::Found(None));
 
     #[test]
     fn what_is_acknowledged_is_read() {
-        let made = (Wish::Create(1), Reply::Done);
-        let changed = (Wish::Replace(2), Reply::Done);
+        let made = (Intent::Create(1), Reply::Done);
+        let changed = (Intent::Replace(2), Reply::Done);
         assert!(check(&[NOTHING, made, found(1, 5), found(1, 6), changed, found(2, 7)]));
         assert!(!check(&[made, NOTHING]));
         assert!(!check(&[made, changed, found(1, 6)]), "a stale read");
         assert!(!check(&[made, found(1, 6), found(1, 5)]), "a version that goes back");
         assert!(
-            !check(&[made, (Wish::Replace(2), Reply::Failed), found(2, 6)]),
+            !check(&[made, (Intent::Replace(2), Reply::Failed), found(2, 6)]),
             "it was said not to have happened"
         );
-        assert!(!check(&[made, (Wish::Remove, Reply::Missing)]));
-        assert!(!check(&[made, (Wish::Remove, Reply::Done), (Wish::Create(2), Reply::Taken)]));
+        assert!(!check(&[made, (Intent::Remove, Reply::Missing)]));
+        assert!(!check(&[made, (Intent::Remove, Reply::Done), (Intent::Create(2), Reply::Taken)]));
         assert!(!check(&[made, made]));
     }
 
     #[test]
     fn an_update_counts_only_on_what_was_seen() {
-        let made = (Wish::Create(1), Reply::Done);
-        let update = (Wish::Update((1, 5), 3), Reply::Done);
+        let made = (Intent::Create(1), Reply::Done);
+        let update = (Intent::Update((1, 5), 3), Reply::Done);
         assert!(check(&[made, found(1, 5), update, found(3, 6)]));
-        assert!(!check(&[made, found(1, 5), (Wish::Replace(2), Reply::Done), update]));
+        assert!(!check(&[made, found(1, 5), (Intent::Replace(2), Reply::Done), update]));
         assert!(check(&[made, found(1, 5), found(1, 6), update]), "the swarm itself changed it");
-        let replaced = (Wish::Replace(1), Reply::Done);
+        let replaced = (Intent::Replace(1), Reply::Done);
         assert!(!check(&[made, found(1, 5), replaced, update]), "a user changed it, to the same value");
-        assert!(check(&[made, found(1, 6), (Wish::Update((1, 5), 3), Reply::Changed), found(1, 6)]));
+        assert!(check(&[made, found(1, 6), (Intent::Update((1, 5), 3), Reply::Changed), found(1, 6)]));
     }
 
     #[test]
     fn an_unknown_outcome_may_come_true_once_and_at_any_time() {
-        let made = (Wish::Create(1), Reply::Done);
-        let unknown = (Wish::Replace(2), Reply::Unknown);
+        let made = (Intent::Create(1), Reply::Done);
+        let unknown = (Intent::Replace(2), Reply::Unknown);
         assert!(check(&[made, unknown, found(1, 5), found(2, 6), found(2, 6)]));
         assert!(check(&[made, unknown, found(1, 5)]));
         assert!(!check(&[made, unknown, found(2, 6), found(1, 7)]));
-        assert!(!check(&[made, unknown, found(2, 6), (Wish::Replace(3), Reply::Done), found(2, 8)]));
+        assert!(!check(&[made, unknown, found(2, 6), (Intent::Replace(3), Reply::Done), found(2, 8)]));
     }
 }
