@@ -12,8 +12,9 @@ use tonic::transport::Channel;
 pub use crate::consensus::call_stream::{Replies, answer_calls};
 use crate::consensus::transport::GrpcTransport;
 use crate::grpc::dispatcher::DispatcherServer;
+use crate::grpc::listener;
 use crate::grpc::raft::RaftServer;
-use crate::{Core, LeaderCalls, server};
+use crate::{Core, LeaderCalls};
 
 /// Sends messages to other managers over channels made by `connect`, one to each manager.
 pub fn transport(
@@ -35,5 +36,5 @@ pub fn dispatcher(core: &Core, cluster: ClusterId) -> impl Dispatcher + use<> {
 
 /// The routes for calls from agents and managers, with the same limits as on the real port.
 pub fn routes(dispatcher: impl Dispatcher, raft: impl Raft) -> Routes {
-    server::routes(dispatcher, raft, Ok)
+    listener::routes(dispatcher, raft, Ok)
 }
