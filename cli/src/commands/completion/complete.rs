@@ -106,9 +106,9 @@ mod tests {
 
     #[test]
     fn files_are_completed_where_a_file_is_wanted() {
-        assert_eq!(found("skep up src/mai"), ["src/main.rs"]);
-        assert_eq!(found("skep run --env-file src/mai"), ["src/main.rs"]);
-        assert!(found("skep service rm src/mai").is_empty());
+        assert_eq!(found("skep up src/li"), ["src/lib.rs"]);
+        assert_eq!(found("skep run --env-file src/li"), ["src/lib.rs"]);
+        assert!(found("skep service rm src/li").is_empty());
     }
 
     #[test]
